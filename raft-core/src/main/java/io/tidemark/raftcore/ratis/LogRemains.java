@@ -38,6 +38,16 @@ final class LogRemains {
     return !CLOSED.matcher(segment.getFileName().toString()).matches();
   }
 
+  /** The last entries of closed segments, up to an index, the oldest first. */
+  static List<Long> endsUpTo(RaftStorage storage, long index) throws IOException {
+    return LogSegmentPath.getLogSegmentPaths(storage).stream()
+        .map(segment -> CLOSED.matcher(segment.getPath().getFileName().toString()))
+        .filter(Matcher::matches)
+        .map(name -> Long.parseLong(name.group(2)))
+        .filter(end -> end <= index)
+        .toList();
+  }
+
   /**
    * Refuses a log that begins after the entry that the store needs next: files of the log or of the
    * store are missing, and what was in them would be passed over.

@@ -320,13 +320,13 @@ public final class RatisNode implements LeaderLog {
   }
 
   /**
-   * Lets the log up to an index go, whoever may still lack it. Whole closed segments go, soon.
+   * Lets the log up to an index go, whoever may still lack it. Whole closed segments go.
    *
    * @param index must be inside the latest snapshot; negative = nothing
    */
   public void purge(long index) {
     if (index >= 0) {
-      var unused = division.getRaftLog().purge(index);
+      LogPurge.upTo(division, index);
     }
   }
 

@@ -42,6 +42,16 @@ class LogRemainsTest {
   }
 
   @Test
+  void closedSegmentsEndInOrder() throws IOException {
+    try (RaftStorage storage = storage()) {
+      assertEquals(List.of(), LogRemains.endsUpTo(storage, 8));
+      assertEquals(List.of(9L), LogRemains.endsUpTo(storage, 18));
+      assertEquals(List.of(9L, 19L), LogRemains.endsUpTo(storage, 19));
+      assertEquals(List.of(9L, 19L, 29L), LogRemains.endsUpTo(storage, 35));
+    }
+  }
+
+  @Test
   void noLogIsNoTrouble() throws IOException {
     try (RaftStorage storage = storage()) {
       for (String segment : SEGMENTS) {

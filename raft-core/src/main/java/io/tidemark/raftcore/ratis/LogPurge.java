@@ -1,0 +1,36 @@
+package io.tidemark.raftcore.ratis;
+
+import java.io.IOException;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import org.apache.ratis.server.RaftServer;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Lets the log go, one segment after the other. Ratis deletes them on the thread that writes the
+ * log, 20 to 100 ms each: a minute's segments in one go kept all members from writing for half a
+ * second.
+ */
+final class LogPurge {
+  private static final Logger LOG = LoggerFactory.getLogger(LogPurge.class);
+
+  /** Whoever waits longer leaves the rest to the next time. */
+  private static final long SEGMENT_SECONDS = 10;
+
+  private LogPurge() {}
+
+  /** Deletes the closed segments that end with this entry or before it. Blocks on the disk. */
+  static void upTo(RaftServer.Division division, long index) {
+    try {
+      for (long end : LogRemains.endsUpTo(division.getRaftStorage(), index)) {
+        division.getRaftLog().purge(end).get(SEGMENT_SECONDS, TimeUnit.SECONDS);
+      }
+    } catch (IOException | ExecutionException | TimeoutException e) {
+      LOG.warn("some of the log before {} stays until the next checkpoint", index, e);
+    } catch (InterruptedException stopping) {
+      Thread.currentThread().interrupt();
+    }
+  }
+}
