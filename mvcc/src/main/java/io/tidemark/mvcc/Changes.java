@@ -1,6 +1,7 @@
 package io.tidemark.mvcc;
 
 import io.tidemark.api.mvccpb.KeyValue;
+import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -16,10 +17,14 @@ final class Changes {
   private Changes() {}
 
   static RevisionBatch batch(long revision, List<EntryEvent> events) {
-    if (events.size() > CHANGES_MAX || !events.stream().allMatch(EntryEvent::isHeld)) {
-      return RevisionBatch.notHeld(revision, KeyRange.around(events, EntryEvent::key));
+    List<Change> changes = new ArrayList<>(Math.min(events.size(), CHANGES_MAX));
+    for (EntryEvent event : events) {
+      if (events.size() > CHANGES_MAX || !event.isHeld()) {
+        return RevisionBatch.notHeld(revision, KeyRange.around(events, EntryEvent::key));
+      }
+      changes.add(event.toChange());
     }
-    return batch(revision, events.stream().map(EntryEvent::toChange).toList(), 0);
+    return batch(revision, changes, 0);
   }
 
   /**

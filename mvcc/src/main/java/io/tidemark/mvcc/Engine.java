@@ -43,6 +43,9 @@ final class Engine {
   private final AtomicInteger users = new AtomicInteger(1);
   private final CompletableFuture<Void> released = new CompletableFuture<>();
 
+  /** Size of the family that {@link #compactFiles} works on. */
+  private volatile long rewrittenBytes;
+
   private Engine(
       EngineOptions options,
       CountShape shape,
@@ -114,12 +117,24 @@ final class Engine {
     released.complete(null);
   }
 
-  /**
-   * Lets the background catch up: it has fallen behind, or nobody is served any more who would feel
-   * what it does to the disk. Any thread; doesn't block.
-   */
-  void hurry() {
+  /** Background work may write so many bytes a second. Any thread; doesn't block. */
+  void pace(long bytesPerSecond) {
+    options.pace(bytesPerSecond);
+  }
+
+  /** Nobody is served any more who would feel what the background does to the disk. */
+  void unpace() {
     options.unpace();
+  }
+
+  /** About what merges have yet to rewrite, {@link #compactFiles} included. */
+  long owedBytes() {
+    try {
+      return rewrittenBytes
+          + db.getAggregatedLongProperty("rocksdb.estimate-pending-compaction-bytes");
+    } catch (RocksDBException e) {
+      throw failed("estimate merges", e);
+    }
   }
 
   /** From now on files are merged in the background. Blocks on the disk. */
@@ -131,7 +146,7 @@ final class Engine {
     }
   }
 
-  /** For tests: files that were flushed and not merged since, of the family with most of them. */
+  /** Files that were flushed and not merged since, of the family with most of them. */
   long unmergedFiles() {
     try {
       long most = 0;
@@ -301,12 +316,15 @@ final class Engine {
   /** Rewrites a family's files without the removed rows. Blocks, and reads and writes go on. */
   void compactFiles(Family family, CompactRangeOptions how) {
     try {
+      rewrittenBytes = db.getLongProperty(handle(family), "rocksdb.live-sst-files-size");
       db.compactRange(handle(family), null, null, how);
     } catch (RocksDBException e) {
       if (how.canceled()) {
         return;
       }
       throw failed("compact files", e);
+    } finally {
+      rewrittenBytes = 0;
     }
   }
 

@@ -1,5 +1,6 @@
 package io.tidemark.mvcc;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.List;
@@ -41,13 +42,15 @@ final class EngineOptions implements AutoCloseable {
   private static final long NO_CEILING = 1L << 40;
   private static final long REFILL_MICROS = 20_000;
   private static final int FAIRNESS = 10;
-  private static final int SLOWEST = 20;
 
   private final List<AutoCloseable> natives = new ArrayList<>();
   private final Map<Family, ColumnFamilyOptions> families = new EnumMap<>(Family.class);
   private final DBOptions db;
   private final RateLimiter pace;
   private final Cache cache;
+
+  @GuardedBy("this")
+  private boolean unpaced;
 
   private EngineOptions(MvccLimits limits, boolean merging) {
     // It finds out by itself how large blocks are, and into how many parts it is best divided.
@@ -60,10 +63,7 @@ final class EngineOptions implements AutoCloseable {
                 REFILL_MICROS,
                 FAIRNESS,
                 RateLimiterMode.WRITES_ONLY,
-                true));
-    // What the engine comes down to with little to do. A copy of another member's store may have
-    // gigabytes to merge, which shouldn't take the disk from those who serve already.
-    pace.setBytesPerSecond(limits.backgroundBytesPerSecond() / SLOWEST);
+                false));
     for (Family family : Family.values()) {
       families.put(family, keep(familyOptions(family, limits, merging, cache, bloom)));
     }
@@ -109,12 +109,17 @@ final class EngineOptions implements AutoCloseable {
     return cache.getUsage();
   }
 
-  /**
-   * Background work gets all of the disk, until the engine has found that it needs less. From less
-   * to more it takes its time: a twentieth every two seconds.
-   */
-  void unpace() {
-    pace.setBytesPerSecond(NO_CEILING);
+  /** Background work may write so many bytes a second, unless it was unpaced. */
+  synchronized void pace(long bytesPerSecond) {
+    if (!unpaced) {
+      pace.setBytesPerSecond(bytesPerSecond);
+    }
+  }
+
+  /** Background work gets all of the disk, for good. */
+  synchronized void unpace() {
+    pace(NO_CEILING);
+    unpaced = true;
   }
 
   @Override

@@ -6,6 +6,7 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.Iterator;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
@@ -31,7 +32,11 @@ final class EntryOverlay implements RevisionSource {
   private final StoreReader base;
   private final LatestVersions latest;
   private final Map<ByteString, KeyChain> known = new HashMap<>();
-  private final NavigableMap<ByteString, KeyChain> changed = new TreeMap<>(KeyOrder::compare);
+  private final Map<ByteString, KeyChain> changed = new LinkedHashMap<>();
+
+  /** The same by key, from the first look at a range on: most entries have none. */
+  private @Nullable NavigableMap<ByteString, KeyChain> sorted;
+
   private long heldBytes;
   private long revision;
   private long compactRevision;
@@ -47,10 +52,13 @@ final class EntryOverlay implements RevisionSource {
     List<ByteString> missing = new ArrayList<>();
     List<byte[]> stored = new ArrayList<>();
     for (ByteString key : keys) {
-      LatestVersions.Place place = latest.find(key);
-      if (place != null) {
-        known.putIfAbsent(key, new KeyChain(place));
-      } else if (!known.containsKey(key)) {
+      if (known.containsKey(key)) {
+        continue;
+      }
+      Version lately = latest.find(key);
+      if (lately != null) {
+        known.put(key, new KeyChain(lately));
+      } else {
         missing.add(key);
         stored.add(key.toByteArray());
       }
@@ -99,8 +107,8 @@ final class EntryOverlay implements RevisionSource {
   KeyChain chain(ByteString key) {
     KeyChain chain = known.get(key);
     if (chain == null) {
-      LatestVersions.Place place = latest.find(key);
-      chain = place != null ? new KeyChain(place) : new KeyChain(held(base.find(key, NOW)));
+      Version lately = latest.find(key);
+      chain = new KeyChain(lately != null ? lately : held(base.find(key, NOW)));
       known.put(key, chain);
     }
     return chain;
@@ -109,9 +117,13 @@ final class EntryOverlay implements RevisionSource {
   void add(ByteString key, KeyChain chain, Version version) {
     chain.add(version);
     changed.put(key, chain);
+    if (sorted != null) {
+      sorted.put(key, chain);
+    }
   }
 
-  NavigableMap<ByteString, KeyChain> changed() {
+  /** In the order of their first changes. */
+  Map<ByteString, KeyChain> changed() {
     return changed;
   }
 
@@ -189,8 +201,12 @@ final class EntryOverlay implements RevisionSource {
   }
 
   private Map<ByteString, KeyChain> ownIn(KeyRange range) {
+    if (sorted == null) {
+      sorted = new TreeMap<>(KeyOrder::compare);
+      sorted.putAll(changed);
+    }
     return range.isUnbounded()
-        ? changed.tailMap(range.key(), true)
-        : changed.subMap(range.key(), true, range.rangeEnd(), false);
+        ? sorted.tailMap(range.key(), true)
+        : sorted.subMap(range.key(), true, range.rangeEnd(), false);
   }
 }

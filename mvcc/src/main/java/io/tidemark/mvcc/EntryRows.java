@@ -3,7 +3,6 @@ package io.tidemark.mvcc;
 import com.google.protobuf.ByteString;
 import java.util.List;
 import java.util.Map;
-import java.util.NavigableMap;
 import org.jspecify.annotations.Nullable;
 
 /** Turns what an entry did into rows of one write batch, and accounts for their size. */
@@ -21,6 +20,7 @@ final class EntryRows {
   private final int count;
   private @Nullable LargeWrite large;
   private long addedBytes;
+  private boolean turnover;
 
   /**
    * @param batch emptied, and used until these rows are finished
@@ -45,10 +45,16 @@ final class EntryRows {
     return addedBytes;
   }
 
+  /** Whether a key came to be or ceased to be. */
+  boolean hasTurnover() {
+    return turnover;
+  }
+
   void events(List<EntryEvent> events) {
     RevisionNets nets =
         new RevisionNets(
             (key, value) -> {
+              turnover = true;
               batch.put(count, key, value);
               moveOutIfLarge();
             });
@@ -88,7 +94,7 @@ final class EntryRows {
   }
 
   /** The numbers of keys after the entry. */
-  void counts(CountBuckets buckets, NavigableMap<ByteString, KeyChain> changed) {
+  void counts(CountBuckets buckets, Map<ByteString, KeyChain> changed) {
     buckets.count(changed, batch);
   }
 
@@ -147,12 +153,7 @@ final class EntryRows {
 
   private void present(ByteString key, Version newest) {
     batch.beginPut(cur, key, newest.curRowBytes());
-    batch.append(newest.mod());
-    batch.append(newest.sub());
-    batch.append(newest.create());
-    batch.append(newest.version());
-    batch.append(newest.lease());
-    batch.append(newest.value());
+    batch.appendCur(newest);
   }
 
   private void superseded(ByteString key, Version before, long at) {

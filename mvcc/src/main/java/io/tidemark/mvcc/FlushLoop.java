@@ -5,10 +5,17 @@ import java.util.function.Consumer;
 
 /**
  * Flushes the engine in the background after so many bytes or commands, so that a restart never has
- * much to replay. Owner of thread {@code tidemark-<member>-flush}.
+ * much to replay, and keeps it at its {@link DiskPace}. Owner of thread {@code
+ * tidemark-<member>-flush}.
  */
 final class FlushLoop implements AutoCloseable {
+  private static final long PACE_MILLIS = 1000;
+
+  /** Not without end: what the engine was allowed once, it spends at any later pace. */
+  private static final long HURRIED_BYTES_PER_SECOND = 2L << 30;
+
   private final Engine engine;
+  private final DiskPace pace;
   private final MvccLimits limits;
   private final Consumer<RuntimeException> faults;
   private final Thread thread;
@@ -26,15 +33,23 @@ final class FlushLoop implements AutoCloseable {
   @GuardedBy("lock")
   private boolean stopped;
 
+  @GuardedBy("lock")
+  private long bytesSincePaced;
+
+  /** Own thread. */
+  private long pacedNanos = System.nanoTime();
+
   FlushLoop(Engine engine, MvccLimits limits, String member, Consumer<RuntimeException> faults) {
     this.engine = engine;
     this.limits = limits;
+    this.pace = new DiskPace(limits.backgroundBytesPerSecond());
     this.faults = faults;
     this.thread = new Thread(this::run, "tidemark-" + member + "-flush");
     this.thread.setDaemon(true);
   }
 
   void start() {
+    keepPace();
     thread.start();
   }
 
@@ -47,8 +62,9 @@ final class FlushLoop implements AutoCloseable {
     synchronized (lock) {
       long portions = bytes / limits.flushBytes();
       bytes += entryBytes;
+      bytesSincePaced += entryBytes;
       if (portions > 0 && bytes / limits.flushBytes() > portions) {
-        engine.hurry();
+        engine.pace(HURRIED_BYTES_PER_SECOND);
       }
       commands += entryCommands;
       if (due()) {
@@ -95,17 +111,39 @@ final class FlushLoop implements AutoCloseable {
   }
 
   private boolean awaitDue() {
-    synchronized (lock) {
-      while (!stopped && !due()) {
+    while (true) {
+      boolean due;
+      synchronized (lock) {
         try {
-          lock.wait();
+          if (!stopped && !due()) {
+            lock.wait(PACE_MILLIS);
+          }
         } catch (InterruptedException e) {
           Thread.currentThread().interrupt();
           return false;
         }
+        if (stopped) {
+          return false;
+        }
+        due = due();
       }
-      return !stopped;
+      keepPace();
+      if (due) {
+        return true;
+      }
     }
+  }
+
+  private void keepPace() {
+    long written;
+    synchronized (lock) {
+      written = bytesSincePaced;
+      bytesSincePaced = 0;
+    }
+    long now = System.nanoTime();
+    double perSecond = written * 1e9 / Math.max(1, now - pacedNanos);
+    pacedNanos = now;
+    engine.pace(pace.next(perSecond, engine.owedBytes(), engine.unmergedFiles()));
   }
 
   /** Stops after the flush that is running. Blocks for that. */

@@ -79,7 +79,8 @@ public final class HistoryCursor implements AutoCloseable {
       throw new IllegalStateException("the view is closed");
     }
     byte[] start = KeyLayout.revKey(from, 0);
-    Scan scan = reader.engine().scan(Family.REV, reader.snapshot(), start, null, true);
+    // Read once, so it should not push out of the cache what is read again and again.
+    Scan scan = reader.engine().scan(Family.REV, reader.snapshot(), start, null, false);
     return new HistoryCursor(snapshot, reader, scan, from, wish);
   }
 

@@ -7,26 +7,15 @@ import org.jspecify.annotations.Nullable;
 /** A key inside an entry: its version before the entry and those the entry has made, ascending. */
 final class KeyChain {
   private final @Nullable Version base;
-  private final LatestVersions.@Nullable Place place;
+
   private final List<Version> made = new ArrayList<>(1);
 
   KeyChain(@Nullable Version base) {
     this.base = base;
-    this.place = null;
-  }
-
-  KeyChain(LatestVersions.Place place) {
-    this.base = place.version();
-    this.place = place;
   }
 
   @Nullable Version base() {
     return base;
-  }
-
-  /** Where the version before the entry was found; null if it had to be read. */
-  LatestVersions.@Nullable Place place() {
-    return place;
   }
 
   void add(Version version) {

@@ -1,7 +1,8 @@
 package io.tidemark.mvcc;
 
 import com.google.protobuf.ByteString;
-import java.util.HashMap;
+import com.google.protobuf.UnsafeByteOperations;
+import java.util.Arrays;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
@@ -9,89 +10,155 @@ import org.jspecify.annotations.Nullable;
  * What {@code cur} holds for keys that were written lately: who overwrites one again needs no read,
  * which costs as much as writing. Thread: apply, the only one that writes {@code cur}.
  *
- * <p>Bounded in bytes, in two generations: what is written goes to the young one; when that has
- * half of the bytes, it takes the place of the old one, which is forgotten.
+ * <p>Rows stand in a ring of large arrays, found by a table of numbers: as objects, each collection
+ * of the heap would copy all that were written since the last. A row is overwritten where it stands
+ * if the new one fits. Bound: bytes; policy: the oldest array is used again, and so is the oldest
+ * of the slots that a key may have. Keys with equal hashes therefore only push each other out.
  */
 final class LatestVersions {
-  private static final long MAX_BYTES = 32L * 1024 * 1024;
+  private static final int CHUNKS = 64;
+  private static final int CHUNK_BYTES = 256 * 1024;
+  private static final int BYTES_PER_SLOT = 128;
 
-  /** The objects of one version, without its bytes. */
-  private static final int OBJECTS_BYTES = 200;
+  /** Slots, side by side, of which a key has one. */
+  private static final int WAYS = 8;
 
-  /** Larger ones would push out many others, and reading them costs little beside writing them. */
-  private static final int SHARE_MIN = 64;
+  // A record: room for the row, the row's length, the key's length, the key, the row.
+  private static final int ROW_LENGTH = 4;
+  private static final int KEY_LENGTH = 8;
+  private static final int KEY = 12;
 
-  /** Where a key's newest version is kept. Who has it in hand needs no search to replace that. */
-  static final class Place {
-    private final int generation;
-    private Version version;
+  private static final int NONE = -1;
 
-    private Place(int generation, Version version) {
-      this.generation = generation;
-      this.version = version;
-    }
+  private final int chunkBytes;
 
-    Version version() {
-      return version;
-    }
-  }
+  /** Empty until they are needed. */
+  private final byte[][] chunks = new byte[CHUNKS][0];
 
-  private final long generationBytes;
-  private Map<ByteString, Place> young = new HashMap<>();
-  private Map<ByteString, Place> old = new HashMap<>();
-  private int generation;
-  private long youngBytes;
+  private final int[] hashes;
+
+  /** Of each slot's record, in bytes since the ring's beginning; free if below {@link #oldest}. */
+  private final long[] positions;
+
+  private long oldest;
+  private long end;
 
   LatestVersions() {
-    this(MAX_BYTES);
+    this(CHUNK_BYTES);
   }
 
-  /** For tests. */
-  LatestVersions(long maxBytes) {
-    this.generationBytes = maxBytes / 2;
+  /** For tests; a power of two. */
+  LatestVersions(int chunkBytes) {
+    this.chunkBytes = chunkBytes;
+    this.hashes = new int[CHUNKS * chunkBytes / BYTES_PER_SLOT];
+    this.positions = new long[hashes.length];
+    Arrays.fill(positions, NONE);
   }
 
-  /** The newest version's place; null if it isn't known, or if there is none. */
-  @Nullable Place find(ByteString key) {
-    Place place = young.get(key);
-    return place != null ? place : old.get(key);
+  /** The newest version; null if it isn't known, or if there is none. */
+  @Nullable Version find(ByteString key) {
+    int slot = slotOf(key);
+    if (slot == NONE) {
+      return null;
+    }
+    byte[] chunk = chunks[chunkOf(positions[slot])];
+    int at = offsetOf(positions[slot]);
+    int row = at + KEY + key.size();
+    return Version.fromCur(
+        Arrays.copyOfRange(chunk, row, row + BigEndian.getInt(chunk, at + ROW_LENGTH)));
   }
 
   /** Takes over what an entry has changed, once that is written. */
   void written(Map<ByteString, KeyChain> changed) {
-    changed.forEach((key, chain) -> written(key, chain.newest(), chain.place()));
+    changed.forEach((key, chain) -> written(key, chain.newest()));
   }
 
-  private void written(ByteString key, @Nullable Version newest, @Nullable Place place) {
-    if (newest == null || bytes(key, newest) > generationBytes / SHARE_MIN) {
-      forget(key);
+  private void written(ByteString key, @Nullable Version newest) {
+    int slot = slotOf(key);
+    if (slot != NONE) {
+      if (newest != null && overwrite(positions[slot], key, newest)) {
+        return;
+      }
+      positions[slot] = NONE;
+    }
+    if (newest == null || KEY + key.size() + newest.curRowBytes() > chunkBytes) {
       return;
     }
-    youngBytes += bytes(key, newest);
-    if (place != null && place.generation == generation) {
-      youngBytes -= bytes(key, place.version);
-      place.version = newest;
-    } else {
-      Place replaced = young.put(key, new Place(generation, newest));
-      youngBytes -= replaced == null ? 0 : bytes(key, replaced.version);
-    }
-    if (youngBytes > generationBytes) {
-      old = young;
-      young = new HashMap<>();
-      youngBytes = 0;
-      generation++;
-    }
+    slot = oldestSlot(key);
+    hashes[slot] = key.hashCode();
+    positions[slot] = append(key, newest.curRowBytes());
+    overwrite(positions[slot], key, newest);
   }
 
-  private void forget(ByteString key) {
-    Place removed = young.remove(key);
-    if (removed != null) {
-      youngBytes -= bytes(key, removed.version);
+  /** False if the record has no room for it. */
+  private boolean overwrite(long position, ByteString key, Version version) {
+    byte[] chunk = chunks[chunkOf(position)];
+    int at = offsetOf(position);
+    if (version.curRowBytes() > BigEndian.getInt(chunk, at)) {
+      return false;
     }
-    old.remove(key);
+    BigEndian.putInt(chunk, at + ROW_LENGTH, version.curRowBytes());
+    version.toCur(chunk, at + KEY + key.size());
+    return true;
   }
 
-  private static long bytes(ByteString key, Version version) {
-    return OBJECTS_BYTES + key.size() + version.value().size();
+  /** Makes a record without its row, and returns its position. */
+  private long append(ByteString key, int room) {
+    int bytes = KEY + key.size() + room;
+    if (offsetOf(end) + bytes > chunkBytes) {
+      end += chunkBytes - offsetOf(end);
+    }
+    long position = end;
+    int at = offsetOf(position);
+    oldest = Math.max(0, position - at - (CHUNKS - 1L) * chunkBytes);
+    if (chunks[chunkOf(position)].length == 0) {
+      chunks[chunkOf(position)] = new byte[chunkBytes];
+    }
+    byte[] chunk = chunks[chunkOf(position)];
+    BigEndian.putInt(chunk, at, room);
+    BigEndian.putInt(chunk, at + KEY_LENGTH, key.size());
+    key.copyTo(chunk, at + KEY);
+    end += bytes;
+    return position;
+  }
+
+  private int slotOf(ByteString key) {
+    int hash = key.hashCode();
+    int first = firstSlot(hash);
+    for (int slot = first; slot < first + WAYS; slot++) {
+      if (hashes[slot] == hash && positions[slot] >= oldest && isOf(positions[slot], key)) {
+        return slot;
+      }
+    }
+    return NONE;
+  }
+
+  private boolean isOf(long position, ByteString key) {
+    byte[] chunk = chunks[chunkOf(position)];
+    int at = offsetOf(position);
+    int length = BigEndian.getInt(chunk, at + KEY_LENGTH);
+    return key.equals(UnsafeByteOperations.unsafeWrap(chunk, at + KEY, length));
+  }
+
+  private int oldestSlot(ByteString key) {
+    int first = firstSlot(key.hashCode());
+    int found = first;
+    for (int slot = first + 1; slot < first + WAYS; slot++) {
+      found = positions[slot] < positions[found] ? slot : found;
+    }
+    return found;
+  }
+
+  /** By Fibonacci hashing: keys that count up have hashes that do. */
+  private int firstSlot(int hash) {
+    return (int) ((hash * 0x9E3779B97F4A7C15L) >>> 40) & (hashes.length - WAYS);
+  }
+
+  private int chunkOf(long position) {
+    return (int) (position / chunkBytes % CHUNKS);
+  }
+
+  private int offsetOf(long position) {
+    return (int) position & (chunkBytes - 1);
   }
 }

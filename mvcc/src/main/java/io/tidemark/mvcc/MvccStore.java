@@ -268,7 +268,7 @@ public final class MvccStore implements AutoCloseable {
       }
       closed = true;
     }
-    engine.hurry();
+    engine.unpace();
     sweeper.close();
     runs.close();
     flushes.close();
@@ -310,7 +310,9 @@ public final class MvccStore implements AutoCloseable {
     long bytes = rows.write(next);
     state = next;
     flushes.written(bytes, commands);
-    runs.advanced(next.revision());
+    if (rows.hasTurnover()) {
+      runs.advanced(next.revision());
+    }
   }
 
   private void checkNext(long index) {

@@ -106,6 +106,12 @@ final class RawBatch {
     size += bytes.size();
   }
 
+  void appendCur(Version version) {
+    reserve(version.curRowBytes());
+    version.toCur(buffer, size);
+    size += version.curRowBytes();
+  }
+
   boolean isEmpty() {
     return count == 0;
   }

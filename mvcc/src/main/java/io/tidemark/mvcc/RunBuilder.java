@@ -9,7 +9,7 @@ import java.util.function.Supplier;
  * is used only when its mark is written, with it or after it, so that an interrupted one is simply
  * built again. Counts are right whatever is built; without runs they read more rows.
  *
- * <p>Owner of the marks and of thread {@code tidemark-<member>-count}. It only writes rows that
+ * <p>Owner of the marks and of thread {@code tidemark-count-<member>}. It only writes rows that
  * nobody else writes, so it needs no coordination with the apply thread.
  */
 final class RunBuilder implements AutoCloseable {
@@ -47,7 +47,7 @@ final class RunBuilder implements AutoCloseable {
     this.states = states;
     this.faults = faults;
     this.marks = RunMarks.decode(shape, engine.get(Family.META, RunMarks.key()));
-    this.thread = new Thread(this::run, "tidemark-" + member + "-count");
+    this.thread = new Thread(this::run, "tidemark-count-" + member);
     this.thread.setDaemon(true);
   }
 
@@ -55,7 +55,10 @@ final class RunBuilder implements AutoCloseable {
     thread.start();
   }
 
-  /** The newest revision is now {@code newest}. Thread: apply; never blocks. */
+  /**
+   * Keys came or went by revision {@code newest}; overwrites leave nothing to add up. Thread:
+   * apply; never blocks.
+   */
   void advanced(long newest) {
     synchronized (lock) {
       revision = newest;

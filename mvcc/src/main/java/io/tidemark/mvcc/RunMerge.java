@@ -127,9 +127,10 @@ final class RunMerge {
     return more;
   }
 
+  /** Through the cache: each scan begins with the same block of every new file. */
   private Scan rows(int of, long from, long end) {
     return engine.scan(
-        Family.COUNT, null, CountLayout.runKey(of, from), CountLayout.runKey(of, end), false);
+        Family.COUNT, null, CountLayout.runKey(of, from), CountLayout.runKey(of, end), true);
   }
 
   /** The keys of one run. */

@@ -63,6 +63,16 @@ record Version(
         false);
   }
 
+  /** Writes the {@link #curRowBytes} of its row in {@code cur}. */
+  void toCur(byte[] into, int at) {
+    BigEndian.putLong(into, at, mod);
+    BigEndian.putInt(into, at + 8, sub);
+    BigEndian.putLong(into, at + 12, create);
+    BigEndian.putLong(into, at + 20, version);
+    BigEndian.putLong(into, at + 28, lease);
+    value.copyTo(into, at + CUR_HEADER_BYTES);
+  }
+
   static Version fromHist(long main, byte[] row) {
     return new Version(
         main,

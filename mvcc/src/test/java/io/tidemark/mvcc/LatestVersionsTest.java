@@ -4,16 +4,19 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 
 import com.google.protobuf.ByteString;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
-import java.util.Objects;
+import java.util.Random;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
 class LatestVersionsTest {
   private static final ByteString KEY = ByteString.copyFromUtf8("k");
 
-  /** Room for some 80 small versions in each generation. */
-  private final LatestVersions latest = new LatestVersions(32 * 1024);
+  /** Room for some 250 small versions. */
+  private final LatestVersions latest = new LatestVersions(256);
 
   @Test
   void knowsTheNewestOfWhatWasWritten() {
@@ -25,7 +28,7 @@ class LatestVersionsTest {
   }
 
   @Test
-  void forgetsADeletedKeyInBothGenerations() {
+  void forgetsADeletedKey() {
     write(KEY, 2, 1);
     writeOthers(100);
     delete(KEY, 1000);
@@ -45,7 +48,7 @@ class LatestVersionsTest {
     Version written = write(KEY, 2, 1);
     writeOthers(100);
     assertEquals(written, newest());
-    writeOthers(100);
+    writeOthers(400);
     assertNull(newest());
   }
 
@@ -59,31 +62,36 @@ class LatestVersionsTest {
     assertEquals(written, newest());
   }
 
-  /** A place that was found before the generations changed is no longer where to write. */
+  /** Whatever wraps, grows, shrinks or collides: it knows the newest version or none. */
   @Test
-  void keepsWhatIsWrittenByWhoFoundItBefore() {
-    write(KEY, 2, 1);
-    KeyChain chain = chain();
-    Version third = version(3, 1);
-    chain.add(third);
-    latest.written(Map.of(KEY, chain));
-    assertEquals(third, newest());
-    chain = chain();
-    writeOthers(100);
-    Version fourth = version(1000, 1);
-    chain.add(fourth);
-    latest.written(Map.of(KEY, chain));
-    writeOthers(50);
-    assertEquals(fourth, newest());
-  }
-
-  private KeyChain chain() {
-    return new KeyChain(Objects.requireNonNull(latest.find(KEY)));
+  void neverKnowsAnOlderVersion() {
+    Random random = new Random(1);
+    List<ByteString> keys = new ArrayList<>();
+    for (int i = 0; i < 200; i++) {
+      keys.add(ByteString.copyFromUtf8("key" + i));
+      // All of one length have the same hash.
+      keys.add(
+          ByteString.copyFromUtf8(Integer.toBinaryString(i).replace("0", "Aa").replace("1", "BB")));
+    }
+    Map<ByteString, Version> model = new HashMap<>();
+    for (long revision = 2; revision < 100_000; revision++) {
+      ByteString key = keys.get(random.nextInt(keys.size()));
+      Version known = latest.find(key);
+      if (known != null) {
+        assertEquals(model.get(key), known);
+      }
+      if (random.nextInt(10) == 0) {
+        delete(key, revision);
+        model.remove(key);
+      } else {
+        model.put(key, write(key, revision, random.nextInt(1 << random.nextInt(8))));
+      }
+      assertEquals(model.get(key), latest.find(key));
+    }
   }
 
   private @Nullable Version newest() {
-    LatestVersions.Place place = latest.find(KEY);
-    return place == null ? null : place.version();
+    return latest.find(KEY);
   }
 
   private void writeOthers(int count) {
@@ -99,7 +107,9 @@ class LatestVersionsTest {
   }
 
   private static Version version(long revision, int valueBytes) {
-    ByteString value = ByteString.copyFrom(new byte[valueBytes]);
+    byte[] bytes = new byte[valueBytes];
+    new Random(revision).nextBytes(bytes);
+    ByteString value = ByteString.copyFrom(bytes);
     return new Version(revision, 0, revision, 1, 0, value, false);
   }
 
@@ -108,7 +118,7 @@ class LatestVersionsTest {
   }
 
   private void written(ByteString key, Version version) {
-    KeyChain chain = new KeyChain((Version) null);
+    KeyChain chain = new KeyChain(null);
     chain.add(version);
     latest.written(Map.of(key, chain));
   }
