@@ -248,9 +248,7 @@ final class MemberCore implements ApplyListener, LogEvents {
     } else if (!membership.known()) {
       membership.read(); // the first entry since the start
     }
-    if (!proposer.sendsSoon()) { // else that entry tells the followers of this commit
-      node.kick(index);
-    }
+
     checkpoints.onApplied(bytes.size());
   }
 
@@ -279,7 +277,6 @@ final class MemberCore implements ApplyListener, LogEvents {
       membership.read(); // the first position brings the founders
     }
     appliedIndex.advance(index);
-    node.kick(index);
   }
 
   /** Thread: apply. */

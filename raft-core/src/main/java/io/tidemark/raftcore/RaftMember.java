@@ -34,6 +34,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 
@@ -101,6 +102,11 @@ public final class RaftMember implements AutoCloseable {
    */
   public CompletableFuture<ProposalResult> propose(Command command) {
     return core.proposer.propose(command.encoded());
+  }
+
+  /** As above; if the command is applied, the future completes on the thread of {@code caller}. */
+  public CompletableFuture<ProposalResult> propose(Command command, Executor caller) {
+    return core.proposer.propose(command.encoded(), caller);
   }
 
   /**

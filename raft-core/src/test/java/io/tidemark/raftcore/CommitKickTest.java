@@ -19,7 +19,7 @@ class CommitKickTest {
   @TempDir Path directory;
 
   @Test
-  void aPutCostsEachFollowerAHeartbeatOrTwo() throws Exception {
+  void aPutCostsEachFollowerOneNoticeAtMost() throws Exception {
     RaftLimits limits = RaftLimits.defaults(1 << 20);
     try (TestCluster cluster =
         new TestCluster(directory, 3, 1 << 20, limits, ELECTION).startAll()) {
@@ -36,14 +36,12 @@ class CommitKickTest {
       assertTrue(told < PUTS * ELECTION.toMillis() / 16, "took " + told + " ms");
 
       // One follower is always a little late.
-      long before = heartbeats(cluster, leader);
-      began = System.nanoTime();
       for (int n = 0; n < 10 * PUTS; n++) {
         cluster.putNow(leader, "k", "w" + n);
       }
-      long heartbeats = heartbeats(cluster, leader) - before;
-      long byThemselves = 2 * (1 + millisSince(began) / (ELECTION.toMillis() / 4));
-      assertTrue(heartbeats <= 4 * 10 * PUTS + byThemselves, heartbeats + " heartbeats");
+      long notices = notices(cluster, leader);
+      long entries = 1 + cluster.member(leader).status().appliedIndex();
+      assertTrue(notices >= PUTS && notices <= 2 * entries, notices + " for " + entries);
     }
   }
 
@@ -52,7 +50,7 @@ class CommitKickTest {
   }
 
   /** To both followers. */
-  private static long heartbeats(TestCluster cluster, int leader) {
+  private static long notices(TestCluster cluster, int leader) {
     long all = 0;
     for (int i = 0; i < 3; i++) {
       if (i != leader) {
@@ -61,7 +59,7 @@ class CommitKickTest {
                 leader,
                 "ratis.log_appender."
                     + Long.toHexString(cluster.member(i).status().memberId())
-                    + "_success_reply_count_heartbeat");
+                    + "_commit_notices");
       }
     }
     return all;

@@ -23,8 +23,8 @@ import org.junit.jupiter.api.io.TempDir;
 final class WakeUpsTest {
   private static final int WRITES = 400;
 
-  /** 47 to 59 when this was written, the more the busier the machine; 73 with Ratis as it comes. */
-  private static final long MOST = 100;
+  /** About 30, the more the busier the machine; 73 with Ratis as it comes. */
+  private static final long MOST = 60;
 
   @TempDir Path directory;
 

@@ -1,10 +1,14 @@
 package io.tidemark.raftcore.metrics;
 
+import com.codahale.metrics.Clock;
 import com.codahale.metrics.Counter;
 import com.codahale.metrics.Gauge;
+import com.codahale.metrics.Histogram;
+import com.codahale.metrics.Meter;
 import com.codahale.metrics.MetricRegistry;
 import com.codahale.metrics.SlidingWindowReservoir;
 import com.codahale.metrics.Timer;
+import io.grpc.Context;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -41,10 +45,20 @@ final class PrefixedRegistry implements RatisMetricRegistry {
    */
   private static final int SAMPLES = 1024;
 
+  /** Prometheus works rates out of counts. */
+  private static final Meter NO_RATES =
+      new Meter() {
+        @Override
+        public void mark(long n) {}
+      };
+
   private final MetricRegistryInfo info;
   private final MetricRegistry registry;
   private final String prefix;
   private final Set<String> names = ConcurrentHashMap.newKeySet();
+
+  /** Ratis asks for some with each entry. */
+  private final Map<String, Timekeeper> timers = new ConcurrentHashMap<>();
 
   PrefixedRegistry(MetricRegistryInfo info, MetricRegistry registry) {
     this.info = info;
@@ -54,8 +68,19 @@ final class PrefixedRegistry implements RatisMetricRegistry {
 
   @Override
   public Timekeeper timer(String name) {
+    return timers.computeIfAbsent(name, this::newTimer);
+  }
+
+  private Timekeeper newTimer(String name) {
     String full = own(name);
-    Timer timer = registry.timer(full, () -> new Timer(new SlidingWindowReservoir(SAMPLES)));
+    Timer timer =
+        registry.timer(
+            full,
+            () ->
+                new Timer(
+                    NO_RATES,
+                    new Histogram(new SlidingWindowReservoir(SAMPLES)),
+                    Clock.defaultClock()));
     String histogram = histogram(full);
     return histogram == null
         ? () -> timer.time()::stop
@@ -127,6 +152,7 @@ final class PrefixedRegistry implements RatisMetricRegistry {
   public boolean remove(String name) {
     String full = MetricRegistry.name(prefix, name);
     names.remove(full);
+    timers.remove(name);
     return registry.remove(full);
   }
 
@@ -147,6 +173,7 @@ final class PrefixedRegistry implements RatisMetricRegistry {
   void removeAll() {
     names.forEach(registry::remove);
     names.clear();
+    timers.clear();
   }
 
   private String own(String name) {

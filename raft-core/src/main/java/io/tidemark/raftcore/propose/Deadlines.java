@@ -6,6 +6,7 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
+import java.util.concurrent.Executor;
 
 /**
  * When each command has to have an answer. All wait equally long, so the order of arrival is the
@@ -25,8 +26,8 @@ final class Deadlines {
   }
 
   /** Takes a command in, whose time runs from now. */
-  Pending begin(ByteString encoded) {
-    Pending pending = new Pending(encoded, System.nanoTime() + timeoutNanos);
+  Pending begin(ByteString encoded, Executor caller) {
+    Pending pending = new Pending(encoded, System.nanoTime() + timeoutNanos, caller);
     waiting.add(pending);
     return pending;
   }

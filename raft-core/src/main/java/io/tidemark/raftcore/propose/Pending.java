@@ -2,6 +2,7 @@ package io.tidemark.raftcore.propose;
 
 import com.google.protobuf.ByteString;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
 /** One command on its way. All fields but the future are guarded by the proposer's lock. */
@@ -10,13 +11,17 @@ final class Pending {
   final long deadlineNanos;
   final int size;
 
+  /** Where the future completes when the command was applied. */
+  final Executor caller;
+
   /** Dropped once the command stands in an entry. */
   ByteString encoded;
 
   @Nullable Batch batch;
   boolean settled;
 
-  Pending(ByteString encoded, long deadlineNanos) {
+  Pending(ByteString encoded, long deadlineNanos, Executor caller) {
+    this.caller = caller;
     this.encoded = encoded;
     this.size = encoded.size();
     this.deadlineNanos = deadlineNanos;

@@ -123,6 +123,11 @@ public final class Proposer {
 
   /** Takes a command. The future never completes exceptionally. */
   public CompletableFuture<ProposalResult> propose(ByteString encoded) {
+    return propose(encoded, completions);
+  }
+
+  /** As above; if the command is applied, the future completes on the thread of {@code caller}. */
+  public CompletableFuture<ProposalResult> propose(ByteString encoded, Executor caller) {
     lock.lock();
     try {
       if (closed) {
@@ -134,20 +139,10 @@ public final class Proposer {
       if (backlog.bytes() + encoded.size() > limits.queueBytes()) {
         return refused(EtcdError.TOO_MANY_REQUESTS);
       }
-      Pending pending = deadlines.begin(encoded);
+      Pending pending = deadlines.begin(encoded, caller);
       backlog.add(pending);
       wake();
       return pending.future;
-    } finally {
-      lock.unlock();
-    }
-  }
-
-  /** Whether another entry is about to go. */
-  public boolean sendsSoon() {
-    lock.lock();
-    try {
-      return pipeline.untilNext(nextSequence) != Pipeline.LATER;
     } finally {
       lock.unlock();
     }

@@ -3,8 +3,11 @@ package io.tidemark.raftcore.propose;
 import io.tidemark.api.errors.EtcdError;
 import io.tidemark.raftcore.metrics.WriteMetrics;
 import io.tidemark.statemachine.Outcome;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.Executor;
+import java.util.concurrent.RejectedExecutionException;
 
 /** Completes the callers of entries that were applied, in apply order. Thread-safe. */
 final class Settlement {
@@ -22,20 +25,33 @@ final class Settlement {
    * @param outcomes one a command; without them, what became of the commands is unknown
    */
   void settle(Batch batch, List<Outcome> outcomes, WriteTimes times) {
-    List<Pending> commands = batch.commands;
+
     metrics.committed(times.applyNanos() - times.sentNanos());
-    completions.execute(
-        () -> {
-          for (int i = 0; i < commands.size(); i++) {
-            commands
-                .get(i)
-                .future
-                .complete(
-                    outcomes.size() == commands.size()
-                        ? new ProposalResult.Applied(outcomes.get(i), times)
-                        : new ProposalResult.Unknown(EtcdError.TIMEOUT));
-          }
-          metrics.replied(System.nanoTime() - times.appliedNanos());
-        });
+    Set<Executor> callers = new HashSet<>();
+    for (Pending pending : batch.commands) {
+      if (callers.add(pending.caller)) {
+        Runnable telling = () -> tell(pending.caller, batch.commands, outcomes, times);
+        try {
+          pending.caller.execute(telling);
+        } catch (RejectedExecutionException stopped) {
+          completions.execute(telling);
+        }
+      }
+    }
+  }
+
+  /** All callers of one thread in one go: their answers leave by one write to the network. */
+  private void tell(
+      Executor caller, List<Pending> commands, List<Outcome> outcomes, WriteTimes times) {
+    for (int i = 0; i < commands.size(); i++) {
+      Pending pending = commands.get(i);
+      if (pending.caller.equals(caller)) {
+        pending.future.complete(
+            outcomes.size() == commands.size()
+                ? new ProposalResult.Applied(outcomes.get(i), times)
+                : new ProposalResult.Unknown(EtcdError.TIMEOUT));
+      }
+    }
+    metrics.replied(System.nanoTime() - times.appliedNanos());
   }
 }

@@ -1,8 +1,5 @@
 package io.tidemark.raftcore.ratis;
 
-import java.lang.invoke.MethodHandle;
-import java.lang.invoke.MethodHandles;
-import java.lang.invoke.MethodType;
 import org.apache.ratis.proto.RaftProtos.RaftPeerRole;
 import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.server.RaftServer;
@@ -20,24 +17,13 @@ import org.apache.ratis.server.raftlog.RaftLog;
  * to all of them. Thread-safe.
  */
 final class CaughtUp {
-  private static final MethodHandle CATCH_UP = catchUp();
+  private static final Unexported CATCH_UP =
+      Unexported.method("server.impl.FollowerInfoImpl", "catchUp");
 
   private final RaftServer.Division division;
 
   CaughtUp(RaftServer.Division division) {
     this.division = division;
-  }
-
-  /** Ratis has no way in for this; the version is pinned. */
-  private static MethodHandle catchUp() {
-    try {
-      Class<?> follower = Class.forName("org.apache.ratis.server.impl.FollowerInfoImpl");
-      return MethodHandles.privateLookupIn(follower, MethodHandles.lookup())
-          .findVirtual(follower, "catchUp", MethodType.methodType(void.class))
-          .asType(MethodType.methodType(void.class, FollowerInfo.class));
-    } catch (ReflectiveOperationException e) {
-      throw new IllegalStateException("not the Ratis that this was built for", e);
-    }
   }
 
   /** Whether a member has a vote, in the newest configuration or the one it replaces. */
@@ -64,13 +50,7 @@ final class CaughtUp {
         || !isMember(follower)) {
       return;
     }
-    try {
-      CATCH_UP.invokeExact(follower);
-    } catch (RuntimeException | Error e) {
-      throw e;
-    } catch (Throwable e) {
-      throw new IllegalStateException(e);
-    }
+    CATCH_UP.call(follower);
   }
 
   private boolean isMember(FollowerInfo follower) {

@@ -1,8 +1,5 @@
 package io.tidemark.raftcore.ratis;
 
-import java.lang.invoke.MethodHandle;
-import java.lang.invoke.MethodHandles;
-import java.lang.invoke.MethodType;
 import org.apache.ratis.server.RaftServer;
 
 /**
@@ -12,33 +9,16 @@ import org.apache.ratis.server.RaftServer;
  * may be for ever.
  */
 final class FailedTransfer {
-  private static final MethodHandle ELECTED = elected();
+  private static final Unexported ELECTED =
+      Unexported.method("server.impl.RaftServerImpl", "onGroupLeaderElected");
 
   private FailedTransfer() {}
-
-  /** Ratis has no way in for this; the version is pinned. */
-  private static MethodHandle elected() {
-    try {
-      Class<?> division = Class.forName("org.apache.ratis.server.impl.RaftServerImpl");
-      return MethodHandles.privateLookupIn(division, MethodHandles.lookup())
-          .findVirtual(division, "onGroupLeaderElected", MethodType.methodType(void.class))
-          .asType(MethodType.methodType(void.class, RaftServer.Division.class));
-    } catch (ReflectiveOperationException e) {
-      throw new IllegalStateException("not the Ratis that this was built for", e);
-    }
-  }
 
   /**
    * Has Ratis forget it. That is all that Ratis does when it hears of an election. Does nothing if
    * no transfer is pending; should another one be, nobody waits for it any longer.
    */
   static void forget(RaftServer.Division division) {
-    try {
-      ELECTED.invokeExact(division);
-    } catch (RuntimeException | Error e) {
-      throw e;
-    } catch (Throwable e) {
-      throw new IllegalStateException(e);
-    }
+    ELECTED.call(division);
   }
 }

@@ -56,6 +56,7 @@ public final class LeaderCommit {
             .max()
             .orElse(leadership.committed());
     long elapsed = role.getFollowerInfo().getLeaderInfo().getLastRpcElapsedTimeMs();
-    return new Heard(commit, now - Duration.ofMillis(elapsed).toNanos());
+    return new Heard(
+        Math.max(commit, leadership.committed()), now - Duration.ofMillis(elapsed).toNanos());
   }
 }

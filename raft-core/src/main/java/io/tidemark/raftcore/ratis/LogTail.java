@@ -43,6 +43,8 @@ final class LogTail {
       Path file = segment.getPath();
       if (LogRemains.isOpen(file)) {
         cut(file, LogRemains.firstIndex(file), applied);
+        // Also what a killed process wrote last: all that is found will be confirmed to a leader.
+        DurableFile.syncContent(file);
       }
     }
   }
@@ -62,7 +64,6 @@ final class LogTail {
     try (FileChannel file = FileChannel.open(segment, StandardOpenOption.WRITE)) {
       file.truncate(bad.from());
     }
-    DurableFile.syncContent(segment);
   }
 
   private static boolean isIncomplete(byte[] bytes, SegmentScan.Frame bad) {

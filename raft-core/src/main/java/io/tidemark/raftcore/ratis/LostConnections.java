@@ -1,6 +1,5 @@
 package io.tidemark.raftcore.ratis;
 
-import java.lang.reflect.Field;
 import java.util.concurrent.TimeUnit;
 import org.apache.ratis.thirdparty.io.grpc.ManagedChannelBuilder;
 import org.apache.ratis.thirdparty.io.grpc.netty.NettyChannelBuilder;
@@ -33,17 +32,7 @@ final class LostConnections {
 
   /** Ratis builds its channels itself, and gRPC has no way in for this; the version is pinned. */
   private static NettyChannelBuilder netty(ManagedChannelBuilder<?> builder) {
-    try {
-      Object transports = read(builder, "clientTransportFactoryBuilder");
-      return (NettyChannelBuilder) read(transports, "this$0");
-    } catch (ReflectiveOperationException e) {
-      throw new IllegalStateException("not the gRPC that this was built for", e);
-    }
-  }
-
-  private static Object read(Object target, String name) throws ReflectiveOperationException {
-    Field field = target.getClass().getDeclaredField(name);
-    field.setAccessible(true);
-    return field.get(target);
+    Object transports = Unexported.read(builder, "clientTransportFactoryBuilder");
+    return (NettyChannelBuilder) Unexported.read(transports, "this$0");
   }
 }

@@ -7,11 +7,13 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.util.EnumSet;
 import java.util.List;
+import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongPredicate;
 import org.apache.ratis.grpc.server.GrpcServices;
+import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.thirdparty.io.grpc.ServerServiceDefinition;
 import org.apache.ratis.thirdparty.io.grpc.netty.NettyServerBuilder;
 import org.apache.ratis.thirdparty.io.netty.channel.EventLoopGroup;
@@ -26,7 +28,6 @@ import org.apache.ratis.util.NettyUtils;
  * their own; those builders are swapped here for an empty server on a free loopback port.
  */
 final class PeerPort implements GrpcServices.Customizer, AutoCloseable {
-  private static final int WORKERS = 2;
 
   /** Beside the first one, which is Ratis's own setting. */
   private final List<HostPort> furtherAddresses;
@@ -36,6 +37,8 @@ final class PeerPort implements GrpcServices.Customizer, AutoCloseable {
   private final RemovedSenders removed;
   private final VainCandidates vain;
   private final ArrivingSnapshot arriving;
+  private final CommitNotices notices = new CommitNotices();
+  private final Confirmations confirmations = new Confirmations();
   private final EventLoopGroup bosses;
   private final EventLoopGroup workers;
   private final ExecutorService pool;
@@ -56,13 +59,24 @@ final class PeerPort implements GrpcServices.Customizer, AutoCloseable {
     this.vain = new VainCandidates(settings.electionTimeout());
     this.arriving = arriving;
     this.bosses = NettyUtils.newEventLoopGroup("tidemark-" + id + "-peer-accept", 1, true);
-    this.workers = NettyUtils.newEventLoopGroup("tidemark-" + id + "-peer-io", WORKERS, true);
+    this.workers = NettyUtils.newEventLoopGroup("tidemark-" + id + "-peer-io", 1, true);
     this.pool = PromptCalls.pool("tidemark-" + id + "-peer");
   }
 
   /** Adds our calls; set before the server is built. */
   void serve(ServerServiceDefinition... definitions) {
     this.services = List.of(definitions);
+  }
+
+  /** The one thread that reads and writes all calls that come. */
+  Executor loop() {
+    return workers;
+  }
+
+  /** The division whose calls these are has started. */
+  void started(RaftServer.Division division) {
+    confirmations.attach(division.getRaftLog());
+    notices.attach(division);
   }
 
   /** Tells from now on whether this member follows a leader. */
@@ -90,6 +104,8 @@ final class PeerPort implements GrpcServices.Customizer, AutoCloseable {
     return looped(
         transport
             .secure(builder)
+            .intercept(confirmations)
+            .intercept(notices)
             .intercept(arriving)
             .intercept(vain)
             .intercept(removed)

@@ -1,57 +1,230 @@
 package io.tidemark.raftcore.ratis;
 
 import io.tidemark.raftcore.snapshot.Deliveries;
+import java.io.IOException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicLong;
 import org.apache.ratis.grpc.server.GrpcLogAppender;
+import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.leader.FollowerInfo;
 import org.apache.ratis.server.leader.LeaderState;
 import org.apache.ratis.statemachine.SnapshotInfo;
-import org.apache.ratis.util.AwaitForSignal;
 import org.apache.ratis.util.Timestamp;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
- * Ratis's log appender, woken when there is something to send, and only then, and sending it once.
+ * Sends the log to one follower, in Ratis's messages and over Ratis's channels (ADR 11).
  *
- * <p>Ratis signals all appenders at every reply and at every change of anybody's commit, seven
- * times or more for one entry, and each may lose the one signal that matters.
+ * <p>While the follower keeps up, the thread that has appended or committed an entry sends it, or
+ * word of it: waking another one costs more than that. The appender's own thread does what may take
+ * long or waits for its time: connecting, heartbeats, older entries, and snapshots, which are all
+ * that is left to the superclass.
  */
 final class PromptAppender extends GrpcLogAppender {
+  private static final Logger LOGGER = LoggerFactory.getLogger(PromptAppender.class);
+  private static final Unexported SEND_SNAPSHOT =
+      Unexported.method("grpc.server.GrpcLogAppender", "installSnapshot", SnapshotInfo.class);
+
+  private static final int NEWEST_ENTRIES = 8;
+
   private final LastingSignal signal;
+  private final LeaderAppenders appenders;
+  private final CaughtUp caughtUp;
   private final Deliveries deliveries;
+  private final Backoff backoff = new Backoff();
+  private final AtomicLong callIds = new AtomicLong();
+
+  /** Replaced by the own thread only, once it has ended. */
+  private volatile @Nullable AppendLine line;
+
+  /** What another thread met while it sent. The own one ends of it, and Ratis makes a successor. */
+  private volatile @Nullable Throwable failure;
+
+  /** Own thread. */
+  private long probeAtNanos;
 
   PromptAppender(
       RaftServer.Division division,
       LeaderState leader,
       FollowerInfo follower,
+      LeaderAppenders appenders,
+      CaughtUp caughtUp,
       Deliveries deliveries) {
     super(division, leader, follower);
     this.signal = new LastingSignal(follower.getName());
+    this.appenders = appenders;
+    this.caughtUp = caughtUp;
     this.deliveries = deliveries;
   }
 
   @Override
-  public AwaitForSignal getEventAwaitForSignal() {
-    return signal;
+  public void run() throws IOException {
+    AppendRequests requests = new AppendRequests(this, caughtUp);
+    AppendMetrics metrics = AppendMetrics.of(this, appenders.traffic());
+    AppendLine current = new AppendLine(this, requests, metrics);
+    try {
+      while (isRunning()) {
+        if (failure != null) {
+          throw new IOException("sending failed", failure);
+        }
+        if (!current.isOpen() && backoff.leftNanos() == 0) {
+          current = new AppendLine(this, requests, metrics);
+          connect(current);
+        }
+        signal.await(current.isOpen() ? turn(current) : backoff.leftNanos(), TimeUnit.NANOSECONDS);
+      }
+    } catch (InterruptedException stopped) {
+      Thread.currentThread().interrupt();
+    } finally {
+      current.close();
+    }
   }
 
+  private void connect(AppendLine fresh) throws IOException {
+    Object client = getServerRpc().getProxies().getProxy(getFollowerId());
+    VoterLines.CONNECT_NOW.call(client);
+    fresh.open(client);
+    line = fresh;
+    probeAtNanos = System.nanoTime();
+  }
+
+  /** Does what is due; returns for how many nanoseconds nothing else is. */
+  private long turn(AppendLine open) throws IOException {
+    if (open.isStuck()) {
+      open.onError(new TimeoutException("entries stay without an answer"));
+    }
+    if (System.nanoTime() - probeAtNanos >= 0) {
+      long interval = TimeUnit.MILLISECONDS.toNanos(getServer().properties().minRpcTimeoutMs()) / 2;
+      probeAtNanos = System.nanoTime() + interval;
+      open.probe();
+    }
+    long pause = backoff.leftNanos();
+    if (pause == 0 && open.hasRoom() && catchUp(open)) {
+      return 0;
+    }
+    long untilProbe = probeAtNanos - System.nanoTime();
+    return pause == 0 ? untilProbe : Math.min(pause, untilProbe);
+  }
+
+  /** Sends a snapshot or a request with entries, if one is needed. Blocks. */
+  private boolean catchUp(AppendLine open) throws IOException {
+    SnapshotInfo snapshot = shouldInstallSnapshot();
+    if (snapshot == null) {
+      return hasAppendEntries() && open.sendEntries();
+    }
+    open.close();
+    SEND_SNAPSHOT.call(this, snapshot);
+    backoff.failed(); // or not: the next line finds out
+    return true;
+  }
+
+  /** The log has grown, more is committed, or there is room. Any thread. */
   @Override
   public void notifyLogAppender() {
-    if (shouldSendAppendEntries()) {
-      signal.signal();
+    AppendLine open = line;
+    if (open == null || !isRunning()) {
+      return;
+    }
+    try {
+      open.sendCommit();
+      while (hasAppendEntries() && open.hasRoom()) {
+        if (!keepsUp() || !open.sendEntries()) {
+          signal.signal();
+          return;
+        }
+      }
+    } catch (IOException | RuntimeException | Error e) {
+      fail(e);
     }
   }
 
   /**
-   * A follower that has the entries of a request already gets on with those that were sent after
-   * them. Ratis would send these again, which the follower has by then: it would get everything
-   * twice until it has caught up. If it does lack something, its next answer says so.
+   * Whether the follower lacks only the newest entries, not even applied here, which are in memory.
    */
+  private boolean keepsUp() {
+    return getFollower().getNextIndex() > getServer().getInfo().getLastAppliedIndex()
+        && getFollower().getNextIndex() + NEWEST_ENTRIES >= getRaftLog().getNextIndex()
+        && !getLeaderState().isFollowerBootstrapping(getFollower())
+        && backoff.leftNanos() == 0;
+  }
+
   @Override
-  protected long getNextIndexForInconsistency(long requestFirstIndex, long replyNextIndex) {
-    long next = super.getNextIndexForInconsistency(requestFirstIndex, replyNextIndex);
-    boolean hasThem = requestFirstIndex >= 0 && replyNextIndex > requestFirstIndex;
-    return hasThem ? Math.max(next, getFollower().getNextIndex()) : next;
+  public void triggerHeartbeat() {
+    AppendLine open = line;
+    try {
+      if (open != null) {
+        open.confirmLeadership();
+      }
+    } catch (RuntimeException | Error e) {
+      fail(e);
+    }
+  }
+
+  private void fail(Throwable cause) {
+    failure = cause;
+    signal.signal();
+  }
+
+  /** Thread: network, without a lock. */
+  void onReply(AppendEntriesReplyProto reply) {
+    FollowerInfo follower = getFollower();
+    follower.updateLastRpcResponseTime();
+    if (reply.getResult() == AppendEntriesReplyProto.AppendResult.SUCCESS) {
+      backoff.succeeded();
+      follower.updateCommitIndex(reply.getFollowerCommit());
+      if (follower.updateMatchIndex(reply.getMatchIndex())) {
+        PromptCommit.onMatch(getServer(), getLeaderState(), follower);
+      }
+    } else if (reply.getResult() == AppendEntriesReplyProto.AppendResult.NOT_LEADER
+        && onFollowerTerm(reply.getTerm())) {
+      return;
+    }
+    appenders.onReply(this, reply);
+    caughtUp.answered(getLeaderState(), follower);
+    notifyLogAppender();
+  }
+
+  /**
+   * The follower didn't take a request. Under the line's lock.
+   *
+   * @param firstIndex of that request's entries; -1 without any
+   */
+  void onRefusal(long firstIndex, AppendEntriesReplyProto reply) {
+    if (reply.getResult() == AppendEntriesReplyProto.AppendResult.INCONSISTENCY) {
+      getFollower().setNextIndex(getNextIndexForInconsistency(firstIndex, reply.getNextIndex()));
+    }
+    if (!reply.getIsHearbeat()) { // those come more often than the longest pause ends
+      backoff.failed();
+    }
+  }
+
+  /** The line has failed. Under its lock. */
+  void onLost(Throwable cause) {
+    if (backoff.failed() && isRunning()) {
+      LOGGER.warn("{}: no line to the follower, trying on: {}", this, cause.toString());
+    }
+    signal.signal();
+  }
+
+  /** See {@link EntriesUnderWay#patienceMillis}. */
+  long patienceMillis() {
+    AppendLine open = line;
+    return open == null ? 0 : open.patienceMillis();
+  }
+
+  /** The id for a request that is sent now. */
+  long takeCallId() {
+    return callIds.getAndIncrement();
+  }
+
+  @Override
+  public long getCallId() {
+    return callIds.get();
   }
 
   @Override

@@ -85,10 +85,9 @@ final class RatisKeys {
     long appender = appenderBytes(settings.maxRequestBytes());
     long everyMember = (CLUSTER_SIZE + 1) * (settings.limits().inFlightBytes() + appender);
     RaftServerConfigKeys.Log.Appender.setBufferByteLimit(p, size(appender));
-    RaftServerConfigKeys.Log.Appender.setWaitTimeMin(p, millis(0));
-    RaftServerConfigKeys.Log.Appender.setRetryPolicy(p, "10ms,20, 100ms,50, 500ms,100000");
+
     RaftServerConfigKeys.Write.setByteLimit(p, size(Math.max(64 * MIB, roundUp(everyMember))));
-    RaftServerConfigKeys.RetryCache.setExpiryTime(p, TimeDuration.valueOf(2, TimeUnit.SECONDS));
+    RaftServerConfigKeys.RetryCache.setExpiryTime(p, millis(100));
     RaftServerConfigKeys.Read.ReadAfterWriteConsistent.setWriteIndexCacheExpiryTime(
         p, TimeDuration.valueOf(2, TimeUnit.SECONDS));
     RaftServerConfigKeys.Read.setOption(p, RaftServerConfigKeys.Read.Option.DEFAULT);
@@ -114,8 +113,7 @@ final class RatisKeys {
     GrpcConfigKeys.Admin.setPort(p, peers.port() == 1 ? 3 : 1);
     GrpcConfigKeys.Client.setHost(p, "127.0.0.1");
     GrpcConfigKeys.Client.setPort(p, peers.port() == 2 ? 3 : 2);
-    // A window below a message's size makes the appender wait for the stream, and with it the
-    // heartbeats that the same thread sends.
+    // With a window below a message's size, each large entry would take round trips of its own.
     GrpcConfigKeys.setFlowControlWindow(p, size(Math.min(appender, 16 * MIB)));
     GrpcConfigKeys.setMessageSizeMax(p, size(appender + 2 * MIB));
     // 0: PeerPort brings event loops of its own, and clients share gRPC's. Ratis would wait 2 s

@@ -192,8 +192,11 @@ public final class RatisNode implements LeaderLog {
   /** Binds the peer port, opens the log and joins the group. */
   public void start() throws IOException {
     addresses.open();
+    PromptAnswers.arrange(division, port.loop());
     log.open(server::start);
+    port.started(division);
     ApplySignal.mend(division);
+    stateMachine.beforeEachFlush(SegmentChannel.insertion(division.getRaftLog()));
   }
 
   /** The configuration. */
@@ -265,13 +268,6 @@ public final class RatisNode implements LeaderLog {
   public void lookForVoters() {
     if (leader() == null) {
       voterLines.connect();
-    }
-  }
-
-  /** Tells followers at once of what was just applied, when nothing else follows. Thread: apply. */
-  public void kick(long appliedIndex) {
-    if (appliedIndex >= committed() && leads()) {
-      appenders.kick(appliedIndex);
     }
   }
 

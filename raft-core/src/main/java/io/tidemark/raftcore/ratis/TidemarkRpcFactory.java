@@ -31,9 +31,9 @@ final class TidemarkRpcFactory extends GrpcFactory {
     CaughtUp caughtUp = new CaughtUp(server);
     caughtUp.resume(follower);
     PromptAppender appender =
-        new PromptAppender(
-            server, new ObservedLeaderState(state, appenders, caughtUp), follower, deliveries);
+        new PromptAppender(server, state, follower, appenders, caughtUp, deliveries);
     appenders.add(appender);
+    PromptCommit.countAnew(state);
     return appender;
   }
 }

@@ -54,6 +54,8 @@ final class TidemarkStateMachine extends BaseStateMachine {
   /** Writes the log; null until it has flushed something. */
   private volatile @Nullable Thread logWorker;
 
+  private volatile Runnable beforeFlush = () -> {};
+
   /** Thread: apply. */
   private boolean threadNamed;
 
@@ -82,6 +84,11 @@ final class TidemarkStateMachine extends BaseStateMachine {
   /** Ends {@link #announce}. */
   void forget(long callId) {
     submissions.remove(callId);
+  }
+
+  /** Has the log worker run this from now on, while a segment is open. */
+  void beforeEachFlush(Runnable action) {
+    beforeFlush = action;
   }
 
   /** From now on Ratis's closing is wanted. */
@@ -232,6 +239,7 @@ final class TidemarkStateMachine extends BaseStateMachine {
   @Override
   public CompletableFuture<Void> flush(long index) {
     logWorker = Thread.currentThread();
+    beforeFlush.run();
     return super.flush(index);
   }
 

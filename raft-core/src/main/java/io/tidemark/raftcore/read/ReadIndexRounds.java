@@ -66,7 +66,7 @@ public final class ReadIndexRounds {
         return;
       }
       if (callId - first < 0) {
-        // Sending that request may have eaten our trigger.
+        // A line that waits for answers lets triggers pass.
         follower.trigger();
         return;
       }

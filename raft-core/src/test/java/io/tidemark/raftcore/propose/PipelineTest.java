@@ -23,7 +23,7 @@ class PipelineTest {
   private Batch entry(int commands) {
     List<Pending> pending = new ArrayList<>();
     for (int n = 0; n < commands; n++) {
-      pending.add(deadlines.begin(ByteString.EMPTY));
+      pending.add(deadlines.begin(ByteString.EMPTY, Runnable::run));
     }
     Batch batch = new Batch(sequence++, pending, 0);
     batch.sentNanos = System.nanoTime();
@@ -45,7 +45,7 @@ class PipelineTest {
   @Test
   void anIdleOneSendsAtOnceAndTwoAreOnTheirWay() {
     assertEquals(Pipeline.LATER, untilNext());
-    backlog.add(deadlines.begin(ByteString.EMPTY));
+    backlog.add(deadlines.begin(ByteString.EMPTY, Runnable::run));
     assertEquals(0, untilNext());
     inFlight.add(entry(1));
     assertEquals(0, untilNext());
@@ -56,11 +56,11 @@ class PipelineTest {
   @Test
   void underCongestionTheNextEntryWaitsForCompany() {
     congested(2);
-    backlog.add(deadlines.begin(ByteString.EMPTY));
+    backlog.add(deadlines.begin(ByteString.EMPTY, Runnable::run));
     long wait = untilNext();
     assertTrue(wait > 15 * MINUTE && wait < 21 * MINUTE, () -> "waits " + wait);
     for (int n = 0; n < 63; n++) {
-      backlog.add(deadlines.begin(ByteString.EMPTY));
+      backlog.add(deadlines.begin(ByteString.EMPTY, Runnable::run));
     }
     assertEquals(0, untilNext(), "there is enough of it");
   }
@@ -68,7 +68,7 @@ class PipelineTest {
   @Test
   void underCongestionOneIsOnItsWay() {
     congested(1);
-    backlog.add(deadlines.begin(ByteString.EMPTY));
+    backlog.add(deadlines.begin(ByteString.EMPTY, Runnable::run));
     inFlight.add(entry(1));
     assertEquals(Pipeline.LATER, untilNext());
   }

@@ -26,7 +26,9 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
@@ -53,7 +55,7 @@ class ProposerTest {
     List<CompletableFuture<ProposalResult>> results = new ArrayList<>();
     results.add(proposer.propose(put("first")));
     Sent first = leader.next();
-    assertFalse(proposer.sendsSoon());
+
     results.add(proposer.propose(put("second")));
     Sent second = leader.next();
     for (int n = 0; n < 10; n++) {
@@ -68,6 +70,35 @@ class ProposerTest {
     for (CompletableFuture<ProposalResult> result : results) {
       assertDone(result);
     }
+  }
+
+  @Test
+  void theCallersOfAThreadAreToldThereByOneTask() throws Exception {
+    Proposer proposer = start(Duration.ofSeconds(30));
+    Executor stopped =
+        task -> {
+          throw new RejectedExecutionException();
+        };
+    CompletableFuture<ProposalResult> orphan = proposer.propose(put("first"), stopped);
+    Sent first = leader.next();
+    var unused = proposer.propose(put("second"));
+    Sent second = leader.next();
+    List<Runnable> tasks = new ArrayList<>();
+    Executor loop = tasks::add;
+    CompletableFuture<ProposalResult> one = proposer.propose(put("one"), loop);
+    CompletableFuture<ProposalResult> between = proposer.propose(put("between"));
+    CompletableFuture<ProposalResult> other = proposer.propose(put("other"), loop);
+    first.applyAndAnswer(proposer);
+    second.applyAndAnswer(proposer);
+    leader.next().applyAndAnswer(proposer);
+
+    assertDone(orphan);
+    assertDone(between);
+    assertFalse(one.isDone() || other.isDone());
+    assertEquals(1, tasks.size());
+    tasks.get(0).run();
+    assertDone(one);
+    assertDone(other);
   }
 
   @Test

@@ -9,43 +9,50 @@ class EntriesUnderWayTest {
 
   private final EntriesUnderWay entries = new EntriesUnderWay();
 
+  private void send(long callId, long bytes) {
+    entries.sent(new EntriesUnderWay.Request(callId, 100 + callId, bytes, () -> 0));
+  }
+
+  /** How many requests of that size go, with call ids from the first on. */
+  private int fill(long firstCallId, long bytes) {
+    int sent = 0;
+    for (; entries.hasRoom(); sent++) {
+      send(firstCallId + sent, bytes);
+    }
+    return sent;
+  }
+
   @Test
   void patienceIsForWhatIsUnanswered() {
     assertEquals(0, entries.patienceMillis());
-    entries.sends(7, 1, 3, 2 * SECOND);
-    entries.sends(9, 4, 4, SECOND);
+    send(7, 2 * SECOND);
+    send(9, SECOND);
+    entries.taken(8); // a heartbeat
     assertEquals(3000, entries.patienceMillis());
-    entries.answers(8); // a heartbeat
-    assertEquals(3000, entries.patienceMillis());
-    entries.answers(7);
+    entries.taken(7);
+    entries.taken(7);
     assertEquals(1000, entries.patienceMillis());
-    entries.answers(7);
-    assertEquals(1000, entries.patienceMillis());
-    entries.answers(9);
+    entries.taken(9);
     assertEquals(0, entries.patienceMillis());
   }
 
   @Test
-  void anAnswerIsForAllBefore() {
-    entries.sends(1, 1, 1, SECOND);
-    entries.sends(2, 2, 2, SECOND);
-    entries.sends(3, 3, 3, SECOND);
-    entries.answers(2);
-    assertEquals(1000, entries.patienceMillis());
+  void oneAtATimeUntilOneWasTakenAndAfterEachRefusal() {
+    assertEquals(1, fill(0, 1));
+    entries.taken(0);
+    assertEquals(EntriesUnderWay.REQUESTS_MAX, fill(1, SECOND / 8));
+    assertEquals(101, entries.refused(1));
+    assertEquals(0, entries.patienceMillis());
+    assertEquals(1, fill(20, 1));
+    entries.taken(2); // given up with the refusal
+    assertEquals(0, fill(21, 1));
+    assertEquals(-1, entries.refused(19)); // a heartbeat
   }
 
-  /** Else the patience with a dead follower would grow with every attempt. */
   @Test
-  void sendingAgainCountsOnce() {
-    entries.sends(1, 5, 5, SECOND);
-    entries.sends(2, 6, 6, SECOND);
-    for (int attempt = 0; attempt < 10; attempt++) {
-      entries.sends(3 + attempt, 5, 5, SECOND);
-      assertEquals(1000, entries.patienceMillis());
-    }
-    entries.answers(1);
-    assertEquals(1000, entries.patienceMillis());
-    entries.answers(12);
-    assertEquals(0, entries.patienceMillis());
+  void largeRequestsAreFewer() {
+    send(0, 1);
+    entries.taken(0);
+    assertEquals(2, fill(1, EntriesUnderWay.BYTES_MAX - 1));
   }
 }

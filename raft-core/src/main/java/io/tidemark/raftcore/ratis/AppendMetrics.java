@@ -1,0 +1,24 @@
+package io.tidemark.raftcore.ratis;
+
+import io.tidemark.raftcore.metrics.PeerTraffic;
+import org.apache.ratis.grpc.metrics.GrpcServerMetrics;
+import org.apache.ratis.metrics.LongCounter;
+import org.apache.ratis.metrics.RatisMetricRegistry;
+import org.apache.ratis.metrics.Timekeeper;
+import org.apache.ratis.server.leader.LogAppender;
+
+/** What is counted of the messages to one follower. Thread-safe. */
+record AppendMetrics(
+    PeerTraffic.Peer traffic, Timekeeper entries, Timekeeper heartbeats, LongCounter notices) {
+  static AppendMetrics of(LogAppender appender, PeerTraffic traffic) {
+    String follower = appender.getFollowerId().toString();
+    // The registry that the appender has made, and removes when it stops.
+    RatisMetricRegistry registry =
+        ((GrpcServerMetrics) Unexported.read(appender, "grpcServerMetrics")).getRegistry();
+    return new AppendMetrics(
+        traffic.peer(follower),
+        registry.timer(follower + "_latency"),
+        registry.timer(follower + "_latency_heartbeat"),
+        registry.counter(follower + "_commit_notices"));
+  }
+}

@@ -1,0 +1,84 @@
+package io.tidemark.raftcore;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import com.google.protobuf.ByteString;
+import io.tidemark.raftcore.propose.ProposalResult;
+import io.tidemark.raftcore.settings.RaftLimits;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Predicate;
+import org.apache.ratis.grpc.server.GrpcServicesImpl;
+import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
+import org.apache.ratis.util.CodeInjectionForTesting;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** With one of three members down, a mishap on the way to the other delays a write and no more. */
+@Timeout(120)
+final class BareMajorityTest {
+  @TempDir Path directory;
+
+  @Test
+  void anEntryIsCommittedThoughItsAnswerWasLost() throws Exception {
+    AtomicBoolean entries = new AtomicBoolean();
+    writeDespite(
+        "RaftServerImpl.appendEntries.logComplete",
+        request -> entries.get(),
+        () ->
+            CodeInjectionForTesting.put(
+                "RaftServerImpl.appendEntries",
+                (local, remote, request) -> {
+                  entries.set(hasEntries(request[1]));
+                  return false;
+                }));
+  }
+
+  @Test
+  void anEntryThatWasLostIsSentAgain() throws Exception {
+    writeDespite("RaftServerImpl.appendEntries", request -> hasEntries(request[1]), () -> {});
+  }
+
+  @Test
+  void theSuccessorOfAFailedAppenderCounts() throws Exception {
+    writeDespite(
+        GrpcServicesImpl.GRPC_SEND_SERVER_REQUEST, request -> hasEntries(request[0]), () -> {});
+  }
+
+  private static boolean hasEntries(Object request) {
+    return request instanceof AppendEntriesRequestProto append && append.getEntriesCount() > 0;
+  }
+
+  /** Ratis fails at that point, the first time that the condition holds. */
+  private void writeDespite(String point, Predicate<Object[]> when, Runnable prepare)
+      throws Exception {
+    AtomicBoolean failed = new AtomicBoolean();
+    RaftLimits limits = RaftLimits.defaults(1 << 20);
+    try (TestCluster cluster =
+        new TestCluster(directory, 3, 1 << 20, limits, Duration.ofSeconds(2)).startAll()) {
+      int leader = cluster.awaitLeader(-1);
+      cluster.stop((leader + 1) % 3);
+      long before = cluster.putNow(leader, "k", "1");
+      prepare.run();
+      CodeInjectionForTesting.put(
+          point,
+          (local, remote, request) -> {
+            if (when.test(request) && failed.compareAndSet(false, true)) {
+              throw new IllegalStateException("on purpose");
+            }
+            return false;
+          });
+
+      ProposalResult once = cluster.put(leader, "k", ByteString.copyFromUtf8("2")).get();
+
+      assertTrue(failed.get());
+      assertEquals(before + 1, TestCluster.revision(once));
+      assertEquals("2", cluster.read((leader + 2) % 3, "k"));
+    } finally {
+      CodeInjectionForTesting.remove(point);
+    }
+  }
+}
