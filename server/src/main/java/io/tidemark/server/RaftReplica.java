@@ -20,12 +20,18 @@ import io.tidemark.watch.WatchableStore;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 
 /** The services' port, over a member of a Raft cluster. */
 record RaftReplica(RaftMember member) implements Replica {
   @Override
   public CompletableFuture<ProposalResult> propose(Command command) {
     return member.propose(command);
+  }
+
+  @Override
+  public CompletableFuture<ProposalResult> propose(Command command, Executor caller) {
+    return member.propose(command, caller);
   }
 
   @Override

@@ -18,11 +18,15 @@ import io.tidemark.watch.WatchableStore;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 
 /** This member's copy of the data and its way into the log. Any thread; nothing here blocks. */
 public interface Replica {
   /** Never completes exceptionally; keeps its own deadline. */
   CompletableFuture<ProposalResult> propose(Command command);
+
+  /** As above; if the command is applied, the future completes on the thread of {@code caller}. */
+  CompletableFuture<ProposalResult> propose(Command command, Executor caller);
 
   /** Why the leader forbids a change of the members now, or nothing. Never exceptional. */
   CompletableFuture<Optional<EtcdError>> permit(MemberChange change);

@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import io.tidemark.api.errors.EtcdError;
 import io.tidemark.api.etcdserverpb.CompactionRequest;
 import io.tidemark.raftcore.propose.ProposalResult;
+import io.tidemark.server.rpc.CallLoop;
 import io.tidemark.server.rpc.Reply;
 import io.tidemark.server.rpc.Stage;
 import io.tidemark.statemachine.Command;
@@ -118,7 +119,7 @@ public final class Writes {
     reply.enter(Stage.LOG);
     var unused =
         replica
-            .propose(command)
+            .propose(command, CallLoop.of(reply.attributes()))
             .thenAccept(result -> result.on(new Answer(reply, onDone, onRejected)))
             .exceptionally(
                 bug -> {

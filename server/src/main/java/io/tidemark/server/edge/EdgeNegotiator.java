@@ -152,6 +152,9 @@ final class EdgeNegotiator implements InternalProtocolNegotiator.ProtocolNegotia
     OpenStreams.count(grpc, bounds.open(), true);
     pipeline.addAfter(at.name(), null, grpc);
     pipeline.addAfter(at.name(), null, new OutOfBuffers());
+    if (ssl == null) { // TLS gathers them itself
+      pipeline.addAfter(at.name(), null, new SmallWrites());
+    }
     grpc.handleProtocolNegotiationCompleted(attributes.build(), null);
     pipeline.remove(at.handler());
   }

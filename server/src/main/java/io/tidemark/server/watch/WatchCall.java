@@ -122,6 +122,13 @@ final class WatchCall extends ServerCall.Listener<Request> implements LeaderLoss
     }
   }
 
+  /**
+   * Asks for no turn until it gets one, which the caller owes it; false if it has asked already.
+   */
+  boolean rest() {
+    return waitsForTurn.compareAndSet(false, true);
+  }
+
   /** Sends what the transport takes; says how many bytes. A failure ends this call alone. */
   long turn() {
     waitsForTurn.set(false);

@@ -23,7 +23,6 @@ import java.net.InetSocketAddress;
 import java.net.SocketAddress;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.Executor;
 import java.util.concurrent.ScheduledExecutorService;
 import org.jspecify.annotations.Nullable;
 
@@ -39,7 +38,8 @@ public final class WatchService implements AutoCloseable {
   private final SendBudget budget;
   private final Set<WatchCall> open = ConcurrentHashMap.newKeySet();
   private final LeaderLoss leaderLoss;
-  private final ConcurrentHashMap<Executor, LoopTurns> turns = new ConcurrentHashMap<>();
+  private final ConcurrentHashMap<ScheduledExecutorService, LoopTurns> turns =
+      new ConcurrentHashMap<>();
 
   /**
    * Not served before it is registered.
@@ -117,7 +117,7 @@ public final class WatchService implements AutoCloseable {
     return budget;
   }
 
-  private LoopTurns turnsOf(Executor loop) {
+  private LoopTurns turnsOf(ScheduledExecutorService loop) {
     return turns.computeIfAbsent(loop, key -> new LoopTurns(key, replies));
   }
 

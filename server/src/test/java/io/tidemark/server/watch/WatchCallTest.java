@@ -201,6 +201,35 @@ final class WatchCallTest {
   }
 
   @Test
+  void aCrowdRestsAndThenGetsAllInOneMessageWhileOthersDoNotWait() {
+    SteppedCall lone = watch("b", 1).get(0);
+    List<SteppedCall> crowd = new ArrayList<>();
+    while (crowd.size() < LoopTurns.CROWD_CALLS) {
+      crowd.addAll(watch("a", 1));
+    }
+    long first = put("a", 10);
+    loop.runAll();
+    long second = put("a", 10);
+    loop.runAll();
+    long third = put("a", 10);
+    long other = put("b", 10);
+    loop.runAll();
+    assertEquals(List.of(other), lone.events());
+    crowd.forEach(call -> assertEquals(List.of(first), call.events()));
+
+    loop.runTimers();
+    loop.runAll();
+    crowd.forEach(call -> assertEquals(List.of(first, second, third), call.events()));
+    crowd.forEach(call -> assertEquals(3, call.received.size()));
+
+    loop.runTimers(); // a rest in which nothing came is the last
+    loop.runAll();
+    long fourth = put("a", 10);
+    loop.runAll();
+    crowd.forEach(call -> assertEquals(List.of(first, second, third, fourth), call.events()));
+  }
+
+  @Test
   void whatIsSentLeavesTheBuffersBeforeMuchMoreIsSent() {
     List<SteppedCall> many = watch("a", 20);
     long revision = put("a", MIB);
