@@ -35,9 +35,20 @@ final class HeadStart {
    * entries that are applied. How the names of these threads begin.
    */
   private static final List<String> AWAITED =
-      List.of("C1 Compiler", "C2 Compiler", "VM Thread", "tidemark-apply-");
+      List.of("C1 Compiler", "VM Thread", "GC Thread", "tidemark-apply-");
 
   private static final int AHEAD = 4;
+
+  /**
+   * What keeps a core for long while no call waits for it stays behind, with a quarter of a usual
+   * thread's share. Beside one such thread a put took 3.7 ms if it was ahead, 2.6 as an equal, 1.5
+   * so.
+   */
+  private static final List<String> PATIENT =
+      List.of("C2 Compiler", "rocksdb:", "tidemark-cursor", "tidemark-count-");
+
+  private static final int BEHIND = 6;
+  private static final int NICEST = 19;
 
   /**
    * What it has to do can wait until the member serves, and would take a third of a start's time.
@@ -102,8 +113,7 @@ final class HeadStart {
       for (Path task : tasks) {
         String stat = stat(task);
         int name = stat.indexOf('(') + 1;
-        boolean awaited = AWAITED.stream().anyMatch(start -> stat.startsWith(start, name));
-        int niceness = awaited ? usual - AHEAD : usual;
+        int niceness = Math.min(NICEST, usual + offset(stat.substring(name)));
         if (stat.startsWith(threads, name) && niceness(stat) < niceness) {
           ahead
               .computeIfAbsent(niceness, none -> new ArrayList<>())
@@ -121,6 +131,13 @@ final class HeadStart {
           .waitFor();
     }
     return !ahead.isEmpty();
+  }
+
+  private static int offset(String name) {
+    if (PATIENT.stream().anyMatch(name::startsWith)) {
+      return BEHIND;
+    }
+    return AWAITED.stream().anyMatch(name::startsWith) ? -AHEAD : 0;
   }
 
   /** Empty if the task has ended. */

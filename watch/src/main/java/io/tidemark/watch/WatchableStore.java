@@ -75,7 +75,7 @@ public final class WatchableStore implements AutoCloseable {
     this.dispatcherLoop = new AgentLoop(prefix + "dispatch", dispatcher, logged);
     for (int i = 0; i < CURSOR_THREADS; i++) {
       CursorAgent cursor = new CursorAgent(handoff, dispatcherLoop::signal);
-      cursorLoops.add(new AgentLoop(prefix + "cursor-" + i, cursor, logged));
+      cursorLoops.add(new AgentLoop("tidemark-cursor-" + member + "-" + i, cursor, logged));
     }
   }
 

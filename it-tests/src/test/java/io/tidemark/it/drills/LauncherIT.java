@@ -75,16 +75,13 @@ class LauncherIT {
     assertFalse(Files.exists(data), "data directory");
   }
 
-  /**
-   * On more than two cores there is a collector with threads, a compiler as it comes, and a heap
-   * for more under way.
-   */
+  /** On more than two cores there is no head start, and a heap for more under way. */
   @Test
   void flagsFollowFromMemoryAndCores() throws IOException {
     List<String> small = flags(2, 1600);
     assertTrue(
         small.containsAll(List.of("-Xmx400m", "-XX:MaxDirectMemorySize=200m")), small::toString);
-    assertTrue(small.contains("-XX:+UseSerialGC"), small::toString);
+    assertTrue(small.contains("-XX:+UseG1GC"), small::toString);
     assertEquals(
         Command.of("sh", "-c", "renice -1 -p $$").run(LIMIT).code() == 0,
         small.stream().anyMatch(flag -> flag.startsWith("-Dtidemark.usual.niceness=")),
@@ -229,8 +226,8 @@ class LauncherIT {
 
   /**
    * Whoever starts before others goes back among them once it serves: all its threads do, and those
-   * that the others wait for nearly. Told to go further back than it came from, any user can see
-   * that.
+   * that the others wait for nearly; long work goes behind them. Told to go further back than it
+   * came from, any user can see that.
    */
   @Test
   void theHeadStartEnds() {
@@ -243,7 +240,9 @@ class LauncherIT {
       Await.until(
           "each thread in its place",
           LIMIT,
-          () -> niceness(tasks).equals(Set.of("of the JVM: 3", "applies: 3", "other: 7")));
+          () ->
+              niceness(tasks)
+                  .equals(Set.of("of the JVM: 3", "applies: 3", "other: 7", "patient: 13")));
     }
   }
 
@@ -263,7 +262,10 @@ class LauncherIT {
   }
 
   private static String kind(String threadName) {
-    if (threadName.matches("C[12] Compiler.*|VM Thread")) {
+    if (threadName.matches("(C2 Compiler|rocksdb:|tidemark-cursor|tidemark-count).*")) {
+      return "patient";
+    }
+    if (threadName.matches("C1 Compiler.*|VM Thread|GC Thread.*")) {
       return "of the JVM";
     }
     return threadName.equals("tidemark-apply-") ? "applies" : "other";
