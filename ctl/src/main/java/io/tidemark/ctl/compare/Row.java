@@ -18,11 +18,14 @@ record Row(String name, Through through, BiFunction<LocalCluster, Integer, Load>
   private static final int PAGE = 500;
   private static final int FANOUT_STREAMS = 1_000;
   private static final int FANOUT_WRITERS = 4;
+  private static final int QUIET_RATE = 50;
+  private static final int FEW_WATCHERS = 1_000;
   private static final int IDLE_WATCHERS = 10_000;
   private static final int IDLE_STREAMS = 100;
   private static final int CROWD = 100_000;
   private static final int CROWD_STREAMS = 1_000;
   private static final int REVISIONS_BEHIND = 100_000;
+  private static final int FAR_BEHIND = 1_000_000;
   private static final int RARE = 100;
   private static final int LEASES = 50_000;
   private static final int KEEP_ALIVE_STREAMS = 16;
@@ -64,13 +67,17 @@ record Row(String name, Through through, BiFunction<LocalCluster, Integer, Load>
     return List.of(
         watch("watch-latency-leader", through, Through.LEADER, 1, MANY, rate),
         watch("watch-latency-follower", through, Through.FOLLOWER, 1, MANY, rate),
+        watch("watch-quiet-leader", through, Through.LEADER, 1, MANY, QUIET_RATE),
+        watch("watch-quiet-follower", through, Through.FOLLOWER, 1, MANY, QUIET_RATE),
         watch("watch-fanout", through, Through.SPREAD, FANOUT_STREAMS, FANOUT_WRITERS, 0),
+        plain("watch-idle-1k", through, new Load.WatchIdle(FEW_WATCHERS, IDLE_STREAMS, rate)),
         plain("watch-idle-10k", through, new Load.WatchIdle(IDLE_WATCHERS, IDLE_STREAMS, rate)),
         plain("watch-idle-100k", through, new Load.WatchIdle(CROWD, CROWD_STREAMS, rate)),
         new Row("watch-move-100k", through, (cluster, leader) -> moved(cluster, leader, rate)),
         plain("watch-stall", through, new Load.WatchStall(FANOUT_STREAMS, rate)),
         plain("watch-behind", through, new Load.WatchBehind(REVISIONS_BEHIND, 1, rate)),
         plain("watch-behind-rare", through, new Load.WatchBehind(REVISIONS_BEHIND, RARE, rate)),
+        plain("watch-behind-rare-1m", through, new Load.WatchBehind(FAR_BEHIND, RARE, rate)),
         plain("lease-churn-256", through, new Load.LeaseChurn(MANY)),
         plain("lease-keepalive", through, keepAlive(Duration.ZERO)),
         plain("lease-expire", through, new Load.LeaseExpire(LEASES, LEASE_SECONDS, rate)),
