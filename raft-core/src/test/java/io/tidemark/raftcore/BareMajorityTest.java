@@ -22,6 +22,9 @@ import org.junit.jupiter.api.io.TempDir;
 final class BareMajorityTest {
   @TempDir Path directory;
 
+  /** The follower that is left; streams to the other may outlast its stop. */
+  private volatile String follower = "";
+
   @Test
   void anEntryIsCommittedThoughItsAnswerWasLost() throws Exception {
     AtomicBoolean entries = new AtomicBoolean();
@@ -48,8 +51,10 @@ final class BareMajorityTest {
         GrpcServicesImpl.GRPC_SEND_SERVER_REQUEST, request -> hasEntries(request[0]), () -> {});
   }
 
-  private static boolean hasEntries(Object request) {
-    return request instanceof AppendEntriesRequestProto append && append.getEntriesCount() > 0;
+  private boolean hasEntries(Object request) {
+    return request instanceof AppendEntriesRequestProto append
+        && append.getEntriesCount() > 0
+        && append.getServerRequest().getReplyId().toStringUtf8().equals(follower);
   }
 
   /** Ratis fails at that point, the first time that the condition holds. */
@@ -62,6 +67,8 @@ final class BareMajorityTest {
       int leader = cluster.awaitLeader(-1);
       cluster.stop((leader + 1) % 3);
       long before = cluster.putNow(leader, "k", "1");
+      follower = Long.toHexString(cluster.founders().get((leader + 2) % 3).id());
+      long term = cluster.member(leader).status().term();
       prepare.run();
       CodeInjectionForTesting.put(
           point,
@@ -75,6 +82,7 @@ final class BareMajorityTest {
       ProposalResult once = cluster.put(leader, "k", ByteString.copyFromUtf8("2")).get();
 
       assertTrue(failed.get());
+      assertEquals(term, cluster.member(leader).status().term(), "without an election");
       assertEquals(before + 1, TestCluster.revision(once));
       assertEquals("2", cluster.read((leader + 2) % 3, "k"));
     } finally {

@@ -7,6 +7,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.apache.ratis.server.raftlog.segmented.LogSegmentPath;
 import org.apache.ratis.server.storage.RaftStorage;
 import org.slf4j.Logger;
@@ -38,14 +39,21 @@ final class LogRemains {
     return !CLOSED.matcher(segment.getFileName().toString()).matches();
   }
 
-  /** The last entries of closed segments, up to an index, the oldest first. */
+  /**
+   * The last entries of closed segments, up to an index, the oldest first. While the log is
+   * written: so not by Ratis's own listing, which deletes a segment that was just made and is still
+   * empty.
+   */
   static List<Long> endsUpTo(RaftStorage storage, long index) throws IOException {
-    return LogSegmentPath.getLogSegmentPaths(storage).stream()
-        .map(segment -> CLOSED.matcher(segment.getPath().getFileName().toString()))
-        .filter(Matcher::matches)
-        .map(name -> Long.parseLong(name.group(2)))
-        .filter(end -> end <= index)
-        .toList();
+    try (Stream<Path> files = Files.list(storage.getStorageDir().getCurrentDir().toPath())) {
+      return files
+          .map(file -> CLOSED.matcher(file.getFileName().toString()))
+          .filter(Matcher::matches)
+          .map(name -> Long.parseLong(name.group(2)))
+          .filter(end -> end <= index)
+          .sorted()
+          .toList();
+    }
   }
 
   /**

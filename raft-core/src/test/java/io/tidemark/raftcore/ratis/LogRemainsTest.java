@@ -1,6 +1,7 @@
 package io.tidemark.raftcore.ratis;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.raftcore.EmptyStorage;
 import java.io.IOException;
@@ -48,6 +49,16 @@ class LogRemainsTest {
       assertEquals(List.of(9L), LogRemains.endsUpTo(storage, 18));
       assertEquals(List.of(9L, 19L), LogRemains.endsUpTo(storage, 19));
       assertEquals(List.of(9L, 19L, 29L), LogRemains.endsUpTo(storage, 35));
+    }
+  }
+
+  @Test
+  void lookingAtALogThatIsWrittenChangesNothing() throws IOException {
+    try (RaftStorage storage = storage()) {
+      Path current = storage.getStorageDir().getCurrentDir().toPath();
+      Path justMade = Files.createFile(current.resolve("log_inprogress_99"));
+      assertEquals(List.of(9L, 19L, 29L), LogRemains.endsUpTo(storage, 100));
+      assertTrue(Files.exists(justMade));
     }
   }
 
