@@ -14,6 +14,9 @@ final class FlushLoop implements AutoCloseable {
   /** Not without end: what the engine was allowed once, it spends at any later pace. */
   private static final long HURRIED_BYTES_PER_SECOND = 2L << 30;
 
+  /** Of what makes a flush due: one that is being flushed, and the next one whole. */
+  private static final int HURRYING_PORTIONS = 2;
+
   private final Engine engine;
   private final DiskPace pace;
   private final MvccLimits limits;
@@ -23,6 +26,10 @@ final class FlushLoop implements AutoCloseable {
 
   @GuardedBy("lock")
   private long bytes;
+
+  /** What the flushes that are running have taken on. */
+  @GuardedBy("lock")
+  private long flushingBytes;
 
   @GuardedBy("lock")
   private long commands;
@@ -53,17 +60,13 @@ final class FlushLoop implements AutoCloseable {
     thread.start();
   }
 
-  /**
-   * Accounts for a written entry. More than what makes a flush due can only have come while one is
-   * running: then it gets all of the background's share of the disk, since the engine stops writes
-   * when it has too much unflushed. Thread: apply; never blocks.
-   */
+  /** Accounts for a written entry. Thread: apply; never blocks. */
   void written(long entryBytes, int entryCommands) {
     synchronized (lock) {
-      long portions = bytes / limits.flushBytes();
+      boolean hurried = behind();
       bytes += entryBytes;
       bytesSincePaced += entryBytes;
-      if (portions > 0 && bytes / limits.flushBytes() > portions) {
+      if (!hurried && behind()) {
         engine.pace(HURRIED_BYTES_PER_SECOND);
       }
       commands += entryCommands;
@@ -73,12 +76,31 @@ final class FlushLoop implements AutoCloseable {
     }
   }
 
-  /** Someone is about to flush: counting starts anew. */
-  void restart() {
+  /** Flushes now, and counting starts anew. Any thread; blocks. */
+  void flush() {
+    long taken;
     synchronized (lock) {
+      taken = bytes;
+      flushingBytes += taken;
       bytes = 0;
       commands = 0;
     }
+    try {
+      engine.flush();
+    } finally {
+      synchronized (lock) {
+        flushingBytes -= taken;
+      }
+    }
+  }
+
+  /**
+   * Whether no pace holds, since the engine stops writes when it has too much unflushed. A stopped
+   * writer can't ask again, so this stays true until a flush has ended.
+   */
+  @GuardedBy("lock")
+  private boolean behind() {
+    return (flushingBytes + bytes) / HURRYING_PORTIONS >= limits.flushBytes();
   }
 
   @GuardedBy("lock")
@@ -98,8 +120,7 @@ final class FlushLoop implements AutoCloseable {
   private void run() {
     try {
       while (awaitDue()) {
-        restart();
-        engine.flush();
+        flush();
         synchronized (lock) {
           finished++;
           lock.notifyAll();
@@ -135,15 +156,16 @@ final class FlushLoop implements AutoCloseable {
   }
 
   private void keepPace() {
-    long written;
+    long owedBytes = engine.owedBytes();
+    long unmergedFiles = engine.unmergedFiles();
+    long now = System.nanoTime();
     synchronized (lock) {
-      written = bytesSincePaced;
+      double perSecond = bytesSincePaced * 1e9 / Math.max(1, now - pacedNanos);
+      long needed = pace.next(perSecond, owedBytes, unmergedFiles);
+      engine.pace(behind() ? HURRIED_BYTES_PER_SECOND : needed);
       bytesSincePaced = 0;
     }
-    long now = System.nanoTime();
-    double perSecond = written * 1e9 / Math.max(1, now - pacedNanos);
     pacedNanos = now;
-    engine.pace(pace.next(perSecond, engine.owedBytes(), engine.unmergedFiles()));
   }
 
   /** Stops after the flush that is running. Blocks for that. */

@@ -150,11 +150,7 @@ public final class MvccStore implements AutoCloseable {
 
   /** Brings everything committed so far to disk. Blocks. */
   public void flush() {
-    withEngine(
-        () -> {
-          flushes.restart();
-          engine.flush();
-        });
+    withEngine(flushes::flush);
   }
 
   /**
@@ -166,8 +162,7 @@ public final class MvccStore implements AutoCloseable {
   public AppliedPosition checkpoint(Path target) {
     withEngine(
         () -> {
-          flushes.restart();
-          engine.flush();
+          flushes.flush();
           engine.checkpoint(target);
         });
     return positionOf(target);
