@@ -20,17 +20,6 @@ final class PromptCommit {
 
   private PromptCommit() {}
 
-  /**
-   * An appender was made. If it replaces one that failed, Ratis would go on counting what that one
-   * had heard until the configuration changes, and the follower would help to commit nothing.
-   */
-  static void countAnew(LeaderState leader) {
-    Object followers = Unexported.read(leader, "followerInfoMap");
-    synchronized (followers) {
-      Unexported.replace(followers, "followerInfos", null);
-    }
-  }
-
   /** A follower has confirmed more of the log. Thread: network. */
   static void onMatch(RaftServer.Division division, LeaderState leader, FollowerInfo follower) {
     if (leader.isFollowerBootstrapping(follower)

@@ -33,7 +33,6 @@ final class TidemarkRpcFactory extends GrpcFactory {
     PromptAppender appender =
         new PromptAppender(server, state, follower, appenders, caughtUp, deliveries);
     appenders.add(appender);
-    PromptCommit.countAnew(state);
     return appender;
   }
 }
