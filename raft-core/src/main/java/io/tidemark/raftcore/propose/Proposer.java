@@ -37,7 +37,8 @@ import org.slf4j.LoggerFactory;
  * "unknown".
  *
  * <p>Queue bound: bytes; policy: refuse with "too many requests". Thread-safe; {@link #propose}
- * doesn't block. Callers' futures complete on the completion executor, in apply order.
+ * doesn't block. Callers' futures complete in apply order on each executor: the one that they name,
+ * or the completion executor.
  */
 public final class Proposer {
   private static final Logger LOG = LoggerFactory.getLogger(Proposer.class);
