@@ -14,6 +14,7 @@ import java.time.Instant;
 import java.time.LocalDate;
 import java.time.ZoneOffset;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
@@ -77,7 +78,11 @@ final class CompareCommand implements Callable<Integer> {
               + " (default: ${DEFAULT-VALUE})")
   private List<Through> through = List.of();
 
-  @Option(names = "--rows", split = ",", description = "only these rows (default: all)")
+  @Option(
+      names = "--rows",
+      split = ",",
+      description =
+          "only these rows (default: all); put-1@follower says who takes that one's calls")
   private List<String> only = List.of();
 
   @Option(names = "--list", description = "print the names of the rows and end")
@@ -204,11 +209,16 @@ final class CompareCommand implements Callable<Integer> {
         if (only.isEmpty() || only.contains(row.name())) {
           rows.add(row);
         }
+        if (each == through.get(0)) {
+          Arrays.stream(Through.values())
+              .map(row::via)
+              .filter(other -> only.contains(other.fullName()))
+              .forEach(rows::add);
+        }
       }
     }
-    List<String> names = rows.stream().map(Row::name).toList();
     for (String name : only) {
-      if (!names.contains(name)) {
+      if (rows.stream().noneMatch(row -> row.name().equals(name) || row.fullName().equals(name))) {
         throw new ParameterException(spec.commandLine(), "no such row: " + name);
       }
     }

@@ -66,9 +66,13 @@ final class Comparison {
     }
   }
 
-  /** Runs every line for a while and forgets the results. */
+  /**
+   * Runs every line for a while and forgets the results. From the last to the first: the last ones
+   * change the leader and replace a member, and those have to get warm, too.
+   */
   void warmUp(List<Row> rows, Duration perRow) throws InterruptedException {
-    for (Row row : rows) {
+    for (int i = rows.size() - 1; i >= 0; i--) {
+      Row row = rows.get(i);
       for (LocalCluster cluster : clusters()) {
         Duration length = cluster == tidemark ? perRow : ETCD_WARMUP;
         if (!length.isZero()) {

@@ -42,6 +42,15 @@ record Row(String name, Through through, BiFunction<LocalCluster, Integer, Load>
     return new Row(which, through, load);
   }
 
+  Row via(Through other) {
+    return new Row(name, other, load);
+  }
+
+  /** As on the command line. */
+  String fullName() {
+    return name + "@" + through.name().toLowerCase(Locale.ROOT);
+  }
+
   String title() {
     return name + " via " + through.name().toLowerCase(Locale.ROOT);
   }

@@ -26,7 +26,14 @@ final class CompareCommandTest {
   }
 
   @Test
+  void aRowMayNameItsOwnWayThrough() {
+    assertEquals(0, line.execute("--list", "--rows=backup,put-1@follower,put-1"));
+    assertEquals("put-1 via leader\nput-1 via follower\nbackup via leader\n", out.toString());
+  }
+
+  @Test
   void mistakesAreUsageErrors() {
+    assertEquals(2, line.execute("--list", "--rows=put-1@nobody"));
     assertEquals(2, line.execute("--list", "--rows=put-2"));
     assertEquals(2, line.execute("--list", "--etcd-only", "--tidemark-only"));
     assertEquals(2, line.execute("--through=nobody"));
