@@ -46,8 +46,9 @@ final class MemberProcess implements AutoCloseable {
     return process.pid();
   }
 
+  /** Nothing once it has ended: who ended it, or waits for it, has the failure to tell. */
   ProcUsage usage() {
-    return ProcUsage.of(process.pid());
+    return process.isAlive() ? ProcUsage.of(process.pid()) : new ProcUsage(0, 0);
   }
 
   /** Waits {@code millis} for something that must not happen. Failure: it has ended. */
