@@ -66,11 +66,11 @@ class LargeCommandsTest {
       long term = cluster.member(leader).status().term();
       for (int member = 0; member < 3; member++) {
         TestCluster.revision(cluster.member(member).propose(put(value)).get(30, TimeUnit.SECONDS));
-        long last = cluster.member(leader).status().appliedIndex();
+        long last = cluster.committedIndex(leader);
         assertEquals(
             new ProposalResult.NotStarted(EtcdError.REQUEST_TOO_LARGE),
             cluster.member(member).propose(put(value + 1)).get(30, TimeUnit.SECONDS));
-        assertEquals(last, cluster.member(leader).status().appliedIndex());
+        assertEquals(last, cluster.committedIndex(leader));
       }
       assertEquals(term, cluster.member(leader).status().term());
       assertEquals(List.of(), List.copyOf(cluster.faults));

@@ -56,7 +56,7 @@ class LeasesTest {
       for (long id = 1; id <= 300; id++) {
         grant(cluster, (int) (id % 3), id, 60);
       }
-      long before = cluster.member(leader).status().appliedIndex();
+      long before = cluster.committedIndex(leader);
       List<CompletableFuture<KeepAliveResult>> renewals = new ArrayList<>();
       for (int round = 0; round < 10; round++) {
         for (long id = 1; id <= 301; id++) {
@@ -68,7 +68,7 @@ class LeasesTest {
         assertEquals(
             new KeepAliveResult.Renewed(expected), renewals.get(n).get(20, TimeUnit.SECONDS));
       }
-      long entries = cluster.member(leader).status().appliedIndex() - before;
+      long entries = cluster.committedIndex(leader) - before;
       assertTrue(entries < 100, "3010 renewals took " + entries + " entries");
       assertEquals(List.of(), List.copyOf(cluster.faults));
     }

@@ -1,5 +1,7 @@
 package io.tidemark.raftcore;
 
+import static org.junit.jupiter.api.Assertions.assertInstanceOf;
+
 import com.codahale.metrics.Gauge;
 import com.codahale.metrics.MetricRegistry;
 import com.google.protobuf.ByteString;
@@ -374,6 +376,15 @@ final class TestCluster implements AutoCloseable {
 
   BarrierResult barrier(int i) throws Exception {
     return member(i).readBarrier().get(20, TimeUnit.SECONDS);
+  }
+
+  /**
+   * An index that covers all that any member has answered. The leader's status won't do: a follower
+   * may apply an entry, and answer for it, first.
+   */
+  long committedIndex(int i) throws Exception {
+    assertInstanceOf(BarrierResult.Passed.class, barrier(i));
+    return member(i).status().appliedIndex();
   }
 
   /** A linearizable read, or null if the barrier failed or the key isn't there. */

@@ -53,7 +53,7 @@ class ThreeMembersTest {
       assertEquals(3000, revisions.size());
       assertInstanceOf(BarrierResult.Passed.class, cluster.barrier(0));
       assertEquals(3001, cluster.member(0).revision());
-      long applied = cluster.member(cluster.awaitLeader(-1)).status().appliedIndex();
+      long applied = cluster.committedIndex(0);
       assertTrue(applied < 1500, "commands share entries, but there are " + applied);
     }
   }
