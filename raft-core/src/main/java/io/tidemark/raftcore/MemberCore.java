@@ -197,7 +197,8 @@ final class MemberCore implements ApplyListener, LogEvents {
             e -> fault("proposing", e));
     this.barriers =
         new ReadBarriers(line, appliedIndex, settings.requestTimeout(), threads.complete);
-    this.membership = new Membership(settings, replica, node, channels, threads, this::leave);
+    this.membership =
+        new Membership(settings, replica, appliedIndex, node, channels, threads, this::leave);
     this.applyTimes = new ApplyTimes(writeMetrics, settings.slowApply());
     this.upkeep = new Upkeep(this, e -> fault("hashing the store", e));
   }
@@ -240,20 +241,24 @@ final class MemberCore implements ApplyListener, LogEvents {
       FaultPoint.AFTER_COMPACT.hit();
       watch.compacted(entry.compactRevision());
     }
+    boolean firstTable = !membership.known();
+    if (entry.membersChanged() || firstTable) {
+      membership.read();
+    }
     appliedIndex.advance(index);
     leasesApplied(entry);
     proposer.onApplied(entry, beganNanos, endedNanos);
     if (entry.membersChanged()) {
       membersChanged();
-    } else if (!membership.known()) {
-      membership.read(); // the first entry since the start
+    } else if (firstTable) {
+      membership.follow();
     }
 
     checkpoints.onApplied(bytes.size());
   }
 
   private void membersChanged() {
-    membership.read();
+    membership.follow();
     checkpoints.onMembersChanged();
     if (membership.removed()) {
       proposer.close(); // nothing of a removed member is applied any more
@@ -275,6 +280,7 @@ final class MemberCore implements ApplyListener, LogEvents {
   public void advanced(long index) {
     if (!membership.known()) {
       membership.read(); // the first position brings the founders
+      membership.follow();
     }
     appliedIndex.advance(index);
   }
@@ -288,6 +294,7 @@ final class MemberCore implements ApplyListener, LogEvents {
         "{}: {} watchers go on from their places in the new store",
         settings.name(),
         watch.gauges().watchers());
+    membership.read();
     appliedIndex.advance(index);
     proposer.onRestored(replica::outcomes);
     membersChanged();

@@ -15,6 +15,7 @@ import io.tidemark.raftcore.peer.ClusterQuestion;
 import io.tidemark.raftcore.peer.PeerChannels;
 import io.tidemark.raftcore.ratis.AddressBook;
 import io.tidemark.raftcore.ratis.RatisNode;
+import io.tidemark.raftcore.read.AppliedIndex;
 import io.tidemark.raftcore.read.NotLeadingException;
 import io.tidemark.raftcore.settings.PeerMember;
 import io.tidemark.raftcore.settings.RaftMemberSettings;
@@ -44,6 +45,7 @@ final class Membership {
 
   private final RaftMemberSettings settings;
   private final Replica replica;
+  private final AppliedIndex applied;
   private final RatisNode node;
   private final PeerChannels channels;
   private final MemberThreads threads;
@@ -65,6 +67,7 @@ final class Membership {
   Membership(
       RaftMemberSettings settings,
       Replica replica,
+      AppliedIndex applied,
       RatisNode node,
       PeerChannels channels,
       MemberThreads threads,
@@ -72,6 +75,7 @@ final class Membership {
       throws IOException {
     this.settings = settings;
     this.replica = replica;
+    this.applied = applied;
     this.node = node;
     this.channels = channels;
     this.threads = threads;
@@ -90,23 +94,30 @@ final class Membership {
         new ChangesInForce(
             self, group, reconfiguration::busy, departure::gone, threads.timer, threads.complete);
     read();
+    follow();
   }
 
   void start() {
     threads.every(TICK_MILLIS, this::tick);
   }
 
-  /** Reads the table, once it may have changed. Blocks on the disk if it has. Thread: apply. */
+  /** Reads the table, once it may have changed, and before anybody hears of that. Thread: apply. */
   void read() {
     try (ReadView view = replica.view()) {
       table = MemberTable.members(view);
-      if (MemberTable.removed(view, settings.memberId())) {
-        departure.removed();
-      }
     }
     for (Member member : table) {
       if (member.getID() == settings.memberId()) {
         learner = member.getIsLearner();
+      }
+    }
+  }
+
+  /** Acts on what was read, which may end this member. May block on the disk. Thread: apply. */
+  void follow() {
+    try (ReadView view = replica.view()) {
+      if (MemberTable.removed(view, settings.memberId())) {
+        departure.removed();
       }
     }
     if (known()) {
@@ -168,7 +179,7 @@ final class Membership {
     if (leader == null) {
       answer = CompletableFuture.failedFuture(new NotLeadingException());
     } else if (leader.equals(node.id())) {
-      answer = permit(change);
+      answer = permit(change, deadlineNanos - System.nanoTime());
     } else {
       answer = channels.permit(leader, encode(change), ASK_NANOS);
     }
@@ -193,11 +204,24 @@ final class Membership {
   CompletableFuture<Optional<EtcdError>> permit(byte[] entry) {
     List<Command> commands = EntryCodec.decode(ByteString.copyFrom(entry)).commands();
     return commands.size() == 1 && commands.get(0) instanceof Command.ChangeMembers change
-        ? permit(change.change())
+        ? permit(change.change(), ASK_NANOS / 2)
         : CompletableFuture.failedFuture(new IllegalArgumentException("no change of members"));
   }
 
-  private CompletableFuture<Optional<EtcdError>> permit(MemberChange change) {
+  /**
+   * A follower may have answered for entries that the leader has yet to apply, so these come first.
+   * If they take too long the older table must do: members of an overloaded cluster can be changed
+   * too, and the log checks the table's rules once more.
+   */
+  private CompletableFuture<Optional<EtcdError>> permit(MemberChange change, long waitNanos) {
+    CompletableFuture<Void> caughtUp = new CompletableFuture<>();
+    applied.whenReached(node.committed(), () -> caughtUp.complete(null));
+    return caughtUp
+        .completeOnTimeout(null, waitNanos, TimeUnit.NANOSECONDS)
+        .thenCompose(done -> judge(change));
+  }
+
+  private CompletableFuture<Optional<EtcdError>> judge(MemberChange change) {
     return group.leads()
         ? CompletableFuture.completedFuture(
             change.on(new ChangePermits(settings.memberId(), group, table)))

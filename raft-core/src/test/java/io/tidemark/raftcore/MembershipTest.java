@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.api.errors.EtcdError;
 import io.tidemark.api.etcdserverpb.Member;
+import io.tidemark.raftcore.faultpoint.LateApply;
 import io.tidemark.raftcore.propose.ProposalResult;
 import io.tidemark.raftcore.settings.PeerMember;
 import io.tidemark.raftcore.settings.UpkeepSettings;
@@ -65,6 +66,32 @@ final class MembershipTest {
     return more;
   }
 
+  /** A follower may have answered for an entry that the leader has yet to apply. */
+  @Test
+  void theLeaderJudgesAChangeByAllThatIsCommitted() throws Exception {
+    try (TestCluster cluster = new TestCluster(directory, 1).startAll()) {
+      RaftMember leader = cluster.member(0);
+      MemberChange addB = add(cluster.newcomer(B), false);
+      MemberChange addC = add(cluster.newcomer(C), false);
+      assertEquals(
+          Optional.of(EtcdError.MEMBER_NOT_ENOUGH_STARTED), permitAfter(leader, addB, addC));
+      assertEquals(Optional.empty(), permitAfter(leader, new MemberChange.Remove(B, true), addC));
+      assertEquals(
+          Optional.of(EtcdError.LEARNER_NOT_READY),
+          permitAfter(
+              leader, add(cluster.newcomers().get(1), true), new MemberChange.Promote(C, true)));
+    }
+  }
+
+  private static Optional<EtcdError> permitAfter(
+      RaftMember leader, MemberChange committed, MemberChange next) throws Exception {
+    try (LateApply late = new LateApply()) {
+      var unused = leader.propose(new Command.ChangeMembers(committed));
+      TestCluster.await("the commit", late::begun);
+      return leader.permit(next).get(20, TimeUnit.SECONDS);
+    }
+  }
+
   @Test
   void oneMemberBecomesThreeAndOneAgain() throws Exception {
     try (TestCluster cluster = new TestCluster(directory, 1).startAll()) {
@@ -94,6 +121,7 @@ final class MembershipTest {
       cluster.stop(0);
       cluster.putNow(1, "k", "4");
       assertEquals(List.of(B, C), ids(b));
+      assertEquals("4", cluster.read(2, "k"));
       assertEquals(List.of(B, C), ids(c));
 
       change(c, new MemberChange.Remove(C, true));
