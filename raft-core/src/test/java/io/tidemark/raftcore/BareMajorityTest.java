@@ -35,7 +35,7 @@ final class BareMajorityTest {
             CodeInjectionForTesting.put(
                 "RaftServerImpl.appendEntries",
                 (local, remote, request) -> {
-                  entries.set(hasEntries(request[1]));
+                  entries.compareAndSet(false, hasEntries(request[1]));
                   return false;
                 }));
   }

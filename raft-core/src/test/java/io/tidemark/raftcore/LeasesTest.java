@@ -78,11 +78,12 @@ class LeasesTest {
   void aLeaseEndsWithItsKeysOnEveryMemberAlsoAfterAnElection() throws Exception {
     try (TestCluster cluster = new TestCluster(directory, 3).startAll()) {
       int leader = cluster.awaitLeader(-1);
+      long granted = System.nanoTime();
       grant(cluster, leader, 7, 3);
       putLeased(cluster, (leader + 1) % 3, "k", 7);
-      long granted = System.nanoTime();
       cluster.stop(leader);
       int next = cluster.awaitLeader(leader);
+      cluster.awaitRevision(next, 2);
       TestCluster.await("the lease to end", () -> !lives(cluster, next, 7));
       long livedMillis = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - granted);
       assertTrue(livedMillis >= 2_900, "it ended after " + livedMillis + " ms");

@@ -5,7 +5,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
-import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -36,6 +35,7 @@ final class WakeUpsTest {
         cluster.putNow(leader, "warm", "v" + n);
       }
       long before = wakeUps();
+      assertTrue(before > 0, "the system counts wake-ups");
       for (int n = 0; n < WRITES; n++) {
         cluster.putNow(leader, "k", "v" + n);
       }
@@ -57,10 +57,8 @@ final class WakeUpsTest {
           .filter(line -> line.startsWith("voluntary_ctxt_switches:"))
           .mapToLong(line -> Long.parseLong(line.substring(line.indexOf(':') + 1).trim()))
           .sum();
-    } catch (NoSuchFileException e) {
-      return 0; // ended meanwhile
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
+    } catch (IOException | UncheckedIOException ended) {
+      return 0; // before its file was opened, or while that was read
     }
   }
 }

@@ -93,6 +93,9 @@ class EtcdctlOperatorIT {
         alarm, etcdctl(0).with("alarm", "disarm").run(LIMIT).out().strip().replace("  ", " "));
     prints("", etcdctl(2).with("alarm", "list"));
     prints("OK\n", etcdctl(1).with("put", "k", "v"));
+    for (int i = 0; i < 3; i++) {
+      cluster.client(i).get("k").answer(); // a hash is of what the member has applied
+    }
     List<String> hashes =
         Stream.of(0, 1, 2)
             .map(i -> etcdctl(i).with("endpoint", "hashkv").run(LIMIT))

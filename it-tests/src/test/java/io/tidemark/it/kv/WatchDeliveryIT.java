@@ -195,6 +195,7 @@ class WatchDeliveryIT {
   @ParameterizedTest
   @ValueSource(ints = {0, 1, 2})
   void cancelledWatchIsSilentAndItsIdMayBeUsedAgain(int member) {
+    cluster.client(member).get("gone").answer(); // it has applied the puts of the case before
     try (WatchProbe probe = cluster.client(member).watch()) {
       probe.create(WatchProbe.request("gone", "", 0).setWatchId(5).build());
       probe.create(WatchProbe.request("stays", "", 0).setWatchId(6).build());
