@@ -20,6 +20,7 @@ class ConfirmationsTest {
 
   private long synced = 9;
   private boolean idle = true;
+  private long doubted = -1;
 
   private long confirmed(long callId, AppendResult result, long match) {
     AppendEntriesReplyProto reply =
@@ -28,8 +29,8 @@ class ConfirmationsTest {
             .setResult(result)
             .setMatchIndex(match)
             .build();
-    return new Confirmations.Disk(() -> synced, () -> idle)
-        .confirming(reply, PROBE)
+    return new Confirmations.Disk(() -> synced, () -> idle, request -> true)
+        .confirming(reply, PROBE, doubted)
         .getMatchIndex();
   }
 
@@ -38,6 +39,17 @@ class ConfirmationsTest {
     assertEquals(8, confirmed(1, AppendResult.SUCCESS, 8));
     assertEquals(9, confirmed(1, AppendResult.SUCCESS, 12));
     assertEquals(9, confirmed(PROBE_ID, AppendResult.SUCCESS, -1));
+  }
+
+  @Test
+  void whatMayHaveComeBeforeOnlyWhileNoCutWaits() {
+    synced = 20;
+    doubted = 1;
+    assertEquals(12, confirmed(1, AppendResult.SUCCESS, 12));
+    idle = false;
+    assertEquals(-1, confirmed(0, AppendResult.SUCCESS, 11));
+    assertEquals(-1, confirmed(1, AppendResult.SUCCESS, 12));
+    assertEquals(13, confirmed(2, AppendResult.SUCCESS, 13));
   }
 
   @Test
