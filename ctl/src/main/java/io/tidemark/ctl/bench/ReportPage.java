@@ -1,15 +1,10 @@
 package io.tidemark.ctl.bench;
 
-import java.util.List;
 import java.util.Locale;
 import java.util.Map;
-import java.util.function.ToDoubleFunction;
 
 /** A report as a page for a browser: the figures, and how they went second by second. */
 final class ReportPage {
-  private static final int WIDTH = 720;
-  private static final int HEIGHT = 160;
-
   private ReportPage() {}
 
   /** The page, complete in itself: no scripts, nothing to load. */
@@ -19,8 +14,8 @@ final class ReportPage {
     page.append("<!doctype html>\n<html lang=\"en\"><head><meta charset=\"utf-8\"><title>")
         .append(escaped(report.load()))
         .append("</title><style>body{font:15px sans-serif;margin:2em;max-width:50em}")
-        .append(
-            "td,th{padding:.2em 1em .2em 0;text-align:left}svg{display:block;background:#f4f6f8}")
+        .append("td,th{padding:.2em 1em .2em 0;text-align:left}svg{display:block;font-size:12px}")
+        .append("line{stroke:#d5dae0}circle{fill:#0b62a4}")
         .append("polyline{fill:none;stroke:#0b62a4;stroke-width:1.5}</style></head><body>\n<h1>")
         .append(escaped(report.load()))
         .append("</h1>\n<p>")
@@ -35,8 +30,8 @@ final class ReportPage {
                 report.clientCpuSeconds()))
         .append("</p>\n");
     table("Latency, ms", figures, page);
-    plot("Operations a second", report.series(), s -> s.operations() / s.seconds(), page);
-    plot("p99 of each second, ms", report.series(), LoadReport.Second::p99Millis, page);
+    page.append(Plot.of("Operations a second", report.series(), s -> s.operations() / s.seconds()));
+    page.append(Plot.of("p99 of each second, ms", report.series(), LoadReport.Second::p99Millis));
     if (!report.errors().isEmpty()) {
       table("Errors", report.errors(), page);
     }
@@ -56,29 +51,6 @@ final class ReportPage {
                 .append(escaped(JsonText.of(value)))
                 .append("</td></tr>\n"));
     page.append("</table>\n");
-  }
-
-  /** A line from the left edge to the right, from zero at the bottom to the greatest at the top. */
-  private static void plot(
-      String title,
-      List<LoadReport.Second> series,
-      ToDoubleFunction<LoadReport.Second> figure,
-      StringBuilder page) {
-    double greatest = series.stream().mapToDouble(figure).max().orElse(0);
-    page.append(
-        String.format(
-            Locale.ROOT,
-            "<h2>%s, up to %.1f</h2>\n<svg viewBox=\"0 0 %d %d\"><polyline points=\"",
-            title,
-            greatest,
-            WIDTH,
-            HEIGHT));
-    for (int i = 0; i < series.size(); i++) {
-      double x = series.size() == 1 ? 0 : (double) WIDTH * i / (series.size() - 1);
-      double part = greatest == 0 ? 0 : figure.applyAsDouble(series.get(i)) / greatest;
-      page.append(String.format(Locale.ROOT, "%.0f,%.0f ", x, HEIGHT * (1 - part)));
-    }
-    page.append("\"/></svg>\n");
   }
 
   private static String escaped(String text) {

@@ -50,9 +50,8 @@ final class LoadReportTest {
   void thePageHasAPointForEachSecondAndEscapesTexts() {
     String page = ReportPage.of(report.withErrors(Map.of("<b> & more", 1L)));
     assertTrue(page.contains("400.4 operations a second: 1001 in 2.50 s, 4 errors."), page);
-    assertTrue(page.contains("up to 599.8</h2>\n<svg viewBox=\"0 0 720 160\">"), page);
-    assertTrue(page.contains("<polyline points=\"0,0 720,89 \"/>"), page);
-    assertTrue(page.contains("<polyline points=\"0,5 720,0 \"/>"), page);
+    assertTrue(page.contains("<polyline points=\"213,0 533,89 \"/>"), page);
+    assertTrue(page.contains("<polyline points=\"213,5 533,0 \"/>"), page);
     assertTrue(page.contains("<tr><th>&lt;b&gt; &amp; more</th><td>1</td></tr>"), page);
   }
 
