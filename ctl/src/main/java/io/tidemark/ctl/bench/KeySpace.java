@@ -2,6 +2,7 @@ package io.tidemark.ctl.bench;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
+import io.tidemark.api.etcdserverpb.PutRequest;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.SplittableRandom;
@@ -104,6 +105,14 @@ public final class KeySpace {
       value[i] = (byte) (stamp >>> (56 - 8 * i));
     }
     return UnsafeByteOperations.unsafeWrap(value);
+  }
+
+  /** A put of such a value at any key. */
+  PutRequest stampedPut(SplittableRandom random, long stamp) {
+    return PutRequest.newBuilder()
+        .setKey(randomKey(random))
+        .setValue(stampedValue(random, stamp))
+        .build();
   }
 
   ByteString prefixKey() {

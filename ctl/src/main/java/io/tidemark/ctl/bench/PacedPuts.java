@@ -15,15 +15,14 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Writers that together put stamped values at a rate. A put that is due while every writer waits
- * for an answer is skipped and counted, never sent late; the stamp is the time of the call.
+ * for an answer is sent late, and its time counts from when it was due, as in {@link CallerLoops}.
+ * Only the tick, by which any put may be late, is left out. The stamp is where its time begins.
  *
  * <p>Thread: {@link #start} and {@link #stop} from the thread that runs the load; writers live on
  * the event loops.
  */
 final class PacedPuts {
-  static final String SKIPPED = "puts_skipped";
-
-  private static final long TICK_MICROS = 500;
+  private static final long TICK_NANOS = TimeUnit.MICROSECONDS.toNanos(500);
 
   private final Connections connections;
   private final KeySpace keys;
@@ -36,8 +35,8 @@ final class PacedPuts {
   private volatile boolean stopped;
   private @Nullable ScheduledFuture<?> ticking;
 
-  /** Ticks only: puts that were due so far. */
-  private long due;
+  /** Ticks only: puts that were sent so far. */
+  private long sent;
 
   PacedPuts(Connections connections, KeySpace keys, int writers, int rate, Tally tally) {
     this.connections = connections;
@@ -62,18 +61,19 @@ final class PacedPuts {
     ticking =
         connections
             .timer()
-            .scheduleAtFixedRate(() -> tick(begun), 0, TICK_MICROS, TimeUnit.MICROSECONDS);
+            .scheduleAtFixedRate(() -> tick(begun), 0, TICK_NANOS, TimeUnit.NANOSECONDS);
   }
 
   private void tick(long begun) {
-    long dueNow = (long) ((System.nanoTime() - begun) / 1e9 * rate);
-    for (; due < dueNow; due++) {
-      Writer writer = idle.poll();
+    long now = System.nanoTime();
+    while (true) {
+      long due = begun + (long) ((sent + 1) * 1e9 / rate);
+      Writer writer = due - now > 0 ? null : idle.poll();
       if (writer == null) {
-        tally.note(SKIPPED);
-      } else {
-        writer.put();
+        return;
       }
+      sent++;
+      writer.put(System.nanoTime() - Math.max(0, now - due - TICK_NANOS));
     }
   }
 
@@ -111,12 +111,12 @@ final class PacedPuts {
     }
 
     void put() {
-      begun = System.nanoTime();
-      PutRequest request =
-          PutRequest.newBuilder()
-              .setKey(keys.randomKey(random))
-              .setValue(keys.stampedValue(random, begun))
-              .build();
+      put(System.nanoTime());
+    }
+
+    void put(long sinceNanos) {
+      begun = sinceNanos;
+      PutRequest request = keys.stampedPut(random, begun);
       new Operation.Step(RawMethods.PUT, request).send(connections.channel(number, ++turn), this);
     }
 

@@ -1,14 +1,9 @@
 package io.tidemark.ctl.bench;
 
 import io.grpc.ClientCall;
-import io.grpc.Status;
-import io.tidemark.api.etcdserverpb.KVGrpc;
-import io.tidemark.api.etcdserverpb.PutRequest;
-import io.tidemark.api.etcdserverpb.RangeRequest;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.SplittableRandom;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
@@ -25,7 +20,6 @@ final class WatchLoads {
   private static final int STALLED_WINDOW_BYTES = 64 << 10;
 
   private static final Duration REPLAY_MAX = Duration.ofMinutes(10);
-  private static final Duration CALL_DEADLINE = Duration.ofSeconds(20);
 
   private final Conditions given;
 
@@ -93,7 +87,7 @@ final class WatchLoads {
       puts.during(Duration.ZERO, given.phases().measured()).run();
       Latency whileStalled = puts.tally().latency();
       Burst end = new Burst(connections);
-      end.call(RawMethods.PUT, put(given.keys(), given.keys().random(-1), HistoryWatch.MARK));
+      end.call(RawMethods.PUT, given.keys().stampedPut(given.keys().random(-1), HistoryWatch.MARK));
       end.await();
       Measurement resumed = puts.during(Duration.ZERO, REPLAY_MAX);
       AtomicInteger behind = new AtomicInteger(load.streams());
@@ -131,16 +125,13 @@ final class WatchLoads {
    */
   LoadReport behind(Load.WatchBehind load) throws InterruptedException {
     try (Connections connections = new Connections(given.target())) {
-      long first = revision(connections) + 1;
-      KeySpace keys = given.keys();
-      KeySpace watched = new KeySpace(keys.prefix() + "hit/", keys.size(), keys.valueBytes(), 1);
-      KeySpace others = new KeySpace(keys.prefix() + "miss/", keys.size(), keys.valueBytes(), 2);
-      writeHistory(connections, load, watched, others);
-      PutsBeside puts = PutsBeside.begun(connections, given.among(others), load.rate());
+      WrittenHistory history = new WrittenHistory(connections, given.keys(), load);
+      long first = history.firstRevision();
+      PutsBeside puts = PutsBeside.begun(connections, given.among(history.others()), load.rate());
       Measurement replay = puts.during(Duration.ZERO, REPLAY_MAX);
       HistoryWatch watch = new HistoryWatch(puts.tally());
       watch.whenComplete(replay::abort);
-      watch.open(connections, AwaitedWatch.all(watched).setStartRevision(first).build());
+      watch.open(connections, AwaitedWatch.all(history.watched()).setStartRevision(first).build());
       replay.run();
       if (!watch.hasBegun()) {
         throw new LoadFailure("the watch never came to the end: " + puts.tally().errors());
@@ -148,42 +139,6 @@ final class WatchLoads {
       LoadReport report = puts.report(load.name(), replay);
       puts.stop();
       return report.withOperations(load.revisions()).withNote(EVENTS, watch.events());
-    }
-  }
-
-  private void writeHistory(
-      Connections connections, Load.WatchBehind load, KeySpace watched, KeySpace others)
-      throws InterruptedException {
-    Burst burst = new Burst(connections);
-    SplittableRandom random = given.keys().random(-1);
-    for (int i = 1; i < load.revisions(); i++) {
-      KeySpace space = i % load.matchingOneIn() == 0 ? watched : others;
-      burst.call(RawMethods.PUT, put(space, random, i));
-    }
-    burst.await();
-    burst.call(RawMethods.PUT, put(watched, random, HistoryWatch.MARK));
-    burst.await();
-  }
-
-  private static PutRequest put(KeySpace space, SplittableRandom random, long stamp) {
-    return PutRequest.newBuilder()
-        .setKey(space.randomKey(random))
-        .setValue(space.stampedValue(random, stamp))
-        .build();
-  }
-
-  private long revision(Connections connections) throws InterruptedException {
-    try {
-      RangeRequest request = RangeRequest.newBuilder().setKey(given.keys().key(0)).build();
-      return KVGrpc.newFutureStub(connections.channel(0, 0))
-          .withDeadlineAfter(CALL_DEADLINE)
-          .range(request)
-          .get()
-          .getHeader()
-          .getRevision();
-    } catch (ExecutionException e) {
-      Status status = Status.fromThrowable(e);
-      throw new LoadFailure("asking for the revision: " + CallerLoops.textOf(status), e);
     }
   }
 }

@@ -92,6 +92,20 @@ final class CallerLoopsTest {
     assertTrue(tally.latency().p90() >= 150, () -> "p90 " + tally.latency().p90());
   }
 
+  /** The same of the puts that go on beside other loads. */
+  @Test
+  void pacedPutsThatFindNoWriterAreSentLateAndCountAsLate() throws InterruptedException {
+    puts.firstTakesMillis = 300;
+    try (Connections connections = new Connections(target())) {
+      PacedPuts paced = new PacedPuts(connections, keys, 1, 100, tally);
+      paced.start();
+      assertTrue(puts.hundred.await(20, TimeUnit.SECONDS));
+      assertEquals(0, paced.stop(GRACE_NANOS));
+    }
+    tally.sample(1);
+    assertTrue(tally.latency().p90() >= 150, () -> "p90 " + tally.latency().p90());
+  }
+
   @Test
   void theWindowIsMeasured() throws InterruptedException {
     StringBuilder seen = new StringBuilder();

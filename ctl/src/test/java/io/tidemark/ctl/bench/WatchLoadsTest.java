@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import com.google.protobuf.ByteString;
 import io.grpc.Server;
+import io.grpc.Status;
 import io.grpc.netty.NettyServerBuilder;
 import io.grpc.stub.StreamObserver;
 import io.tidemark.api.etcdserverpb.KVGrpc;
@@ -118,6 +119,32 @@ final class WatchLoadsTest {
     assertEquals(3L, report.notes().get(WatchLoads.EVENTS));
   }
 
+  @Test
+  void aHistoryServesAgainUntilMuchHasComeBehindIt() throws InterruptedException {
+    assertEquals(1, firstRevision(100));
+    assertEquals(101, history.revision());
+    history.grow(5);
+    assertEquals(1, firstRevision(100));
+    assertEquals(106, history.revision());
+    history.grow(1);
+    assertEquals(108, firstRevision(100));
+  }
+
+  @Test
+  void aHistoryOfAnotherLengthOrACompactedOneDoesNotServe() throws InterruptedException {
+    assertEquals(1, firstRevision(100));
+    assertEquals(102, firstRevision(200));
+    history.compact(103);
+    assertEquals(303, firstRevision(200));
+  }
+
+  private long firstRevision(int revisions) throws InterruptedException {
+    try (Connections connections = new Connections(LoopbackServer.target(server))) {
+      return new WrittenHistory(connections, KEYS, new Load.WatchBehind(revisions, 10, 1))
+          .firstRevision();
+    }
+  }
+
   /**
    * Each put is a revision; a watch with a start gets what came from there on, once, and one
    * without what comes.
@@ -132,12 +159,44 @@ final class WatchLoadsTest {
     @GuardedBy("this")
     private final Map<StreamObserver<WatchResponse>, WatchCreateRequest> live = new HashMap<>();
 
+    @GuardedBy("this")
+    private long compacted;
+
+    synchronized void compact(long revision) {
+      compacted = revision;
+    }
+
+    synchronized void grow(int revisions) {
+      IntStream.range(0, revisions).forEach(i -> add(PutRequest.getDefaultInstance()));
+    }
+
+    /** The newest pair of a key, whichever revision that isn't compacted is asked for. */
+    private synchronized void read(RangeRequest request, StreamObserver<RangeResponse> observer) {
+      if (request.getRevision() > 0 && request.getRevision() < compacted) {
+        observer.onError(Status.OUT_OF_RANGE.asRuntimeException());
+        return;
+      }
+      RangeResponse.Builder answer =
+          RangeResponse.newBuilder().setHeader(ResponseHeader.newBuilder().setRevision(revision()));
+      puts.stream()
+          .filter(put -> put.getKey().equals(request.getKey()))
+          .reduce((older, newer) -> newer)
+          .ifPresent(answer::addKvs);
+      observer.onNext(answer.build());
+      observer.onCompleted();
+    }
+
     synchronized List<WatchCreateRequest> created() {
       return List.copyOf(created);
     }
 
     private synchronized void add(PutRequest put) {
-      KeyValue pair = KeyValue.newBuilder().setKey(put.getKey()).setValue(put.getValue()).build();
+      KeyValue pair =
+          KeyValue.newBuilder()
+              .setKey(put.getKey())
+              .setValue(put.getValue())
+              .setModRevision(revision() + 1)
+              .build();
       puts.add(pair);
       live.forEach(
           (observer, watch) -> {
@@ -197,11 +256,7 @@ final class WatchLoadsTest {
 
       @Override
       public void range(RangeRequest request, StreamObserver<RangeResponse> observer) {
-        observer.onNext(
-            RangeResponse.newBuilder()
-                .setHeader(ResponseHeader.newBuilder().setRevision(revision()))
-                .build());
-        observer.onCompleted();
+        read(request, observer);
       }
     }
 
