@@ -72,7 +72,7 @@ final class Comparison {
    */
   void warmUp(List<Row> rows, Duration perRow) throws InterruptedException {
     for (int i = rows.size() - 1; i >= 0; i--) {
-      Row row = rows.get(i);
+      Row row = rows.get(i).toWarmUp();
       for (LocalCluster cluster : clusters()) {
         Duration length = cluster == tidemark ? perRow : ETCD_WARMUP;
         if (!length.isZero()) {

@@ -12,8 +12,8 @@ import java.util.List;
 record ResultsPage(String conditions, List<RowResult> cold, List<RowResult> warm) {
   private static final String HEADER =
       """
-      | Load | op/s | ratio | p50 ms | p99 ms | ratio | CPU s per M ops | RSS MiB | |
-      |---|---|---|---|---|---|---|---|---|""";
+      | Load | op/s | ratio | p50 ms | ratio | p99 ms | ratio | CPU s per M ops | RSS MiB | client's cores | |
+      |---|---|---|---|---|---|---|---|---|---|---|""";
 
   ResultsPage {
     cold = List.copyOf(cold);

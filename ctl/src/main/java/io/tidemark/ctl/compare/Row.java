@@ -1,7 +1,6 @@
 package io.tidemark.ctl.compare;
 
 import io.tidemark.ctl.bench.ClusterEvent;
-import io.tidemark.ctl.bench.Endpoint;
 import io.tidemark.ctl.bench.KeySpace;
 import io.tidemark.ctl.bench.Load;
 import java.time.Duration;
@@ -11,14 +10,26 @@ import java.util.Locale;
 import java.util.function.BiFunction;
 import java.util.function.Function;
 
-/** One line of the comparison: a load, and which members it goes through. */
-record Row(String name, Through through, BiFunction<LocalCluster, Integer, Load> load) {
+/**
+ * One line of the comparison: a load, and which members it goes through.
+ *
+ * @param warming what members are warmed up by: the load, or a smaller one where it takes minutes
+ */
+record Row(
+    String name,
+    Through through,
+    BiFunction<LocalCluster, Integer, Load> load,
+    BiFunction<LocalCluster, Integer, Load> warming) {
   private static final int MANY = 256;
   private static final List<Integer> CALLERS = List.of(1, 16, MANY, 1_000);
   private static final int PAGE = 500;
   private static final int FANOUT_STREAMS = 1_000;
   private static final int FANOUT_WRITERS = 4;
   private static final int QUIET_RATE = 50;
+
+  /** About half of what etcd takes from 256 callers on two cores. */
+  private static final int HALF_LOAD_RATE = 3_000;
+
   private static final int FEW_WATCHERS = 1_000;
   private static final int IDLE_WATCHERS = 10_000;
   private static final int IDLE_STREAMS = 100;
@@ -31,6 +42,19 @@ record Row(String name, Through through, BiFunction<LocalCluster, Integer, Load>
   private static final int KEEP_ALIVE_STREAMS = 16;
   private static final long LEASE_SECONDS = 60;
 
+  private Row(String name, Through through, BiFunction<LocalCluster, Integer, Load> load) {
+    this(name, through, load, load);
+  }
+
+  /** The same with the load for warming up. */
+  Row toWarmUp() {
+    return new Row(name, through, warming);
+  }
+
+  private Row warmedBy(Row smaller) {
+    return new Row(name, through, load, smaller.load);
+  }
+
   /** The load when {@code leader} leads the cluster. */
   Load on(LocalCluster cluster, int leader) {
     return load.apply(cluster, leader);
@@ -39,11 +63,11 @@ record Row(String name, Through through, BiFunction<LocalCluster, Integer, Load>
   /** The same, named after the keys it is measured on. */
   Row among(KeySpace keys) {
     String which = name + ", " + keys.size() + " keys of " + keys.valueBytes() + " B";
-    return new Row(which, through, load);
+    return new Row(which, through, load, warming);
   }
 
   Row via(Through other) {
-    return new Row(name, other, load);
+    return new Row(name, other, load, warming);
   }
 
   /** As on the command line. */
@@ -73,20 +97,26 @@ record Row(String name, Through through, BiFunction<LocalCluster, Integer, Load>
 
   /** Watches, leases, backups and what befalls a cluster, most of them beside puts. */
   private static List<Row> besides(Through through, int rate) {
+    Row behindRare =
+        plain("watch-behind-rare", through, new Load.WatchBehind(REVISIONS_BEHIND, RARE, rate));
     return List.of(
         watch("watch-latency-leader", through, Through.LEADER, 1, MANY, rate),
         watch("watch-latency-follower", through, Through.FOLLOWER, 1, MANY, rate),
         watch("watch-quiet-leader", through, Through.LEADER, 1, MANY, QUIET_RATE),
         watch("watch-quiet-follower", through, Through.FOLLOWER, 1, MANY, QUIET_RATE),
+        watch("watch-busy-leader", through, Through.LEADER, 1, MANY, HALF_LOAD_RATE),
+        watch("watch-busy-follower", through, Through.FOLLOWER, 1, MANY, HALF_LOAD_RATE),
         watch("watch-fanout", through, Through.SPREAD, FANOUT_STREAMS, FANOUT_WRITERS, 0),
         plain("watch-idle-1k", through, new Load.WatchIdle(FEW_WATCHERS, IDLE_STREAMS, rate)),
         plain("watch-idle-10k", through, new Load.WatchIdle(IDLE_WATCHERS, IDLE_STREAMS, rate)),
         plain("watch-idle-100k", through, new Load.WatchIdle(CROWD, CROWD_STREAMS, rate)),
-        new Row("watch-move-100k", through, (cluster, leader) -> moved(cluster, leader, rate)),
+        moving("watch-move-100k", through, CROWD, rate)
+            .warmedBy(moving("watch-move-10k", through, IDLE_WATCHERS, rate)),
         plain("watch-stall", through, new Load.WatchStall(FANOUT_STREAMS, rate)),
         plain("watch-behind", through, new Load.WatchBehind(REVISIONS_BEHIND, 1, rate)),
-        plain("watch-behind-rare", through, new Load.WatchBehind(REVISIONS_BEHIND, RARE, rate)),
-        plain("watch-behind-rare-1m", through, new Load.WatchBehind(FAR_BEHIND, RARE, rate)),
+        behindRare,
+        plain("watch-behind-rare-1m", through, new Load.WatchBehind(FAR_BEHIND, RARE, rate))
+            .warmedBy(behindRare),
         plain("lease-churn-256", through, new Load.LeaseChurn(MANY)),
         plain("lease-keepalive", through, keepAlive(Duration.ZERO)),
         plain("lease-expire", through, new Load.LeaseExpire(LEASES, LEASE_SECONDS, rate)),
@@ -96,9 +126,16 @@ record Row(String name, Through through, BiFunction<LocalCluster, Integer, Load>
         eventful("new-member", through, rate, cluster -> cluster::replaceFollower));
   }
 
-  private static Load moved(LocalCluster cluster, int leader, int rate) {
-    List<Endpoint> others = Through.FOLLOWER.choose(cluster.endpoints(), leader);
-    return new Load.WatchMove(others, CROWD, CROWD_STREAMS, rate);
+  private static Row moving(String name, Through through, int watchers, int rate) {
+    return new Row(
+        name,
+        through,
+        (cluster, leader) ->
+            new Load.WatchMove(
+                Through.FOLLOWER.choose(cluster.endpoints(), leader),
+                watchers,
+                CROWD_STREAMS,
+                rate));
   }
 
   private static Load keepAlive(Duration interval) {

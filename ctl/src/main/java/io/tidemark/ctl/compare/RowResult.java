@@ -25,6 +25,7 @@ record RowResult(Row row, List<Outcome> etcd, List<Outcome> tidemark) {
     figures.put("p99_ms", run -> run.report().latency().p99());
     figures.put("cpu_seconds_per_million", Outcome::cpuSecondsPerMillion);
     figures.put("rss_mebibytes", Outcome::rssMebibytes);
+    figures.put("client_cores", Outcome::clientCores);
     figures.put("foreign_cores", Outcome::foreignCores);
     return figures;
   }
@@ -103,7 +104,7 @@ record RowResult(Row row, List<Outcome> etcd, List<Outcome> tidemark) {
         + remarks();
   }
 
-  /** One line of a table in Markdown, with the same figures. */
+  /** One line of a table in Markdown, with the client's cores in place of the others'. */
   String toMarkdown() {
     return "| "
         + String.join(
@@ -112,10 +113,12 @@ record RowResult(Row row, List<Outcome> etcd, List<Outcome> tidemark) {
             both("operations_per_second", 0),
             bothRatio("operations_per_second"),
             both("p50_ms", 2),
+            bothRatio("p50_ms"),
             both("p99_ms", 2),
             bothRatio("p99_ms"),
             both("cpu_seconds_per_million", 0),
             both("rss_mebibytes", 0),
+            both("client_cores", 2),
             remarks().strip())
         + " |";
   }

@@ -21,7 +21,7 @@ final class RowResultTest {
             new Latency(1, 1, 2, p99, p99, p99),
             Map.of(),
             Map.of(),
-            0,
+            0.5,
             List.of());
     return new Outcome(report, cpuSeconds, 3L << 20, 0, 1, false);
   }
@@ -66,10 +66,10 @@ final class RowResultTest {
         List.of(
             "## Warm",
             "",
-            "| Load | op/s | ratio | p50 ms | p99 ms | ratio | CPU s per M ops | RSS MiB | |",
-            "|---|---|---|---|---|---|---|---|---|",
-            "| put-1 via spread | 750 / 875 | 1.00 (0.50-1.50) | 1.00 / 1.00 | 6.00 / 5.00"
-                + " | 0.75 (0.50-1.00) | 150 / 417 | 3 / 3 |  |"),
+            "| Load | op/s | ratio | p50 ms | ratio | p99 ms | ratio | CPU s per M ops | RSS MiB | client's cores | |",
+            "|---|---|---|---|---|---|---|---|---|---|---|",
+            "| put-1 via spread | 750 / 875 | 1.00 (0.50-1.50) | 1.00 / 1.00 | 1.00 (1.00-1.00)"
+                + " | 6.00 / 5.00 | 0.75 (0.50-1.00) | 150 / 417 | 3 / 3 | 0.25 / 0.25 |  |"),
         lines.subList(5, 10));
   }
 
@@ -92,5 +92,16 @@ final class RowResultTest {
         new Load.Watch(
             "watch-latency-follower", List.of(new Endpoint("127.0.0.1", 26001)), 1, 256, 500),
         latency.on(cluster, 0));
+  }
+
+  @Test
+  void whatTakesMinutesIsWarmedUpBySomethingSmaller() {
+    List<String> smaller =
+        Row.all(Through.LEADER, 500).stream()
+            .map(row -> row.via(Through.SPREAD))
+            .filter(row -> !row.toWarmUp().load().equals(row.load()))
+            .map(Row::name)
+            .toList();
+    assertEquals(List.of("watch-move-100k", "watch-behind-rare-1m"), smaller);
   }
 }
