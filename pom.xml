@@ -40,6 +40,7 @@
          thirds of the CPU time. Huge pages: ADR 6. -D on the command line replaces them. -->
     <test.jvm.args>-Xmx${test.heap} -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -XX:+UseTransparentHugePages -Djava.awt.headless=true</test.jvm.args>
     <test.heap>768m</test.heap>
+    <tests.directory>${project.basedir}/src/test/java</tests.directory>
 
     <archunit.version>1.4.1</archunit.version>
     <bcrypt.version>0.10.2</bcrypt.version>
@@ -318,6 +319,7 @@
   </dependencies>
 
   <build>
+    <testSourceDirectory>${tests.directory}</testSourceDirectory>
     <extensions>
       <!-- Tells which protoc binary fits this machine. -->
       <extension>
@@ -444,7 +446,7 @@
             <arg>--should-stop=ifError=FLOW</arg>
             <arg>-XDaddTypeAnnotationsToSymbol=true</arg>
             <arg>-Xlint:all,-processing,-serial,-classfile,-exports,-options</arg>
-            <arg>-Xplugin:ErrorProne -XepDisableAllWarnings -XepDisableWarningsInGeneratedCode -XepExcludedPaths:.*/target/generated-sources/.* -Xep:NullAway:ERROR -XepOpt:NullAway:OnlyNullMarked=true -Xep:GuardedBy:ERROR -Xep:MissingOverride:ERROR -Xep:FallThrough:ERROR -Xep:DoubleCheckedLocking:ERROR -Xep:NonAtomicVolatileUpdate:ERROR -Xep:SynchronizeOnNonFinalField:ERROR -Xep:StaticGuardedByInstance:ERROR -Xep:LockNotBeforeTry:ERROR -Xep:EqualsUnsafeCast:ERROR -Xep:NarrowingCompoundAssignment:ERROR -Xep:UnusedMethod:ERROR -Xep:UnusedNestedClass:ERROR -Xep:CatchAndPrintStackTrace:ERROR -Xep:Finally:ERROR -Xep:ThreadJoinLoop:ERROR -Xep:StreamResourceLeak:ERROR -Xep:UnsynchronizedOverridesSynchronized:ERROR -Xep:InputStreamSlowMultibyteRead:ERROR</arg>
+            <arg>-Xplugin:ErrorProne -XepDisableAllWarnings -XepDisableWarningsInGeneratedCode -XepExcludedPaths:.*/target/(jmh/)?generated-(test-)?sources/.* -Xep:NullAway:ERROR -XepOpt:NullAway:OnlyNullMarked=true -Xep:GuardedBy:ERROR -Xep:MissingOverride:ERROR -Xep:FallThrough:ERROR -Xep:DoubleCheckedLocking:ERROR -Xep:NonAtomicVolatileUpdate:ERROR -Xep:SynchronizeOnNonFinalField:ERROR -Xep:StaticGuardedByInstance:ERROR -Xep:LockNotBeforeTry:ERROR -Xep:EqualsUnsafeCast:ERROR -Xep:NarrowingCompoundAssignment:ERROR -Xep:UnusedMethod:ERROR -Xep:UnusedNestedClass:ERROR -Xep:CatchAndPrintStackTrace:ERROR -Xep:Finally:ERROR -Xep:ThreadJoinLoop:ERROR -Xep:StreamResourceLeak:ERROR -Xep:UnsynchronizedOverridesSynchronized:ERROR -Xep:InputStreamSlowMultibyteRead:ERROR</arg>
           </compilerArgs>
           <annotationProcessorPaths>
             <path>
@@ -546,6 +548,57 @@
                   <quiet>true</quiet>
                   <notimestamp>true</notimestamp>
                   <detectJavaApiLink>false</detectJavaApiLink>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+    <profile>
+      <!-- Benchmarks in place of the tests; scripts/bench-store builds and runs them. -->
+      <id>jmh</id>
+      <properties>
+        <tests.directory>${project.basedir}/src/jmh/java</tests.directory>
+      </properties>
+      <dependencies>
+        <dependency>
+          <groupId>org.openjdk.jmh</groupId>
+          <artifactId>jmh-core</artifactId>
+          <scope>test</scope>
+        </dependency>
+        <dependency>
+          <groupId>ch.qos.logback</groupId>
+          <artifactId>logback-classic</artifactId>
+          <scope>test</scope>
+        </dependency>
+      </dependencies>
+      <build>
+        <directory>${project.basedir}/target/jmh</directory>
+        <plugins>
+          <plugin>
+            <artifactId>maven-compiler-plugin</artifactId>
+            <configuration>
+              <annotationProcessorPaths combine.children="append">
+                <path>
+                  <groupId>org.openjdk.jmh</groupId>
+                  <artifactId>jmh-generator-annprocess</artifactId>
+                  <version>${jmh.version}</version>
+                </path>
+              </annotationProcessorPaths>
+            </configuration>
+          </plugin>
+          <plugin>
+            <artifactId>maven-dependency-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>jmh-classpath</id>
+                <phase>test-compile</phase>
+                <goals>
+                  <goal>build-classpath</goal>
+                </goals>
+                <configuration>
+                  <outputFile>${project.build.directory}/classpath</outputFile>
                 </configuration>
               </execution>
             </executions>

@@ -12,10 +12,6 @@
   <name>Tidemark MVCC store</name>
   <description>Revisions over RocksDB.</description>
 
-  <properties>
-    <tests.directory>${project.basedir}/src/test/java</tests.directory>
-  </properties>
-
   <dependencies>
     <dependency>
       <groupId>io.tidemark</groupId>
@@ -30,62 +26,4 @@
       <artifactId>slf4j-api</artifactId>
     </dependency>
   </dependencies>
-
-  <build>
-    <testSourceDirectory>${tests.directory}</testSourceDirectory>
-  </build>
-
-  <profiles>
-    <profile>
-      <!-- Benchmarks in place of the tests; scripts/bench-store builds and runs them. -->
-      <id>jmh</id>
-      <properties>
-        <tests.directory>${project.basedir}/src/jmh/java</tests.directory>
-      </properties>
-      <dependencies>
-        <dependency>
-          <groupId>org.openjdk.jmh</groupId>
-          <artifactId>jmh-core</artifactId>
-          <scope>test</scope>
-        </dependency>
-        <dependency>
-          <groupId>ch.qos.logback</groupId>
-          <artifactId>logback-classic</artifactId>
-          <scope>test</scope>
-        </dependency>
-      </dependencies>
-      <build>
-        <directory>${project.basedir}/target/jmh</directory>
-        <plugins>
-          <plugin>
-            <artifactId>maven-compiler-plugin</artifactId>
-            <configuration>
-              <annotationProcessorPaths combine.children="append">
-                <path>
-                  <groupId>org.openjdk.jmh</groupId>
-                  <artifactId>jmh-generator-annprocess</artifactId>
-                  <version>${jmh.version}</version>
-                </path>
-              </annotationProcessorPaths>
-            </configuration>
-          </plugin>
-          <plugin>
-            <artifactId>maven-dependency-plugin</artifactId>
-            <executions>
-              <execution>
-                <id>jmh-classpath</id>
-                <phase>test-compile</phase>
-                <goals>
-                  <goal>build-classpath</goal>
-                </goals>
-                <configuration>
-                  <outputFile>${project.build.directory}/classpath</outputFile>
-                </configuration>
-              </execution>
-            </executions>
-          </plugin>
-        </plugins>
-      </build>
-    </profile>
-  </profiles>
 </project>

@@ -1,0 +1,135 @@
+package io.tidemark.statemachine;
+
+import com.google.protobuf.ByteString;
+import io.tidemark.api.etcdserverpb.Compare;
+import io.tidemark.api.etcdserverpb.LeaseGrantRequest;
+import io.tidemark.api.etcdserverpb.Member;
+import io.tidemark.api.etcdserverpb.PutRequest;
+import io.tidemark.api.etcdserverpb.RequestOp;
+import io.tidemark.api.etcdserverpb.TxnRequest;
+import io.tidemark.mvcc.MvccLimits;
+import io.tidemark.mvcc.MvccStore;
+import io.tidemark.statemachine.auth.Authority;
+import io.tidemark.statemachine.lease.LeaseExpiry;
+import io.tidemark.statemachine.lease.LeaseRenewals;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.TimeUnit;
+import java.util.function.IntFunction;
+import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
+import org.openjdk.jmh.annotations.Benchmark;
+import org.openjdk.jmh.annotations.BenchmarkMode;
+import org.openjdk.jmh.annotations.Fork;
+import org.openjdk.jmh.annotations.Measurement;
+import org.openjdk.jmh.annotations.Mode;
+import org.openjdk.jmh.annotations.OperationsPerInvocation;
+import org.openjdk.jmh.annotations.OutputTimeUnit;
+import org.openjdk.jmh.annotations.Scope;
+import org.openjdk.jmh.annotations.Setup;
+import org.openjdk.jmh.annotations.State;
+import org.openjdk.jmh.annotations.TearDown;
+import org.openjdk.jmh.annotations.Warmup;
+
+/**
+ * Entries of 64 commands, from their bytes to their outcomes in a real store; figures for one
+ * command. Each entry has the same keys, so no read reaches the engine.
+ */
+@State(Scope.Benchmark)
+@BenchmarkMode(Mode.AverageTime)
+@OutputTimeUnit(TimeUnit.MICROSECONDS)
+@Warmup(iterations = 2, time = 5)
+@Measurement(iterations = 3, time = 5)
+@Fork(1)
+@OperationsPerInvocation(ApplyBench.COMMANDS)
+public class ApplyBench {
+  static final int COMMANDS = 64;
+
+  private static final long TERM = 1;
+  private static final ByteString VALUE = ByteString.copyFromUtf8("v".repeat(256));
+
+  private final List<ByteString> puts = each(i -> new Command.Put(put(i).build()));
+  private final List<ByteString> txns = each(i -> new Command.Txn(guarded(put(i))));
+  private final List<List<ByteString>> leaseEntries = leaseEntries();
+
+  private @Nullable MvccStore store;
+  private @Nullable CommandMachine machine;
+  private long index;
+
+  @Setup
+  public void open() throws IOException {
+    MvccStore opened = MvccStore.open(Files.createTempDirectory("apply"), MvccLimits.defaults());
+    store = opened;
+    Member founder = Member.newBuilder().setID(1).build();
+    machine = new CommandMachine(opened, new Genesis(1, List.of(founder)), new Authority());
+  }
+
+  @TearDown
+  public void close() {
+    Objects.requireNonNull(store).close();
+  }
+
+  @Benchmark
+  public void overwrite() {
+    apply(puts);
+  }
+
+  @Benchmark
+  public void compareAndPut() {
+    apply(txns);
+  }
+
+  /** Granted, given a key, renewed, and over. */
+  @Benchmark
+  public void lifeOfALease() {
+    leaseEntries.forEach(this::apply);
+  }
+
+  private void apply(List<ByteString> commands) {
+    ByteString entry = EntryCodec.encode(new BatchId(1, 1, ++index), commands);
+    List<Outcome> outcomes = Objects.requireNonNull(machine).apply(TERM, index, entry).outcomes();
+    if (outcomes.size() != commands.size()
+        || !outcomes.stream().allMatch(Outcome.Done.class::isInstance)) {
+      throw new IllegalStateException("not carried out: " + outcomes);
+    }
+  }
+
+  private static List<List<ByteString>> leaseEntries() {
+    List<LeaseRenewals.Renewal> renewals =
+        IntStream.rangeClosed(1, COMMANDS)
+            .mapToObj(id -> new LeaseRenewals.Renewal(id, 0))
+            .toList();
+    return List.of(
+        each(
+            id ->
+                new Command.LeaseGrant(LeaseGrantRequest.newBuilder().setID(id).setTTL(1).build())),
+        each(id -> new Command.Put(put(id).setLease(id).build())),
+        List.of(new Command.RenewLeases(new LeaseRenewals(TERM, 0, renewals)).encoded()),
+        each(id -> new Command.ExpireLease(new LeaseExpiry(TERM, 2_000, id, 0))));
+  }
+
+  private static List<ByteString> each(IntFunction<Command> command) {
+    return IntStream.rangeClosed(1, COMMANDS).mapToObj(command).map(Command::encoded).toList();
+  }
+
+  private static PutRequest.Builder put(int number) {
+    return PutRequest.newBuilder()
+        .setKey(ByteString.copyFromUtf8("/registry/leases/node-" + number))
+        .setValue(VALUE);
+  }
+
+  /** By a comparison that always holds. */
+  private static TxnRequest guarded(PutRequest.Builder put) {
+    return TxnRequest.newBuilder()
+        .addCompare(
+            Compare.newBuilder()
+                .setKey(put.getKey())
+                .setTarget(Compare.CompareTarget.MOD)
+                .setResult(Compare.CompareResult.LESS)
+                .setModRevision(Long.MAX_VALUE))
+        .addSuccess(RequestOp.newBuilder().setRequestPut(put))
+        .build();
+  }
+}

@@ -1,0 +1,153 @@
+package io.tidemark.watch;
+
+import com.google.protobuf.ByteString;
+import io.tidemark.mvcc.EntryBatch;
+import io.tidemark.mvcc.KeyRange;
+import io.tidemark.mvcc.MvccLimits;
+import io.tidemark.mvcc.MvccStore;
+import io.tidemark.mvcc.ReadView;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.IntStream;
+import org.openjdk.jmh.annotations.Benchmark;
+import org.openjdk.jmh.annotations.BenchmarkMode;
+import org.openjdk.jmh.annotations.Fork;
+import org.openjdk.jmh.annotations.Measurement;
+import org.openjdk.jmh.annotations.Mode;
+import org.openjdk.jmh.annotations.OperationsPerInvocation;
+import org.openjdk.jmh.annotations.OutputTimeUnit;
+import org.openjdk.jmh.annotations.Scope;
+import org.openjdk.jmh.annotations.State;
+import org.openjdk.jmh.annotations.TearDown;
+import org.openjdk.jmh.annotations.Warmup;
+
+/**
+ * Watches on a real store, with dispatcher and cursor stepped by the measuring thread. Always
+ * there: a thousand streams on one prefix, 100,000 idle watchers, and a history on the disk.
+ */
+@State(Scope.Benchmark)
+@BenchmarkMode(Mode.AverageTime)
+@OutputTimeUnit(TimeUnit.MICROSECONDS)
+@Warmup(iterations = 2, time = 5)
+@Measurement(iterations = 3, time = 5)
+@Fork(1)
+public class WatchBench {
+  private static final int STREAMS = 1_000;
+  private static final int IDLE_WATCHERS = 100_000;
+  private static final int HISTORY = 100_000;
+  private static final int RARE = 100;
+  private static final int COMMANDS = 64;
+  private static final ByteString VALUE = bytes("v".repeat(256));
+  private static final ByteString LIVE = bytes("/live/key");
+  private static final ByteString WANTED = bytes("/past/wanted/key");
+  private static final ByteString NOBODYS = bytes("/nobody/key");
+
+  private final MvccStore store;
+  private final WatchableStore watch;
+  private final CursorAgent cursor;
+  private final List<WatchStream> streams;
+  private long index;
+
+  public WatchBench() {
+    store =
+        MvccStore.open(
+            Path.of(System.getProperty("java.io.tmpdir"), "watch-" + ProcessHandle.current().pid()),
+            MvccLimits.defaults());
+    watch = new WatchableStore("bench", new Source(store), WatchLimits.defaults());
+    cursor = watch.newCursor();
+    for (int i = 0; i < HISTORY / RARE; i++) {
+      write(NOBODYS, RARE - 1);
+      write(WANTED, 1);
+    }
+    store.flush();
+    streams = IntStream.range(0, STREAMS).mapToObj(i -> watch.open(() -> {})).toList();
+    streams.forEach(stream -> stream.create(WatchSpec.of(KeyRange.prefix(bytes("/live/")), 0)));
+    for (int i = 0; i < IDLE_WATCHERS; i++) {
+      streams.get(i % STREAMS).create(WatchSpec.of(KeyRange.single(bytes("/idle/" + i)), 0));
+    }
+    expect(0, deliver(streams));
+  }
+
+  @TearDown
+  public void close() {
+    watch.close();
+    store.close();
+  }
+
+  /** For one event at one stream. */
+  @Benchmark
+  @OperationsPerInvocation(STREAMS)
+  public void fanOut() {
+    write(LIVE, 1);
+    expect(STREAMS, deliver(streams));
+  }
+
+  /** For one put, with what the store does for it. */
+  @Benchmark
+  @OperationsPerInvocation(COMMANDS)
+  public void putThatNobodyWatches() {
+    write(NOBODYS, COMMANDS);
+    expect(0, deliver(List.of()));
+  }
+
+  /** For one revision that is passed, one in a hundred wanted. */
+  @Benchmark
+  @OperationsPerInvocation(HISTORY)
+  public void replay() {
+    try (WatchStream stream = watch.open(() -> {})) {
+      stream.create(WatchSpec.of(KeyRange.prefix(bytes("/past/wanted/")), 1));
+      expect(HISTORY / RARE, deliver(List.of(stream)));
+    }
+  }
+
+  private void write(ByteString key, int revisions) {
+    try (EntryBatch batch = store.begin(1, ++index)) {
+      for (int i = 0; i < revisions; i++) {
+        batch.put(key, VALUE, 0);
+        batch.finishCommand();
+      }
+      watch.publish(batch.commit());
+    }
+  }
+
+  /** Runs until nothing is left to do; returns how many events the readers got. */
+  private int deliver(List<WatchStream> readers) {
+    int events = 0;
+    while (watch.dispatcher().doWork() + cursor.doWork() > 0) {
+      for (WatchStream stream : readers) {
+        for (WatchMessage message = stream.poll(); message != null; message = stream.poll()) {
+          events += message instanceof WatchMessage.Events list ? list.events().size() : 0;
+        }
+      }
+    }
+    return events;
+  }
+
+  private static void expect(int wanted, int events) {
+    if (events != wanted) {
+      throw new IllegalStateException(events + " events instead of " + wanted);
+    }
+  }
+
+  private static ByteString bytes(String text) {
+    return ByteString.copyFromUtf8(text);
+  }
+
+  private record Source(MvccStore store) implements HistorySource {
+    @Override
+    public ReadView view() {
+      return store.view();
+    }
+
+    @Override
+    public long revision() {
+      return store.revision();
+    }
+
+    @Override
+    public long compactRevision() {
+      return store.compactRevision();
+    }
+  }
+}
