@@ -24,9 +24,8 @@ final class BackupLoad {
       Measurement during = puts.during(given.phases().warmup(), given.phases().measured());
       during.run();
       double bytesPerSecond = backups.bytes() / ((System.nanoTime() - begun) / 1e9);
-      LoadReport report = puts.report(load.name(), during);
+      LoadReport report = puts.finish(load.name(), during);
       backups.stop();
-      puts.stop();
       return report
           .withNote(TAKEN, backups.taken())
           .withNote(BYTES_PER_SECOND, JsonText.rounded(bytesPerSecond, 0));

@@ -27,8 +27,7 @@ final class EventfulLoad {
           new FutureTask<>(() -> secondsOf(load.event(), connections, during));
       new Thread(event, "tidemark-bench-event").start();
       during.run();
-      LoadReport report = puts.report(load.name(), during);
-      puts.stop();
+      LoadReport report = puts.finish(load.name(), during);
       return report.withNote(EVENT_SECONDS, JsonText.rounded(event.get(), 3));
     } catch (ExecutionException e) {
       Throwable cause = Objects.requireNonNullElse(e.getCause(), e);

@@ -69,8 +69,7 @@ final class LeaseLoads {
       Measurement drain = puts.during(Duration.ZERO, DRAIN_MAX);
       deletions.whenComplete(drain::abort);
       drain.run();
-      LoadReport report = puts.report(load.name(), drain);
-      puts.stop();
+      LoadReport report = puts.finish(load.name(), drain);
       return report
           .withOperations(deletions.seen())
           .withErrors(watched.errors())

@@ -55,6 +55,11 @@ public record LoadReport(
     return new LoadReport(load, seconds, others, latency, errors, notes, clientCpuSeconds, series);
   }
 
+  LoadReport withLatency(Latency other) {
+    return new LoadReport(
+        load, seconds, operations, other, errors, notes, clientCpuSeconds, series);
+  }
+
   LoadReport withNote(String name, Object value) {
     Map<String, Object> more = new TreeMap<>(notes);
     more.put(name, value);

@@ -236,9 +236,6 @@ public final class LoadRun {
           report
               .withNote(PUTS_PER_SECOND, JsonText.rounded(puts.count() / measurement.seconds(), 1))
               .withNote(PUT_LATENCY, puts.latency().toJson());
-      for (Map.Entry<String, Long> note : puts.notes().entrySet()) {
-        report = report.withNote(note.getKey(), note.getValue());
-      }
       long unfinished = paced.stop(given.phases().grace().toNanos());
       long missing =
           streams.awaitDelivered(

@@ -32,7 +32,13 @@ final class PacedPuts {
   private final int writers;
   private final AtomicLong acknowledged = new AtomicLong();
   private final CountDownLatch drained = new CountDownLatch(1);
+
+  /** No put that is due after this moment is sent; null until {@link #stop}. */
+  private volatile @Nullable Long endNanos;
+
+  /** No put is sent any more. */
   private volatile boolean stopped;
+
   private @Nullable ScheduledFuture<?> ticking;
 
   /** Ticks only: puts that were sent so far. */
@@ -66,8 +72,13 @@ final class PacedPuts {
 
   private void tick(long begun) {
     long now = System.nanoTime();
-    while (true) {
+    Long end = endNanos;
+    while (!stopped) {
       long due = begun + (long) ((sent + 1) * 1e9 / rate);
+      if (end != null && due - end > 0) {
+        sendNoMore();
+        return;
+      }
       Writer writer = due - now > 0 ? null : idle.poll();
       if (writer == null) {
         return;
@@ -77,14 +88,27 @@ final class PacedPuts {
     }
   }
 
-  /** Stops and waits for the answers; returns how many puts were still open after the grace. */
+  /**
+   * Sends what is due by now and waits for the answers; returns how many puts were still open after
+   * the grace.
+   */
   long stop(long graceNanos) throws InterruptedException {
-    if (ticking != null) {
-      ticking.cancel(false);
+    endNanos = System.nanoTime();
+    if (ticking == null) {
+      sendNoMore();
     }
+    try {
+      return drained.await(graceNanos, TimeUnit.NANOSECONDS) ? 0 : writers - idle.size();
+    } finally {
+      if (ticking != null) {
+        ticking.cancel(false);
+      }
+    }
+  }
+
+  private void sendNoMore() {
     stopped = true;
     checkDrained();
-    return drained.await(graceNanos, TimeUnit.NANOSECONDS) ? 0 : writers - idle.size();
   }
 
   /** Puts that succeeded since the start, warm-up included. */

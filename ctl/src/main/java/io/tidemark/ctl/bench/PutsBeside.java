@@ -45,17 +45,19 @@ final class PutsBeside {
         new Phases(warmup, measured, given.phases().grace()), given.window(), List.of(puts));
   }
 
-  /** What that measurement gave. */
-  LoadReport report(String name, Measurement during) {
-    LoadReport report = LoadReport.of(name, during, puts);
-    double ratio = report.latency().p99() / before.p99();
-    return report
-        .withNote(BEFORE, before.toJson())
-        .withNote(LoadReport.P99_RATIO, JsonText.rounded(ratio, 2));
-  }
-
-  /** Puts no more. */
-  void stop() throws InterruptedException {
-    paced.stop(given.phases().grace().toNanos());
+  /**
+   * Puts no more, and tells what that measurement gave. The latency includes the puts that it left
+   * waiting: those of a server that holds them up until all is over are its slowest.
+   */
+  LoadReport finish(String name, Measurement during) throws InterruptedException {
+    LoadReport window = LoadReport.of(name, during, puts);
+    long unfinished = paced.stop(given.phases().grace().toNanos());
+    Latency all = puts.latencyWithUnsampled();
+    LoadReport report =
+        window
+            .withLatency(all)
+            .withNote(BEFORE, before.toJson())
+            .withNote(LoadReport.P99_RATIO, JsonText.rounded(all.p99() / before.p99(), 2));
+    return unfinished == 0 ? report : report.withNote(LoadRun.UNFINISHED, unfinished);
   }
 }

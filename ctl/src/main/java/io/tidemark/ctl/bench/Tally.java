@@ -80,6 +80,12 @@ final class Tally {
     return total.getTotalCount();
   }
 
+  /** With what has completed since the last interval, which then belongs to none. */
+  Latency latencyWithUnsampled() {
+    total.add(recorder.getIntervalHistogram());
+    return latency();
+  }
+
   Latency latency() {
     if (total.getTotalCount() == 0) {
       return new Latency(0, 0, 0, 0, 0, 0);

@@ -34,8 +34,7 @@ final class WatchLoads {
       IdleWatches.open(connections, idle(load.watchers()), load.streams(), puts.tally());
       Measurement during = puts.during(given.phases().warmup(), given.phases().measured());
       during.run();
-      LoadReport report = puts.report(load.name(), during);
-      puts.stop();
+      LoadReport report = puts.finish(load.name(), during);
       return report.withNote(WATCHERS, load.watchers());
     }
   }
@@ -64,8 +63,7 @@ final class WatchLoads {
       new Thread(moved, "tidemark-bench-move").start();
       during.run();
       moved.get().leave();
-      LoadReport report = puts.report(load.name(), during);
-      puts.stop();
+      LoadReport report = puts.finish(load.name(), during);
       return report.withOperations(load.watchers());
     } catch (ExecutionException e) {
       throw new LoadFailure("moving the watchers: " + e.getMessage(), e);
@@ -99,8 +97,7 @@ final class WatchLoads {
       if (behind.get() > 0) {
         throw new LoadFailure(behind + " streams never caught up: " + puts.tally().errors());
       }
-      LoadReport report = puts.report(load.name(), resumed);
-      puts.stop();
+      LoadReport report = puts.finish(load.name(), resumed);
       return report
           .withOperations(watches.stream().mapToLong(HistoryWatch::events).sum())
           .withNote(WHILE_STALLED, whileStalled.toJson());
@@ -136,8 +133,7 @@ final class WatchLoads {
       if (!watch.hasBegun()) {
         throw new LoadFailure("the watch never came to the end: " + puts.tally().errors());
       }
-      LoadReport report = puts.report(load.name(), replay);
-      puts.stop();
+      LoadReport report = puts.finish(load.name(), replay);
       return report.withOperations(load.revisions()).withNote(EVENTS, watch.events());
     }
   }

@@ -1,6 +1,7 @@
 package io.tidemark.ctl.bench;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.grpc.Server;
@@ -107,6 +108,23 @@ final class CallerLoopsTest {
   }
 
   @Test
+  void putsThatTheEndOfAWindowLeavesWaitingCount() throws InterruptedException {
+    Phases phases =
+        new Phases(Duration.ZERO, Duration.ofMillis(100), Duration.ofNanos(GRACE_NANOS));
+    try (Connections connections = new Connections(target())) {
+      PutsBeside beside =
+          PutsBeside.begun(
+              connections, new Conditions(target(), keys, phases, Window.ignored()), 1_000);
+      puts.eachTakesMillis = 400;
+      Measurement during = beside.during(Duration.ZERO, phases.measured());
+      during.run();
+      LoadReport report = beside.finish("held up", during);
+      assertTrue(report.latency().max() >= 399, report::toText);
+      assertFalse(report.notes().containsKey(LoadRun.UNFINISHED), report::toText);
+    }
+  }
+
+  @Test
   void theWindowIsMeasured() throws InterruptedException {
     StringBuilder seen = new StringBuilder();
     Window window =
@@ -140,6 +158,7 @@ final class CallerLoopsTest {
     private final CountDownLatch hundred = new CountDownLatch(100);
     private volatile boolean silent;
     private volatile long firstTakesMillis;
+    private volatile long eachTakesMillis;
 
     @Override
     public void put(PutRequest request, StreamObserver<PutResponse> observer) {
@@ -148,8 +167,9 @@ final class CallerLoopsTest {
       }
       hundred.countDown();
       int attempt = attempts.incrementAndGet();
-      if (attempt == 1 && firstTakesMillis > 0) {
-        CompletableFuture.delayedExecutor(firstTakesMillis, TimeUnit.MILLISECONDS)
+      long millis = Math.max(attempt == 1 ? firstTakesMillis : 0, eachTakesMillis);
+      if (millis > 0) {
+        CompletableFuture.delayedExecutor(millis, TimeUnit.MILLISECONDS)
             .execute(() -> answer(observer));
         return;
       }
