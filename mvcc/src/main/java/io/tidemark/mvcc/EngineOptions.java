@@ -79,6 +79,9 @@ final class EngineOptions implements AutoCloseable {
                 .setSkipStatsUpdateOnDbOpen(true)
                 .setRateLimiter(pace)
                 .setBytesPerSync(1024 * 1024)
+                // Else a disk that is slower than the pace gets whole files to queue up, and the
+                // log's syncs wait behind them for seconds.
+                .setStrictBytesPerSync(true)
                 .setInfoLogLevel(InfoLogLevel.WARN_LEVEL)
                 .setKeepLogFileNum(3)
                 .setMaxLogFileSize(4L * 1024 * 1024)
