@@ -278,6 +278,16 @@ final class TestCluster implements AutoCloseable {
     return ((Number) Objects.requireNonNull(gauge.getValue(), name)).longValue();
   }
 
+  /** The same of one that isn't always there. */
+  long gaugeOr(int i, String name, long absent) {
+    return metrics.get(i).getGauges().containsKey(name) ? gauge(i, name) : absent;
+  }
+
+  /** How often a timer of a member's newest run has measured. */
+  long timed(int i, String name) {
+    return metrics.get(i).timer(name).getCount();
+  }
+
   /** A meter of a member's newest run. */
   long count(int i, String name) {
     return metrics.get(i).meter(name).getCount();

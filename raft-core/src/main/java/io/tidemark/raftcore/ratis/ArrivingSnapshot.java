@@ -19,6 +19,7 @@ import java.util.function.IntSupplier;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto.SnapshotChunkProto;
 import org.apache.ratis.proto.grpc.RaftServerProtocolServiceGrpc;
+import org.apache.ratis.server.protocol.TermIndex;
 import org.apache.ratis.server.storage.RaftStorageDirectory;
 import org.apache.ratis.thirdparty.io.grpc.ForwardingServerCallListener.SimpleForwardingServerCallListener;
 import org.apache.ratis.thirdparty.io.grpc.Metadata;
@@ -47,7 +48,13 @@ final class ArrivingSnapshot implements ServerInterceptor {
   /** Chunks of a megabyte. With so many on their way to the disk the next one waits for it. */
   private static final int UNSYNCED_MAX = 64;
 
+  /** The log, right before a snapshot takes its place. */
+  interface Log {
+    void makeWayFor(TermIndex snapshot) throws IOException;
+  }
+
   private final Path group;
+  private final Log log;
   private final IntSupplier pauses;
   private final Consumer<IOException> fault;
   private final Duration patience;
@@ -64,11 +71,13 @@ final class ArrivingSnapshot implements ServerInterceptor {
    */
   ArrivingSnapshot(
       Path group,
+      Log log,
       IntSupplier pauses,
       Consumer<IOException> fault,
       Duration patience,
       Executor disk) {
     this.group = group;
+    this.log = log;
     this.pauses = pauses;
     this.fault = fault;
     this.patience = patience;
@@ -109,6 +118,10 @@ final class ArrivingSnapshot implements ServerInterceptor {
         try {
           // The last one moves them all to their place.
           awaitSync(part.getDone() || unsynced == UNSYNCED_MAX);
+          // With earlier chunks there, Ratis has accepted the sender.
+          if (part.getDone() && Files.exists(arriving)) {
+            log.makeWayFor(TermIndex.valueOf(part.getTermIndex()));
+          }
           take(part, arriving, () -> super.onMessage(message));
           unsynced++;
           List<Path> files = files(part, arriving); // the chunk itself may go

@@ -39,6 +39,7 @@ final class PeerPort implements GrpcServices.Customizer, AutoCloseable {
   private final ArrivingSnapshot arriving;
   private final CommitNotices notices = new CommitNotices();
   private final Confirmations confirmations = new Confirmations();
+  private final OneTermAtATime terms = new OneTermAtATime();
   private final EventLoopGroup bosses;
   private final EventLoopGroup workers;
   private final ExecutorService pool;
@@ -77,6 +78,7 @@ final class PeerPort implements GrpcServices.Customizer, AutoCloseable {
   void started(RaftServer.Division division) {
     confirmations.attach(division.getRaftLog());
     notices.attach(division);
+    terms.attach(division.getInfo()::getCurrentTerm);
   }
 
   /** Tells from now on whether this member follows a leader. */
@@ -106,6 +108,7 @@ final class PeerPort implements GrpcServices.Customizer, AutoCloseable {
             .secure(builder)
             .intercept(confirmations)
             .intercept(notices)
+            .intercept(terms)
             .intercept(arriving)
             .intercept(vain)
             .intercept(removed)

@@ -33,6 +33,7 @@ import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.protocol.SetConfigurationRequest;
 import org.apache.ratis.server.DivisionInfo;
 import org.apache.ratis.server.RaftServer;
+import org.apache.ratis.server.protocol.TermIndex;
 import org.apache.ratis.server.storage.RaftStorage;
 import org.apache.ratis.thirdparty.io.grpc.ManagedChannel;
 import org.apache.ratis.util.ExitUtils;
@@ -60,6 +61,7 @@ public final class RatisNode implements LeaderLog {
   private final ReadIndexRounds rounds;
   private final RatisGroup ratisGroup;
   private final DivisionLog log;
+  private final LogCuts cuts;
   private final OwnRequests requests;
   private final LeadershipTransfers transfers;
   private final LeaderCommit leaderCommit;
@@ -102,6 +104,7 @@ public final class RatisNode implements LeaderLog {
     ArrivingSnapshot arriving =
         new ArrivingSnapshot(
             storage.resolve(group.toString()),
+            this::makeWayFor,
             stateMachine::pauses,
             e -> events.fault("bringing in a snapshot", e),
             settings.electionTimeout().multipliedBy(2).dividedBy(5),
@@ -130,6 +133,8 @@ public final class RatisNode implements LeaderLog {
             .setOption(RaftStorage.StartupOption.RECOVER);
     this.server = built(builder);
     this.division = division(groupId);
+    this.cuts = new LogCuts(division, events);
+    stateMachine.beforeEachCut(cuts::onQueued);
     this.leadership = new DivisionLeadership(division, appenders);
     port.following(leadership::follows);
     this.requests = new OwnRequests(peerId, groupId);
@@ -164,6 +169,10 @@ public final class RatisNode implements LeaderLog {
     }
   }
 
+  private void makeWayFor(TermIndex snapshot) throws IOException {
+    cuts.makeWayFor(snapshot);
+  }
+
   /** The largest entry that members take which accept requests of up to {@code maxRequestBytes}. */
   public static long entryBytes(int maxRequestBytes) {
     return RatisKeys.entryBytes(maxRequestBytes);
@@ -194,6 +203,7 @@ public final class RatisNode implements LeaderLog {
     addresses.open();
     PromptAnswers.arrange(division, port.loop());
     log.open(server::start);
+    cuts.guard();
     port.started(division);
     ApplySignal.mend(division);
     stateMachine.beforeEachFlush(SegmentChannel.insertion(division.getRaftLog()));

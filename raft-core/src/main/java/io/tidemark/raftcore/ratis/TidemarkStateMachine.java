@@ -14,6 +14,7 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.LongConsumer;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.proto.RaftProtos.RoleInfoProto;
 import org.apache.ratis.protocol.Message;
@@ -55,6 +56,7 @@ final class TidemarkStateMachine extends BaseStateMachine {
   private volatile @Nullable Thread logWorker;
 
   private volatile Runnable beforeFlush = () -> {};
+  private volatile LongConsumer beforeCut = first -> {};
 
   /** Thread: apply. */
   private boolean threadNamed;
@@ -89,6 +91,11 @@ final class TidemarkStateMachine extends BaseStateMachine {
   /** Has the log worker run this from now on, while a segment is open. */
   void beforeEachFlush(Runnable action) {
     beforeFlush = action;
+  }
+
+  /** Tells from now on of each cut of the log, by the first entry that it takes. */
+  void beforeEachCut(LongConsumer action) {
+    beforeCut = action;
   }
 
   /** From now on Ratis's closing is wanted. */
@@ -241,6 +248,13 @@ final class TidemarkStateMachine extends BaseStateMachine {
     logWorker = Thread.currentThread();
     beforeFlush.run();
     return super.flush(index);
+  }
+
+  /** Thread: appending, under the log lock, before the log's worker gets the cut. */
+  @Override
+  public CompletableFuture<Void> truncate(long first) {
+    beforeCut.accept(first);
+    return super.truncate(first);
   }
 
   /**

@@ -78,6 +78,16 @@ final class Unexported {
     }
   }
 
+  /** The same, for what writes aren't safe without. */
+  static void replaceOrFail(Object target, String name, Object value) {
+    try {
+      field(target.getClass(), name).set(target, value);
+    } catch (IllegalAccessException e) {
+      throw new IllegalStateException(
+          "this JVM has to be started with --enable-final-field-mutation=ALL-UNNAMED", e);
+    }
+  }
+
   private static Field field(Class<?> owner, String name) {
     try {
       Field field = owner.getDeclaredField(name);

@@ -116,7 +116,7 @@ class ArrivingSnapshotTest {
 
   private ServerCall.Listener<InstallSnapshotRequestProto> call() {
     return new ArrivingSnapshot(
-            group, () -> pauses, faults::add, PATIENCE, task -> disk.execute(task))
+            group, snapshot -> {}, () -> pauses, faults::add, PATIENCE, task -> disk.execute(task))
         .interceptCall(
             new Unanswered(),
             new Metadata(),

@@ -19,8 +19,6 @@ class ConfirmationsTest {
           .build();
 
   private long synced = 9;
-  private boolean idle = true;
-  private long doubted = -1;
 
   private long confirmed(long callId, AppendResult result, long match) {
     AppendEntriesReplyProto reply =
@@ -29,9 +27,7 @@ class ConfirmationsTest {
             .setResult(result)
             .setMatchIndex(match)
             .build();
-    return new Confirmations.Disk(() -> synced, () -> idle, request -> true)
-        .confirming(reply, PROBE, doubted)
-        .getMatchIndex();
+    return Confirmations.confirming(reply, PROBE, synced).getMatchIndex();
   }
 
   @Test
@@ -42,24 +38,11 @@ class ConfirmationsTest {
   }
 
   @Test
-  void whatMayHaveComeBeforeOnlyWhileNoCutWaits() {
-    synced = 20;
-    doubted = 1;
-    assertEquals(12, confirmed(1, AppendResult.SUCCESS, 12));
-    idle = false;
-    assertEquals(-1, confirmed(0, AppendResult.SUCCESS, 11));
-    assertEquals(-1, confirmed(1, AppendResult.SUCCESS, 12));
-    assertEquals(13, confirmed(2, AppendResult.SUCCESS, 13));
-  }
-
-  @Test
   void toAHeartbeatWhatItProvesAndNoMore() {
     synced = 20;
     assertEquals(10, confirmed(PROBE_ID, AppendResult.SUCCESS, -1));
     assertEquals(-1, confirmed(PROBE_ID - 1, AppendResult.SUCCESS, -1));
     assertEquals(-1, confirmed(PROBE_ID, AppendResult.INCONSISTENCY, -1));
     assertEquals(-1, confirmed(PROBE_ID, AppendResult.NOT_LEADER, -1));
-    idle = false;
-    assertEquals(-1, confirmed(PROBE_ID, AppendResult.SUCCESS, -1));
   }
 }
