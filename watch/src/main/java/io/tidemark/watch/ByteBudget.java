@@ -1,8 +1,15 @@
 package io.tidemark.watch;
 
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
 
-/** Bytes and events queued for all streams of the member. Thread: any. */
+/**
+ * Bytes and events queued for all streams of the member.
+ *
+ * <p>Beyond the bound it lends half as much again, to streams whose owners have taken everything.
+ * Those that it refuses are called back when half of that is paid back. Thread: any.
+ */
 final class ByteBudget {
   /** Heap cost of an event beside its encoded bytes: three objects and a place in a list. */
   static final int EVENT_BYTES = 68;
@@ -11,13 +18,54 @@ final class ByteBudget {
   private final AtomicLong bytes = new AtomicLong();
   private final AtomicLong events = new AtomicLong();
 
+  /** At most one for each stream. */
+  private final Set<Runnable> refused = ConcurrentHashMap.newKeySet();
+
   ByteBudget(long bytesMax) {
     this.bytesMax = bytesMax;
   }
 
   boolean fits(long moreBytes, long moreEvents) {
-    long overhead = EVENT_BYTES * (events.get() + moreEvents);
-    return bytes.get() + moreBytes + overhead <= bytesMax;
+    return heapBytes() + moreBytes + EVENT_BYTES * moreEvents <= bytesMax;
+  }
+
+  /**
+   * Whether one more list may be queued, of any size.
+   *
+   * @param onRoom called when it is worth asking again, if not, and perhaps anyway; doesn't block
+   */
+  boolean lends(Runnable onRoom) {
+    long most = bytesMax + bytesMax / 2;
+    if (heapBytes() <= most) {
+      return true;
+    }
+    refused.add(onRoom);
+    return heapBytes() <= most; // who has freed some meanwhile may have found nobody to call
+  }
+
+  /** After bytes were freed, under no lock. */
+  void callRefused() {
+    if (isShort() && heapBytes() <= bytesMax + bytesMax / 4) {
+      for (Runnable onRoom : refused) {
+        if (refused.remove(onRoom)) {
+          onRoom.run();
+        }
+      }
+    }
+  }
+
+  /** Its stream has ended. */
+  void forget(Runnable onRoom) {
+    refused.remove(onRoom);
+  }
+
+  /** Whether a stream waits for what others hold. */
+  boolean isShort() {
+    return !refused.isEmpty();
+  }
+
+  private long heapBytes() {
+    return bytes.get() + EVENT_BYTES * events.get();
   }
 
   void add(long moreBytes, long moreEvents) {

@@ -19,6 +19,7 @@ final class EventLane {
   private final long bytesMax;
   private final long joinedBytesMax;
   private final ByteBudget server;
+  private final Runnable onRoom;
   private final Barriers barriers = new Barriers();
   private long bytes;
   private int events;
@@ -35,7 +36,13 @@ final class EventLane {
 
   private long claimedBytes;
 
-  EventLane(Outbox.Bounds bounds) {
+  /**
+   * An empty lane.
+   *
+   * @param onRoom called when the server may lend again what it has refused
+   */
+  EventLane(Outbox.Bounds bounds, Runnable onRoom) {
+    this.onRoom = onRoom;
     this.bytesMax = bounds.bytesMax();
     this.joinedBytesMax = Math.min(JOINED_BYTES_MAX, bounds.listBytesMax());
     this.server = bounds.server();
@@ -82,7 +89,9 @@ final class EventLane {
   private boolean fits(WatcherQueue queue, long more, int moreEvents, boolean ownerWaits) {
     if (items == 0) {
       // A list larger than every bound must pass some time: into a full server when it's read.
-      return ownerWaits || server.fits(more, moreEvents);
+      // An owner takes a small one at once, but may have to leave a large one here.
+      return server.fits(more, moreEvents)
+          || (ownerWaits && (more <= joinedBytesMax || server.lends(onRoom)));
     }
     if (bytes + more > bytesMax || !server.fits(more, moreEvents)) {
       return false;

@@ -63,7 +63,7 @@ final class Outbox {
   Outbox(Bounds bounds, Runnable onOutbound, Runnable onDrained) {
     this.bytesMax = bounds.bytesMax();
     this.server = bounds.server();
-    this.lane = new EventLane(bounds);
+    this.lane = new EventLane(bounds, onDrained);
     this.compactRevision = bounds.compactRevision();
     this.onOutbound = onOutbound;
     this.onDrained = onDrained;
@@ -85,6 +85,7 @@ final class Outbox {
   /** Forgets what the watcher has queued and confirms its end. */
   void canceled(WatchMessage message, @Nullable WatcherQueue queue) {
     enqueueControl(message, false, queue);
+    server.callRefused();
   }
 
   private void enqueueControl(WatchMessage message, boolean settle, @Nullable WatcherQueue purged) {
@@ -209,6 +210,7 @@ final class Outbox {
     if (drained) {
       onDrained.run();
     }
+    server.callRefused();
     return message instanceof WatchMessage.Compacted end ? refreshed(end) : message;
   }
 
@@ -239,13 +241,17 @@ final class Outbox {
   }
 
   /** Forgets everything at once; later messages are ignored. */
-  synchronized void close() {
-    if (closed) {
-      return;
+  void close() {
+    synchronized (this) {
+      if (closed) {
+        return;
+      }
+      closed = true;
+      control.clear();
+      lane.clear();
     }
-    closed = true;
-    control.clear();
-    lane.clear();
+    server.forget(onDrained);
+    server.callRefused();
   }
 
   /** Progress with nothing ahead of it; it replaces one that nothing follows. */

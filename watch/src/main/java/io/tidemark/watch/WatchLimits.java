@@ -10,7 +10,8 @@ import java.time.Duration;
  * @param streamQueueBytesMax bytes queued for one stream; beyond it its watchers wait at their
  *     cursor
  * @param serverQueueBytesMax heap bytes of what is queued for all streams; beyond it only a stream
- *     whose owner has taken everything gets more, one list at a time
+ *     whose owner has taken everything gets more, one list at a time, and a large one only up to
+ *     one and a half times as much
  * @param watcherBytesMax heap bytes of all watchers, whatever their state; further ones are refused
  * @param listBytesMax bytes of one catch-up list; a single revision may be larger
  * @param listRevisionsMax distinct revisions in one catch-up list

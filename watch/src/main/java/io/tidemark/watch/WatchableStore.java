@@ -152,6 +152,11 @@ public final class WatchableStore implements AutoCloseable {
     return answer;
   }
 
+  /** Whether a stream waits for room that the queues of others hold. Thread: any. */
+  public boolean isShortOfRoom() {
+    return queues.isShort();
+  }
+
   /** Counts of this moment. Thread: any. */
   public WatchGauges gauges() {
     int synced = counters.synced();

@@ -1,6 +1,7 @@
 package io.tidemark.watch;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertSame;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -9,6 +10,8 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Falling behind and catching up: bounds, fairness and what is read how often. */
 final class LaggingTest {
@@ -218,6 +221,45 @@ final class LaggingTest {
     assertTrue(rig.store.gauges().queuedBytes() <= 8_192, () -> rig.store.gauges().toString());
     rig.checkComplete();
     stopped.forEach(stream -> assertEquals(21, stream.seen(0).events.size()));
+  }
+
+  /** Their transports are ready, but have no room for so large a list. */
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void listsThatOwnersLeaveWaitingAreBounded(boolean holdersEnd) {
+    WatchRig rig = new WatchRig(limits(16, 1 << 20, 40_000));
+    rig.put("a", "x".repeat(10_000));
+    rig.run();
+    List<StreamProbe> holders = new ArrayList<>();
+    for (int i = 0; i < 50; i++) {
+      StreamProbe holder = rig.open();
+      holders.add(holder);
+      holder.create(WatchRig.watch(A, 1));
+      rig.turn();
+      while (holder.read(size -> false) != null) {}
+      rig.run();
+    }
+    assertTrue(rig.store.gauges().queuedBytes() < 71_000, () -> rig.store.gauges().toString());
+    assertTrue(rig.store.isShortOfRoom());
+    StreamProbe healthy = rig.open();
+    healthy.create(WatchRig.watch(B, 0));
+    rig.run();
+    assertEquals(List.of("created 0 @2"), healthy.readAll());
+    rig.put("b", "small");
+    rig.run();
+    assertEquals(List.of("events 0 @3 x1"), healthy.readAll());
+    rig.put("b", "x".repeat(10_000));
+    rig.run();
+    assertEquals(List.of(), healthy.readAll());
+
+    if (holdersEnd) {
+      holders.forEach(holder -> holder.stream().close());
+      holders.forEach(rig::forget);
+    }
+
+    rig.checkComplete();
+    assertEquals(2, healthy.seen(0).events.size());
+    assertFalse(rig.store.isShortOfRoom());
   }
 
   @Test

@@ -9,6 +9,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 import java.util.function.LongPredicate;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -36,6 +37,7 @@ final class SendBudget {
 
   private final long bytesMax;
   private final long connectionBytesMax;
+  private final BooleanSupplier queuesShort;
 
   /** Bytes in buffers by connection, of those that have any. */
   @GuardedBy("this")
@@ -52,8 +54,11 @@ final class SendBudget {
    *
    * @param bytesMax bytes of large lists in buffers, a quarter of it for one connection; a single
    *     larger list goes alone
+   * @param queuesShort whether somebody waits for room in the streams' queues, where the lists of
+   *     those in line are
    */
-  SendBudget(long bytesMax) {
+  SendBudget(long bytesMax, BooleanSupplier queuesShort) {
+    this.queuesShort = queuesShort;
     this.bytesMax = bytesMax;
     this.connectionBytesMax = bytesMax / 4;
   }
@@ -180,7 +185,7 @@ final class SendBudget {
     private void passDeadline() {
       deadline = null;
       Runnable hangUp = connection.get(CallLoop.HANG_UP);
-      if (hangUp != null && isShort()) {
+      if (hangUp != null && (isShort() || queuesShort.getAsBoolean())) {
         LOG.info("connection closed: its client doesn't read, and others wait");
         hangUp.run();
       } else {

@@ -58,7 +58,7 @@ public final class WatchService implements AutoCloseable {
     this.leaderLoss = leaderLoss;
     this.methods = methods;
     this.replies = new WatchReplies(headers);
-    this.budget = new SendBudget(unwrittenBytesMax);
+    this.budget = new SendBudget(unwrittenBytesMax, () -> replica.watch().isShortOfRoom());
   }
 
   public void register() {
