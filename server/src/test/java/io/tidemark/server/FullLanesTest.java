@@ -83,7 +83,7 @@ final class FullLanesTest {
   }
 
   /** Takes every thread and every place in the queue. */
-  private static void fill(Executor lane, CountDownLatch goesOn) {
+  static void fill(Executor lane, CountDownLatch goesOn) {
     assertThrows(
         RejectedExecutionException.class,
         () -> {

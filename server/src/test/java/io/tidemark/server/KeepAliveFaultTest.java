@@ -12,6 +12,8 @@ import io.tidemark.server.lease.LeaseGrants;
 import io.tidemark.server.lease.LeaseService;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.concurrent.CountDownLatch;
+import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -23,6 +25,26 @@ final class KeepAliveFaultTest {
 
   @Test
   void aStoreThatCantBeReadEndsTheStream() throws Exception {
+    Status status = renewWithPasswords(services -> services.broken = true);
+    assertEquals(Status.Code.UNAVAILABLE, status.getCode());
+    assertEquals(EtcdError.STOPPED.message(), status.getDescription());
+  }
+
+  /** It gets as far as the question who may renew. */
+  @Test
+  void readsThatWaitAreNoReason() throws Exception {
+    CountDownLatch goesOn = new CountDownLatch(1);
+    Status status =
+        renewWithPasswords(
+            services -> {
+              FullLanesTest.fill(services.lanes.quick(), goesOn);
+              FullLanesTest.fill(services.lanes.scans(), goesOn);
+            });
+    assertEquals(EtcdError.USER_EMPTY.message(), status.getDescription());
+  }
+
+  /** How the stream of somebody without a name ends. */
+  private Status renewWithPasswords(Consumer<DirectServices> trouble) throws Exception {
     Duration second = Duration.ofSeconds(1);
     try (LoneMember lone = LoneMember.start(data, "--bcrypt-cost=4");
         DirectServices services = new DirectServices(lone.member);
@@ -41,14 +63,12 @@ final class KeepAliveFaultTest {
                 new LeaseGrants(second))) {
       leases.register(services.methods);
       lone.demandPasswords();
-      services.broken = true;
+      trouble.accept(services);
       DirectCall call =
           services.call(
               LeaseGrpc.getLeaseKeepAliveMethod(),
               LeaseKeepAliveRequest.newBuilder().setID(1).build());
-      Status status = call.closed.get();
-      assertEquals(Status.Code.UNAVAILABLE, status.getCode());
-      assertEquals(EtcdError.STOPPED.message(), status.getDescription());
+      return call.closed.get();
     }
   }
 }

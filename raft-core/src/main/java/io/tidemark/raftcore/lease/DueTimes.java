@@ -15,9 +15,16 @@ final class DueTimes {
   private static final long SLOT_MILLIS = 100;
 
   private final TreeMap<Long, Ids> slots = new TreeMap<>();
+  private long size;
 
   void clear() {
     slots.clear();
+    size = 0;
+  }
+
+  /** How many ids wait, those of leases that have ended since included. */
+  long size() {
+    return size;
   }
 
   /** Look at the lease when the clock shows {@code millis}, or up to a slot later. */
@@ -25,6 +32,7 @@ final class DueTimes {
     slots
         .computeIfAbsent(Math.floorDiv(millis + SLOT_MILLIS - 1, SLOT_MILLIS), s -> new Ids())
         .add(id);
+    size++;
   }
 
   /** Takes out what is due, one after the other, until the visitor says false. */
@@ -38,6 +46,7 @@ final class DueTimes {
       }
       Ids ids = first.getValue();
       while (more && ids.size > 0) {
+        size--;
         more = visitor.test(ids.takeLast());
       }
       if (ids.size == 0) {

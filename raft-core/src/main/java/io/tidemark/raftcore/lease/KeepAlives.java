@@ -40,9 +40,9 @@ public final class KeepAlives {
   @GuardedBy("this")
   private final Deque<Waiter> byDeadline = new ArrayDeque<>();
 
-  /** Questions that aren't answered. */
+  /** Questions that aren't answered, the oldest first. */
   @GuardedBy("this")
-  private int questions;
+  private final Deque<Question> questions = new ArrayDeque<>();
 
   /** The last question failed: no use asking before something changes. */
   @GuardedBy("this")
@@ -76,8 +76,13 @@ public final class KeepAlives {
     return waiter.future;
   }
 
-  /** A leader came or became ready. */
+  /** A leader came or became ready. Open questions are asked again: the old one may only hang. */
   public void onLeaderEvent() {
+    synchronized (this) {
+      while (!questions.isEmpty()) {
+        putBack(questions.removeLast());
+      }
+    }
     ask(true);
   }
 
@@ -112,33 +117,32 @@ public final class KeepAlives {
   }
 
   private void ask(boolean somethingChanged) {
-    List<Waiter> group = new ArrayList<>();
+    Question question = new Question();
+    List<Waiter> group = question.group;
     synchronized (this) {
       resting = resting && !somethingChanged;
-      boolean early = questions > 0 && forming.size() < CROWD;
-      if (early || resting || forming.isEmpty() || questions == QUESTIONS_MAX) {
+      boolean early = !questions.isEmpty() && forming.size() < CROWD;
+      if (early || resting || forming.isEmpty() || questions.size() == QUESTIONS_MAX) {
         return;
       }
       while (!forming.isEmpty() && group.size() < QUESTION_LEASES) {
         group.add(forming.remove());
       }
-      questions++;
+      questions.add(question);
     }
     long[] ids = group.stream().mapToLong(w -> w.id).toArray();
-    var unused = source.renew(ids).whenComplete((ttls, failure) -> onAnswer(group, ttls, failure));
+    var unused =
+        source.renew(ids).whenComplete((ttls, failure) -> onAnswer(question, ttls, failure));
   }
 
-  private void onAnswer(List<Waiter> group, long @Nullable [] ttls, @Nullable Throwable failure) {
+  private void onAnswer(Question question, long @Nullable [] ttls, @Nullable Throwable failure) {
+    List<Waiter> group = question.group;
     boolean answered = ttls != null && ttls.length == group.size() && failure == null;
     synchronized (this) {
-      questions--;
-      resting = !answered;
-      if (!answered) {
-        // Back to the front, in order.
-        for (int i = group.size() - 1; i >= 0; i--) {
-          if (!group.get(i).future.isDone()) {
-            forming.addFirst(group.get(i));
-          }
+      if (questions.remove(question)) {
+        resting = !answered;
+        if (!answered) {
+          putBack(question);
         }
       }
     }
@@ -154,12 +158,28 @@ public final class KeepAlives {
     ask(false);
   }
 
+  /** To the front, in order. */
+  @GuardedBy("this")
+  private void putBack(Question question) {
+    for (int i = question.group.size() - 1; i >= 0; i--) {
+      Waiter waiter = question.group.get(i);
+      if (!waiter.future.isDone()) {
+        forming.addFirst(waiter);
+      }
+    }
+  }
+
   private void fail(List<Waiter> waiters, EtcdError error) {
     List<Waiter> open = waiters.stream().filter(w -> !w.future.isDone()).toList();
     if (!open.isEmpty()) {
       completions.execute(
           () -> open.forEach(w -> w.future.complete(new KeepAliveResult.Failed(error))));
     }
+  }
+
+  /** Known by its identity: the same waiters may be asked for twice. */
+  private static final class Question {
+    final List<Waiter> group = new ArrayList<>();
   }
 
   private static final class Waiter {

@@ -58,11 +58,18 @@ public final class LeaseKeeper {
   /** What a pause of this member or of its disk has cost is made up for; longer times are not. */
   private static final long CATCH_UP_NANOS = 10 * EXPIRY_NANOS;
 
+  /** No stall is shorter, whatever the election time-out: the time between two ticks isn't one. */
+  private static final long LEAST_STALL_NANOS = TimeUnit.MILLISECONDS.toNanos(3 * TICK_MILLIS);
+
+  /** The ids of ended leases wait for their time, unless they outnumber the others by so many. */
+  private static final int ENDED_IDS_MAX = 4096;
+
   private static final long NOBODY = -1;
 
   private final LeaderLog log;
   private final LeaseState state;
   private final LeaseClock clock;
+  private final long electionNanos;
   private final long stallNanos;
   private final BatchId run;
   private final LeaseThread thread;
@@ -93,8 +100,8 @@ public final class LeaseKeeper {
   /**
    * A keeper that isn't started.
    *
-   * @param election the election time-out; who sleeps for half of it waits as long before it
-   *     believes its clock again
+   * @param election the election time-out; a new leader ends no lease for so long, and who sleeps
+   *     for half of it waits as long before it believes its clock again
    * @param run names this run's entries; its sequence is ignored, and the entries' own are negative
    * @param thread one thread, the owner of this object
    * @param counters hear of renewals
@@ -110,7 +117,8 @@ public final class LeaseKeeper {
     this.log = log;
     this.state = state;
     this.clock = clock;
-    this.stallNanos = election.toNanos() / 2;
+    this.electionNanos = election.toNanos();
+    this.stallNanos = Math.max(electionNanos / 2, LEAST_STALL_NANOS);
     this.run = run;
     this.thread = thread;
     this.counters = counters;
@@ -121,7 +129,7 @@ public final class LeaseKeeper {
 
   /** Renews leases, from now on. Exceptional when this member couldn't; ask again then. */
   public CompletableFuture<long[]> renew(long[] ids) {
-    CompletableFuture<long[]> future = renewals.add(ids, clock.now());
+    CompletableFuture<long[]> future = renewals.add(ids, clock::now);
     lookSoon();
     return future;
   }
@@ -159,7 +167,7 @@ public final class LeaseKeeper {
     long now = clock.nanos();
     if (now - lastStepNanos > stallNanos) {
       // We slept; so did those who came with renewals. Let them in first.
-      noExpiryUntilNanos = now + stallNanos;
+      holdExpiries(stallNanos);
     }
     lastStepNanos = now;
     long leading = log.leadingTerm();
@@ -169,7 +177,15 @@ public final class LeaseKeeper {
     if (term == NOBODY) {
       renewals.fail();
     } else if (flight == null) {
+      forgetEnded();
       send();
+    }
+  }
+
+  private void holdExpiries(long nanos) {
+    long until = clock.nanos() + nanos;
+    if (until - noExpiryUntilNanos > 0) {
+      noExpiryUntilNanos = until;
     }
   }
 
@@ -187,17 +203,22 @@ public final class LeaseKeeper {
       return;
     }
     LeaseTable leases = state.leases();
-    clock.lead(leases.clock());
+    clock.lead(leases.clock() + 1); // followers set theirs only when the log's moves
+    renewals.fail(); // their times are of the clock before; they come again
+    holdExpiries(electionNanos); // who had nobody to renew with has to find this member first
     lastClock = clock.now() - CLOCK_MILLIS;
-    leases.forEach(this::watch);
+    leases.forEach(
+        (id, lease) -> {
+          if (!lease.isLogged()) {
+            seenGrants.add(new Renewal(id, clock.now()));
+          }
+          watch(id, lease);
+        });
   }
 
   /** Sees to it that the lease is looked at when it may be over. */
   private void watch(long id, Lease lease) {
     long now = clock.now();
-    if (!lease.isLogged()) {
-      seenGrants.add(new Renewal(id, now));
-    }
     due.add(now + lease.remainingMillis(now), id);
   }
 
@@ -207,6 +228,8 @@ public final class LeaseKeeper {
       for (long id : granted) {
         Lease lease = leases.find(id);
         if (lease != null) {
+          // Even if it has a time: that may be of an earlier lease with its id.
+          seenGrants.add(new Renewal(id, clock.now()));
           watch(id, lease);
         }
       }
@@ -215,6 +238,19 @@ public final class LeaseKeeper {
     if (own && current != null && entry.id().sequence() == current.sequence) {
       current.outcomes = entry.outcomes();
     }
+  }
+
+  private void forgetEnded() {
+    LeaseTable leases = state.leases();
+    if (due.size() > 2L * leases.size() + ENDED_IDS_MAX) {
+      due.clear();
+      leases.forEach(this::watch);
+    }
+  }
+
+  /** For tests: how many ids wait to be looked at. Thread: lease. */
+  long watched() {
+    return due.size();
   }
 
   private void send() {
@@ -244,18 +280,14 @@ public final class LeaseKeeper {
       lastExpiryNanos = inStep ? lastExpiryNanos + EXPIRY_NANOS : nanos;
       moreExpired = expiries.size() >= ENTRY_EXPIRIES;
     }
-    launch(nanos, Math.max(now, clock.now()), expiries);
+    launch(nanos, expiries);
   }
 
-  /**
-   * Sends an entry.
-   *
-   * @param told the time that it tells; groups may have come after an earlier look at the clock
-   */
-  private void launch(long nanos, long told, List<LeaseExpiry> expiries) {
+  private void launch(long nanos, List<LeaseExpiry> expiries) {
     List<Renewals.Group> groups = renewals.take(ENTRY_RENEWALS);
+    long told = clock.now(); // after them: no renewal is later than its entry
     List<Renewal> all = new ArrayList<>();
-    groups.forEach(group -> group.addTo(all, told));
+    groups.forEach(group -> group.addTo(all));
     List<Renewal> grants = new ArrayList<>();
     while (!seenGrants.isEmpty() && all.size() + grants.size() < ENTRY_RENEWALS) {
       grants.add(seenGrants.remove());

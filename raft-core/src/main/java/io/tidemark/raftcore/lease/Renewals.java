@@ -8,6 +8,7 @@ import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.LongSupplier;
 
 /**
  * Renewals that wait for the leader's next entry, in groups as they were asked for.
@@ -26,12 +27,16 @@ final class Renewals {
   @GuardedBy("this")
   private boolean closed;
 
-  /** A group; its future completes with the granted TTL of each lease, 0 for none. */
-  synchronized CompletableFuture<long[]> add(long[] ids, long clock) {
+  /**
+   * A group; its future completes with the granted TTL of each lease, 0 for none.
+   *
+   * @param clock read under the lock, so that {@link #fail} gets all that have an earlier reading
+   */
+  synchronized CompletableFuture<long[]> add(long[] ids, LongSupplier clock) {
     if (closed || leases + ids.length > WAITING_MAX) {
       return CompletableFuture.failedFuture(new NotRenewedException());
     }
-    Group group = new Group(ids, clock, new CompletableFuture<>());
+    Group group = new Group(ids, clock.getAsLong(), new CompletableFuture<>());
     waiting.add(group);
     leases += ids.length;
     return group.future;
@@ -73,15 +78,9 @@ final class Renewals {
    * @param clock when that was
    */
   record Group(long[] ids, long clock, CompletableFuture<long[]> future) {
-    /**
-     * Adds its renewals.
-     *
-     * @param latest the entry's own time; a group that came just before this member took over has
-     *     its time from a clock that may have been ahead
-     */
-    void addTo(List<Renewal> renewals, long latest) {
+    void addTo(List<Renewal> renewals) {
       for (long id : ids) {
-        renewals.add(new Renewal(id, Math.min(clock, latest)));
+        renewals.add(new Renewal(id, clock));
       }
     }
 

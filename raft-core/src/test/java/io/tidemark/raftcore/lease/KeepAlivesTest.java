@@ -101,6 +101,20 @@ class KeepAlivesTest {
   }
 
   @Test
+  void whatAHangingLeaderWasAskedGoesToTheNext() {
+    List<CompletableFuture<KeepAliveResult>> all = request(1, 4);
+    keepAlives.onLeaderEvent();
+    assertEquals(List.of(1, 3), sizes());
+    answers.get(0).completeExceptionally(new NotRenewedException());
+    answer(1);
+    assertEquals(
+        List.of(renewed(1), renewed(2), renewed(3)),
+        all.stream().map(CompletableFuture::join).toList());
+    request(4, 5);
+    assertEquals(List.of(1, 3, 1), sizes());
+  }
+
+  @Test
   void whoGetsNoAnswerInTimeIsTold() {
     KeepAlives impatient = lasting(Duration.ZERO);
     CompletableFuture<KeepAliveResult> overdue = impatient.request(1);

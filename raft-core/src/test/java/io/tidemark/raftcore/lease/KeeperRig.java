@@ -46,10 +46,14 @@ final class KeeperRig implements LeaderLog, LeaseThread, LeaseState, AutoCloseab
   private long index = -1;
 
   KeeperRig(Path directory) {
+    this(directory, ELECTION);
+  }
+
+  KeeperRig(Path directory, Duration election) {
     store = MvccStore.open(directory, MvccLimits.defaults());
     machine = new CommandMachine(store, new Genesis(1, List.of()), new Authority());
     clock = new LeaseClock(() -> nanos, machine.leases().clock());
-    keeper = new LeaseKeeper(this, this, clock, ELECTION, new BatchId(7, 8, 0), this, counters);
+    keeper = new LeaseKeeper(this, this, clock, election, new BatchId(7, 8, 0), this, counters);
   }
 
   /** An entry that the keeper wants in the log. */

@@ -10,6 +10,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.tidemark.api.errors.EtcdError;
 import io.tidemark.api.etcdserverpb.AlarmRequest.AlarmAction;
 import io.tidemark.api.etcdserverpb.AlarmType;
+import io.tidemark.api.etcdserverpb.LeaseRevokeRequest;
 import io.tidemark.raftcore.peer.SendResult;
 import io.tidemark.statemachine.Command;
 import io.tidemark.statemachine.Outcome;
@@ -17,6 +18,7 @@ import io.tidemark.statemachine.lease.LeaseExpiry;
 import io.tidemark.statemachine.lease.LeaseRenewals;
 import io.tidemark.statemachine.lease.LeaseRenewals.Renewal;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
@@ -26,6 +28,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class LeaseKeeperTest {
   @TempDir Path directory;
@@ -416,19 +420,68 @@ class LeaseKeeperTest {
     assertEquals(1, rig().counters.revoked());
   }
 
+  /** That clock may have been ahead of the log's, or behind it. */
   @Test
-  void aRenewalIsNeverLaterThanTheClock() {
+  void aRenewalThatCameBeforeTheLeadershipHasToComeAgain() {
+    rig().grant(5, 60);
+    CompletableFuture<long[]> early = rig().keeper.renew(new long[] {5});
+    rig().lead(3);
+    assertTrue(early.isCompletedExceptionally());
+  }
+
+  @Test
+  void aNewLeaderEndsNoLeaseForAnElectionTimeout() {
+    rig().lead(1);
+    rig().grant(5, 2);
+    rig().live(1900);
+    rig().keeper.renew(new long[] {6}); // has the log know that little is left
+    rig().live(100);
+    rig().lead(-1);
+    rig().lead(3);
+    rig().live(900);
+    assertTrue(rig().lives(5));
+    rig().live(200);
+    assertFalse(rig().lives(5));
+  }
+
+  /** Theirs has run on while nobody led. */
+  @Test
+  void aNewLeadersFirstEntrySetsTheClockOfItsFollowers() {
     rig().lead(1);
     rig().grant(5, 60);
-    rig().live(5000);
+    rig().live(3000);
+    long logged = rig().machine.leases().clock();
     rig().lead(-1);
-    rig().stall(700);
-    rig().keeper.renew(new long[] {5});
     rig().lead(3);
     rig().settle();
-    assertTrue(
-        Objects.requireNonNull(rig().machine.leases().find(5)).renewedAt()
-            <= rig().machine.leases().clock());
+    assertEquals(logged + 1, rig().machine.leases().clock());
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {50, 100, 190, 500})
+  void leasesEndHoweverShortTheElectionTimeout(int millis) {
+    try (KeeperRig quick = new KeeperRig(directory.resolve("quick"), Duration.ofMillis(millis))) {
+      quick.lead(1);
+      quick.grant(5, 2);
+      quick.live(1900);
+      assertTrue(quick.lives(5));
+      quick.live(400);
+      assertFalse(quick.lives(5));
+    }
+  }
+
+  @Test
+  void revokedLeasesAreForgottenLongBeforeTheirTime() {
+    rig().lead(1);
+    rig().grant(1, 2);
+    for (int id = 2; id <= 5000; id++) {
+      rig().grant(id, 86_400);
+      rig().apply(new Command.LeaseRevoke(LeaseRevokeRequest.newBuilder().setID(id).build()));
+    }
+    rig().live(500);
+    assertEquals(1, rig().keeper.watched());
+    rig().live(1800);
+    assertFalse(rig().lives(1));
   }
 
   @Test

@@ -1,5 +1,6 @@
 package io.tidemark.server.access;
 
+import java.util.List;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
@@ -9,9 +10,10 @@ import java.util.concurrent.atomic.AtomicInteger;
 
 /**
  * The threads that read from the store. Reads block on disk, so they never run on an event loop.
- * Long ones have a lane of their own, so that short ones don't wait behind them.
+ * Long ones have a lane of their own, so that short ones don't wait behind them; and so have those
+ * that renewals of leases need, which wait behind neither.
  *
- * <p>Both queues are bounded by count; when one is full the read is refused with {@link
+ * <p>The queues are bounded by count; when one is full the read is refused with {@link
  * RejectedExecutionException}, which callers report as "too many requests". Reads that come at the
  * same moment may exceed the bound by a few.
  */
@@ -26,11 +28,13 @@ public final class ReadLanes implements AutoCloseable {
 
   private final Lane quick;
   private final Lane scans;
+  private final Lane renewals;
 
   public ReadLanes(String member) {
     int threads = Math.max(2, Runtime.getRuntime().availableProcessors() / 2);
     quick = lane(threads, QUICK_WAITING_MAX, "tidemark-" + member + "-read-");
     scans = lane(threads, LONG_WAITING_MAX, "tidemark-" + member + "-scan-");
+    renewals = lane(1, QUICK_WAITING_MAX, "tidemark-" + member + "-renew-");
   }
 
   private record Lane(ThreadPoolExecutor threads, int waitingMax) implements Executor {
@@ -53,6 +57,11 @@ public final class ReadLanes implements AutoCloseable {
     return scans;
   }
 
+  /** For finding out who may renew a lease. */
+  public Executor renewals() {
+    return renewals;
+  }
+
   /** As {@link #scans}, but never full: for a caller that has no more than a few tasks there. */
   public Executor reserved() {
     return scans.threads;
@@ -61,11 +70,12 @@ public final class ReadLanes implements AutoCloseable {
   /** Waits for running reads, two seconds at most; those that wait are dropped. */
   @Override
   public void close() {
-    quick.threads.shutdownNow();
-    scans.threads.shutdownNow();
+    List<Lane> lanes = List.of(quick, scans, renewals);
+    lanes.forEach(lane -> lane.threads.shutdownNow());
     try {
-      quick.threads.awaitTermination(STOP_SECONDS, TimeUnit.SECONDS);
-      scans.threads.awaitTermination(STOP_SECONDS, TimeUnit.SECONDS);
+      for (Lane lane : lanes) {
+        lane.threads.awaitTermination(STOP_SECONDS, TimeUnit.SECONDS);
+      }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }

@@ -58,7 +58,7 @@ final class Renewals {
 
   private CompletableFuture<KeepAliveResult> checked(long id) {
     try {
-      return CompletableFuture.supplyAsync(() -> Optional.ofNullable(refusal(id)), lanes.quick())
+      return CompletableFuture.supplyAsync(() -> Optional.ofNullable(refusal(id)), lanes.renewals())
           .thenCompose(
               refusal -> refusal.isPresent() ? failed(refusal.get()) : replica.keepAlive(id))
           .exceptionally(
