@@ -130,6 +130,9 @@ class SnapshotTest {
       cluster.awaitRevision(follower, after);
       assertEquals(0, cluster.count(follower, "tidemark_snapshot_installs"));
       assertEquals(cluster.digest(leader), cluster.digest(follower));
+
+      cluster.abort((leader + 2) % 3);
+      assertEquals(after + 1, cluster.putNow(leader, "its word", "counts"));
       assertEquals(List.of(), List.copyOf(cluster.faults));
     } finally {
       CodeInjectionForTesting.remove(GrpcServicesImpl.GRPC_SEND_SERVER_REQUEST);

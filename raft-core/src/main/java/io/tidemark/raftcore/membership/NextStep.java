@@ -4,9 +4,9 @@ import io.tidemark.api.etcdserverpb.Member;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
-import org.jspecify.annotations.Nullable;
 
 /**
  * The next step from a configuration towards the member table. One at a time: a configuration that
@@ -63,30 +63,26 @@ sealed interface NextStep {
     return new Await(absent);
   }
 
-  /** Without who was removed, but for the leader itself, and with one learner promoted. */
+  /**
+   * Without learners that were removed, and with one voter less or more at most: a new leader of
+   * Ratis's leaves a joint configuration that isn't committed, which is safe for no larger step.
+   * The leader itself stays.
+   */
   private static Change kept(long self, Composition now, Set<Long> voters, Set<Long> learners) {
-    Set<Long> keptVoters = new TreeSet<>();
-    for (long id : now.voters()) {
-      if (id == self || voters.contains(id) || learners.contains(id)) {
-        keptVoters.add(id);
-      }
+    Set<Long> keptVoters = new TreeSet<>(now.voters());
+    Set<Long> keptLearners = new TreeSet<>(now.learners());
+    keptLearners.removeIf(id -> !voters.contains(id) && !learners.contains(id));
+    Optional<Long> removed =
+        keptVoters.stream()
+            .filter(id -> id != self && !voters.contains(id) && !learners.contains(id))
+            .findFirst();
+    Optional<Long> promoted = keptLearners.stream().filter(voters::contains).findFirst();
+    if (removed.isPresent()) {
+      keptVoters.remove(removed.get());
+    } else if (promoted.isPresent()) {
+      keptLearners.remove(promoted.get());
+      keptVoters.add(promoted.get());
     }
-    Set<Long> keptLearners = new TreeSet<>();
-    Long promoted = null;
-    for (long id : new TreeSet<>(now.learners())) {
-      if (voters.contains(id) && promoted == null) {
-        promoted = id;
-      } else if (voters.contains(id) || learners.contains(id)) {
-        keptLearners.add(id);
-      }
-    }
-    addIfAny(keptVoters, promoted);
     return new Change(keptVoters, keptLearners);
-  }
-
-  private static void addIfAny(Set<Long> ids, @Nullable Long id) {
-    if (id != null) {
-      ids.add(id);
-    }
   }
 }

@@ -43,6 +43,17 @@ final class CaughtUp {
     }
   }
 
+  /**
+   * Has the leader count what a new appender's follower confirms. Ratis keeps the followers of a
+   * configuration once it has looked them up, also those of appenders that it has replaced since.
+   */
+  static void recount(LeaderState leader) {
+    Object followers = Unexported.read(leader, "followerInfoMap");
+    synchronized (followers) {
+      Unexported.replace(followers, "followerInfos", null);
+    }
+  }
+
   /** A member answered. If it belongs to the configuration, it isn't being brought in any more. */
   void answered(LeaderState leader, FollowerInfo follower) {
     if (!leader.isFollowerBootstrapping(follower)

@@ -52,7 +52,9 @@ final class OneTermAtATime implements ServerInterceptor {
 
       @Override
       public void onMessage(Q message) {
-        if (message instanceof AppendEntriesRequestProto entries) {
+        // Those of a past term Ratis refuses under its lock, and tells their sender of the new one.
+        if (message instanceof AppendEntriesRequestProto entries
+            && entries.getLeaderTerm() >= currentTerm.getAsLong()) {
           inTurn(entries.getLeaderTerm(), () -> super.onMessage(message));
         } else if (message instanceof InstallSnapshotRequestProto chunk) {
           inTurn(chunk.getLeaderTerm(), () -> unlessPast(chunk.getLeaderTerm(), message));

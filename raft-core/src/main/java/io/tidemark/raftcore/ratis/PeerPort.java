@@ -37,6 +37,7 @@ final class PeerPort implements GrpcServices.Customizer, AutoCloseable {
   private final RemovedSenders removed;
   private final VainCandidates vain;
   private final ArrivingSnapshot arriving;
+  private final LastingVotes votes;
   private final CommitNotices notices = new CommitNotices();
   private final Confirmations confirmations = new Confirmations();
   private final OneTermAtATime terms = new OneTermAtATime();
@@ -50,6 +51,7 @@ final class PeerPort implements GrpcServices.Customizer, AutoCloseable {
       String id,
       RaftMemberSettings settings,
       ArrivingSnapshot arriving,
+      LastingVotes votes,
       PeerTransport transport,
       PeerTraffic traffic,
       LongPredicate removed) {
@@ -59,6 +61,7 @@ final class PeerPort implements GrpcServices.Customizer, AutoCloseable {
     this.removed = new RemovedSenders(id, removed);
     this.vain = new VainCandidates(settings.electionTimeout());
     this.arriving = arriving;
+    this.votes = votes;
     this.bosses = NettyUtils.newEventLoopGroup("tidemark-" + id + "-peer-accept", 1, true);
     this.workers = NettyUtils.newEventLoopGroup("tidemark-" + id + "-peer-io", 1, true);
     this.pool = PromptCalls.pool("tidemark-" + id + "-peer");
@@ -111,6 +114,7 @@ final class PeerPort implements GrpcServices.Customizer, AutoCloseable {
             .intercept(terms)
             .intercept(arriving)
             .intercept(vain)
+            .intercept(votes)
             .intercept(removed)
             .intercept(new PeerTrafficInterceptor(traffic)));
   }

@@ -109,7 +109,10 @@ public final class RatisNode implements LeaderLog {
             e -> events.fault("bringing in a snapshot", e),
             settings.electionTimeout().multipliedBy(2).dividedBy(5),
             snapshotSyncs);
-    this.port = new PeerPort(id, settings, arriving, transport, traffic, peers::refuses);
+    LastingVotes votes =
+        new LastingVotes(storage.resolve(group.toString()).resolve("current"), events);
+    stateMachine.beforeEachLeader(votes::sync);
+    this.port = new PeerPort(id, settings, arriving, votes, transport, traffic, peers::refuses);
     port.serve(PeerService.define(group, peers), PeerService.defineForAll(peers));
     this.addresses = new AddressBook(id, routes);
     for (PeerMember founder : settings.founders()) {

@@ -18,6 +18,10 @@ import org.apache.ratis.thirdparty.com.google.protobuf.UnsafeByteOperations;
  * <p>Ratis keeps each request until its time-out, answered or not: 6 s' worth of a store. On a disk
  * that reads 50 MB/s that was more than a leader had, and when it had ended, more than the next.
  *
+ * <p>Each request also has the leader's newest configuration, whose entry may come after the
+ * snapshot's last. The receiver would drop it with the next entries that it gets, and go by the one
+ * from before the snapshot until that entry is there. So it is dated no later than the snapshot.
+ *
  * <p>The files don't change while anything is mapped, and may be deleted.
  *
  * @param requests as Ratis makes them: one chunk each, file after file
@@ -44,6 +48,10 @@ record SnapshotChunks(Iterable<InstallSnapshotRequestProto> requests, List<FileI
         chunk.setData(UnsafeByteOperations.unsafeWrap(map(files.get(file), chunk)));
         if (chunk.getDone()) {
           file++;
+        }
+        long last = request.getSnapshotChunk().getTermIndex().getIndex();
+        if (request.getLastRaftConfigurationLogEntryProto().getIndex() > last) {
+          request.getLastRaftConfigurationLogEntryProtoBuilder().setIndex(last);
         }
         return request.build();
       }

@@ -30,6 +30,7 @@ final class TidemarkRpcFactory extends GrpcFactory {
       RaftServer.Division server, LeaderState state, FollowerInfo follower) {
     CaughtUp caughtUp = new CaughtUp(server);
     caughtUp.resume(follower);
+    CaughtUp.recount(state);
     PromptAppender appender =
         new PromptAppender(server, state, follower, appenders, caughtUp, deliveries);
     appenders.add(appender);

@@ -56,6 +56,7 @@ final class TidemarkStateMachine extends BaseStateMachine {
   private volatile @Nullable Thread logWorker;
 
   private volatile Runnable beforeFlush = () -> {};
+  private volatile Runnable beforeLeader = () -> {};
   private volatile LongConsumer beforeCut = first -> {};
 
   /** Thread: apply. */
@@ -96,6 +97,11 @@ final class TidemarkStateMachine extends BaseStateMachine {
   /** Tells from now on of each cut of the log, by the first entry that it takes. */
   void beforeEachCut(LongConsumer action) {
     beforeCut = action;
+  }
+
+  /** Runs this from now on before the member sends or takes the first entry of a leadership. */
+  void beforeEachLeader(Runnable action) {
+    beforeLeader = action;
   }
 
   /** From now on Ratis's closing is wanted. */
@@ -228,6 +234,7 @@ final class TidemarkStateMachine extends BaseStateMachine {
 
   @Override
   public void notifyLeaderChanged(RaftGroupMemberId member, RaftPeerId leader) {
+    beforeLeader.run();
     events.leadershipChanged();
   }
 

@@ -4,6 +4,7 @@ import java.lang.reflect.Field;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -70,7 +71,7 @@ final class Unexported {
   /**
    * Sets such a field. A final one for speed alone: newer JDKs may protect it, and then it stays.
    */
-  static void replace(Object target, String name, Object value) {
+  static void replace(Object target, String name, @Nullable Object value) {
     try {
       field(target.getClass(), name).set(target, value);
     } catch (IllegalAccessException e) {

@@ -67,6 +67,17 @@ final class NextStepTest {
   }
 
   @Test
+  void eachStepChangesOneVoter() {
+    List<Member> table = List.of(voter(A), voter(4));
+    Composition both = new Composition(Set.of(A, B, C), Set.of(4L), Set.of());
+    assertEquals(change(Set.of(A, C), Set.of(4L)), step(both, table, Set.of()));
+    Composition one = new Composition(Set.of(A, C), Set.of(4L), Set.of());
+    assertEquals(change(Set.of(A), Set.of(4L)), step(one, table, Set.of()));
+    Composition none = new Composition(Set.of(A), Set.of(4L), Set.of());
+    assertEquals(change(Set.of(A, 4L), Set.of()), step(none, table, Set.of()));
+  }
+
+  @Test
   void aRemovedLeaderHandsOverBeforeItGoes() {
     assertEquals(
         new NextStep.HandOver(Set.of(B, C)),

@@ -16,6 +16,8 @@ import org.apache.ratis.server.storage.FileChunkReader;
 import org.apache.ratis.server.storage.FileInfo;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** What a snapshot is sent by says the same as Ratis's own requests, and holds no heap. */
 class SnapshotChunksTest {
@@ -44,6 +46,20 @@ class SnapshotChunksTest {
       FileChunkProto chunk = request.getSnapshotChunk().getFileChunks(0);
       assertTrue(chunk.getData().asReadOnlyByteBuffer().isDirect(), chunk.getFilename());
     }
+  }
+
+  @ParameterizedTest
+  @CsvSource({"6, 6", "7, 7", "8, 7"})
+  void theConfigurationIsNoLaterThanTheSnapshot(long newest, long sent) throws IOException {
+    List<FileInfo> files =
+        List.of(new FileInfo(Files.writeString(directory.resolve("f"), "f"), null));
+    InstallSnapshotRequestProto.Builder request = asRatisDoes(files).get(0).toBuilder();
+    request.getSnapshotChunkBuilder().getTermIndexBuilder().setIndex(7);
+    request.getLastRaftConfigurationLogEntryProtoBuilder().setIndex(newest);
+
+    var dated = new SnapshotChunks(List.of(request.build()), files).iterator().next();
+
+    assertEquals(sent, dated.getLastRaftConfigurationLogEntryProto().getIndex());
   }
 
   private static List<InstallSnapshotRequestProto> asRatisDoes(List<FileInfo> files)

@@ -1,0 +1,56 @@
+package io.tidemark.raftcore.ratis;
+
+import io.tidemark.raftcore.snapshot.DurableFile;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Path;
+import org.apache.ratis.proto.RaftProtos.RequestVoteReplyProto;
+import org.apache.ratis.proto.grpc.RaftServerProtocolServiceGrpc;
+import org.apache.ratis.thirdparty.io.grpc.ForwardingServerCall.SimpleForwardingServerCall;
+import org.apache.ratis.thirdparty.io.grpc.Metadata;
+import org.apache.ratis.thirdparty.io.grpc.ServerCall;
+import org.apache.ratis.thirdparty.io.grpc.ServerCallHandler;
+import org.apache.ratis.thirdparty.io.grpc.ServerInterceptor;
+
+/**
+ * Has term and vote outlast a loss of power before anybody relies on them.
+ *
+ * <p>Ratis syncs a new file with them, but not its renaming: the old one may be back afterwards,
+ * and the member vote twice in a term. Thread-safe.
+ *
+ * @param directory where that file is
+ */
+record LastingVotes(Path directory, LogEvents events) implements ServerInterceptor {
+  private static final String REQUEST_VOTE =
+      RaftServerProtocolServiceGrpc.getRequestVoteMethod().getFullMethodName();
+
+  /** Blocks on the disk. A failure is a fault, and is thrown. */
+  void sync() {
+    try {
+      DurableFile.syncEntries(directory);
+    } catch (IOException e) {
+      events.fault("keeping term and vote", e);
+      throw new UncheckedIOException(e);
+    }
+  }
+
+  @Override
+  public <Q, A> ServerCall.Listener<Q> interceptCall(
+      ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
+    if (!call.getMethodDescriptor().getFullMethodName().equals(REQUEST_VOTE)) {
+      return next.startCall(call, headers);
+    }
+    return next.startCall(
+        new SimpleForwardingServerCall<>(call) {
+          @Override
+          public void sendMessage(A message) {
+            if (message instanceof RequestVoteReplyProto vote
+                && vote.getServerReply().getSuccess()) {
+              sync(); // a pre-vote has changed nothing, and then this costs little
+            }
+            super.sendMessage(message);
+          }
+        },
+        headers);
+  }
+}
