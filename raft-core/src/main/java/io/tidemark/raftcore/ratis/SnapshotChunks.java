@@ -20,7 +20,9 @@ import org.apache.ratis.thirdparty.com.google.protobuf.UnsafeByteOperations;
  *
  * <p>Each request also has the leader's newest configuration, whose entry may come after the
  * snapshot's last. The receiver would drop it with the next entries that it gets, and go by the one
- * from before the snapshot until that entry is there. So it is dated no later than the snapshot.
+ * from before the snapshot until that entry is there. So the last request dates it no later than
+ * the snapshot. The others don't: after a transfer that is given up, the log may bring another
+ * configuration for that index, and Ratis wouldn't start with both.
  *
  * <p>The files don't change while anything is mapped, and may be deleted.
  *
@@ -50,7 +52,8 @@ record SnapshotChunks(Iterable<InstallSnapshotRequestProto> requests, List<FileI
           file++;
         }
         long last = request.getSnapshotChunk().getTermIndex().getIndex();
-        if (request.getLastRaftConfigurationLogEntryProto().getIndex() > last) {
+        if (request.getSnapshotChunk().getDone()
+            && request.getLastRaftConfigurationLogEntryProto().getIndex() > last) {
           request.getLastRaftConfigurationLogEntryProtoBuilder().setIndex(last);
         }
         return request.build();

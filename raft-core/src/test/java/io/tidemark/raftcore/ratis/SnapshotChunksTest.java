@@ -49,12 +49,13 @@ class SnapshotChunksTest {
   }
 
   @ParameterizedTest
-  @CsvSource({"6, 6", "7, 7", "8, 7"})
-  void theConfigurationIsNoLaterThanTheSnapshot(long newest, long sent) throws IOException {
+  @CsvSource({"true, 6, 6", "true, 7, 7", "true, 8, 7", "false, 8, 8"})
+  void theLastConfigurationIsNoLaterThanTheSnapshot(boolean done, long newest, long sent)
+      throws IOException {
     List<FileInfo> files =
         List.of(new FileInfo(Files.writeString(directory.resolve("f"), "f"), null));
     InstallSnapshotRequestProto.Builder request = asRatisDoes(files).get(0).toBuilder();
-    request.getSnapshotChunkBuilder().getTermIndexBuilder().setIndex(7);
+    request.getSnapshotChunkBuilder().setDone(done).getTermIndexBuilder().setIndex(7);
     request.getLastRaftConfigurationLogEntryProtoBuilder().setIndex(newest);
 
     var dated = new SnapshotChunks(List.of(request.build()), files).iterator().next();
