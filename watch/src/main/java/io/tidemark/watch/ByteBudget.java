@@ -35,17 +35,17 @@ final class ByteBudget {
    * @param onRoom called when it is worth asking again, if not, and perhaps anyway; doesn't block
    */
   boolean lends(Runnable onRoom) {
-    long most = bytesMax + bytesMax / 2;
-    if (heapBytes() <= most) {
+    // While some wait, others mustn't keep the loans above where those are called.
+    if (heapBytes() <= (isShort() ? halfPaidBack() : bytesMax + bytesMax / 2)) {
       return true;
     }
     refused.add(onRoom);
-    return heapBytes() <= most; // who has freed some meanwhile may have found nobody to call
+    return heapBytes() <= halfPaidBack(); // who freed that meanwhile may have found nobody to call
   }
 
   /** After bytes were freed, under no lock. */
   void callRefused() {
-    if (isShort() && heapBytes() <= bytesMax + bytesMax / 4) {
+    if (isShort() && heapBytes() <= halfPaidBack()) {
       for (Runnable onRoom : refused) {
         if (refused.remove(onRoom)) {
           onRoom.run();
@@ -62,6 +62,10 @@ final class ByteBudget {
   /** Whether a stream waits for what others hold. */
   boolean isShort() {
     return !refused.isEmpty();
+  }
+
+  private long halfPaidBack() {
+    return bytesMax + bytesMax / 4;
   }
 
   private long heapBytes() {

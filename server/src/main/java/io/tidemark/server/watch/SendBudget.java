@@ -21,8 +21,9 @@ import org.slf4j.LoggerFactory;
  *
  * <p>Full policy: a list stays in its stream's queue, and its call stands in line. None passes
  * another one, so that a large list gets its room some time, but for those whose own connection has
- * its share: a client that doesn't read holds up itself. Small lists always go. Who leaves a list
- * unread for long while others wait for its room loses the connection.
+ * its share: a client that doesn't read holds up itself, unless its streams fill all queues. Small
+ * lists always go. Who leaves a list unread for long while others wait for its room loses the
+ * connection.
  *
  * <p>Thread-safe.
  */
