@@ -35,6 +35,7 @@ final class CatchUp {
   private final Map<InterestGroup<Watcher>, EventRun> listOf = new HashMap<>();
   private int scannedRevisions;
   private long scannedBytes;
+  private long matches;
   private long covered;
   private long compactedBelow;
   private long tooLarge;
@@ -101,13 +102,24 @@ final class CatchUp {
   /** Reads. A failure is kept for the dispatcher. */
   void run() {
     try {
-      read();
+      long from = begin();
+      if (ring.get(from) != null) {
+        readRing(from);
+      } else {
+        readStore(from);
+      }
     } catch (RuntimeException broken) {
       failure = broken;
     }
   }
 
-  private void read() {
+  /** Reads without blocking: nothing, if the ring has lost the first revision meanwhile. */
+  void runInMemory() {
+    readRing(begin());
+  }
+
+  /** The lowest cursor. */
+  private long begin() {
     long from = Long.MAX_VALUE;
     for (int i = 0; i < cursors.length; i++) {
       WatchSpec spec = watchers.get(i).spec;
@@ -117,11 +129,7 @@ final class CatchUp {
       from = Math.min(from, cursors[i]);
     }
     covered = from - 1;
-    if (ring.get(from) != null) {
-      readRing(from);
-    } else {
-      readStore(from);
-    }
+    return from;
   }
 
   private void readRing(long from) {
@@ -177,8 +185,11 @@ final class CatchUp {
             || scannedBytes + batch.bytes() > SCAN_BYTES_MAX)) {
       return false;
     }
-    List<InterestGroup<Watcher>> touched =
-        batch.changes().isEmpty() ? List.of() : index.match(new BatchEvents(batch));
+    List<InterestGroup<Watcher>> touched = match(batch);
+    if (touched == null) {
+      tooLarge = scannedRevisions == 0 ? batch.revision() : 0;
+      return false;
+    }
     boolean fits = true;
     for (InterestGroup<Watcher> group : touched) {
       EventRun list = list(group);
@@ -197,6 +208,17 @@ final class CatchUp {
       scannedBytes += batch.bytes();
     }
     return fits;
+  }
+
+  /** Null when the revision has more matches than are left for this stretch. */
+  private @Nullable List<InterestGroup<Watcher>> match(RevisionBatch batch) {
+    if (batch.changes().isEmpty()) {
+      return List.of();
+    }
+    List<InterestGroup<Watcher>> touched =
+        index.match(new BatchEvents(batch), limits.matchesMax() - matches);
+    matches += index.matches();
+    return touched;
   }
 
   private EventRun list(InterestGroup<Watcher> group) {

@@ -54,7 +54,7 @@ final class CatchUps {
       return 0;
     }
     CatchUp job = job(lagging.take(near, Long.MAX_VALUE, GROUP_WATCHERS_MAX));
-    job.run();
+    job.runInMemory();
     complete(job);
     return 1;
   }

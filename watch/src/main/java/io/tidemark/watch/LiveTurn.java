@@ -8,7 +8,8 @@ import java.util.List;
 /**
  * Hands new revisions to the synced watchers, in order. What arrived since the last turn is matched
  * first and then handed over as one list for each watcher, so that under load a watcher costs one
- * message per turn and not one per revision; when nothing waits, a turn is one revision.
+ * message per turn and not one per revision; when nothing waits, a turn is one revision. A revision
+ * that is too large for the ring, or has too many matches for a turn, is left to catching up.
  *
  * <p>Thread: dispatcher.
  */
@@ -37,7 +38,7 @@ final class LiveTurn {
     }
     long covered = collect(from, newest);
     if (covered < from) {
-      KeyRange span = ring.spanOfLarge(from);
+      KeyRange span = ring.spanOf(from);
       if (span == null) {
         // Evicted before it was read, or a snapshot brought it: the store has it.
         roster.loseLive(newest, KeyRange.ALL);
@@ -60,6 +61,7 @@ final class LiveTurn {
     int revisionsMax = Math.min(REVISIONS_MAX, limits.listRevisionsMax());
     long last = Math.min(newest, from + revisionsMax - 1);
     long bytes = 0;
+    long matchesLeft = limits.matchesMax();
     long revision = from;
     while (revision <= last) {
       RevisionBatch batch = ring.get(revision);
@@ -70,14 +72,20 @@ final class LiveTurn {
       if (revision > from && bytes > limits.listBytesMax()) {
         break;
       }
-      collect(batch);
+      List<InterestGroup<Watcher>> matched =
+          roster.index().match(new BatchEvents(batch), matchesLeft);
+      if (matched == null) {
+        break;
+      }
+      matchesLeft -= roster.index().matches();
+      keep(matched);
       revision++;
     }
     return revision - 1;
   }
 
-  private void collect(RevisionBatch batch) {
-    for (InterestGroup<Watcher> group : roster.index().match(new BatchEvents(batch))) {
+  private void keep(List<InterestGroup<Watcher>> matched) {
+    for (InterestGroup<Watcher> group : matched) {
       EventRun run = group.turn;
       if (run == null) {
         run = new EventRun();

@@ -92,10 +92,10 @@ final class RevisionRing {
     return batch != null && batch.isHeld() ? batch : null;
   }
 
-  /** Where the changes of a revision are that was too large; null when there is no word of it. */
-  @Nullable KeyRange spanOfLarge(long revision) {
+  /** Where the changes of a revision are, here or not; null when there is no word of it. */
+  @Nullable KeyRange spanOf(long revision) {
     RevisionBatch batch = find(revision);
-    return batch == null || batch.isHeld() ? null : batch.span();
+    return batch == null ? null : batch.left().span();
   }
 
   private @Nullable RevisionBatch find(long revision) {

@@ -67,6 +67,14 @@ public record WatchLimits(
         Duration.ofMinutes(10));
   }
 
+  /**
+   * Pairs of a change and an interest in one turn or one stretch of catching up. Each is a few
+   * bytes of heap that no queue accounts for yet, and the whole of them is a turn's length.
+   */
+  long matchesMax() {
+    return listBytesMax;
+  }
+
   /** The same bounds with another interval between progress notifications. */
   public WatchLimits withProgressInterval(Duration interval) {
     return new WatchLimits(

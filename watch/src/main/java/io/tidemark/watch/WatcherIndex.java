@@ -19,6 +19,7 @@ final class WatcherIndex<M> implements Interest {
   private final Map<ByteString, InterestGroup<M>> keys = new HashMap<>();
   private final SpanTree<M> ranges = new SpanTree<>();
   private final List<KeySpan<M>> found = new ArrayList<>();
+  private long matches;
 
   /** The group for this interest; the caller adds its member. */
   InterestGroup<M> group(WatchSpec spec) {
@@ -65,10 +66,15 @@ final class WatcherIndex<M> implements Interest {
   /**
    * Collects the events of one batch in the groups they belong to, in operation order.
    *
-   * @return the groups that got events; their pending lists must be taken before the next match
+   * @param matchesMax pairs of a change and a group, which overlapping ranges multiply; as many as
+   *     the batch has changes are always allowed, so that it is never too much for one group
+   * @return the groups that got events; their pending lists must be taken before the next match.
+   *     Null if there are more pairs, and then nothing is collected
    */
-  List<InterestGroup<M>> match(BatchEvents batch) {
+  @Nullable List<InterestGroup<M>> match(BatchEvents batch, long matchesMax) {
     List<InterestGroup<M>> touched = new ArrayList<>();
+    long allowed = Math.max(matchesMax, batch.size());
+    matches = 0;
     for (int i = 0; i < batch.size(); i++) {
       ByteString key = batch.key(i);
       collect(keys.get(key), batch, i, touched);
@@ -79,8 +85,17 @@ final class WatcherIndex<M> implements Interest {
           collect(span.groups, batch, i, touched);
         }
       }
+      if (matches > allowed) {
+        touched.forEach(InterestGroup::takePending);
+        return null;
+      }
     }
     return touched;
+  }
+
+  /** The pairs of the last {@link #match}. */
+  long matches() {
+    return matches;
   }
 
   @Override
@@ -135,12 +150,13 @@ final class WatcherIndex<M> implements Interest {
     }
   }
 
-  private static <M> void collect(
+  private void collect(
       @Nullable InterestGroup<M> chain,
       BatchEvents batch,
       int index,
       List<InterestGroup<M>> touched) {
     for (InterestGroup<M> group = chain; group != null; group = group.next) {
+      matches++;
       if (group.offer(batch, index)) {
         touched.add(group);
       }

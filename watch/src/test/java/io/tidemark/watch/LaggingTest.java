@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.tidemark.mvcc.KeyRange;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -403,6 +404,38 @@ final class LaggingTest {
     stream.cancel(1);
     rig.run();
     assertEquals(List.of("canceled 1 @13"), stream.readAll());
+  }
+
+  /** Each range has all thirty keys; a turn may take 1,024 matches. */
+  @ParameterizedTest
+  @ValueSource(ints = {34, 35, 200})
+  void overlappingRangesAreMatchedInPortions(int ranges) {
+    WatchRig rig = new WatchRig(limits(16, 1 << 20, 1 << 24));
+    StreamProbe stream = rig.open();
+    for (int i = 0; i < ranges; i++) {
+      stream.create(WatchRig.watch(WatchRig.range("k", "l" + i), 0));
+    }
+    stream.create(WatchRig.watch(A, 0));
+    rig.runAndRead();
+    ModelHistory.Op[] puts = new ModelHistory.Op[30];
+    Arrays.setAll(puts, i -> new ModelHistory.Op("k" + i, "v"));
+    rig.write(puts);
+    rig.put("a", "1");
+    rig.write(puts);
+    long largestTurn = 0;
+    for (long before = 0; rig.turn() + rig.cursorTurn() > 0; ) {
+      long queued = rig.store.gauges().pendingEvents();
+      largestTurn = Math.max(largestTurn, queued - before);
+      before = queued;
+    }
+    // A turn finishes one stretch, goes on live, and reads one stretch itself.
+    assertTrue(largestTurn <= 3 * 1_024, "events in one turn: " + largestTurn);
+    rig.checkComplete();
+    for (int i = 0; i < ranges; i++) {
+      assertEquals(60, stream.seen(i).events.size());
+    }
+    assertEquals(1, stream.seen(ranges).events.size());
+    assertEquals(ranges + 1, rig.store.gauges().synced());
   }
 
   private static WatchSpec withPrevious(KeyRange range, boolean noDelete) {

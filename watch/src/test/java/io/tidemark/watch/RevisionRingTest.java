@@ -55,15 +55,14 @@ final class RevisionRingTest {
     ring.append(batch(2, 10));
     ring.append(batch(3, 1_001));
     assertNotNull(ring.get(2));
-    assertNull(ring.spanOfLarge(2));
     assertNull(ring.get(3));
-    assertEquals(KeyRange.ALL, ring.spanOfLarge(3));
+    assertEquals(KeyRange.ALL, ring.spanOf(3));
     assertEquals(3, ring.newest());
     assertEquals(4, ring.wholeFrom());
     assertEquals(2, ring.revisions());
     ring.append(batch(4, 1_000));
     assertNotNull(ring.get(4));
-    assertNull(ring.spanOfLarge(3));
+    assertNull(ring.spanOf(3));
     assertEquals(1_000, ring.bytes());
   }
 
