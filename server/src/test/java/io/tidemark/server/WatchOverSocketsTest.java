@@ -1,14 +1,19 @@
 package io.tidemark.server;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
+import io.grpc.Channel;
 import io.grpc.Status;
 import io.grpc.stub.ClientCallStreamObserver;
 import io.grpc.stub.ClientResponseObserver;
 import io.tidemark.api.errors.EtcdError;
+import io.tidemark.api.etcdserverpb.AuthGrpc;
+import io.tidemark.api.etcdserverpb.AuthUserChangePasswordRequest;
 import io.tidemark.api.etcdserverpb.CompactionRequest;
+import io.tidemark.api.etcdserverpb.DeleteRangeRequest;
 import io.tidemark.api.etcdserverpb.KVGrpc;
 import io.tidemark.api.etcdserverpb.PutRequest;
 import io.tidemark.api.etcdserverpb.WatchCancelRequest;
@@ -55,8 +60,12 @@ final class WatchOverSocketsTest {
     private @Nullable ClientCallStreamObserver<WatchRequest> stream;
 
     static Client open(LoneMember of) {
+      return open(of.channel);
+    }
+
+    static Client open(Channel channel) {
       Client client = new Client();
-      WatchGrpc.newStub(of.channel).watch(client);
+      WatchGrpc.newStub(channel).watch(client);
       return client;
     }
 
@@ -85,15 +94,15 @@ final class WatchOverSocketsTest {
     }
 
     void create(String key, long startRevision) {
-      requests()
-          .onNext(
-              WatchRequest.newBuilder()
-                  .setCreateRequest(
-                      WatchCreateRequest.newBuilder()
-                          .setKey(ByteString.copyFromUtf8(key))
-                          .setStartRevision(startRevision)
-                          .setPrevKv(true))
-                  .build());
+      create(
+          WatchCreateRequest.newBuilder()
+              .setKey(ByteString.copyFromUtf8(key))
+              .setStartRevision(startRevision)
+              .setPrevKv(true));
+    }
+
+    void create(WatchCreateRequest.Builder request) {
+      requests().onNext(WatchRequest.newBuilder().setCreateRequest(request).build());
     }
 
     WatchResponse next() throws InterruptedException {
@@ -235,6 +244,76 @@ final class WatchOverSocketsTest {
     assertEquals(last, canceled.getCompactRevision());
     client.cancel();
     awaitStreams(0);
+  }
+
+  /** Five deletions of one revision with 0.9 MB each; a message may have 2 MiB. */
+  @Test
+  void onlyWhoAsksGetsARevisionInFragments() throws Exception {
+    for (int i = 0; i < 5; i++) {
+      put("pieces/" + i, "v".repeat(900_000));
+    }
+    ByteString from = ByteString.copyFromUtf8("pieces/");
+    ByteString to = ByteString.copyFromUtf8("pieces0");
+    WatchCreateRequest.Builder all =
+        WatchCreateRequest.newBuilder().setKey(from).setRangeEnd(to).setPrevKv(true);
+    Client whole = Client.open(lone);
+    whole.create(all);
+    Client split = Client.open(lone);
+    split.create(all.setFragment(true));
+    assertTrue(whole.next().getCreated() && split.next().getCreated());
+    var deleted =
+        kv.deleteRange(DeleteRangeRequest.newBuilder().setKey(from).setRangeEnd(to).build());
+
+    WatchResponse one = whole.next();
+    assertFalse(one.getFragment());
+    assertEquals(5, one.getEventsCount());
+    List<WatchResponse> pieces = List.of(split.next(), split.next(), split.next());
+    assertEquals(
+        List.of(true, true, false), pieces.stream().map(WatchResponse::getFragment).toList());
+    assertEquals(List.of(2, 2, 1), pieces.stream().map(WatchResponse::getEventsCount).toList());
+    assertTrue(
+        one.getEventsList()
+            .equals(pieces.stream().flatMap(piece -> piece.getEventsList().stream()).toList()));
+    for (WatchResponse piece : pieces) {
+      assertEquals(deleted.getHeader().getRevision(), piece.getHeader().getRevision());
+    }
+    whole.cancel();
+    split.cancel();
+    awaitStreams(0);
+  }
+
+  @Test
+  void aWatchOutlivesItsTokenButNoFurtherOneIsMadeWithIt(@TempDir Path data) throws Exception {
+    try (LoneMember guarded = LoneMember.start(data, "--bcrypt-cost=4")) {
+      guarded.demandPasswords();
+      Channel old = guarded.asRoot("r");
+      Client client = Client.open(old);
+      client.create("k", 0);
+      assertEquals(0, client.next().getWatchId());
+      var changed =
+          AuthGrpc.newBlockingStub(old)
+              .userChangePassword(
+                  AuthUserChangePasswordRequest.newBuilder()
+                      .setName("root")
+                      .setPassword("s")
+                      .build());
+
+      client.create("k", 0);
+      WatchResponse refused = client.next();
+      assertTrue(refused.getCreated() && refused.getCanceled());
+      assertEquals(-1, refused.getWatchId());
+      assertEquals(
+          "rpc error: code = Unauthenticated desc = etcdserver: invalid auth token",
+          refused.getCancelReason());
+      long revision =
+          KVGrpc.newBlockingStub(guarded.asRoot("s"))
+              .put(PutRequest.newBuilder().setKey(ByteString.copyFromUtf8("k")).build())
+              .getHeader()
+              .getRevision();
+      WatchResponse event = client.next();
+      assertEquals(0, event.getWatchId());
+      assertEquals(revision, event.getEvents(0).getKv().getModRevision());
+    }
   }
 
   /** A client that asks for thousands of watchers before it reads a single answer. */

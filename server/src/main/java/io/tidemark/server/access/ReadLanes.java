@@ -67,7 +67,7 @@ public final class ReadLanes implements AutoCloseable {
     return scans.threads;
   }
 
-  /** Waits for running reads, two seconds at most; those that wait are dropped. */
+  /** Waits for running reads, two seconds at most for each lane; those that wait are dropped. */
   @Override
   public void close() {
     List<Lane> lanes = List.of(quick, scans, renewals);

@@ -9,6 +9,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongPredicate;
 import org.jspecify.annotations.Nullable;
@@ -16,18 +17,22 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Bounds the bytes of large lists of events that were sent and lie in network buffers, over all
- * watch calls: the transport takes one from each call, however slowly its client reads.
+ * Bounds the bytes of events that were sent and lie in network buffers, over all watch calls: the
+ * transport takes a list from each call, however slowly its client reads.
  *
- * <p>Full policy: a list stays in its stream's queue, and its call stands in line. None passes
- * another one, so that a large list gets its room some time, but for those whose own connection has
- * its share: a client that doesn't read holds up itself, unless its streams fill all queues. Small
- * lists always go. Who leaves a list unread for long while others wait for its room loses the
- * connection.
+ * <p>Full policy: a large list stays in its stream's queue, and its call stands in line. None
+ * passes another one, so that a large list gets its room some time, but for those whose own
+ * connection has its share: a client that doesn't read holds up itself, unless its streams fill all
+ * queues. Small lists go at once, unless those of calls that are <i>clogged</i>, whose transport
+ * takes no more, hold as much as the bound: then they count as large. Who leaves a list unread for
+ * long while others wait for room loses the connection.
  *
  * <p>Thread-safe.
  */
 final class SendBudget {
+  /** A transport takes lists while it has less than this of a call; nobody counts those. */
+  static final int READY_BYTES = 8 * 1024;
+
   private static final Logger LOG = LoggerFactory.getLogger(SendBudget.class);
   private static final int SMALL_BYTES = 64 * 1024;
 
@@ -39,6 +44,7 @@ final class SendBudget {
   private final long bytesMax;
   private final long connectionBytesMax;
   private final BooleanSupplier queuesShort;
+  private final AtomicLong cloggedBytes = new AtomicLong();
 
   /** Bytes in buffers by connection, of those that have any. */
   @GuardedBy("this")
@@ -148,7 +154,10 @@ final class SendBudget {
 
     private long unwritten;
 
-    /** Runs while something is unwritten. */
+    /** This call's part of {@link #cloggedBytes}. */
+    private long clogging;
+
+    /** Runs while something is unwritten or clogging. */
     private @Nullable Future<?> deadline;
 
     /** This call may stand in line. */
@@ -164,7 +173,7 @@ final class SendBudget {
     /** Takes room for a list; if there is none, the call is woken when there may be. */
     @Override
     public boolean test(long size) {
-      if (size <= SMALL_BYTES) {
+      if (size <= SMALL_BYTES && cloggedBytes.get() < bytesMax) {
         return true;
       }
       inLine = true;
@@ -174,6 +183,15 @@ final class SendBudget {
         startDeadline();
       }
       return !refused;
+    }
+
+    /** The transport takes no more since a message of so many bytes. */
+    void clogged(long size) {
+      if (unwritten == 0) {
+        clogging = READY_BYTES + size;
+        cloggedBytes.addAndGet(clogging);
+        startDeadline();
+      }
     }
 
     private void startDeadline() {
@@ -196,13 +214,17 @@ final class SendBudget {
 
     /** The transport has nothing left of what it got. */
     void written() {
+      if (deadline != null) {
+        deadline.cancel(false);
+        deadline = null;
+      }
+      if (clogging > 0) {
+        cloggedBytes.addAndGet(-clogging);
+        clogging = 0;
+      }
       if (unwritten > 0) {
         long size = unwritten;
         unwritten = 0;
-        if (deadline != null) {
-          deadline.cancel(false);
-          deadline = null;
-        }
         free(this, size);
       }
     }

@@ -66,6 +66,7 @@ final class WatchCall extends ServerCall.Listener<Request> implements LeaderLoss
   }
 
   void start() {
+    call.setOnReadyThreshold(SendBudget.READY_BYTES);
     call.sendHeaders(new Metadata());
     call.request(1);
   }
@@ -161,6 +162,9 @@ final class WatchCall extends ServerCall.Listener<Request> implements LeaderLoss
       Spliced reply = turns.replies().of(message);
       call.sendMessage(reply);
       sent += reply.size();
+      if (!over && !call.isReady()) {
+        room.clogged(reply.size());
+      }
     }
     room.pause();
     if (holdsRequests) {

@@ -44,7 +44,8 @@ public final class WatchService implements AutoCloseable {
   /**
    * Not served before it is registered.
    *
-   * @param unwrittenBytesMax bytes of large lists of events in network buffers, over all calls
+   * @param unwrittenBytesMax bytes of large lists of events in network buffers, over all calls;
+   *     small ones may have as much again
    */
   public WatchService(
       Replica replica,

@@ -21,8 +21,6 @@ import org.jspecify.annotations.Nullable;
  * task of the loop, as far as the client reads.
  */
 final class SteppedCall extends ServerCall<Request, Spliced> {
-  private static final int READY_BYTES = 32 * 1024;
-
   /** What all calls of a test have in network buffers. */
   static final class Buffers {
     long bytes;
@@ -34,6 +32,7 @@ final class SteppedCall extends ServerCall<Request, Spliced> {
   private final Attributes connection;
   private final Buffers buffers;
   private ServerCall.Listener<Request> listener = new Listener<>() {};
+  private int readyBytes = 32 * 1024;
   private long unwritten;
   private boolean over;
   private @Nullable ByteString endless;
@@ -146,7 +145,12 @@ final class SteppedCall extends ServerCall<Request, Spliced> {
 
   @Override
   public boolean isReady() {
-    return end == null && unwritten < READY_BYTES;
+    return end == null && unwritten < readyBytes;
+  }
+
+  @Override
+  public void setOnReadyThreshold(int bytes) {
+    readyBytes = bytes;
   }
 
   @Override

@@ -13,6 +13,7 @@ final class SteppedLoop extends ScheduledThreadPoolExecutor {
 
   SteppedLoop() {
     super(1);
+    setRemoveOnCancelPolicy(true);
   }
 
   @Override

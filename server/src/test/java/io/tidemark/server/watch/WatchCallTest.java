@@ -1,6 +1,7 @@
 package io.tidemark.server.watch;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertNotSame;
 import static org.junit.jupiter.api.Assertions.assertNull;
@@ -310,6 +311,40 @@ final class WatchCallTest {
   }
 
   @Test
+  void smallListsThatNobodyReadsAreBoundedToo() {
+    List<SteppedCall> stopped = watch("a", Collections.nCopies(400, connection()));
+    SteppedCall reading = watch("b", 1).get(0);
+    loop.runTimers(); // created together, they were a crowd
+    stopped.forEach(call -> call.reads = false);
+    long first = put("a", 60 * 1024);
+    loop.runAll();
+    // 76 clog the budget, and 21 more are their connection's share of that for large lists.
+    assertEquals(76 + 21, stopped.stream().filter(call -> !call.events().isEmpty()).count());
+    long other = put("b", 10);
+    loop.runAll();
+    assertEquals(List.of(other), reading.events());
+    stopped.forEach(SteppedCall::readAgain);
+    loop.runAll();
+    stopped.forEach(call -> assertEquals(List.of(first), call.events()));
+    assertEquals(0, buffers.bytes);
+  }
+
+  @Test
+  void whoLeavesSmallListsUnreadLosesTheConnectionOnlyWhenOthersWait() {
+    SteppedCall small = watch("s", 1).get(0);
+    small.reads = false;
+    put("s", SendBudget.READY_BYTES);
+    loop.runAll();
+    loop.runTimers();
+    assertFalse(small.isCancelled());
+    watch("a", 5).forEach(call -> call.reads = false);
+    put("a", MIB);
+    loop.runAll();
+    loop.runTimers();
+    assertTrue(small.isCancelled());
+  }
+
+  @Test
   void aListLargerThanTheBudgetGoesAlone() {
     List<SteppedCall> two = watch("a", 2);
     long revision = put("a", BUFFERS_MAX + MIB);
@@ -330,10 +365,12 @@ final class WatchCallTest {
     call.flood(WatchRequest.newBuilder().setCreateRequest(refused).build());
     while (call.received.size() < 10_000) { // each time there is room for some requests
       loop.step();
-      assertEquals(1, loop.timers());
+      assertTrue(loop.timers() <= 2, "its own, and the budget's while answers are unread");
     }
+    call.reads = false;
+    loop.runAll();
     loop.runTimers();
-    assertEquals(1, loop.timers());
+    assertEquals(2, loop.timers());
   }
 
   @Test
