@@ -10,6 +10,7 @@ import java.util.Properties;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.protocol.TermIndex;
 import org.apache.ratis.server.raftlog.RaftLog;
+import org.apache.ratis.server.storage.RaftStorageDirectory;
 import org.apache.ratis.statemachine.SnapshotInfo;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -34,7 +35,7 @@ final class DivisionLog implements SnapshotMetrics.Log {
   DivisionLog(RaftServer.Division division, SnapshotStorage snapshots, Path group) {
     this.division = division;
     this.snapshots = snapshots;
-    this.files = group.resolve("current");
+    this.files = group.resolve(RaftStorageDirectory.CURRENT_DIR_NAME);
   }
 
   /** What opens it. */

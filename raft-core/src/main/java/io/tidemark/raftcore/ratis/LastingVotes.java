@@ -4,9 +4,6 @@ import io.tidemark.raftcore.snapshot.DurableFile;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
-import org.apache.ratis.proto.RaftProtos.RequestVoteReplyProto;
-import org.apache.ratis.proto.grpc.RaftServerProtocolServiceGrpc;
-import org.apache.ratis.thirdparty.io.grpc.ForwardingServerCall.SimpleForwardingServerCall;
 import org.apache.ratis.thirdparty.io.grpc.Metadata;
 import org.apache.ratis.thirdparty.io.grpc.ServerCall;
 import org.apache.ratis.thirdparty.io.grpc.ServerCallHandler;
@@ -21,9 +18,6 @@ import org.apache.ratis.thirdparty.io.grpc.ServerInterceptor;
  * @param directory where that file is
  */
 record LastingVotes(Path directory, LogEvents events) implements ServerInterceptor {
-  private static final String REQUEST_VOTE =
-      RaftServerProtocolServiceGrpc.getRequestVoteMethod().getFullMethodName();
-
   /** Blocks on the disk. A failure is a fault, and is thrown. */
   void sync() {
     try {
@@ -37,20 +31,7 @@ record LastingVotes(Path directory, LogEvents events) implements ServerIntercept
   @Override
   public <Q, A> ServerCall.Listener<Q> interceptCall(
       ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
-    if (!call.getMethodDescriptor().getFullMethodName().equals(REQUEST_VOTE)) {
-      return next.startCall(call, headers);
-    }
-    return next.startCall(
-        new SimpleForwardingServerCall<>(call) {
-          @Override
-          public void sendMessage(A message) {
-            if (message instanceof RequestVoteReplyProto vote
-                && vote.getServerReply().getSuccess()) {
-              sync(); // a pre-vote has changed nothing, and then this costs little
-            }
-            super.sendMessage(message);
-          }
-        },
-        headers);
+    // A pre-vote has changed nothing, and then syncing costs little.
+    return next.startCall(VoteCall.isOne(call) ? new VoteCall<>(call, this::sync) : call, headers);
   }
 }

@@ -35,6 +35,7 @@ import org.apache.ratis.server.DivisionInfo;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.protocol.TermIndex;
 import org.apache.ratis.server.storage.RaftStorage;
+import org.apache.ratis.server.storage.RaftStorageDirectory;
 import org.apache.ratis.thirdparty.io.grpc.ManagedChannel;
 import org.apache.ratis.util.ExitUtils;
 import org.jspecify.annotations.Nullable;
@@ -110,7 +111,9 @@ public final class RatisNode implements LeaderLog {
             settings.electionTimeout().multipliedBy(2).dividedBy(5),
             snapshotSyncs);
     LastingVotes votes =
-        new LastingVotes(storage.resolve(group.toString()).resolve("current"), events);
+        new LastingVotes(
+            storage.resolve(group.toString()).resolve(RaftStorageDirectory.CURRENT_DIR_NAME),
+            events);
     stateMachine.beforeEachLeader(votes::sync);
     this.port = new PeerPort(id, settings, arriving, votes, transport, traffic, peers::refuses);
     port.serve(PeerService.define(group, peers), PeerService.defineForAll(peers));

@@ -5,11 +5,8 @@ import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Objects;
-import org.apache.ratis.proto.RaftProtos.RequestVoteReplyProto;
+import java.util.concurrent.atomic.AtomicReference;
 import org.apache.ratis.proto.RaftProtos.RequestVoteRequestProto;
-import org.apache.ratis.proto.grpc.RaftServerProtocolServiceGrpc;
-import org.apache.ratis.thirdparty.io.grpc.ForwardingServerCall.SimpleForwardingServerCall;
-import org.apache.ratis.thirdparty.io.grpc.ForwardingServerCallListener.SimpleForwardingServerCallListener;
 import org.apache.ratis.thirdparty.io.grpc.Metadata;
 import org.apache.ratis.thirdparty.io.grpc.ServerCall;
 import org.apache.ratis.thirdparty.io.grpc.ServerCallHandler;
@@ -29,9 +26,6 @@ import org.jspecify.annotations.Nullable;
  * <p>Thread-safe; the state is under this object's lock.
  */
 final class VainCandidates implements ServerInterceptor {
-  private static final String REQUEST_VOTE =
-      RaftServerProtocolServiceGrpc.getRequestVoteMethod().getFullMethodName();
-
   /** The first answer may have come too late, from a busy member. */
   private static final int GRANTED = 2;
 
@@ -72,57 +66,28 @@ final class VainCandidates implements ServerInterceptor {
   @Override
   public <Q, A> ServerCall.Listener<Q> interceptCall(
       ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
-    if (!call.getMethodDescriptor().getFullMethodName().equals(REQUEST_VOTE)) {
+    if (!VoteCall.isOne(call)) {
       return next.startCall(call, headers);
     }
-    Request<Q, A> request = new Request<>(call);
-    return new SimpleForwardingServerCallListener<>(next.startCall(request, headers)) {
-      private boolean refused;
-
+    AtomicReference<@Nullable RequestVoteRequestProto> preVote = new AtomicReference<>();
+    EndableCall<Q, A> endable = new EndableCall<>(new VoteCall<>(call, () -> note(preVote.get())));
+    return endable.new Screen(next, headers) {
       @Override
       public void onMessage(Q message) {
-        if (request.isRefused(message)) {
-          refused = true;
-          call.close(REFUSED, new Metadata());
-        } else {
-          super.onMessage(message);
+        if (message instanceof RequestVoteRequestProto vote && vote.getPreVote()) {
+          preVote.set(vote);
+          if (refuses(candidate(vote), vote.getCandidateTerm(), System.nanoTime())) {
+            refuse(REFUSED);
+          }
         }
-      }
-
-      @Override
-      public void onHalfClose() {
-        if (!refused) {
-          super.onHalfClose(); // would complain that nothing came
-        }
+        super.onMessage(message);
       }
     };
   }
 
-  /** One request; its answer may come on another thread. */
-  private final class Request<Q, A> extends SimpleForwardingServerCall<Q, A> {
-    private volatile @Nullable RequestVoteRequestProto preVote;
-
-    Request(ServerCall<Q, A> call) {
-      super(call);
-    }
-
-    boolean isRefused(Q message) {
-      if (!(message instanceof RequestVoteRequestProto vote) || !vote.getPreVote()) {
-        return false;
-      }
-      preVote = vote;
-      return refuses(candidate(vote), vote.getCandidateTerm(), System.nanoTime());
-    }
-
-    @Override
-    public void sendMessage(A message) {
-      RequestVoteRequestProto vote = preVote;
-      if (vote != null
-          && message instanceof RequestVoteReplyProto reply
-          && reply.getServerReply().getSuccess()) {
-        granted(candidate(vote), vote.getCandidateTerm(), System.nanoTime());
-      }
-      super.sendMessage(message);
+  private void note(@Nullable RequestVoteRequestProto preVote) {
+    if (preVote != null) {
+      granted(candidate(preVote), preVote.getCandidateTerm(), System.nanoTime());
     }
   }
 

@@ -13,6 +13,7 @@ import org.apache.ratis.server.protocol.TermIndex;
 import org.apache.ratis.server.raftlog.RaftLog;
 import org.apache.ratis.server.storage.FileInfo;
 import org.apache.ratis.server.storage.RaftStorage;
+import org.apache.ratis.server.storage.RaftStorageDirectory;
 import org.apache.ratis.statemachine.SnapshotInfo;
 import org.apache.ratis.statemachine.SnapshotRetentionPolicy;
 import org.apache.ratis.statemachine.StateMachineStorage;
@@ -92,7 +93,7 @@ public final class SnapshotStorage implements StateMachineStorage {
     if (previous == null) {
       return RaftLog.INVALID_LOG_INDEX;
     }
-    long logBytes = bytesBelow(directory().resolveSibling("current"));
+    long logBytes = bytesBelow(directory().resolveSibling(RaftStorageDirectory.CURRENT_DIR_NAME));
     return deliveries.dispensable(previous.getIndex(), position.index(), logBytes);
   }
 
