@@ -1,12 +1,14 @@
 package io.tidemark.raftcore;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
 import io.tidemark.api.errors.EtcdError;
 import io.tidemark.api.etcdserverpb.LeaseGrantRequest;
+import io.tidemark.api.etcdserverpb.LeaseRevokeRequest;
 import io.tidemark.api.etcdserverpb.PutRequest;
 import io.tidemark.mvcc.ReadView;
 import io.tidemark.raftcore.lease.KeepAliveResult;
@@ -16,6 +18,7 @@ import io.tidemark.statemachine.lease.LeaseReads;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
@@ -101,8 +104,8 @@ class LeasesTest {
   void aRestartedMemberStillHasItsLeases() throws Exception {
     try (TestCluster cluster = new TestCluster(directory, 1).startAll()) {
       grant(cluster, 0, 7, 3600);
-      TestCluster.await("a word of the clock", () -> clock(cluster) > 0);
-      long clock = clock(cluster);
+      TestCluster.await("a word of the clock", () -> clock(cluster, 0) > 0);
+      long clock = clock(cluster, 0);
       cluster.stop(0);
       cluster.start(0);
       assertEquals(
@@ -112,8 +115,78 @@ class LeasesTest {
     }
   }
 
-  private static long clock(TestCluster cluster) {
-    try (ReadView view = cluster.member(0).view()) {
+  /** The leases were never in this member's log, and then it leads. */
+  @Test
+  void whoGotLeasesWithASnapshotKnowsWhatIsLeftAndEndsThem() throws Exception {
+    try (TestCluster cluster =
+        new TestCluster(directory, 3, 1 << 20, SnapshotTest.SMALL).startAll()) {
+      int leader = cluster.awaitLeader(-1);
+      int follower = (leader + 1) % 3;
+      cluster.stop(follower);
+      long asked = System.nanoTime();
+      grant(cluster, leader, 7, 600);
+      grant(cluster, leader, 8, 8);
+      TestCluster.await(
+          "two seconds in the log",
+          () -> millisLeft(cluster, leader, 7, clock(cluster, leader)) <= 598_000);
+      SnapshotTest.writeCheckpoints(cluster, leader, 2);
+      long last = cluster.putNow(leader, "last", "l");
+      cluster.start(follower);
+      cluster.awaitRevision(follower, last);
+      TestCluster.await(
+          "an install", () -> cluster.count(follower, "tidemark_snapshot_installs") == 1);
+      var moved = cluster.member(leader).moveLeadership(cluster.founders().get(follower).id());
+      assertEquals(follower, cluster.awaitLeader(leader), moved::toString);
+
+      long left = millisLeft(cluster, follower, 7, cluster.member(follower).leaseClock());
+      long passed = 1 + TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - asked);
+      assertTrue(left >= 600_000 - passed && left <= 598_000, left + " ms left after " + passed);
+      TestCluster.await("the short one to end", () -> !lives(cluster, follower, 8));
+      assertTrue(System.nanoTime() - asked >= TimeUnit.SECONDS.toNanos(8));
+    }
+  }
+
+  private static long millisLeft(TestCluster cluster, int i, long id, long clock) {
+    try (ReadView view = cluster.member(i).view()) {
+      return Objects.requireNonNull(LeaseReads.find(view, id)).remainingMillis(clock);
+    }
+  }
+
+  /** Either may be first in the log; a renewal that was asked for afterwards finds nothing. */
+  @Test
+  void noRenewalBringsBackALeaseThatIsBeingRevoked() throws Exception {
+    try (TestCluster cluster = new TestCluster(directory, 3).startAll()) {
+      for (int id = 1; id <= 30; id++) {
+        int revoking = id % 3;
+        RaftMember renewing = cluster.member(id / 3 % 3);
+        grant(cluster, revoking, id, 60);
+        putLeased(cluster, revoking, "k", id);
+        CompletableFuture<KeepAliveResult> before = renewing.keepAlive(id);
+        CompletableFuture<ProposalResult> revoked =
+            cluster
+                .member(revoking)
+                .propose(
+                    new Command.LeaseRevoke(LeaseRevokeRequest.newBuilder().setID(id).build()));
+        CompletableFuture<KeepAliveResult> beside = renewing.keepAlive(id);
+        assertInstanceOf(ProposalResult.Applied.class, revoked.get(20, TimeUnit.SECONDS));
+        CompletableFuture<KeepAliveResult> after = renewing.keepAlive(id);
+        for (CompletableFuture<KeepAliveResult> racing : List.of(before, beside)) {
+          KeepAliveResult result = racing.get(20, TimeUnit.SECONDS);
+          long ttl = assertInstanceOf(KeepAliveResult.Renewed.class, result).ttlSeconds();
+          assertTrue(ttl == 60 || ttl == 0, result::toString);
+        }
+        assertEquals(new KeepAliveResult.Renewed(0), after.get(20, TimeUnit.SECONDS));
+        for (int i = 0; i < 3; i++) {
+          cluster.committedIndex(i);
+          assertFalse(lives(cluster, i, id));
+          assertEquals(1 + 2L * id, cluster.member(i).revision());
+        }
+      }
+    }
+  }
+
+  private static long clock(TestCluster cluster, int i) {
+    try (ReadView view = cluster.member(i).view()) {
       return LeaseReads.clock(view);
     }
   }

@@ -13,6 +13,7 @@ import io.tidemark.statemachine.auth.AuthChange;
 import io.tidemark.statemachine.auth.AuthState;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -26,8 +27,11 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Stream;
 import org.apache.ratis.grpc.server.GrpcServicesImpl;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
+import org.apache.ratis.proto.RaftProtos.FileChunkProto;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto.SnapshotChunkProto;
+import org.apache.ratis.thirdparty.com.google.protobuf.ByteOutput;
+import org.apache.ratis.thirdparty.com.google.protobuf.UnsafeByteOperations;
 import org.apache.ratis.util.CodeInjectionForTesting;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -181,6 +185,74 @@ class SnapshotTest {
     }
   }
 
+  /** The first transfer has its first chunk damaged, the second its last. */
+  @Test
+  void aSnapshotThatArrivesDamagedIsSentAgain() throws Exception {
+    Set<String> transfers = ConcurrentHashMap.newKeySet();
+    try (TestCluster cluster = new TestCluster(directory, 3, 1 << 20, SMALL).startAll()) {
+      int leader = cluster.awaitLeader(-1);
+      int follower = (leader + 1) % 3;
+      cluster.stop(follower);
+      writeCheckpoints(cluster, leader, 2);
+      CodeInjectionForTesting.put(
+          "RaftServerImpl.installSnapshot",
+          (local, remote, request) -> {
+            SnapshotChunkProto chunk =
+                ((InstallSnapshotRequestProto) request[0]).getSnapshotChunk();
+            transfers.add(chunk.getRequestId());
+            if (transfers.size() == 1
+                ? chunk.getRequestIndex() == 0
+                : transfers.size() == 2 && chunk.getDone()) {
+              flipABit(chunk.getFileChunks(0));
+            }
+            return false;
+          });
+      cluster.start(follower);
+      long last = cluster.putNow(leader, "last", "l");
+      cluster.awaitRevision(follower, last);
+      assertEquals(3, transfers.size());
+      assertEquals("store-2", liveStore(cluster, follower), "only the whole one was opened");
+      assertEquals(cluster.digest(leader), cluster.digest(follower));
+      assertEquals(List.of(), List.copyOf(cluster.faults));
+    }
+  }
+
+  /** Parsed bytes are an array of the message's own, which is handed out here as it is. */
+  private static void flipABit(FileChunkProto chunk) {
+    try {
+      UnsafeByteOperations.unsafeWriteTo(chunk.getData(), new BitFlip());
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
+  private static final class BitFlip extends ByteOutput {
+    @Override
+    public void writeLazy(byte[] bytes, int offset, int length) {
+      bytes[offset + length / 2] ^= 1;
+    }
+
+    @Override
+    public void writeLazy(ByteBuffer bytes) {
+      throw new AssertionError("not an array");
+    }
+
+    @Override
+    public void write(byte value) {
+      throw new AssertionError("a copy");
+    }
+
+    @Override
+    public void write(byte[] bytes, int offset, int length) {
+      throw new AssertionError("a copy");
+    }
+
+    @Override
+    public void write(ByteBuffer bytes) {
+      throw new AssertionError("a copy");
+    }
+  }
+
   private static void pass(CountDownLatch gate) {
     try {
       gate.await();
@@ -189,7 +261,7 @@ class SnapshotTest {
     }
   }
 
-  private static void writeCheckpoints(TestCluster cluster, int member, int more) throws Exception {
+  static void writeCheckpoints(TestCluster cluster, int member, int more) throws Exception {
     ByteString value = ByteString.copyFrom(new byte[(int) SMALL.snapshotBytes()]);
     long enough = cluster.count(member, "tidemark_snapshot_checkpoints") + more;
     while (cluster.count(member, "tidemark_snapshot_checkpoints") < enough) {

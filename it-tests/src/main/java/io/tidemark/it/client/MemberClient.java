@@ -83,8 +83,17 @@ public final class MemberClient implements AutoCloseable {
 
   /** The same channel with a token on every call; closing either closes both. */
   public MemberClient withToken(String token) {
+    return withHeader("token", token);
+  }
+
+  /** The same channel, whose calls fail when the member knows no leader. */
+  public MemberClient wantingLeader() {
+    return withHeader("hasleader", "true");
+  }
+
+  private MemberClient withHeader(String name, String value) {
     Metadata headers = new Metadata();
-    headers.put(Metadata.Key.of("token", Metadata.ASCII_STRING_MARSHALLER), token);
+    headers.put(Metadata.Key.of(name, Metadata.ASCII_STRING_MARSHALLER), value);
     return new MemberClient(
         channel,
         ClientInterceptors.intercept(channel, MetadataUtils.newAttachHeadersInterceptor(headers)),

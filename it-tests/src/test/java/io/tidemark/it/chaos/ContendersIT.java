@@ -1,18 +1,28 @@
 package io.tidemark.it.chaos;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
+import io.grpc.Channel;
 import io.grpc.StatusRuntimeException;
 import io.tidemark.api.etcdserverpb.LeaseGrantRequest;
 import io.tidemark.api.etcdserverpb.LeaseGrpc;
 import io.tidemark.api.mvccpb.Event;
+import io.tidemark.api.v3electionpb.CampaignRequest;
+import io.tidemark.api.v3electionpb.CampaignResponse;
+import io.tidemark.api.v3electionpb.ElectionGrpc;
+import io.tidemark.api.v3electionpb.LeaderKey;
+import io.tidemark.api.v3electionpb.LeaderRequest;
+import io.tidemark.api.v3electionpb.LeaderResponse;
+import io.tidemark.api.v3electionpb.ResignRequest;
 import io.tidemark.api.v3lockpb.LockGrpc;
 import io.tidemark.api.v3lockpb.LockRequest;
 import io.tidemark.api.v3lockpb.LockResponse;
 import io.tidemark.api.v3lockpb.UnlockRequest;
 import io.tidemark.it.client.MemberClient;
+import io.tidemark.it.client.WatchProbe;
 import io.tidemark.it.process.Patience;
 import io.tidemark.it.rig.ClusterPlan;
 import io.tidemark.it.rig.ProcessCluster;
@@ -22,6 +32,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -37,7 +48,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 
 /**
  * Many contenders for one lock while leaders are killed: never two holders by the order of
- * revisions, and everybody gets it in the end.
+ * revisions, and everybody gets it in the end. And the same for an election.
  */
 class ContendersIT {
   private static final ByteString NAME = ByteString.copyFromUtf8("contended");
@@ -57,6 +68,50 @@ class ContendersIT {
   @Tag("long")
   void twoHundredContendersAndFourKilledLeaders() throws Exception {
     contend(200, 4, Duration.ofMinutes(5));
+  }
+
+  /** The observer's member stays; the one that ordered the first election's writes doesn't. */
+  @Test
+  @Tag("chaos")
+  void anObserverAndACandidateOutliveTheLeaderOfTheCluster() throws Exception {
+    ProcessCluster cluster = clusters.start(ClusterPlan.of(3));
+    int leader = cluster.awaitLeader();
+    Channel channel = cluster.client(cluster.otherThan(leader)).channel();
+    ElectionGrpc.ElectionBlockingStub elections =
+        ElectionGrpc.newBlockingStub(channel)
+            .withDeadlineAfter(Patience.stretch(ONE_ANSWER.multipliedBy(3)));
+    for (long lease = 1; lease <= 2; lease++) {
+      var unused =
+          LeaseGrpc.newBlockingStub(channel)
+              .leaseGrant(LeaseGrantRequest.newBuilder().setID(lease).setTTL(3600).build());
+    }
+    LeaderKey first = elections.campaign(campaign(1, "first")).getLeader();
+    Iterator<LeaderResponse> seen =
+        elections.observe(LeaderRequest.newBuilder().setName(NAME).build());
+    assertEquals("first", seen.next().getKv().getValue().toStringUtf8());
+    Future<CampaignResponse> second =
+        ElectionGrpc.newFutureStub(channel).campaign(campaign(2, "second"));
+    try (WatchProbe queue = cluster.client(cluster.otherThan(leader)).watch()) {
+      queue.create(Replicas.everythingFrom(2)).awaitEvents(0, 2);
+    }
+
+    cluster.kill(leader);
+    cluster.awaitLeader(cluster.allBut(leader));
+    assertFalse(second.isDone());
+    var resigned = elections.resign(ResignRequest.newBuilder().setLeader(first).build());
+    LeaderResponse next = seen.next();
+    assertEquals("second", next.getKv().getValue().toStringUtf8());
+    assertEquals(
+        second.get(ONE_ANSWER.toSeconds(), TimeUnit.SECONDS).getLeader().getKey(),
+        next.getKv().getKey());
+  }
+
+  private static CampaignRequest campaign(long lease, String value) {
+    return CampaignRequest.newBuilder()
+        .setName(NAME)
+        .setLease(lease)
+        .setValue(ByteString.copyFromUtf8(value))
+        .build();
   }
 
   private void contend(int contenders, int kills, Duration limit) throws Exception {

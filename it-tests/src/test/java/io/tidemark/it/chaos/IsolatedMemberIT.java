@@ -5,12 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import com.google.protobuf.ByteString;
-import io.grpc.Metadata;
-import io.grpc.StatusRuntimeException;
-import io.grpc.stub.MetadataUtils;
-import io.tidemark.api.etcdserverpb.KVGrpc;
-import io.tidemark.api.etcdserverpb.RangeRequest;
+import io.grpc.Status;
 import io.tidemark.api.etcdserverpb.StatusResponse;
 import io.tidemark.api.etcdserverpb.WatchCreateRequest;
 import io.tidemark.it.client.Attempt;
@@ -96,6 +91,8 @@ class IsolatedMemberIT {
     long before = isolated.put("key", "before").answer().getHeader().getRevision();
     WatchProbe watch = clusters.closing(isolated.watch()).create(EVERYTHING);
     watch.awaitRevision(0, before);
+    WatchProbe demanding = clusters.closing(isolated.wantingLeader().watch()).create(EVERYTHING);
+    demanding.awaitRevision(0, before);
 
     cluster.links().isolate(member);
     cluster
@@ -111,6 +108,8 @@ class IsolatedMemberIT {
     assertEquals("before", isolated.getLocal("key").answer().getKvs(0).getValue().toStringUtf8());
     assertEquals(before, isolated.getLocal("key").answer().getHeader().getRevision());
     knowsNoLeader(isolated);
+    Status end = demanding.awaitEnd(PATIENCE);
+    assertEquals("UNAVAILABLE etcdserver: no leader", end.getCode() + " " + end.getDescription());
     showsHowOldItsNewsIs(cluster, member, before);
     watch.requestProgress();
     watch.await(
@@ -171,22 +170,7 @@ class IsolatedMemberIT {
         () -> isolated.status().answer().getLeader() == 0);
     StatusResponse status = isolated.status().answer();
     assertTrue(status.getErrorsList().contains("etcdserver: no leader"), status::toString);
-    Metadata needsLeader = new Metadata();
-    needsLeader.put(Metadata.Key.of("hasleader", Metadata.ASCII_STRING_MARSHALLER), "true");
-    String outcome;
-    try {
-      outcome =
-          KVGrpc.newBlockingStub(isolated.channel())
-              .withInterceptors(MetadataUtils.newAttachHeadersInterceptor(needsLeader))
-              .range(
-                  RangeRequest.newBuilder()
-                      .setKey(ByteString.copyFromUtf8("key"))
-                      .setSerializable(true)
-                      .build())
-              .toString();
-    } catch (StatusRuntimeException refused) {
-      outcome = refused.getStatus().getCode() + " " + refused.getStatus().getDescription();
-    }
-    assertEquals("UNAVAILABLE etcdserver: no leader", outcome);
+    assertEquals(
+        "UNAVAILABLE etcdserver: no leader", isolated.wantingLeader().getLocal("key").outcome());
   }
 }

@@ -1,5 +1,6 @@
 package io.tidemark.it.clients;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -9,6 +10,7 @@ import io.tidemark.it.process.Command.Running;
 import io.tidemark.it.rig.ClusterPlan;
 import io.tidemark.it.rig.ProcessCluster;
 import io.tidemark.it.support.Clusters;
+import java.io.PrintStream;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -101,6 +103,45 @@ class EtcdctlIT {
       assertEquals(
           List.of("PUT", key, "old", "PUT", key, "old", key, "live", "DELETE", key, "live", key),
           watch.output().lines().stream().filter(line -> !line.isEmpty()).limit(12).toList());
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {0, 1, 2})
+  void watchAPrefix(int member) {
+    String prefix = "tree" + member + "/";
+    try (Running watch =
+        etcdctl(member)
+            .with("watch", "--prefix", "--rev=" + (revision(member) + 1), prefix)
+            .start(cluster.directory().resolve("prefix" + member + ".log"))) {
+      prints("OK\n", etcdctl((member + 1) % 3).with("put", prefix + "a", "first"));
+      prints("OK\n", etcdctl((member + 1) % 3).with("put", "tree" + member + "0", "outside"));
+      prints("OK\n", etcdctl((member + 2) % 3).with("put", prefix + "b", "last"));
+      watch.output().awaitLine("the last value", "last"::equals, LIMIT);
+      assertEquals(
+          List.of("PUT", prefix + "a", "first", "PUT", prefix + "b", "last"),
+          watch.output().lines());
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {0, 1, 2})
+  void watchInteractively(int member) {
+    String key = "typed" + member;
+    prints("OK\n", etcdctl(member).with("put", key, "old"));
+    try (Running watch =
+            etcdctl(member)
+                .with("watch", "-i")
+                .start(cluster.directory().resolve("typed" + member + ".log"));
+        PrintStream keyboard = new PrintStream(watch.process().getOutputStream(), true, UTF_8)) {
+      keyboard.println("watch --rev=" + revision(member) + " " + key);
+      watch.output().awaitLine("the past", "old"::equals, LIMIT);
+      prints("OK\n", etcdctl((member + 1) % 3).with("put", key, "new"));
+      watch.output().awaitLine("the present", "new"::equals, LIMIT);
+      keyboard.println("progress");
+      String progress = "progress notify: " + revision(member);
+      watch.output().awaitLine("the answer", progress::equals, LIMIT);
+      assertEquals(List.of("PUT", key, "old", "PUT", key, "new", progress), watch.output().lines());
     }
   }
 

@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.codahale.metrics.MetricRegistry;
 import com.google.protobuf.ByteString;
@@ -191,6 +192,45 @@ class ProposerTest {
     leader.next().applyAndAnswer(proposer);
     assertDone(oldest);
     assertDone(waiting);
+  }
+
+  /** The leader commits at once; it is this member that doesn't get round to applying. */
+  @Test
+  void whileApplyLagsCallersAreRefusedAndAfterwardsTakenAgain() throws Exception {
+    Proposer proposer = start(Duration.ofSeconds(30), 2_500);
+    ByteString command = put("k".repeat(990));
+    List<CompletableFuture<ProposalResult>> taken = new ArrayList<>();
+    List<Sent> unapplied = new ArrayList<>();
+    for (int n = 0; n < 2; n++) {
+      taken.add(proposer.propose(put("first" + n)));
+      Sent sent = leader.next();
+      sent.answer.complete(SendResult.DONE);
+      unapplied.add(sent);
+    }
+    CompletableFuture<ProposalResult> last = proposer.propose(command);
+    while (!last.isDone()) {
+      taken.add(last);
+      assertTrue(taken.size() < 100, "no bound");
+      Sent sent = leader.sent.poll(20, TimeUnit.MILLISECONDS);
+      if (sent != null) {
+        sent.answer.complete(SendResult.DONE);
+        unapplied.add(sent);
+      }
+      last = proposer.propose(command);
+    }
+    assertEquals(new ProposalResult.NotStarted(EtcdError.TOO_MANY_REQUESTS), last.get());
+
+    int applied = 0;
+    while (applied < taken.size()) {
+      Sent sent = unapplied.isEmpty() ? leader.next() : unapplied.remove(0);
+      sent.applyAndAnswer(proposer);
+      applied += sent.entry.commands().size();
+    }
+    taken.add(proposer.propose(command));
+    leader.next().applyAndAnswer(proposer);
+    for (CompletableFuture<ProposalResult> result : taken) {
+      assertDone(result);
+    }
   }
 
   @Test
