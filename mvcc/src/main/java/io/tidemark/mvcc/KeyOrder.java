@@ -4,14 +4,30 @@ import com.google.protobuf.ByteString;
 import java.nio.ByteBuffer;
 
 /**
- * The order of keys, by unsigned bytes. Compares many bytes at a time: keys have long prefixes in
- * common, and protobuf's own comparator takes one byte after the other.
+ * The order of keys, by unsigned bytes. Compares many bytes at a time where keys have long prefixes
+ * in common; protobuf's own comparator takes one byte after the other.
  */
 public final class KeyOrder {
+  /** So many bytes one by one cost less than allocating the four buffers. */
+  private static final int ONE_BY_ONE = 32;
+
   private KeyOrder() {}
 
   /** As a {@link java.util.Comparator} does. */
   public static int compare(ByteString left, ByteString right) {
+    int common = Math.min(left.size(), right.size());
+    for (int i = 0; i < Math.min(common, ONE_BY_ONE); i++) {
+      int order = Byte.compareUnsigned(left.byteAt(i), right.byteAt(i));
+      if (order != 0) {
+        return order;
+      }
+    }
+    return common > ONE_BY_ONE
+        ? compareLong(left, right)
+        : Integer.compare(left.size(), right.size());
+  }
+
+  private static int compareLong(ByteString left, ByteString right) {
     ByteBuffer one = left.asReadOnlyByteBuffer();
     ByteBuffer other = right.asReadOnlyByteBuffer();
     int at = one.mismatch(other);

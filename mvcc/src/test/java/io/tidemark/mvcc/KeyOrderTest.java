@@ -25,11 +25,17 @@ class KeyOrderTest {
 
   @Test
   void bytesCountAsUnsignedAndAPrefixComesFirst() {
-    for (int i = 0; i < ASCENDING.size(); i++) {
-      for (int j = 0; j < ASCENDING.size(); j++) {
+    // Behind prefixes of every length, as short and long keys are compared in different ways.
+    for (int length = 0; length <= 40; length++) {
+      assertAscending(ASCENDING.stream().map(bytes(new int[length])::concat).toList());
+    }
+  }
+
+  private static void assertAscending(List<ByteString> keys) {
+    for (int i = 0; i < keys.size(); i++) {
+      for (int j = 0; j < keys.size(); j++) {
         assertEquals(
-            Integer.compare(i, j),
-            Integer.signum(KeyOrder.compare(ASCENDING.get(i), ASCENDING.get(j))));
+            Integer.compare(i, j), Integer.signum(KeyOrder.compare(keys.get(i), keys.get(j))));
       }
     }
   }
