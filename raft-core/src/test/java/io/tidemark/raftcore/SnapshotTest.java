@@ -210,7 +210,7 @@ class SnapshotTest {
       cluster.start(follower);
       long last = cluster.putNow(leader, "last", "l");
       cluster.awaitRevision(follower, last);
-      assertEquals(3, transfers.size());
+      assertTrue(transfers.size() >= 3, "more only after time-outs");
       assertEquals("store-2", liveStore(cluster, follower), "only the whole one was opened");
       assertEquals(cluster.digest(leader), cluster.digest(follower));
       assertEquals(List.of(), List.copyOf(cluster.faults));

@@ -64,6 +64,11 @@ final class CatchUp {
     return compactedBelow;
   }
 
+  /** The revision of which the watchers together want too much; 0 when there is none. */
+  long tooLarge() {
+    return tooLarge;
+  }
+
   /**
    * Whether the watcher can never go on: it alone, with those that want the same, wants more of its
    * next revision than the member can hold.

@@ -27,6 +27,9 @@ final class CatchUps {
   private final Runnable onHanded;
   private int jobs;
 
+  /** The newest revision that had to be read in portions, which takes the cursor threads. */
+  private long tooLarge;
+
   CatchUps(Roster roster, Delivery delivery, Work work, CursorHandoff handoff, Runnable onHanded) {
     this.roster = roster;
     this.delivery = delivery;
@@ -46,6 +49,7 @@ final class CatchUps {
 
   private int startNear(LaggingWatchers lagging) {
     long near = Math.max(work.ring().wholeFrom(), roster.dispatched() + 1 - NEAR_REVISIONS);
+    near = Math.max(near, tooLarge + 1);
     // Only as far back as the ring still reaches: the dispatcher never reads the disk.
     while (near <= roster.dispatched() && work.ring().get(near) == null) {
       near++;
@@ -106,6 +110,7 @@ final class CatchUps {
       throw failure;
     }
     roster.compact(job.compactedBelow());
+    tooLarge = Math.max(tooLarge, job.tooLarge());
     List<Watcher> half = job.half().stream().filter(watcher -> watcher.job == job).toList();
     if (!half.isEmpty() && jobs < handoff.jobsMax()) {
       hand(job(half)); // at once: in line they would meet the others again

@@ -89,9 +89,9 @@ final class EventLane {
   private boolean fits(WatcherQueue queue, long more, int moreEvents, boolean ownerWaits) {
     if (items == 0) {
       // A list larger than every bound must pass some time: into a full server when it's read.
-      // An owner takes a small one at once as a rule, but may have to leave a large one here.
+      // An owner takes a tiny one at once, but may have to leave any other here.
       return server.fits(more, moreEvents)
-          || (ownerWaits && (more <= joinedBytesMax || server.lends(onRoom)));
+          || (ownerWaits && (more <= WatchStream.TINY_BYTES || server.lends(onRoom)));
     }
     if (bytes + more > bytesMax || !server.fits(more, moreEvents)) {
       return false;

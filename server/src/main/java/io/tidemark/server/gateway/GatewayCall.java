@@ -37,14 +37,14 @@ import org.slf4j.LoggerFactory;
  * answer, whole or in lines.
  *
  * <p>Lines that wait for a slow client are bounded as in gRPC: handlers send only while {@link
- * #isReady}, that is, while less than {@value #UNSENT_BYTES_MAX} bytes wait.
+ * #isReady}, that is, while few bytes wait.
  *
  * <p>Thread: the connection's event loop, but for what {@link ServerCall} lets any thread do:
  * sending, closing, requesting and asking.
  */
 final class GatewayCall extends ServerCall<Request, Spliced> implements HttpFlow {
   private static final Logger LOG = LoggerFactory.getLogger(GatewayCall.class);
-  private static final int UNSENT_BYTES_MAX = 64 * 1024;
+  private static final int READY_BYTES = 64 * 1024;
 
   /** A reply is deeper than its request by what it found, and requests may be 100 deep. */
   private static final int REPLY_DEPTH_MAX = 200;
@@ -61,6 +61,7 @@ final class GatewayCall extends ServerCall<Request, Spliced> implements HttpFlow
   private final CompletableFuture<HttpAnswer> answer = new CompletableFuture<>();
   private final AtomicInteger granted = new AtomicInteger();
   private final AtomicLong unsentBytes = new AtomicLong();
+  private volatile int readyBytes = READY_BYTES;
   private volatile boolean cancelled;
 
   private CallTallies.@Nullable Call tally;
@@ -182,7 +183,13 @@ final class GatewayCall extends ServerCall<Request, Spliced> implements HttpFlow
 
   @Override
   public boolean isReady() {
-    return !cancelled && unsentBytes.get() < UNSENT_BYTES_MAX;
+    return !cancelled && unsentBytes.get() < readyBytes;
+  }
+
+  /** Before anything is sent. */
+  @Override
+  public void setOnReadyThreshold(int bytes) {
+    readyBytes = bytes;
   }
 
   @Override
@@ -235,7 +242,7 @@ final class GatewayCall extends ServerCall<Request, Spliced> implements HttpFlow
 
   private void written(int bytes) {
     long left = unsentBytes.addAndGet(-bytes);
-    if (!ended && left < UNSENT_BYTES_MAX && left + bytes >= UNSENT_BYTES_MAX) {
+    if (!ended && left < readyBytes && left + bytes >= readyBytes) {
       listener.onReady();
     }
   }

@@ -3,6 +3,7 @@ package io.tidemark.server.watch;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.grpc.Attributes;
 import io.tidemark.server.rpc.CallLoop;
+import io.tidemark.watch.WatchStream;
 import java.util.IdentityHashMap;
 import java.util.LinkedHashSet;
 import java.util.Map;
@@ -24,8 +25,8 @@ import org.slf4j.LoggerFactory;
  * passes another one, so that a large list gets its room some time, but for those whose own
  * connection has its share: a client that doesn't read holds up itself, unless its streams fill all
  * queues. Small lists go at once, unless those of calls that are <i>clogged</i>, whose transport
- * takes no more, hold as much as the bound: then they count as large. Who leaves a list unread for
- * long while others wait for room loses the connection.
+ * takes no more, hold as much as the bound: then all but tiny ones count as large. Who leaves a
+ * list unread for long while others wait for room loses the connection.
  *
  * <p>Thread-safe.
  */
@@ -98,7 +99,7 @@ final class SendBudget {
       bytes -= size;
       byConnection.computeIfPresent(
           share.connection, (connection, held) -> held == size ? null : held - size);
-      next = next();
+      next = toWake();
     }
     wake(next);
   }
@@ -109,9 +110,23 @@ final class SendBudget {
       if (!stays) {
         line.remove(share);
       }
-      next = next();
+      next = toWake();
     }
     wake(next);
+  }
+
+  private boolean passesFreely(long size) {
+    return size <= SMALL_BYTES && cloggedBytes.get() < bytesMax;
+  }
+
+  /** Somebody in line who can go now; leaving it, that call wakes the next. */
+  private synchronized @Nullable Share toWake() {
+    for (Share share : line) {
+      if (passesFreely(share.wanted)) {
+        return share;
+      }
+    }
+    return next();
   }
 
   /** The first in line whose connection may have more, if there is room for its list. */
@@ -173,7 +188,7 @@ final class SendBudget {
     /** Takes room for a list; if there is none, the call is woken when there may be. */
     @Override
     public boolean test(long size) {
-      if (size <= SMALL_BYTES && cloggedBytes.get() < bytesMax) {
+      if (size <= WatchStream.TINY_BYTES || passesFreely(size)) {
         return true;
       }
       inLine = true;
@@ -204,7 +219,8 @@ final class SendBudget {
     private void passDeadline() {
       deadline = null;
       Runnable hangUp = connection.get(CallLoop.HANG_UP);
-      if (hangUp != null && (isShort() || queuesShort.getAsBoolean())) {
+      boolean inTheWay = isShort() && (unwritten > 0 || !passesFreely(0));
+      if (hangUp != null && (inTheWay || queuesShort.getAsBoolean())) {
         LOG.info("connection closed: its client doesn't read, and others wait");
         hangUp.run();
       } else {
@@ -219,8 +235,11 @@ final class SendBudget {
         deadline = null;
       }
       if (clogging > 0) {
-        cloggedBytes.addAndGet(-clogging);
+        long before = cloggedBytes.getAndAdd(-clogging);
         clogging = 0;
+        if (before >= bytesMax) {
+          wake(toWake());
+        }
       }
       if (unwritten > 0) {
         long size = unwritten;

@@ -48,6 +48,9 @@ final class WatchCall extends ServerCall.Listener<Request> implements LeaderLoss
   /** A timer stands, whether or not requests are held by the time it fires: one is enough. */
   private boolean looksAgain;
 
+  /** The transport ended the last turn after several messages: more are likely to wait. */
+  private boolean cutShort;
+
   private boolean over;
 
   WatchCall(
@@ -124,10 +127,11 @@ final class WatchCall extends ServerCall.Listener<Request> implements LeaderLoss
   }
 
   /**
-   * Asks for no turn until it gets one, which the caller owes it; false if it has asked already.
+   * Asks for no turn until it gets one, which the caller owes it; false if it has asked already, or
+   * has more to send.
    */
   boolean rest() {
-    return waitsForTurn.compareAndSet(false, true);
+    return !cutShort && waitsForTurn.compareAndSet(false, true);
   }
 
   /** Sends what the transport takes; says how many bytes. A failure ends this call alone. */
@@ -153,6 +157,7 @@ final class WatchCall extends ServerCall.Listener<Request> implements LeaderLoss
 
   private long send() {
     long sent = 0;
+    cutShort = false;
     while (!over && call.isReady()) {
       room.written();
       WatchMessage message = stream.poll(room);
@@ -164,6 +169,7 @@ final class WatchCall extends ServerCall.Listener<Request> implements LeaderLoss
       sent += reply.size();
       if (!over && !call.isReady()) {
         room.clogged(reply.size());
+        cutShort = sent > reply.size();
       }
     }
     room.pause();

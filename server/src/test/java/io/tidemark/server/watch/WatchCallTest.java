@@ -49,7 +49,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /** Many calls of one event loop, whose tasks run one by one. */
-@Timeout(30)
+@Timeout(value = 30, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 final class WatchCallTest {
   private static final int MIB = 1 << 20;
   private static final int BUFFERS_MAX = 5 * MIB;
@@ -161,7 +161,7 @@ final class WatchCallTest {
       opened.add(call);
       calls.add(call);
     }
-    while (store.gauges().synced() < calls.size()) {
+    while (store.gauges().synced() != calls.stream().filter(call -> !call.isCancelled()).count()) {
       Thread.onSpinWait();
     }
     loop.runAll();
@@ -330,18 +330,59 @@ final class WatchCallTest {
   }
 
   @Test
-  void whoLeavesSmallListsUnreadLosesTheConnectionOnlyWhenOthersWait() {
+  void whoLeavesSmallListsUnreadLosesTheConnectionOnlyWhenItIsInTheWay() {
     SteppedCall small = watch("s", 1).get(0);
     small.reads = false;
     put("s", SendBudget.READY_BYTES);
-    loop.runAll();
-    loop.runTimers();
-    assertFalse(small.isCancelled());
-    watch("a", 5).forEach(call -> call.reads = false);
+    watch("a", 6).forEach(call -> call.reads = false);
     put("a", MIB);
     loop.runAll();
     loop.runTimers();
+    loop.runAll();
+    assertFalse(small.isCancelled());
+
+    clog(200);
+    loop.runTimers();
     assertTrue(small.isCancelled());
+  }
+
+  @Test
+  void tinyListsGoWhateverOthersLeaveUnread() {
+    SteppedCall reading = watch("b", 1).get(0);
+    clog(200);
+    long tiny = put("b", 500);
+    loop.runAll();
+    put("b", 70_000);
+    loop.runAll();
+    assertEquals(List.of(tiny), reading.events());
+  }
+
+  /** Its connection's share is held by a stream that never reads. */
+  @Test
+  void aSmallListGoesAsSoonAsOthersAreNoLongerClogged() {
+    Attributes connection = connection();
+    watch("a", List.of(connection)).get(0).reads = false;
+    SteppedCall reading = watch("b", List.of(connection)).get(0);
+    put("a", 2 * MIB);
+    List<SteppedCall> clogged = clog(76);
+    long small = put("b", 2_000);
+    loop.runAll();
+    assertEquals(List.of(), reading.events());
+    clogged.get(0).readAgain();
+    loop.runAll();
+    assertEquals(List.of(small), reading.events());
+  }
+
+  /** Calls that don't read a small list; 76 take all room for such. */
+  private List<SteppedCall> clog(int count) {
+    List<SteppedCall> stopped = new ArrayList<>();
+    while (stopped.size() < count) {
+      stopped.addAll(watch("clog", 1));
+    }
+    stopped.forEach(call -> call.reads = false);
+    put("clog", 60 * 1024);
+    loop.runAll();
+    return stopped;
   }
 
   @Test
