@@ -168,18 +168,21 @@ final class EventLane {
         first.round.removeFirst(); // purged
         continue;
       }
-      return room.test(item.bytes) ? take(first, queue, item) : null;
+      boolean several = !midList && joins(item, 0) && joins(item.next, item.bytes);
+      if (several && room.test(joinedBytesMax)) {
+        return take(first, queue, item, true);
+      }
+      return room.test(item.bytes) ? take(first, queue, item, false) : null;
     }
   }
 
-  private WatchMessage take(Segment segment, WatcherQueue queue, Item item) {
-    boolean tail = midList;
+  private WatchMessage take(Segment segment, WatcherQueue queue, Item item, boolean join) {
     remove(queue, item);
     midList = item.message instanceof WatchMessage.Events list && list.fragment();
     long taken = item.bytes;
     WatchMessage message = item.message;
     Item next = queue.headIn(segment);
-    if (!tail && joins(item, 0) && joins(next, taken)) {
+    if (join && joins(next, taken)) {
       List<WatchMessage.Events> lists = new ArrayList<>();
       lists.add((WatchMessage.Events) message);
       while (next != null && joins(next, taken)) {

@@ -111,12 +111,18 @@ public final class WatchStream implements AutoCloseable {
   /**
    * As above, for an owner that can't take every list of events now.
    *
-   * @param room asked with the bytes of the next list, under a lock, so it must not block; a list
-   *     that it refuses stays first in its queue, null is returned, and the owner has to come back
-   *     by itself
+   * @param room asked with the bytes of the next list, and before that with as many as joined lists
+   *     may have, if there are some to join; under a lock, so it must not block. A list that it
+   *     refuses stays first in its queue, null is returned, and the owner has to come back by
+   *     itself
    */
   public @Nullable WatchMessage poll(LongPredicate room) {
     return outbox.poll(room);
+  }
+
+  /** Whether events wait to be polled. */
+  public boolean hasQueued() {
+    return outbox.bytes() > 0;
   }
 
   /** Ends the stream with all its watchers. Queued messages are freed at once. */

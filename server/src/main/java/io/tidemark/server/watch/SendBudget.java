@@ -44,7 +44,6 @@ final class SendBudget {
 
   private final long bytesMax;
   private final long connectionBytesMax;
-  private final BooleanSupplier queuesShort;
   private final AtomicLong cloggedBytes = new AtomicLong();
 
   /** Bytes in buffers by connection, of those that have any. */
@@ -54,6 +53,10 @@ final class SendBudget {
   @GuardedBy("this")
   private final Set<Share> line = new LinkedHashSet<>();
 
+  /** Those in line whose lists are small. */
+  @GuardedBy("this")
+  private final Set<Share> small = new LinkedHashSet<>();
+
   @GuardedBy("this")
   private long bytes;
 
@@ -62,11 +65,8 @@ final class SendBudget {
    *
    * @param bytesMax bytes of large lists in buffers, a quarter of it for one connection; a single
    *     larger list goes alone
-   * @param queuesShort whether somebody waits for room in the streams' queues, where the lists of
-   *     those in line are
    */
-  SendBudget(long bytesMax, BooleanSupplier queuesShort) {
-    this.queuesShort = queuesShort;
+  SendBudget(long bytesMax) {
     this.bytesMax = bytesMax;
     this.connectionBytesMax = bytesMax / 4;
   }
@@ -76,15 +76,20 @@ final class SendBudget {
    *
    * @param connection the attributes that all calls of its connection have
    * @param onRoom has the call send again; any thread, doesn't block
+   * @param holdsUpQueues whether others wait for the room that its stream's queue has
    */
-  Share share(Attributes connection, Runnable onRoom) {
-    return new Share(connection, onRoom);
+  Share share(Attributes connection, Runnable onRoom, BooleanSupplier holdsUpQueues) {
+    return new Share(connection, onRoom, holdsUpQueues);
   }
 
   private synchronized boolean enter(Share share, long size) {
     share.wanted = size;
     line.add(share);
+    small.remove(share);
     if (next() != share) {
+      if (size <= SMALL_BYTES) {
+        small.add(share);
+      }
       return false;
     }
     line.remove(share);
@@ -109,24 +114,20 @@ final class SendBudget {
     synchronized (this) {
       if (!stays) {
         line.remove(share);
+        small.remove(share);
       }
       next = toWake();
     }
     wake(next);
   }
 
-  private boolean passesFreely(long size) {
-    return size <= SMALL_BYTES && cloggedBytes.get() < bytesMax;
+  private boolean smallOnesWait() {
+    return cloggedBytes.get() >= bytesMax;
   }
 
   /** Somebody in line who can go now; leaving it, that call wakes the next. */
   private synchronized @Nullable Share toWake() {
-    for (Share share : line) {
-      if (passesFreely(share.wanted)) {
-        return share;
-      }
-    }
-    return next();
+    return small.isEmpty() || smallOnesWait() ? next() : small.iterator().next();
   }
 
   /** The first in line whose connection may have more, if there is room for its list. */
@@ -163,6 +164,7 @@ final class SendBudget {
   final class Share implements LongPredicate {
     private final Attributes connection;
     private final Runnable onRoom;
+    private final BooleanSupplier holdsUpQueues;
 
     /** Size of the list that waits; guarded by the budget. */
     private long wanted;
@@ -180,15 +182,16 @@ final class SendBudget {
 
     private boolean refused;
 
-    private Share(Attributes connection, Runnable onRoom) {
+    private Share(Attributes connection, Runnable onRoom, BooleanSupplier holdsUpQueues) {
       this.connection = connection;
       this.onRoom = onRoom;
+      this.holdsUpQueues = holdsUpQueues;
     }
 
     /** Takes room for a list; if there is none, the call is woken when there may be. */
     @Override
     public boolean test(long size) {
-      if (size <= WatchStream.TINY_BYTES || passesFreely(size)) {
+      if (size <= WatchStream.TINY_BYTES || (size <= SMALL_BYTES && !smallOnesWait())) {
         return true;
       }
       inLine = true;
@@ -202,7 +205,7 @@ final class SendBudget {
 
     /** The transport takes no more since a message of so many bytes. */
     void clogged(long size) {
-      if (unwritten == 0) {
+      if (unwritten == 0 && clogging == 0) {
         clogging = READY_BYTES + size;
         cloggedBytes.addAndGet(clogging);
         startDeadline();
@@ -219,8 +222,8 @@ final class SendBudget {
     private void passDeadline() {
       deadline = null;
       Runnable hangUp = connection.get(CallLoop.HANG_UP);
-      boolean inTheWay = isShort() && (unwritten > 0 || !passesFreely(0));
-      if (hangUp != null && (inTheWay || queuesShort.getAsBoolean())) {
+      boolean inTheWay = isShort() && (unwritten > 0 || smallOnesWait());
+      if (hangUp != null && (inTheWay || holdsUpQueues.getAsBoolean())) {
         LOG.info("connection closed: its client doesn't read, and others wait");
         hangUp.run();
       } else {

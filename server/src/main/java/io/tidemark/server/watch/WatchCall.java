@@ -48,7 +48,7 @@ final class WatchCall extends ServerCall.Listener<Request> implements LeaderLoss
   /** A timer stands, whether or not requests are held by the time it fires: one is enough. */
   private boolean looksAgain;
 
-  /** The transport ended the last turn after several messages: more are likely to wait. */
+  /** The transport ended the last turn, and more was queued. */
   private boolean cutShort;
 
   private boolean over;
@@ -65,7 +65,7 @@ final class WatchCall extends ServerCall.Listener<Request> implements LeaderLoss
     this.loop = loop;
     this.turns = turns;
     this.stream = service.open(call.getAttributes(), this::somethingToSend);
-    this.room = service.budget().share(call.getAttributes(), this::somethingToSend);
+    this.room = service.share(call.getAttributes(), stream, this::somethingToSend);
   }
 
   void start() {
@@ -157,7 +157,7 @@ final class WatchCall extends ServerCall.Listener<Request> implements LeaderLoss
 
   private long send() {
     long sent = 0;
-    cutShort = false;
+    long last = 0;
     while (!over && call.isReady()) {
       room.written();
       WatchMessage message = stream.poll(room);
@@ -166,12 +166,15 @@ final class WatchCall extends ServerCall.Listener<Request> implements LeaderLoss
       }
       Spliced reply = turns.replies().of(message);
       call.sendMessage(reply);
-      sent += reply.size();
-      if (!over && !call.isReady()) {
-        room.clogged(reply.size());
-        cutShort = sent > reply.size();
-      }
+      last = reply.size();
+      sent += last;
     }
+    // The gateway makes more bytes of a message, later: a turn may find it so with nothing sent.
+    boolean clogged = !over && !call.isReady();
+    if (clogged) {
+      room.clogged(last);
+    }
+    cutShort = clogged && stream.hasQueued();
     room.pause();
     if (holdsRequests) {
       takeNextRequest();

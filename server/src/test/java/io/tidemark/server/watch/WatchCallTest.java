@@ -49,7 +49,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /** Many calls of one event loop, whose tasks run one by one. */
-@Timeout(value = 30, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+@Timeout(30)
 final class WatchCallTest {
   private static final int MIB = 1 << 20;
   private static final int BUFFERS_MAX = 5 * MIB;
@@ -153,6 +153,7 @@ final class WatchCallTest {
   }
 
   private List<SteppedCall> watch(String key, List<Attributes> connections) {
+    awaitWatchers(); // those of calls that were cut have to be gone
     List<SteppedCall> opened = new ArrayList<>();
     for (Attributes connection : connections) {
       SteppedCall call = new SteppedCall(loop, connection, buffers);
@@ -161,12 +162,16 @@ final class WatchCallTest {
       opened.add(call);
       calls.add(call);
     }
-    while (store.gauges().synced() != calls.stream().filter(call -> !call.isCancelled()).count()) {
-      Thread.onSpinWait();
-    }
+    awaitWatchers();
     loop.runAll();
     opened.forEach(call -> assertTrue(call.received.get(0).getCreated()));
     return opened;
+  }
+
+  private void awaitWatchers() {
+    while (store.gauges().synced() != calls.stream().filter(call -> !call.isCancelled()).count()) {
+      spin();
+    }
   }
 
   /** Writes, and waits until the calls were told. */
@@ -182,9 +187,14 @@ final class WatchCallTest {
     store.publish(
         List.of(new RevisionBatch(revision, List.of(new Change(false, pair, null)), valueBytes)));
     while (store.dispatchedRevision() < revision) {
-      Thread.onSpinWait();
+      spin();
     }
     return revision;
+  }
+
+  private static void spin() {
+    assertFalse(Thread.interrupted(), "out of time");
+    Thread.onSpinWait();
   }
 
   @Test
@@ -355,6 +365,27 @@ final class WatchCallTest {
     put("b", 70_000);
     loop.runAll();
     assertEquals(List.of(tiny), reading.events());
+  }
+
+  @Test
+  void tinyListsAreNotJoinedIntoOneThatWouldHaveToWait() {
+    SteppedCall reading = watch("b", 1).get(0);
+    clog(400);
+    List<Long> revisions = List.of(put("b", 500), put("b", 500), put("b", 500));
+    loop.runAll();
+    assertEquals(revisions, reading.events());
+    assertEquals(1 + 3, reading.received.size());
+  }
+
+  @Test
+  void aCrowdWithABacklogDoesNotRest() {
+    List<SteppedCall> crowd = new ArrayList<>();
+    while (crowd.size() < LoopTurns.CROWD_CALLS) {
+      crowd.addAll(watch("a", 1));
+    }
+    List<Long> revisions = List.of(put("a", 20_000), put("a", 20_000), put("a", 20_000));
+    loop.runAll();
+    crowd.forEach(call -> assertEquals(revisions, call.events()));
   }
 
   /** Its connection's share is held by a stream that never reads. */
