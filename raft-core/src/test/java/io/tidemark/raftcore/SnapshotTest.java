@@ -1,11 +1,13 @@
 package io.tidemark.raftcore;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
 import io.tidemark.api.authpb.UserAddOptions;
 import io.tidemark.api.etcdserverpb.AuthUserAddRequest;
+import io.tidemark.raftcore.read.BarrierResult;
 import io.tidemark.raftcore.settings.PeerMember;
 import io.tidemark.raftcore.settings.RaftLimits;
 import io.tidemark.statemachine.Command;
@@ -19,6 +21,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
@@ -170,7 +173,17 @@ class SnapshotTest {
       assertTrue(begun.await(20, TimeUnit.SECONDS));
       writeCheckpoints(cluster, leader, 2);
       TestCluster.await("the newest two and that", () -> snapshotsOf(cluster, leader) == 3);
+      long written = cluster.member(leader).revision();
+      CompletableFuture<Boolean> stale =
+          cluster
+              .member(follower)
+              .readBarrier()
+              .thenApply(
+                  result ->
+                      result instanceof BarrierResult.Passed
+                          && cluster.member(follower).revision() < written);
       goOn.countDown();
+      assertFalse(stale.get(60, TimeUnit.SECONDS), "a read passed in the middle of an install");
       long last = cluster.putNow(leader, "last", "l");
       cluster.awaitRevision(follower, last);
       assertEquals(1, transfers.size());
