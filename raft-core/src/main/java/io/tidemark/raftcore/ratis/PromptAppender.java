@@ -118,6 +118,12 @@ final class PromptAppender extends GrpcLogAppender {
       return hasAppendEntries() && open.sendEntries();
     }
     open.close();
+    LOGGER.info(
+        "{}: sending snapshot {}; the follower needs entry {}, the log begins with {}",
+        this,
+        snapshot.getIndex(),
+        getFollower().getNextIndex(),
+        getRaftLog().getStartIndex());
     SEND_SNAPSHOT.call(this, snapshot);
     backoff.failed(); // or not: the next line finds out
     return true;

@@ -16,8 +16,9 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Makes a checkpoint in the background whenever enough log was applied since the last one, or
- * somebody new may come, publishes it as the latest snapshot and lets the log before the previous
- * one go.
+ * somebody new may come, publishes it as the latest snapshot and lets the log go up to where the
+ * previous one was due. Not up to where it was made: a busy disk may hold one up until the next is
+ * due, and next to nothing would be left for a follower that is away for a moment.
  *
  * <p>Counting is the apply thread's; the rest runs on the background executor, one checkpoint at a
  * time, and waits for the disk alone. Ratis's own way, a request that its apply thread carries out,
@@ -46,6 +47,9 @@ public final class Checkpoints {
   private final AtomicBoolean running = new AtomicBoolean();
   private long bytes;
   private long entries;
+
+  /** The entry at which the last published one was due. Guarded by {@link #running}. */
+  private long lastDue = Long.MAX_VALUE;
 
   /**
    * Checkpoints of a store.
@@ -98,20 +102,22 @@ public final class Checkpoints {
     }
     bytes = 0;
     entries = 0;
+    long due = store.applied().index();
     try {
-      background.execute(this::make);
+      background.execute(() -> make(due));
     } catch (RejectedExecutionException e) {
       running.set(false); // stopping
     }
   }
 
-  private void make() {
+  private void make(long due) {
     long began = System.nanoTime();
     try {
       SnapshotFiles.delete(building);
       AppliedPosition position = store.checkpoint(building);
       FaultPoint.BEFORE_PUBLISH.hit();
-      long dispensable = storage.publish(building, position);
+      long dispensable = Math.min(lastDue, storage.publish(building, position));
+      lastDue = due;
       metrics.published(Duration.ofNanos(System.nanoTime() - began));
       FaultPoint.BEFORE_PURGE.hit();
       purge.accept(dispensable);

@@ -13,6 +13,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.Executor;
 import org.apache.ratis.server.raftlog.RaftLog;
 import org.apache.ratis.server.storage.RaftStorage;
 import org.apache.ratis.statemachine.SnapshotInfo;
@@ -21,9 +22,12 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** When the log may go, without a cluster and without a store. */
 class CheckpointsTest {
+  private static final long NOTHING = RaftLog.INVALID_LOG_INDEX;
+
   @TempDir Path directory;
 
   private final SnapshotStorage storage = new SnapshotStorage();
+  private final Source source = new Source();
   private final List<Purge> purges = new ArrayList<>();
 
   /**
@@ -35,25 +39,42 @@ class CheckpointsTest {
 
   @Test
   void theLogGoesOnlyUpToTheCheckpointBeforeThePublishedOne() throws IOException {
+    checkpoint(Runnable::run, 10, 20, 30);
+    assertEquals(List.of(new Purge(NOTHING, 10), new Purge(10, 20), new Purge(20, 30)), purges);
+  }
+
+  /** Who stopped at entry 25 still finds the rest in the log. */
+  @Test
+  void aCheckpointThatWasHeldUpTakesNoMoreOfTheLogThanAPromptOne() throws IOException {
+    Executor late =
+        task -> {
+          source.index += source.index == 20 ? 9 : 0;
+          task.run();
+        };
+    checkpoint(late, 10, 20, 30, 40);
+    assertEquals(
+        List.of(new Purge(NOTHING, 10), new Purge(10, 29), new Purge(20, 30), new Purge(30, 40)),
+        purges);
+  }
+
+  /** A checkpoint is due at each of these entries. */
+  private void checkpoint(Executor background, long... due) throws IOException {
     try (RaftStorage ratis = EmptyStorage.below(directory)) {
       storage.init(ratis);
-      Source source = new Source();
       Checkpoints checkpoints =
           new Checkpoints(
               source,
               storage,
               directory.resolve("building"),
               RaftLimits.defaults(1 << 20).withSnapshotEntries(1),
-              Runnable::run,
+              background,
               upTo -> purges.add(new Purge(upTo, latest())),
               new SnapshotMetrics(new MetricRegistry()));
-      for (long index : List.of(10L, 20L, 30L)) {
+      for (long index : due) {
         source.index = index;
         checkpoints.onApplied(1);
       }
     }
-    long nothing = RaftLog.INVALID_LOG_INDEX;
-    assertEquals(List.of(new Purge(nothing, 10), new Purge(10, 20), new Purge(20, 30)), purges);
   }
 
   private long latest() {
