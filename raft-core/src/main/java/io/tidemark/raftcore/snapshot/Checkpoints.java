@@ -16,9 +16,10 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Makes a checkpoint in the background whenever enough log was applied since the last one, or
- * somebody new may come, publishes it as the latest snapshot and lets the log go up to where the
- * previous one was due. Not up to where it was made: a busy disk may hold one up until the next is
- * due, and next to nothing would be left for a follower that is away for a moment.
+ * somebody new may come, publishes it as the latest snapshot and lets the log before the previous
+ * one go. What was applied between the last two times that one was due stays in any case: a busy
+ * disk may hold a checkpoint up until the next is due, and next to nothing would be left for a
+ * follower that is away for a moment.
  *
  * <p>Counting is the apply thread's; the rest runs on the background executor, one checkpoint at a
  * time, and waits for the disk alone. Ratis's own way, a request that its apply thread carries out,
@@ -48,8 +49,14 @@ public final class Checkpoints {
   private long bytes;
   private long entries;
 
-  /** The entry at which the last published one was due. Guarded by {@link #running}. */
+  /** One is due and hasn't begun. */
+  private boolean wanted;
+
+  /** The entry at which one was due last. */
   private long lastDue = Long.MAX_VALUE;
+
+  /** The same of the time before; the background reads it. */
+  private volatile long dueBefore = Long.MAX_VALUE;
 
   /**
    * Checkpoints of a store.
@@ -82,8 +89,9 @@ public final class Checkpoints {
         bytes >= limits.snapshotBytes()
             || (limits.snapshotEntries() > 0 && entries >= limits.snapshotEntries());
     if (due) {
-      begin();
+      want();
     }
+    beginIfWanted();
   }
 
   /**
@@ -92,35 +100,41 @@ public final class Checkpoints {
    */
   public void onMembersChanged() {
     if (entries >= NEWCOMER_ENTRIES) {
-      begin();
+      want();
+      beginIfWanted();
     }
   }
 
-  private void begin() {
-    if (!running.compareAndSet(false, true)) {
-      return;
-    }
+  private void want() {
+    wanted = true;
     bytes = 0;
     entries = 0;
-    long due = store.applied().index();
+    dueBefore = lastDue;
+    lastDue = store.applied().index();
+  }
+
+  private void beginIfWanted() {
+    if (!wanted || !running.compareAndSet(false, true)) {
+      return;
+    }
+    wanted = false;
     try {
-      background.execute(() -> make(due));
+      background.execute(this::make);
     } catch (RejectedExecutionException e) {
       running.set(false); // stopping
     }
   }
 
-  private void make(long due) {
+  private void make() {
     long began = System.nanoTime();
     try {
       SnapshotFiles.delete(building);
       AppliedPosition position = store.checkpoint(building);
       FaultPoint.BEFORE_PUBLISH.hit();
-      long dispensable = Math.min(lastDue, storage.publish(building, position));
-      lastDue = due;
+      long dispensable = storage.publish(building, position);
       metrics.published(Duration.ofNanos(System.nanoTime() - began));
       FaultPoint.BEFORE_PURGE.hit();
-      purge.accept(dispensable);
+      purge.accept(Math.min(dispensable, dueBefore));
       storage.prune();
     } catch (IOException | RuntimeException e) {
       // The next one is due soon enough, and a store that really is broken fails the apply.

@@ -11,8 +11,10 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Queue;
 import java.util.concurrent.Executor;
 import org.apache.ratis.server.raftlog.RaftLog;
 import org.apache.ratis.server.storage.RaftStorage;
@@ -39,41 +41,45 @@ class CheckpointsTest {
 
   @Test
   void theLogGoesOnlyUpToTheCheckpointBeforeThePublishedOne() throws IOException {
-    checkpoint(Runnable::run, 10, 20, 30);
+    try (RaftStorage ratis = EmptyStorage.below(directory)) {
+      Checkpoints checkpoints = everyTenEntries(ratis, Runnable::run);
+      applyUpTo(checkpoints, 30);
+    }
     assertEquals(List.of(new Purge(NOTHING, 10), new Purge(10, 20), new Purge(20, 30)), purges);
   }
 
-  /** Who stopped at entry 25 still finds the rest in the log. */
+  /** Who stopped at entry 41 finds the rest in the log. */
   @Test
-  void aCheckpointThatWasHeldUpTakesNoMoreOfTheLogThanAPromptOne() throws IOException {
-    Executor late =
-        task -> {
-          source.index += source.index == 20 ? 9 : 0;
-          task.run();
-        };
-    checkpoint(late, 10, 20, 30, 40);
+  void checkpointsThatWereHeldUpLeaveAnIntervalOfLog() throws IOException {
+    Queue<Runnable> background = new ArrayDeque<>();
+    try (RaftStorage ratis = EmptyStorage.below(directory)) {
+      Checkpoints checkpoints = everyTenEntries(ratis, background::add);
+      for (long madeAt : List.of(10L, 45L, 46L, 50L)) {
+        applyUpTo(checkpoints, madeAt);
+        background.remove().run();
+      }
+    }
     assertEquals(
-        List.of(new Purge(NOTHING, 10), new Purge(10, 29), new Purge(20, 30), new Purge(30, 40)),
+        List.of(new Purge(NOTHING, 10), new Purge(10, 45), new Purge(30, 46), new Purge(40, 50)),
         purges);
   }
 
-  /** A checkpoint is due at each of these entries. */
-  private void checkpoint(Executor background, long... due) throws IOException {
-    try (RaftStorage ratis = EmptyStorage.below(directory)) {
-      storage.init(ratis);
-      Checkpoints checkpoints =
-          new Checkpoints(
-              source,
-              storage,
-              directory.resolve("building"),
-              RaftLimits.defaults(1 << 20).withSnapshotEntries(1),
-              background,
-              upTo -> purges.add(new Purge(upTo, latest())),
-              new SnapshotMetrics(new MetricRegistry()));
-      for (long index : due) {
-        source.index = index;
-        checkpoints.onApplied(1);
-      }
+  private Checkpoints everyTenEntries(RaftStorage ratis, Executor background) throws IOException {
+    storage.init(ratis);
+    return new Checkpoints(
+        source,
+        storage,
+        directory.resolve("building"),
+        RaftLimits.defaults(1 << 20).withSnapshotEntries(10),
+        background,
+        upTo -> purges.add(new Purge(upTo, latest())),
+        new SnapshotMetrics(new MetricRegistry()));
+  }
+
+  private void applyUpTo(Checkpoints checkpoints, long index) {
+    while (source.index < index) {
+      source.index++;
+      checkpoints.onApplied(1);
     }
   }
 
