@@ -44,6 +44,7 @@ final class SendBudget {
 
   private final long bytesMax;
   private final long connectionBytesMax;
+  private final BooleanSupplier queuesShort;
   private final AtomicLong cloggedBytes = new AtomicLong();
 
   /** Bytes in buffers by connection, of those that have any. */
@@ -65,8 +66,11 @@ final class SendBudget {
    *
    * @param bytesMax bytes of large lists in buffers, a quarter of it for one connection; a single
    *     larger list goes alone
+   * @param queuesShort whether somebody waits for room in the streams' queues, where the lists of
+   *     those in line are
    */
-  SendBudget(long bytesMax) {
+  SendBudget(long bytesMax, BooleanSupplier queuesShort) {
+    this.queuesShort = queuesShort;
     this.bytesMax = bytesMax;
     this.connectionBytesMax = bytesMax / 4;
   }
@@ -76,10 +80,10 @@ final class SendBudget {
    *
    * @param connection the attributes that all calls of its connection have
    * @param onRoom has the call send again; any thread, doesn't block
-   * @param holdsUpQueues whether others wait for the room that its stream's queue has
+   * @param hasQueued whether its stream has events queued
    */
-  Share share(Attributes connection, Runnable onRoom, BooleanSupplier holdsUpQueues) {
-    return new Share(connection, onRoom, holdsUpQueues);
+  Share share(Attributes connection, Runnable onRoom, BooleanSupplier hasQueued) {
+    return new Share(connection, onRoom, hasQueued);
   }
 
   private synchronized boolean enter(Share share, long size) {
@@ -164,7 +168,7 @@ final class SendBudget {
   final class Share implements LongPredicate {
     private final Attributes connection;
     private final Runnable onRoom;
-    private final BooleanSupplier holdsUpQueues;
+    private final BooleanSupplier hasQueued;
 
     /** Size of the list that waits; guarded by the budget. */
     private long wanted;
@@ -182,16 +186,17 @@ final class SendBudget {
 
     private boolean refused;
 
-    private Share(Attributes connection, Runnable onRoom, BooleanSupplier holdsUpQueues) {
+    private Share(Attributes connection, Runnable onRoom, BooleanSupplier hasQueued) {
       this.connection = connection;
       this.onRoom = onRoom;
-      this.holdsUpQueues = holdsUpQueues;
+      this.hasQueued = hasQueued;
     }
 
     /** Takes room for a list; if there is none, the call is woken when there may be. */
     @Override
     public boolean test(long size) {
       if (size <= WatchStream.TINY_BYTES || (size <= SMALL_BYTES && !smallOnesWait())) {
+        refused = false; // it may have asked for more just before
         return true;
       }
       inLine = true;
@@ -223,7 +228,9 @@ final class SendBudget {
       deadline = null;
       Runnable hangUp = connection.get(CallLoop.HANG_UP);
       boolean inTheWay = isShort() && (unwritten > 0 || smallOnesWait());
-      if (hangUp != null && (inTheWay || holdsUpQueues.getAsBoolean())) {
+      // With a large list it holds up the queues of its connection's other calls, too.
+      inTheWay |= queuesShort.getAsBoolean() && (unwritten > 0 || hasQueued.getAsBoolean());
+      if (hangUp != null && inTheWay) {
         LOG.info("connection closed: its client doesn't read, and others wait");
         hangUp.run();
       } else {

@@ -65,7 +65,8 @@ final class WatchCall extends ServerCall.Listener<Request> implements LeaderLoss
     this.loop = loop;
     this.turns = turns;
     this.stream = service.open(call.getAttributes(), this::somethingToSend);
-    this.room = service.share(call.getAttributes(), stream, this::somethingToSend);
+    this.room =
+        service.budget().share(call.getAttributes(), this::somethingToSend, stream::hasQueued);
   }
 
   void start() {

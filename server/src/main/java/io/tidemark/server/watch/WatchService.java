@@ -59,7 +59,7 @@ public final class WatchService implements AutoCloseable {
     this.leaderLoss = leaderLoss;
     this.methods = methods;
     this.replies = new WatchReplies(headers);
-    this.budget = new SendBudget(unwrittenBytesMax);
+    this.budget = new SendBudget(unwrittenBytesMax, () -> replica.watch().isShortOfRoom());
   }
 
   public void register() {
@@ -114,10 +114,8 @@ public final class WatchService implements AutoCloseable {
     return methods;
   }
 
-  /** The part of the network buffers that the call of a stream has. */
-  SendBudget.Share share(Attributes connection, WatchStream stream, Runnable onRoom) {
-    return budget.share(
-        connection, onRoom, () -> replica.watch().isShortOfRoom() && stream.hasQueued());
+  SendBudget budget() {
+    return budget;
   }
 
   private LoopTurns turnsOf(ScheduledExecutorService loop) {

@@ -320,6 +320,19 @@ final class WatchCallTest {
     assertEquals(0, buffers.bytes);
   }
 
+  /** Only the first has taken its list, and so has nothing queued. */
+  @Test
+  void aClientWhoseStreamsFillAllQueuesLosesItsConnection() {
+    List<SteppedCall> stopped = watch("a", Collections.nCopies(450, connection()));
+    loop.runTimers(); // created together, they were a crowd
+    stopped.forEach(call -> call.reads = false);
+    put("a", MIB);
+    loop.runAll();
+    assertTrue(store.isShortOfRoom());
+    loop.runTimers();
+    stopped.forEach(call -> assertTrue(call.isCancelled()));
+  }
+
   @Test
   void smallListsThatNobodyReadsAreBoundedToo() {
     List<SteppedCall> stopped = watch("a", Collections.nCopies(400, connection()));
