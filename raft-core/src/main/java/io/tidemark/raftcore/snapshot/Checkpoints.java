@@ -96,12 +96,12 @@ public final class Checkpoints {
 
   /**
    * The members changed, so somebody new may come, who gets the latest checkpoint and every entry
-   * after it. Any member may be the one that leads by then. Thread: apply.
+   * after it. Any member may be the one that leads by then. Thread: apply, before {@link
+   * #onApplied} of that entry.
    */
   public void onMembersChanged() {
     if (entries >= NEWCOMER_ENTRIES) {
       want();
-      beginIfWanted();
     }
   }
 

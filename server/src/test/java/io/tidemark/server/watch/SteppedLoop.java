@@ -1,7 +1,10 @@
 package io.tidemark.server.watch;
 
+import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Queue;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.ScheduledFuture;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
@@ -10,6 +13,7 @@ import java.util.concurrent.TimeUnit;
 /** An event loop that runs a task when told. Any thread may add tasks. */
 final class SteppedLoop extends ScheduledThreadPoolExecutor {
   private final Queue<Runnable> tasks = new ConcurrentLinkedQueue<>();
+  private final Map<Object, Duration> asked = new ConcurrentHashMap<>();
 
   SteppedLoop() {
     super(1);
@@ -24,11 +28,16 @@ final class SteppedLoop extends ScheduledThreadPoolExecutor {
   /** Timers wait for {@link #runTimers}. */
   @Override
   public ScheduledFuture<?> schedule(Runnable task, long delay, TimeUnit unit) {
-    return super.schedule(task, 1, TimeUnit.DAYS);
+    ScheduledFuture<?> timer = super.schedule(task, 1, TimeUnit.DAYS);
+    asked.put(timer, Duration.ofNanos(unit.toNanos(delay)));
+    return timer;
   }
 
-  int timers() {
-    return getQueue().size();
+  /** How many timers stand that were set for less than this. */
+  long timersWithin(Duration time) {
+    return getQueue().stream()
+        .filter(timer -> asked.getOrDefault(timer, time).compareTo(time) < 0)
+        .count();
   }
 
   /** The time of all timers that stand has come. */

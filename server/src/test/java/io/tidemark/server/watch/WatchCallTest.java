@@ -55,6 +55,9 @@ final class WatchCallTest {
   private static final int BUFFERS_MAX = 5 * MIB;
   private static final Headers HEADERS = new Headers(1, 2, () -> 3);
 
+  /** Longer than the timer of a call, shorter than the time to read a list. */
+  private static final Duration SOON = Duration.ofSeconds(20);
+
   /** A store whose past nobody reads. */
   private static final class Present implements HistorySource {
     volatile long revision = 1;
@@ -168,6 +171,11 @@ final class WatchCallTest {
     return opened;
   }
 
+  /** Created together they would be a crowd, and rest. */
+  private List<SteppedCall> watchOneByOne(String key, int count) {
+    return Stream.generate(() -> watch(key, 1).get(0)).limit(count).toList();
+  }
+
   private void awaitWatchers() {
     while (store.gauges().synced() != calls.stream().filter(call -> !call.isCancelled()).count()) {
       spin();
@@ -214,10 +222,7 @@ final class WatchCallTest {
   @Test
   void aCrowdRestsAndThenGetsAllInOneMessageWhileOthersDoNotWait() {
     SteppedCall lone = watch("b", 1).get(0);
-    List<SteppedCall> crowd = new ArrayList<>();
-    while (crowd.size() < LoopTurns.CROWD_CALLS) {
-      crowd.addAll(watch("a", 1));
-    }
+    List<SteppedCall> crowd = watchOneByOne("a", LoopTurns.CROWD_CALLS);
     long first = put("a", 10);
     loop.runAll();
     long second = put("a", 10);
@@ -392,10 +397,7 @@ final class WatchCallTest {
 
   @Test
   void aCrowdWithABacklogDoesNotRest() {
-    List<SteppedCall> crowd = new ArrayList<>();
-    while (crowd.size() < LoopTurns.CROWD_CALLS) {
-      crowd.addAll(watch("a", 1));
-    }
+    List<SteppedCall> crowd = watchOneByOne("a", LoopTurns.CROWD_CALLS);
     List<Long> revisions = List.of(put("a", 20_000), put("a", 20_000), put("a", 20_000));
     loop.runAll();
     crowd.forEach(call -> assertEquals(revisions, call.events()));
@@ -419,10 +421,7 @@ final class WatchCallTest {
 
   /** Calls that don't read a small list; 76 take all room for such. */
   private List<SteppedCall> clog(int count) {
-    List<SteppedCall> stopped = new ArrayList<>();
-    while (stopped.size() < count) {
-      stopped.addAll(watch("clog", 1));
-    }
+    List<SteppedCall> stopped = watchOneByOne("clog", count);
     stopped.forEach(call -> call.reads = false);
     put("clog", 60 * 1024);
     loop.runAll();
@@ -450,12 +449,12 @@ final class WatchCallTest {
     call.flood(WatchRequest.newBuilder().setCreateRequest(refused).build());
     while (call.received.size() < 10_000) { // each time there is room for some requests
       loop.step();
-      assertTrue(loop.timers() <= 2, "its own, and the budget's while answers are unread");
+      assertTrue(loop.timersWithin(SOON) <= 1);
     }
     call.reads = false;
     loop.runAll();
     loop.runTimers();
-    assertEquals(2, loop.timers());
+    assertEquals(1, loop.timersWithin(SOON));
   }
 
   @Test
