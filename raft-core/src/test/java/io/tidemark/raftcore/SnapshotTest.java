@@ -20,6 +20,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
@@ -27,6 +28,7 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.apache.ratis.grpc.server.GrpcServicesImpl;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
@@ -36,6 +38,7 @@ import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto.SnapshotChu
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteOutput;
 import org.apache.ratis.thirdparty.com.google.protobuf.UnsafeByteOperations;
 import org.apache.ratis.util.CodeInjectionForTesting;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -56,6 +59,9 @@ class SnapshotTest {
   private static final long STEADY_PUTS = 5_000;
 
   @TempDir Path directory;
+
+  /** Ids of the transfers that {@link #startFarBehind} has seen. */
+  private final Set<String> transfers = ConcurrentHashMap.newKeySet();
 
   private static final Command ANN =
       new Command.Auth(
@@ -149,27 +155,20 @@ class SnapshotTest {
   /** Files are opened as their turn comes; each checkpoint deletes older ones, and log. */
   @Test
   void whatASlowFollowerIsSentStaysUntilItHasIt() throws Exception {
-    Set<String> transfers = ConcurrentHashMap.newKeySet();
     CountDownLatch begun = new CountDownLatch(1);
     CountDownLatch goOn = new CountDownLatch(1);
     try (TestCluster cluster = new TestCluster(directory, 3, 1 << 20, SMALL).startAll()) {
       int leader = cluster.awaitLeader(-1);
-      int follower = (leader + 1) % 3;
-      cluster.stop(follower);
-      writeCheckpoints(cluster, leader, 2);
-      CodeInjectionForTesting.put(
-          "RaftServerImpl.installSnapshot",
-          (local, remote, request) -> {
-            SnapshotChunkProto chunk =
-                ((InstallSnapshotRequestProto) request[0]).getSnapshotChunk();
-            transfers.add(chunk.getRequestId());
-            if (chunk.getRequestIndex() == 1) {
-              begun.countDown();
-              pass(goOn);
-            }
-            return false;
-          });
-      cluster.start(follower);
+      int follower =
+          startFarBehind(
+              cluster,
+              leader,
+              chunk -> {
+                if (chunk.getRequestIndex() == 1) {
+                  begun.countDown();
+                  pass(goOn);
+                }
+              });
       assertTrue(begun.await(20, TimeUnit.SECONDS));
       writeCheckpoints(cluster, leader, 2);
       TestCluster.await("the newest two and that", () -> snapshotsOf(cluster, leader) == 3);
@@ -201,26 +200,19 @@ class SnapshotTest {
   /** The first transfer has its first chunk damaged, the second its last. */
   @Test
   void aSnapshotThatArrivesDamagedIsSentAgain() throws Exception {
-    Set<String> transfers = ConcurrentHashMap.newKeySet();
     try (TestCluster cluster = new TestCluster(directory, 3, 1 << 20, SMALL).startAll()) {
       int leader = cluster.awaitLeader(-1);
-      int follower = (leader + 1) % 3;
-      cluster.stop(follower);
-      writeCheckpoints(cluster, leader, 2);
-      CodeInjectionForTesting.put(
-          "RaftServerImpl.installSnapshot",
-          (local, remote, request) -> {
-            SnapshotChunkProto chunk =
-                ((InstallSnapshotRequestProto) request[0]).getSnapshotChunk();
-            transfers.add(chunk.getRequestId());
-            if (transfers.size() == 1
-                ? chunk.getRequestIndex() == 0
-                : transfers.size() == 2 && chunk.getDone()) {
-              flipABit(chunk.getFileChunks(0));
-            }
-            return false;
-          });
-      cluster.start(follower);
+      int follower =
+          startFarBehind(
+              cluster,
+              leader,
+              chunk -> {
+                if (transfers.size() == 1
+                    ? chunk.getRequestIndex() == 0
+                    : transfers.size() == 2 && chunk.getDone()) {
+                  flipABit(chunk.getFileChunks(0));
+                }
+              });
       long last = cluster.putNow(leader, "last", "l");
       cluster.awaitRevision(follower, last);
       assertTrue(transfers.size() >= 3, "more only after time-outs");
@@ -228,6 +220,52 @@ class SnapshotTest {
       assertEquals(cluster.digest(leader), cluster.digest(follower));
       assertEquals(List.of(), List.copyOf(cluster.faults));
     }
+  }
+
+  @Test
+  @Tag("long")
+  void whoNeverGetsASnapshotWholeHasARestAndIsNotGivenUp() throws Exception {
+    Map<Integer, Long> began = new ConcurrentHashMap<>();
+    try (TestCluster cluster = new TestCluster(directory, 3, 1 << 20, SMALL).startAll()) {
+      int leader = cluster.awaitLeader(-1);
+      int follower =
+          startFarBehind(
+              cluster,
+              leader,
+              chunk -> {
+                began.putIfAbsent(transfers.size(), System.nanoTime());
+                if (transfers.size() <= 5 && chunk.getDone()) {
+                  flipABit(chunk.getFileChunks(0));
+                }
+              });
+      for (int n = 1; n <= 5; n++) {
+        int transfer = n;
+        TestCluster.await("transfer " + n, () -> began.containsKey(transfer));
+      }
+      assertTrue(cluster.member(follower).awaitReady(Duration.ofSeconds(90)));
+      assertEquals(6, transfers.size());
+      assertTrue(Duration.ofNanos(began.get(6) - began.get(5)).toSeconds() >= 30);
+      assertEquals(leader, cluster.awaitLeader(-1));
+      assertEquals(List.of(), List.copyOf(cluster.faults));
+    }
+  }
+
+  /** Has a follower miss so much that it needs a snapshot, whose chunks are seen as they come. */
+  private int startFarBehind(TestCluster cluster, int leader, Consumer<SnapshotChunkProto> onChunk)
+      throws Exception {
+    int follower = (leader + 1) % 3;
+    cluster.stop(follower);
+    writeCheckpoints(cluster, leader, 2);
+    CodeInjectionForTesting.put(
+        "RaftServerImpl.installSnapshot",
+        (local, remote, request) -> {
+          SnapshotChunkProto chunk = ((InstallSnapshotRequestProto) request[0]).getSnapshotChunk();
+          transfers.add(chunk.getRequestId());
+          onChunk.accept(chunk);
+          return false;
+        });
+    cluster.start(follower);
+    return follower;
   }
 
   /** Parsed bytes are an array of the message's own, which is handed out here as it is. */

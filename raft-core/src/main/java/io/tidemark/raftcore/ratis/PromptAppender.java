@@ -46,6 +46,9 @@ final class PromptAppender extends GrpcLogAppender {
   private volatile @Nullable Throwable failure;
 
   /** Own thread. */
+  private final SnapshotRetries retries = new SnapshotRetries();
+
+  /** Own thread. */
   private long probeAtNanos;
 
   PromptAppender(
@@ -117,16 +120,34 @@ final class PromptAppender extends GrpcLogAppender {
     if (snapshot == null) {
       return hasAppendEntries() && open.sendEntries();
     }
+    if (!retries.allows(System.nanoTime())) {
+      return false;
+    }
     open.close();
+    send(snapshot);
+    backoff.failed(); // or not: the next line finds out
+    return true;
+  }
+
+  private void send(SnapshotInfo snapshot) throws IOException {
     LOGGER.info(
         "{}: sending snapshot {}; the follower needs entry {}, the log begins with {}",
         this,
         snapshot.getIndex(),
         getFollower().getNextIndex(),
         getRaftLog().getStartIndex());
+    Timestamp began = Timestamp.currentTime();
     SEND_SNAPSHOT.call(this, snapshot);
-    backoff.failed(); // or not: the next line finds out
-    return true;
+    // Who doesn't answer isn't there, costs nothing, and shall be served as soon as it is back.
+    boolean answered = getFollower().getLastRpcResponseTime().compareTo(began) > 0;
+    if (getFollower().getMatchIndex() >= snapshot.getIndex()) {
+      retries.succeeded();
+    } else if (answered && retries.failed(System.nanoTime())) {
+      LOGGER.warn(
+          "{}: no snapshot arrives, see that member's log; the next one goes in {} s",
+          this,
+          SnapshotRetries.REST.toSeconds());
+    }
   }
 
   /** The log has grown, more is committed, or there is room. Any thread. */

@@ -1,0 +1,35 @@
+package io.tidemark.raftcore.ratis;
+
+import java.time.Duration;
+
+/**
+ * Bounds what a follower costs that answers the chunks of snapshots and never has one in the end:
+ * after so many transfers in a row it gets only heartbeats for a while. It isn't given up, since
+ * nothing else would bring it back.
+ *
+ * <p>Thread: its appender's own. Times are of {@link System#nanoTime}.
+ */
+final class SnapshotRetries {
+  static final int IN_A_ROW = 5;
+  static final Duration REST = Duration.ofSeconds(30);
+
+  private int failures;
+  private long failedAtNanos;
+
+  /** Whether a transfer may begin. */
+  boolean allows(long now) {
+    return failures < IN_A_ROW || now - failedAtNanos >= REST.toNanos();
+  }
+
+  /** A transfer has failed; tells whether a rest begins. */
+  boolean failed(long now) {
+    failures = Math.min(failures + 1, IN_A_ROW);
+    failedAtNanos = now;
+    return failures == IN_A_ROW;
+  }
+
+  /** The follower has a snapshot. */
+  void succeeded() {
+    failures = 0;
+  }
+}
