@@ -105,7 +105,7 @@ final class FlagTable {
   }
 
   private void log() {
-    foreign("heartbeat-interval", Kind.COUNT, "100");
+    count("heartbeat-interval", "100", "Milliseconds between a leader's checks of its quorum.");
     count("election-timeout", "1000", "Milliseconds without a leader before an election.");
     foreign("initial-election-tick-advance", Kind.BOOL, "true");
     foreign("pre-vote", Kind.BOOL, "true");

@@ -61,7 +61,6 @@ class ConfigFileTest {
             "loaded server configuration from "
                 + file
                 + ", other command line flags and environment variables are ignored",
-            "--heartbeat-interval is accepted but has no effect",
             "--pre-vote is accepted but has no effect",
             "--downgrade-check-time is accepted but has no effect"),
         read.warnings());

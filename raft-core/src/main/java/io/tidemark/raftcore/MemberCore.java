@@ -83,7 +83,6 @@ final class MemberCore implements ApplyListener, LogEvents {
   private final AtomicBoolean closed = new AtomicBoolean();
   private final AtomicBoolean ended = new AtomicBoolean();
   private final AtomicBoolean settled = new AtomicBoolean();
-  private long lastQuorumCheckNanos;
 
   /** Builds a member; nothing stays open when that fails. {@link #start} follows. */
   static MemberCore open(
@@ -212,9 +211,8 @@ final class MemberCore implements ApplyListener, LogEvents {
     membership.start();
     upkeep.start();
     threads.everyForLeases(LeaseKeeper.TICK_MILLIS, leaseKeeper::tick);
-    Duration half = settings.electionTimeout().dividedBy(2);
-    lastQuorumCheckNanos = System.nanoTime();
-    threads.every(half.toMillis(), this::checkQuorum);
+    threads.every(settings.heartbeatInterval().toMillis(), node.transfers()::checkQuorum);
+    threads.every(settings.electionTimeout().toMillis() / 2, node::lookForVoters);
     threads.after(SETTLES_AFTER, this::settle);
   }
 
@@ -392,18 +390,6 @@ final class MemberCore implements ApplyListener, LogEvents {
     barriers.onLeaderEvent();
     leaseKeeper.lookSoon();
     keepAlives.onLeaderEvent();
-  }
-
-  private void checkQuorum() {
-    node.lookForVoters();
-    Duration election = settings.electionTimeout();
-    long now = System.nanoTime();
-    long since = now - lastQuorumCheckNanos;
-    lastQuorumCheckNanos = now;
-    if (since > election.toNanos()) {
-      return; // we slept, so nobody's silence means anything yet
-    }
-    node.transfers().checkQuorum(election);
   }
 
   /** What the founders agree on. */

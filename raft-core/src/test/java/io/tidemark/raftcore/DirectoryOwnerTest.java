@@ -45,6 +45,7 @@ class DirectoryOwnerTest {
         directory,
         List.of(new HostPort("127.0.0.1", port)),
         null,
+        Duration.ofMillis(100),
         Duration.ofMillis(1500),
         1 << 20,
         Duration.ofMillis(100),

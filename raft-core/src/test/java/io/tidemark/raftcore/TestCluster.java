@@ -180,6 +180,7 @@ final class TestCluster implements AutoCloseable {
         directory.resolve(self.name()),
         List.of(HostPort.of(self.peerUrls().get(0))),
         null,
+        election.dividedBy(10),
         election,
         maxRequestBytes,
         SLOW,

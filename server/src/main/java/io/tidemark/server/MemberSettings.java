@@ -60,6 +60,7 @@ final class MemberSettings {
         config.dataDir(),
         config.urls().listenPeer().stream().map(HostPort::of).toList(),
         peerTls(config),
+        Duration.ofMillis(config.raft().heartbeatMillis()),
         Duration.ofMillis(config.raft().electionMillis()),
         config.limits().maxRequestBytes(),
         config.limits().warningApply(),

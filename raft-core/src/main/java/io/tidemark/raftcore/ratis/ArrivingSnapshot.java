@@ -34,8 +34,7 @@ import org.apache.ratis.thirdparty.io.grpc.ServerInterceptor;
  * <p>Ratis only writes it. The system would hold a store of gigabytes in memory until somebody asks
  * for it to be durable, and whoever shares the disk then waits for all of it. So the next chunk
  * waits until this one is on the disk, and the sender goes at that pace too. It doesn't wait for
- * long: a leader that hears nobody for an election timeout steps down, and who leads then sends all
- * of it again.
+ * long: a leader that hears nobody steps down, and who leads then sends all of it again.
  *
  * <p>Each attempt has a directory of its own, which nobody deletes when it is given up: the first
  * chunk of the next does. And a snapshot that came, but couldn't be moved to its place, leaves the

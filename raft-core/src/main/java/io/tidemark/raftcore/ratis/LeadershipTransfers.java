@@ -36,14 +36,10 @@ public final class LeadershipTransfers {
   private final DivisionLeadership leadership;
   private final LeaderAppenders appenders;
   private final Duration election;
+  private final QuorumCheck quorum;
 
   /** Ratis refuses another one while one is under way, which must not be mistaken for that. */
   private final AtomicBoolean transferring = new AtomicBoolean();
-
-  /** {@link #checkQuorum} only. */
-  private long ledTerm = -1;
-
-  private long ledSinceNanos;
 
   LeadershipTransfers(
       RaftServer server,
@@ -51,6 +47,7 @@ public final class LeadershipTransfers {
       OwnRequests requests,
       DivisionLeadership leadership,
       LeaderAppenders appenders,
+      Duration heartbeat,
       Duration election) {
     this.server = server;
     this.division = division;
@@ -58,30 +55,29 @@ public final class LeadershipTransfers {
     this.leadership = leadership;
     this.appenders = appenders;
     this.election = election;
+    this.quorum = new QuorumCheck(heartbeat, election);
   }
 
   /**
-   * Steps down if this member has led its term for longer than {@code silence} and no majority
-   * answered within it, or within what the entries on their way to them need. Doesn't block.
-   * Thread: timer.
+   * Steps down if no majority has answered for too long, nor within what the entries on their way
+   * to them need. To be called each heartbeat interval. Doesn't block. Thread: timer.
    */
-  public void checkQuorum(Duration silence) {
-    long now = System.nanoTime();
-    boolean leads = leadership.leads();
-    if (leads) {
-      appenders.countSilent(silence);
-    }
-    if (!leads || leadership.term() != ledTerm) {
-      // A fresh leadership: its lines to the followers may not even exist yet.
-      ledTerm = leadership.term();
-      ledSinceNanos = now;
+  public void checkQuorum() {
+    if (!leadership.leads()) {
       return;
     }
-    if (now - ledSinceNanos <= silence.toNanos() || leadership.majority(p -> heardOf(p, silence))) {
-      return;
+    appenders.countSilent(quorum.silence());
+    if (quorum.isLost(System.nanoTime(), leadership.term(), this::heardOfMajority)) {
+      LOG.info(
+          "{}: no majority answered within {}, stepping down",
+          leadership.peerId(),
+          quorum.silence());
+      var unused = transfer(null, STEP_DOWN);
     }
-    LOG.info("{}: no majority answered within {}, stepping down", leadership.peerId(), silence);
-    var unused = transfer(null, STEP_DOWN);
+  }
+
+  private boolean heardOfMajority(Duration silence) {
+    return leadership.majority(peer -> heardOf(peer, silence));
   }
 
   private boolean heardOf(String peer, Duration silence) {

@@ -96,6 +96,7 @@ public final class RatisNode implements LeaderLog {
     RaftPeerId peerId = RaftPeerId.valueOf(id);
     UUID group = group(settings.clusterId());
     RaftGroupId groupId = RaftGroupId.valueOf(group);
+    Path groupDirectory = storage.resolve(group.toString());
     this.stateMachine =
         new TidemarkStateMachine(
             replica, snapshots, building, listener, events, settings.limits().keptAtStartBytes());
@@ -104,16 +105,14 @@ public final class RatisNode implements LeaderLog {
     this.snapshotSyncs = PromptCalls.pool("tidemark-" + id + "-snapshot-sync");
     ArrivingSnapshot arriving =
         new ArrivingSnapshot(
-            storage.resolve(group.toString()),
+            groupDirectory,
             this::makeWayFor,
             stateMachine::pauses,
             e -> events.fault("bringing in a snapshot", e),
             settings.electionTimeout().multipliedBy(2).dividedBy(5),
             snapshotSyncs);
     LastingVotes votes =
-        new LastingVotes(
-            storage.resolve(group.toString()).resolve(RaftStorageDirectory.CURRENT_DIR_NAME),
-            events);
+        new LastingVotes(groupDirectory.resolve(RaftStorageDirectory.CURRENT_DIR_NAME), events);
     stateMachine.beforeEachLeader(votes::sync);
     this.port = new PeerPort(id, settings, arriving, votes, transport, traffic, peers::refuses);
     port.serve(PeerService.define(group, peers), PeerService.defineForAll(peers));
@@ -146,13 +145,19 @@ public final class RatisNode implements LeaderLog {
     this.requests = new OwnRequests(peerId, groupId);
     this.transfers =
         new LeadershipTransfers(
-            server, division, requests, leadership, appenders, settings.electionTimeout());
+            server,
+            division,
+            requests,
+            leadership,
+            appenders,
+            settings.heartbeatInterval(),
+            settings.electionTimeout());
     this.leaderCommit = new LeaderCommit(division, leadership);
     this.voterLines = new VoterLines(server, leadership);
     this.rounds = new ReadIndexRounds(leadership);
     this.ratisGroup = new RatisGroup(this, division, appenders, settings.electionTimeout());
     appenders.attach(rounds);
-    this.log = new DivisionLog(division, snapshots, storage.resolve(group.toString()));
+    this.log = new DivisionLog(division, snapshots, groupDirectory);
   }
 
   private RaftServer built(RaftServer.Builder builder) throws IOException {

@@ -20,6 +20,7 @@ import org.jspecify.annotations.Nullable;
  * @param dataDirectory directory of this member alone
  * @param peerAddresses where other members may connect, at least one; port 0 = any free one
  * @param peerTls TLS between members, all of them; null for plain text
+ * @param heartbeatInterval how often a leader looks whether a majority still answers
  * @param electionTimeout how long a follower waits for the leader, at most
  * @param maxRequestBytes largest command accepted; every limit below follows from it
  * @param slowApply applying an entry for longer than this is logged
@@ -37,6 +38,7 @@ public record RaftMemberSettings(
     Path dataDirectory,
     List<HostPort> peerAddresses,
     @Nullable TlsSettings peerTls,
+    Duration heartbeatInterval,
     Duration electionTimeout,
     int maxRequestBytes,
     Duration slowApply,
@@ -66,6 +68,7 @@ public record RaftMemberSettings(
         dataDirectory,
         peerAddresses,
         peerTls,
+        heartbeatInterval,
         electionTimeout,
         maxRequestBytes,
         slowApply,

@@ -1,0 +1,57 @@
+package io.tidemark.raftcore.ratis;
+
+import java.time.Duration;
+import java.util.function.Predicate;
+
+/**
+ * Tells a leader when to step down for want of a majority: after one and a half election timeouts
+ * of silence. etcd takes between one and two.
+ *
+ * <p>Asked once in each heartbeat interval. Thread: timer. Times are of {@link System#nanoTime}.
+ */
+final class QuorumCheck {
+  private final Duration silence;
+  private final long heartbeatNanos;
+
+  /** Time for answers to come in; followers are asked twice in it. */
+  private final long graceNanos;
+
+  private long ledTerm = -1;
+  private long lastNanos;
+  private long calmUntilNanos;
+
+  QuorumCheck(Duration heartbeat, Duration election) {
+    this.silence = election.multipliedBy(3).dividedBy(2);
+    this.heartbeatNanos = heartbeat.toNanos();
+    this.graceNanos = election.toNanos() / 2;
+  }
+
+  /** Who hasn't answered for so long doesn't count. */
+  Duration silence() {
+    return silence;
+  }
+
+  /**
+   * Whether to step down now.
+   *
+   * @param term that this member leads
+   * @param majorityHeard whether a majority has answered within a time
+   */
+  boolean isLost(long now, long term, Predicate<Duration> majorityHeard) {
+    boolean slept = now - lastNanos > heartbeatNanos + graceNanos;
+    lastNanos = now;
+    if (term != ledTerm) {
+      // A fresh leadership: its lines to the followers may not even exist yet.
+      ledTerm = term;
+      calmUntilNanos = now + silence.toNanos();
+    }
+    if (slept && now + graceNanos - calmUntilNanos > 0) {
+      calmUntilNanos = now + graceNanos; // nobody was asked, so nobody's silence means anything
+    }
+    if (now - calmUntilNanos < 0 || majorityHeard.test(silence)) {
+      return false;
+    }
+    calmUntilNanos = now + graceNanos; // stepping down takes a moment
+    return true;
+  }
+}
