@@ -3,7 +3,7 @@ package io.tidemark.clusterconfig;
 /**
  * Pace of the replicated log.
  *
- * @param heartbeatMillis only checked against the election time-out, which gives the pace
+ * @param heartbeatMillis between a leader's checks of its quorum
  * @param electionMillis election time-out; at least five heartbeats, at most 50,000
  * @param snapshotCount applied entries after which a snapshot is due
  * @param snapshotCatchupEntries entries kept for followers that lag behind a snapshot

@@ -244,7 +244,9 @@ class SnapshotTest {
       }
       assertTrue(cluster.member(follower).awaitReady(Duration.ofSeconds(90)));
       assertEquals(6, transfers.size());
-      assertTrue(Duration.ofNanos(began.get(6) - began.get(5)).toSeconds() >= 30);
+      assertTrue(
+          Duration.ofNanos(began.getOrDefault(6, 0L) - began.getOrDefault(5, 0L)).toSeconds()
+              >= 30);
       assertEquals(leader, cluster.awaitLeader(-1));
       assertEquals(List.of(), List.copyOf(cluster.faults));
     }

@@ -63,21 +63,18 @@ public final class LeadershipTransfers {
    * to them need. To be called each heartbeat interval. Doesn't block. Thread: timer.
    */
   public void checkQuorum() {
-    if (!leadership.leads()) {
+    long now = System.nanoTime();
+    if (!leadership.leads() || !quorum.judges(now, leadership.term())) {
       return;
     }
-    appenders.countSilent(quorum.silence());
-    if (quorum.isLost(System.nanoTime(), leadership.term(), this::heardOfMajority)) {
-      LOG.info(
-          "{}: no majority answered within {}, stepping down",
-          leadership.peerId(),
-          quorum.silence());
-      var unused = transfer(null, STEP_DOWN);
+    Duration silence = quorum.silence();
+    appenders.countSilent(silence);
+    if (leadership.majority(peer -> heardOf(peer, silence))) {
+      return;
     }
-  }
-
-  private boolean heardOfMajority(Duration silence) {
-    return leadership.majority(peer -> heardOf(peer, silence));
+    LOG.info("{}: no majority answered within {}, stepping down", leadership.peerId(), silence);
+    quorum.onLost(now);
+    var unused = transfer(null, STEP_DOWN);
   }
 
   private boolean heardOf(String peer, Duration silence) {

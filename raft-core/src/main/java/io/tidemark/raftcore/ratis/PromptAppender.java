@@ -136,13 +136,10 @@ final class PromptAppender extends GrpcLogAppender {
         snapshot.getIndex(),
         getFollower().getNextIndex(),
         getRaftLog().getStartIndex());
-    Timestamp began = Timestamp.currentTime();
     SEND_SNAPSHOT.call(this, snapshot);
-    // Who doesn't answer isn't there, costs nothing, and shall be served as soon as it is back.
-    boolean answered = getFollower().getLastRpcResponseTime().compareTo(began) > 0;
     if (getFollower().getMatchIndex() >= snapshot.getIndex()) {
       retries.succeeded();
-    } else if (answered && retries.failed(System.nanoTime())) {
+    } else if (retries.failed(System.nanoTime())) {
       LOGGER.warn(
           "{}: no snapshot arrives, see that member's log; the next one goes in {} s",
           this,

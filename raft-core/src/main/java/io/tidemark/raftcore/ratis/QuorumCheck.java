@@ -1,7 +1,6 @@
 package io.tidemark.raftcore.ratis;
 
 import java.time.Duration;
-import java.util.function.Predicate;
 
 /**
  * Tells a leader when to step down for want of a majority: after one and a half election timeouts
@@ -32,12 +31,11 @@ final class QuorumCheck {
   }
 
   /**
-   * Whether to step down now.
+   * Whether silence means anything at this look.
    *
    * @param term that this member leads
-   * @param majorityHeard whether a majority has answered within a time
    */
-  boolean isLost(long now, long term, Predicate<Duration> majorityHeard) {
+  boolean judges(long now, long term) {
     boolean slept = now - lastNanos > heartbeatNanos + graceNanos;
     lastNanos = now;
     if (term != ledTerm) {
@@ -46,12 +44,13 @@ final class QuorumCheck {
       calmUntilNanos = now + silence.toNanos();
     }
     if (slept && now + graceNanos - calmUntilNanos > 0) {
-      calmUntilNanos = now + graceNanos; // nobody was asked, so nobody's silence means anything
+      calmUntilNanos = now + graceNanos; // nobody was asked meanwhile
     }
-    if (now - calmUntilNanos < 0 || majorityHeard.test(silence)) {
-      return false;
-    }
-    calmUntilNanos = now + graceNanos; // stepping down takes a moment
-    return true;
+    return now - calmUntilNanos >= 0;
+  }
+
+  /** Stepping down has begun, which takes a moment. */
+  void onLost(long now) {
+    calmUntilNanos = now + graceNanos;
   }
 }

@@ -3,9 +3,9 @@ package io.tidemark.raftcore.ratis;
 import java.time.Duration;
 
 /**
- * Bounds what a follower costs that answers the chunks of snapshots and never has one in the end:
- * after so many transfers in a row it gets only heartbeats for a while. It isn't given up, since
- * nothing else would bring it back.
+ * Bounds what a follower costs that is there, is sent snapshots and never has one in the end: after
+ * so many transfers in a row it gets only heartbeats for a while. It isn't given up, since nothing
+ * else would bring it back.
  *
  * <p>Thread: its appender's own. Times are of {@link System#nanoTime}.
  */

@@ -3,8 +3,8 @@ package io.tidemark.raftcore.ratis;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
-import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 
 /** Times are milliseconds; the election timeout is a second. */
@@ -15,13 +15,14 @@ final class QuorumCheckTest {
 
   /** When it says to step down, asked each heartbeat between two times. */
   private List<Long> lostAt(long term, long from, long to, long majorityHeard) {
-    return LongStream.iterate(from, now -> now <= to, now -> now + 100)
-        .filter(
-            now ->
-                check.isLost(
-                    now * 1_000_000, term, silence -> now - majorityHeard <= silence.toMillis()))
-        .boxed()
-        .toList();
+    List<Long> lost = new ArrayList<>();
+    for (long now = from; now <= to; now += 100) {
+      if (check.judges(now * 1_000_000, term) && now - majorityHeard > check.silence().toMillis()) {
+        check.onLost(now * 1_000_000);
+        lost.add(now);
+      }
+    }
+    return lost;
   }
 
   @Test
