@@ -14,6 +14,7 @@ import io.tidemark.api.etcdserverpb.PutRequest;
 import io.tidemark.mvcc.ReadView;
 import io.tidemark.raftcore.lease.KeepAliveResult;
 import io.tidemark.raftcore.propose.ProposalResult;
+import io.tidemark.raftcore.settings.RaftLimits;
 import io.tidemark.statemachine.Command;
 import io.tidemark.statemachine.lease.LeaseReads;
 import java.nio.file.Path;
@@ -22,6 +23,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -75,6 +77,24 @@ class LeasesTest {
       long entries = cluster.committedIndex(leader) - before;
       assertTrue(entries < 100, "3010 renewals took " + entries + " entries");
       assertEquals(List.of(), List.copyOf(cluster.faults));
+    }
+  }
+
+  /** One put to an entry and one entry at a time: the last of them is thousands of syncs away. */
+  @Test
+  void aRenewalPassesThePutsThatWait() throws Exception {
+    RaftLimits narrow =
+        new RaftLimits(16 << 20, 1 << 20, 1, 192 << 20, 0, 1 << 10, 1, 8 << 20, 64 << 20);
+    try (TestCluster cluster = new TestCluster(directory, 3, 1 << 20, narrow).startAll()) {
+      int follower = (cluster.awaitLeader(-1) + 1) % 3;
+      grant(cluster, follower, 7, 60);
+      ByteString value = ByteString.copyFrom(new byte[1 << 10]);
+      List<CompletableFuture<ProposalResult>> puts =
+          Stream.generate(() -> cluster.put(follower, "k", value)).limit(3_000).toList();
+      assertEquals(
+          new KeepAliveResult.Renewed(60),
+          cluster.member(follower).keepAlive(7).get(20, TimeUnit.SECONDS));
+      assertFalse(puts.get(puts.size() - 1).isDone());
     }
   }
 

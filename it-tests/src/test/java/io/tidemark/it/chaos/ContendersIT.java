@@ -44,6 +44,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /**
@@ -66,6 +67,7 @@ class ContendersIT {
 
   @Test
   @Tag("long")
+  @Timeout(value = 12, unit = TimeUnit.MINUTES)
   void twoHundredContendersAndFourKilledLeaders() throws Exception {
     contend(200, 4, Duration.ofMinutes(5));
   }

@@ -245,6 +245,8 @@ class ConsoleIT {
       page.awaitTexts(".slowest td.key", "/big/*");
       page.awaitTexts(".slowest td:nth-child(4)", stuck.address());
       page.awaitTexts("[data-member=m0] [data-state=victims]", "1");
+      assertEquals(1, cluster.metrics(0).get("tidemark_watch_victims"));
+      assertEquals(1, cluster.metrics(0).get("etcd_debugging_mvcc_slow_watcher_total"));
       picture("watchers");
     }
     page.awaitText("main .empty", "Nobody is behind");

@@ -165,6 +165,22 @@ class WatchDeliveryIT {
 
   @ParameterizedTest
   @ValueSource(ints = {0, 1, 2})
+  void aWatchFromNowBeginsAfterEveryPutThatItsMemberHasAnswered(int member) {
+    MemberClient client = cluster.client(member);
+    try (WatchProbe probe = client.watch()) {
+      for (int id = 0; id < 30; id++) {
+        String key = "now" + member + "-" + id;
+        long answered = client.put(key, "before").answer().getHeader().getRevision();
+        probe.create(key, "", 0);
+        assertEquals(answered, probe.awaitCreated(id).getHeader().getRevision());
+        client.put(key, "after").answer();
+        assertEquals(answered + 1, probe.awaitEvents(id, 1).get(0).getKv().getModRevision());
+      }
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {0, 1, 2})
   void refusedCreatesLeaveTheStreamAlone(int member) {
     try (WatchProbe probe = cluster.client(member).watch()) {
       probe.create("refused", "", 0);
