@@ -160,6 +160,16 @@ final class Engine {
     }
   }
 
+  /** Batches written since it was opened, as the engine counts them. */
+  long writes() {
+    try {
+      return Long.parseLong(
+          db.getMapProperty("rocksdb.dbstats").getOrDefault("db.user_writes_by_self", "0"));
+    } catch (RocksDBException e) {
+      throw failed("count writes", e);
+    }
+  }
+
   /** Ends what the background does. Writes may fail from now on. Nothing to do once closed. */
   void endBackgroundWork() {
     if (retain()) {

@@ -213,6 +213,17 @@ class MvccLifecycleTest {
   }
 
   @Test
+  void anEntryAndItsPositionAreOneWrite() {
+    try (MvccStore store = open()) {
+      long before = store.engine().writes();
+      for (int i = 1; i <= 3; i++) {
+        put(store, i, "k");
+        assertEquals(before + i, store.engine().writes());
+      }
+    }
+  }
+
+  @Test
   void viewsAreConsistentBesideAWriter() throws Exception {
     ByteString left = utf8("left");
     ByteString right = utf8("right");
