@@ -45,7 +45,7 @@ final class CaughtUp {
 
   /**
    * Has the leader count what a new appender's follower confirms. Ratis keeps the followers of a
-   * configuration once it has looked them up, also those of appenders that it has replaced since.
+   * configuration that lacks the leader itself, also those of appenders that it has replaced since.
    */
   static void recount(LeaderState leader) {
     Object followers = Unexported.read(leader, "followerInfoMap");
