@@ -216,8 +216,8 @@ final class LocalCluster implements AutoCloseable {
   void replaceFollower() throws InterruptedException {
     int leader = leader();
     int gone = after(leader);
+    goneCpuSeconds += members.get(gone).usage().cpuSeconds(); // it ends once it is removed
     MemberCalls.removeMember(endpoints.get(leader), id(gone));
-    goneCpuSeconds += members.get(gone).usage().cpuSeconds();
     members.get(gone).close();
     deleteAll(directory.resolve("m" + gone));
     MemberCalls.addMember(endpoints.get(leader), url(basePort + 10 + gone));

@@ -48,7 +48,7 @@ final class MemberProcess implements AutoCloseable {
 
   /** Nothing once it has ended: who ended it, or waits for it, has the failure to tell. */
   ProcUsage usage() {
-    return process.isAlive() ? ProcUsage.of(process.pid()) : new ProcUsage(0, 0);
+    return ProcUsage.of(process.pid());
   }
 
   /** Waits {@code millis} for something that must not happen. Failure: it has ended. */

@@ -23,12 +23,16 @@ record ProcUsage(double cpuSeconds, long rssBytes) {
   private static final int IDLE = 4;
   private static final int WAITING = 5;
 
+  /** Nothing for a process that has ended, also while its files are read. */
   static ProcUsage of(long pid) {
+    Path proc = Path.of("/proc", Long.toString(pid));
     try {
-      Path proc = Path.of("/proc", Long.toString(pid));
       return parse(
           Files.readString(proc.resolve("stat")), Files.readString(proc.resolve("status")));
     } catch (IOException e) {
+      if (!Files.exists(proc)) {
+        return new ProcUsage(0, 0);
+      }
       throw new UncheckedIOException(e);
     }
   }
