@@ -20,6 +20,13 @@ final class ProcUsageTest {
   }
 
   @Test
+  void aProcessThatHasEndedUsesNothing() throws Exception {
+    Process process = new ProcessBuilder("true").start();
+    assertEquals(0, process.waitFor());
+    assertEquals(new ProcUsage(0, 0), ProcUsage.of(process.pid()));
+  }
+
+  @Test
   void machineTimeLeavesIdleWaitingAndGuestsOut() {
     assertEquals(
         1.33, ProcUsage.parseMachine("cpu  100 20 3 9000 700 4 5 1 50 60\ncpu0 1 2 3 4\n"));
