@@ -1,5 +1,6 @@
 package io.tidemark.mvcc;
 
+import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -11,7 +12,6 @@ import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
-import org.rocksdb.Checkpoint;
 import org.rocksdb.ColumnFamilyDescriptor;
 import org.rocksdb.ColumnFamilyHandle;
 import org.rocksdb.CompactRangeOptions;
@@ -40,6 +40,7 @@ final class Engine {
   private final WriteOptions writeOptions;
   private final ReadOptions readOptions;
   private final FlushOptions flushOptions;
+  private final FlushOptions urgentFlushOptions;
   private final AtomicInteger users = new AtomicInteger(1);
   private final CompletableFuture<Void> released = new CompletableFuture<>();
 
@@ -59,6 +60,7 @@ final class Engine {
     this.writeOptions = new WriteOptions().setDisableWAL(true);
     this.readOptions = new ReadOptions();
     this.flushOptions = new FlushOptions().setWaitForFlush(true);
+    this.urgentFlushOptions = new FlushOptions().setWaitForFlush(true).setAllowWriteStall(true);
   }
 
   static Engine open(Path directory, MvccLimits limits, CountShape shape) {
@@ -85,7 +87,7 @@ final class Engine {
         handles.put(family, opened.get(handles.size()));
       }
       return new Engine(options, shape, db, handles);
-    } catch (RocksDBException | java.io.IOException e) {
+    } catch (RocksDBException | IOException e) {
       options.close();
       throw new StoreFault("can't open the store in " + directory + ": " + e.getMessage(), e);
     }
@@ -109,6 +111,7 @@ final class Engine {
       return;
     }
     flushOptions.close();
+    urgentFlushOptions.close();
     readOptions.close();
     writeOptions.close();
     handleList.forEach(ColumnFamilyHandle::close);
@@ -299,8 +302,20 @@ final class Engine {
 
   /** Brings everything written so far to the files, all families at one point. Blocks. */
   void flush() {
+    flush(flushOptions);
+  }
+
+  /**
+   * The same, but takes its place among the waiting memtables at once, even if that is the last one
+   * and writes stall. Under heavy writes there is room only when all of them have been flushed.
+   */
+  void flushUrgently() {
+    flush(urgentFlushOptions);
+  }
+
+  private void flush(FlushOptions how) {
     try {
-      db.flush(flushOptions, handleList);
+      db.flush(how, handleList);
     } catch (RocksDBException e) {
       throw failed("flush", e);
     }
@@ -315,10 +330,11 @@ final class Engine {
     }
   }
 
+  /** Copies what is flushed into a new directory. Blocks. */
   void checkpoint(Path target) {
-    try (Checkpoint checkpoint = Checkpoint.create(db)) {
-      checkpoint.createCheckpoint(target.toString());
-    } catch (RocksDBException e) {
+    try {
+      CheckpointFiles.copy(db, target);
+    } catch (RocksDBException | IOException e) {
       throw failed("checkpoint", e);
     }
   }
@@ -351,7 +367,7 @@ final class Engine {
     return Objects.requireNonNull(handles.get(family));
   }
 
-  private static StoreFault failed(String what, RocksDBException e) {
+  private static StoreFault failed(String what, Exception e) {
     return new StoreFault("storage engine: " + what + " failed: " + e.getMessage(), e);
   }
 }

@@ -76,8 +76,12 @@ final class FlushLoop implements AutoCloseable {
     }
   }
 
-  /** Flushes now, and counting starts anew. Any thread; blocks. */
+  /** Flushes now, for somebody who waits, and counting starts anew. Any thread; blocks. */
   void flush() {
+    flush(engine::flushUrgently);
+  }
+
+  private void flush(Runnable how) {
     long taken;
     synchronized (lock) {
       taken = bytes;
@@ -86,7 +90,7 @@ final class FlushLoop implements AutoCloseable {
       commands = 0;
     }
     try {
-      engine.flush();
+      how.run();
     } finally {
       synchronized (lock) {
         flushingBytes -= taken;
@@ -120,7 +124,7 @@ final class FlushLoop implements AutoCloseable {
   private void run() {
     try {
       while (awaitDue()) {
-        flush();
+        flush(engine::flush);
         synchronized (lock) {
           finished++;
           lock.notifyAll();

@@ -1,0 +1,88 @@
+package io.tidemark.mvcc;
+
+import static io.tidemark.mvcc.StoreContents.utf8;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.tidemark.api.mvccpb.KeyValue;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** A checkpoint waits for one flush, and is whole whatever the engine does meanwhile. */
+class CheckpointFilesTest {
+  private static final int KEYS = 50;
+  private static final int CHECKPOINTS = 20;
+
+  @TempDir Path directory;
+
+  @Test
+  void whatComesAfterTheFlushIsNotWaitedFor() {
+    Path copy = directory.resolve("copy");
+    try (MvccStore store = MvccStore.open(directory.resolve("db"), MvccLimits.defaults())) {
+      put(store, 1);
+      store.flush();
+      put(store, 2);
+      store.engine().checkpoint(copy);
+    }
+    assertHolds(copy, 1);
+  }
+
+  @Test
+  void copiesAreWholeWhileFilesAreFlushedAndMergedAway() {
+    List<Long> indexes = new ArrayList<>();
+    MvccLimits limits = MvccLimits.defaults().withFlush(1 << 20, KEYS);
+    try (MvccStore store = MvccStore.open(directory.resolve("db"), limits)) {
+      put(store, 1);
+      AtomicBoolean stop = new AtomicBoolean();
+      CompletableFuture<Void> writer =
+          CompletableFuture.runAsync(
+              () -> {
+                for (long index = 2; !stop.get(); index++) {
+                  put(store, index);
+                }
+              });
+      try {
+        for (int i = 0; i < CHECKPOINTS; i++) {
+          long before = store.applied().index();
+          long copied = store.checkpoint(directory.resolve("copy" + i)).index();
+          assertTrue(copied >= before, () -> copied + " is older than " + before);
+          indexes.add(copied);
+        }
+      } finally {
+        stop.set(true);
+        writer.join();
+      }
+    }
+    for (int i = 0; i < CHECKPOINTS; i++) {
+      assertHolds(directory.resolve("copy" + i), indexes.get(i));
+    }
+  }
+
+  /** All families are at that entry: newest records, superseded ones, counts and revisions. */
+  private static void assertHolds(Path copy, long index) {
+    try (MvccStore store = MvccStore.open(copy, MvccLimits.defaults());
+        ReadView view = store.view()) {
+      assertEquals(new AppliedPosition(1, index), view.applied());
+      assertEquals(Math.min(KEYS, index), view.count(KeyRange.ALL, index + 1));
+      assertEquals(index, ModelRun.replay(view, 2, true).size());
+      for (long at = Math.max(1, index - 2 * KEYS); at <= index; at++) {
+        KeyValue pair = Objects.requireNonNull(view.get(utf8("k" + at % KEYS), at + 1));
+        assertEquals(utf8("v" + at), pair.getValue());
+      }
+    }
+  }
+
+  private static void put(MvccStore store, long index) {
+    try (EntryBatch batch = store.begin(1, index)) {
+      batch.put(utf8("k" + index % KEYS), utf8("v" + index), 0);
+      batch.finishCommand();
+      batch.commit();
+    }
+  }
+}
