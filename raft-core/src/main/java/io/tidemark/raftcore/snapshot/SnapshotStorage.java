@@ -3,7 +3,6 @@ package io.tidemark.raftcore.snapshot;
 import io.tidemark.mvcc.AppliedPosition;
 import java.io.File;
 import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -112,13 +111,14 @@ public final class SnapshotStorage implements StateMachineStorage {
     return new Installed(newest.directory(), newest.position().index());
   }
 
-  /** Bytes of all files below a directory that others may be changing. */
+  /** Bytes of all files below a directory; those that go or are renamed meanwhile may be missed. */
   public static long bytesBelow(Path directory) {
-    try (Stream<Path> files = Files.walk(directory)) {
-      return files.map(Path::toFile).filter(File::isFile).mapToLong(File::length).sum();
-    } catch (IOException | UncheckedIOException vanished) {
-      return 0;
-    }
+    File[] children = directory.toFile().listFiles();
+    return children == null
+        ? 0
+        : Stream.of(children)
+            .mapToLong(child -> child.isDirectory() ? bytesBelow(child.toPath()) : child.length())
+            .sum();
   }
 
   /** Deletes all but the newest two and what is being sent. Any thread. */

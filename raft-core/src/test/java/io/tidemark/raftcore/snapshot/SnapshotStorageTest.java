@@ -1,0 +1,39 @@
+package io.tidemark.raftcore.snapshot;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.HashSet;
+import java.util.Set;
+import java.util.concurrent.FutureTask;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** What is counted of directories that others change. */
+class SnapshotStorageTest {
+  @TempDir Path directory;
+
+  @Test
+  void aFileThatGoesMeanwhileTakesNoOthersOutOfTheSum() throws Exception {
+    Files.write(directory.resolve("stays"), new byte[10]);
+    Files.write(Files.createDirectory(directory.resolve("below")).resolve("stays"), new byte[5]);
+    FutureTask<Path> renames = new FutureTask<>(this::renameOften);
+    new Thread(renames, "renames").start();
+    Set<Long> sums = new HashSet<>();
+    do {
+      sums.add(SnapshotStorage.bytesBelow(directory));
+    } while (!renames.isDone());
+    assertEquals(0, SnapshotStorage.bytesBelow(renames.get().resolveSibling("absent")));
+    assertEquals(Set.of(15L), sums);
+  }
+
+  private Path renameOften() throws IOException {
+    Path file = Files.createFile(directory.resolve("0"));
+    for (int i = 1; i <= 5_000; i++) {
+      file = Files.move(file, directory.resolve(String.valueOf(i)));
+    }
+    return file;
+  }
+}
