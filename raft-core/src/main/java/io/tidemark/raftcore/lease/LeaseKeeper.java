@@ -61,6 +61,9 @@ public final class LeaseKeeper {
   /** No stall is shorter, whatever the election time-out: the time between two ticks isn't one. */
   private static final long LEAST_STALL_NANOS = TimeUnit.MILLISECONDS.toNanos(3 * TICK_MILLIS);
 
+  /** No lease may end later than a second after an election that it has waited for. */
+  private static final long LONGEST_HOLD_NANOS = TimeUnit.SECONDS.toNanos(1);
+
   /** The ids of ended leases wait for their time, unless they outnumber the others by so many. */
   private static final int ENDED_IDS_MAX = 4096;
 
@@ -69,7 +72,7 @@ public final class LeaseKeeper {
   private final LeaderLog log;
   private final LeaseState state;
   private final LeaseClock clock;
-  private final long electionNanos;
+  private final long newLeadersHoldNanos;
   private final long stallNanos;
   private final BatchId run;
   private final LeaseThread thread;
@@ -100,8 +103,8 @@ public final class LeaseKeeper {
   /**
    * A keeper that isn't started.
    *
-   * @param election the election time-out; a new leader ends no lease for so long, and who sleeps
-   *     for half of it waits as long before it believes its clock again
+   * @param election the election time-out; a new leader ends no lease for so long, a second at
+   *     most, and who sleeps for half of it waits as long before it believes its clock again
    * @param run names this run's entries; its sequence is ignored, and the entries' own are negative
    * @param thread one thread, the owner of this object
    * @param counters hear of renewals
@@ -117,8 +120,8 @@ public final class LeaseKeeper {
     this.log = log;
     this.state = state;
     this.clock = clock;
-    this.electionNanos = election.toNanos();
-    this.stallNanos = Math.max(electionNanos / 2, LEAST_STALL_NANOS);
+    this.newLeadersHoldNanos = Math.min(election.toNanos(), LONGEST_HOLD_NANOS);
+    this.stallNanos = Math.max(election.toNanos() / 2, LEAST_STALL_NANOS);
     this.run = run;
     this.thread = thread;
     this.counters = counters;
@@ -205,7 +208,7 @@ public final class LeaseKeeper {
     LeaseTable leases = state.leases();
     clock.lead(leases.clock() + 1); // followers set theirs only when the log's moves
     renewals.fail(); // their times are of the clock before; they come again
-    holdExpiries(electionNanos); // who had nobody to renew with has to find this member first
+    holdExpiries(newLeadersHoldNanos); // who had nobody to renew with has to find this one first
     lastClock = clock.now() - CLOCK_MILLIS;
     leases.forEach(
         (id, lease) -> {

@@ -29,6 +29,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 class LeaseKeeperTest {
@@ -429,19 +430,23 @@ class LeaseKeeperTest {
     assertTrue(early.isCompletedExceptionally());
   }
 
-  @Test
-  void aNewLeaderEndsNoLeaseForAnElectionTimeout() {
-    rig().lead(1);
-    rig().grant(5, 2);
-    rig().live(1900);
-    rig().keeper.renew(new long[] {6}); // has the log know that little is left
-    rig().live(100);
-    rig().lead(-1);
-    rig().lead(3);
-    rig().live(900);
-    assertTrue(rig().lives(5));
-    rig().live(200);
-    assertFalse(rig().lives(5));
+  @ParameterizedTest
+  @CsvSource({"600, 600", "1000, 1000", "3000, 1000", "50000, 1000"})
+  void aNewLeaderEndsNoLeaseForAnElectionTimeoutOrASecond(int electionMillis, int heldMillis) {
+    try (KeeperRig rig =
+        new KeeperRig(directory.resolve("held"), Duration.ofMillis(electionMillis))) {
+      rig.lead(1);
+      rig.grant(5, 2);
+      rig.live(1900);
+      rig.keeper.renew(new long[] {6}); // has the log know that little is left
+      rig.live(100);
+      rig.lead(-1);
+      rig.lead(3);
+      rig.live(heldMillis - 100);
+      assertTrue(rig.lives(5));
+      rig.live(200);
+      assertFalse(rig.lives(5));
+    }
   }
 
   /** Theirs has run on while nobody led. */
