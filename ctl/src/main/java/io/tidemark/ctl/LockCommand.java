@@ -56,11 +56,11 @@ final class LockCommand implements Callable<Integer> {
                   connection
                       .limited(KVGrpc.newBlockingStub(connection.channel()))
                       .range(RangeRequest.newBuilder().setKey(mine.getKey()).build()));
-      if (words.size() > 1) {
-        return run(lease, mine, key.getKvsCount() == 0 ? 0 : key.getKvs(0).getCreateRevision());
-      }
       if (key.getKvsCount() == 0) {
         throw new CommandFailure(CommandFailure.ERROR, "lock lost on init");
+      }
+      if (words.size() > 1) {
+        return run(lease, mine, key.getKvs(0).getCreateRevision());
       }
       printer.range(key);
       session.out().flush();

@@ -1,7 +1,9 @@
 package io.tidemark.ctl;
 
+import io.grpc.Deadline;
 import io.grpc.StatusRuntimeException;
 import io.tidemark.api.etcdserverpb.LeaseGrantRequest;
+import io.tidemark.api.etcdserverpb.LeaseGrantResponse;
 import io.tidemark.api.etcdserverpb.LeaseGrpc;
 import io.tidemark.api.etcdserverpb.LeaseRevokeRequest;
 import java.io.IOException;
@@ -15,6 +17,8 @@ import org.jspecify.annotations.Nullable;
  * lease has ended. Like etcdctl it doesn't pass the signal on: a terminal's reaches both.
  */
 final class OwnLease implements AutoCloseable {
+  private static final long RETRY_MILLIS = 200;
+
   private final Connection connection;
   private final long id;
   private final CountDownLatch lost = new CountDownLatch(1);
@@ -37,12 +41,11 @@ final class OwnLease implements AutoCloseable {
   }
 
   static OwnLease grant(Connection connection, long ttlSeconds) {
-    long id =
+    LeaseGrantResponse granted =
         connection
             .limited(LeaseGrpc.newBlockingStub(connection.channel()))
-            .leaseGrant(LeaseGrantRequest.newBuilder().setTTL(ttlSeconds).build())
-            .getID();
-    OwnLease lease = new OwnLease(connection, id, ttlSeconds);
+            .leaseGrant(LeaseGrantRequest.newBuilder().setTTL(ttlSeconds).build());
+    OwnLease lease = new OwnLease(connection, granted.getID(), granted.getTTL());
     Runtime.getRuntime().addShutdownHook(lease.atExit);
     lease.renewing.start();
     return lease;
@@ -87,18 +90,22 @@ final class OwnLease implements AutoCloseable {
     }
   }
 
+  /** Neither a pause nor a try lasts beyond the lease, so that its loss is told in time. */
   private void renew(long ttlSeconds) {
-    long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(ttlSeconds);
-    while (System.nanoTime() - deadline < 0) {
+    Deadline end = Deadline.after(ttlSeconds, TimeUnit.SECONDS);
+    long usualPause = TimeUnit.SECONDS.toMillis(ttlSeconds) / 3;
+    long pause = usualPause;
+    while (!end.isExpired()) {
       try {
-        if (revoked.await(ttlSeconds * 1000 / 3, TimeUnit.MILLISECONDS)) {
+        long left = end.timeRemaining(TimeUnit.MILLISECONDS);
+        if (revoked.await(Math.min(pause, left), TimeUnit.MILLISECONDS)) {
           return;
         }
-        long sent = System.nanoTime();
-        long left = Renewal.once(connection, id).getTTL();
-        deadline = sent + TimeUnit.SECONDS.toNanos(left);
+        Deadline sent = Deadline.after(0, TimeUnit.SECONDS);
+        end = sent.offset(Renewal.before(end, connection, id).getTTL(), TimeUnit.SECONDS);
+        pause = sent.offset(usualPause, TimeUnit.MILLISECONDS).timeRemaining(TimeUnit.MILLISECONDS);
       } catch (StatusRuntimeException tryAgain) {
-        continue;
+        pause = RETRY_MILLIS;
       } catch (InterruptedException e) {
         return;
       }
@@ -121,6 +128,9 @@ final class OwnLease implements AutoCloseable {
 
   private void revoke() {
     revoked.countDown();
+    if (lost.getCount() == 0) {
+      return; // whoever didn't answer renewals would hold the news up
+    }
     try {
       var unused =
           connection.lasting(

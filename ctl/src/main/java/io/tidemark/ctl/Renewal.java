@@ -1,11 +1,14 @@
 package io.tidemark.ctl;
 
+import io.grpc.Deadline;
 import io.grpc.Status;
 import io.grpc.StatusException;
 import io.grpc.stub.BlockingClientCall;
 import io.tidemark.api.etcdserverpb.LeaseGrpc;
+import io.tidemark.api.etcdserverpb.LeaseGrpc.LeaseBlockingV2Stub;
 import io.tidemark.api.etcdserverpb.LeaseKeepAliveRequest;
 import io.tidemark.api.etcdserverpb.LeaseKeepAliveResponse;
+import java.util.Objects;
 
 /** One renewal of a lease. */
 final class Renewal {
@@ -13,12 +16,25 @@ final class Renewal {
 
   /** The answer; blocks for the command's time-out at most, unless it has to log in again. */
   static LeaseKeepAliveResponse once(Connection connection, long id) {
-    return connection.lasting(() -> ask(connection, id));
+    return connection.lasting(() -> ask(limited(connection), id));
   }
 
-  private static LeaseKeepAliveResponse ask(Connection connection, long id) {
-    BlockingClientCall<LeaseKeepAliveRequest, LeaseKeepAliveResponse> call =
-        connection.limited(LeaseGrpc.newBlockingV2Stub(connection.channel())).leaseKeepAlive();
+  /** The same, and no longer than until {@code end}. */
+  static LeaseKeepAliveResponse before(Deadline end, Connection connection, long id) {
+    return connection.lasting(
+        () -> {
+          LeaseBlockingV2Stub stub = limited(connection);
+          Deadline timeout = Objects.requireNonNull(stub.getCallOptions().getDeadline());
+          return ask(stub.withDeadline(end.minimum(timeout)), id);
+        });
+  }
+
+  private static LeaseBlockingV2Stub limited(Connection connection) {
+    return connection.limited(LeaseGrpc.newBlockingV2Stub(connection.channel()));
+  }
+
+  private static LeaseKeepAliveResponse ask(LeaseBlockingV2Stub stub, long id) {
+    BlockingClientCall<LeaseKeepAliveRequest, LeaseKeepAliveResponse> call = stub.leaseKeepAlive();
     try {
       call.write(LeaseKeepAliveRequest.newBuilder().setID(id).build());
       LeaseKeepAliveResponse answer = call.read();

@@ -211,6 +211,36 @@ class TidemarkctlIT {
     }
   }
 
+  @Test
+  void aLeaseIsRenewedByWhatWasGrantedNotByWhatWasAskedFor() {
+    int leader = cluster.awaitLeader();
+    String renewed = "etcd_debugging_lease_renewed_total";
+    long before = cluster.metrics(leader).get(renewed);
+    try (Running holder =
+        ctl(leader, "lock", "--ttl=0", "ctl-least")
+            .start(cluster.directory().resolve("ctl-least.log"))) {
+      holder.output().awaitLine("its key", line -> line.startsWith("ctl-least/"), LIMIT);
+      Await.until("a renewal", LIMIT, () -> cluster.metrics(leader).get(renewed) > before);
+    }
+  }
+
+  /** The command's time-out alone would have it wait for an hour. */
+  @Test
+  void aHolderWhoseMemberHangsLearnsOfItsLossWhenTheLeaseEnds() {
+    int follower = cluster.otherThan(cluster.awaitLeader());
+    try (Running holder =
+        ctl(follower, "--command-timeout=1h", "lock", "--ttl=4", "ctl-hangs")
+            .start(cluster.directory().resolve("ctl-hangs.log"))) {
+      holder.output().awaitLine("its key", line -> line.startsWith("ctl-hangs/"), LIMIT);
+      cluster.member(follower).pause();
+      try {
+        holder.output().awaitLine("its loss", "Error: session expired"::equals, LIMIT);
+      } finally {
+        cluster.member(follower).resume();
+      }
+    }
+  }
+
   private static void awaitKeys(String prefix, int count) {
     Await.until(
         count + " keys under " + prefix,
