@@ -38,7 +38,9 @@ class ChaosIT {
   @Test
   void threeMembersKeepEveryPromise() throws IOException {
     Recording recording = run(3, List.of(FaultKind.KILL, FaultKind.ONE_WAY, FaultKind.PAUSE));
-    assertTrue(recording.faults().stream().allMatch(f -> f.detectMillis() > 0));
+    assertTrue(
+        recording.faults().stream().allMatch(f -> f.detectMillis() > 0),
+        () -> "no new leader after one of " + recording.faults());
   }
 
   @Test

@@ -94,9 +94,13 @@ class LeaseLifeIT {
     } finally {
       threads.shutdownNow();
     }
-    for (Holder holder : holders) {
-      holder.judge();
-    }
+    System.out.printf(
+        "ms beyond the time to live, since the last answered renewal: %s; since the last try: %s%n",
+        holders.stream().mapToLong(h -> h.beyond(h.answeredSentAt).toMillis()).summaryStatistics(),
+        holders.stream()
+            .mapToLong(h -> h.beyond(h.lastTryAt.get()).toMillis())
+            .summaryStatistics());
+    holders.forEach(Holder::judge);
   }
 
   /** Leases of the silent end while the next leader is on its way, or the old one comes back. */
@@ -240,12 +244,15 @@ class LeaseLifeIT {
       Await.until(key() + " is gone", LIMIT, this::gone);
     }
 
+    /** How much longer than its time to live it lived from that moment on. */
+    Duration beyond(long nanos) {
+      return Duration.ofNanos(goneAt.get() - nanos).minusSeconds(TTL_SECONDS);
+    }
+
     void judge() {
-      Duration lived = Duration.ofNanos(goneAt.get() - answeredSentAt);
-      assertTrue(
-          lived.compareTo(Duration.ofSeconds(TTL_SECONDS)) >= 0,
-          () -> key() + " ended " + lived + " after its last answered renewal was sent");
-      Duration late = Duration.ofNanos(goneAt.get() - lastTryAt.get()).minusSeconds(TTL_SECONDS);
+      Duration early = beyond(answeredSentAt).negated();
+      assertTrue(early.compareTo(Duration.ZERO) <= 0, () -> key() + " ended " + early + " early");
+      Duration late = beyond(lastTryAt.get());
       assertTrue(late.compareTo(LATE_MAX) <= 0, () -> key() + " ended " + late + " late");
     }
   }
