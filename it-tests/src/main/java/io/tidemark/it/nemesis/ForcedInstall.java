@@ -56,8 +56,11 @@ final class ForcedInstall implements Fault {
         Await.until(
             "the log of m" + other + " to begin after entry " + last,
             LIMIT,
-            () -> DataDirectory.of(cluster, other).oldestLogEntry() > last + MARGIN);
-        begins = DataDirectory.of(cluster, other).oldestLogEntry();
+            () -> {
+              // Asked once: it is 0 whenever a file goes while they are listed.
+              begins = DataDirectory.of(cluster, other).oldestLogEntry();
+              return begins > last + MARGIN;
+            });
       }
     } finally {
       writers.forEach(Thread::interrupt);
