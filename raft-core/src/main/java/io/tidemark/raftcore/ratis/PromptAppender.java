@@ -2,12 +2,15 @@ package io.tidemark.raftcore.ratis;
 
 import io.tidemark.raftcore.snapshot.Deliveries;
 import java.io.IOException;
+import java.time.Duration;
+import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicLong;
 import org.apache.ratis.grpc.server.GrpcLogAppender;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
-import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto;
+import org.apache.ratis.proto.RaftProtos.InstallSnapshotReplyProto;
+import org.apache.ratis.proto.grpc.RaftServerProtocolServiceGrpc.RaftServerProtocolServiceStub;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.leader.FollowerInfo;
 import org.apache.ratis.server.leader.LeaderState;
@@ -22,13 +25,13 @@ import org.slf4j.LoggerFactory;
  *
  * <p>While the follower keeps up, the thread that has appended or committed an entry sends it, or
  * word of it: waking another one costs more than that. The appender's own thread does what may take
- * long or waits for its time: connecting, heartbeats, older entries, and snapshots, which are all
- * that is left to the superclass.
+ * long or waits for its time: connecting, heartbeats, older entries, and snapshots.
  */
 final class PromptAppender extends GrpcLogAppender {
   private static final Logger LOGGER = LoggerFactory.getLogger(PromptAppender.class);
-  private static final Unexported SEND_SNAPSHOT =
-      Unexported.method("grpc.server.GrpcLogAppender", "installSnapshot", SnapshotInfo.class);
+
+  /** For the answer to a chunk of a snapshot; the last one waits for the follower's disk. */
+  private static final Duration CHUNK_PATIENCE = Duration.ofSeconds(12);
 
   private static final int NEWEST_ENTRIES = 8;
 
@@ -88,8 +91,12 @@ final class PromptAppender extends GrpcLogAppender {
     }
   }
 
+  private Object client() throws IOException {
+    return getServerRpc().getProxies().getProxy(getFollowerId());
+  }
+
   private void connect(AppendLine fresh) throws IOException {
-    Object client = getServerRpc().getProxies().getProxy(getFollowerId());
+    Object client = client();
     VoterLines.CONNECT_NOW.call(client);
     fresh.open(client);
     line = fresh;
@@ -97,7 +104,7 @@ final class PromptAppender extends GrpcLogAppender {
   }
 
   /** Does what is due; returns for how many nanoseconds nothing else is. */
-  private long turn(AppendLine open) throws IOException {
+  private long turn(AppendLine open) throws IOException, InterruptedException {
     if (open.isStuck()) {
       open.onError(new TimeoutException("entries stay without an answer"));
     }
@@ -115,7 +122,7 @@ final class PromptAppender extends GrpcLogAppender {
   }
 
   /** Sends a snapshot or a request with entries, if one is needed. Blocks. */
-  private boolean catchUp(AppendLine open) throws IOException {
+  private boolean catchUp(AppendLine open) throws IOException, InterruptedException {
     SnapshotInfo snapshot = shouldInstallSnapshot();
     if (snapshot == null) {
       return hasAppendEntries() && open.sendEntries();
@@ -129,21 +136,45 @@ final class PromptAppender extends GrpcLogAppender {
     return true;
   }
 
-  private void send(SnapshotInfo snapshot) throws IOException {
+  private void send(SnapshotInfo snapshot) throws InterruptedException {
     LOGGER.info(
         "{}: sending snapshot {}; the follower needs entry {}, the log begins with {}",
         this,
         snapshot.getIndex(),
         getFollower().getNextIndex(),
         getRaftLog().getStartIndex());
-    SEND_SNAPSHOT.call(this, snapshot);
-    if (getFollower().getMatchIndex() >= snapshot.getIndex()) {
+    deliveries.begin(
+        getFollowerId().toString(),
+        snapshot,
+        new SnapshotReceiver(getFollower()),
+        Timestamp.currentTime());
+    try {
+      SnapshotTransfer transfer =
+          new SnapshotTransfer(CHUNK_PATIENCE, this::isRunning, this::onChunkReply);
+      var stub = (RaftServerProtocolServiceStub) Unexported.read(client(), "asyncStub");
+      transfer.send(
+          newInstallSnapshotRequests(UUID.randomUUID().toString(), snapshot),
+          stub.installSnapshot(transfer));
+      getFollower().setSnapshotIndex(snapshot.getIndex());
       retries.succeeded();
-    } else if (retries.failed(System.nanoTime())) {
-      LOGGER.warn(
-          "{}: no snapshot arrives, see that member's log; the next one goes in {} s",
-          this,
-          SnapshotRetries.REST.toSeconds());
+    } catch (IOException | RuntimeException e) {
+      LOGGER.warn("{}: snapshot {} didn't arrive: {}", this, snapshot.getIndex(), e.toString());
+      if (retries.failed(System.nanoTime())) {
+        LOGGER.warn(
+            "{}: no snapshot arrives, see that member's log; the next one goes in {} s",
+            this,
+            SnapshotRetries.REST.toSeconds());
+      }
+    }
+  }
+
+  /** Thread: network, without a lock. */
+  private void onChunkReply(InstallSnapshotReplyProto reply) {
+    getFollower().updateLastRpcResponseTime();
+    switch (reply.getResult()) {
+      case SUCCESS, ALREADY_INSTALLED -> getFollower().setAttemptedToInstallSnapshot();
+      case NOT_LEADER -> onFollowerTerm(reply.getTerm());
+      default -> {}
     }
   }
 
@@ -249,18 +280,6 @@ final class PromptAppender extends GrpcLogAppender {
   @Override
   public long getCallId() {
     return callIds.get();
-  }
-
-  @Override
-  public Iterable<InstallSnapshotRequestProto> newInstallSnapshotRequests(
-      String requestId, SnapshotInfo snapshot) {
-    deliveries.begin(
-        getFollowerId().toString(),
-        snapshot,
-        new SnapshotReceiver(getFollower()),
-        Timestamp.currentTime());
-    return new SnapshotChunks(
-        super.newInstallSnapshotRequests(requestId, snapshot), snapshot.getFiles());
   }
 
   private record SnapshotReceiver(FollowerInfo follower) implements Deliveries.Receiver {

@@ -99,7 +99,6 @@ final class RatisKeys {
     RaftServerConfigKeys.Snapshot.setCreationGap(p, 1);
     RaftServerConfigKeys.Log.Appender.setInstallSnapshotEnabled(p, true);
     RaftServerConfigKeys.Log.Appender.setSnapshotChunkSizeMax(p, size(MIB));
-    GrpcConfigKeys.Server.setInstallSnapshotRequestElementLimit(p, 2);
   }
 
   private static void transport(RaftProperties p, RaftMemberSettings settings) {
