@@ -68,7 +68,10 @@ class LogBoundIT {
       assertTrue(metrics.get("tidemark_snapshot_checkpoints_total") >= 3);
     }
     assertTrue(largest[0] <= BOUND_BYTES, () -> largest[0] + " bytes of log");
-    cluster.restart(gone);
+    // Its store has gigabytes, which take longer to send and to hash than a start or a call may.
+    cluster.member(gone).start();
+    cluster.member(gone).awaitReadyLine(LIMIT);
+    cluster.awaitServing(gone);
     assertEquals(1, cluster.metrics(gone).get("tidemark_snapshot_installs_total"));
     long revision = cluster.client(gone).get("health").answer().getHeader().getRevision();
     Await.until(
@@ -78,7 +81,9 @@ class LogBoundIT {
             cluster.clients().stream()
                 .allMatch(client -> Replicas.localRevision(client) >= revision));
     List<Integer> hashes =
-        cluster.clients().stream().map(c -> c.hashKv(revision).answer().getHash()).toList();
+        cluster.clients().stream()
+            .map(client -> client.patient(LIMIT).hashKv(revision).answer().getHash())
+            .toList();
     assertEquals(List.of(hashes.get(0), hashes.get(0), hashes.get(0)), hashes);
   }
 }
