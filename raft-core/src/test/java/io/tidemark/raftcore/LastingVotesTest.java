@@ -1,0 +1,86 @@
+package io.tidemark.raftcore;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.tidemark.raftcore.settings.RaftLimits;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Comparator;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+import jdk.jfr.Event;
+import jdk.jfr.Recording;
+import jdk.jfr.consumer.RecordedEvent;
+import jdk.jfr.consumer.RecordingFile;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * Ratis writes term and vote to a new file and renames it. The renaming lasts only once the
+ * directory is synced, which has to be before anybody hears of them. The JVM records its syncs.
+ */
+@Timeout(120)
+final class LastingVotesTest {
+  private static final String SYNC = "jdk.FileForce";
+  private static final String FILE = "raft-meta.tmp";
+  private static final String DIRECTORY = "current";
+  private static final String ANSWER = "answer";
+
+  @TempDir Path directory;
+
+  @Test
+  void aVoteLastsBeforeItIsGiven() throws Exception {
+    assertLastsBefore(
+        other -> other.askForVote(1, 1).thenApply(vote -> vote.getServerReply().getSuccess()));
+  }
+
+  @Test
+  void aTermLastsBeforeItsFirstEntryIsConfirmed() throws Exception {
+    assertLastsBefore(
+        other -> other.append(1, 2, 2).thenApply(reply -> reply.getMatchIndex() == 2));
+  }
+
+  /** A member that has entries of term 1 gets that request in term 2. */
+  private void assertLastsBefore(Function<SpokenLeader, CompletableFuture<Boolean>> request)
+      throws Exception {
+    RaftLimits limits = RaftLimits.defaults(1 << 20);
+    try (TestCluster cluster =
+            new TestCluster(directory, 3, 1 << 20, limits, TestCluster.ELECTION);
+        SpokenLeader old = new SpokenLeader(cluster, 1, 1, 0);
+        SpokenLeader next = new SpokenLeader(cluster, 2, 2, 0);
+        Recording recording = new Recording()) {
+      cluster.start(0);
+      assertEquals(1, old.append(0, 0, 1).get().getMatchIndex());
+      // Who still hears a leader gives no vote.
+      TestCluster.await("the old leader's end", () -> cluster.member(0).status().leaderId() == 0);
+      recording.enable(SYNC).withThreshold(Duration.ZERO);
+      recording.enable(Answer.class);
+      recording.start();
+
+      assertTrue(request.apply(next).whenComplete((granted, e) -> new Answer().commit()).get());
+
+      Path file = directory.resolve("syncs.jfr");
+      recording.dump(file);
+      List<String> steps =
+          RecordingFile.readAllEvents(file).stream()
+              .sorted(Comparator.comparing(RecordedEvent::getEndTime))
+              .map(LastingVotesTest::step)
+              .filter(List.of(FILE, DIRECTORY, ANSWER)::contains)
+              .toList();
+      assertEquals(
+          List.of(FILE, DIRECTORY, ANSWER), steps.subList(steps.lastIndexOf(FILE), steps.size()));
+    }
+  }
+
+  /** The name of what was synced, or {@link #ANSWER}. */
+  private static String step(RecordedEvent event) {
+    return event.getEventType().getName().equals(SYNC)
+        ? String.valueOf(Path.of(String.valueOf(event.getString("path"))).getFileName())
+        : ANSWER;
+  }
+
+  private static final class Answer extends Event {}
+}
