@@ -3,7 +3,6 @@ package io.tidemark.raftcore;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.tidemark.raftcore.settings.RaftLimits;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Comparator;
@@ -46,9 +45,7 @@ final class LastingVotesTest {
   /** A member that has entries of term 1 gets that request in term 2. */
   private void assertLastsBefore(Function<SpokenLeader, CompletableFuture<Boolean>> request)
       throws Exception {
-    RaftLimits limits = RaftLimits.defaults(1 << 20);
-    try (TestCluster cluster =
-            new TestCluster(directory, 3, 1 << 20, limits, TestCluster.ELECTION);
+    try (TestCluster cluster = new TestCluster(directory, 3);
         SpokenLeader old = new SpokenLeader(cluster, 1, 1, 0);
         SpokenLeader next = new SpokenLeader(cluster, 2, 2, 0);
         Recording recording = new Recording()) {
