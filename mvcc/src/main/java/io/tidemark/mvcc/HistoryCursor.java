@@ -25,6 +25,9 @@ public final class HistoryCursor implements AutoCloseable {
   /** Enough of most rows to see whose they are. */
   private static final int HEAD_BYTES = 256;
 
+  /** After passing over so much, a revision comes even if it is empty: a reader may stop there. */
+  static final int PASSED_BYTES_MAX = 32 * 1024;
+
   /**
    * What a replay shows.
    *
@@ -44,6 +47,12 @@ public final class HistoryCursor implements AutoCloseable {
   private final StoreReader reader;
   private final Scan scan;
   private final Wish wish;
+
+  /** The first key of the interest's span. */
+  private final byte[] spanStart;
+
+  /** The first key behind it; null if there is none. */
+  private final byte @Nullable [] spanEnd;
 
   /** The key of the row on which the scan stands. */
   private final byte[] rowKey = new byte[KeyLayout.REV_KEY_BYTES];
@@ -71,6 +80,9 @@ public final class HistoryCursor implements AutoCloseable {
     this.scan = scan;
     this.position = from;
     this.wish = wish;
+    KeyRange span = wish.interest().span();
+    this.spanStart = span.key().toByteArray();
+    this.spanEnd = span.isUnbounded() ? null : span.end().toByteArray();
   }
 
   /** The caller must be a user of {@code snapshot}. */
@@ -84,14 +96,16 @@ public final class HistoryCursor implements AutoCloseable {
     return new HistoryCursor(snapshot, reader, scan, from, wish);
   }
 
-  /** Moves to the next revision, wanted or not; false at the view's newest one. */
+  /**
+   * Moves to the next revision, wanted or not; false at the view's newest one. Most of those that
+   * changed nothing in the interest's span are left out.
+   */
   public boolean next() {
     if (closed) {
       throw new IllegalStateException("the cursor is closed");
     }
-    if (!onRow) {
-      readKey(); // the first one, or still none
-    }
+    readBytes = passRowsOutsideSpan();
+    readKey();
     if (!onRow) {
       batch = null;
       position = Math.max(position, reader.state().revision() + 1);
@@ -108,12 +122,35 @@ public final class HistoryCursor implements AutoCloseable {
   }
 
   /**
-   * Reads the rows of {@code main}, on the first of which the scan stands. Once they take too much,
-   * the others are passed over.
+   * Allocates nothing: a million rows would fill the heap's space for new objects several times,
+   * and each collection stops the member's writes. May end inside a revision.
+   *
+   * @return their bytes
+   */
+  private long passRowsOutsideSpan() {
+    long passed = 0;
+    while (passed < PASSED_BYTES_MAX && scan.valid()) {
+      int rowBytes = scan.value(head);
+      if (RevRow.valueAt(head) > HEAD_BYTES || isHeadInSpan()) {
+        break;
+      }
+      passed += rowBytes;
+      scan.next();
+    }
+    return passed;
+  }
+
+  private boolean isHeadInSpan() {
+    return RevRow.compareKey(head, spanStart) >= 0
+        && (spanEnd == null || RevRow.compareKey(head, spanEnd) < 0);
+  }
+
+  /**
+   * Reads the rows of {@code main} from where the scan stands. Once they take too much, the others
+   * are passed over.
    */
   private void readRows(long main) {
     wanted.clear();
-    readBytes = 0;
     heldBytes = 0;
     while (onRow && KeyLayout.main(rowKey) == main) {
       if (heldBytes <= wish.bytesMax()) {
@@ -148,7 +185,8 @@ public final class HistoryCursor implements AutoCloseable {
   }
 
   /**
-   * What {@link #next()} moved to. Changes that aren't wanted are left out, but their bytes count.
+   * What {@link #next()} moved to. Changes that aren't wanted are left out, but their bytes count,
+   * and so do those of the revisions that were left out before it.
    */
   public RevisionBatch batch() {
     RevisionBatch current = batch;

@@ -7,6 +7,11 @@ import com.google.protobuf.ByteString;
  * with a key that is good for the call only.
  */
 public interface Interest {
+  /** No wanted key lies outside it. Asked once; the narrower, the less is asked afterwards. */
+  default KeyRange span() {
+    return KeyRange.ALL;
+  }
+
   boolean inChange(ByteString key, boolean deletion);
 
   /** Asked about wanted changes only. Each previous pair costs a read. */

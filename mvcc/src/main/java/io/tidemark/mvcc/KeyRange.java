@@ -60,6 +60,22 @@ public record KeyRange(ByteString key, ByteString rangeEnd) {
             ByteString.copyFrom(highest.concat(OPEN_END).toByteArray()));
   }
 
+  /** An interval that has this range and the other in it, and nothing beyond both. */
+  public KeyRange including(KeyRange other) {
+    ByteString lowest = KeyOrder.compare(key, other.key) <= 0 ? key : other.key;
+    if (isUnbounded() || other.isUnbounded()) {
+      return from(lowest);
+    }
+    ByteString end = end();
+    ByteString otherEnd = other.end();
+    return new KeyRange(lowest, KeyOrder.compare(end, otherEnd) >= 0 ? end : otherEnd);
+  }
+
+  /** The first key behind a range that has an end. */
+  ByteString end() {
+    return isSingle() ? key.concat(OPEN_END) : rangeEnd;
+  }
+
   public boolean isSingle() {
     return rangeEnd.isEmpty();
   }

@@ -112,7 +112,8 @@ public final class ReadView implements AutoCloseable {
 
   /**
    * As above, with the wanted changes only; a revision without any comes empty, so that a reader
-   * may stop there. Cheaper than sorting them out afterwards: nothing is built for the others.
+   * may stop there, or is left out if it is outside the interest's span. Cheaper than sorting them
+   * out afterwards: nothing is built for the others.
    *
    * @param bytesMax heap for one revision, copies that are made to send it included; one that takes
    *     more comes without its changes, as {@link RevisionBatch#NOT_HELD}

@@ -2,6 +2,7 @@ package io.tidemark.mvcc;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
+import java.util.Arrays;
 
 /**
  * A row of {@code rev}: one thing that happened.
@@ -24,6 +25,11 @@ record RevRow(
   /** The key that a row is about, without decoding the rest. */
   static ByteString key(byte[] row) {
     return UnsafeByteOperations.unsafeWrap(row, HEADER_BYTES, BigEndian.getInt(row, 37));
+  }
+
+  /** How the key that a row is about compares with another one. Allocates nothing. */
+  static int compareKey(byte[] row, byte[] other) {
+    return Arrays.compareUnsigned(row, HEADER_BYTES, valueAt(row), other, 0, other.length);
   }
 
   /** Where the value of a row begins: up to there it tells whose it is. */

@@ -68,6 +68,22 @@ class KeyRangeTest {
   }
 
   @Test
+  void oneIncludingAnother() {
+    KeyRange middle = new KeyRange(utf8("b"), utf8("d"));
+    assertIncluding(middle, middle, KeyRange.single(utf8("c")));
+    assertIncluding(new KeyRange(utf8("a"), utf8("d")), middle, KeyRange.single(utf8("a")));
+    assertIncluding(new KeyRange(utf8("b"), utf8("d\0")), middle, KeyRange.single(utf8("d")));
+    assertIncluding(new KeyRange(utf8("b"), utf8("z")), middle, new KeyRange(utf8("x"), utf8("z")));
+    assertIncluding(KeyRange.from(utf8("b")), middle, KeyRange.from(utf8("c")));
+    assertIncluding(KeyRange.ALL, middle, KeyRange.ALL);
+  }
+
+  private static void assertIncluding(KeyRange expected, KeyRange one, KeyRange other) {
+    assertEquals(expected, one.including(other));
+    assertEquals(expected, other.including(one));
+  }
+
+  @Test
   void rangesMeetInAKey() {
     KeyRange middle = new KeyRange(utf8("b"), utf8("d"));
     for (KeyRange other :

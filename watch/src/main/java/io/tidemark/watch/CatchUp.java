@@ -33,7 +33,7 @@ final class CatchUp {
   private final List<EventRun> lists = new ArrayList<>();
   private final WatcherIndex<Watcher> index = new WatcherIndex<>();
   private final Map<InterestGroup<Watcher>, EventRun> listOf = new HashMap<>();
-  private int scannedRevisions;
+  private long scannedRevisions;
   private long scannedBytes;
   private long matches;
   private long covered;
@@ -164,13 +164,13 @@ final class CatchUp {
           return;
         }
         while (batch != null && accept(batch)) {
-          counters.diskRevisions.increment();
           covered = batch.revision();
           batch = batches.next();
         }
         if (batch == null) {
           covered = Math.max(covered, snapshot.revision());
         }
+        counters.diskRevisions.add(covered - first + 1);
       }
     }
   }
@@ -209,7 +209,7 @@ final class CatchUp {
       }
     }
     if (fits) {
-      scannedRevisions++;
+      scannedRevisions += batch.revision() - covered;
       scannedBytes += batch.bytes();
     }
     return fits;

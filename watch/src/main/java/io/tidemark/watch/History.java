@@ -25,7 +25,7 @@ interface History {
     long compactRevision();
 
     /**
-     * All revisions from {@code revision} on, which is not below the compact revision, with their
+     * The revisions from {@code revision} on, which is not below the compact revision, with their
      * wanted changes.
      */
     Batches from(long revision, Interest interest);
@@ -36,7 +36,8 @@ interface History {
 
   /**
    * Ascending revisions, each with all that is wanted of it, be it nothing. One of which too much
-   * is wanted comes as {@link RevisionBatch#NOT_HELD}.
+   * is wanted comes as {@link RevisionBatch#NOT_HELD}. Those that changed nothing in the interest's
+   * span may be missing.
    */
   interface Batches extends AutoCloseable {
     /** The next revision, or null after the snapshot's last. */

@@ -2,10 +2,12 @@ package io.tidemark.watch;
 
 import com.google.protobuf.ByteString;
 import io.tidemark.mvcc.Interest;
+import io.tidemark.mvcc.KeyRange;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -98,6 +100,15 @@ final class WatcherIndex<M> implements Interest {
     return matches;
   }
 
+  /** Looks at every interest. */
+  @Override
+  public KeyRange span() {
+    return chains().stream()
+        .map(chain -> chain.range)
+        .reduce(KeyRange::including)
+        .orElse(KeyRange.ALL);
+  }
+
   @Override
   public boolean inChange(ByteString key, boolean deletion) {
     return isWanted(key, group -> group.takes(deletion));
@@ -135,14 +146,20 @@ final class WatcherIndex<M> implements Interest {
   /** Every member of every group. */
   List<M> members() {
     List<M> members = new ArrayList<>();
-    keys.values().forEach(chain -> addMembers(chain, members));
-    List<KeySpan<M>> spans = new ArrayList<>();
-    ranges.all(spans);
-    spans.forEach(span -> addMembers(span.groups, members));
+    chains().forEach(chain -> addMembers(chain, members));
     return members;
   }
 
-  private static <M> void addMembers(@Nullable InterestGroup<M> chain, List<M> members) {
+  /** The first group of each key and of each range. */
+  private List<InterestGroup<M>> chains() {
+    List<InterestGroup<M>> chains = new ArrayList<>(keys.values());
+    List<KeySpan<M>> spans = new ArrayList<>();
+    ranges.all(spans);
+    spans.forEach(span -> chains.add(Objects.requireNonNull(span.groups)));
+    return chains;
+  }
+
+  private static <M> void addMembers(InterestGroup<M> chain, List<M> members) {
     for (InterestGroup<M> group = chain; group != null; group = group.next) {
       for (int i = 0; i < group.size(); i++) {
         members.add(group.member(i));

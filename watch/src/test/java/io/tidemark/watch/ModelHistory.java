@@ -29,6 +29,9 @@ final class ModelHistory implements History {
       new WatchSpec(
           KeyRange.from(ByteString.copyFromUtf8("\0")), 1, 0, false, false, false, true, false);
 
+  /** One revision in so many is shown to a reader in whose span it changed nothing. */
+  private static final int NEVER_LEFT_OUT = 5;
+
   private final List<RevisionBatch> batches = Collections.synchronizedList(new ArrayList<>());
   private final Map<ByteString, KeyValue> current = new TreeMap<>(KeyOrder::compare);
   private volatile long revision = 1;
@@ -171,6 +174,10 @@ final class ModelHistory implements History {
         : new RevisionBatch(batch.revision(), changes, batch.bytes());
   }
 
+  private static boolean touches(RevisionBatch batch, KeyRange span) {
+    return batch.changes().stream().anyMatch(change -> span.contains(change.current().getKey()));
+  }
+
   private Batches read(long first, long last, Interest interest) {
     int from = (int) Math.max(0, first - 2);
     List<RevisionBatch> stretch;
@@ -178,7 +185,11 @@ final class ModelHistory implements History {
     synchronized (batches) {
       stretch = List.copyOf(batches.subList(from, Math.max(from, (int) last - 1)));
     }
-    Iterator<RevisionBatch> rest = stretch.iterator();
+    KeyRange span = interest.span();
+    Iterator<RevisionBatch> rest =
+        stretch.stream()
+            .filter(batch -> batch.revision() % NEVER_LEFT_OUT == 0 || touches(batch, span))
+            .iterator();
     return new Batches() {
       @Override
       public @Nullable RevisionBatch next() {
