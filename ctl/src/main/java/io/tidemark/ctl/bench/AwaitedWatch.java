@@ -27,6 +27,7 @@ abstract class AwaitedWatch extends ClientCall.Listener<byte[]> {
   private int seen;
   private long lastNanos;
   private Runnable complete = () -> {};
+  private volatile boolean leaving;
 
   /**
    * A watch that isn't open.
@@ -42,8 +43,18 @@ abstract class AwaitedWatch extends ClientCall.Listener<byte[]> {
   /** Looks at an answer. Event loop. */
   abstract void answer(byte[] message) throws IOException;
 
-  final void open(Connections connections, WatchCreateRequest request) throws InterruptedException {
-    openUnread(connections, 0, request).request(Integer.MAX_VALUE);
+  /** Opens the watch and reads all that comes; returns its call. */
+  final ClientCall<?, ?> open(Connections connections, WatchCreateRequest request)
+      throws InterruptedException {
+    ClientCall<?, ?> call = openUnread(connections, 0, request);
+    call.request(Integer.MAX_VALUE);
+    return call;
+  }
+
+  /** Ends its call, which is no failure. */
+  final void leave(ClientCall<?, ?> call) {
+    leaving = true;
+    call.cancel("the load is done with this watch", null);
   }
 
   /**
@@ -129,6 +140,8 @@ abstract class AwaitedWatch extends ClientCall.Listener<byte[]> {
 
   @Override
   public final void onClose(Status status, Metadata trailers) {
-    tally.failed("watch stream ended: " + CallerLoops.textOf(status));
+    if (!leaving) {
+      tally.failed("watch stream ended: " + CallerLoops.textOf(status));
+    }
   }
 }

@@ -379,8 +379,8 @@ public sealed interface Load {
   }
 
   /**
-   * A watcher that begins many revisions ago, beside puts. An operation is a revision that it
-   * passed; the latencies are those of the puts.
+   * A watcher that begins many revisions ago, again and again, beside puts. An operation is a
+   * revision that it passed; the latencies are those of the puts.
    *
    * @param revisions how far behind it begins, each a put of its own
    * @param matchingOneIn it watches one in so many of them; 1 for all

@@ -1,6 +1,7 @@
 package io.tidemark.ctl.bench;
 
 import io.grpc.ClientCall;
+import io.tidemark.api.etcdserverpb.WatchCreateRequest;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -9,10 +10,11 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.atomic.AtomicInteger;
 
-/** Carries out the loads of watches beside which puts are measured. One thread. */
+/** Carries out the loads of watches beside which puts are measured. Blocks. */
 final class WatchLoads {
   static final String WATCHERS = "watchers";
   static final String EVENTS = "events";
+  static final String REVISIONS_LEFT = "revisions_left";
 
   static final String WHILE_STALLED = "put_latency_ms_while_stalled";
 
@@ -21,10 +23,20 @@ final class WatchLoads {
 
   private static final Duration REPLAY_MAX = Duration.ofMinutes(10);
 
+  /** For one watcher. etcd reads all that is left for each thousand events that it sends. */
+  private static final Duration BEHIND_MAX = Duration.ofSeconds(30);
+
   private final Conditions given;
+  private final Duration behindMax;
 
   WatchLoads(Conditions given) {
+    this(given, BEHIND_MAX);
+  }
+
+  /** For tests, which don't wait that long for a watcher that is behind. */
+  WatchLoads(Conditions given, Duration behindMax) {
     this.given = given;
+    this.behindMax = behindMax;
   }
 
   /** An operation is a put with the watchers there; before, the same puts are measured without. */
@@ -51,22 +63,13 @@ final class WatchLoads {
       Measurement during = puts.during(Duration.ZERO, REPLAY_MAX);
       Callable<IdleWatches> move =
           () -> {
-            try {
-              moving.leave();
-              from.close();
-              return IdleWatches.open(to, watched, load.streams(), puts.tally());
-            } finally {
-              during.abort();
-            }
+            moving.leave();
+            from.close();
+            return IdleWatches.open(to, watched, load.streams(), puts.tally());
           };
-      FutureTask<IdleWatches> moved = new FutureTask<>(move);
-      new Thread(moved, "tidemark-bench-move").start();
-      during.run();
-      moved.get().leave();
+      beside(during, "moving the watchers", move).leave();
       LoadReport report = puts.finish(load.name(), during);
       return report.withOperations(load.watchers());
-    } catch (ExecutionException e) {
-      throw new LoadFailure("moving the watchers: " + e.getMessage(), e);
     }
   }
 
@@ -116,25 +119,66 @@ final class WatchLoads {
   }
 
   /**
-   * An operation is a revision that the watcher passed, measured from the opening of its watch to
-   * the event that ends the history. The latency is that of puts meanwhile; before, the same puts
-   * are measured without.
+   * An operation is a revision that a watcher passed. One watcher after the other reads the
+   * history, until the measured time is over: a single one may be done before there are puts enough
+   * for a p99. The latency is that of puts meanwhile; before, the same puts are measured without.
    */
   LoadReport behind(Load.WatchBehind load) throws InterruptedException {
     try (Connections connections = new Connections(given.target())) {
       WrittenHistory history = new WrittenHistory(connections, given.keys(), load);
-      long first = history.firstRevision();
+      WatchCreateRequest request =
+          AwaitedWatch.all(history.watched()).setStartRevision(history.firstRevision()).build();
       PutsBeside puts = PutsBeside.begun(connections, given.among(history.others()), load.rate());
-      Measurement replay = puts.during(Duration.ZERO, REPLAY_MAX);
-      HistoryWatch watch = new HistoryWatch(puts.tally());
-      watch.whenComplete(replay::abort);
-      watch.open(connections, AwaitedWatch.all(history.watched()).setStartRevision(first).build());
-      replay.run();
-      if (!watch.hasBegun()) {
-        throw new LoadFailure("the watch never came to the end: " + puts.tally().errors());
-      }
-      LoadReport report = puts.finish(load.name(), replay);
-      return report.withOperations(load.revisions()).withNote(EVENTS, watch.events());
+      Measurement during = puts.during(Duration.ZERO, REPLAY_MAX);
+      List<HistoryWatch> watches =
+          beside(during, "reading the history", () -> replay(connections, request, puts.tally()));
+      long events = watches.stream().mapToLong(HistoryWatch::events).sum();
+      long left = watches.stream().mapToLong(watch -> revisionsLeft(watch, load)).sum();
+      LoadReport report =
+          puts.finish(load.name(), during)
+              .withOperations((long) watches.size() * load.revisions() - left)
+              .withNote(EVENTS, events);
+      return left == 0 ? report : report.withNote(REVISIONS_LEFT, left);
+    }
+  }
+
+  /** Returns the watches, all closed; the last one may not have come to the end. */
+  private List<HistoryWatch> replay(
+      Connections connections, WatchCreateRequest request, Tally tally)
+      throws InterruptedException {
+    long endNanos = System.nanoTime() + given.phases().measured().toNanos();
+    List<HistoryWatch> watches = new ArrayList<>();
+    boolean complete;
+    do {
+      HistoryWatch watch = new HistoryWatch(tally);
+      watches.add(watch);
+      ClientCall<?, ?> call = watch.open(connections, request);
+      complete = watch.awaitFirst(behindMax.toNanos());
+      watch.leave(call);
+    } while (complete && System.nanoTime() - endNanos < 0);
+    return watches;
+  }
+
+  private static long revisionsLeft(HistoryWatch watch, Load.WatchBehind load) {
+    return watch.hasBegun() ? 0 : load.revisions() - watch.events() * load.matchingOneIn();
+  }
+
+  /** Measures for as long as the work takes on another thread, and returns what that gave. */
+  private static <T> T beside(Measurement measurement, String what, Callable<T> work)
+      throws InterruptedException {
+    FutureTask<T> task =
+        new FutureTask<>(work) {
+          @Override
+          protected void done() {
+            measurement.abort();
+          }
+        };
+    new Thread(task, "tidemark-bench-beside").start();
+    measurement.run();
+    try {
+      return task.get();
+    } catch (ExecutionException e) {
+      throw new LoadFailure(what + ": " + e.getMessage(), e);
     }
   }
 }

@@ -97,6 +97,7 @@ record Row(
 
   /** Watches, leases, backups and what befalls a cluster, most of them beside puts. */
   private static List<Row> besides(Through through, int rate) {
+    Row behind = plain("watch-behind", through, new Load.WatchBehind(REVISIONS_BEHIND, 1, rate));
     Row behindRare =
         plain("watch-behind-rare", through, new Load.WatchBehind(REVISIONS_BEHIND, RARE, rate));
     return List.of(
@@ -113,7 +114,9 @@ record Row(
         moving("watch-move-100k", through, CROWD, rate)
             .warmedBy(moving("watch-move-10k", through, IDLE_WATCHERS, rate)),
         plain("watch-stall", through, new Load.WatchStall(FANOUT_STREAMS, rate)),
-        plain("watch-behind", through, new Load.WatchBehind(REVISIONS_BEHIND, 1, rate)),
+        behind,
+        plain("watch-behind-1m", through, new Load.WatchBehind(FAR_BEHIND, 1, rate))
+            .warmedBy(behind),
         behindRare,
         plain("watch-behind-rare-1m", through, new Load.WatchBehind(FAR_BEHIND, RARE, rate))
             .warmedBy(behindRare),

@@ -36,6 +36,7 @@ import org.junit.jupiter.api.Test;
 
 final class WatchLoadsTest {
   private static final KeySpace KEYS = new KeySpace("p/", 10, 16, 1);
+  private static final Phases PHASES = Phases.of(Duration.ZERO, Duration.ofMillis(400));
 
   private final History history = new History();
   private Server server = NettyServerBuilder.forPort(0).build();
@@ -52,8 +53,7 @@ final class WatchLoadsTest {
 
   private LoadReport run(Load load) throws InterruptedException {
     Target target = LoopbackServer.target(server);
-    Phases phases = Phases.of(Duration.ZERO, Duration.ofMillis(400));
-    return new LoadRun(target, KEYS, phases, Window.ignored()).run(load);
+    return new LoadRun(target, KEYS, PHASES, Window.ignored()).run(load);
   }
 
   @Test
@@ -104,19 +104,33 @@ final class WatchLoadsTest {
   void aWatcherBehindGetsEveryEventOfItsHistory() throws InterruptedException {
     LoadReport report = run(new Load.WatchBehind(300, 1, 100));
     assertEquals(Map.of(), report.errors());
-    assertEquals(300, report.operations());
-    assertEquals(300L, report.notes().get(WatchLoads.EVENTS));
-    assertEquals(1, history.created().size());
-    assertEquals(1, history.created().get(0).getStartRevision());
+    long watchers = history.created().size();
+    assertEquals(300 * watchers, report.operations());
+    assertEquals(300 * watchers, report.notes().get(WatchLoads.EVENTS));
+    history.created().forEach(watch -> assertEquals(1, watch.getStartRevision()));
   }
 
   @Test
   void whatDoesNotMatchIsPassedOver() throws InterruptedException {
     LoadReport report = run(new Load.WatchBehind(300, 100, 100));
     assertEquals(Map.of(), report.errors());
-    assertEquals(300, report.operations());
+    long watchers = history.created().size();
+    assertEquals(300 * watchers, report.operations());
     // Revisions 100, 200 and the last.
-    assertEquals(3L, report.notes().get(WatchLoads.EVENTS));
+    assertEquals(3 * watchers, report.notes().get(WatchLoads.EVENTS));
+  }
+
+  @Test
+  void whoTakesTooLongIsMeasuredByHowFarItCame() throws InterruptedException {
+    history.endReplaysAfter(7);
+    Conditions given =
+        new Conditions(LoopbackServer.target(server), KEYS, PHASES, Window.ignored());
+    LoadReport report =
+        new WatchLoads(given, Duration.ofSeconds(1)).behind(new Load.WatchBehind(300, 10, 100));
+    assertEquals(Map.of(), report.errors());
+    assertEquals(1, history.created().size());
+    assertEquals(70, report.operations());
+    assertEquals(230L, report.notes().get(WatchLoads.REVISIONS_LEFT));
   }
 
   @Test
@@ -161,6 +175,13 @@ final class WatchLoadsTest {
 
     @GuardedBy("this")
     private long compacted;
+
+    @GuardedBy("this")
+    private long replayedMax = Long.MAX_VALUE;
+
+    synchronized void endReplaysAfter(int events) {
+      replayedMax = events;
+    }
 
     synchronized void compact(long revision) {
       compacted = revision;
@@ -238,6 +259,7 @@ final class WatchLoadsTest {
       }
       return puts.subList((int) watch.getStartRevision() - 1, puts.size()).stream()
           .filter(put -> isWithin(put.getKey(), watch))
+          .limit(replayedMax)
           .toList();
     }
 

@@ -102,6 +102,6 @@ final class RowResultTest {
             .filter(row -> !row.toWarmUp().load().equals(row.load()))
             .map(Row::name)
             .toList();
-    assertEquals(List.of("watch-move-100k", "watch-behind-rare-1m"), smaller);
+    assertEquals(List.of("watch-move-100k", "watch-behind-1m", "watch-behind-rare-1m"), smaller);
   }
 }
