@@ -241,7 +241,9 @@ public final class BenchCommand implements Runnable {
 
   @Command(
       name = "watch-behind",
-      description = "a watcher that begins many revisions ago, and what puts feel of it")
+      description =
+          "watchers that begin many revisions ago, in turn and for 30 s each at most,"
+              + " and what puts feel of it")
   static final class WatchBehind extends BesidePuts {
     @Option(
         names = "--revisions",

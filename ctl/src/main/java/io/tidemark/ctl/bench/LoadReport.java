@@ -32,6 +32,9 @@ public record LoadReport(
   /** A note: p99 of puts beside something else, as a multiple of p99 before it. */
   public static final String P99_RATIO = "put_p99_ratio";
 
+  /** A note: what a watcher still had before it when its time was up. Absent if nothing. */
+  public static final String REVISIONS_LEFT = "revisions_left";
+
   public LoadReport {
     errors = Collections.unmodifiableMap(new TreeMap<>(errors));
     notes = Collections.unmodifiableMap(new TreeMap<>(notes));

@@ -14,7 +14,6 @@ import java.util.concurrent.atomic.AtomicInteger;
 final class WatchLoads {
   static final String WATCHERS = "watchers";
   static final String EVENTS = "events";
-  static final String REVISIONS_LEFT = "revisions_left";
 
   static final String WHILE_STALLED = "put_latency_ms_while_stalled";
 
@@ -129,16 +128,19 @@ final class WatchLoads {
       WatchCreateRequest request =
           AwaitedWatch.all(history.watched()).setStartRevision(history.firstRevision()).build();
       PutsBeside puts = PutsBeside.begun(connections, given.among(history.others()), load.rate());
-      Measurement during = puts.during(Duration.ZERO, REPLAY_MAX);
+      Measurement during = puts.during(Duration.ZERO, given.phases().measured().plus(REPLAY_MAX));
       List<HistoryWatch> watches =
           beside(during, "reading the history", () -> replay(connections, request, puts.tally()));
       long events = watches.stream().mapToLong(HistoryWatch::events).sum();
+      if (events == 0) {
+        throw new LoadFailure("the watch showed nothing: " + puts.tally().errors());
+      }
       long left = watches.stream().mapToLong(watch -> revisionsLeft(watch, load)).sum();
       LoadReport report =
           puts.finish(load.name(), during)
               .withOperations((long) watches.size() * load.revisions() - left)
               .withNote(EVENTS, events);
-      return left == 0 ? report : report.withNote(REVISIONS_LEFT, left);
+      return left == 0 ? report : report.withNote(LoadReport.REVISIONS_LEFT, left);
     }
   }
 

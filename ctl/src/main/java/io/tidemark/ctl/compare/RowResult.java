@@ -151,6 +151,13 @@ record RowResult(Row row, List<Outcome> etcd, List<Outcome> tidemark) {
     return runs.isEmpty() ? "-" : Spread.of(putsSlowed(runs)).toText();
   }
 
+  /** Runs whose rate is that of a part of the work. */
+  private static long cutShort(List<Outcome> runs) {
+    return runs.stream()
+        .filter(run -> run.report().notes().containsKey(LoadReport.REVISIONS_LEFT))
+        .count();
+  }
+
   private String remarks() {
     StringBuilder remarks = new StringBuilder();
     if (!putsSlowed(etcd).isEmpty() || !putsSlowed(tidemark).isEmpty()) {
@@ -159,6 +166,9 @@ record RowResult(Row row, List<Outcome> etcd, List<Outcome> tidemark) {
           .append(slowed(etcd))
           .append(" / ")
           .append(slowed(tidemark));
+    }
+    if (cutShort(etcd) + cutShort(tidemark) > 0) {
+      remarks.append("  cut short ").append(cutShort(etcd)).append('/').append(cutShort(tidemark));
     }
     if (errors(etcd) + errors(tidemark) > 0) {
       remarks.append("  errors ").append(errors(etcd)).append('/').append(errors(tidemark));

@@ -126,11 +126,11 @@ final class WatchLoadsTest {
     Conditions given =
         new Conditions(LoopbackServer.target(server), KEYS, PHASES, Window.ignored());
     LoadReport report =
-        new WatchLoads(given, Duration.ofSeconds(1)).behind(new Load.WatchBehind(300, 10, 100));
+        new WatchLoads(given, Duration.ofSeconds(3)).behind(new Load.WatchBehind(300, 10, 100));
     assertEquals(Map.of(), report.errors());
     assertEquals(1, history.created().size());
     assertEquals(70, report.operations());
-    assertEquals(230L, report.notes().get(WatchLoads.REVISIONS_LEFT));
+    assertEquals(230L, report.notes().get(LoadReport.REVISIONS_LEFT));
   }
 
   @Test

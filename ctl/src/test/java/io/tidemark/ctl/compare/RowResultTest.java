@@ -13,6 +13,11 @@ import org.junit.jupiter.api.Test;
 
 final class RowResultTest {
   private static Outcome outcome(long operations, double p99, double cpuSeconds) {
+    return outcome(operations, p99, cpuSeconds, Map.of());
+  }
+
+  private static Outcome outcome(
+      long operations, double p99, double cpuSeconds, Map<String, Object> notes) {
     LoadReport report =
         new LoadReport(
             "put",
@@ -20,7 +25,7 @@ final class RowResultTest {
             operations,
             new Latency(1, 1, 2, p99, p99, p99),
             Map.of(),
-            Map.of(),
+            notes,
             0.5,
             List.of());
     return new Outcome(report, cpuSeconds, 3L << 20, 0, 1, false);
@@ -55,6 +60,13 @@ final class RowResultTest {
         "put-1 via spread                             - / 875  -                        -"
             + " / 1.00  -                         - / 5.00  -                     - / 417       - / 3   - / 0.5",
         new RowResult(result.row(), List.of(), result.tidemark()).toText());
+  }
+
+  @Test
+  void runsThatDidNotComeToTheEndAreNamed() {
+    Outcome part = outcome(1000, 8, 0.2, Map.of(LoadReport.REVISIONS_LEFT, 5L));
+    String line = new RowResult(result.row(), List.of(part, part), result.tidemark()).toMarkdown();
+    assertEquals("| cut short 2/0 |", line.substring(line.lastIndexOf("| ")));
   }
 
   @Test
