@@ -15,13 +15,19 @@ import io.tidemark.api.etcdserverpb.AuthUserChangePasswordRequest;
 import io.tidemark.api.etcdserverpb.CompactionRequest;
 import io.tidemark.api.etcdserverpb.DeleteRangeRequest;
 import io.tidemark.api.etcdserverpb.KVGrpc;
+import io.tidemark.api.etcdserverpb.LeaseGrantRequest;
+import io.tidemark.api.etcdserverpb.LeaseGrpc;
+import io.tidemark.api.etcdserverpb.LeaseRevokeRequest;
 import io.tidemark.api.etcdserverpb.PutRequest;
+import io.tidemark.api.etcdserverpb.TxnRequest;
 import io.tidemark.api.etcdserverpb.WatchCancelRequest;
 import io.tidemark.api.etcdserverpb.WatchCreateRequest;
 import io.tidemark.api.etcdserverpb.WatchGrpc;
 import io.tidemark.api.etcdserverpb.WatchProgressRequest;
 import io.tidemark.api.etcdserverpb.WatchRequest;
 import io.tidemark.api.etcdserverpb.WatchResponse;
+import io.tidemark.api.mvccpb.Event;
+import io.tidemark.api.mvccpb.KeyValue;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -30,12 +36,15 @@ import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 @Timeout(60)
 final class WatchOverSocketsTest {
@@ -132,6 +141,53 @@ final class WatchOverSocketsTest {
     while (lone.member.raft().watch().gauges().streams() != count) {
       Thread.onSpinWait();
     }
+  }
+
+  /** Revoked, or left to expire. */
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void theEndOfALeaseIsOneRevisionOfSortedDeletions(boolean revoked) throws Exception {
+    LeaseGrpc.LeaseBlockingStub leases = LeaseGrpc.newBlockingStub(lone.channel);
+    long lease =
+        leases.leaseGrant(LeaseGrantRequest.newBuilder().setTTL(revoked ? 600 : 3).build()).getID();
+    TxnRequest.Builder attach = TxnRequest.newBuilder();
+    for (String name : List.of("c", "a", "b")) {
+      ByteString key = ByteString.copyFromUtf8("leased/" + name);
+      attach.addSuccessBuilder().getRequestPutBuilder().setKey(key).setValue(key).setLease(lease);
+    }
+    long attached = kv.txn(attach.build()).getHeader().getRevision();
+    Client client = Client.open(lone);
+    client.create(
+        WatchCreateRequest.newBuilder()
+            .setKey(ByteString.copyFromUtf8("leased/"))
+            .setRangeEnd(ByteString.copyFromUtf8("leased0"))
+            .setStartRevision(attached + 1)
+            .setPrevKv(true));
+    assertTrue(client.next().getCreated());
+    if (revoked) {
+      var unused = leases.leaseRevoke(LeaseRevokeRequest.newBuilder().setID(lease).build());
+    }
+    assertEquals(
+        Stream.of("a", "b", "c").map(name -> deletion("leased/" + name, attached, lease)).toList(),
+        client.next().getEventsList());
+    client.cancel();
+  }
+
+  /** Of a key that is its own value, in the revision after it was made. */
+  private static Event deletion(String name, long made, long lease) {
+    ByteString key = ByteString.copyFromUtf8(name);
+    return Event.newBuilder()
+        .setType(Event.EventType.DELETE)
+        .setKv(KeyValue.newBuilder().setKey(key).setModRevision(made + 1))
+        .setPrevKv(
+            KeyValue.newBuilder()
+                .setKey(key)
+                .setValue(key)
+                .setCreateRevision(made)
+                .setModRevision(made)
+                .setVersion(1)
+                .setLease(lease))
+        .build();
   }
 
   @Test

@@ -406,6 +406,28 @@ final class LaggingTest {
     assertEquals(List.of("canceled 1 @13"), stream.readAll());
   }
 
+  /** Of the revisions before it, some are left out by the history and some come empty. */
+  @ParameterizedTest
+  @ValueSource(ints = {1, 3, 4, 12})
+  void aRevisionTooLargeBehindNobodysEndsItsWatcherAfterAllBeforeIt(int nobodys) {
+    WatchRig rig = withRing(300);
+    rig.put("a", "1");
+    rig.puts("z", nobodys);
+    rig.put("a", "x".repeat(400));
+    rig.put("b", "1");
+    rig.model.valueBytesMax = 150;
+    StreamProbe stream = rig.open();
+    stream.create(WatchRig.watch(A, 2));
+    stream.create(WatchRig.watch(B, 2));
+    rig.run();
+    assertEquals(
+        List.of("failed 0 @" + (nobodys + 4) + " etcdserver: response is too large"),
+        stream.readAll().stream().filter(message -> message.startsWith("failed")).toList());
+    rig.checkComplete();
+    assertEquals(1, stream.seen(0).events.size());
+    assertEquals(1, stream.seen(1).events.size());
+  }
+
   /** Each range has all thirty keys; a turn may take 1,024 matches. */
   @ParameterizedTest
   @ValueSource(ints = {34, 35, 200})
