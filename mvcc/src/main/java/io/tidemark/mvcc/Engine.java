@@ -18,6 +18,7 @@ import org.rocksdb.CompactRangeOptions;
 import org.rocksdb.FlushOptions;
 import org.rocksdb.MutableDBOptions;
 import org.rocksdb.ReadOptions;
+import org.rocksdb.ReadTier;
 import org.rocksdb.RocksDB;
 import org.rocksdb.RocksDBException;
 import org.rocksdb.Slice;
@@ -313,12 +314,24 @@ final class Engine {
     flush(urgentFlushOptions);
   }
 
+  /**
+   * RocksDB may return when only an earlier flush has ended: it waits for each family with the
+   * number of another one's memtable. So the files are asked.
+   */
   private void flush(FlushOptions how) {
-    try {
-      db.flush(how, handleList);
+    long written = stateIndex(readOptions);
+    try (ReadOptions files = new ReadOptions().setReadTier(ReadTier.PERSISTED_TIER)) {
+      do {
+        db.flush(how, handleList);
+      } while (stateIndex(files) < written);
     } catch (RocksDBException e) {
       throw failed("flush", e);
     }
+  }
+
+  private long stateIndex(ReadOptions at) {
+    byte[] row = get(Family.META, StoreState.key(), at);
+    return row == null ? Long.MIN_VALUE : StoreState.decode(row).index();
   }
 
   /** Bytes that blocks in the cache and memtables take. */
