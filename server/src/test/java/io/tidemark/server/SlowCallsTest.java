@@ -157,28 +157,6 @@ class SlowCallsTest {
     }
   }
 
-  /** An overload isn't made worse by telling of it. */
-  @Test
-  void aFloodOfThemIsCountedAndNotTold(@TempDir Path data) throws Exception {
-    try (LoneMember lone = LoneMember.start(data, "--warning-unary-request-duration=1ns")) {
-      KVGrpc.KVBlockingStub kv = KVGrpc.newBlockingStub(lone.channel);
-      RangeRequest get = RangeRequest.newBuilder().setKey(bytes("k")).setSerializable(true).build();
-      long began = System.nanoTime();
-      int calls = 0;
-      Line told = null;
-      while (told == null) {
-        kv.range(get);
-        calls++;
-        for (Line line = lines.all.poll(); line != null; line = lines.all.poll()) {
-          told = line.pairs.containsKey("slow ones not logged before") ? line : told;
-        }
-        assertTrue(System.nanoTime() - began < TimeUnit.SECONDS.toNanos(30));
-      }
-      int omitted = Integer.parseInt(told.told("slow ones not logged before"));
-      assertTrue(omitted > 0 && omitted <= calls - 10, omitted + " of " + calls);
-    }
-  }
-
   /** How fast this machine is just now is no question here, so the limits are far away. */
   @Test
   void quickOnesAreNotTold(@TempDir Path data) throws Exception {

@@ -2,7 +2,6 @@ package io.tidemark.raftcore.apply;
 
 import com.google.protobuf.ByteString;
 import io.tidemark.clusterconfig.GoDuration;
-import io.tidemark.raftcore.metrics.LinePace;
 import io.tidemark.raftcore.metrics.WriteMetrics;
 import io.tidemark.statemachine.EntrySummary;
 import java.time.Duration;
@@ -10,16 +9,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Measures how long entries take to be applied, and logs the slow ones in etcd's words, not more
- * than some each second. The clock is read around applying, never by it. Thread: apply, but for
- * {@link #logFromNowOn}.
+ * Measures how long entries take to be applied, and logs the slow ones with etcd's message. The
+ * clock is read around applying, never by it. Thread: apply, but for {@link #logFromNowOn}.
  */
 public final class ApplyTimes {
   private static final Logger LOG = LoggerFactory.getLogger(ApplyTimes.class);
 
   private final WriteMetrics metrics;
   private final Duration slow;
-  private final LinePace pace = new LinePace(System.nanoTime());
+
   private volatile boolean told;
 
   /**
@@ -43,8 +41,8 @@ public final class ApplyTimes {
       return;
     }
     metrics.applyWasSlow();
-    if (told && pace.admits(endedNanos)) {
-      pace.withOmitted(LOG.atWarn())
+    if (told) {
+      LOG.atWarn()
           .addKeyValue("took", GoDuration.millis(nanos))
           .addKeyValue("expected-duration", GoDuration.millis(slow.toNanos()))
           .addKeyValue("index", index)

@@ -28,7 +28,7 @@ class ApplyTimesTest {
   private final ListAppender<ILoggingEvent> told = new ListAppender<>();
   private final WriteMetrics metrics = new WriteMetrics(new MetricRegistry());
   private final ApplyTimes times = new ApplyTimes(metrics, Duration.ofMillis(100));
-  private long now = System.nanoTime();
+  private final long now = System.nanoTime();
 
   @BeforeEach
   void listen() {
@@ -62,18 +62,14 @@ class ApplyTimesTest {
     assertEquals(3, metrics.slowApplies());
   }
 
-  /** Ten lines each second; the first one afterwards says how many there would have been. */
   @Test
-  void aFloodIsCountedAndNotTold() {
+  void slowAppliesAreLoggedAndCounted() {
     times.logFromNowOn();
     applied(5, TimeUnit.MILLISECONDS.toNanos(100));
     assertEquals(List.of(), told.list, "as long as is wanted");
-    applied(1000, SLOW);
-    assertEquals(10, told.list.size());
-    now += TimeUnit.SECONDS.toNanos(2);
-    applied(15, SLOW);
-    assertEquals(20, told.list.size());
-    assertEquals(1015, metrics.slowApplies());
+    applied(3, SLOW);
+    assertEquals(3, told.list.size());
+    assertEquals(3, metrics.slowApplies());
     for (ILoggingEvent line : told.list) {
       assertEquals(Level.WARN, line.getLevel());
       assertEquals("apply request took too long", line.getFormattedMessage());
@@ -81,14 +77,5 @@ class ApplyTimesTest {
     List<Object> plain =
         List.of("took=200.000ms", "expected-duration=100.000ms", "index=7", "request=no command");
     assertEquals(plain, pairs(0));
-    assertEquals(
-        List.of(
-            "slow ones not logged before=990",
-            "took=200.000ms",
-            "expected-duration=100.000ms",
-            "index=7",
-            "request=no command"),
-        pairs(10));
-    assertEquals(plain, pairs(11));
   }
 }

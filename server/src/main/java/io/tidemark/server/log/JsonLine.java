@@ -1,12 +1,15 @@
 package io.tidemark.server.log;
 
 import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.classic.spi.IThrowableProxy;
 import ch.qos.logback.classic.spi.ThrowableProxyUtil;
 import ch.qos.logback.core.encoder.EncoderBase;
 import java.nio.charset.StandardCharsets;
 import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
+import java.util.Collection;
 import java.util.Locale;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.event.KeyValuePair;
 
 /** One record as one line of JSON, with the field names of etcd's log: level, ts, caller, msg. */
@@ -35,11 +38,16 @@ final class JsonLine extends EncoderBase<ILoggingEvent> {
     field(line, "msg", event.getFormattedMessage());
     if (event.getKeyValuePairs() != null) {
       for (KeyValuePair pair : event.getKeyValuePairs()) {
-        field(line, pair.key, String.valueOf(pair.value));
+        field(line, pair.key, pair.value);
       }
     }
     if (event.getThrowableProxy() != null) {
-      field(line, "error", ThrowableProxyUtil.asString(event.getThrowableProxy()));
+      IThrowableProxy thrown = event.getThrowableProxy();
+      if (event.getKeyValuePairs() == null
+          || event.getKeyValuePairs().stream().noneMatch(pair -> pair.key.equals("error"))) {
+        field(line, "error", thrown.getClassName() + ": " + thrown.getMessage());
+      }
+      field(line, "stacktrace", ThrowableProxyUtil.asString(thrown));
     }
     line.append("}\n");
     return line.toString().getBytes(StandardCharsets.UTF_8);
@@ -52,13 +60,30 @@ final class JsonLine extends EncoderBase<ILoggingEvent> {
     return logger.substring(parent + 1).replace('.', '/');
   }
 
-  private static void field(StringBuilder line, String name, String value) {
+  private static void field(StringBuilder line, String name, @Nullable Object value) {
     if (line.length() > 1) {
       line.append(',');
     }
     quoted(line, name);
     line.append(':');
-    quoted(line, value);
+    value(line, value);
+  }
+
+  /** Integers, booleans and collections keep their JSON types, as in etcd's log. */
+  private static void value(StringBuilder line, @Nullable Object value) {
+    if (value instanceof Long || value instanceof Integer || value instanceof Boolean) {
+      line.append(value);
+    } else if (value instanceof Collection<?> items) {
+      line.append('[');
+      String separator = "";
+      for (Object item : items) {
+        value(line.append(separator), item);
+        separator = ",";
+      }
+      line.append(']');
+    } else {
+      quoted(line, String.valueOf(value));
+    }
   }
 
   private static void quoted(StringBuilder line, String text) {

@@ -1,10 +1,10 @@
 package io.tidemark.server.log;
 
 import ch.qos.logback.classic.Level;
-import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.LoggerContext;
 import ch.qos.logback.classic.encoder.PatternLayoutEncoder;
 import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.Appender;
 import ch.qos.logback.core.ConsoleAppender;
 import ch.qos.logback.core.FileAppender;
 import ch.qos.logback.core.OutputStreamAppender;
@@ -18,22 +18,26 @@ import io.tidemark.clusterconfig.Logging;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Clock;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Map;
 import java.util.logging.Handler;
 import java.util.logging.LogManager;
 import java.util.logging.LogRecord;
+import java.util.logging.SimpleFormatter;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.LoggerFactory;
 
 /** Sets up the log of this process. */
 public final class ProcessLog {
   /**
-   * Libraries report what clients and networks do as trouble of theirs; it is none of ours. Below
-   * INFO they also write down what goes over connections, with passwords and tokens.
+   * gRPC warns of what clients and networks do, which the transport logs with more context. Below
+   * INFO, libraries log the frames on connections, which contain passwords and tokens.
    */
   private static final Map<String, Level> LIBRARIES =
       Map.of(
-          "org.apache.ratis", Level.ERROR,
+          "org.apache.ratis", Level.WARN,
+          "org.apache.ratis.thirdparty.io.grpc", Level.ERROR,
           "io.grpc", Level.ERROR,
           "io.netty", Level.WARN);
 
@@ -48,10 +52,20 @@ public final class ProcessLog {
     LoggerContext context = (LoggerContext) LoggerFactory.getILoggerFactory();
     context.reset();
     levels(context, logging.level());
-    Logger root = context.getLogger(org.slf4j.Logger.ROOT_LOGGER_NAME);
+    List<Appender<ILoggingEvent>> outputs = new ArrayList<>();
     for (String output : logging.outputs()) {
-      root.addAppender(opened(output, logging, context));
+      outputs.add(opened(output, logging, context));
     }
+    RateLimitingAppender limiter =
+        new RateLimitingAppender(
+            outputs,
+            System::nanoTime,
+            (task, delay, unit) -> {
+              var unused = context.getScheduledExecutorService().schedule(task, delay, unit);
+            });
+    limiter.setContext(context);
+    limiter.start();
+    context.getLogger(org.slf4j.Logger.ROOT_LOGGER_NAME).addAppender(limiter);
     forwardJavaLogging();
   }
 
@@ -152,10 +166,11 @@ public final class ProcessLog {
     @Override
     public void publish(LogRecord entry) {
       org.slf4j.Logger log = LoggerFactory.getLogger(String.valueOf(entry.getLoggerName()));
+      String message = new SimpleFormatter().formatMessage(entry);
       if (entry.getLevel().intValue() >= java.util.logging.Level.SEVERE.intValue()) {
-        log.error(entry.getMessage(), entry.getThrown());
+        log.error(message, entry.getThrown());
       } else {
-        log.warn(entry.getMessage(), entry.getThrown());
+        log.warn(message, entry.getThrown());
       }
     }
 

@@ -4,7 +4,6 @@ import com.google.protobuf.MessageLite;
 import io.grpc.Grpc;
 import io.grpc.Status;
 import io.tidemark.clusterconfig.GoDuration;
-import io.tidemark.raftcore.metrics.LinePace;
 import io.tidemark.statemachine.request.RequestSummary;
 import java.time.Duration;
 import java.util.Set;
@@ -15,9 +14,8 @@ import org.slf4j.LoggerFactory;
 import org.slf4j.spi.LoggingEventBuilder;
 
 /**
- * Logs calls and reads that took longer than is wanted, in etcd's words, with the stage that took
- * longest and without anybody's data. When everything is slow, some of it is logged and the rest
- * counted: a log of the overload mustn't add to it. Thread-safe.
+ * Logs slow calls and reads with etcd's messages and the stage that took longest. Values and
+ * passwords are never logged. Thread-safe.
  */
 public final class SlowCalls {
   /** Nobody is told of anything. */
@@ -33,7 +31,6 @@ public final class SlowCalls {
   private final long callNanos;
   private final long readNanos;
   private final LongAdder slowReads = new LongAdder();
-  private final LinePace pace = new LinePace(System.nanoTime());
 
   /**
    * @param call unary calls that take longer are logged
@@ -59,7 +56,7 @@ public final class SlowCalls {
       Reply reply, String method, @Nullable Object request, Status status, long responseBytes) {
     long now = System.nanoTime();
     long took = reply.sinceBeginNanos(now);
-    if (took <= callNanos || !pace.admits(now)) {
+    if (took <= callNanos) {
       return;
     }
     line(request)
@@ -80,18 +77,17 @@ public final class SlowCalls {
       return;
     }
     slowReads.increment();
-    if (pace.admits(System.nanoTime())) {
-      line(request)
-          .addKeyValue("took", GoDuration.millis(nanos))
-          .addKeyValue("expected-duration", GoDuration.millis(readNanos))
-          .addKeyValue("prefix", "read-only range ")
-          .addKeyValue("response", "size:" + responseBytes)
-          .log("apply request took too long");
-    }
+
+    line(request)
+        .addKeyValue("took", GoDuration.millis(nanos))
+        .addKeyValue("expected-duration", GoDuration.millis(readNanos))
+        .addKeyValue("prefix", "read-only range ")
+        .addKeyValue("response", "size:" + responseBytes)
+        .log("apply request took too long");
   }
 
   private LoggingEventBuilder line(@Nullable Object request) {
-    LoggingEventBuilder line = pace.withOmitted(LOG.atWarn());
+    LoggingEventBuilder line = LOG.atWarn();
     String summary =
         request instanceof MessageLite message
             ? RequestSummary.of(message)

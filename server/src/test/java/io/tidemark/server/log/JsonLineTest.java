@@ -19,10 +19,15 @@ final class JsonLineTest {
     event.setLoggerName("io.tidemark.server.edge.Edge");
     event.setMessage("a \"quoted\"\\ {}\n\u0001 é");
     event.setArgumentArray(new Object[] {"text"});
-    event.setKeyValuePairs(List.of(new KeyValuePair("member", "m1")));
+    event.setKeyValuePairs(
+        List.of(
+            new KeyValuePair("member", "m1"),
+            new KeyValuePair("term", 2L),
+            new KeyValuePair("urls", List.of("a", "b"))));
     assertEquals(
         "{\"level\":\"warn\",\"ts\":\"2026-01-02T03:04:05.678901Z\",\"caller\":\"edge/Edge\","
-            + "\"msg\":\"a \\\"quoted\\\"\\\\ text\\n\\u0001 é\",\"member\":\"m1\"}\n",
+            + "\"msg\":\"a \\\"quoted\\\"\\\\ text\\n\\u0001 é\",\"member\":\"m1\","
+            + "\"term\":2,\"urls\":[\"a\",\"b\"]}\n",
         new String(new JsonLine().encode(event), StandardCharsets.UTF_8));
   }
 }
