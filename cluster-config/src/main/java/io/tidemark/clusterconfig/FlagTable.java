@@ -105,8 +105,11 @@ final class FlagTable {
   }
 
   private void log() {
-    count("heartbeat-interval", "100", "Milliseconds between a leader's checks of its quorum.");
-    count("election-timeout", "1000", "Milliseconds without a leader before an election.");
+    count("heartbeat-interval", "100", "Milliseconds between a leader's heartbeats.");
+    count(
+        "election-timeout",
+        "1000",
+        "Milliseconds without a heartbeat before a follower may campaign.");
     foreign("initial-election-tick-advance", Kind.BOOL, "true");
     foreign("pre-vote", Kind.BOOL, "true");
     count("snapshot-count", "10000", "Applied entries after which a snapshot is due.");

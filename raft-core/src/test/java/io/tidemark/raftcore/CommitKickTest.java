@@ -13,7 +13,7 @@ import org.junit.jupiter.api.io.TempDir;
 class CommitKickTest {
   private static final int PUTS = 60;
 
-  /** Left to itself, the leader sends a heartbeat each quarter of it. */
+  /** Left to itself, the leader sends a heartbeat each tenth of it. */
   private static final Duration ELECTION = Duration.ofSeconds(4);
 
   @TempDir Path directory;
@@ -33,7 +33,7 @@ class CommitKickTest {
         }
       }
       long told = millisSince(began);
-      assertTrue(told < PUTS * ELECTION.toMillis() / 16, "took " + told + " ms");
+      assertTrue(told < PUTS * ELECTION.toMillis() / 40, "took " + told + " ms");
 
       // One follower is always a little late.
       for (int n = 0; n < 10 * PUTS; n++) {

@@ -91,8 +91,8 @@ final class LearnersTest {
       List<PeerMember> others = List.of(cluster.founders().get(0), cluster.newcomers().get(0));
       RaftMember c = cluster.join(third, others);
       TestCluster.await("the leader's refusals", () -> cluster.refusals() > 0);
-      // Ratis gives up after three election timeouts, and tries again when the table is looked at.
-      long until = System.nanoTime() + TestCluster.ELECTION.multipliedBy(5).toNanos();
+      // Ratis gives up after its staging timeout, and tries again when the table is looked at.
+      long until = System.nanoTime() + Duration.ofMillis(7_500).toNanos();
       long revision = 0;
       while (System.nanoTime() - until < 0) {
         revision = cluster.putNow(0, "k", "meanwhile");

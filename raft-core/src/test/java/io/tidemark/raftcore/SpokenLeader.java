@@ -103,11 +103,22 @@ final class SpokenLeader implements AutoCloseable {
 
   /** Asks as a candidate whose log ends there. */
   CompletableFuture<RequestVoteReplyProto> askForVote(long lastTerm, long lastIndex) {
+    return requestVote(lastTerm, lastIndex, false);
+  }
+
+  /** Whether the follower grants a pre-vote to a candidate whose log is up to date. */
+  boolean grantsPreVote() {
+    return requestVote(term, 1L << 40, true).join().getServerReply().getSuccess();
+  }
+
+  private CompletableFuture<RequestVoteReplyProto> requestVote(
+      long lastTerm, long lastIndex, boolean preVote) {
     Answer<RequestVoteReplyProto> answer = new Answer<>(new CompletableFuture<>());
     RequestVoteRequestProto request =
         RequestVoteRequestProto.newBuilder()
             .setServerRequest(header)
             .setCandidateTerm(term)
+            .setPreVote(preVote)
             .setCandidateLastEntry(
                 TermIndexProto.newBuilder().setTerm(lastTerm).setIndex(lastIndex))
             .build();

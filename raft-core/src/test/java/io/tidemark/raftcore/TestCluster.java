@@ -51,7 +51,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Members of one cluster in this JVM, on real sockets and disks. */
 final class TestCluster implements AutoCloseable {
-  static final Duration ELECTION = Duration.ofMillis(1500);
+  static final Duration ELECTION = Duration.ofSeconds(1);
   private static final Duration SLOW = Duration.ofMillis(100);
 
   /** Each JVM starts elsewhere, so that two that test at a time seldom meet. */

@@ -35,6 +35,6 @@ public record ChaosPlan(
   List<String> memberFlags() {
     return members == 3
         ? List.of("--snapshot-count=300")
-        : List.of("--snapshot-count=300", "--election-timeout=3000");
+        : List.of("--snapshot-count=300", "--election-timeout=2000");
   }
 }

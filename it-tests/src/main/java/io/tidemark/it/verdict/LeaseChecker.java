@@ -20,7 +20,7 @@ import java.util.Map;
  */
 public final class LeaseChecker {
   /** The clock's interval in the log, an election, and two seconds. */
-  private static final Duration LATE_MAX = Patience.stretch(Duration.ofSeconds(1 + 2 + 2));
+  private static final Duration LATE_MAX = Patience.stretch(Duration.ofSeconds(1 + 3 + 2));
 
   private final Map<String, Long> goneAt = new HashMap<>();
   private final List<FaultRecord> excuses;

@@ -42,7 +42,7 @@ class LeaseLifeIT {
   private static final long TTL_SECONDS = 4;
 
   /** The clock's interval in the log, an election, and a second. */
-  private static final Duration LATE_MAX = Patience.stretch(Duration.ofSeconds(1 + 2 + 1));
+  private static final Duration LATE_MAX = Patience.stretch(Duration.ofSeconds(1 + 3 + 1));
 
   private static final Duration ONE_ANSWER = Duration.ofSeconds(2);
   private static final Duration PACE = Duration.ofMillis(500);

@@ -32,7 +32,7 @@ class MemberChangesIT {
   /** Five processes on two cores: a leader that is merely slow must not be voted out. */
   private ChangingCluster start(int members) {
     return new ChangingCluster(
-        clusters.start(ClusterPlan.of(members).flags("--election-timeout=3000")));
+        clusters.start(ClusterPlan.of(members).flags("--election-timeout=2000")));
   }
 
   @Tag("drills")

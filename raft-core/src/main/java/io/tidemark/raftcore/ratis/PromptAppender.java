@@ -39,6 +39,7 @@ final class PromptAppender extends GrpcLogAppender {
   private final LeaderAppenders appenders;
   private final CaughtUp caughtUp;
   private final Deliveries deliveries;
+  private final long heartbeatNanos;
   private final Backoff backoff = new Backoff();
   private final AtomicLong callIds = new AtomicLong();
 
@@ -60,12 +61,14 @@ final class PromptAppender extends GrpcLogAppender {
       FollowerInfo follower,
       LeaderAppenders appenders,
       CaughtUp caughtUp,
-      Deliveries deliveries) {
+      Deliveries deliveries,
+      Duration heartbeatInterval) {
     super(division, leader, follower);
     this.signal = new LastingSignal(follower.getName());
     this.appenders = appenders;
     this.caughtUp = caughtUp;
     this.deliveries = deliveries;
+    this.heartbeatNanos = heartbeatInterval.toNanos();
   }
 
   @Override
@@ -109,8 +112,7 @@ final class PromptAppender extends GrpcLogAppender {
       open.onError(new TimeoutException("entries stay without an answer"));
     }
     if (System.nanoTime() - probeAtNanos >= 0) {
-      long interval = TimeUnit.MILLISECONDS.toNanos(getServer().properties().minRpcTimeoutMs()) / 2;
-      probeAtNanos = System.nanoTime() + interval;
+      probeAtNanos = System.nanoTime() + heartbeatNanos;
       open.probe();
     }
     long pause = backoff.leftNanos();

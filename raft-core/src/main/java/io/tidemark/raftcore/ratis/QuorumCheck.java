@@ -12,7 +12,7 @@ final class QuorumCheck {
   private final Duration silence;
   private final long heartbeatNanos;
 
-  /** Time for answers to come in; followers are asked twice in it. */
+  /** Time for answers to come in; at least two heartbeat intervals. */
   private final long graceNanos;
 
   private long ledTerm = -1;

@@ -49,16 +49,27 @@ final class RatisKeys {
     return appenderBytes(maxRequestBytes) - 1024;
   }
 
+  /**
+   * The upper end of Ratis's randomized timeout, for an election timeout T.
+   *
+   * <p>An etcd follower campaigns T to 2 T after the last heartbeat. Ratis doesn't restart its
+   * timer at a heartbeat: it sleeps for a randomized timeout and campaigns only if it heard nothing
+   * during the whole sleep, which adds half a timeout on average. With T to 1.5 T it never
+   * campaigns before T, mostly before 2 T, and always before 3 T.
+   */
+  static Duration randomizedTimeoutMax(Duration election) {
+    return election.multipliedBy(3).dividedBy(2);
+  }
+
   private static void timing(RaftProperties p, Duration election, boolean alone) {
-    long max = election.toMillis();
-    RaftServerConfigKeys.Rpc.setTimeoutMin(p, millis(max / 2));
-    RaftServerConfigKeys.Rpc.setTimeoutMax(p, millis(max));
-    if (alone) {
-      // Nobody to wait for.
-      RaftServerConfigKeys.Rpc.setFirstElectionTimeoutMin(p, millis(Math.max(1, max / 20)));
-      RaftServerConfigKeys.Rpc.setFirstElectionTimeoutMax(p, millis(Math.max(2, max / 10)));
-    }
-    RaftServerConfigKeys.LeaderElection.setLeaderStepDownWaitTime(p, millis(2 * max));
+    long timeout = election.toMillis();
+    RaftServerConfigKeys.Rpc.setTimeoutMin(p, millis(timeout));
+    RaftServerConfigKeys.Rpc.setTimeoutMax(p, millis(randomizedTimeoutMax(election).toMillis()));
+    // As etcd's --initial-election-tick-advance. Pre-vote protects a leader that exists already.
+    long first = Math.max(2, alone ? timeout / 10 : timeout);
+    RaftServerConfigKeys.Rpc.setFirstElectionTimeoutMin(p, millis(first / 2));
+    RaftServerConfigKeys.Rpc.setFirstElectionTimeoutMax(p, millis(first));
+    RaftServerConfigKeys.LeaderElection.setLeaderStepDownWaitTime(p, millis(2 * timeout));
     RaftServerConfigKeys.setCloseThreshold(p, TimeDuration.valueOf(10, TimeUnit.DAYS));
   }
 

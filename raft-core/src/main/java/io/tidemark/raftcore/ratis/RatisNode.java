@@ -18,6 +18,7 @@ import io.tidemark.raftcore.snapshot.Deliveries;
 import io.tidemark.raftcore.snapshot.SnapshotStorage;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
@@ -109,7 +110,7 @@ public final class RatisNode implements LeaderLog {
             this::makeWayFor,
             stateMachine::pauses,
             e -> events.fault("bringing in a snapshot", e),
-            settings.electionTimeout().multipliedBy(2).dividedBy(5),
+            settings.electionTimeout().dividedBy(2),
             snapshotSyncs);
     LastingVotes votes =
         new LastingVotes(groupDirectory.resolve(RaftStorageDirectory.CURRENT_DIR_NAME), events);
@@ -123,6 +124,7 @@ public final class RatisNode implements LeaderLog {
     Parameters parameters = new Parameters();
     parameters.put(TidemarkRpcFactory.APPENDERS, appenders, LeaderAppenders.class);
     parameters.put(TidemarkRpcFactory.DELIVERIES, snapshots.deliveries(), Deliveries.class);
+    parameters.put(TidemarkRpcFactory.HEARTBEAT, settings.heartbeatInterval(), Duration.class);
     GrpcConfigKeys.Server.setServicesCustomizer(parameters, port);
     GrpcTlsConfig tls = transport.ratis();
     if (tls != null) {

@@ -1,6 +1,7 @@
 package io.tidemark.raftcore.ratis;
 
 import io.tidemark.raftcore.snapshot.Deliveries;
+import java.time.Duration;
 import java.util.Objects;
 import org.apache.ratis.conf.Parameters;
 import org.apache.ratis.grpc.GrpcFactory;
@@ -13,9 +14,11 @@ import org.apache.ratis.server.leader.LogAppender;
 final class TidemarkRpcFactory extends GrpcFactory {
   static final String APPENDERS = "tidemark.leader.appenders";
   static final String DELIVERIES = "tidemark.snapshot.deliveries";
+  static final String HEARTBEAT = "tidemark.heartbeat.interval";
 
   private final LeaderAppenders appenders;
   private final Deliveries deliveries;
+  private final Duration heartbeatInterval;
 
   TidemarkRpcFactory(Parameters parameters) {
     super(parameters);
@@ -23,6 +26,8 @@ final class TidemarkRpcFactory extends GrpcFactory {
         Objects.requireNonNull(parameters.get(APPENDERS, LeaderAppenders.class), APPENDERS);
     this.deliveries =
         Objects.requireNonNull(parameters.get(DELIVERIES, Deliveries.class), DELIVERIES);
+    this.heartbeatInterval =
+        Objects.requireNonNull(parameters.get(HEARTBEAT, Duration.class), HEARTBEAT);
   }
 
   @Override
@@ -32,7 +37,8 @@ final class TidemarkRpcFactory extends GrpcFactory {
     caughtUp.resume(follower);
     CaughtUp.recount(state);
     PromptAppender appender =
-        new PromptAppender(server, state, follower, appenders, caughtUp, deliveries);
+        new PromptAppender(
+            server, state, follower, appenders, caughtUp, deliveries, heartbeatInterval);
     appenders.add(appender);
     return appender;
   }

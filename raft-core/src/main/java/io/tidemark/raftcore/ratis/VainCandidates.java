@@ -20,8 +20,8 @@ import org.jspecify.annotations.Nullable;
  * <p>Ratis waits for another whole election timeout after each pre-vote that it grants. A member
  * that can send but hears nothing asks for ever, and the others never stand: a cluster whose leader
  * was cut off that way had none for 14 s. (etcd waits anew only after real votes.) So a candidate
- * that was granted two pre-votes of one term and still asks isn't answered for two timeouts, within
- * which this member stands itself.
+ * that was granted two pre-votes of one term and still asks isn't answered for two of the longest
+ * randomized timeouts, within which this member campaigns itself.
  *
  * <p>Thread-safe; the state is under this object's lock.
  */
@@ -41,7 +41,7 @@ final class VainCandidates implements ServerInterceptor {
   private record Grants(long term, int number, long lastNanos) {}
 
   VainCandidates(Duration electionTimeout) {
-    this.silenceNanos = electionTimeout.multipliedBy(2).toNanos();
+    this.silenceNanos = RatisKeys.randomizedTimeoutMax(electionTimeout).multipliedBy(2).toNanos();
   }
 
   /**

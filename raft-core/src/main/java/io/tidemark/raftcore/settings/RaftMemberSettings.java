@@ -20,8 +20,8 @@ import org.jspecify.annotations.Nullable;
  * @param dataDirectory directory of this member alone
  * @param peerAddresses where other members may connect, at least one; port 0 = any free one
  * @param peerTls TLS between members, all of them; null for plain text
- * @param heartbeatInterval how often a leader looks whether a majority still answers
- * @param electionTimeout how long a follower waits for the leader, at most
+ * @param heartbeatInterval how often a leader sends heartbeats and checks its quorum
+ * @param electionTimeout how long a follower waits for the leader before it campaigns, at least
  * @param maxRequestBytes largest command accepted; every limit below follows from it
  * @param slowApply applying an entry for longer than this is logged
  * @param limits sizes of log and write path
