@@ -2,9 +2,8 @@ package io.tidemark.mvcc;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
-import java.util.ArrayList;
-import java.util.List;
 import java.util.Map;
+import java.util.NavigableMap;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -30,20 +29,17 @@ final class CountBuckets {
   }
 
   /** Adds the rows that go with the keys an entry made or removed. */
-  void count(Map<ByteString, KeyChain> changed, RawBatch batch) {
+  void count(NavigableMap<ByteString, KeyChain> changed, RawBatch batch) {
     buckets.trim();
     groups.trim();
-    List<Map.Entry<ByteString, Integer>> nets = new ArrayList<>();
+    Walk walk = new Walk(batch);
     for (Map.Entry<ByteString, KeyChain> entry : changed.entrySet()) {
       KeyChain chain = entry.getValue();
       int net = (chain.newest() == null ? 0 : 1) - (chain.base() == null ? 0 : 1);
       if (net != 0) {
-        nets.add(Map.entry(entry.getKey(), net));
+        walk.add(entry.getKey(), net);
       }
     }
-    nets.sort(Map.Entry.comparingByKey(KeyOrder::compare));
-    Walk walk = new Walk(batch);
-    nets.forEach(net -> walk.add(net.getKey(), net.getValue()));
     walk.finish();
   }
 

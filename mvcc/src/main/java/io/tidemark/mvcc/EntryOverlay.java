@@ -4,9 +4,7 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
 import java.util.ArrayList;
 import java.util.Collection;
-import java.util.HashMap;
 import java.util.Iterator;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
@@ -31,11 +29,14 @@ final class EntryOverlay implements RevisionSource {
 
   private final StoreReader base;
   private final LatestVersions latest;
-  private final Map<ByteString, KeyChain> known = new HashMap<>();
-  private final Map<ByteString, KeyChain> changed = new LinkedHashMap<>();
+  private final NavigableMap<ByteString, KeyChain> known = new TreeMap<>(KeyOrder::compare);
+  private final NavigableMap<ByteString, KeyChain> changed = new TreeMap<>(KeyOrder::compare);
 
-  /** The same by key, from the first look at a range on: most entries have none. */
-  private @Nullable NavigableMap<ByteString, KeyChain> sorted;
+  /**
+   * {@link #changed} without the keys that the entry created and deleted again, which each further
+   * range would have to skip. Built for the first range: most entries have none.
+   */
+  private @Nullable NavigableMap<ByteString, KeyChain> effective;
 
   private long heldBytes;
   private long revision;
@@ -117,13 +118,17 @@ final class EntryOverlay implements RevisionSource {
   void add(ByteString key, KeyChain chain, Version version) {
     chain.add(version);
     changed.put(key, chain);
-    if (sorted != null) {
-      sorted.put(key, chain);
+    if (effective == null) {
+      return;
+    }
+    if (chain.isAbsentBeforeAndAfter()) {
+      effective.remove(key);
+    } else {
+      effective.put(key, chain);
     }
   }
 
-  /** In the order of their first changes. */
-  Map<ByteString, KeyChain> changed() {
+  NavigableMap<ByteString, KeyChain> changed() {
     return changed;
   }
 
@@ -172,7 +177,7 @@ final class EntryOverlay implements RevisionSource {
       return new PointCursor(range.key(), find(range.key(), resolved));
     }
     VisibleCursor stored = base.cursor(range, Math.min(resolved, base.state().revision()));
-    Map<ByteString, KeyChain> own = inBase(resolved) ? Map.of() : ownIn(range);
+    Map<ByteString, KeyChain> own = inBase(resolved) ? Map.of() : ownIn(range, resolved);
     return own.isEmpty() ? stored : new OverlayCursor(stored, own, resolved);
   }
 
@@ -188,7 +193,7 @@ final class EntryOverlay implements RevisionSource {
     if (inBase(resolved)) {
       return count;
     }
-    Iterator<KeyChain> chains = ownIn(range).values().iterator();
+    Iterator<KeyChain> chains = ownIn(range, resolved).values().iterator();
     while (chains.hasNext()) {
       KeyChain chain = chains.next();
       count += (chain.visibleAt(resolved) == null ? 0 : 1) - (chain.base() == null ? 0 : 1);
@@ -200,13 +205,18 @@ final class EntryOverlay implements RevisionSource {
     return resolved <= base.state().revision();
   }
 
-  private Map<ByteString, KeyChain> ownIn(KeyRange range) {
-    if (sorted == null) {
-      sorted = new TreeMap<>(KeyOrder::compare);
-      sorted.putAll(changed);
-    }
+  private Map<ByteString, KeyChain> ownIn(KeyRange range, long resolved) {
+    NavigableMap<ByteString, KeyChain> own = resolved == NOW ? effective() : changed;
     return range.isUnbounded()
-        ? sorted.tailMap(range.key(), true)
-        : sorted.subMap(range.key(), true, range.rangeEnd(), false);
+        ? own.tailMap(range.key(), true)
+        : own.subMap(range.key(), true, range.rangeEnd(), false);
+  }
+
+  private NavigableMap<ByteString, KeyChain> effective() {
+    if (effective == null) {
+      effective = new TreeMap<>(changed);
+      effective.values().removeIf(KeyChain::isAbsentBeforeAndAfter);
+    }
+    return effective;
   }
 }

@@ -3,6 +3,7 @@ package io.tidemark.mvcc;
 import com.google.protobuf.ByteString;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableMap;
 import org.jspecify.annotations.Nullable;
 
 /** Turns what an entry did into rows of one write batch, and accounts for their size. */
@@ -94,7 +95,7 @@ final class EntryRows {
   }
 
   /** The numbers of keys after the entry. */
-  void counts(CountBuckets buckets, Map<ByteString, KeyChain> changed) {
+  void counts(CountBuckets buckets, NavigableMap<ByteString, KeyChain> changed) {
     buckets.count(changed, batch);
   }
 

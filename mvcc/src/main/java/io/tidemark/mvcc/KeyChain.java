@@ -37,6 +37,11 @@ final class KeyChain {
     return base;
   }
 
+  /** Whether the key did not exist before the entry and does not exist now. */
+  boolean isAbsentBeforeAndAfter() {
+    return base == null && newest() == null;
+  }
+
   /** Whether the entry has made a version at or below {@code revision}. */
   boolean changedBy(long revision) {
     return !made.isEmpty() && made.get(0).mod() <= revision;

@@ -6,6 +6,9 @@ import java.nio.ByteBuffer;
 /**
  * The order of keys, by unsigned bytes. Compares many bytes at a time where keys have long prefixes
  * in common; protobuf's own comparator takes one byte after the other.
+ *
+ * <p>Tables of client keys are sorted by this order rather than hashed: {@link ByteString#hashCode}
+ * is a fixed polynomial, so a client could make all of its keys collide.
  */
 public final class KeyOrder {
   /** So many bytes one by one cost less than allocating the four buffers. */

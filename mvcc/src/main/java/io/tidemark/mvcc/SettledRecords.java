@@ -5,9 +5,9 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
-import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 import org.rocksdb.ReadOptions;
 
@@ -27,6 +27,9 @@ final class SettledRecords implements AutoCloseable {
 
   private static final Comparator<StoredRecord> BY_REVISION =
       Comparator.comparingLong(StoredRecord::main).thenComparingInt(StoredRecord::sub);
+
+  private static final Comparator<Place> PLACE_ORDER =
+      Comparator.comparingLong(Place::main).thenComparing(Place::key, KeyOrder::compare);
 
   private record Place(long main, ByteString key) {}
 
@@ -83,7 +86,7 @@ final class SettledRecords implements AutoCloseable {
   private Set<Place> find() {
     boolean swept = from < unswept;
     long stop = swept ? unswept : end;
-    Set<Place> found = new LinkedHashSet<>();
+    Set<Place> found = new TreeSet<>(PLACE_ORDER);
     try (Scan scan = scan(swept ? Family.SETTLED : Family.REV, stop)) {
       for (; scan.valid(); scan.next()) {
         byte[] row = scan.key();

@@ -1,8 +1,8 @@
 package io.tidemark.mvcc;
 
 import com.google.protobuf.ByteString;
-import java.util.HashMap;
-import java.util.Map;
+import java.util.NavigableMap;
+import java.util.TreeMap;
 
 /**
  * What one slice of compaction adds to {@code settled} and takes from it: the versions whose rows
@@ -16,7 +16,7 @@ final class SettledSlice {
   /** The slice before may have ended inside of this revision, and have written rows of it. */
   private final long first;
 
-  private final Map<ByteString, Long> added = new HashMap<>();
+  private final NavigableMap<ByteString, Long> added = new TreeMap<>(KeyOrder::compare);
 
   SettledSlice(Engine engine, RawBatch batch, long first) {
     this.batch = batch;

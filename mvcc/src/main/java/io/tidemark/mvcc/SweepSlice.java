@@ -2,9 +2,9 @@ package io.tidemark.mvcc;
 
 import com.google.protobuf.ByteString;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.TreeMap;
 
 /**
  * One slice of physical compaction: walks a bounded number of rows of {@code rev} and removes the
@@ -31,7 +31,7 @@ final class SweepSlice {
   SweepState run(SweepState state) {
     RawBatch batch = new RawBatch(rowsMax * 32);
     SettledSlice settled = new SettledSlice(engine, batch, state.main());
-    Map<ByteString, List<Long>> superseded = new HashMap<>();
+    Map<ByteString, List<Long>> superseded = new TreeMap<>(KeyOrder::compare);
     long removed = 0;
     long doomed = 0;
     long kept = 0;

@@ -4,18 +4,19 @@ import com.google.protobuf.ByteString;
 import io.tidemark.api.etcdserverpb.Compare;
 import io.tidemark.api.etcdserverpb.RequestOp;
 import io.tidemark.api.etcdserverpb.TxnRequest;
+import io.tidemark.mvcc.KeyOrder;
 import io.tidemark.statemachine.lease.LeaseTable;
 import java.util.Collection;
-import java.util.LinkedHashSet;
 import java.util.List;
-import java.util.Set;
+import java.util.NavigableSet;
+import java.util.TreeSet;
 
 /**
  * Gathers the single keys that the commands of an entry may look at, so that one multi-get fetches
  * them all. Both branches of a transaction count: which one runs is not known yet.
  */
 final class PointKeys implements Command.Cases<PointKeys> {
-  private final Set<ByteString> keys = new LinkedHashSet<>();
+  private final NavigableSet<ByteString> keys = new TreeSet<>(KeyOrder::compare);
 
   private final LeaseTable leases;
 

@@ -2,23 +2,25 @@ package io.tidemark.watch;
 
 import com.google.protobuf.ByteString;
 import io.tidemark.mvcc.Interest;
+import io.tidemark.mvcc.KeyOrder;
 import io.tidemark.mvcc.KeyRange;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
+import java.util.NavigableMap;
 import java.util.Objects;
+import java.util.TreeMap;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds who is interested in a change: a hash map for single keys, a tree of distinct ranges. Equal
- * interests share a group, so that ten thousand watchers on one prefix cost one match. Thread: one.
+ * Finds who is interested in a change: a sorted map for single keys, a tree of distinct ranges.
+ * Equal interests share a group, so that ten thousand watchers on one prefix cost one match.
+ * Thread: one.
  *
  * @param <M> who is interested
  */
 final class WatcherIndex<M> implements Interest {
-  private final Map<ByteString, InterestGroup<M>> keys = new HashMap<>();
+  private final NavigableMap<ByteString, InterestGroup<M>> keys = new TreeMap<>(KeyOrder::compare);
   private final SpanTree<M> ranges = new SpanTree<>();
   private final List<KeySpan<M>> found = new ArrayList<>();
   private long matches;

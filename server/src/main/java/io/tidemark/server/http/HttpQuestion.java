@@ -1,8 +1,10 @@
 package io.tidemark.server.http;
 
 import com.google.protobuf.ByteString;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.TreeMap;
 
 /**
  * A whole HTTP request.
@@ -23,8 +25,9 @@ public record HttpQuestion(
     HttpCaller caller) {
 
   public HttpQuestion {
-    query = Map.copyOf(query);
-    headers = Map.copyOf(headers);
+    // Not Map.copyOf: it takes quadratic time for names with colliding hash codes.
+    query = Collections.unmodifiableMap(new TreeMap<>(query));
+    headers = Collections.unmodifiableMap(new TreeMap<>(headers));
   }
 
   /** All values of one query parameter; empty when it was not given. */

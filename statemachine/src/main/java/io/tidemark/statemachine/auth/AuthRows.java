@@ -11,8 +11,8 @@ import io.tidemark.mvcc.ReadView;
 import io.tidemark.mvcc.Table;
 import java.nio.ByteBuffer;
 import java.util.Comparator;
-import java.util.HashMap;
 import java.util.Map;
+import java.util.TreeMap;
 
 /** Users and roles as rows of the AUTH table; docs/format.md describes them. */
 public final class AuthRows {
@@ -81,8 +81,8 @@ public final class AuthRows {
   }
 
   private static final class Loader {
-    private final Map<String, User> users = new HashMap<>();
-    private final Map<String, Role> roles = new HashMap<>();
+    private final Map<String, User> users = new TreeMap<>();
+    private final Map<String, Role> roles = new TreeMap<>();
     private boolean enabled = AuthState.INITIAL.enabled();
     private long revision = AuthState.INITIAL.revision();
 

@@ -5,10 +5,10 @@ import io.tidemark.api.authpb.Role;
 import io.tidemark.api.authpb.User;
 import java.util.ArrayList;
 import java.util.Comparator;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -142,14 +142,15 @@ public final class AuthState {
     return roles(map -> map.remove(name));
   }
 
+  // Copying a TreeMap is linear; copying a HashMap is not when the names collide.
   private AuthState users(Consumer<Map<String, User>> change) {
-    Map<String, User> changed = new HashMap<>(users);
+    Map<String, User> changed = new TreeMap<>(users);
     change.accept(changed);
     return new AuthState(index, enabled, revision, changed, roles);
   }
 
   private AuthState roles(Consumer<Map<String, Role>> change) {
-    Map<String, Role> changed = new HashMap<>(roles);
+    Map<String, Role> changed = new TreeMap<>(roles);
     change.accept(changed);
     return new AuthState(index, enabled, revision, users, changed);
   }

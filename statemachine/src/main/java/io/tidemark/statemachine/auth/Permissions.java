@@ -10,6 +10,8 @@ import io.tidemark.api.etcdserverpb.RangeRequest;
 import io.tidemark.api.etcdserverpb.RequestOp;
 import io.tidemark.api.etcdserverpb.TxnRequest;
 import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -23,6 +25,9 @@ public final class Permissions {
   private final AuthState state;
   private final Caller caller;
   private final AttachedKeys attached;
+
+  /** Leases whose keys the caller may write. A Txn may name one lease in thousands of puts. */
+  private final Set<Long> writableLeases = new TreeSet<>();
 
   public Permissions(AuthState state, Caller caller, AttachedKeys attached) {
     this.state = state;
@@ -73,8 +78,12 @@ public final class Permissions {
   /** Also writing each key that hangs on the lease already: it would live and die by this one. */
   public @Nullable EtcdError put(PutRequest request) {
     EtcdError refusal = write(request.getKey(), ByteString.EMPTY);
-    if (refusal == null && request.getLease() != 0) {
-      refusal = lease(request.getLease(), true);
+    long lease = request.getLease();
+    if (refusal == null && lease != 0 && !writableLeases.contains(lease)) {
+      refusal = lease(lease, true);
+      if (refusal == null) {
+        writableLeases.add(lease);
+      }
     }
     if (refusal == null && request.getPrevKv()) {
       refusal = read(request.getKey(), ByteString.EMPTY);

@@ -3,6 +3,7 @@ package io.tidemark.statemachine.backup;
 import com.google.protobuf.ByteString;
 import io.tidemark.api.etcdserverpb.Member;
 import io.tidemark.mvcc.AppliedPosition;
+import io.tidemark.mvcc.KeyOrder;
 import io.tidemark.mvcc.MvccLimits;
 import io.tidemark.mvcc.StoreLoad;
 import io.tidemark.mvcc.Table;
@@ -13,8 +14,8 @@ import io.tidemark.statemachine.lease.LeaseRows;
 import io.tidemark.statemachine.read.MemberTable;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.util.HashMap;
 import java.util.Map;
+import java.util.TreeMap;
 
 /**
  * Makes a new cluster's first store out of a snapshot file. The same file and the same founders
@@ -64,7 +65,7 @@ public final class StoreImport {
     long compacted = MetaBucket.compactRevision(pages);
     long revision = Math.addExact(revisionOf(pages, compacted), changes.bumpRevision());
     long compactRevision = changes.markCompacted() ? revision : compacted;
-    Map<ByteString, BucketRows> known = new HashMap<>();
+    Map<ByteString, BucketRows> known = new TreeMap<>(KeyOrder::compare);
     for (BucketRows bucket : Buckets.all(() -> {})) {
       known.put(ByteString.copyFromUtf8(bucket.name()), bucket);
     }

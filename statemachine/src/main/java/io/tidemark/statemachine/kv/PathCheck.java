@@ -6,13 +6,12 @@ import io.tidemark.api.etcdserverpb.DeleteRangeRequest;
 import io.tidemark.api.etcdserverpb.PutRequest;
 import io.tidemark.api.etcdserverpb.RangeRequest;
 import io.tidemark.mvcc.AnswerTooLargeException;
+import io.tidemark.mvcc.KeyOrder;
 import io.tidemark.mvcc.KeyRange;
 import io.tidemark.mvcc.RangeQuery;
 import io.tidemark.mvcc.RevisionException;
-import java.util.ArrayList;
-import java.util.HashMap;
-import java.util.List;
-import java.util.Map;
+import java.util.NavigableMap;
+import java.util.TreeMap;
 import java.util.function.LongPredicate;
 import org.jspecify.annotations.Nullable;
 
@@ -34,13 +33,16 @@ public final class PathCheck implements TxnPlan.Step.Cases<Boolean> {
 
   private final KeySpace before;
   private final LongPredicate leaseExists;
-  private final List<KeyRange> deletedEarlier = new ArrayList<>();
+
+  /** The widest open-ended delete so far. */
+  private @Nullable KeyRange deletedFrom;
+
   private long searchedKeys;
   private long replacedBytes;
   private long deletedKeys;
   private long answerBytes;
   private long putBytes;
-  private final Map<ByteString, Long> putBytesByKey = new HashMap<>();
+  private final NavigableMap<ByteString, Long> putBytesByKey = new TreeMap<>(KeyOrder::compare);
 
   /** Ranges that may show all that was put. */
   private int reads;
@@ -97,7 +99,9 @@ public final class PathCheck implements TxnPlan.Step.Cases<Boolean> {
   @Override
   public Boolean deleteRange(DeleteRangeRequest request) {
     KeyRange range = new KeyRange(request.getKey(), request.getRangeEnd());
-    deletedEarlier.add(range);
+    if (range.isUnbounded() && !isDeleted(range.key())) {
+      deletedFrom = range;
+    }
     deletedKeys += range.isSingle() ? 1 : before.range(RangeQuery.count(range)).count();
     refusal = deletedKeys > EntryRoom.DELETED_KEYS_MAX ? EtcdError.REQUEST_TOO_LARGE : null;
     replaces(range, deletedKeys);
@@ -157,11 +161,10 @@ public final class PathCheck implements TxnPlan.Step.Cases<Boolean> {
    * deletes with an open end, so that one of them may have deleted the key by then.
    */
   private boolean existsAt(ByteString key) {
-    for (KeyRange deleted : deletedEarlier) {
-      if (deleted.contains(key)) {
-        return false;
-      }
-    }
-    return before.get(key) != null;
+    return !isDeleted(key) && before.get(key) != null;
+  }
+
+  private boolean isDeleted(ByteString key) {
+    return deletedFrom != null && deletedFrom.contains(key);
   }
 }

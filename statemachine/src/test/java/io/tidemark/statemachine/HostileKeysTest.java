@@ -1,0 +1,192 @@
+package io.tidemark.statemachine;
+
+import static io.tidemark.statemachine.testing.Requests.OPEN;
+import static io.tidemark.statemachine.testing.Requests.delete;
+import static io.tidemark.statemachine.testing.Requests.op;
+import static io.tidemark.statemachine.testing.Requests.put;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.tidemark.api.authpb.Permission;
+import io.tidemark.api.etcdserverpb.LeaseGrantRequest;
+import io.tidemark.api.etcdserverpb.RequestOp;
+import io.tidemark.api.etcdserverpb.TxnRequest;
+import io.tidemark.statemachine.auth.Caller;
+import io.tidemark.statemachine.auth.Permissions;
+import io.tidemark.statemachine.testing.AuthChanges;
+import io.tidemark.statemachine.testing.Requests;
+import java.lang.management.ManagementFactory;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Random;
+import java.util.function.Consumer;
+import java.util.function.IntFunction;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+
+/**
+ * The cost of a request must not depend on the keys, ids or names that the client chose. Cost is
+ * the CPU time of the applying thread, so other load on the machine does not count.
+ */
+final class HostileKeysTest {
+  /** The goal is 2; the rest is margin for the JIT compiler. Quadratic work exceeds 10. */
+  private static final int MAX_RATIO = 4;
+
+  private static final int ATTEMPTS = 3;
+  private static final int COUNT = 4000;
+
+  @Test
+  void keysWithEqualHashCodes() {
+    assertEquals(
+        Requests.bytes(colliding(1)).hashCode(), Requests.bytes(colliding(COUNT)).hashCode());
+    assertSimilarCost(
+        machine -> putReadAndDelete(machine, HostileKeysTest::random),
+        machine -> putReadAndDelete(machine, HostileKeysTest::colliding));
+  }
+
+  @Test
+  void putsThatKeepTheValueAfterManyDeletes() {
+    assertSimilarCost(
+        machine -> deleteThenPut(machine, false), machine -> deleteThenPut(machine, true));
+  }
+
+  @Test
+  void repeatedDeletesOfKeysThatTheTxnCreated() {
+    assertSimilarCost(
+        machine -> putThenDelete(machine, "l"), machine -> putThenDelete(machine, "k"));
+  }
+
+  @Test
+  void leaseIdsWithEqualHashCodes() {
+    assertSimilarCost(
+        machine -> grant(machine, i -> new Random(i).nextLong() >>> 1),
+        machine -> grant(machine, i -> (i + 1L) << 32 | (i + 1L)));
+  }
+
+  @Test
+  void userNamesWithEqualHashCodes() {
+    assertSimilarCost(
+        machine -> addUsers(machine, HostileKeysTest::random),
+        machine -> addUsers(machine, HostileKeysTest::colliding));
+  }
+
+  @Test
+  void theKeysOfALeaseAreAuthorizedOncePerTxn() {
+    try (Machine machine = new Machine()) {
+      machine.apply(
+          AuthChanges.userWithoutPassword("root"),
+          AuthChanges.grantRole("root", "root"),
+          AuthChanges.userWithoutPassword("alice"),
+          AuthChanges.roleAdd("writer"),
+          AuthChanges.grant("writer", Permission.Type.WRITE, "k", "l"),
+          AuthChanges.grantRole("alice", "writer"),
+          AuthChanges.enable());
+      var state = machine.authority().state();
+      List<Long> scanned = new ArrayList<>();
+      Permissions permissions =
+          new Permissions(
+              state,
+              new Caller("alice", state.revision()),
+              lease -> {
+                scanned.add(lease);
+                return List.of(Requests.bytes("k"));
+              });
+      TxnRequest txn =
+          nested(100, i -> op(put("k" + i, "").toBuilder().setLease(7 + i % 2).build()));
+      assertNull(permissions.txn(txn));
+      assertEquals(List.of(7L, 8L), scanned);
+    }
+  }
+
+  private static void putReadAndDelete(Machine machine, IntFunction<String> key) {
+    machine.txn(nested(COUNT, i -> op(put(key.apply(i), ""))));
+    machine.txn(nested(COUNT, i -> op(Requests.range(key.apply(i)))));
+    assertEquals(COUNT, machine.delete(delete(OPEN, OPEN)).getDeleted());
+  }
+
+  private static void deleteThenPut(Machine machine, boolean ignoreValue) {
+    machine.txn(nested(COUNT, i -> op(put("k" + random(i), ""))));
+    machine.txn(
+        Requests.txn(
+            op(nested(3 * COUNT, i -> op(delete("d" + i)))),
+            op(
+                nested(
+                    COUNT,
+                    i ->
+                        op(
+                            put("k" + random(i), "").toBuilder()
+                                .setIgnoreValue(ignoreValue)
+                                .build())))));
+  }
+
+  private static void putThenDelete(Machine machine, String from) {
+    machine.txn(
+        Requests.txn(
+            op(nested(COUNT, i -> op(put("k" + random(i), "")))),
+            op(nested(COUNT, i -> op(delete(from, OPEN))))));
+  }
+
+  private static void grant(Machine machine, IntFunction<Long> id) {
+    machine.apply(
+        IntStream.range(0, COUNT)
+            .mapToObj(i -> LeaseGrantRequest.newBuilder().setID(id.apply(i)).setTTL(60).build())
+            .<Command>map(Command.LeaseGrant::new)
+            .toList());
+  }
+
+  private static void addUsers(Machine machine, IntFunction<String> name) {
+    machine.apply(
+        IntStream.range(0, 1500)
+            .mapToObj(i -> AuthChanges.userWithoutPassword(name.apply(i)))
+            .toList());
+  }
+
+  /** Three levels, so that the default limit of 128 operations allows it. */
+  private static TxnRequest nested(int count, IntFunction<RequestOp> operation) {
+    List<RequestOp> level = IntStream.range(0, count).mapToObj(operation).toList();
+    while (level.size() > 33) {
+      List<RequestOp> parents = new ArrayList<>();
+      for (int from = 0; from < level.size(); from += 33) {
+        List<RequestOp> children = level.subList(from, Math.min(from + 33, level.size()));
+        parents.add(op(TxnRequest.newBuilder().addAllSuccess(children).build()));
+      }
+      level = parents;
+    }
+    return TxnRequest.newBuilder().addAllSuccess(level).build();
+  }
+
+  /** "Aa" and "BB" have the same hash code, so all strings of 16 such blocks do. */
+  private static String colliding(int index) {
+    StringBuilder text = new StringBuilder();
+    for (int bit = 0; bit < 16; bit++) {
+      text.append((index >> bit & 1) == 0 ? "Aa" : "BB");
+    }
+    return text.toString();
+  }
+
+  private static String random(int index) {
+    Random random = new Random(index);
+    StringBuilder text = new StringBuilder();
+    random.ints(32, 'A', 'z').forEach(text::appendCodePoint);
+    return text.toString();
+  }
+
+  /** The first attempt may include class loading and interpretation, so it is repeated. */
+  private static void assertSimilarCost(Consumer<Machine> ordinary, Consumer<Machine> hostile) {
+    double ratio = Double.MAX_VALUE;
+    cpuNanos(ordinary);
+    for (int i = 0; i < ATTEMPTS && ratio > MAX_RATIO; i++) {
+      ratio = (double) cpuNanos(hostile) / cpuNanos(ordinary);
+    }
+    assertTrue(ratio <= MAX_RATIO, "hostile input costs " + ratio + " times the CPU time");
+  }
+
+  private static long cpuNanos(Consumer<Machine> work) {
+    try (Machine machine = new Machine()) {
+      long before = ManagementFactory.getThreadMXBean().getCurrentThreadCpuTime();
+      work.accept(machine);
+      return ManagementFactory.getThreadMXBean().getCurrentThreadCpuTime() - before;
+    }
+  }
+}
