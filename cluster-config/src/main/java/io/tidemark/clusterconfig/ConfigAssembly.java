@@ -21,14 +21,16 @@ final class ConfigAssembly {
   private static final int MAX_REQUEST_BYTES = 1 << 30;
 
   private final Settings settings;
+  private final List<String> malformedClusterEntries = new ArrayList<>();
 
   private ConfigAssembly(Settings settings) {
     this.settings = settings;
   }
 
   static ConfigResult assemble(Settings settings) {
-    MemberConfig config = new ConfigAssembly(settings).config();
-    new ConfigChecks(settings, config).run();
+    ConfigAssembly assembly = new ConfigAssembly(settings);
+    MemberConfig config = assembly.config();
+    new ConfigChecks(settings, config).run(assembly.malformedClusterEntries);
     return settings.problems().isEmpty()
         ? new ConfigResult.Valid(config, settings.warnings())
         : new ConfigResult.Invalid(settings.problems(), settings.warnings());
@@ -78,9 +80,7 @@ final class ConfigAssembly {
     if (text.isEmpty()) {
       cluster.put(name, advertisePeer);
     } else {
-      List<String> found = new ArrayList<>();
-      cluster.putAll(UrlList.parseCluster(text, found));
-      found.forEach(problem -> settings.invalid("initial-cluster", problem));
+      cluster.putAll(UrlList.parseCluster(text, malformedClusterEntries));
     }
     return new Bootstrap(
         cluster,

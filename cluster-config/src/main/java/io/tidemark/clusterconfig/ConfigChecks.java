@@ -6,6 +6,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -22,10 +23,11 @@ final class ConfigChecks {
     this.config = config;
   }
 
-  void run() {
+  /** Runs all checks, given what could not be parsed in {@code --initial-cluster}. */
+  void run(List<String> malformedClusterEntries) {
     checkTiming();
     checkUrls();
-    checkCluster();
+    checkCluster(malformedClusterEntries);
     checkBootstrapMethod();
     checkTls();
   }
@@ -98,19 +100,24 @@ final class ConfigChecks {
     }
   }
 
-  private void checkCluster() {
+  private void checkCluster(List<String> malformedEntries) {
+    Consumer<String> report =
+        config.isInitialized()
+            ? problem -> settings.warn("ignored, as the data directory is initialized: " + problem)
+            : settings::problem;
+    malformedEntries.forEach(why -> report.accept(settings.invalidValue("initial-cluster", why)));
     Map<String, List<URI>> cluster = config.bootstrap().initialCluster();
     Set<URI> seen = new HashSet<>();
     for (List<URI> urls : cluster.values()) {
       for (URI url : urls) {
         if (!seen.add(url)) {
-          settings.problem("initial cluster " + shown(cluster) + " has duplicate url " + url);
+          report.accept("initial cluster " + shown(cluster) + " has duplicate url " + url);
         }
       }
     }
     List<URI> own = cluster.get(config.name());
     if (own == null) {
-      settings.problem(
+      report.accept(
           "couldn't find local name \""
               + config.name()
               + "\" in the initial cluster configuration");
@@ -121,7 +128,7 @@ final class ConfigChecks {
     Set<URI> unadvertised = new TreeSet<>(listed);
     unadvertised.removeAll(advertised);
     if (!unadvertised.isEmpty()) {
-      settings.problem(
+      report.accept(
           "--initial-cluster has "
               + entries(config.name(), unadvertised)
               + " but missing from --initial-advertise-peer-urls="
@@ -130,7 +137,7 @@ final class ConfigChecks {
     Set<URI> unlisted = new TreeSet<>(advertised);
     unlisted.removeAll(listed);
     if (!unlisted.isEmpty()) {
-      settings.problem(
+      report.accept(
           "--initial-advertise-peer-urls has "
               + joined(unlisted)
               + " but missing from --initial-cluster="

@@ -1,5 +1,6 @@
 package io.tidemark.clusterconfig;
 
+import java.nio.file.Files;
 import java.nio.file.Path;
 
 /**
@@ -30,4 +31,12 @@ public record MemberConfig(
     Keepalive keepalive,
     Security security,
     HttpOptions http,
-    Logging logging) {}
+    Logging logging) {
+  /**
+   * Whether the data directory belongs to a member already, by an earlier start or a restore. As in
+   * etcd, the {@code --initial-*} flags are then ignored. Blocks on the disk.
+   */
+  public boolean isInitialized() {
+    return Files.exists(dataDir.resolve("member").resolve("owner"));
+  }
+}

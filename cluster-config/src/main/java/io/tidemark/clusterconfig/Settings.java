@@ -177,9 +177,14 @@ final class Settings {
   }
 
   void invalid(String name, String why) {
+    problem(invalidValue(name, why));
+  }
+
+  /** The message for an invalid value, with where the value came from. */
+  String invalidValue(String name, String why) {
     Assigned given = assigned.get(name);
     String source = given == null ? "flag -" + name : given.source();
-    problem("invalid value \"" + text(name) + "\" for " + source + ": " + why);
+    return "invalid value \"" + text(name) + "\" for " + source + ": " + why;
   }
 
   private static String defaultOf(String name) {

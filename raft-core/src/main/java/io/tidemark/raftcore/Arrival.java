@@ -8,16 +8,24 @@ import io.tidemark.raftcore.settings.PeerMember;
 import io.tidemark.raftcore.settings.PeerRoutes;
 import io.tidemark.raftcore.settings.RaftMemberSettings;
 import java.io.IOException;
+import java.io.InterruptedIOException;
 import java.net.URI;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Collectors;
 import org.apache.ratis.thirdparty.io.grpc.ManagedChannel;
+import org.apache.ratis.thirdparty.io.grpc.Status;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -25,14 +33,23 @@ import org.slf4j.LoggerFactory;
  * Which member of which cluster a process is, when it starts: a founder as its flags say, a member
  * that joins as its peers say, or what its data directory says.
  *
- * <p>Used once, by the starting thread, which it blocks for some seconds at most.
+ * <p>Used once, by the starting thread, which it blocks for some seconds, or for a minute while no
+ * member responds to a join.
  */
 public final class Arrival {
   private static final Logger LOG = LoggerFactory.getLogger(Arrival.class);
   private static final long ANSWER_SECONDS = 5;
 
+  /** Covers a restart of the other members, and DNS records that appear after the pod does. */
+  private static final Duration JOIN_TIMEOUT = Duration.ofMinutes(1);
+
+  private static final Duration JOIN_BACKOFF = Duration.ofSeconds(1);
+
   private final RaftMemberSettings configured;
   private final PeerRoutes routes;
+
+  /** Why the latest request to each peer URL failed. */
+  private final Map<URI, String> failures = new LinkedHashMap<>();
 
   private Arrival(RaftMemberSettings configured, PeerRoutes routes) {
     this.configured = configured;
@@ -56,10 +73,49 @@ public final class Arrival {
     if (owner.isEmpty()) {
       return joins ? arrival.join() : arrival.found();
     }
-    if (!joins) {
-      return configured; // whoever owns the directory must be the one that the flags name
+    RaftMemberSettings stored = DirectoryOwner.settings(directory, owner.get(), configured);
+    arrival.warnOfIgnoredFlags(
+        stored, MembersFile.open(directory, stored.founders()).members(), joins);
+    return stored;
+  }
+
+  /** As in etcd, the data directory wins over the {@code --initial-*} flags. */
+  private void warnOfIgnoredFlags(
+      RaftMemberSettings stored, List<PeerMember> members, boolean joins) {
+    Set<URI> advertised = peerUrls(configured.founders(), configured.memberId());
+    Set<URI> registered = peerUrls(members, stored.memberId());
+    if (!registered.isEmpty() && !registered.equals(advertised)) {
+      LOG.atWarn()
+          .addKeyValue("local-member-id", Long.toHexString(stored.memberId()))
+          .addKeyValue("initial-advertise-peer-urls", advertised)
+          .addKeyValue("stored-peer-urls", registered)
+          .log(
+              "--initial-advertise-peer-urls differs from the data directory and is ignored; peers"
+                  + " dial the stored URLs until they are changed with `member update`");
     }
-    return DirectoryOwner.settings(directory, owner.get(), configured);
+    // The ids of a member that joined don't follow from its flags, so its URLs are compared.
+    boolean agrees =
+        configured.clusterId() == stored.clusterId()
+            || (joins && peerUrls(configured.founders()).equals(peerUrls(members)));
+    if (!agrees) {
+      LOG.atWarn()
+          .addKeyValue("cluster-id", Long.toHexString(stored.clusterId()))
+          .addKeyValue("initial-cluster", peerUrls(configured.founders()))
+          .addKeyValue("stored-cluster", peerUrls(members))
+          .log(
+              "--initial-cluster, --initial-cluster-state or --initial-cluster-token differs from"
+                  + " the data directory and is ignored");
+    }
+  }
+
+  private static Set<URI> peerUrls(List<PeerMember> members, long id) {
+    return peerUrls(members.stream().filter(member -> member.id() == id).toList());
+  }
+
+  private static Set<URI> peerUrls(List<PeerMember> members) {
+    return members.stream()
+        .flatMap(member -> member.peerUrls().stream())
+        .collect(Collectors.toCollection(TreeSet::new));
   }
 
   /** A founder, unless the others know it already: then its log, and its votes, are lost. */
@@ -84,12 +140,7 @@ public final class Arrival {
   }
 
   private RaftMemberSettings join() throws IOException {
-    List<ClusterAnswer> answers = ask(new ClusterQuestion(true, 0));
-    if (answers.isEmpty()) {
-      throw new IOException(
-          "cannot fetch cluster info from peer urls: could not retrieve cluster information from"
-              + " the given URLs");
-    }
+    List<ClusterAnswer> answers = fetchCluster();
     // One that has just restarted may know a table from before this member was added.
     ClusterAnswer cluster =
         answers.stream().filter(this::namesThis).findFirst().orElse(answers.get(0));
@@ -108,6 +159,50 @@ public final class Arrival {
               founder.getPeerURLsList().stream().map(URI::create).toList()));
     }
     return configured.as(cluster.clusterId(), self.getID(), founders);
+  }
+
+  /** Retries until a member responds. A failure is logged when its cause changes. */
+  private List<ClusterAnswer> fetchCluster() throws IOException {
+    long deadline = System.nanoTime() + JOIN_TIMEOUT.toNanos();
+    while (true) {
+      Map<URI, String> logged = Map.copyOf(failures);
+      List<ClusterAnswer> responses = ask(new ClusterQuestion(true, 0));
+      if (!responses.isEmpty()) {
+        return responses;
+      }
+      if (failures.isEmpty() || System.nanoTime() - deadline > 0) {
+        throw new IOException(
+            "cannot fetch cluster info from peer urls: could not retrieve cluster information from"
+                + " the given URLs: "
+                + (failures.isEmpty() ? "--initial-cluster lists no other member" : failures));
+      }
+      failures.forEach(
+          (url, error) -> {
+            if (!error.equals(logged.get(url))) {
+              LOG.atWarn()
+                  .addKeyValue("peer-url", url)
+                  .addKeyValue("error", error)
+                  .log("failed to get cluster response; retrying");
+            }
+          });
+      LockSupport.parkNanos(JOIN_BACKOFF.toNanos());
+      if (Thread.currentThread().isInterrupted()) {
+        throw new InterruptedIOException("interrupted while joining the cluster: " + failures);
+      }
+    }
+  }
+
+  /** The gRPC status, and the socket, DNS or TLS error behind it. */
+  private static String describe(Throwable failure) {
+    Status status = Status.fromThrowable(failure);
+    if (status.getCode() == Status.Code.DEADLINE_EXCEEDED) {
+      return "no response within " + ANSWER_SECONDS + " s";
+    }
+    Throwable cause = status.getCause();
+    return status.getCode()
+        + ": "
+        + status.getDescription()
+        + (cause == null ? "" : ": " + FaultAdvice.reason(cause));
   }
 
   private boolean namesThis(ClusterAnswer cluster) {
@@ -174,10 +269,13 @@ public final class Arrival {
     }
   }
 
-  /** All answers of the other members of the initial cluster. Who can't be reached says nothing. */
+  /**
+   * All answers of the other members of the initial cluster. The others are noted in {@link
+   * #failures}.
+   */
   private List<ClusterAnswer> ask(ClusterQuestion question) throws IOException {
     List<ManagedChannel> channels = new ArrayList<>();
-    List<CompletableFuture<ClusterAnswer>> asked = new ArrayList<>();
+    Map<URI, CompletableFuture<ClusterAnswer>> asked = new LinkedHashMap<>();
     try (PeerTransport transport = new PeerTransport(configured)) {
       for (PeerMember other : configured.founders()) {
         if (other.name().equals(configured.name())) {
@@ -186,20 +284,18 @@ public final class Arrival {
         for (URI url : other.peerUrls()) {
           ManagedChannel channel = transport.open(url, routes);
           channels.add(channel);
-          asked.add(
-              question
-                  .ask(channel, TimeUnit.SECONDS.toNanos(ANSWER_SECONDS))
-                  .exceptionally(silent -> null));
+          asked.put(url, question.ask(channel, TimeUnit.SECONDS.toNanos(ANSWER_SECONDS)));
         }
       }
-      CompletableFuture.allOf(asked.toArray(CompletableFuture[]::new)).join();
       List<ClusterAnswer> answers = new ArrayList<>();
-      for (CompletableFuture<ClusterAnswer> answer : asked) {
-        ClusterAnswer heard = answer.join();
-        if (heard != null) {
-          answers.add(heard);
-        }
-      }
+      asked.forEach(
+          (url, response) -> {
+            try {
+              answers.add(response.join());
+            } catch (CompletionException e) {
+              failures.put(url, describe(e));
+            }
+          });
       return answers;
     } finally {
       channels.forEach(ManagedChannel::shutdownNow);

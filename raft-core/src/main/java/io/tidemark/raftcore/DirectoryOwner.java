@@ -14,7 +14,7 @@ import java.util.Optional;
 /**
  * Says in a data directory which member of which cluster it belongs to. A founder's ids follow from
  * the flags; a member that opened a directory under other ids would mix two logs in one store, and
- * could vote twice. A member that joined finds its ids here.
+ * could vote twice. After the first start, every member takes its ids from here.
  */
 final class DirectoryOwner {
   private static final String FILE = "owner";
@@ -46,10 +46,7 @@ final class DirectoryOwner {
     }
     throw new IOException(
         String.format(
-            "data directory %s belongs to member %s of cluster %s, but by its flags this is member"
-                + " %x of cluster %x; start it with the peer URLs, initial cluster and token that it"
-                + " was first started with, with --initial-cluster-state existing, or in another"
-                + " directory",
+            "data directory %s belongs to member %s of cluster %s, not to member %x of cluster %x",
             settings.dataDirectory(),
             Long.toHexString(found.memberId()),
             Long.toHexString(found.clusterId()),

@@ -72,7 +72,7 @@ public final class FaultAdvice {
   }
 
   /** The innermost message, in which a library says what it met. */
-  private static String reason(Throwable failure) {
+  static String reason(Throwable failure) {
     Throwable root = root(failure);
     return root.getMessage() == null || root instanceof FileSystemException
         ? root.toString()

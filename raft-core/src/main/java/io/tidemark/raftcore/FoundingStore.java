@@ -16,7 +16,8 @@ import java.nio.file.StandardCopyOption;
  * without it is sent a snapshot of it, as any member that is too far behind. Blocks on the disk.
  */
 public final class FoundingStore {
-  private static final String BUILDING = "member.restoring";
+  /** The member directory in the data directory until the restore is complete. */
+  public static final String BUILDING = "member.restoring";
 
   private FoundingStore() {}
 

@@ -20,9 +20,11 @@ import java.net.URI;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.OptionalLong;
-import java.util.stream.Stream;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /** What the parts of a member are told, out of its one configuration. Pure. */
@@ -33,24 +35,33 @@ final class MemberSettings {
   private MemberSettings() {}
 
   static RaftMemberSettings raft(MemberConfig config) {
+    return raft(config, peerTls(config));
+  }
+
+  /** For work on a data directory without a peer port, which needs no certificates. */
+  static RaftMemberSettings offline(MemberConfig config) {
+    return raft(config, null);
+  }
+
+  private static RaftMemberSettings raft(MemberConfig config, @Nullable TlsSettings peerTls) {
+    Map<String, List<URI>> cluster = new LinkedHashMap<>(config.bootstrap().initialCluster());
+    List<URI> advertised = config.urls().advertisePeer();
+    // After the first start, --initial-cluster may omit this member or list an old address.
+    if (!Set.copyOf(advertised)
+        .equals(Set.copyOf(cluster.getOrDefault(config.name(), List.of())))) {
+      cluster.put(config.name(), advertised);
+    }
     String token = config.bootstrap().token();
     List<PeerMember> founders = new ArrayList<>();
-    config
-        .bootstrap()
-        .initialCluster()
-        .forEach(
-            (name, urls) ->
-                founders.add(
-                    new PeerMember(
-                        MemberIds.memberId(urls, token, OptionalLong.empty()), name, urls)));
+    cluster.forEach(
+        (name, urls) ->
+            founders.add(
+                new PeerMember(MemberIds.memberId(urls, token, OptionalLong.empty()), name, urls)));
     PeerMember self =
         founders.stream()
             .filter(founder -> founder.name().equals(config.name()))
             .findFirst()
-            .orElseThrow(
-                () ->
-                    new IllegalArgumentException(
-                        "initial-cluster does not name this member: " + config.name()));
+            .orElseThrow();
     return new RaftMemberSettings(
         MemberIds.clusterId(founders.stream().map(PeerMember::id).toList()),
         self.id(),
@@ -59,7 +70,7 @@ final class MemberSettings {
         config.urls().advertiseClient().stream().map(URI::toString).toList(),
         config.dataDir(),
         config.urls().listenPeer().stream().map(HostPort::of).toList(),
-        peerTls(config),
+        peerTls,
         Duration.ofMillis(config.raft().heartbeatMillis()),
         Duration.ofMillis(config.raft().electionMillis()),
         config.limits().maxRequestBytes(),
@@ -135,11 +146,12 @@ final class MemberSettings {
    */
   private static @Nullable TlsSettings peerTls(MemberConfig config) {
     String scheme = config.urls().listenPeer().get(0).getScheme();
-    Stream.of(
-            config.urls().listenPeer(),
-            config.urls().advertisePeer(),
-            config.bootstrap().initialCluster().values().stream().flatMap(List::stream).toList())
-        .flatMap(List::stream)
+    List<URI> urls = new ArrayList<>(config.urls().listenPeer());
+    if (!config.isInitialized()) {
+      urls.addAll(config.urls().advertisePeer());
+      config.bootstrap().initialCluster().values().forEach(urls::addAll);
+    }
+    urls.stream()
         .filter(url -> !scheme.equals(url.getScheme()))
         .findFirst()
         .ifPresent(

@@ -81,12 +81,15 @@ final class MemberWiring {
   private final Closing closing = new Closing();
   private @Nullable Edge edge;
 
-  /** Blocks for some seconds at most, on asking the other members. */
+  /**
+   * Blocks on asking the other members: for seconds, or for a minute if none responds to a join.
+   */
   MemberWiring(MemberConfig config, TidemarkVersion version, Surroundings surroundings)
       throws IOException {
     this.config = config;
     this.version = version;
     this.surroundings = surroundings;
+    DataDirValidator.validate(config);
     signCertificates();
     this.settings = settle();
     this.edgeSettings = MemberSettings.edge(config);

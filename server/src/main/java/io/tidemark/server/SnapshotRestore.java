@@ -86,7 +86,7 @@ public final class SnapshotRestore {
    * @throws IllegalArgumentException if the flags are wrong; one problem a line
    */
   public static Restored restore(Wish wish) throws IOException {
-    RaftMemberSettings settings = MemberSettings.raft(config(wish.flags()));
+    RaftMemberSettings settings = MemberSettings.offline(config(wish.flags()));
     Path data = settings.dataDirectory();
     requireEmpty(data);
     SnapshotFile.Digest digest =
@@ -117,7 +117,7 @@ public final class SnapshotRestore {
       return;
     }
     try (Stream<Path> children = Files.list(data)) {
-      if (children.anyMatch(child -> !child.endsWith("member.restoring"))) {
+      if (children.anyMatch(child -> !child.endsWith(FoundingStore.BUILDING))) {
         throw new IOException("data-dir \"" + data + "\" not empty or could not be read");
       }
     }
