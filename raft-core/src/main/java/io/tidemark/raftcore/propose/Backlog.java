@@ -16,6 +16,14 @@ final class Backlog {
     bytes += pending.size;
   }
 
+  /** Puts commands back at the head, in the given order. They were admitted before. */
+  void requeue(List<Pending> commands) {
+    for (int i = commands.size() - 1; i >= 0; i--) {
+      queue.addFirst(commands.get(i));
+      bytes += commands.get(i).size;
+    }
+  }
+
   @Nullable Pending head() {
     return queue.peek();
   }
@@ -30,9 +38,14 @@ final class Backlog {
   List<Pending> take(long bytesMax) {
     List<Pending> taken = new ArrayList<>();
     long takenBytes = 0;
+    int commandsMax = Integer.MAX_VALUE;
     for (Pending head = queue.peek();
         head != null && (taken.isEmpty() || takenBytes + head.size <= bytesMax);
         head = queue.peek()) {
+      commandsMax = Math.min(commandsMax, head.batchCommandsMax);
+      if (taken.size() >= commandsMax) {
+        break;
+      }
       queue.remove();
       takenBytes += head.size;
       taken.add(head);

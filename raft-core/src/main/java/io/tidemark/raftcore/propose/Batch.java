@@ -3,6 +3,8 @@ package io.tidemark.raftcore.propose;
 import com.google.protobuf.ByteString;
 import io.tidemark.api.errors.EtcdError;
 import io.tidemark.raftcore.peer.SendResult;
+import io.tidemark.statemachine.EntryCodec;
+import io.tidemark.statemachine.Outcome;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -20,6 +22,9 @@ final class Batch {
     /** Applied, or nobody waits any more. */
     OVER
   }
+
+  /** The outcome of a command for which its entry had no apply budget left. */
+  static final Outcome DISPLACED = new Outcome.Rejected(EtcdError.TOO_MANY_REQUESTS);
 
   final long sequence;
 
@@ -63,6 +68,35 @@ final class Batch {
       pending.encoded = ByteString.EMPTY;
     }
     return encoded;
+  }
+
+  /**
+   * Takes back the commands that were rejected only because those before them had used up the
+   * entry's apply budget ({@code EntryRoom}). They changed nothing, so they can be proposed again.
+   * The first command of an entry has the whole budget, so each round makes progress; and each
+   * round halves the entries, so that few commands are evaluated in vain.
+   *
+   * @param outcomes one for each command, or none if they are unknown
+   * @return the commands, in order and with their bytes, that are no longer part of this batch
+   */
+  List<Pending> takeDisplaced(List<Outcome> outcomes) {
+    ByteString whole = entry;
+    if (whole == null || !outcomes.contains(DISPLACED)) {
+      return List.of();
+    }
+    List<Pending> displaced = new ArrayList<>();
+    int offset = EntryCodec.overheadBytes();
+    for (int i = 0; i < commands.size(); i++) {
+      Pending pending = commands.get(i);
+      if (!pending.settled && outcomes.get(i).equals(DISPLACED)) {
+        pending.encoded = whole.substring(offset, offset + pending.size);
+        pending.batch = null;
+        displaced.add(pending);
+      }
+      offset += pending.size;
+    }
+    displaced.forEach(pending -> pending.batchCommandsMax = (displaced.size() + 1) / 2);
+    return displaced;
   }
 
   /** The answer to an attempt; one to an earlier attempt means nothing any more. */

@@ -20,6 +20,9 @@ final class Pending {
   @Nullable Batch batch;
   boolean settled;
 
+  /** The most commands that an entry with this one may carry; lowered each time it is requeued. */
+  int batchCommandsMax = Integer.MAX_VALUE;
+
   Pending(ByteString encoded, long deadlineNanos, Executor caller) {
     this.caller = caller;
     this.encoded = encoded;

@@ -34,7 +34,7 @@ import org.slf4j.LoggerFactory;
  * Pipeline}). An entry whose attempt failed, or whose leader was lost, is sent again when there is
  * a leader: the state machine tells a second copy by its {@link BatchWindow}, which this proposer
  * never outruns. Every command ends at its deadline: "not started" if it can't be in any log, else
- * "unknown".
+ * "unknown". A command that was rejected only because of the others in its entry is proposed again.
  *
  * <p>Queue bound: bytes; policy: refuse with "too many requests". Thread-safe; {@link #propose}
  * doesn't block. Callers' futures complete in apply order on each executor: the one that they name,
@@ -178,6 +178,7 @@ public final class Proposer {
         return;
       }
       pipeline.applied(batch, endedNanos);
+      backlog.requeue(batch.takeDisplaced(entry.outcomes()));
       end(batch);
     } finally {
       lock.unlock();
@@ -207,6 +208,7 @@ public final class Proposer {
               outcomes -> {
                 lock.lock();
                 try {
+                  backlog.requeue(batch.takeDisplaced(outcomes));
                   end(batch);
                 } finally {
                   lock.unlock();
@@ -421,7 +423,9 @@ public final class Proposer {
     inFlight.remove(batch);
     batch.state = Batch.State.OVER;
     batch.entry = null;
-    batch.commands.forEach(c -> c.settled = true);
+    for (Pending pending : batch.commands) {
+      pending.settled |= pending.batch == batch; // unless it was requeued
+    }
     wake();
   }
 

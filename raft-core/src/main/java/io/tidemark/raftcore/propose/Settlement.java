@@ -45,9 +45,11 @@ final class Settlement {
       Executor caller, List<Pending> commands, List<Outcome> outcomes, WriteTimes times) {
     for (int i = 0; i < commands.size(); i++) {
       Pending pending = commands.get(i);
-      if (pending.caller.equals(caller)) {
+      boolean known = outcomes.size() == commands.size();
+      // A displaced command was requeued, or had timed out before.
+      if (pending.caller.equals(caller) && !(known && outcomes.get(i).equals(Batch.DISPLACED))) {
         pending.future.complete(
-            outcomes.size() == commands.size()
+            known
                 ? new ProposalResult.Applied(outcomes.get(i), times)
                 : new ProposalResult.Unknown(EtcdError.TIMEOUT));
       }

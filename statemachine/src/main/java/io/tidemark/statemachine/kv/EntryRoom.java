@@ -7,7 +7,9 @@ import org.jspecify.annotations.Nullable;
  * What the commands of one entry may do together. Every member holds all of it in memory until the
  * entry is committed, and what the log holds is applied again after a restart, until it succeeds:
  * an entry that took more than the heap would end all members for good. So the bounds are the same
- * on all members, whatever memory they have. Thread: apply.
+ * on all members, whatever memory they have. A command that would fit into an entry of its own is
+ * rejected with "too many requests", which no client sees: its proposer proposes it again. Thread:
+ * apply.
  */
 public final class EntryRoom {
   /** That many deletions take some 200 MB. */
