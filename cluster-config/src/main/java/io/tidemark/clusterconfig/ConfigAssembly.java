@@ -18,8 +18,6 @@ final class ConfigAssembly {
   private static final long MAX_UINT32 = 4_294_967_295L;
 
   /** A Raft entry and its gRPC frame must stay below 2 GiB with room for their envelopes. */
-  private static final int MAX_REQUEST_BYTES = 1 << 30;
-
   private final Settings settings;
   private final List<String> malformedClusterEntries = new ArrayList<>();
 
@@ -106,7 +104,7 @@ final class ConfigAssembly {
         quota == 0 ? DEFAULT_QUOTA_BYTES : Math.max(quota, -1),
         settings.longBetween("store-memory-bytes", STORE_MEMORY_LEAST, Long.MAX_VALUE),
         settings.intBetween("max-txn-ops", 0, Integer.MAX_VALUE),
-        settings.intBetween("max-request-bytes", 1, MAX_REQUEST_BYTES),
+        settings.intBetween("max-request-bytes", 1, MemberLimits.MAX_REQUEST_BYTES_CEILING),
         settings.longBetween("max-concurrent-streams", 1, MAX_UINT32),
         settings.intBetween("max-learners", 0, Integer.MAX_VALUE),
         progressInterval(),

@@ -137,7 +137,10 @@ final class FlagTable {
         "134217728",
         "Memory of the store for caches and what isn't written out yet; not a flag of etcd's.");
     count("max-txn-ops", "128", "Operations in one list of a transaction.");
-    count("max-request-bytes", "1572864", "Size of one write request.");
+    count(
+        "max-request-bytes",
+        "1572864",
+        "Largest client request that this member accepts; at most 16777216.");
     count("max-concurrent-streams", "4294967295", "Streams of one client connection.");
     honoured("max-learners", Kind.NUMBER, "1", "Non-voting members at a time.");
     honoured("grpc-keepalive-min-time", Kind.DURATION, "5s", "Least pause between pings.");

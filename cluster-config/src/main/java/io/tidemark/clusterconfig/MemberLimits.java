@@ -24,4 +24,11 @@ public record MemberLimits(
     int maxLearners,
     Duration watchProgressInterval,
     Duration warningApply,
-    Duration warningUnary) {}
+    Duration warningUnary) {
+  /**
+   * The largest value of {@code --max-request-bytes}. It is part of the peer protocol and of the
+   * log format: every member replicates and reads back requests of this size, whatever its own
+   * flag.
+   */
+  public static final int MAX_REQUEST_BYTES_CEILING = 16 << 20;
+}

@@ -42,6 +42,11 @@ class ConfigProblemsTest {
                 + " value out of range [1, 4294967295]"),
         Reading.problems("--max-concurrent-streams=4294967296"));
     assertEquals(
+        List.of(
+            "invalid value \"16777217\" for flag -max-request-bytes:"
+                + " value out of range [1, 16777216]"),
+        Reading.problems("--max-request-bytes=16777217"));
+    assertEquals(
         List.of("invalid value \"X\" for flag -feature-gates: missing bool value for X"),
         Reading.problems("--feature-gates=X"));
     assertEquals(

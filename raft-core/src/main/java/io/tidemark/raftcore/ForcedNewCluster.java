@@ -57,7 +57,7 @@ public final class ForcedNewCluster {
         MemberCore.genesis(DirectoryOwner.settings(directory, owner.get(), configured));
     Path raft = directory.resolve("raft");
     long cluster = settings.clusterId();
-    try (LogAtRest log = LogAtRest.open(raft, cluster, settings.maxRequestBytes())) {
+    try (LogAtRest log = LogAtRest.open(raft, cluster)) {
       Path received = raft.resolve(RatisNode.group(cluster).toString()).resolve("sm");
       AppliedPosition position =
           takeOver(

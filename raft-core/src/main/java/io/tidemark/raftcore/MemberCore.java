@@ -22,6 +22,7 @@ import io.tidemark.raftcore.ratis.PeerTransport;
 import io.tidemark.raftcore.ratis.RatisNode;
 import io.tidemark.raftcore.read.AppliedIndex;
 import io.tidemark.raftcore.read.ReadBarriers;
+import io.tidemark.raftcore.settings.RaftLimits;
 import io.tidemark.raftcore.settings.RaftMemberSettings;
 import io.tidemark.raftcore.settings.Surroundings;
 import io.tidemark.raftcore.snapshot.Checkpoints;
@@ -188,7 +189,7 @@ final class MemberCore implements ApplyListener, LogEvents {
             settings.name(),
             run,
             settings.limits(),
-            RatisNode.entryBytes(settings.maxRequestBytes()),
+            RaftLimits.ENTRY_BYTES_MAX,
             settings.requestTimeout(),
             line,
             threads.complete,

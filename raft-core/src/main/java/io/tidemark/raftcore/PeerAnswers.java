@@ -8,9 +8,12 @@ import io.tidemark.raftcore.peer.DigestAnswer;
 import io.tidemark.raftcore.peer.DigestQuestion;
 import io.tidemark.raftcore.peer.PeerHandler;
 import io.tidemark.raftcore.peer.SendResult;
+import io.tidemark.statemachine.EntryFormatException;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * What a member answers to others: each question goes to the part that knows. Nothing blocks. The
@@ -20,6 +23,8 @@ final class PeerAnswers implements PeerHandler {
   /** A member that joins should hear of its own addition, but a lost quorum mustn't keep it. */
   private static final long FRESH_SECONDS = 2;
 
+  private static final Logger LOG = LoggerFactory.getLogger(PeerAnswers.class);
+
   private final MemberCore core;
 
   PeerAnswers(MemberCore core) {
@@ -28,6 +33,15 @@ final class PeerAnswers implements PeerHandler {
 
   @Override
   public CompletableFuture<SendResult> forward(byte[] entry) {
+    try {
+      ForwardedEntryValidator.validate(entry);
+    } catch (EntryFormatException e) {
+      LOG.atWarn()
+          .addKeyValue("size", entry.length)
+          .addKeyValue("error", e.getMessage())
+          .log("rejected an invalid forwarded proposal");
+      return CompletableFuture.completedFuture(SendResult.REFUSED);
+    }
     return core.node.submit(entry);
   }
 

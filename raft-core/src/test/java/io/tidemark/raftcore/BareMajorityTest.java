@@ -63,7 +63,7 @@ final class BareMajorityTest {
     AtomicBoolean failed = new AtomicBoolean();
     RaftLimits limits = RaftLimits.defaults(1 << 20);
     try (TestCluster cluster =
-        new TestCluster(directory, 3, 1 << 20, limits, Duration.ofSeconds(2)).startAll()) {
+        new TestCluster(directory, 3, limits, Duration.ofSeconds(2)).startAll()) {
       int leader = cluster.awaitLeader(-1);
       cluster.stop((leader + 1) % 3);
       long before = cluster.putNow(leader, "k", "1");

@@ -21,8 +21,7 @@ class CommitKickTest {
   @Test
   void aPutCostsEachFollowerOneNoticeAtMost() throws Exception {
     RaftLimits limits = RaftLimits.defaults(1 << 20);
-    try (TestCluster cluster =
-        new TestCluster(directory, 3, 1 << 20, limits, ELECTION).startAll()) {
+    try (TestCluster cluster = new TestCluster(directory, 3, limits, ELECTION).startAll()) {
       int leader = cluster.awaitLeader(-1);
       cluster.putNow(leader, "first", "v");
       long began = System.nanoTime();

@@ -49,7 +49,7 @@ class DamagedFilesTest {
             small.maxBatchesInFlight(),
             small.inFlightBytes(),
             small.queueBytes());
-    cluster = new TestCluster(directory, 1, 1 << 20, limits).startAll();
+    cluster = new TestCluster(directory, 1, limits).startAll();
     member = cluster.directoryOf(0).resolve("member");
     while (writes < WRITES_MIN || !beginIsGone()) {
       cluster.putNow(0, "k" + writes++, "v".repeat(300));

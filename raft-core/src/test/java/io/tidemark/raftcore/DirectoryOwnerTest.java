@@ -47,7 +47,6 @@ class DirectoryOwnerTest {
         null,
         Duration.ofMillis(100),
         Duration.ofMillis(1500),
-        1 << 20,
         Duration.ofMillis(100),
         RaftLimits.defaults(1 << 20),
         MvccLimits.defaults(),

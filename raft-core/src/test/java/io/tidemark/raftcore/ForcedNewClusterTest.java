@@ -143,7 +143,7 @@ final class ForcedNewClusterTest {
   @Test
   void itMayBeDoneAgain() throws Exception {
     RaftLimits small = SnapshotTest.SMALL;
-    try (TestCluster cluster = new TestCluster(directory, 3, 1 << 20, small).startAll()) {
+    try (TestCluster cluster = new TestCluster(directory, 3, small).startAll()) {
       ByteString value = ByteString.copyFrom(new byte[4 << 10]);
       long revision = 0;
       for (int n = 0; n < 60; n++) {

@@ -56,7 +56,7 @@ class InterruptedInstallTest {
   @Test
   void aMemberStartsFromEveryStepOfAnInstallAndCatchesUp() throws Exception {
     try (TestCluster cluster =
-        new TestCluster(directory.resolve("members"), 3, 1 << 20, SnapshotTest.SMALL).startAll()) {
+        new TestCluster(directory.resolve("members"), 3, SnapshotTest.SMALL).startAll()) {
       int leader = cluster.awaitLeader(-1);
       int victim = (leader + 1) % 3;
       cluster.putNow(leader, "early", "e");

@@ -5,17 +5,28 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import com.google.protobuf.ByteString;
 import io.tidemark.api.errors.EtcdError;
 import io.tidemark.api.etcdserverpb.PutRequest;
+import io.tidemark.api.etcdserverpb.RangeRequest;
+import io.tidemark.api.etcdserverpb.RequestOp;
+import io.tidemark.api.etcdserverpb.TxnRequest;
+import io.tidemark.raftcore.metrics.PeerTraffic;
+import io.tidemark.raftcore.peer.PeerChannels;
+import io.tidemark.raftcore.peer.SendResult;
 import io.tidemark.raftcore.propose.ProposalResult;
 import io.tidemark.raftcore.ratis.RatisNode;
 import io.tidemark.raftcore.settings.RaftLimits;
+import io.tidemark.raftcore.settings.RaftMemberSettings;
+import io.tidemark.statemachine.BatchId;
 import io.tidemark.statemachine.Command;
 import io.tidemark.statemachine.EntryCodec;
+import io.tidemark.statemachine.member.MemberChange;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.LongStream;
+import org.apache.ratis.thirdparty.io.grpc.netty.NettyChannelBuilder;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -31,7 +42,7 @@ class LargeCommandsTest {
   @Test
   void largestCommandsInParallelKeepTheLeader() throws Exception {
     RaftLimits defaults = RaftLimits.defaults(MAX);
-    try (TestCluster cluster = new TestCluster(directory, 3, MAX, defaults, CALM).startAll()) {
+    try (TestCluster cluster = new TestCluster(directory, 3, defaults, CALM).startAll()) {
       int leader = cluster.awaitLeader(-1);
       long term = cluster.member(leader).status().term();
       ByteString largest = ByteString.copyFrom(new byte[MAX - 100]);
@@ -57,14 +68,14 @@ class LargeCommandsTest {
   /** Whoever proposes, whatever it checked before: a larger entry would depose the leader. */
   @Test
   void theLargestEntryIsTakenAndALargerOneRefused() throws Exception {
-    int room = (int) RatisNode.entryBytes(MAX) - EntryCodec.overheadBytes();
+    int room = RaftLimits.ENTRY_BYTES_MAX - EntryCodec.overheadBytes();
     int value = 2 * room - put(room).encoded().size();
     assertEquals(room, put(value).encoded().size());
     RaftLimits defaults = RaftLimits.defaults(MAX);
-    try (TestCluster cluster = new TestCluster(directory, 3, MAX, defaults, CALM).startAll()) {
+    try (TestCluster cluster = new TestCluster(directory, 3, defaults, CALM).startAll()) {
       int leader = cluster.awaitLeader(-1);
       long term = cluster.member(leader).status().term();
-      for (int member = 0; member < 3; member++) {
+      for (int member : List.of(leader, (leader + 1) % 3)) {
         TestCluster.revision(cluster.member(member).propose(put(value)).get(30, TimeUnit.SECONDS));
         long last = cluster.committedIndex(leader);
         assertEquals(
@@ -74,6 +85,65 @@ class LargeCommandsTest {
       }
       assertEquals(term, cluster.member(leader).status().term());
       assertEquals(List.of(), List.copyOf(cluster.faults));
+    }
+  }
+
+  @Test
+  void theLeaderAppendsNoInvalidForwardedEntry() throws Exception {
+    BatchId id = new BatchId(7, 1, 1);
+    ByteString valid = EntryCodec.encode(id, List.of(put(1).encoded()));
+    Command badUrl = new Command.ChangeMembers(new MemberChange.Update(7, List.of("no url")));
+    List<ByteString> invalid =
+        List.of(
+            ByteString.copyFromUtf8("garbage"),
+            valid.substring(0, valid.size() - 1),
+            EntryCodec.encode(id, List.of(ByteString.copyFrom(new byte[] {-1, 0, 0, 0, 0}))),
+            EntryCodec.encode(id, List.of(badUrl.encoded())),
+            EntryCodec.encode(new BatchId(7, 1, -1), List.of(put(1).encoded())),
+            EntryCodec.encode(id, List.of(put(RaftLimits.ENTRY_BYTES_MAX).encoded())));
+    try (TestCluster cluster = new TestCluster(directory, 1).startAll()) {
+      RaftMemberSettings settings = cluster.founderSettings(0);
+      int port = settings.peerAddresses().get(0).port();
+      long timeout = TimeUnit.SECONDS.toNanos(30);
+      long committed = cluster.committedIndex(0);
+      try (PeerChannels peer =
+          new PeerChannels(
+              RatisNode.group(settings.clusterId()),
+              any -> NettyChannelBuilder.forAddress("127.0.0.1", port).usePlaintext().build(),
+              new PeerTraffic())) {
+        for (ByteString entry : invalid) {
+          assertEquals(SendResult.REFUSED, peer.forward("a", entry.toByteArray(), timeout).get());
+        }
+        assertEquals(SendResult.DONE, peer.forward("a", valid.toByteArray(), timeout).get());
+      }
+      assertEquals(committed + 1, cluster.committedIndex(0));
+      assertEquals(List.of(), List.copyOf(cluster.faults));
+    }
+  }
+
+  /** Together the responses exceed what one entry may produce; each one alone does not. */
+  @Test
+  void noCommandFailsBecauseOfTheOthersInItsEntry() throws Exception {
+    try (TestCluster cluster = new TestCluster(directory, 1).startAll()) {
+      RaftMember member = cluster.member(0);
+      long before = TestCluster.revision(member.propose(put(MAX)).get(30, TimeUnit.SECONDS));
+      ByteString key = ByteString.copyFromUtf8("k");
+      Command readAndWrite =
+          new Command.Txn(
+              TxnRequest.newBuilder()
+                  .addSuccess(
+                      RequestOp.newBuilder().setRequestRange(RangeRequest.newBuilder().setKey(key)))
+                  .addSuccess(
+                      RequestOp.newBuilder()
+                          .setRequestPut(PutRequest.newBuilder().setKey(key.concat(key))))
+                  .build());
+      List<CompletableFuture<Long>> revisions = new ArrayList<>();
+      for (int n = 0; n < 64; n++) {
+        revisions.add(member.propose(readAndWrite).thenApply(TestCluster::revision));
+      }
+      assertEquals(
+          LongStream.rangeClosed(before + 1, before + 64).boxed().toList(),
+          revisions.stream().map(CompletableFuture::join).sorted().toList());
     }
   }
 

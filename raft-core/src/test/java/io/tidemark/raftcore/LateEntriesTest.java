@@ -84,7 +84,7 @@ final class LateEntriesTest {
 
     Candidate() {
       RaftLimits limits = RaftLimits.defaults(1 << 20);
-      cluster = new TestCluster(directory, 3, 1 << 20, limits, Duration.ofSeconds(3));
+      cluster = new TestCluster(directory, 3, limits, Duration.ofSeconds(3));
       cluster.start(0);
       old = new SpokenLeader(cluster, 1, 1, 0);
       next = new SpokenLeader(cluster, 2, 2, 0);

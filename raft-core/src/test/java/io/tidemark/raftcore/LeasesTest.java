@@ -85,7 +85,7 @@ class LeasesTest {
   void aRenewalPassesThePutsThatWait() throws Exception {
     RaftLimits narrow =
         new RaftLimits(16 << 20, 1 << 20, 1, 192 << 20, 0, 1 << 10, 1, 8 << 20, 64 << 20);
-    try (TestCluster cluster = new TestCluster(directory, 3, 1 << 20, narrow).startAll()) {
+    try (TestCluster cluster = new TestCluster(directory, 3, narrow).startAll()) {
       int follower = (cluster.awaitLeader(-1) + 1) % 3;
       grant(cluster, follower, 7, 60);
       ByteString value = ByteString.copyFrom(new byte[1 << 10]);
@@ -139,8 +139,7 @@ class LeasesTest {
   /** The leases were never in this member's log, and then it leads. */
   @Test
   void whoGotLeasesWithASnapshotKnowsWhatIsLeftAndEndsThem() throws Exception {
-    try (TestCluster cluster =
-        new TestCluster(directory, 3, 1 << 20, SnapshotTest.SMALL).startAll()) {
+    try (TestCluster cluster = new TestCluster(directory, 3, SnapshotTest.SMALL).startAll()) {
       int leader = cluster.awaitLeader(-1);
       int follower = (leader + 1) % 3;
       cluster.stop(follower);

@@ -29,8 +29,7 @@ class LostPeerTest {
   @Timeout(60)
   void whoAsksForVotesKeepsTryingToConnect() throws Exception {
     CountDownLatch often = new CountDownLatch(1);
-    try (TestCluster cluster =
-            new TestCluster(directory, 3, 1 << 20, SnapshotTest.SMALL, ELECTION);
+    try (TestCluster cluster = new TestCluster(directory, 3, SnapshotTest.SMALL, ELECTION);
         ServerSocket gone =
             new ServerSocket(
                 cluster.founders().get(1).peerUrls().get(0).getPort(),

@@ -27,7 +27,7 @@ final class RaftTimingTest {
   @BeforeAll
   static void start(@TempDir Path directory) throws Exception {
     cluster =
-        new TestCluster(directory, 3, 1 << 20, RaftLimits.defaults(1 << 20), ELECTION).startAll();
+        new TestCluster(directory, 3, RaftLimits.defaults(1 << 20), ELECTION).startAll();
   }
 
   @AfterAll

@@ -73,7 +73,7 @@ class SnapshotTest {
 
   @Test
   void aFollowerThatMissedTooMuchGetsASnapshot() throws Exception {
-    try (TestCluster cluster = new TestCluster(directory, 3, 1 << 20, SMALL).startAll()) {
+    try (TestCluster cluster = new TestCluster(directory, 3, SMALL).startAll()) {
       int leader = cluster.awaitLeader(-1);
       int follower = (leader + 1) % 3;
       cluster.putNow(leader, "early", "e");
@@ -113,7 +113,7 @@ class SnapshotTest {
   @Test
   void anAppenderThatFailedIsNoReasonForASnapshot() throws Exception {
     AtomicBoolean failed = new AtomicBoolean();
-    try (TestCluster cluster = new TestCluster(directory, 3, 1 << 20, SMALL).startAll()) {
+    try (TestCluster cluster = new TestCluster(directory, 3, SMALL).startAll()) {
       int leader = cluster.awaitLeader(-1);
       int follower = (leader + 1) % 3;
       ByteString value = ByteString.copyFrom(new byte[4 << 10]);
@@ -157,7 +157,7 @@ class SnapshotTest {
   void whatASlowFollowerIsSentStaysUntilItHasIt() throws Exception {
     CountDownLatch begun = new CountDownLatch(1);
     CountDownLatch goOn = new CountDownLatch(1);
-    try (TestCluster cluster = new TestCluster(directory, 3, 1 << 20, SMALL).startAll()) {
+    try (TestCluster cluster = new TestCluster(directory, 3, SMALL).startAll()) {
       int leader = cluster.awaitLeader(-1);
       int follower =
           startFarBehind(
@@ -200,7 +200,7 @@ class SnapshotTest {
   /** The first transfer has its first chunk damaged, the second its last. */
   @Test
   void aSnapshotThatArrivesDamagedIsSentAgain() throws Exception {
-    try (TestCluster cluster = new TestCluster(directory, 3, 1 << 20, SMALL).startAll()) {
+    try (TestCluster cluster = new TestCluster(directory, 3, SMALL).startAll()) {
       int leader = cluster.awaitLeader(-1);
       int follower =
           startFarBehind(
@@ -226,7 +226,7 @@ class SnapshotTest {
   @Tag("long")
   void whoNeverGetsASnapshotWholeHasARestAndIsNotGivenUp() throws Exception {
     Map<Integer, Long> began = new ConcurrentHashMap<>();
-    try (TestCluster cluster = new TestCluster(directory, 3, 1 << 20, SMALL).startAll()) {
+    try (TestCluster cluster = new TestCluster(directory, 3, SMALL).startAll()) {
       int leader = cluster.awaitLeader(-1);
       int follower =
           startFarBehind(
@@ -348,7 +348,7 @@ class SnapshotTest {
 
   @Test
   void aWholeClusterRestartsWhereItStopped() throws Exception {
-    try (TestCluster cluster = new TestCluster(directory, 3, 1 << 20, SMALL).startAll()) {
+    try (TestCluster cluster = new TestCluster(directory, 3, SMALL).startAll()) {
       ByteString value = ByteString.copyFrom(new byte[4 << 10]);
       for (int n = 0; n < 40; n++) {
         TestCluster.revision(cluster.put(0, "k" + n, value).get(20, TimeUnit.SECONDS));
@@ -370,7 +370,7 @@ class SnapshotTest {
   void theLogStaysBounded() throws Exception {
     RaftLimits limits =
         new RaftLimits(64 << 10, 4 << 10, 1, 256 << 10, 0, 64 << 10, 8, 8 << 20, 64 << 20);
-    try (TestCluster cluster = new TestCluster(directory, 3, 1 << 20, limits).startAll()) {
+    try (TestCluster cluster = new TestCluster(directory, 3, limits).startAll()) {
       int leader = cluster.awaitLeader(-1);
       int gone = (leader + 1) % 3;
       int follower = (leader + 2) % 3;
@@ -403,7 +403,7 @@ class SnapshotTest {
   /** What was flushed by an orderly stop isn't applied again, and restarts alone drop old log. */
   @Test
   void restartsReplayNothingAndKeepTheLogBounded() throws Exception {
-    try (TestCluster cluster = new TestCluster(directory, 1, 1 << 20, SMALL).startAll()) {
+    try (TestCluster cluster = new TestCluster(directory, 1, SMALL).startAll()) {
       ByteString value = ByteString.copyFrom(new byte[4 << 10]);
       for (int round = 0; round < 9; round++) {
         for (int n = 0; n < 8; n++) {

@@ -77,8 +77,7 @@ final class StaleTailTest {
   /** Else it would send them to who lacks these indexes, once it leads. */
   @Test
   void aSnapshotThatEndsAmongThemLeavesNone() throws Exception {
-    try (TestCluster cluster =
-        new TestCluster(directory, 3, 1 << 20, SnapshotTest.SMALL).startAll()) {
+    try (TestCluster cluster = new TestCluster(directory, 3, SnapshotTest.SMALL).startAll()) {
       int old = cluster.awaitLeader(-1);
       int stale = (old + 1) % 3;
       int third = (old + 2) % 3;
@@ -117,7 +116,7 @@ final class StaleTailTest {
     private final CompletableFuture<Boolean> going = new CompletableFuture<>();
 
     StandingDisk(Duration election) {
-      cluster = new TestCluster(directory, 3, 1 << 20, RaftLimits.defaults(1 << 20), election);
+      cluster = new TestCluster(directory, 3, RaftLimits.defaults(1 << 20), election);
       next = new SpokenLeader(cluster, 2, 2, 0);
     }
 

@@ -64,7 +64,6 @@ final class TestCluster implements AutoCloseable {
   private final Duration election;
   private final UpkeepSettings upkeep;
   private final Path directory;
-  private final int maxRequestBytes;
   private final RaftLimits limits;
   private final List<PeerMember> founders = new ArrayList<>();
   private final List<@Nullable RaftMember> members = new ArrayList<>();
@@ -74,32 +73,26 @@ final class TestCluster implements AutoCloseable {
   private final long clusterId;
 
   TestCluster(Path directory, int size) {
-    this(directory, size, 1 << 20, RaftLimits.defaults(1 << 20));
+    this(directory, size, RaftLimits.defaults(1 << 20));
   }
 
-  TestCluster(Path directory, int size, int maxRequestBytes, RaftLimits limits) {
-    this(directory, size, maxRequestBytes, limits, ELECTION);
+  TestCluster(Path directory, int size, RaftLimits limits) {
+    this(directory, size, limits, ELECTION);
   }
 
   TestCluster(Path directory, int size, UpkeepSettings upkeep) {
-    this(directory, size, 1 << 20, RaftLimits.defaults(1 << 20), ELECTION, upkeep);
+    this(directory, size, RaftLimits.defaults(1 << 20), ELECTION, upkeep);
   }
 
-  TestCluster(Path directory, int size, int maxRequestBytes, RaftLimits limits, Duration election) {
-    this(directory, size, maxRequestBytes, limits, election, UpkeepSettings.NONE);
+  TestCluster(Path directory, int size, RaftLimits limits, Duration election) {
+    this(directory, size, limits, election, UpkeepSettings.NONE);
   }
 
   private TestCluster(
-      Path directory,
-      int size,
-      int maxRequestBytes,
-      RaftLimits limits,
-      Duration election,
-      UpkeepSettings upkeep) {
+      Path directory, int size, RaftLimits limits, Duration election, UpkeepSettings upkeep) {
     this.upkeep = upkeep;
     this.election = election;
     this.directory = directory;
-    this.maxRequestBytes = maxRequestBytes;
     this.limits = limits;
     int base = freePorts(size);
     this.clusterId = 0xC0FFEE00L + base;
@@ -182,7 +175,6 @@ final class TestCluster implements AutoCloseable {
         null,
         election.dividedBy(10),
         election,
-        maxRequestBytes,
         SLOW,
         limits,
         MvccLimits.defaults(),

@@ -99,8 +99,7 @@ class ThreeMembersTest {
   void writesPassAfterATransferThatFailsAtOnce() throws Exception {
     RaftLimits limits = RaftLimits.defaults(1 << 20);
     Duration election = Duration.ofSeconds(4); // for so long the dead one may still be asked
-    try (TestCluster cluster =
-        new TestCluster(directory, 3, 1 << 20, limits, election).startAll()) {
+    try (TestCluster cluster = new TestCluster(directory, 3, limits, election).startAll()) {
       int leader = cluster.awaitLeader(-1);
       int dead = (leader + 1) % 3;
       long deadId = cluster.member(dead).status().memberId();

@@ -73,7 +73,6 @@ final class MemberSettings {
         peerTls,
         Duration.ofMillis(config.raft().heartbeatMillis()),
         Duration.ofMillis(config.raft().electionMillis()),
-        config.limits().maxRequestBytes(),
         config.limits().warningApply(),
         RaftLimits.defaults(config.limits().maxRequestBytes())
             .withSnapshotEntries(config.raft().snapshotCount()),

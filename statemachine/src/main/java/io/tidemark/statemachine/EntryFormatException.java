@@ -9,7 +9,8 @@ package io.tidemark.statemachine;
 public final class EntryFormatException extends RuntimeException {
   private static final long serialVersionUID = 1L;
 
-  EntryFormatException(String message) {
+  /** An exception whose message says what is wrong with the entry. */
+  public EntryFormatException(String message) {
     super(message);
   }
 

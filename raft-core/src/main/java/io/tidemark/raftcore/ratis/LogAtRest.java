@@ -26,7 +26,6 @@ import org.apache.ratis.util.SizeInBytes;
  */
 public final class LogAtRest implements AutoCloseable {
   private final RaftStorageImpl storage;
-  private final SizeInBytes entryBytesMax;
 
   /** What is told of each entry. */
   public interface Reader {
@@ -37,19 +36,17 @@ public final class LogAtRest implements AutoCloseable {
     void other(long term, long index);
   }
 
-  private LogAtRest(RaftStorageImpl storage, SizeInBytes entryBytesMax) {
+  private LogAtRest(RaftStorageImpl storage) {
     this.storage = storage;
-    this.entryBytesMax = entryBytesMax;
   }
 
   /**
    * Opens a log; an empty one if the directory is new.
    *
    * @param raft Ratis's directory
-   * @param maxRequestBytes largest command that the member accepts
    * @throws IOException if the member runs, or the directory can't be used
    */
-  public static LogAtRest open(Path raft, long clusterId, int maxRequestBytes) throws IOException {
+  public static LogAtRest open(Path raft, long clusterId) throws IOException {
     Path group = raft.resolve(RatisNode.group(clusterId).toString());
     Files.createDirectories(group);
     RaftStorageImpl storage =
@@ -59,7 +56,7 @@ public final class LogAtRest implements AutoCloseable {
             RaftStorage.StartupOption.RECOVER,
             CorruptionPolicy.EXCEPTION);
     storage.initialize();
-    return new LogAtRest(storage, SizeInBytes.valueOf(RatisKeys.appenderBytes(maxRequestBytes)));
+    return new LogAtRest(storage);
   }
 
   /**
@@ -78,7 +75,7 @@ public final class LogAtRest implements AutoCloseable {
       LogSegment.readSegmentFile(
           segment.getPath().toFile(),
           segment.getStartEnd(),
-          entryBytesMax,
+          SizeInBytes.valueOf(RatisKeys.RECORD_BYTES_MAX),
           CorruptionPolicy.EXCEPTION,
           null,
           entry -> tell(entry, reader));

@@ -83,7 +83,10 @@ public final class PeerTransport implements AutoCloseable {
   }
 
   private ManagedChannel finish(NettyChannelBuilder builder) {
-    builder.proxyDetector(address -> null).disableRetry();
+    builder
+        .proxyDetector(address -> null)
+        .disableRetry()
+        .maxInboundMessageSize(RatisKeys.MESSAGE_BYTES_MAX);
     if (secured == null) {
       return builder.usePlaintext().build();
     }

@@ -21,6 +21,15 @@ final class RatisKeys {
   /** A cluster may grow; this bounds bytes on their way, so what no cluster exceeds will do. */
   private static final int CLUSTER_SIZE = 7;
 
+  /**
+   * The largest log record: an entry plus Ratis's ids and term. Ratis calls it the appender's byte
+   * limit. A leader that is given a larger one steps down, and the log reader rejects it.
+   */
+  static final int RECORD_BYTES_MAX = RaftLimits.ENTRY_BYTES_MAX + 1024;
+
+  /** The largest gRPC message between members. Ratis requires 1 MiB more than a record. */
+  static final int MESSAGE_BYTES_MAX = RECORD_BYTES_MAX + (2 << 20);
+
   private RatisKeys() {}
 
   /**
@@ -37,16 +46,6 @@ final class RatisKeys {
     snapshots(p);
     transport(p, settings);
     return p;
-  }
-
-  /** The appender's byte limit: an entry above it would depose the leader. */
-  static long appenderBytes(int maxRequestBytes) {
-    return Math.max(4 * MIB, roundUp(maxRequestBytes) + 2 * MIB);
-  }
-
-  /** The largest entry to propose; Ratis adds its ids and the term, about a hundred bytes. */
-  static long entryBytes(int maxRequestBytes) {
-    return appenderBytes(maxRequestBytes) - 1024;
   }
 
   /**
@@ -75,7 +74,6 @@ final class RatisKeys {
 
   private static void log(RaftProperties p, RaftMemberSettings settings) {
     RaftLimits limits = settings.limits();
-    long appender = appenderBytes(settings.maxRequestBytes());
     RaftServerConfigKeys.Log.setLogMetadataEnabled(p, false);
     RaftServerConfigKeys.Log.setAppendEntriesComposeEnabled(p, false);
     RaftServerConfigKeys.Log.setForceSyncNum(p, 1024);
@@ -83,8 +81,9 @@ final class RatisKeys {
     RaftServerConfigKeys.Log.setPreallocatedSize(p, size(limits.preallocatedBytes()));
     RaftServerConfigKeys.Log.setSegmentCacheNumMax(p, 2);
     RaftServerConfigKeys.Log.setSegmentCacheSizeMax(p, size(32 * MIB));
-    RaftServerConfigKeys.Log.setWriteBufferSize(p, size(Math.max(8 * MIB, appender + MIB)));
-    RaftServerConfigKeys.Log.setQueueByteLimit(p, size(Math.max(64 * MIB, 4 * appender)));
+    // Allocated at start, so no larger than Ratis requires: a record, its length and its checksum.
+    RaftServerConfigKeys.Log.setWriteBufferSize(p, size(RECORD_BYTES_MAX + 8));
+    RaftServerConfigKeys.Log.setQueueByteLimit(p, size(64 * MIB));
     RaftServerConfigKeys.Log.setPurgeUptoSnapshotIndex(p, true);
     RaftServerConfigKeys.Log.setPurgePreservationLogNum(p, 0);
     RaftServerConfigKeys.Log.setPurgeGap(p, limits.purgeGap());
@@ -93,9 +92,8 @@ final class RatisKeys {
   }
 
   private static void replication(RaftProperties p, RaftMemberSettings settings) {
-    long appender = appenderBytes(settings.maxRequestBytes());
-    long everyMember = (CLUSTER_SIZE + 1) * (settings.limits().inFlightBytes() + appender);
-    RaftServerConfigKeys.Log.Appender.setBufferByteLimit(p, size(appender));
+    long everyMember = CLUSTER_SIZE * settings.limits().inFlightBytes() + 2L * RECORD_BYTES_MAX;
+    RaftServerConfigKeys.Log.Appender.setBufferByteLimit(p, size(RECORD_BYTES_MAX));
 
     RaftServerConfigKeys.Write.setByteLimit(p, size(Math.max(64 * MIB, roundUp(everyMember))));
     RaftServerConfigKeys.RetryCache.setExpiryTime(p, millis(100));
@@ -113,7 +111,6 @@ final class RatisKeys {
   }
 
   private static void transport(RaftProperties p, RaftMemberSettings settings) {
-    long appender = appenderBytes(settings.maxRequestBytes());
     RaftConfigKeys.Rpc.setType(p, new TidemarkRpcType());
     HostPort peers = settings.peerAddresses().get(0);
     GrpcConfigKeys.Server.setHost(p, peers.host());
@@ -123,9 +120,9 @@ final class RatisKeys {
     GrpcConfigKeys.Admin.setPort(p, peers.port() == 1 ? 3 : 1);
     GrpcConfigKeys.Client.setHost(p, "127.0.0.1");
     GrpcConfigKeys.Client.setPort(p, peers.port() == 2 ? 3 : 2);
-    // With a window below a message's size, each large entry would take round trips of its own.
-    GrpcConfigKeys.setFlowControlWindow(p, size(Math.min(appender, 16 * MIB)));
-    GrpcConfigKeys.setMessageSizeMax(p, size(appender + 2 * MIB));
+    // With a window below the size of an entry, each one would take round trips of its own.
+    GrpcConfigKeys.setFlowControlWindow(p, size(4 * MIB));
+    GrpcConfigKeys.setMessageSizeMax(p, size(MESSAGE_BYTES_MAX));
     // 0: PeerPort brings event loops of its own, and clients share gRPC's. Ratis would wait 2 s
     // for each of its own groups when it closes.
     GrpcConfigKeys.Server.setBossGroupSize(p, 0);

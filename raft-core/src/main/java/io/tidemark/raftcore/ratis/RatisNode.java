@@ -186,11 +186,6 @@ public final class RatisNode implements LeaderLog {
     cuts.makeWayFor(snapshot);
   }
 
-  /** The largest entry that members take which accept requests of up to {@code maxRequestBytes}. */
-  public static long entryBytes(int maxRequestBytes) {
-    return RatisKeys.entryBytes(maxRequestBytes);
-  }
-
   /** A member's id as Ratis knows it. */
   public static String peerId(long memberId) {
     return Long.toHexString(memberId);

@@ -1,5 +1,7 @@
 package io.tidemark.raftcore.settings;
 
+import io.tidemark.clusterconfig.MemberLimits;
+
 /**
  * Sizes of the log and of the write path. All are bytes unless the name says otherwise.
  *
@@ -27,6 +29,13 @@ public record RaftLimits(
     long inFlightBytes,
     long queueBytes) {
   private static final long MIB = 1 << 20;
+
+  /**
+   * The largest Raft entry, the same on all members: the largest request that any member may accept
+   * plus its envelope. No flag changes it, since an entry that one member cannot receive or read
+   * back would stall replication or keep that member from starting.
+   */
+  public static final int ENTRY_BYTES_MAX = MemberLimits.MAX_REQUEST_BYTES_CEILING + (1 << 20);
 
   /** The values for a member that accepts requests of up to {@code maxRequestBytes}. */
   public static RaftLimits defaults(int maxRequestBytes) {

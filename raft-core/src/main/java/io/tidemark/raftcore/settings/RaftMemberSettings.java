@@ -22,7 +22,6 @@ import org.jspecify.annotations.Nullable;
  * @param peerTls TLS between members, all of them; null for plain text
  * @param heartbeatInterval how often a leader sends heartbeats and checks its quorum
  * @param electionTimeout how long a follower waits for the leader before it campaigns, at least
- * @param maxRequestBytes largest command accepted; every limit below follows from it
  * @param slowApply applying an entry for longer than this is logged
  * @param limits sizes of log and write path
  * @param mvccLimits sizes of the store
@@ -40,7 +39,6 @@ public record RaftMemberSettings(
     @Nullable TlsSettings peerTls,
     Duration heartbeatInterval,
     Duration electionTimeout,
-    int maxRequestBytes,
     Duration slowApply,
     RaftLimits limits,
     MvccLimits mvccLimits,
@@ -70,7 +68,6 @@ public record RaftMemberSettings(
         peerTls,
         heartbeatInterval,
         electionTimeout,
-        maxRequestBytes,
         slowApply,
         limits,
         mvccLimits,

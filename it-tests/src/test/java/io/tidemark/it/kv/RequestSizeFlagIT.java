@@ -1,0 +1,48 @@
+package io.tidemark.it.kv;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import com.google.protobuf.ByteString;
+import io.tidemark.api.etcdserverpb.PutRequest;
+import io.tidemark.it.client.MemberClient;
+import io.tidemark.it.process.MemberSpec;
+import io.tidemark.it.rig.ClusterPlan;
+import io.tidemark.it.rig.ProcessCluster;
+import io.tidemark.it.support.Clusters;
+import java.util.List;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+
+/** {@code --max-request-bytes} limits client requests, not what is replicated or read back. */
+@Tag("kv")
+class RequestSizeFlagIT {
+  private static final int FLAG_MAX = 16 << 20;
+
+  @RegisterExtension final Clusters clusters = Clusters.perTest();
+
+  @Test
+  void membersWithTheDefaultLimitReplicateAndReplayTheLargestRequest() {
+    ProcessCluster cluster = clusters.start(ClusterPlan.of(2));
+    restart(cluster, List.of("--max-request-bytes=" + FLAG_MAX));
+    ByteString value = ByteString.copyFrom(new byte[FLAG_MAX - 100]);
+    PutRequest put =
+        PutRequest.newBuilder().setKey(ByteString.copyFromUtf8("k")).setValue(value).build();
+    long revision = cluster.client(0).put(put).answer().getHeader().getRevision();
+
+    restart(cluster, List.of());
+    for (MemberClient client : cluster.clients()) {
+      var stored = client.get("k").answer().getKvs(0);
+      assertEquals(revision, stored.getModRevision());
+      assertEquals(value.size(), stored.getValue().size());
+    }
+  }
+
+  private static void restart(ProcessCluster cluster, List<String> flags) {
+    cluster.kill(0);
+    MemberSpec spec = cluster.member(0).spec();
+    cluster.member(0).respec(spec.among(spec.initialCluster(), flags));
+    cluster.restart(0);
+    cluster.awaitLeader();
+  }
+}
