@@ -8,7 +8,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
 /** {@code endpoint hashkv}. */
-@Command(name = "hashkv", description = "Hash of the keys and their history on each endpoint.")
+@Command(name = "hashkv", description = "Hash of the keys at a revision on each endpoint.")
 final class HashKvCommand implements Callable<Integer> {
   private final Session session;
 

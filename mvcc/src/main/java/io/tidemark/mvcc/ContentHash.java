@@ -3,8 +3,9 @@ package io.tidemark.mvcc;
 import java.util.zip.CRC32C;
 
 /**
- * Hashes what is logically there at a revision: every version that the compact revision or a later
- * one can see, and everything that happened from the compact revision on.
+ * Hashes what is logically there at a revision. With history, that is every version that the
+ * compact revision or a later one can see, and everything that happened from the compact revision
+ * on. Without history, it is the versions visible at the revision, which no compaction changes.
  *
  * <p>Each row contributes a hash of its own and the contributions are added up, so the result
  * doesn't depend on where a row lies: a version counts the same as the newest one and as a
@@ -16,6 +17,9 @@ final class ContentHash implements AutoCloseable {
   private static final byte VERSION_ROW = 1;
   private static final byte REV_ROW = 2;
 
+  /** The hash of no rows, the same as etcd's. Tools take 0 for a missing hash. */
+  private static final int EMPTY = 1_084_519_789;
+
   private enum Part {
     NEWEST,
     SUPERSEDED,
@@ -25,21 +29,23 @@ final class ContentHash implements AutoCloseable {
 
   private final StoreReader reader;
   private final long revision;
+  private final boolean withHistory;
   private final CRC32C crc = new CRC32C();
   private final byte[] numbers = new byte[1 + Long.BYTES * 4 + Integer.BYTES * 2];
   private Part part = Part.NEWEST;
   private Scan scan;
   private long sum;
 
-  ContentHash(StoreReader reader, long revision) {
+  ContentHash(StoreReader reader, long revision, boolean withHistory) {
     this.reader = reader;
     this.revision = revision;
+    this.withHistory = withHistory;
     this.scan = scan(Family.CUR, new byte[0]);
   }
 
   /** The whole hash at once. */
   static int of(StoreReader reader, long revision) {
-    try (ContentHash hash = new ContentHash(reader, revision)) {
+    try (ContentHash hash = new ContentHash(reader, revision, true)) {
       while (!hash.advance(Integer.MAX_VALUE)) {
         // goes on
       }
@@ -65,7 +71,7 @@ final class ContentHash implements AutoCloseable {
       throw new IllegalStateException("rows are left");
     }
     long folded = mix(sum);
-    return (int) (folded ^ (folded >>> 32));
+    return sum == 0 ? EMPTY : (int) (folded ^ (folded >>> 32));
   }
 
   /** Adds the row that the scan stands on; false if no later one of this part counts. */
@@ -86,8 +92,10 @@ final class ContentHash implements AutoCloseable {
         scan = scan(Family.HIST, new byte[0]);
       }
       case SUPERSEDED -> {
-        part = Part.HISTORY;
-        scan = scan(Family.REV, KeyLayout.revKey(Math.max(oldest(), 0), 0));
+        part = withHistory ? Part.HISTORY : Part.DONE;
+        if (withHistory) {
+          scan = scan(Family.REV, KeyLayout.revKey(Math.max(oldest(), 0), 0));
+        }
       }
       case HISTORY, DONE -> part = Part.DONE;
     }
@@ -122,7 +130,7 @@ final class ContentHash implements AutoCloseable {
   }
 
   private long oldest() {
-    return reader.state().compactRevision();
+    return withHistory ? reader.state().compactRevision() : revision;
   }
 
   private Scan scan(Family family, byte[] from) {

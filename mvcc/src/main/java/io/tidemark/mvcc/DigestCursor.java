@@ -13,19 +13,21 @@ public final class DigestCursor implements AutoCloseable {
   private final ContentHash hash;
   private boolean closed;
 
-  private DigestCursor(SharedSnapshot snapshot, StoreReader reader, long revision) {
+  private DigestCursor(
+      SharedSnapshot snapshot, StoreReader reader, long revision, boolean withHistory) {
     this.snapshot = snapshot;
     this.reader = reader;
     this.revision = revision;
-    this.hash = new ContentHash(reader, revision);
+    this.hash = new ContentHash(reader, revision, withHistory);
   }
 
   /** The caller must be a user of {@code snapshot}. */
-  static DigestCursor open(SharedSnapshot snapshot, StoreReader reader, long revision) {
+  static DigestCursor open(
+      SharedSnapshot snapshot, StoreReader reader, long revision, boolean withHistory) {
     if (!snapshot.retain()) {
       throw new IllegalStateException("the view is closed");
     }
-    return new DigestCursor(snapshot, reader, revision);
+    return new DigestCursor(snapshot, reader, revision, withHistory);
   }
 
   /** Looks at so many rows at most; true when all have been looked at. */

@@ -169,7 +169,18 @@ public final class ReadView implements AutoCloseable {
    */
   public DigestCursor digestCursor(long revision) {
     StoreReader open = open();
-    return DigestCursor.open(snapshot, open, open.resolve(revision));
+    return DigestCursor.open(snapshot, open, open.resolve(revision), true);
+  }
+
+  /**
+   * As {@link #digestCursor}, but hashes only the versions visible at {@code revision}, so the
+   * result is the same for every compact revision.
+   *
+   * @throws RevisionException for a revision outside the bounds
+   */
+  public DigestCursor visibleKeysDigestCursor(long revision) {
+    StoreReader open = open();
+    return DigestCursor.open(snapshot, open, open.resolve(revision), false);
   }
 
   @Override

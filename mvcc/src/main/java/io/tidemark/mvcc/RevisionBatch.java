@@ -32,6 +32,15 @@ public record RevisionBatch(long revision, List<Change> changes, long bytes, Key
     return bytes != NOT_HELD;
   }
 
+  /** The same changes without the versions that they replaced. */
+  public RevisionBatch withoutPrevious() {
+    List<Change> stripped =
+        changes.stream()
+            .map(change -> new Change(change.deletion(), change.current(), null))
+            .toList();
+    return new RevisionBatch(revision, stripped, bytes, span);
+  }
+
   /** The same without its changes, if they are here. */
   public RevisionBatch left() {
     return isHeld()

@@ -9,5 +9,5 @@ package io.tidemark.mvcc;
  */
 public record StoreDigest(long revision, long compactRevision, long appliedIndex, int hash) {
   /** Changes whenever the same content would give another hash: such hashes aren't compared. */
-  public static final long VERSION = 1;
+  public static final long VERSION = 2;
 }

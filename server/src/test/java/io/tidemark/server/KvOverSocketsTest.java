@@ -175,13 +175,18 @@ final class KvOverSocketsTest {
   @Test
   void streamedRangeMergesToTheUnaryAnswer() throws Exception {
     for (int i = 0; i < 300; i++) {
-      kv.put(put("stream/%03d".formatted(i), "v".repeat(100)));
+      kv.put(put("stream/%03d".formatted(i), "v".repeat(97) + (999 - i)));
     }
     for (RangeRequest request :
         new RangeRequest[] {
           prefix("stream/"),
           prefix("stream/").toBuilder().setLimit(57).build(),
           prefix("stream/").toBuilder().setCountOnly(true).build(),
+          prefix("stream/").toBuilder().setSortTarget(RangeRequest.SortTarget.VALUE).build(),
+          prefix("stream/").toBuilder()
+              .setSortTarget(RangeRequest.SortTarget.VALUE)
+              .setLimit(57)
+              .build(),
           prefix("stream/none/")
         }) {
       RangeResponse.Builder merged = RangeResponse.newBuilder();

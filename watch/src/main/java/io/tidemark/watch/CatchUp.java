@@ -138,8 +138,11 @@ final class CatchUp {
   }
 
   private void readRing(long from) {
+    long compactRevision = history.compactRevision();
     RevisionBatch batch = ring.get(from);
-    while (batch != null && accept(batch)) {
+    // As on disk and in etcd: what the compact revision replaced is compacted.
+    while (batch != null
+        && accept(batch.revision() > compactRevision ? batch : batch.withoutPrevious())) {
       covered = batch.revision();
       batch = ring.get(covered + 1);
     }

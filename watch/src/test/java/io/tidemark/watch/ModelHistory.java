@@ -163,7 +163,8 @@ final class ModelHistory implements History {
       ByteString key = change.current().getKey();
       boolean deletion = change.deletion();
       if (interest.inChange(key, deletion)) {
-        KeyValue previous = interest.inPrevious(key, deletion) ? change.previous() : null;
+        boolean kept = batch.revision() > compactRevision;
+        KeyValue previous = kept && interest.inPrevious(key, deletion) ? change.previous() : null;
         valueBytes += change.current().getValue().size();
         valueBytes += previous == null ? 0 : previous.getValue().size();
         changes.add(new Change(deletion, change.current(), previous));

@@ -26,6 +26,10 @@ final class StreamProbe implements WatchMessage.Cases<String> {
     final WatchSpec spec;
     final long createdRevision;
     final List<Event> events = new ArrayList<>();
+
+    /** For each event, whether it arrived with a previous value. */
+    final List<Boolean> hadPrevious = new ArrayList<>();
+
     private final List<Event> pieces = new ArrayList<>();
     private long lastProgress;
     long next;
@@ -232,6 +236,7 @@ final class StreamProbe implements WatchMessage.Cases<String> {
     }
     expectedPieceOf = -1;
     List<Event> expected = model.events(watcher.spec, watcher.next, message.revision());
+    watcher.pieces.forEach(event -> watcher.hadPrevious.add(event.hasPrevKv()));
     restorePrevious(expected, watcher.pieces);
     assertEquals(
         expected,
@@ -265,9 +270,9 @@ final class StreamProbe implements WatchMessage.Cases<String> {
     return "progress " + message.watchId() + " @" + revision;
   }
 
-  /** A real store may have compacted a previous value away, and nothing else. */
+  /** Compaction may have removed a previous value, and nothing else. */
   private void restorePrevious(List<Event> expected, List<Event> pieces) {
-    if (member == model || expected.size() != pieces.size()) {
+    if (expected.size() != pieces.size()) {
       return;
     }
     for (int i = 0; i < pieces.size(); i++) {

@@ -4,7 +4,6 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.tidemark.api.mvccpb.Event;
 import io.tidemark.mvcc.KeyRange;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -256,8 +255,21 @@ final class WatchCreateTest {
     assertEquals(List.of(false, false, false, false), hasPrevious(stream.seen(2)));
   }
 
+  /** The previous version is below the compact revision, although the ring still has it. */
+  @Test
+  void noPreviousValueAtTheCompactRevision() {
+    rig.put("a", "1");
+    rig.put("a", "2");
+    rig.put("a", "3");
+    rig.run();
+    rig.compact(3);
+    stream.create(new WatchSpec(A, 3, 1, false, false, false, true, false));
+    rig.runAndRead();
+    assertEquals(List.of(false, true), hasPrevious(stream.seen(1)));
+  }
+
   private static List<Boolean> hasPrevious(StreamProbe.Seen watcher) {
-    return watcher.events.stream().map(Event::hasPrevKv).toList();
+    return watcher.hadPrevious;
   }
 
   @Test

@@ -10,8 +10,8 @@ import java.util.Set;
 
 /**
  * What a watch can't tell any more: a compaction at a revision keeps the events of that revision,
- * but not what they replaced, so a watch that reads them later, from the store, brings them without
- * the previous pair. Anywhere else a previous pair that is missing is wrong.
+ * but not what they replaced, so a watch that reads them later brings them without the previous
+ * pair. Anywhere else a previous pair that is missing is wrong.
  */
 final class CompactedPast {
   private final Set<Long> compactions;

@@ -13,7 +13,7 @@ import io.tidemark.api.etcdserverpb.AuthStatusRequest;
 import io.tidemark.api.etcdserverpb.AuthStatusResponse;
 import io.tidemark.api.etcdserverpb.AuthUserListRequest;
 import io.tidemark.api.etcdserverpb.ClusterGrpc;
-import io.tidemark.api.etcdserverpb.HashKVRequest;
+import io.tidemark.api.etcdserverpb.HashRequest;
 import io.tidemark.api.etcdserverpb.KVGrpc;
 import io.tidemark.api.etcdserverpb.LeaseGrantRequest;
 import io.tidemark.api.etcdserverpb.LeaseGrpc;
@@ -84,7 +84,7 @@ final class StoreAccount {
 
   Told told() {
     Channel root = as("root");
-    var hash = MaintenanceGrpc.newBlockingStub(root).hashKV(HashKVRequest.getDefaultInstance());
+    var hash = MaintenanceGrpc.newBlockingStub(root).hash(HashRequest.getDefaultInstance());
     List<Long> leases =
         LeaseGrpc.newBlockingStub(root)
             .leaseLeases(LeaseLeasesRequest.getDefaultInstance())

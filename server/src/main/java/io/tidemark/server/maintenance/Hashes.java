@@ -22,11 +22,16 @@ import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiFunction;
+import java.util.function.Function;
 
 /**
  * {@code Maintenance.Hash} and {@code HashKV}. Each reads the whole store, which may take minutes,
  * so they have a thread of their own, one after the other. A hash that nobody waits for any more
  * isn't finished.
+ *
+ * <p>{@code Hash} covers the keys and their history. {@code HashKV} covers the keys visible at the
+ * requested revision, because clients expect the same value before and after that revision is
+ * compacted.
  *
  * <p>Bounds: a few calls wait, further ones are refused with "too many requests". One view is
  * pinned. Any thread.
@@ -65,15 +70,21 @@ public final class Hashes implements AutoCloseable {
         .add(
             MaintenanceGrpc.getHashMethod(),
             HashRequest.parser(),
-            (request, reply) -> answer(reply, 0, Hashes::hash))
+            (request, reply) -> answer(reply, view -> view.digestCursor(0), Hashes::hash))
         .add(
             MaintenanceGrpc.getHashKVMethod(),
             HashKVRequest.parser(),
-            (request, reply) -> answer(reply, Math.max(0, request.getRevision()), Hashes::hashKv));
+            (request, reply) ->
+                answer(
+                    reply,
+                    view -> view.visibleKeysDigestCursor(request.getRevision()),
+                    Hashes::hashKv));
   }
 
   private void answer(
-      Reply reply, long revision, BiFunction<ResponseHeader, StoreDigest, MessageLite> response) {
+      Reply reply,
+      Function<ReadView, DigestCursor> scope,
+      BiFunction<ResponseHeader, StoreDigest, MessageLite> response) {
     EtcdError gated = guard.gate().refusal(reply.headers());
     if (gated != null) {
       reply.fail(gated);
@@ -82,19 +93,20 @@ public final class Hashes implements AutoCloseable {
     guard.pass(
         reply,
         Right.ADMIN,
-        admission ->
-            reads.afterBarrier(false, thread, reply, () -> read(reply, revision, response)));
+        admission -> reads.afterBarrier(false, thread, reply, () -> read(reply, scope, response)));
   }
 
   /** Thread: the one that hashes. */
   private void read(
-      Reply reply, long revision, BiFunction<ResponseHeader, StoreDigest, MessageLite> response) {
+      Reply reply,
+      Function<ReadView, DigestCursor> scope,
+      BiFunction<ResponseHeader, StoreDigest, MessageLite> response) {
     ReadView view = reads.view(Right.ADMIN, reply);
     if (view == null) {
       return;
     }
     try (view;
-        DigestCursor cursor = view.digestCursor(revision)) {
+        DigestCursor cursor = scope.apply(view)) {
       while (!cursor.advance(ROWS_AT_ONCE)) {
         if (thread.isShutdown() || reply.isOver()) {
           // Says nothing to a call that is over.

@@ -11,6 +11,7 @@ import io.tidemark.mvcc.KeyRange;
 import io.tidemark.mvcc.RangePage;
 import io.tidemark.mvcc.RangeQuery;
 import io.tidemark.mvcc.ReadView;
+import io.tidemark.mvcc.SortTarget;
 import io.tidemark.statemachine.kv.Ranges;
 import io.tidemark.statemachine.kv.ResponseBytes;
 import java.io.IOException;
@@ -23,7 +24,8 @@ import java.util.NoSuchElementException;
  * <p>Each element is a serialized RangeResponse. All but the last hold only pairs; the last one
  * alone holds header, {@code more} and {@code count}. Merged in order they equal the answer in one
  * piece. The first chunk has at most 10 pairs; the next ones grow while chunks are small and shrink
- * when they are large, measured against {@code --max-request-bytes}.
+ * when they are large, measured against {@code --max-request-bytes}. A range that is sorted by
+ * anything but the key is sent as one chunk, under the size limit of a unary Range.
  *
  * <p>The request must be one that can be streamed ({@code RequestChecks.streamRefusal}). The view
  * stays the caller's: it must be open until the last element, and be closed by the caller. Thread:
@@ -81,6 +83,10 @@ public final class RangeStream implements Iterator<ByteString> {
   public ByteString next() {
     if (finished) {
       throw new NoSuchElementException("the last chunk is out");
+    }
+    if (whole.target() != SortTarget.KEY) {
+      finished = true;
+      return ResponseBytes.range(view.revision(), view.range(whole));
     }
     RangePage page = page();
     if (count < 0) {

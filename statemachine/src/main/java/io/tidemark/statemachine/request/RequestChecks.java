@@ -60,13 +60,13 @@ public final class RequestChecks {
   /**
    * Why a range cannot be streamed, as the text of an Unimplemented status, or null if it can.
    *
-   * <p>Chunks leave in the order of the keys, so that nothing that needs the whole range first can
-   * be served.
+   * <p>The rule is etcd's: no revision filters, and no sort order except ascending by key. A sort
+   * target without a sort order is allowed.
    */
   public @Nullable String streamRefusal(RangeRequest request) {
     boolean byKey = request.getSortTarget() == RangeRequest.SortTarget.KEY;
-    boolean ascending = request.getSortOrder() != RangeRequest.SortOrder.DESCEND;
-    if (!byKey || !ascending) {
+    boolean ascending = request.getSortOrder() == RangeRequest.SortOrder.ASCEND;
+    if (request.getSortOrder() != RangeRequest.SortOrder.NONE && !(byKey && ascending)) {
       return "RangeStream does not support custom sort orders";
     }
     boolean filtered =

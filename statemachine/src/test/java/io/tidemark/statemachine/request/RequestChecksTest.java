@@ -173,7 +173,11 @@ final class RequestChecksTest {
     assertNull(roomy.streamRefusal(range("k")));
     assertNull(roomy.streamRefusal(range("k").toBuilder().setSortOrderValue(1).build()));
     assertEquals(order, roomy.streamRefusal(range("k").toBuilder().setSortOrderValue(2).build()));
-    assertEquals(order, roomy.streamRefusal(range("k").toBuilder().setSortTargetValue(3).build()));
+    assertNull(roomy.streamRefusal(range("k").toBuilder().setSortTargetValue(3).build()));
+    assertEquals(
+        order,
+        roomy.streamRefusal(
+            range("k").toBuilder().setSortTargetValue(3).setSortOrderValue(1).build()));
     assertEquals(filters, roomy.streamRefusal(range("k").toBuilder().setMinModRevision(1).build()));
     assertEquals(filters, roomy.streamRefusal(range("k").toBuilder().setMaxModRevision(1).build()));
     assertEquals(
