@@ -32,6 +32,8 @@ public record Violation(Kind kind, String detail, String key, long revision) {
     ORDER,
     /** An answer is older than something that was known before it began. */
     STALE,
+    /** A member responds with a lower revision than it has responded with before. */
+    REVISION_REGRESSED,
     /** An answer shows a revision that was written only after it ended. */
     FUTURE,
     /** A read shows another pair than the log has at its revision. */

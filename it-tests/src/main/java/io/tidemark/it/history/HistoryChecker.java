@@ -5,6 +5,7 @@ import static io.tidemark.judge.Violation.Kind.FUTURE;
 import static io.tidemark.judge.Violation.Kind.LOST_WRITE;
 import static io.tidemark.judge.Violation.Kind.ORDER;
 import static io.tidemark.judge.Violation.Kind.REJECTED_TOOK_EFFECT;
+import static io.tidemark.judge.Violation.Kind.REVISION_REGRESSED;
 import static io.tidemark.judge.Violation.Kind.STALE;
 import static io.tidemark.judge.Violation.Kind.UNEXPLAINED_EVENT;
 import static io.tidemark.judge.Violation.Kind.WRONG_BRANCH;
@@ -23,7 +24,9 @@ import java.util.Deque;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -35,6 +38,8 @@ import org.jspecify.annotations.Nullable;
  *   <li>every answer shows what the log has at its header revision;
  *   <li>an attempt that began after another ended has the larger revision if it changed something,
  *       and none that is smaller otherwise (reads of a member's own state excepted);
+ *   <li>no member's revision goes back, even across restarts: this also holds for serializable
+ *       reads;
  *   <li>no answer shows a revision that was begun only after the answer was given.
  * </ol>
  *
@@ -45,6 +50,7 @@ public final class HistoryChecker {
   private final List<Operation> operations;
   private final String scope;
   private final RevisionFloor floor;
+  private final Map<Long, RevisionFloor> memberFloors;
   private final Map<Long, Operation> causes = new HashMap<>();
   private final List<Violation> violations = new ArrayList<>();
 
@@ -53,6 +59,13 @@ public final class HistoryChecker {
     this.scope = scope;
     this.operations = List.copyOf(operations);
     this.floor = new RevisionFloor(operations);
+    this.memberFloors =
+        operations.stream()
+            .filter(operation -> operation.outcome().done().isPresent())
+            .collect(
+                Collectors.groupingBy(
+                    operation -> operation.outcome().done().orElseThrow().member(),
+                    Collectors.collectingAndThen(Collectors.toList(), RevisionFloor::new)));
   }
 
   /** Everything that is wrong; empty means the history is fine. */
@@ -183,6 +196,15 @@ public final class HistoryChecker {
     long known = floor.before(operation.beganNanos());
     if (!done.changed() && !isLocal(operation.action()) && done.revision() < known) {
       fault(STALE, operation + ", but " + known + " was known before", operation, done);
+    }
+    long served =
+        Objects.requireNonNull(memberFloors.get(done.member())).before(operation.beganNanos());
+    if (isLocal(operation.action()) && done.revision() < served) {
+      fault(
+          REVISION_REGRESSED,
+          operation + ", but this member had served " + served,
+          operation,
+          done);
     }
     violations.addAll(operation.action().on(new Answer(operation, done)));
   }

@@ -10,12 +10,14 @@ public sealed interface Outcome {
   /**
    * An answer.
    *
+   * @param member the id of the member that responded
    * @param revision the answer's header revision
    * @param changed whether it says that the store was changed
    * @param found the pair it shows: the previous one of a put or delete that changed something, the
    *     current one of a read or of a swap that failed
    */
-  record Done(long revision, boolean changed, Optional<KeyValue> found) implements Outcome {
+  record Done(long member, long revision, boolean changed, Optional<KeyValue> found)
+      implements Outcome {
     @Override
     public <R> R on(Cases<R> cases) {
       return cases.done(this);

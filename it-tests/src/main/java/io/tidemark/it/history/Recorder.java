@@ -10,6 +10,7 @@ import io.tidemark.api.etcdserverpb.PutResponse;
 import io.tidemark.api.etcdserverpb.RangeRequest;
 import io.tidemark.api.etcdserverpb.RangeResponse;
 import io.tidemark.api.etcdserverpb.RequestOp;
+import io.tidemark.api.etcdserverpb.ResponseHeader;
 import io.tidemark.api.etcdserverpb.TxnRequest;
 import io.tidemark.api.etcdserverpb.TxnResponse;
 import io.tidemark.api.mvccpb.KeyValue;
@@ -121,15 +122,19 @@ public final class Recorder {
     };
   }
 
+  private static Outcome done(ResponseHeader header, boolean changed, Optional<KeyValue> found) {
+    return new Outcome.Done(header.getMemberId(), header.getRevision(), changed, found);
+  }
+
   private static Outcome putDone(PutResponse response) {
     Optional<KeyValue> previous =
         response.hasPrevKv() ? Optional.of(response.getPrevKv()) : Optional.empty();
-    return new Outcome.Done(response.getHeader().getRevision(), true, previous);
+    return done(response.getHeader(), true, previous);
   }
 
   private static Outcome deleteDone(DeleteRangeResponse response) {
-    return new Outcome.Done(
-        response.getHeader().getRevision(),
+    return done(
+        response.getHeader(),
         response.getDeleted() > 0,
         response.getPrevKvsList().stream().findFirst());
   }
@@ -139,11 +144,10 @@ public final class Recorder {
         response.getSucceeded()
             ? Optional.empty()
             : response.getResponses(0).getResponseRange().getKvsList().stream().findFirst();
-    return new Outcome.Done(response.getHeader().getRevision(), response.getSucceeded(), found);
+    return done(response.getHeader(), response.getSucceeded(), found);
   }
 
   private static Outcome readDone(RangeResponse response) {
-    return new Outcome.Done(
-        response.getHeader().getRevision(), false, response.getKvsList().stream().findFirst());
+    return done(response.getHeader(), false, response.getKvsList().stream().findFirst());
   }
 }

@@ -99,13 +99,19 @@ public final class Workload implements AutoCloseable {
   private void run(int client, MemberClient member, Recorder recorder) {
     Random random = new Random(seed * 31 + client);
     long lastMod = 0;
+    boolean failed = false;
     for (int n = 0; !stopped; n++) {
       String key = "key" + random.nextInt(keys);
       String value = name + client + "-" + n;
-      Outcome outcome = attempt(recorder, random, key, value, lastMod);
+      // After a failure the member may have restarted: a serializable read sees its first state.
+      Outcome outcome =
+          failed && mix == Mix.EVERYTHING
+              ? recorder.read(key, true)
+              : attempt(recorder, random, key, value, lastMod);
       Optional<Outcome.Done> done = outcome.done();
       lastMod = done.flatMap(Outcome.Done::found).map(KeyValue::getModRevision).orElse(0L);
-      if (done.isEmpty() && !stopped) {
+      failed = done.isEmpty();
+      if (failed && !stopped) {
         LockSupport.parkNanos(PAUSE_NANOS);
         member.redial();
       } else if (thinkNanos > 0) {

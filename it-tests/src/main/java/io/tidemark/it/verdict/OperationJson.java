@@ -56,6 +56,7 @@ final class OperationJson {
   private record OutcomeWriter(JsonObject json) implements Outcome.Cases<String> {
     @Override
     public String done(Outcome.Done done) {
+      json.addProperty("member", done.member());
       json.addProperty("revision", done.revision());
       json.addProperty("changed", done.changed());
       done.found().ifPresent(pair -> json.add("found", pairJson(pair)));
@@ -119,7 +120,10 @@ final class OperationJson {
     Optional<KeyValue> found =
         json.has("found") ? Optional.of(pair(json.getAsJsonObject("found"))) : Optional.empty();
     return new Outcome.Done(
-        json.get("revision").getAsLong(), json.get("changed").getAsBoolean(), found);
+        json.get("member").getAsLong(),
+        json.get("revision").getAsLong(),
+        json.get("changed").getAsBoolean(),
+        found);
   }
 
   private static KeyValue pair(JsonObject json) {

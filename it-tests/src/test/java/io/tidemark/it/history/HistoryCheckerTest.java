@@ -53,7 +53,7 @@ class HistoryCheckerTest {
         op(41, 50, new Delete("a"), seen(4)),
         op(51, 60, new Swap("b", 0, "3"), changed(5)),
         op(61, 70, new Swap("b", 4, "4"), seen(5, b5)),
-        op(61, 70, new Read("a", true), seen(2, A2)));
+        op(61, 70, new Read("a", true), Story.fromOtherMember(seen(2, A2))));
   }
 
   @Test
@@ -253,13 +253,34 @@ class HistoryCheckerTest {
   }
 
   @Test
+  void memberServesARevisionBelowAWriteThatItAcknowledged() {
+    rejects(
+        Kind.REVISION_REGRESSED,
+        TWO_PUTS,
+        FIRST,
+        SECOND,
+        op(31, 40, new Read("a", true), seen(2, A2)));
+  }
+
+  @Test
+  void memberServesARevisionBelowOneThatItServedBefore() {
+    rejects(
+        Kind.REVISION_REGRESSED,
+        TWO_PUTS,
+        FIRST,
+        SECOND,
+        op(31, 40, new Read("a", true), Story.fromOtherMember(seen(3, A3))),
+        op(41, 50, new Read("a", true), Story.fromOtherMember(seen(2, A2))));
+  }
+
+  @Test
   void localReadShowsWhatNeverWas() {
     rejects(
         Kind.WRONG_READ,
         TWO_PUTS,
         FIRST,
         SECOND,
-        op(31, 40, new Read("a", true), seen(2, kv("a", "1", 2, 2, 9))));
+        op(31, 40, new Read("a", true), Story.fromOtherMember(seen(2, kv("a", "1", 2, 2, 9)))));
   }
 
   @Test

@@ -12,6 +12,8 @@ import java.util.Optional;
 
 /** Short spellings for hand-made histories. */
 final class Story {
+  private static final long MEMBER = 1;
+
   private Story() {}
 
   static KeyValue kv(String key, String value, long create, long mod, long version) {
@@ -49,19 +51,24 @@ final class Story {
   }
 
   static Done changed(long revision) {
-    return new Done(revision, true, Optional.empty());
+    return new Done(MEMBER, revision, true, Optional.empty());
   }
 
   static Done changed(long revision, KeyValue found) {
-    return new Done(revision, true, Optional.of(found));
+    return new Done(MEMBER, revision, true, Optional.of(found));
   }
 
   static Done seen(long revision) {
-    return new Done(revision, false, Optional.empty());
+    return new Done(MEMBER, revision, false, Optional.empty());
   }
 
   static Done seen(long revision, KeyValue found) {
-    return new Done(revision, false, Optional.of(found));
+    return new Done(MEMBER, revision, false, Optional.of(found));
+  }
+
+  /** The same response from another member than the one that all others come from. */
+  static Done fromOtherMember(Done done) {
+    return new Done(MEMBER + 1, done.revision(), done.changed(), done.found());
   }
 
   static Outcome unknown() {

@@ -272,7 +272,7 @@ final class SmallRecording {
 
   private static Outcome done(
       long revision, boolean changed, @org.jspecify.annotations.Nullable KeyValue found) {
-    return new Outcome.Done(revision, changed, Optional.ofNullable(found));
+    return new Outcome.Done(1, revision, changed, Optional.ofNullable(found));
   }
 
   private static long nanos(long millis) {
