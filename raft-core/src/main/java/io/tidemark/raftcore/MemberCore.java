@@ -138,6 +138,7 @@ final class MemberCore implements ApplyListener, LogEvents {
                 replica,
                 settings.watchLimits(),
                 e -> fault("serving watchers", e)));
+    replica.authority().onChange(watch::permissionsChanged);
     this.appliedIndex = new AppliedIndex(replica.applied().index(), threads.complete);
     this.node =
         new RatisNode(

@@ -9,6 +9,7 @@ import io.tidemark.raftcore.RaftStatus;
 import io.tidemark.server.access.Reads;
 import io.tidemark.server.edge.Edge;
 import io.tidemark.server.health.Serving;
+import io.tidemark.server.rpc.ReadinessGate;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
@@ -33,6 +34,7 @@ public final class Member implements AutoCloseable {
   private final Edge edge;
   private final MetricRegistry metrics;
   private final Serving serving;
+  private final ReadinessGate readiness;
   private final Closing closing;
   private final Ending ending;
   private final CompletableFuture<Void> ready = new CompletableFuture<>();
@@ -44,6 +46,7 @@ public final class Member implements AutoCloseable {
       Edge edge,
       MetricRegistry metrics,
       Serving serving,
+      ReadinessGate readiness,
       Closing closing,
       Ending ending) {
     this.name = name;
@@ -52,6 +55,7 @@ public final class Member implements AutoCloseable {
     this.edge = edge;
     this.metrics = metrics;
     this.serving = serving;
+    this.readiness = readiness;
     this.closing = closing;
     this.ending = ending;
   }
@@ -83,7 +87,8 @@ public final class Member implements AutoCloseable {
 
   /**
    * Completes when this member serves: it is in the member table, knows a leader, has passed a read
-   * barrier of its own and its ports are bound. Cancelled when the member is closed before that.
+   * barrier of its own and its ports are bound. Until then client requests are held back; see
+   * {@link ReadinessGate}. Cancelled when the member is closed before that.
    */
   public CompletableFuture<Void> ready() {
     return ready.copy();
@@ -192,6 +197,7 @@ public final class Member implements AutoCloseable {
       }
       if (failure.isEmpty() && !ready.isDone()) {
         serving.set(true);
+        readiness.open();
         ready.complete(null);
       }
     } catch (InterruptedException closed) {

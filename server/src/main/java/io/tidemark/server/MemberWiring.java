@@ -49,6 +49,7 @@ import io.tidemark.server.metrics.Families;
 import io.tidemark.server.metrics.ProcessFigures;
 import io.tidemark.server.rpc.CallTallies;
 import io.tidemark.server.rpc.Methods;
+import io.tidemark.server.rpc.ReadinessGate;
 import io.tidemark.server.rpc.SlowCalls;
 import io.tidemark.server.selfsigned.SelfSigned;
 import io.tidemark.server.watch.WatchService;
@@ -79,6 +80,7 @@ final class MemberWiring {
   private final RaftMemberSettings settings;
   private final EdgeSettings edgeSettings;
   private final Closing closing = new Closing();
+  private final ReadinessGate readiness = new ReadinessGate();
   private @Nullable Edge edge;
 
   /**
@@ -175,7 +177,8 @@ final class MemberWiring {
     edge = opened;
     openMetricsPort(probes);
     closing.add("accepting", opened::drain);
-    return new Member(config.name(), raft, reads, opened, metrics, serving, closing, ending);
+    return new Member(
+        config.name(), raft, reads, opened, metrics, serving, readiness, closing, ending);
   }
 
   /** Nobody is served what the others would contradict. Blocks for as long as hashing takes. */
@@ -209,7 +212,8 @@ final class MemberWiring {
             edgeSettings.messageBytesMax(),
             new LearnerLimits(replica::isLearner),
             new CallTallies(metrics, config.http().extensiveMetrics()),
-            slow);
+            slow,
+            readiness);
     int requestBytesMax = config.limits().maxRequestBytes();
     RequestChecks checks =
         new RequestChecks(new RequestLimits(config.limits().maxTxnOps(), requestBytesMax));
@@ -296,7 +300,7 @@ final class MemberWiring {
     }
     return pages
         .addGet("/version", new VersionPage(version.server(), version.cluster(), gate::hasLeader))
-        .addGet("/tidemark/status", new StatusPage(replica::status));
+        .addGet("/tidemark/status", new StatusPage(replica::status, readiness::isOpen));
   }
 
   private void closeEdge() {

@@ -136,6 +136,11 @@ final class DirectServices implements AutoCloseable {
     }
 
     @Override
+    public boolean hasToken(Metadata headers) {
+      return false;
+    }
+
+    @Override
     public boolean isAhead(Metadata headers) {
       return false;
     }

@@ -75,17 +75,29 @@ final class LoneMember implements AutoCloseable {
    * @param further flags
    */
   static MemberConfig config(Path data, List<String> others, String... further) throws Exception {
-    return config("lone", data, others, further);
+    return config("lone", freeUrl(), data, others, further);
   }
 
   /** As the other, for a member of another name that joins those which are there. */
   static MemberConfig joining(String name, Path data, String others) throws Exception {
-    return config(name, data, List.of(others), "--initial-cluster-state=existing");
+    return config(name, freeUrl(), data, List.of(others), "--initial-cluster-state=existing");
   }
 
-  private static MemberConfig config(String name, Path data, List<String> others, String... further)
-      throws Exception {
-    String peer = "http://127.0.0.1:" + FreePorts.take();
+  /** The configurations of a cluster of two, with directories below {@code data}. */
+  static List<MemberConfig> pair(Path data) throws Exception {
+    String a = freeUrl();
+    String b = freeUrl();
+    return List.of(
+        config("a", a, data.resolve("a"), List.of("b=" + b)),
+        config("b", b, data.resolve("b"), List.of("a=" + a)));
+  }
+
+  private static String freeUrl() throws Exception {
+    return "http://127.0.0.1:" + FreePorts.take();
+  }
+
+  private static MemberConfig config(
+      String name, String peer, Path data, List<String> others, String... further) {
     List<String> cluster = new ArrayList<>(List.of(name + "=" + peer));
     cluster.addAll(others);
     List<String> flags =

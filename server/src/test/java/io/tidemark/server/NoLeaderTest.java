@@ -1,7 +1,6 @@
 package io.tidemark.server;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import com.google.protobuf.ByteString;
@@ -23,9 +22,7 @@ import io.tidemark.api.etcdserverpb.StatusRequest;
 import io.tidemark.api.etcdserverpb.StatusResponse;
 import io.tidemark.api.etcdserverpb.WatchGrpc;
 import io.tidemark.api.etcdserverpb.WatchResponse;
-import io.tidemark.api.healthpb.HealthCheckRequest;
-import io.tidemark.api.healthpb.HealthCheckResponse;
-import io.tidemark.api.healthpb.HealthGrpc;
+import io.tidemark.clusterconfig.MemberConfig;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -34,13 +31,14 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** One of three members, the others never started: what it still answers, and what it refuses. */
+/** A member that has served and then lost its quorum: what it still serves, and what it rejects. */
 @Timeout(60)
 final class NoLeaderTest {
   private static Member member;
@@ -49,11 +47,16 @@ final class NoLeaderTest {
 
   @BeforeAll
   static void start(@TempDir Path data) throws Exception {
-    // nothing listens on these ports of the loopback network
-    member =
-        Member.start(
-            LoneMember.config(data, List.of("b=http://127.0.0.9:9", "c=http://127.0.0.9:10")),
-            (name, what, cause) -> {});
+    List<MemberConfig> pair = LoneMember.pair(data);
+    member = Member.start(pair.get(0));
+    try (Member other = Member.start(pair.get(1))) {
+      member.ready().get();
+      other.ready().get();
+      other.abort();
+    }
+    while (member.raft().hasLeader()) {
+      LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(10));
+    }
     channel =
         NettyChannelBuilder.forAddress("127.0.0.1", member.clientPorts().get(0))
             .usePlaintext()
@@ -133,13 +136,7 @@ final class NoLeaderTest {
   }
 
   @Test
-  void memberIsNotReady() throws Exception {
-    assertFalse(member.ready().isDone());
-    assertEquals(
-        HealthCheckResponse.ServingStatus.NOT_SERVING,
-        HealthGrpc.newBlockingStub(channel)
-            .check(HealthCheckRequest.getDefaultInstance())
-            .getStatus());
+  void memberIsNotHealthy() throws Exception {
     HttpResponse<String> health =
         HttpClient.newHttpClient()
             .send(

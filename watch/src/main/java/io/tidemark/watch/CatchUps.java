@@ -22,6 +22,7 @@ final class CatchUps {
 
   private final Roster roster;
   private final Delivery delivery;
+  private final PermissionCheck permissions;
   private final Work work;
   private final CursorHandoff handoff;
   private final Runnable onHanded;
@@ -30,9 +31,16 @@ final class CatchUps {
   /** The newest revision that had to be read in portions, which takes the cursor threads. */
   private long tooLarge;
 
-  CatchUps(Roster roster, Delivery delivery, Work work, CursorHandoff handoff, Runnable onHanded) {
+  CatchUps(
+      Roster roster,
+      Delivery delivery,
+      PermissionCheck permissions,
+      Work work,
+      CursorHandoff handoff,
+      Runnable onHanded) {
     this.roster = roster;
     this.delivery = delivery;
+    this.permissions = permissions;
     this.work = work;
     this.handoff = handoff;
     this.onHanded = onHanded;
@@ -109,6 +117,7 @@ final class CatchUps {
     if (failure != null) {
       throw failure;
     }
+    permissions.run();
     roster.compact(job.compactedBelow());
     tooLarge = Math.max(tooLarge, job.tooLarge());
     List<Watcher> half = job.half().stream().filter(watcher -> watcher.job == job).toList();
@@ -122,7 +131,7 @@ final class CatchUps {
         continue; // it ended meanwhile, or reads on
       }
       if (job.isStuck(i)) {
-        roster.endTooLarge(watcher);
+        roster.fail(watcher, Roster.TOO_LARGE);
       } else {
         complete(watcher, job.events(i), job.covered());
       }

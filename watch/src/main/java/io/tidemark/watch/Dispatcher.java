@@ -25,6 +25,7 @@ final class Dispatcher implements AgentLoop.Agent {
   private final RevisionRing ring;
   private final History history;
   private final Roster roster;
+  private final PermissionCheck permissions;
   private final LiveTurn live;
   private final CatchUps catchUps;
   private final Requests requests;
@@ -48,11 +49,12 @@ final class Dispatcher implements AgentLoop.Agent {
     this.nanoClock = nanoClock;
     this.roster = new Roster(history, work.counters(), ring.newest());
     Delivery delivery = new Delivery(work.limits(), work.counters());
-    this.live = new LiveTurn(ring, roster, delivery, work.limits());
-    this.catchUps = new CatchUps(roster, delivery, work, handoff, onHanded);
+    this.permissions = new PermissionCheck(roster);
+    this.live = new LiveTurn(ring, roster, delivery, permissions, work.limits());
+    this.catchUps = new CatchUps(roster, delivery, permissions, work, handoff, onHanded);
     long seed = nanoClock.getAsLong();
     this.ticks = new ProgressTicks(roster, work.limits().progressInterval().toNanos(), seed);
-    this.requests = new Requests(roster, work, ticks);
+    this.requests = new Requests(roster, work, ticks, permissions);
   }
 
   /** A stream has requests, drained or closed. */
@@ -70,6 +72,11 @@ final class Dispatcher implements AgentLoop.Agent {
   /** Thread: apply. */
   void compacted(long revision) {
     compactedAt = Math.max(compactedAt, revision);
+  }
+
+  /** Thread: apply. */
+  void permissionsChanged() {
+    permissions.request();
   }
 
   /** Thread: apply; the ring was reset before. */

@@ -19,13 +19,20 @@ final class LiveTurn {
   private final RevisionRing ring;
   private final Roster roster;
   private final Delivery delivery;
+  private final PermissionCheck permissions;
   private final WatchLimits limits;
   private final List<InterestGroup<Watcher>> touched = new ArrayList<>();
 
-  LiveTurn(RevisionRing ring, Roster roster, Delivery delivery, WatchLimits limits) {
+  LiveTurn(
+      RevisionRing ring,
+      Roster roster,
+      Delivery delivery,
+      PermissionCheck permissions,
+      WatchLimits limits) {
     this.ring = ring;
     this.roster = roster;
     this.delivery = delivery;
+    this.permissions = permissions;
     this.limits = limits;
   }
 
@@ -33,6 +40,7 @@ final class LiveTurn {
   int run() {
     long from = roster.dispatched() + 1;
     long newest = ring.newest();
+    permissions.run(); // also without new revisions: an idle watcher is cancelled at once
     if (from > newest) {
       return 0;
     }

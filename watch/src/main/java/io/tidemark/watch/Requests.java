@@ -17,18 +17,20 @@ final class Requests {
   private final History history;
   private final WatchCounters counters;
   private final ProgressTicks ticks;
+  private final PermissionCheck permissions;
   private final long watcherBytesMax;
   private long serials;
 
   /** Of all watchers whose ids are taken, ended ones included. */
   private long watcherBytes;
 
-  Requests(Roster roster, CatchUps.Work work, ProgressTicks ticks) {
+  Requests(Roster roster, CatchUps.Work work, ProgressTicks ticks, PermissionCheck permissions) {
     this.roster = roster;
     this.history = work.history();
     this.counters = work.counters();
     this.watcherBytesMax = work.limits().watcherBytesMax();
     this.ticks = ticks;
+    this.permissions = permissions;
   }
 
   void handle(WatchStream stream, StreamRequest request, long nowNanos) {
@@ -40,6 +42,7 @@ final class Requests {
     stream.watchers.forEach(roster::end);
     watcherBytes -= stream.watchers.release();
     ticks.remove(stream);
+    permissions.remove(stream);
   }
 
   private final class OnStream implements StreamRequest.Cases {
@@ -72,6 +75,7 @@ final class Requests {
       watcher.readyFrom(Math.max(start, revision));
       outbox.created(new WatchMessage.Created(id, revision));
       watchers.add(watcher, revision);
+      permissions.add(stream);
       watcherBytes += watcher.bytes();
       roster.compact(history.compactRevision());
       if (start > 0 && start < roster.compacted()) {
@@ -95,7 +99,11 @@ final class Requests {
       if (spec.watchId() != 0 && watchers.used(spec.watchId())) {
         return DUPLICATE_ID;
       }
-      return watcherBytes + Watcher.bytes(range) > watcherBytesMax ? TOO_MANY : null;
+      if (watcherBytes + Watcher.bytes(range) > watcherBytesMax) {
+        return TOO_MANY;
+      }
+      // Permissions may have changed while the request was queued.
+      return stream.authorizer.denial(range);
     }
 
     @Override

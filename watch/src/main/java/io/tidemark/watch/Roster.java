@@ -127,13 +127,13 @@ final class Roster {
             watcher.queue(), new WatchMessage.Compacted(watcher.id, compacted, history.revision()));
   }
 
-  /** Ends a watcher that wants more of its next revision than the member can hold. */
-  void endTooLarge(Watcher watcher) {
+  /** Cancels a watcher; its client gets the reason after the events that are already queued. */
+  void fail(Watcher watcher, String reason) {
     move(watcher, WatcherState.ENDED, watcher.nextRevision());
     watcher
         .stream
         .outbox()
-        .ended(watcher.queue(), new WatchMessage.Failed(watcher.id, TOO_LARGE, history.revision()));
+        .ended(watcher.queue(), new WatchMessage.Failed(watcher.id, reason, history.revision()));
   }
 
   private void move(Watcher watcher, WatcherState to, long next) {

@@ -37,6 +37,8 @@ public final class WatchStream implements AutoCloseable {
   /** Thread: dispatcher. */
   final StreamWatchers watchers;
 
+  final WatchAuthorizer authorizer;
+
   /** The next progress tick, if one is planned. Thread: dispatcher. */
   ProgressTicks.@Nullable Tick tick;
 
@@ -55,12 +57,14 @@ public final class WatchStream implements AutoCloseable {
 
   WatchStream(
       String owner,
+      WatchAuthorizer authorizer,
       Outbox.Bounds bounds,
       WatchCounters counters,
       long secret,
       Runnable onOutbound,
       Consumer<WatchStream> dispatcher) {
     this.owner = owner;
+    this.authorizer = authorizer;
     this.watchers = new StreamWatchers(secret);
     this.counters = counters;
     this.dispatcher = dispatcher;

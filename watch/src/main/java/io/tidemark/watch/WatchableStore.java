@@ -102,6 +102,16 @@ public final class WatchableStore implements AutoCloseable {
   }
 
   /**
+   * Has every watcher checked by its stream's {@link WatchAuthorizer}. Must be called after the
+   * authorizers can see the change and before any later revision becomes readable. Thread: apply;
+   * O(1).
+   */
+  public void permissionsChanged() {
+    dispatcher.permissionsChanged();
+    dispatcherLoop.signal();
+  }
+
+  /**
    * The store was replaced by a newer one, which the source already shows. From now on no watcher
    * counts as synced until it has read what it missed. Thread: apply; O(1).
    */
@@ -118,17 +128,19 @@ public final class WatchableStore implements AutoCloseable {
    *     having returned null (or before its first call); must neither block nor throw
    */
   public WatchStream open(Runnable onOutbound) {
-    return open("", onOutbound);
+    return open("", WatchAuthorizer.ALLOW_ALL, onOutbound);
   }
 
   /**
-   * As above, for somebody.
+   * Opens a stream for a client.
    *
    * @param owner names the stream's owner to {@link #slowest}
+   * @param authorizer decides which ranges the client may watch
    */
-  public WatchStream open(String owner, Runnable onOutbound) {
+  public WatchStream open(String owner, WatchAuthorizer authorizer, Runnable onOutbound) {
     return new WatchStream(
         owner,
+        authorizer,
         new Outbox.Bounds(
             limits.streamQueueBytesMax(), limits.listBytesMax(), queues, history::compactRevision),
         counters,

@@ -81,6 +81,7 @@ final class StreamProbe implements WatchMessage.Cases<String> {
     this.stream =
         store.open(
             "test",
+            WatchAuthorizer.ALLOW_ALL,
             () -> {
               called = true;
               onOutbound.run();

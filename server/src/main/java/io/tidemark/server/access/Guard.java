@@ -48,6 +48,15 @@ public final class Guard {
     return authority.state().enabled() && identities.isAhead(headers);
   }
 
+  /**
+   * Whether the call has a token although authentication is disabled here. Either the token is
+   * stale, or this member has yet to apply AuthEnable: a watch that it admitted as anonymous would
+   * then be cancelled a moment later.
+   */
+  public boolean mayLagBehindAuthEnable(Metadata headers) {
+    return !authority.state().enabled() && identities.hasToken(headers);
+  }
+
   /** What a call that stays open keeps of its headers, to be asked about again and again. */
   public Metadata credentials(Metadata headers) {
     return identities.credentials(headers);

@@ -20,6 +20,9 @@ public interface Identities {
    */
   Metadata credentials(Metadata headers);
 
+  /** Whether the call carries a token, valid or not. */
+  boolean hasToken(Metadata headers);
+
   /**
    * Whether the credentials are of a login that this member may not have heard of yet. They are to
    * be looked at again behind a read barrier.

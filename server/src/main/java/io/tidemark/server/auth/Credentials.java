@@ -54,6 +54,11 @@ final class Credentials implements Identities {
   }
 
   @Override
+  public boolean hasToken(Metadata headers) {
+    return token(headers) != null;
+  }
+
+  @Override
   public boolean isAhead(Metadata headers) {
     String token = token(headers);
     return token != null && tokens.isAhead(token);

@@ -3,6 +3,7 @@ package io.tidemark.server.concurrency;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.tidemark.mvcc.KeyRange;
 import io.tidemark.watch.EncodedEvent;
+import io.tidemark.watch.WatchAuthorizer;
 import io.tidemark.watch.WatchMessage;
 import io.tidemark.watch.WatchSpec;
 import io.tidemark.watch.WatchStream;
@@ -17,6 +18,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class KeyWatch implements AutoCloseable {
   private final Steps steps;
+  private final WatchAuthorizer authorizer;
   private final Listener listener;
   private final BooleanSupplier takesMore;
   private final AtomicBoolean called = new AtomicBoolean();
@@ -33,11 +35,13 @@ final class KeyWatch implements AutoCloseable {
   /**
    * A watch on nothing yet.
    *
+   * @param authorizer a watch that it cancels is reported as lost
    * @param takesMore whether another message may be handed over; when it may again, call {@link
    *     #resume}
    */
-  KeyWatch(Steps steps, Listener listener, BooleanSupplier takesMore) {
+  KeyWatch(Steps steps, WatchAuthorizer authorizer, Listener listener, BooleanSupplier takesMore) {
     this.steps = steps;
+    this.authorizer = authorizer;
     this.listener = listener;
     this.takesMore = takesMore;
   }
@@ -60,7 +64,7 @@ final class KeyWatch implements AutoCloseable {
     if (closed) {
       return;
     }
-    WatchStream opened = steps.replica().watch().open(this::somethingCame);
+    WatchStream opened = steps.replica().watch().open("", authorizer, this::somethingCame);
     stream = opened;
     opened.create(new WatchSpec(range, fromRevision, 0, false, deletesOnly, false, false, false));
   }

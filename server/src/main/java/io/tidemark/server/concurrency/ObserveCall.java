@@ -38,7 +38,7 @@ final class ObserveCall implements KeyWatch.Listener, LeaderLoss.Stream {
     this.prefix = Keys.prefix(name);
     this.reply = reply;
     this.leaderLoss = leaderLoss;
-    this.watch = new KeyWatch(steps, this, reply::isReady);
+    this.watch = new KeyWatch(steps, steps.authorizer(), this, reply::isReady);
   }
 
   void start() {

@@ -16,6 +16,7 @@ import io.tidemark.server.access.Quota;
 import io.tidemark.server.access.Reads;
 import io.tidemark.server.access.Replica;
 import io.tidemark.server.access.Right;
+import io.tidemark.server.access.StreamAuthorizer;
 import io.tidemark.server.rpc.Reply;
 import io.tidemark.statemachine.Command;
 import io.tidemark.statemachine.Outcome;
@@ -147,6 +148,11 @@ final class Steps {
     } catch (InvalidProtocolBufferException e) {
       throw new IllegalStateException("a response of our own making is unreadable", e);
     }
+  }
+
+  /** Authorizes watches whose events are sent to the client. */
+  StreamAuthorizer authorizer() {
+    return new StreamAuthorizer(access.guard(), caller().headers(), caller().attributes());
   }
 
   /** Where queues are read. */

@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import io.tidemark.api.etcdserverpb.RangeResponse;
 import io.tidemark.mvcc.KeyRange;
 import io.tidemark.watch.EncodedEvent;
+import io.tidemark.watch.WatchAuthorizer;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
@@ -25,7 +26,8 @@ final class Turn implements KeyWatch.Listener, AutoCloseable {
     this.steps = steps;
     this.prefix = prefix;
     this.revision = revision;
-    this.watch = new KeyWatch(steps, this, () -> true);
+    // Events only wake the call, which then reads the queue with the client's permissions.
+    this.watch = new KeyWatch(steps, WatchAuthorizer.ALLOW_ALL, this, () -> true);
   }
 
   /**

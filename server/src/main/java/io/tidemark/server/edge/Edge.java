@@ -12,6 +12,7 @@ import io.tidemark.clusterconfig.tls.TlsSettings;
 import io.tidemark.server.http.HttpEndpoint;
 import io.tidemark.server.rpc.CallTracers;
 import io.tidemark.server.rpc.Methods;
+import io.tidemark.server.rpc.ReadinessGate;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -51,9 +52,9 @@ public final class Edge implements AutoCloseable {
   private @Nullable ServerTls tls;
   private int callUrls;
 
-  private Edge(EdgeLoops loops, EdgeLimits limits) {
+  private Edge(EdgeLoops loops, EdgeLimits limits, ReadinessGate readiness) {
     this.loops = loops;
-    this.bounds = EdgeBounds.of(limits);
+    this.bounds = EdgeBounds.of(limits, readiness);
   }
 
   /**
@@ -63,7 +64,7 @@ public final class Edge implements AutoCloseable {
    */
   public static Edge open(EdgeSettings settings, Methods methods, HttpEndpoint http)
       throws IOException {
-    Edge edge = new Edge(new EdgeLoops(settings.member()), settings.limits());
+    Edge edge = new Edge(new EdgeLoops(settings.member()), settings.limits(), methods.readiness());
     try {
       TlsSettings chosen = settings.tls();
       ServerTls tls = chosen == null ? null : new ServerTls(settings.member(), chosen);

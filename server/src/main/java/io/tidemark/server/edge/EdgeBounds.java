@@ -1,13 +1,16 @@
 package io.tidemark.server.edge;
 
 import io.tidemark.server.rpc.ArrivingBytes;
+import io.tidemark.server.rpc.ReadinessGate;
 
 /** What all connections of one edge share. Thread-safe. */
-record EdgeBounds(OpenBytes open, ArrivingBytes.Budget arriving, int connectionsMax) {
-  static EdgeBounds of(EdgeLimits limits) {
+record EdgeBounds(
+    OpenBytes open, ArrivingBytes.Budget arriving, int connectionsMax, ReadinessGate readiness) {
+  static EdgeBounds of(EdgeLimits limits, ReadinessGate readiness) {
     return new EdgeBounds(
         new OpenBytes(limits.openBytesMax()),
         new ArrivingBytes.Budget(limits.arrivingBytesMax()),
-        limits.connectionsMax());
+        limits.connectionsMax(),
+        readiness);
   }
 }

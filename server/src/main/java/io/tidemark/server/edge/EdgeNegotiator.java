@@ -200,7 +200,8 @@ final class EdgeNegotiator implements InternalProtocolNegotiator.ProtocolNegotia
         var unused = ctx.close();
         return;
       }
-      pipeline.addAfter(ctx.name(), null, new FirstBytes(EdgeNegotiator.this, grpc));
+      pipeline.addAfter(
+          ctx.name(), null, new FirstBytes(EdgeNegotiator.this, grpc, bounds.readiness()));
       if (tls != null) {
         SslHandler ssl = tls.context().newHandler(ctx.alloc());
         ssl.setHandshakeTimeoutMillis(settings.timings().firstBytes().toMillis());

@@ -6,6 +6,7 @@ import io.netty.buffer.Unpooled;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.handler.codec.ByteToMessageDecoder;
 import io.netty.util.concurrent.Future;
+import io.tidemark.server.rpc.ReadinessGate;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
@@ -25,18 +26,28 @@ import org.slf4j.LoggerFactory;
  *       gRPC clients keep idle connections.
  * </ol>
  *
- * Thread: the connection's event loop.
+ * <p>While the {@link ReadinessGate} is closed, a gRPC client gets no SETTINGS frame, as from a
+ * starting etcd. Its connection stays in the connecting state, so its load balancer sends requests
+ * to other members. HTTP probes do not wait for SETTINGS and are served.
+ *
+ * <p>Thread: the connection's event loop.
  */
 final class FirstBytes extends ByteToMessageDecoder {
   private static final Logger LOG = LoggerFactory.getLogger(FirstBytes.class);
   private static final byte[] EMPTY_SETTINGS = {0, 0, 0, 4, 0, 0, 0, 0, 0};
 
+  /** Twice the initial flow control window, which is all that a client may send before SETTINGS. */
+  private static final int HELD_BYTES_MAX = 128 * 1024;
+
   private final EdgeNegotiator negotiator;
   private final GrpcHttp2ConnectionHandler grpc;
+  private final ReadinessGate readiness;
+  private @Nullable Runnable readinessWaiter;
   private @Nullable Future<?> timer;
   private boolean prefaceSeen;
 
-  FirstBytes(EdgeNegotiator negotiator, GrpcHttp2ConnectionHandler grpc) {
+  FirstBytes(EdgeNegotiator negotiator, GrpcHttp2ConnectionHandler grpc, ReadinessGate readiness) {
+    this.readiness = readiness;
     this.negotiator = negotiator;
     this.grpc = grpc;
   }
@@ -48,9 +59,17 @@ final class FirstBytes extends ByteToMessageDecoder {
 
   @Override
   protected void decode(ChannelHandlerContext ctx, ByteBuf in, List<Object> out) {
+    select(ctx, in);
+  }
+
+  private void select(ChannelHandlerContext ctx, ByteBuf in) {
     FirstFrames.Verdict verdict = FirstFrames.judge(in);
     if (verdict == FirstFrames.Verdict.HTTP1) {
       negotiator.become(verdict, ctx, grpc);
+      return;
+    }
+    if (verdict != FirstFrames.Verdict.HTTP2 && !readiness.isOpen()) {
+      awaitReadiness(ctx, in);
       return;
     }
     if (FirstFrames.startsHttp2(in) && !prefaceSeen) {
@@ -64,8 +83,26 @@ final class FirstBytes extends ByteToMessageDecoder {
     negotiator.become(verdict, ctx, grpc);
   }
 
+  private void awaitReadiness(ChannelHandlerContext ctx, ByteBuf in) {
+    if (in.readableBytes() > HELD_BYTES_MAX) {
+      abandon(ctx);
+    } else if (readinessWaiter == null) {
+      Runnable resume =
+          () -> {
+            if (!ctx.isRemoved() && ctx.channel().isActive()) {
+              select(ctx, internalBuffer());
+            }
+          };
+      readinessWaiter = () -> ctx.executor().execute(resume);
+      readiness.whenOpen(readinessWaiter);
+    }
+  }
+
   @Override
   protected void handlerRemoved0(ChannelHandlerContext ctx) {
+    if (readinessWaiter != null) {
+      readiness.cancel(readinessWaiter);
+    }
     if (timer != null) {
       timer.cancel(false);
     }

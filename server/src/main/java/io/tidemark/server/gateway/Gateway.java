@@ -7,13 +7,16 @@ import io.tidemark.server.http.HttpAnswer;
 import io.tidemark.server.http.HttpEndpoint;
 import io.tidemark.server.http.HttpQuestion;
 import io.tidemark.server.http.Pages;
+import io.tidemark.server.rpc.CallLoop;
 import io.tidemark.server.rpc.Methods;
+import io.tidemark.server.rpc.ReadinessGate;
 import io.tidemark.server.rpc.Request;
 import io.tidemark.server.rpc.Spliced;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -21,6 +24,7 @@ import org.jspecify.annotations.Nullable;
  * under {@code /console/api/}. Any event loop.
  */
 public final class Gateway implements HttpEndpoint {
+  private static final long READY_TIMEOUT_SECONDS = 7;
   private static final Routes ETCD = Routes.ofEtcd();
   private static final Map<String, Routes> BY_PREFIX =
       Map.of("/v3/", ETCD, "/v3beta/", ETCD, "/console/api/", Routes.ofConsole());
@@ -55,6 +59,30 @@ public final class Gateway implements HttpEndpoint {
     if (method == null) {
       return refused(Status.UNIMPLEMENTED.withDescription("Method not found: " + route.method()));
     }
+    return methods.readiness().isOpen()
+        ? call(route, method, question)
+        : callWhenReady(route, method, question);
+  }
+
+  /** Waits for a starting member, for as long as a write waits for a leader. */
+  private CompletionStage<HttpAnswer> callWhenReady(
+      Route route, ServerMethodDefinition<Request, Spliced> method, HttpQuestion question) {
+    CompletableFuture<Boolean> ready = new CompletableFuture<>();
+    Runnable waiter = () -> ready.complete(true);
+    methods.readiness().whenOpen(waiter);
+    return ready
+        .completeOnTimeout(false, READY_TIMEOUT_SECONDS, TimeUnit.SECONDS)
+        .whenComplete((open, failure) -> methods.readiness().cancel(waiter))
+        .thenComposeAsync(
+            open ->
+                open
+                    ? call(route, method, question)
+                    : refused(Status.UNAVAILABLE.withDescription(ReadinessGate.NOT_READY)),
+            CallLoop.of(question.caller().attributes()));
+  }
+
+  private CompletionStage<HttpAnswer> call(
+      Route route, ServerMethodDefinition<Request, Spliced> method, HttpQuestion question) {
     try {
       Requests requests = new Requests(route, question.body(), methods.messageBytesMax());
       long timeout = CallHeaders.timeoutNanos(question.headers());

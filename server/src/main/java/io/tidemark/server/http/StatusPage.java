@@ -1,9 +1,11 @@
 package io.tidemark.server.http;
 
 import io.tidemark.raftcore.RaftStatus;
+import io.tidemark.server.rpc.ReadinessGate;
 import java.util.Locale;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 
 /**
@@ -16,14 +18,25 @@ import java.util.function.Supplier;
  */
 public final class StatusPage implements HttpEndpoint {
   private final Supplier<RaftStatus> status;
+  private final BooleanSupplier ready;
 
-  /** A page over the member's own view of itself. */
-  public StatusPage(Supplier<RaftStatus> status) {
+  /**
+   * A page over the member's own view of itself.
+   *
+   * @param ready whether the member has caught up since its start; until then its revision and
+   *     indexes may be lower than those it has reported before, and the response is 503
+   */
+  public StatusPage(Supplier<RaftStatus> status, BooleanSupplier ready) {
+    this.ready = ready;
     this.status = status;
   }
 
   @Override
   public CompletionStage<HttpAnswer> answer(HttpQuestion question) {
+    if (!ready.getAsBoolean()) {
+      return CompletableFuture.completedFuture(
+          HttpAnswer.text(503, ReadinessGate.NOT_READY + "\n"));
+    }
     RaftStatus now = status.get();
     return CompletableFuture.completedFuture(
         HttpAnswer.json(

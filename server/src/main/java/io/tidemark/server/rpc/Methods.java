@@ -29,6 +29,7 @@ public final class Methods extends HandlerRegistry {
   private final CallLimits limits;
   private final CallTallies tallies;
   private final SlowCalls slow;
+  private final ReadinessGate readiness;
 
   /** Methods that are always taken, and whose calls nobody asks about. */
   public Methods(int messageBytesMax) {
@@ -36,7 +37,8 @@ public final class Methods extends HandlerRegistry {
         messageBytesMax,
         CallLimits.NONE,
         new CallTallies(new MetricRegistry(), false),
-        SlowCalls.UNNOTICED);
+        SlowCalls.UNNOTICED,
+        ReadinessGate.opened());
   }
 
   /**
@@ -44,12 +46,19 @@ public final class Methods extends HandlerRegistry {
    * @param limits asked before a call gets to its handler
    * @param tallies counts the calls
    * @param slow hears how long they took
+   * @param readiness the transport and the gateway start no call before it is open
    */
-  public Methods(int messageBytesMax, CallLimits limits, CallTallies tallies, SlowCalls slow) {
+  public Methods(
+      int messageBytesMax,
+      CallLimits limits,
+      CallTallies tallies,
+      SlowCalls slow,
+      ReadinessGate readiness) {
     this.messageBytesMax = messageBytesMax;
     this.limits = limits;
     this.tallies = tallies;
     this.slow = slow;
+    this.readiness = readiness;
     this.requests = new RequestMarshaller(messageBytesMax);
   }
 
@@ -102,6 +111,10 @@ public final class Methods extends HandlerRegistry {
   /** The method of this name, for callers that don't come over the wire; null if not served. */
   public @Nullable ServerMethodDefinition<Request, Spliced> find(String methodName) {
     return byName.get(methodName);
+  }
+
+  public ReadinessGate readiness() {
+    return readiness;
   }
 
   public CallTallies tallies() {

@@ -9,6 +9,7 @@ import io.tidemark.api.etcdserverpb.WatchCreateRequest;
 import io.tidemark.api.etcdserverpb.WatchRequest;
 import io.tidemark.mvcc.KeyRange;
 import io.tidemark.server.access.LeaderLoss;
+import io.tidemark.server.access.StreamAuthorizer;
 import io.tidemark.server.rpc.Methods;
 import io.tidemark.server.rpc.Request;
 import io.tidemark.server.rpc.RpcStatus;
@@ -36,7 +37,7 @@ final class WatchCall extends ServerCall.Listener<Request> implements LeaderLoss
   private static final long LOOK_AGAIN_MILLIS = 10;
 
   private final ServerCall<Request, Spliced> call;
-  private final Metadata credentials;
+  private final StreamAuthorizer authorizer;
   private final WatchService service;
   private final ScheduledExecutorService loop;
   private final LoopTurns turns;
@@ -55,16 +56,16 @@ final class WatchCall extends ServerCall.Listener<Request> implements LeaderLoss
 
   WatchCall(
       ServerCall<Request, Spliced> call,
-      Metadata credentials,
+      Metadata headers,
       WatchService service,
       ScheduledExecutorService loop,
       LoopTurns turns) {
     this.call = call;
-    this.credentials = credentials;
+    this.authorizer = service.authorizer(headers, call.getAttributes());
     this.service = service;
     this.loop = loop;
     this.turns = turns;
-    this.stream = service.open(call.getAttributes(), this::somethingToSend);
+    this.stream = service.open(call.getAttributes(), authorizer, this::somethingToSend);
     this.room =
         service.budget().share(call.getAttributes(), this::somethingToSend, stream::hasQueued);
   }
@@ -223,13 +224,10 @@ final class WatchCall extends ServerCall.Listener<Request> implements LeaderLoss
   /** The end is asked about as the client sent it: no end needs a right without end. */
   private void create(WatchCreateRequest request) {
     ByteString key = request.getKey().isEmpty() ? FIRST_KEY : request.getKey();
-    EtcdError refusal =
-        service.refusal(
-            credentials,
-            call.getAttributes(),
-            permissions -> permissions.read(key, request.getRangeEnd()));
+    WatchSpec spec = spec(key, request);
+    EtcdError refusal = authorizer.admit(spec.range());
     if (refusal == null) {
-      stream.create(spec(key, request));
+      stream.create(spec);
     } else {
       stream.reject(RpcStatus.inGoWords(refusal));
     }

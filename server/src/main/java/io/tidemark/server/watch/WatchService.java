@@ -11,7 +11,7 @@ import io.tidemark.server.access.Guard;
 import io.tidemark.server.access.Headers;
 import io.tidemark.server.access.LeaderLoss;
 import io.tidemark.server.access.Replica;
-import io.tidemark.server.access.Right;
+import io.tidemark.server.access.StreamAuthorizer;
 import io.tidemark.server.rpc.ArrivingBytes;
 import io.tidemark.server.rpc.CallLoop;
 import io.tidemark.server.rpc.Methods;
@@ -24,7 +24,6 @@ import java.net.SocketAddress;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ScheduledExecutorService;
-import org.jspecify.annotations.Nullable;
 
 /**
  * {@code etcdserverpb.Watch}. Watches are served from this member's own copy, whoever leads. {@link
@@ -80,11 +79,11 @@ public final class WatchService implements AutoCloseable {
       return new ServerCall.Listener<>() {};
     }
     ScheduledExecutorService loop = CallLoop.of(call.getAttributes());
-    WatchCall watch = new WatchCall(call, guard.credentials(headers), this, loop, turnsOf(loop));
+    WatchCall watch = new WatchCall(call, headers, this, loop, turnsOf(loop));
     open.add(watch);
     ArrivingBytes.whenTooMany(() -> watch.terminate(RpcStatus.of(EtcdError.TOO_MANY_REQUESTS)));
     leaderLoss.add(watch, headers);
-    if (guard.needsBarrier(headers)) {
+    if (guard.needsBarrier(headers) || guard.mayLagBehindAuthEnable(headers)) {
       // A login that this member hasn't heard of: requests wait in the transport until it has.
       var unused = guard.barrier().whenComplete((passed, failed) -> watch.startLater());
     } else {
@@ -94,8 +93,8 @@ public final class WatchService implements AutoCloseable {
   }
 
   /** A stream in the name of whoever is at the other end of the connection. */
-  WatchStream open(Attributes attributes, Runnable onOutbound) {
-    return replica.watch().open(address(attributes), onOutbound);
+  WatchStream open(Attributes attributes, StreamAuthorizer authorizer, Runnable onOutbound) {
+    return replica.watch().open(address(attributes), authorizer, onOutbound);
   }
 
   private static String address(Attributes attributes) {
@@ -105,9 +104,8 @@ public final class WatchService implements AutoCloseable {
         : String.valueOf(remote);
   }
 
-  /** Why a watch may not be created, or null. */
-  @Nullable EtcdError refusal(Metadata headers, Attributes attributes, Right right) {
-    return guard.admit(headers, attributes, right).refusal();
+  StreamAuthorizer authorizer(Metadata headers, Attributes attributes) {
+    return new StreamAuthorizer(guard, headers, attributes);
   }
 
   Methods methods() {

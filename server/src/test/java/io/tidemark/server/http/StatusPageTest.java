@@ -13,7 +13,7 @@ final class StatusPageTest {
   void namesTheLagAndHowOldTheNewsIs() {
     RaftStatus cutOff =
         new RaftStatus(0xabL, 0, 7, 90, 88, false, 95, Duration.ofSeconds(12), 41, 40, 1, 1);
-    StatusPage page = new StatusPage(() -> cutOff);
+    StatusPage page = new StatusPage(() -> cutOff, () -> true);
     HttpAnswer answer =
         page.answer(
                 new HttpQuestion(

@@ -91,6 +91,11 @@ final class WatchCallTest {
     }
 
     @Override
+    public boolean hasToken(Metadata headers) {
+      return false;
+    }
+
+    @Override
     public boolean isAhead(Metadata headers) {
       return false;
     }

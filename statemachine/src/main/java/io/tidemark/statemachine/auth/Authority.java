@@ -14,6 +14,7 @@ import java.util.function.Consumer;
 public final class Authority {
   private volatile AuthState state = AuthState.INITIAL;
   private volatile TokenListener listener = new Deaf();
+  private volatile Runnable onChange = () -> {};
 
   /** The newest state. */
   public AuthState state() {
@@ -25,16 +26,29 @@ public final class Authority {
     listener = tokens;
   }
 
+  /**
+   * Sets the one listener for changes of users, roles and the enabled flag. It runs on the apply
+   * thread when the new state is visible here and before its entry is readable, and must not block.
+   */
+  public void onChange(Runnable changeListener) {
+    onChange = changeListener;
+  }
+
   /** Takes over what a store holds, which may be another one than before. Thread: apply. */
   public void load(ReadView view) {
     state = AuthRows.load(view);
     listener.droppedAll();
+    onChange.run();
   }
 
   /** Thread: apply. */
   public void publish(AuthState changed, List<Consumer<TokenListener>> tokens) {
+    AuthState before = state;
     state = changed;
     tokens.forEach(token -> token.accept(listener));
+    if (changed != before) {
+      onChange.run();
+    }
   }
 
   private static final class Deaf implements TokenListener {

@@ -1,0 +1,124 @@
+package io.tidemark.it.security;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.grpc.ConnectivityState;
+import io.grpc.Status;
+import io.tidemark.api.etcdserverpb.WatchResponse;
+import io.tidemark.it.client.Attempt;
+import io.tidemark.it.client.MemberClient;
+import io.tidemark.it.client.WatchProbe;
+import io.tidemark.it.process.Await;
+import io.tidemark.it.process.Patience;
+import io.tidemark.it.process.Product;
+import io.tidemark.it.rig.ClusterPlan;
+import io.tidemark.it.rig.ProcessCluster;
+import io.tidemark.it.support.Clusters;
+import java.io.IOException;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+
+/**
+ * After SIGKILL the store is older than what the member has served: here it lacks a value and the
+ * fact that authentication is enabled. None of that may be served while no leader is reachable.
+ */
+@Tag("security")
+class StartWithoutLeaderIT {
+  private static final Duration LIMIT = Duration.ofSeconds(60);
+  private static final Duration BRIEFLY = Duration.ofSeconds(1);
+  private static final String NOT_READY =
+      "etcdserver: member is not ready: it has not caught up with a leader since it started";
+
+  @RegisterExtension final Clusters clusters = Clusters.perTest();
+  private final HttpClient http =
+      HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
+
+  @Test
+  void nothingIsServedUntilTheMemberHasCaughtUp() throws Exception {
+    ProcessCluster cluster =
+        clusters.start(ClusterPlan.of(2, Product.TIDEMARK).flags("--bcrypt-cost=4"));
+    cluster.client(0).put("secret", "old").answer();
+    cluster.member(0).terminate(); // flushes the store
+    cluster.member(0).awaitExit(LIMIT);
+    cluster.restart(0);
+    long served = cluster.client(0).put("secret", "new").answer().getHeader().getRevision();
+    Accounts.user(cluster.client(0), "root", "root");
+    Accounts.enable(cluster.client(0));
+    cluster.kill(0);
+    cluster.kill(1);
+
+    cluster.member(0).start();
+    String url = cluster.member(0).spec().clientUrl().toString();
+    Await.until("/livez", LIMIT, () -> isLive(url));
+    assertEquals(200, get(url + "/health?serializable=true").statusCode());
+    assertEquals(503, get(url + "/health").statusCode());
+    assertEquals(200, get(url + "/metrics").statusCode());
+    assertEquals(NOT_READY + "\n", get(url + "/tidemark/status").body());
+
+    MemberClient anonymous =
+        clusters.closing(MemberClient.connect(cluster.member(0).spec().clientPort()));
+    CompletableFuture<HttpResponse<String>> gateway = rangeOverGateway(url);
+    WatchProbe watch = clusters.closing(anonymous.watch().create("\0", "\0", 0));
+    assertTimesOut(anonymous.patient(BRIEFLY).getLocal("secret"));
+    assertTimesOut(anonymous.patient(BRIEFLY).status());
+    // A load balancer sends no request over a connection in this state.
+    assertEquals(ConnectivityState.CONNECTING, anonymous.channel().getState(false));
+    assertEquals(List.of(), watch.responses());
+    assertFalse(gateway.isDone());
+
+    cluster.member(1).start();
+    cluster.member(0).awaitReadyLine(LIMIT);
+    WatchResponse rejected = watch.awaitCreated(0);
+    assertTrue(rejected.getCanceled());
+    assertEquals(
+        "rpc error: code = InvalidArgument desc = etcdserver: user name is empty",
+        rejected.getCancelReason());
+    assertEquals(
+        "INVALID_ARGUMENT etcdserver: user name is empty", anonymous.getLocal("secret").outcome());
+    String held = gateway.get().body();
+    assertTrue(held.contains("user name is empty") || held.contains(NOT_READY), held);
+    MemberClient root = anonymous.login("root", "root");
+    assertEquals(served, root.status().answer().getHeader().getRevision());
+    assertEquals("new", root.getLocal("secret").answer().getKvs(0).getValue().toStringUtf8());
+  }
+
+  private static void assertTimesOut(Attempt<?> attempt) {
+    assertFalse(attempt.answered(), attempt::outcome);
+    assertEquals(Status.Code.DEADLINE_EXCEEDED, ((Attempt.Refused<?>) attempt).status().getCode());
+  }
+
+  private boolean isLive(String url) {
+    try {
+      return get(url + "/livez").statusCode() == 200;
+    } catch (IOException notListening) {
+      return false;
+    } catch (InterruptedException e) {
+      throw new AssertionError(e);
+    }
+  }
+
+  private HttpResponse<String> get(String url) throws IOException, InterruptedException {
+    return http.send(request(url).build(), HttpResponse.BodyHandlers.ofString());
+  }
+
+  private CompletableFuture<HttpResponse<String>> rangeOverGateway(String url) {
+    String body = "{\"key\":\"c2VjcmV0\",\"serializable\":true}";
+    return http.sendAsync(
+        request(url + "/v3/kv/range").POST(HttpRequest.BodyPublishers.ofString(body)).build(),
+        HttpResponse.BodyHandlers.ofString());
+  }
+
+  private static HttpRequest.Builder request(String url) {
+    return HttpRequest.newBuilder(URI.create(url)).timeout(Patience.stretch(LIMIT));
+  }
+}

@@ -1,0 +1,190 @@
+package io.tidemark.it.security;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+
+import com.google.protobuf.ByteString;
+import io.grpc.Metadata;
+import io.grpc.StatusRuntimeException;
+import io.grpc.stub.MetadataUtils;
+import io.tidemark.api.etcdserverpb.AuthRoleDeleteRequest;
+import io.tidemark.api.etcdserverpb.AuthRoleRevokePermissionRequest;
+import io.tidemark.api.etcdserverpb.AuthUserChangePasswordRequest;
+import io.tidemark.api.etcdserverpb.AuthUserDeleteRequest;
+import io.tidemark.api.etcdserverpb.AuthUserRevokeRoleRequest;
+import io.tidemark.api.etcdserverpb.AuthenticateRequest;
+import io.tidemark.api.etcdserverpb.WatchResponse;
+import io.tidemark.api.v3electionpb.ElectionGrpc;
+import io.tidemark.api.v3electionpb.LeaderRequest;
+import io.tidemark.api.v3electionpb.LeaderResponse;
+import io.tidemark.it.client.MemberClient;
+import io.tidemark.it.client.WatchProbe;
+import io.tidemark.it.process.Product;
+import io.tidemark.it.rig.ClusterPlan;
+import io.tidemark.it.support.Clusters;
+import java.util.Iterator;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+
+/** An open watch ends when its user loses read permission, and only then. etcd keeps it open. */
+@Tag("security")
+class WatchPermissionLossIT {
+  private static final String DENIED =
+      "rpc error: code = PermissionDenied desc = etcdserver: permission denied";
+
+  @RegisterExtension static final Clusters CLUSTERS = Clusters.perClass();
+  private static MemberClient anonymous;
+  private static MemberClient root;
+
+  @BeforeAll
+  static void start() {
+    anonymous =
+        CLUSTERS.start(ClusterPlan.of(1, Product.TIDEMARK).flags("--bcrypt-cost=4")).client(0);
+    Accounts.user(anonymous, "root", "root");
+    Accounts.enable(anonymous);
+    root = anonymous.login("root", "root");
+  }
+
+  /** Creates a user and a role of this name, which may read the keys below {@code name/}. */
+  private static WatchProbe watchAs(String name) {
+    Accounts.role(root, name, name + "/", name + "0");
+    Accounts.user(root, name, name);
+    return watch(anonymous.login(name, name), name);
+  }
+
+  private static WatchProbe watch(MemberClient client, String name) {
+    WatchProbe watch = CLUSTERS.closing(client.watch().create(name + "/", name + "0", 0));
+    assertFalse(watch.awaitCreated(0).getCanceled());
+    root.put(name + "/before", "v").answer();
+    watch.awaitEvents(0, 1);
+    return watch;
+  }
+
+  private static List<String> keys(WatchProbe watch, long id) {
+    return watch.events(id).stream().map(event -> event.getKv().getKey().toStringUtf8()).toList();
+  }
+
+  /** The cancellation needs no event to trigger it, and no event follows it. */
+  private static void assertCancelled(WatchProbe watch, String name) {
+    WatchResponse cancelled = watch.await("the cancellation", WatchResponse::getCanceled);
+    assertEquals(0, cancelled.getWatchId());
+    assertEquals(DENIED, cancelled.getCancelReason());
+    root.put(name + "/after", "v").answer();
+    watch.create(name + "/", name + "0", 0).awaitCreated(1); // a round trip behind the put
+    assertEquals(List.of(name + "/before"), keys(watch, 0));
+  }
+
+  @Test
+  void roleIsRevoked() {
+    WatchProbe watch = watchAs("revoked");
+    revokeRole("revoked");
+    assertCancelled(watch, "revoked");
+  }
+
+  @Test
+  void roleIsDeleted() {
+    WatchProbe watch = watchAs("roleless");
+    var unused =
+        root.auth().roleDelete(AuthRoleDeleteRequest.newBuilder().setRole("roleless").build());
+    assertCancelled(watch, "roleless");
+  }
+
+  @Test
+  void userIsDeleted() {
+    WatchProbe watch = watchAs("deleted");
+    var unused =
+        root.auth().userDelete(AuthUserDeleteRequest.newBuilder().setName("deleted").build());
+    assertCancelled(watch, "deleted");
+  }
+
+  @Test
+  void authenticationIsEnabled() {
+    Accounts.disable(root);
+    WatchProbe watch = watch(anonymous, "open");
+    Accounts.enable(anonymous);
+    root = anonymous.login("root", "root");
+    assertCancelled(watch, "open");
+  }
+
+  @Test
+  void otherWatchersOfTheStreamContinue() {
+    WatchProbe watch = watchAs("partly");
+    Accounts.grant(root, "partly", "kept/", "kept0");
+    assertFalse(watch.create("kept/", "kept0", 0).awaitCreated(1).getCanceled());
+    var unused =
+        root.auth()
+            .roleRevokePermission(
+                AuthRoleRevokePermissionRequest.newBuilder()
+                    .setRole("partly")
+                    .setKey(ByteString.copyFromUtf8("partly/"))
+                    .setRangeEnd(ByteString.copyFromUtf8("partly0"))
+                    .build());
+    root.put("partly/after", "v").answer();
+    root.put("kept/after", "v").answer();
+
+    watch.awaitEvents(1, 1);
+    assertEquals(DENIED, watch.await("cancellation", WatchResponse::getCanceled).getCancelReason());
+    assertEquals(List.of("partly/before"), keys(watch, 0));
+    assertEquals(List.of("kept/after"), keys(watch, 1));
+  }
+
+  @Test
+  void invalidatedTokenDoesNotEndTheWatch() {
+    WatchProbe watch = watchAs("steady");
+    var unused =
+        root.auth()
+            .userChangePassword(
+                AuthUserChangePasswordRequest.newBuilder()
+                    .setName("steady")
+                    .setPassword("other")
+                    .build());
+    root.put("steady/after", "v").answer();
+    watch.awaitEvents(0, 2);
+    assertEquals(List.of("steady/before", "steady/after"), keys(watch, 0));
+  }
+
+  @Test
+  void electionObserverIsEndedToo() {
+    Accounts.role(root, "observer", "election/", "election0");
+    Accounts.user(root, "observer", "observer");
+    root.put("election/1", "first").answer();
+    Metadata token = new Metadata();
+    token.put(
+        Metadata.Key.of("token", Metadata.ASCII_STRING_MARSHALLER),
+        anonymous
+            .auth()
+            .authenticate(
+                AuthenticateRequest.newBuilder()
+                    .setName("observer")
+                    .setPassword("observer")
+                    .build())
+            .getToken());
+    Iterator<LeaderResponse> leaders =
+        ElectionGrpc.newBlockingStub(anonymous.channel())
+            .withInterceptors(MetadataUtils.newAttachHeadersInterceptor(token))
+            .withDeadlineAfter(60, TimeUnit.SECONDS)
+            .observe(
+                LeaderRequest.newBuilder().setName(ByteString.copyFromUtf8("election")).build());
+    assertEquals("first", leaders.next().getKv().getValue().toStringUtf8());
+    root.put("election/1", "second").answer();
+    assertEquals("second", leaders.next().getKv().getValue().toStringUtf8());
+
+    revokeRole("observer");
+    root.put("election/1", "third").answer();
+    assertEquals(
+        "etcdserver: permission denied",
+        assertThrows(StatusRuntimeException.class, leaders::next).getStatus().getDescription());
+  }
+
+  private static void revokeRole(String name) {
+    var unused =
+        root.auth()
+            .userRevokeRole(
+                AuthUserRevokeRoleRequest.newBuilder().setName(name).setRole(name).build());
+  }
+}
