@@ -33,6 +33,11 @@ final class SpokenLeader implements AutoCloseable {
   private final ManagedChannel channel;
 
   SpokenLeader(TestCluster cluster, int leader, long term, int follower) {
+    this(cluster, leader, term, follower, follower);
+  }
+
+  /** Addresses its messages to {@code follower}, but connects to the port of {@code dialed}. */
+  SpokenLeader(TestCluster cluster, int leader, long term, int follower, int dialed) {
     RaftGroupId group =
         RaftGroupId.valueOf(RatisNode.group(cluster.founderSettings(follower).clusterId()));
     this.term = term;
@@ -42,7 +47,7 @@ final class SpokenLeader implements AutoCloseable {
             .setReplyId(id(cluster, follower))
             .setRaftGroupId(RaftGroupIdProto.newBuilder().setId(group.toByteString()))
             .build();
-    int port = cluster.founders().get(follower).peerUrls().get(0).getPort();
+    int port = cluster.founders().get(dialed).peerUrls().get(0).getPort();
     this.channel = NettyChannelBuilder.forAddress("127.0.0.1", port).usePlaintext().build();
   }
 
@@ -53,6 +58,15 @@ final class SpokenLeader implements AutoCloseable {
   /** Sends entries of its term. */
   CompletableFuture<AppendEntriesReplyProto> append(long previousTerm, long first, long last) {
     return send(request(previousTerm, first, last));
+  }
+
+  /** Sends one entry on a stream that the follower has already accepted. */
+  AppendEntriesReplyProto appendOnIdleStream(long previousTerm, long index) {
+    Answer<AppendEntriesReplyProto> answer = new Answer<>(new CompletableFuture<>());
+    StreamObserver<AppendEntriesRequestProto> stream = stub().appendEntries(answer);
+    var unused = grantsPreVote(); // a round trip on the same connection
+    stream.onNext(request(previousTerm, index, index).build());
+    return answer(answer.reply());
   }
 
   /** Whether the follower has this leader's entry, on the disk or not. */

@@ -10,6 +10,7 @@ import io.tidemark.raftcore.faultpoint.FaultPointServer;
 import io.tidemark.server.log.ProcessLog;
 import java.io.IOException;
 import java.lang.management.ManagementFactory;
+import java.security.Security;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.slf4j.Logger;
@@ -41,12 +42,27 @@ public final class Main {
 
   /** Entry point. */
   public static void main(String[] args) {
+    shortenDnsCaches();
     Thread ahead = new Thread(Main::goAhead, "tidemark-ahead");
     ahead.setDaemon(true);
     ahead.start();
     int status = MemberConfigReader.read(args, System.getenv()).on(new Start());
     System.out.flush();
     System.exit(status);
+  }
+
+  /**
+   * The JVM caches addresses for 30 s and failed lookups for 10 s; etcd caches neither. A peer that
+   * starts late or returns under a new IP address must be found soon, and one second still limits
+   * the lookups of a member that reconnects in a loop. The JVM reads these once, at its first
+   * lookup.
+   */
+  private static void shortenDnsCaches() {
+    Security.setProperty(
+        "networkaddress.cache.ttl", System.getProperty("sun.net.inetaddr.ttl", "1"));
+    Security.setProperty(
+        "networkaddress.cache.negative.ttl",
+        System.getProperty("sun.net.inetaddr.negative.ttl", "1"));
   }
 
   /** Each case gives the exit status; a valid configuration runs until the member fails. */

@@ -2,7 +2,6 @@ package io.tidemark.raftcore.ratis;
 
 import io.tidemark.clusterconfig.HostPort;
 import io.tidemark.raftcore.settings.PeerRoutes;
-import java.net.InetSocketAddress;
 import java.net.URI;
 import java.net.URISyntaxException;
 import java.util.List;
@@ -53,23 +52,15 @@ public final class AddressBook implements AutoCloseable {
     return MemberAddresses.SCHEME + "://" + owner + "/" + memberId;
   }
 
-  List<URI> urls(String memberId) {
-    return urls.getOrDefault(memberId, List.of());
+  /** Where to dial for a member's peer URLs. */
+  List<PeerNameResolver.Endpoint> endpoints(String memberId) {
+    return urls.getOrDefault(memberId, List.of()).stream()
+        .map(url -> PeerNameResolver.Endpoint.of(url, routes))
+        .toList();
   }
 
   boolean knows(String memberId) {
     return urls.containsKey(memberId);
-  }
-
-  /** Where to dial for a peer URL. */
-  InetSocketAddress address(URI url) {
-    return address(url, routes);
-  }
-
-  /** Where to dial for a peer URL with a host and a port. */
-  static InetSocketAddress address(URI url, PeerRoutes routes) {
-    HostPort dialed = routes.dialed(HostPort.of(url));
-    return new InetSocketAddress(dialed.host(), dialed.port());
   }
 
   /** Those that can be dialed: peer URLs of an update are stored as they were given. */

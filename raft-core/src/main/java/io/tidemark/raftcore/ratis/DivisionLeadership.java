@@ -33,10 +33,10 @@ final class DivisionLeadership implements Leadership {
     return info.isAlive() && info.isLeader();
   }
 
-  /** Whether this member has a vote and follows a leader. */
-  boolean follows() {
+  /** Whether this member has a vote and follows the leader of that term. */
+  boolean follows(long term) {
     DivisionInfo info = division.getInfo();
-    return info.isFollower() && info.getLeaderId() != null;
+    return info.isFollower() && info.getLeaderId() != null && info.getCurrentTerm() == term;
   }
 
   /** This member's id as Ratis knows it. */

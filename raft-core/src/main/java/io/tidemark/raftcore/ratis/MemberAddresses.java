@@ -1,20 +1,16 @@
 package io.tidemark.raftcore.ratis;
 
-import io.tidemark.clusterconfig.HostPort;
+import io.tidemark.raftcore.settings.PeerRoutes;
 import java.net.URI;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArraySet;
-import org.apache.ratis.thirdparty.io.grpc.Attributes;
-import org.apache.ratis.thirdparty.io.grpc.EquivalentAddressGroup;
 import org.apache.ratis.thirdparty.io.grpc.NameResolver;
 import org.apache.ratis.thirdparty.io.grpc.NameResolverProvider;
 import org.apache.ratis.thirdparty.io.grpc.NameResolverRegistry;
-import org.apache.ratis.thirdparty.io.grpc.Status;
-import org.apache.ratis.thirdparty.io.grpc.StatusOr;
+import org.apache.ratis.thirdparty.io.grpc.netty.NettyChannelBuilder;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -29,6 +25,10 @@ import org.jspecify.annotations.Nullable;
 final class MemberAddresses extends NameResolverProvider {
   /** Scheme of the targets. */
   static final String SCHEME = "member";
+
+  /** Set for a channel to one peer URL, which needs no address book. */
+  private static final NameResolver.Args.Key<PeerNameResolver.Endpoint> ENDPOINT =
+      NameResolver.Args.Key.create("tidemark-peer-endpoint");
 
   private static final MemberAddresses INSTANCE = new MemberAddresses();
 
@@ -46,6 +46,12 @@ final class MemberAddresses extends NameResolverProvider {
     return SCHEME + ":///" + memberId;
   }
 
+  /** Begins a channel to whichever member listens on a peer URL. */
+  static NettyChannelBuilder channelTo(URI peerUrl, PeerRoutes routes) {
+    return NettyChannelBuilder.forTarget(anyones("url"))
+        .setNameResolverArg(ENDPOINT, PeerNameResolver.Endpoint.of(peerUrl, routes));
+  }
+
   /** From now on the owner's targets are looked up there. */
   static void add(AddressBook book) {
     INSTANCE.books.put(book.owner(), book);
@@ -60,7 +66,7 @@ final class MemberAddresses extends NameResolverProvider {
   static void changed(AddressBook book, String memberId) {
     for (Resolver resolver : INSTANCE.resolvers) {
       if (resolver.asks(book, memberId)) {
-        resolver.push();
+        resolver.onEndpointsChanged();
       }
     }
   }
@@ -85,8 +91,12 @@ final class MemberAddresses extends NameResolverProvider {
     if (!SCHEME.equals(target.getScheme())) {
       return null;
     }
+    PeerNameResolver.Endpoint fixed = args.getArg(ENDPOINT);
+    if (fixed != null) {
+      return new PeerNameResolver(target.getPath().substring(1), () -> List.of(fixed), args);
+    }
     String dialer = target.getAuthority() == null ? "" : target.getAuthority();
-    return new Resolver(dialer, target.getPath().substring(1));
+    return new Resolver(dialer, target.getPath().substring(1), args);
   }
 
   private @Nullable AddressBook book(String dialer, String memberId) {
@@ -97,30 +107,18 @@ final class MemberAddresses extends NameResolverProvider {
     return books.values().stream().filter(book -> book.knows(memberId)).findFirst().orElse(null);
   }
 
-  private List<EquivalentAddressGroup> addresses(String dialer, String memberId) {
+  private List<PeerNameResolver.Endpoint> endpoints(String dialer, String memberId) {
     AddressBook book = book(dialer, memberId);
-    List<EquivalentAddressGroup> groups = new ArrayList<>();
-    if (book == null) {
-      return groups;
-    }
-    for (URI url : book.urls(memberId)) {
-      Attributes attributes =
-          "https".equals(url.getScheme())
-              ? Attributes.newBuilder()
-                  .set(EquivalentAddressGroup.ATTR_AUTHORITY_OVERRIDE, HostPort.of(url).host())
-                  .build()
-              : Attributes.EMPTY;
-      groups.add(new EquivalentAddressGroup(book.address(url), attributes));
-    }
-    return groups;
+    return book == null ? List.of() : book.endpoints(memberId);
   }
 
-  private final class Resolver extends NameResolver {
+  /** A resolver that is notified when its member's peer URLs change. */
+  private final class Resolver extends PeerNameResolver {
     private final String dialer;
     private final String memberId;
-    private volatile @Nullable Listener2 listener;
 
-    Resolver(String dialer, String memberId) {
+    Resolver(String dialer, String memberId, Args args) {
+      super(memberId, () -> endpoints(dialer, memberId), args);
       this.dialer = dialer;
       this.memberId = memberId;
     }
@@ -131,39 +129,15 @@ final class MemberAddresses extends NameResolverProvider {
     }
 
     @Override
-    public String getServiceAuthority() {
-      return memberId;
-    }
-
-    @Override
     public void start(Listener2 listener) {
-      this.listener = listener;
       resolvers.add(this);
-      push();
-    }
-
-    @Override
-    public void refresh() {
-      push();
+      super.start(listener);
     }
 
     @Override
     public void shutdown() {
       resolvers.remove(this);
-    }
-
-    void push() {
-      Listener2 current = listener;
-      if (current == null) {
-        return;
-      }
-      List<EquivalentAddressGroup> groups = addresses(dialer, memberId);
-      StatusOr<List<EquivalentAddressGroup>> found =
-          groups.isEmpty()
-              ? StatusOr.fromStatus(
-                  Status.UNAVAILABLE.withDescription("no address of member " + memberId))
-              : StatusOr.fromValue(groups);
-      current.onResult(ResolutionResult.newBuilder().setAddressesOrError(found).build());
+      super.shutdown();
     }
   }
 }

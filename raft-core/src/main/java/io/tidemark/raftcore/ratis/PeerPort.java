@@ -10,7 +10,6 @@ import java.util.List;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.TimeUnit;
-import java.util.function.BooleanSupplier;
 import java.util.function.LongPredicate;
 import org.apache.ratis.grpc.server.GrpcServices;
 import org.apache.ratis.server.RaftServer;
@@ -35,6 +34,7 @@ final class PeerPort implements GrpcServices.Customizer, AutoCloseable {
   private final PeerTransport transport;
   private final PeerTraffic traffic;
   private final RemovedSenders removed;
+  private final RecipientInterceptor recipient;
   private final VainCandidates vain;
   private final ArrivingSnapshot arriving;
   private final LastingVotes votes;
@@ -45,7 +45,7 @@ final class PeerPort implements GrpcServices.Customizer, AutoCloseable {
   private final EventLoopGroup workers;
   private final ExecutorService pool;
   private volatile List<ServerServiceDefinition> services = List.of();
-  private volatile BooleanSupplier follows = () -> false;
+  private volatile LongPredicate follows = term -> false;
 
   PeerPort(
       String id,
@@ -59,6 +59,7 @@ final class PeerPort implements GrpcServices.Customizer, AutoCloseable {
     this.transport = transport;
     this.traffic = traffic;
     this.removed = new RemovedSenders(id, removed);
+    this.recipient = new RecipientInterceptor(id);
     this.vain = new VainCandidates(settings.electionTimeout());
     this.arriving = arriving;
     this.votes = votes;
@@ -84,8 +85,8 @@ final class PeerPort implements GrpcServices.Customizer, AutoCloseable {
     terms.attach(division.getInfo()::getCurrentTerm);
   }
 
-  /** Tells from now on whether this member follows a leader. */
-  void following(BooleanSupplier leader) {
+  /** Tells from now on whether this member follows the leader of a term. */
+  void following(LongPredicate leader) {
     this.follows = leader;
   }
 
@@ -104,18 +105,21 @@ final class PeerPort implements GrpcServices.Customizer, AutoCloseable {
       builder.addListenAddress(new InetSocketAddress(address.host(), address.port()));
     }
     services.forEach(builder::addService);
-    builder.executor(pool).callExecutor(new PromptCalls(() -> follows.getAsBoolean(), pool));
+    PromptCalls prompt = new PromptCalls(term -> follows.test(term), pool);
+    builder.executor(pool).callExecutor(prompt);
     // The last one comes first: what is refused was received all the same.
     return looped(
         transport
             .secure(builder)
             .intercept(confirmations)
             .intercept(notices)
+            .intercept(prompt)
             .intercept(terms)
             .intercept(arriving)
             .intercept(vain)
             .intercept(votes)
             .intercept(removed)
+            .intercept(recipient)
             .intercept(new PeerTrafficInterceptor(traffic)));
   }
 

@@ -58,11 +58,10 @@ public final class PeerTransport implements AutoCloseable {
     return finish(NettyChannelBuilder.forTarget(target));
   }
 
-  /** Opens a channel to whoever listens on a peer URL. */
+  /** Opens a channel to whoever listens on a peer URL. Doesn't block on DNS. */
   public ManagedChannel open(URI peerUrl, PeerRoutes routes) {
     return finish(
-        NettyChannelBuilder.forAddress(AddressBook.address(peerUrl, routes))
-            .overrideAuthority(HostPort.of(peerUrl).host()));
+        MemberAddresses.channelTo(peerUrl, routes).overrideAuthority(HostPort.of(peerUrl).host()));
   }
 
   /** What Ratis's own channels need; null for plain text. */

@@ -17,6 +17,12 @@ final class RaftSender {
     return header == null ? null : header.getRequestorId().toStringUtf8();
   }
 
+  /** The Ratis id of the member that the message is addressed to; null as for {@link #of}. */
+  static @Nullable String recipientOf(@Nullable Object message) {
+    RaftRpcRequestProto header = header(message);
+    return header == null ? null : header.getReplyId().toStringUtf8();
+  }
+
   private static @Nullable RaftRpcRequestProto header(@Nullable Object message) {
     if (message instanceof AppendEntriesRequestProto append) {
       return append.getServerRequest();
