@@ -20,7 +20,10 @@ import java.net.SocketAddress;
 import java.net.URI;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collection;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
@@ -70,11 +73,13 @@ public final class Edge implements AutoCloseable {
       ServerTls tls = chosen == null ? null : new ServerTls(settings.member(), chosen);
       edge.tls = tls;
       boolean withPages = settings.pageUrls().isEmpty();
-      for (URI url : settings.listenUrls()) {
+      for (Listener listener : listeners(settings.listenUrls())) {
+        URI url = listener.url();
         edge.bind(
             url,
             new EdgeNegotiator(
                 tlsOf(url, tls),
+                listener.tlsOptional(),
                 settings,
                 withPages ? Serves.BOTH : Serves.GRPC,
                 http,
@@ -84,11 +89,18 @@ public final class Edge implements AutoCloseable {
             methods);
       }
       edge.callUrls = edge.servers.size();
-      for (URI url : settings.pageUrls()) {
+      for (Listener listener : listeners(settings.pageUrls())) {
+        URI url = listener.url();
         edge.bind(
             url,
             new EdgeNegotiator(
-                tlsOf(url, tls), settings, Serves.PAGES, http, edge.connections, edge.bounds),
+                tlsOf(url, tls),
+                listener.tlsOptional(),
+                settings,
+                Serves.PAGES,
+                http,
+                edge.connections,
+                edge.bounds),
             settings,
             methods);
       }
@@ -104,7 +116,7 @@ public final class Edge implements AutoCloseable {
     return PlatformDependent.maxDirectMemory();
   }
 
-  /** Ports in the order of the listen URLs; -1 for a unix socket. */
+  /** Ports in the order of the listen addresses; -1 for a unix socket. */
   public List<Integer> ports() {
     return servers.stream().limit(callUrls).map(Server::getPort).toList();
   }
@@ -178,6 +190,24 @@ public final class Edge implements AutoCloseable {
     } catch (IOException e) {
       throw new IOException("cannot listen on " + url + ": " + rootMessage(e), e);
     }
+  }
+
+  /** One address to bind; {@code url} is the one with TLS if the address has both kinds. */
+  private record Listener(URI url, boolean tlsOptional) {}
+
+  /** As in etcd, a plaintext URL and a TLS URL with the same address share one listener. */
+  private static Collection<Listener> listeners(List<URI> urls) {
+    Map<String, Listener> byAddress = new LinkedHashMap<>();
+    for (URI url : urls) {
+      // Each URL with port 0 gets a port of its own.
+      String address =
+          url.getPort() == 0 ? url.toString() : isUnix(url) + url.getRawSchemeSpecificPart();
+      byAddress.merge(
+          address,
+          new Listener(url, false),
+          (first, second) -> new Listener(needsTls(url) ? url : first.url(), true));
+    }
+    return byAddress.values();
   }
 
   /** Pings that leave a client at the least pause may well arrive a little closer together. */

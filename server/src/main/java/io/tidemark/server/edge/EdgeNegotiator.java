@@ -19,6 +19,8 @@ import io.netty.handler.codec.http2.Http2FrameCodec;
 import io.netty.handler.codec.http2.Http2FrameCodecBuilder;
 import io.netty.handler.codec.http2.Http2MultiplexHandler;
 import io.netty.handler.codec.http2.Http2StreamFrameToHttpObjectCodec;
+import io.netty.handler.ssl.OptionalSslHandler;
+import io.netty.handler.ssl.SslContext;
 import io.netty.handler.ssl.SslHandler;
 import io.netty.util.AsciiString;
 import io.netty.util.ReferenceCountUtil;
@@ -39,6 +41,10 @@ final class EdgeNegotiator implements InternalProtocolNegotiator.ProtocolNegotia
   private static final String FRAMES = "http2-frames";
 
   private final @Nullable ServerTls tls;
+
+  /** Whether an address with TLS also has a plaintext URL. */
+  private final boolean tlsOptional;
+
   private final EdgeSettings settings;
   private final Serves serves;
   private final HttpEndpoint http;
@@ -47,12 +53,14 @@ final class EdgeNegotiator implements InternalProtocolNegotiator.ProtocolNegotia
 
   EdgeNegotiator(
       @Nullable ServerTls tls,
+      boolean tlsOptional,
       EdgeSettings settings,
       Serves serves,
       HttpEndpoint http,
       ChannelGroup connections,
       EdgeBounds bounds) {
     this.tls = tls;
+    this.tlsOptional = tlsOptional;
     this.settings = settings;
     this.serves = serves;
     this.http = http;
@@ -74,9 +82,11 @@ final class EdgeNegotiator implements InternalProtocolNegotiator.ProtocolNegotia
   public void close() {}
 
   /** The names in Host headers are judged without TLS only. */
-  private HttpAccess access() {
+  private HttpAccess access(Channel connection) {
     HttpAccess access = settings.access();
-    return tls == null ? access : new HttpAccess(access.origins(), Set.of());
+    return connection.pipeline().get(SslHandler.class) == null
+        ? access
+        : new HttpAccess(access.origins(), Set.of());
   }
 
   EdgeSettings.Timings timings() {
@@ -112,7 +122,8 @@ final class EdgeNegotiator implements InternalProtocolNegotiator.ProtocolNegotia
   private void becomeHttp1(ChannelHandlerContext at) {
     ChannelPipeline pipeline = at.pipeline();
     IncomingRequest incoming = incoming();
-    HttpConnection pages = HttpConnection.http1(http, access(), bounds.open(), incoming);
+    HttpConnection pages =
+        HttpConnection.http1(http, access(at.channel()), bounds.open(), incoming);
     HttpObjectAggregator whole = new HttpObjectAggregator(bodyBytesMax());
     HttpServerCodec codec =
         new HttpServerCodec(
@@ -203,11 +214,29 @@ final class EdgeNegotiator implements InternalProtocolNegotiator.ProtocolNegotia
       pipeline.addAfter(
           ctx.name(), null, new FirstBytes(EdgeNegotiator.this, grpc, bounds.readiness()));
       if (tls != null) {
-        SslHandler ssl = tls.context().newHandler(ctx.alloc());
-        ssl.setHandshakeTimeoutMillis(settings.timings().firstBytes().toMillis());
-        pipeline.addAfter(ctx.name(), null, ssl);
+        SslContext context = tls.context();
+        pipeline.addAfter(
+            ctx.name(), null, tlsOptional ? new OptionalTls(context) : sslHandler(ctx, context));
       }
       pipeline.remove(this);
+    }
+  }
+
+  private SslHandler sslHandler(ChannelHandlerContext ctx, SslContext context) {
+    SslHandler ssl = context.newHandler(ctx.alloc());
+    ssl.setHandshakeTimeoutMillis(settings.timings().firstBytes().toMillis());
+    return ssl;
+  }
+
+  /** Starts TLS if the first five bytes are a TLS record header. */
+  private final class OptionalTls extends OptionalSslHandler {
+    OptionalTls(SslContext context) {
+      super(context);
+    }
+
+    @Override
+    protected SslHandler newSslHandler(ChannelHandlerContext ctx, SslContext context) {
+      return sslHandler(ctx, context);
     }
   }
 
@@ -221,7 +250,7 @@ final class EdgeNegotiator implements InternalProtocolNegotiator.ProtocolNegotia
               new Http2StreamFrameToHttpObjectCodec(true),
               incoming,
               new HttpObjectAggregator(bodyBytesMax()),
-              HttpConnection.stream(http, access(), bounds.open(), incoming));
+              HttpConnection.stream(http, access(stream.parent()), bounds.open(), incoming));
     }
   }
 

@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
  * How the client port behaves.
  *
  * @param member name that the threads carry
- * @param listenUrls http, https, unix or unixs, each bound on its own: gRPC and pages, or gRPC
+ * @param listenUrls http, https, unix or unixs, bound once per address: gRPC and pages, or gRPC
  *     alone if there are page URLs
  * @param pageUrls the same, for pages alone
  * @param tls key material for the https and unixs URLs; null when there is none of them
