@@ -1,6 +1,6 @@
 # shellcheck shell=bash
 # Shared by the scripts next to it; sourced, never run.
-# Expects `set -euo pipefail`. Sets ROOT. Defines: say, die, find_jdk, jdk_before, machine_cores,
+# Expects `set -euo pipefail`. Sets ROOT. Defines: say, die, find_jdk, jdk_before, exec_java, machine_cores,
 # machine_mib, ensure_built, train, hold_runtime, process_state, is_zombie.
 
 ROOT=$(cd "${BASH_SOURCE[0]%/*}/.." && pwd) # it is sourced by a path, so there is a slash
@@ -89,6 +89,10 @@ find_jdk() {
 
 # Whether the JDK is older than a major version.
 jdk_before() { [ "${JDK_VERSION%%[.+-]*}" -lt "$1" ]; }
+
+# Replaces this shell by the JVM. The JVM decodes arguments, variables and file names by the locale, and only
+# LC_ALL overrides a LANG or LC_* that is not UTF-8 or not installed.
+exec_java() { exec /usr/bin/env LC_ALL=C.UTF-8 "$JDK/bin/java" "$@"; }
 
 # --- the machine, or the part of it that a container may use ----------------------------------------
 

@@ -15,9 +15,9 @@ final class ConfigAssembly {
   private static final Duration PROGRESS_LEAST = Duration.ofMillis(100);
   private static final long DEFAULT_QUOTA_BYTES = 2_147_483_648L;
   private static final long STORE_MEMORY_LEAST = 16L * 1024 * 1024;
+  private static final long DEFAULT_SNAPSHOT_COUNT = 10_000;
   private static final long MAX_UINT32 = 4_294_967_295L;
 
-  /** A Raft entry and its gRPC frame must stay below 2 GiB with room for their envelopes. */
   private final Settings settings;
   private final List<String> malformedClusterEntries = new ArrayList<>();
 
@@ -44,10 +44,10 @@ final class ConfigAssembly {
             settings.urls("listen-peer-urls"),
             settings.urls("initial-advertise-peer-urls"),
             settings.urls("listen-metrics-urls"));
-    Path given = settings.path("data-dir");
     return new MemberConfig(
         name,
-        given == null ? Path.of(name + ".etcd") : given,
+        dataDir(name),
+        settings.path("wal-dir"),
         urls,
         bootstrap(name, urls.advertisePeer()),
         raft(),
@@ -63,8 +63,29 @@ final class ConfigAssembly {
         logging());
   }
 
+  private Path dataDir(String name) {
+    Path given = settings.path("data-dir");
+    Path directory = given != null ? given : settings.path("name", name + ".etcd");
+    // Null only after a problem was recorded, and then the configuration is not used.
+    return directory != null ? directory : Path.of("");
+  }
+
+  /** etcd's outputs include the journal and {@code file://} URLs. */
+  private String logOutput(String given) {
+    if (given.equals("systemd/journal")) {
+      settings.warn(
+          "--log-outputs=systemd/journal writes to stderr, which systemd sends to the journal");
+      return "stderr";
+    }
+    String output = given.startsWith("file:///") ? given.substring("file://".length()) : given;
+    // The logging library would replace the characters that the locale cannot encode.
+    var unused = settings.path("log-outputs", output);
+    return output;
+  }
+
   private Logging logging() {
-    List<String> outputs = settings.list("log-outputs");
+    List<String> outputs =
+        settings.list("log-outputs").stream().map(this::logOutput).distinct().toList();
     return new Logging(
         settings.choice("log-level", Logging.Level.class),
         settings.choice("log-format", Logging.Format.class),
@@ -90,12 +111,17 @@ final class ConfigAssembly {
   }
 
   private RaftTiming raft() {
+    long snapshotCount = settings.longBetween("snapshot-count", 0, Long.MAX_VALUE);
+    boolean unsafeNoFsync = settings.bool("unsafe-no-fsync");
+    if (unsafeNoFsync) {
+      settings.warn("--unsafe-no-fsync is set: a power failure can lose acknowledged writes");
+    }
     return new RaftTiming(
         settings.intBetween("heartbeat-interval", 0, Integer.MAX_VALUE),
         settings.intBetween("election-timeout", 0, Integer.MAX_VALUE),
-        settings.longBetween("snapshot-count", 0, Long.MAX_VALUE),
+        snapshotCount == 0 ? DEFAULT_SNAPSHOT_COUNT : snapshotCount,
         settings.longBetween("snapshot-catchup-entries", 0, Long.MAX_VALUE),
-        settings.bool("unsafe-no-fsync"));
+        unsafeNoFsync);
   }
 
   private MemberLimits limits() {
@@ -131,7 +157,11 @@ final class ConfigAssembly {
     long revisions = 0;
     Duration period = Duration.ZERO;
     if (mode == AutoCompaction.Mode.REVISION) {
-      revisions = settings.longBetween("auto-compaction-retention", 0, Long.MAX_VALUE);
+      // Unlike the numeric flags, this one is decimal even with a leading zero.
+      revisions =
+          retention.matches("\\d{1,18}")
+              ? Long.parseLong(retention)
+              : settings.longBetween("auto-compaction-retention", 0, Long.MAX_VALUE);
     } else if (!retention.isEmpty()) {
       period = hoursOrDuration(retention);
     }

@@ -13,6 +13,7 @@ import org.yaml.snakeyaml.LoaderOptions;
 import org.yaml.snakeyaml.Yaml;
 import org.yaml.snakeyaml.constructor.SafeConstructor;
 import org.yaml.snakeyaml.error.YAMLException;
+import org.yaml.snakeyaml.nodes.Tag;
 
 /**
  * The YAML file: keys are flag names, except in the two security blocks, whose keys get the side's
@@ -51,7 +52,7 @@ final class ConfigFile {
   void read() {
     Object root;
     try (Reader reader = Files.newBufferedReader(Path.of(file))) {
-      root = new Yaml(new SafeConstructor(new LoaderOptions())).load(reader);
+      root = new Yaml(new DatesAsText()).load(reader);
     } catch (IOException | InvalidPathException e) {
       settings.problem("cannot read configuration file " + file + ": " + e);
       return;
@@ -74,6 +75,8 @@ final class ConfigFile {
       block(key, value, "", CLIENT_KEYS);
     } else if (key.equals(PEER_BLOCK)) {
       block(key, value, "peer-", PEER_KEYS);
+    } else if (key.equals("discovery-config")) {
+      block(key, value, "", Map.of());
     } else {
       assign(key, key, value);
     }
@@ -122,5 +125,13 @@ final class ConfigFile {
       return number.longValue() + "ns";
     }
     return String.valueOf(value);
+  }
+
+  /** A name or token that looks like a date would otherwise be reformatted, by time zone. */
+  private static final class DatesAsText extends SafeConstructor {
+    DatesAsText() {
+      super(new LoaderOptions());
+      yamlConstructors.put(Tag.TIMESTAMP, new ConstructYamlStr());
+    }
   }
 }

@@ -45,7 +45,7 @@ final class FlagTable {
   private void member() {
     text("name", "default", "Name of this member; an entry of --initial-cluster.");
     text("data-dir", "", "Directory of this member's data (default: NAME.etcd).");
-    pending("wal-dir", Kind.TEXT, "", "Directory of the log, if not the data directory.");
+    text("wal-dir", "", "Directory of the Raft log, if not the data directory.");
     text("config-file", "", "YAML file with all settings; other flags are then ignored.");
   }
 
@@ -112,9 +112,12 @@ final class FlagTable {
         "Milliseconds without a heartbeat before a follower may campaign.");
     foreign("initial-election-tick-advance", Kind.BOOL, "true");
     foreign("pre-vote", Kind.BOOL, "true");
-    count("snapshot-count", "10000", "Applied entries after which a snapshot is due.");
+    count(
+        "snapshot-count",
+        "10000",
+        "Applied entries between snapshots; from 10000 on, the size of the log decides.");
     foreign("snapshot-catchup-entries", Kind.COUNT, "5000");
-    pending("unsafe-no-fsync", Kind.BOOL, "false", "Leave out fsync: loses data.");
+    bool("unsafe-no-fsync", false, "Do not fsync the Raft log; a power failure loses data.");
     text("auto-compaction-mode", "periodic", "'periodic' or 'revision'.");
     text("auto-compaction-retention", "0", "Hours or duration kept, or revisions kept; 0 is off.");
     foreign("compaction-batch-limit", Kind.COUNT, "1000");

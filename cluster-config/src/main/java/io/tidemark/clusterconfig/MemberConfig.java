@@ -2,12 +2,14 @@ package io.tidemark.clusterconfig;
 
 import java.nio.file.Files;
 import java.nio.file.Path;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Everything one member is told at start, already checked: see {@link MemberConfigReader}.
  *
  * @param name the member's entry in the initial cluster
  * @param dataDir directory owned by this member alone
+ * @param walDir directory for the Raft log; null for the data directory
  * @param urls addresses
  * @param bootstrap how the cluster comes into being
  * @param raft pace of the replicated log
@@ -22,6 +24,7 @@ import java.nio.file.Path;
 public record MemberConfig(
     String name,
     Path dataDir,
+    @Nullable Path walDir,
     MemberUrls urls,
     Bootstrap bootstrap,
     RaftTiming raft,

@@ -63,6 +63,10 @@ final class Settings {
 
   void assign(String name, String value, String source) {
     assigned.put(name, new Assigned(value, source));
+    // The JVM replaces the bytes of arguments and variables that it cannot decode.
+    if (value.indexOf('\uFFFD') >= 0) {
+      invalid(name, "not valid UTF-8, or the JVM's locale is not UTF-8 (set LC_ALL=C.UTF-8)");
+    }
   }
 
   boolean isSet(String name) {
@@ -87,7 +91,11 @@ final class Settings {
   }
 
   @Nullable Path path(String name) {
-    String text = text(name);
+    return path(name, text(name));
+  }
+
+  /** A path that is derived from the flag's value; null if it is empty or invalid. */
+  @Nullable Path path(String name, String text) {
     if (text.isEmpty()) {
       return null;
     }

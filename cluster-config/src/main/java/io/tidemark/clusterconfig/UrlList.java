@@ -7,6 +7,7 @@ import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
@@ -47,6 +48,10 @@ final class UrlList {
     String scheme = url.getScheme();
     if (scheme == null || !SCHEMES.contains(scheme)) {
       problems.add("URL scheme must be http, https, unix, or unixs: " + text);
+      return null;
+    }
+    if (isUnix(url) && address(url).isEmpty()) {
+      problems.add("URL has no socket path, as in unix:///run/etcd.sock: " + text);
       return null;
     }
     if (!isUnix(url)) {
@@ -90,10 +95,12 @@ final class UrlList {
       return true;
     }
     String host = HostPort.of(url).host();
-    return host.isEmpty()
-        || host.equals("localhost")
-        || host.contains(":")
-        || IPV4.matcher(host).matches();
+    return host.equals("localhost") || host.contains(":") || IPV4.matcher(host).matches();
+  }
+
+  /** The URL without its scheme: host and port, or the path of a socket. */
+  static String address(URI url) {
+    return Objects.toString(url.getRawAuthority(), "") + Objects.toString(url.getPath(), "");
   }
 
   static boolean isUnix(URI url) {

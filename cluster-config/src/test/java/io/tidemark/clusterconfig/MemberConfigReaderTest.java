@@ -213,9 +213,11 @@ class MemberConfigReaderTest {
   void flagsWithoutEffectWarn() {
     assertEquals(
         List.of(
-            "--max-wals is accepted but has no effect",
-            "--unsafe-no-fsync is accepted but not supported yet"),
-        Reading.warnings(Map.of(), "--max-wals=9", "--unsafe-no-fsync").stream().sorted().toList());
+            "--enable-distributed-tracing is accepted but not supported yet",
+            "--max-wals is accepted but has no effect"),
+        Reading.warnings(Map.of(), "--max-wals=9", "--enable-distributed-tracing").stream()
+            .sorted()
+            .toList());
   }
 
   @Test

@@ -74,6 +74,11 @@ final class LockCommand implements Callable<Integer> {
     ProcessBuilder builder = new ProcessBuilder(words.subList(1, words.size())).inheritIO();
     builder.environment().put("ETCD_LOCK_KEY", mine.getKey().toStringUtf8());
     builder.environment().put("ETCD_LOCK_REV", Long.toString(revision));
+    // The launcher overrides LC_ALL for this JVM only.
+    String locale = System.getProperty("tidemark.caller.lc.all");
+    if (locale != null) {
+      builder.environment().compute("LC_ALL", (name, ours) -> locale.isEmpty() ? null : locale);
+    }
     return lease.start(builder).waitFor();
   }
 }

@@ -72,6 +72,17 @@ public final class Main {
    */
   public static int run(
       String[] args, Map<String, String> env, InputStream in, PrintStream out, PrintStream err) {
+    for (int i = 0; i < args.length; i++) {
+      // The JVM replaces the bytes that it cannot decode, which would name another key.
+      if (args[i].indexOf('\uFFFD') >= 0) {
+        err.println(
+            "Error: argument "
+                + (i + 1)
+                + " is not valid UTF-8, or the JVM's locale is not UTF-8 (set LC_ALL=C.UTF-8);"
+                + " put reads a binary value from standard input");
+        return CommandFailure.BAD_ARGUMENTS;
+      }
+    }
     CommandLine root = commandLine(env, new Session(new GlobalOptions(), in, out, err));
     root.setOut(new PrintWriter(out, true, StandardCharsets.UTF_8));
     root.setErr(new PrintWriter(err, true, StandardCharsets.UTF_8));

@@ -33,6 +33,9 @@ final class TxnScript {
     int group = 0;
     for (String line : lines) {
       String text = line.strip();
+      if (text.indexOf('\uFFFD') >= 0) {
+        throw invalid("invalid txn request: not valid UTF-8: " + text);
+      }
       if (text.isEmpty()) {
         group++;
       } else if (group == 0) {

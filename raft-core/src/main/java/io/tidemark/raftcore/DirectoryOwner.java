@@ -61,7 +61,7 @@ final class DirectoryOwner {
     DurableFile.write(directory.resolve(FILE), text(settings.memberId(), settings.clusterId()));
   }
 
-  private static void keepPrivate(Path directory) throws IOException {
+  static void keepPrivate(Path directory) throws IOException {
     try {
       Files.setPosixFilePermissions(directory, PosixFilePermissions.fromString("rwx------"));
     } catch (UnsupportedOperationException noSuchPermissions) {

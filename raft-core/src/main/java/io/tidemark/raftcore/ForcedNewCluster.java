@@ -52,6 +52,7 @@ public final class ForcedNewCluster {
       return Optional.empty();
     }
     RaftMemberSettings settings = alone(configured, owner.get());
+    WalDirectory.attach(settings);
     // The store may be older than the log's first entry, which founds the cluster.
     Genesis genesis =
         MemberCore.genesis(DirectoryOwner.settings(directory, owner.get(), configured));

@@ -118,6 +118,7 @@ final class MemberCore implements ApplyListener, LogEvents {
     Opening.probePeerPort(settings);
     Files.createDirectories(raft);
     DirectoryOwner.claim(member, settings);
+    WalDirectory.attach(settings);
     Path received = raft.resolve(RatisNode.group(settings.clusterId()).toString()).resolve("sm");
     this.transport = parts.opened(new PeerTransport(settings));
     this.threads =

@@ -24,7 +24,7 @@ import java.util.stream.Collectors;
  * could vote twice in a term, and would count as having what it has no more.
  */
 final class Opening {
-  private static final String LOG_BEGUN = "log-begun";
+  static final String LOG_BEGUN = "log-begun";
   private static final String META = "raft-meta";
 
   private Opening() {}

@@ -13,6 +13,7 @@ import io.tidemark.raftcore.settings.RaftLimits;
 import io.tidemark.raftcore.settings.RaftMemberSettings;
 import io.tidemark.raftcore.settings.Surroundings;
 import io.tidemark.raftcore.settings.UpkeepSettings;
+import io.tidemark.raftcore.settings.WalSettings;
 import io.tidemark.watch.WatchLimits;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -43,6 +44,7 @@ class DirectoryOwnerTest {
         List.of(self),
         List.of("http://127.0.0.1:1"),
         directory,
+        WalSettings.DEFAULTS,
         List.of(new HostPort("127.0.0.1", port)),
         null,
         Duration.ofMillis(100),

@@ -22,6 +22,7 @@ import io.tidemark.raftcore.settings.RaftLimits;
 import io.tidemark.raftcore.settings.RaftMemberSettings;
 import io.tidemark.raftcore.settings.Surroundings;
 import io.tidemark.raftcore.settings.UpkeepSettings;
+import io.tidemark.raftcore.settings.WalSettings;
 import io.tidemark.statemachine.Command;
 import io.tidemark.statemachine.Outcome;
 import io.tidemark.statemachine.read.MemberTable;
@@ -171,6 +172,7 @@ final class TestCluster implements AutoCloseable {
         named,
         List.of("http://127.0.0.1:1"),
         directory.resolve(self.name()),
+        WalSettings.DEFAULTS,
         List.of(HostPort.of(self.peerUrls().get(0))),
         null,
         election.dividedBy(10),

@@ -44,7 +44,7 @@ final class DataDirValidator {
     Path member = data.resolve("member");
     for (Path root : List.of(member, data)) {
       for (String name : ETCD_DIRECTORIES) {
-        if (!entries(root.resolve(name)).isEmpty()) {
+        if (entries(root.resolve(name)).stream().anyMatch(DataDirValidator::mayBeEtcds)) {
           throw writtenByEtcd(config, data, root);
         }
       }
@@ -79,6 +79,11 @@ final class DataDirValidator {
           "has no file member/owner, but member holds " + unknown,
           "If it is a Tidemark member's, put that file back; otherwise use another --data-dir.");
     }
+  }
+
+  /** {@code --wal-dir} may be a directory named {@code wal} in the data directory, or a mount. */
+  private static boolean mayBeEtcds(Path entry) {
+    return !entry.getFileName().toString().matches("\\p{XDigit}+-\\p{XDigit}+|lost\\+found");
   }
 
   private static IOException writtenByEtcd(MemberConfig config, Path data, Path root) {

@@ -10,6 +10,7 @@ import io.tidemark.raftcore.settings.PeerMember;
 import io.tidemark.raftcore.settings.RaftLimits;
 import io.tidemark.raftcore.settings.RaftMemberSettings;
 import io.tidemark.raftcore.settings.UpkeepSettings;
+import io.tidemark.raftcore.settings.WalSettings;
 import io.tidemark.server.auth.Login;
 import io.tidemark.server.edge.EdgeLimits;
 import io.tidemark.server.edge.EdgeSettings;
@@ -69,6 +70,7 @@ final class MemberSettings {
         founders,
         config.urls().advertiseClient().stream().map(URI::toString).toList(),
         config.dataDir(),
+        new WalSettings(config.walDir(), !config.raft().unsafeNoFsync()),
         config.urls().listenPeer().stream().map(HostPort::of).toList(),
         peerTls,
         Duration.ofMillis(config.raft().heartbeatMillis()),

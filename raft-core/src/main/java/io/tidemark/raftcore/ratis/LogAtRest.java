@@ -16,6 +16,7 @@ import org.apache.ratis.server.RaftServerConfigKeys.Log.CorruptionPolicy;
 import org.apache.ratis.server.raftlog.segmented.LogSegment;
 import org.apache.ratis.server.raftlog.segmented.LogSegmentPath;
 import org.apache.ratis.server.storage.RaftStorage;
+import org.apache.ratis.server.storage.RaftStorageDirectory;
 import org.apache.ratis.server.storage.RaftStorageImpl;
 import org.apache.ratis.server.storage.StorageImplUtils;
 import org.apache.ratis.util.SizeInBytes;
@@ -48,6 +49,12 @@ public final class LogAtRest implements AutoCloseable {
    */
   public static LogAtRest open(Path raft, long clusterId) throws IOException {
     Path group = raft.resolve(RatisNode.group(clusterId).toString());
+    Path current = group.resolve(RaftStorageDirectory.CURRENT_DIR_NAME);
+    if (Files.isSymbolicLink(current) && !Files.exists(current.resolve("raft-meta"))) {
+      // Ratis would format the storage.
+      throw new IOException(
+          "the Raft log is missing from its --wal-dir: " + Files.readSymbolicLink(current));
+    }
     Files.createDirectories(group);
     RaftStorageImpl storage =
         StorageImplUtils.newRaftStorage(

@@ -69,6 +69,7 @@ public final class RatisNode implements LeaderLog {
   private final LeaderCommit leaderCommit;
   private final VoterLines voterLines;
   private final ExecutorService snapshotSyncs;
+  private final boolean fsync;
 
   /**
    * Builds a server that isn't started yet. Its peer port is bound by {@link #start}.
@@ -102,6 +103,7 @@ public final class RatisNode implements LeaderLog {
         new TidemarkStateMachine(
             replica, snapshots, building, listener, events, settings.limits().keptAtStartBytes());
     this.transport = transport;
+    this.fsync = settings.wal().fsync();
     this.appenders = new LeaderAppenders(traffic);
     this.snapshotSyncs = PromptCalls.pool("tidemark-" + id + "-snapshot-sync");
     ArrivingSnapshot arriving =
@@ -214,7 +216,7 @@ public final class RatisNode implements LeaderLog {
     cuts.guard();
     port.started(division);
     ApplySignal.mend(division);
-    stateMachine.beforeEachFlush(SegmentChannel.insertion(division.getRaftLog()));
+    stateMachine.beforeEachFlush(SegmentChannel.insertion(division.getRaftLog(), fsync));
   }
 
   /** The configuration. */

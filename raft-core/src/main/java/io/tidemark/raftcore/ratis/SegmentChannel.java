@@ -25,16 +25,22 @@ final class SegmentChannel extends FileChannel {
   private static final int PIECE_BYTES = 64 * 1024;
 
   private final FileChannel file;
+  private final boolean fsync;
   private boolean known;
   private long size;
   private long position;
 
-  SegmentChannel(FileChannel file) {
+  SegmentChannel(FileChannel file, boolean fsync) {
     this.file = file;
+    this.fsync = fsync;
   }
 
-  /** What puts one into each new segment of a log, if it runs before each flush. */
-  static Runnable insertion(RaftLog log) {
+  /**
+   * What puts one into each new segment of a log, if it runs before each flush.
+   *
+   * @param fsync false for {@code --unsafe-no-fsync}
+   */
+  static Runnable insertion(RaftLog log, boolean fsync) {
     Supplier<Object> streams = Unexported.reader(Unexported.read(log, "fileLogWorker"), "out");
     AtomicReference<@Nullable Object> last = new AtomicReference<>();
     return () -> {
@@ -42,7 +48,9 @@ final class SegmentChannel extends FileChannel {
       if (last.getAndSet(stream) != stream) {
         Object buffered = Unexported.read(stream, "out");
         Unexported.replace(
-            buffered, FIELD, new SegmentChannel((FileChannel) Unexported.read(buffered, FIELD)));
+            buffered,
+            FIELD,
+            new SegmentChannel((FileChannel) Unexported.read(buffered, FIELD), fsync));
       }
     };
   }
@@ -100,7 +108,9 @@ final class SegmentChannel extends FileChannel {
 
   @Override
   public void force(boolean metadata) throws IOException {
-    file.force(metadata);
+    if (fsync) {
+      file.force(metadata);
+    }
   }
 
   @Override

@@ -18,6 +18,7 @@ import org.jspecify.annotations.Nullable;
  * @param founders the members that the cluster began with; a member that isn't among them joins
  * @param clientUrls URLs that this member announces to clients
  * @param dataDirectory directory of this member alone
+ * @param wal where and how the Raft log is written
  * @param peerAddresses where other members may connect, at least one; port 0 = any free one
  * @param peerTls TLS between members, all of them; null for plain text
  * @param heartbeatInterval how often a leader sends heartbeats and checks its quorum
@@ -35,6 +36,7 @@ public record RaftMemberSettings(
     List<PeerMember> founders,
     List<String> clientUrls,
     Path dataDirectory,
+    WalSettings wal,
     List<HostPort> peerAddresses,
     @Nullable TlsSettings peerTls,
     Duration heartbeatInterval,
@@ -64,6 +66,7 @@ public record RaftMemberSettings(
         began,
         clientUrls,
         dataDirectory,
+        wal,
         peerAddresses,
         peerTls,
         heartbeatInterval,

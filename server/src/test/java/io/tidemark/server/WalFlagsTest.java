@@ -1,0 +1,144 @@
+package io.tidemark.server;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import com.google.protobuf.ByteString;
+import io.tidemark.api.etcdserverpb.KVGrpc;
+import io.tidemark.api.etcdserverpb.PutRequest;
+import io.tidemark.api.etcdserverpb.RangeRequest;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.Stream;
+import jdk.jfr.Recording;
+import jdk.jfr.consumer.RecordingFile;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** {@code --wal-dir} and {@code --unsafe-no-fsync}. */
+@Timeout(120)
+final class WalFlagsTest {
+  private static final ByteString KEY = ByteString.copyFromUtf8("k");
+  private static final int PUTS = 20;
+
+  @TempDir Path home;
+  private Path data;
+  private Path wal;
+  private String peerUrl;
+
+  @BeforeEach
+  void chooseDirectories() throws Exception {
+    data = home.resolve("data");
+    wal = home.resolve("wal");
+    peerUrl = "http://127.0.0.1:" + FreePorts.take();
+  }
+
+  @Test
+  void theRaftLogIsInTheWalDirectoryAndNoOtherIsAccepted() throws Exception {
+    try (LoneMember lone = start("--wal-dir=" + wal)) {
+      put(lone);
+    }
+    assertEquals(List.of(), segments(data));
+    assertEquals(1, segments(wal).size());
+
+    assertRejected("start it with --wal-dir=" + wal);
+    assertRejected("does not contain the Raft log", "--wal-dir=" + home.resolve("empty"));
+    assertRejected(
+        "does not contain the Raft log",
+        "--wal-dir=" + home.resolve("empty"),
+        "--force-new-cluster");
+    assertRejected(
+        "already contains a Raft log", "--wal-dir=" + wal, "--data-dir=" + home.resolve("new"));
+
+    Path moved = Files.move(wal, home.resolve("moved"));
+    assertRejected("does not contain the Raft log", "--wal-dir=" + wal);
+    try (LoneMember lone = start("--wal-dir=" + moved)) {
+      assertEquals(1, version(lone));
+      put(lone);
+    }
+    try (LoneMember lone = start("--wal-dir=" + moved, "--force-new-cluster")) {
+      assertEquals(2, version(lone));
+    }
+    assertEquals(List.of(), segments(data));
+  }
+
+  @Test
+  void anExistingRaftLogIsMovedByTheCommandInTheError() throws Exception {
+    wal = data.resolve("wal"); // must not be taken for etcd's
+    try (LoneMember lone = start()) {
+      put(lone);
+    }
+    String error = assertRejected("is in the data directory", "--wal-dir=" + wal);
+    String command = error.substring(error.indexOf("mkdir "));
+    assertEquals(0, new ProcessBuilder("sh", "-c", command).inheritIO().start().waitFor());
+    try (LoneMember lone = start("--wal-dir=" + wal)) {
+      assertEquals(1, version(lone));
+    }
+    assertEquals(List.of(), segments(data.resolve("member")));
+  }
+
+  @Test
+  void unsafeNoFsyncSkipsTheFsyncOfEachWrite() throws Exception {
+    assertEquals(0, segmentFsyncs("--unsafe-no-fsync"));
+    assertTrue(segmentFsyncs("--unsafe-no-fsync=false") >= PUTS);
+  }
+
+  private long segmentFsyncs(String flag) throws Exception {
+    Path events = home.resolve("events.jfr");
+    try (LoneMember lone = start(flag);
+        Recording recording = new Recording()) {
+      recording.enable("jdk.FileForce").withThreshold(Duration.ZERO);
+      recording.start();
+      for (int i = 0; i < PUTS; i++) {
+        put(lone);
+      }
+      recording.stop();
+      recording.dump(events);
+    }
+    return RecordingFile.readAllEvents(events).stream()
+        .map(event -> String.valueOf(event.getString("path")))
+        .filter(path -> path.startsWith(data.toString()) && path.contains("log_inprogress"))
+        .count();
+  }
+
+  private String assertRejected(String expected, String... flags) {
+    String message =
+        String.valueOf(assertThrows(IOException.class, () -> start(flags).close()).getMessage());
+    assertTrue(message.contains(expected), message);
+    return message;
+  }
+
+  /** Always with the same peer URL, and therefore the same member id. */
+  private LoneMember start(String... flags) throws Exception {
+    List<String> all = new ArrayList<>(List.of(flags));
+    all.add("--listen-peer-urls=" + peerUrl);
+    all.add("--initial-advertise-peer-urls=" + peerUrl);
+    all.add("--initial-cluster=lone=" + peerUrl);
+    return LoneMember.start(data, all.toArray(String[]::new));
+  }
+
+  private static void put(LoneMember lone) {
+    KVGrpc.newBlockingStub(lone.channel).put(PutRequest.newBuilder().setKey(KEY).build());
+  }
+
+  private static long version(LoneMember lone) {
+    return KVGrpc.newBlockingStub(lone.channel)
+        .range(RangeRequest.newBuilder().setKey(KEY).build())
+        .getKvs(0)
+        .getVersion();
+  }
+
+  /** Does not follow symbolic links. */
+  private static List<Path> segments(Path directory) throws IOException {
+    try (Stream<Path> files = Files.walk(directory)) {
+      return files.filter(file -> file.getFileName().toString().startsWith("log_")).toList();
+    }
+  }
+}
