@@ -103,7 +103,9 @@ final class MemberSettings {
             config.keepalive().interval(),
             config.keepalive().timeout()),
         EdgeSettings.Timings.defaults(),
-        EdgeLimits.ofProcess(messageBytesMax(config)),
+        EdgeLimits.ofProcess(
+            messageBytesMax(config),
+            RaftLimits.defaults(config.limits().maxRequestBytes()).queueBytes()),
         HttpAccess.of(config.http().cors(), config.http().hostWhitelist()));
   }
 

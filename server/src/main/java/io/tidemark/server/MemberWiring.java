@@ -19,7 +19,6 @@ import io.tidemark.server.access.Quota;
 import io.tidemark.server.access.ReadLanes;
 import io.tidemark.server.access.Reads;
 import io.tidemark.server.access.Replica;
-import io.tidemark.server.access.ReplyBudget;
 import io.tidemark.server.access.Writes;
 import io.tidemark.server.auth.AuthService;
 import io.tidemark.server.auth.Login;
@@ -162,8 +161,7 @@ final class MemberWiring {
     closing.add("password threads", login);
     Gate gate = new Gate(raft::hasLeader);
     Guard guard = new Guard(gate, login.identities(), replica);
-    ReplyBudget budget = new ReplyBudget(Edge.bufferBytesMax() / 4);
-    Reads reads = new Reads(replica, guard, budget, lanes.scans(), metrics);
+    Reads reads = new Reads(replica, guard, lanes.scans(), lanes.oversize(), metrics);
     Headers headers = new Headers(settings.clusterId(), settings.memberId(), raft::term);
     Writes writes = new Writes(replica, guard, headers);
     SlowCalls slow = new SlowCalls(config.limits().warningUnary(), config.limits().warningApply());

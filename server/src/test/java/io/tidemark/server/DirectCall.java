@@ -7,6 +7,7 @@ import io.grpc.MethodDescriptor;
 import io.grpc.ServerCall;
 import io.grpc.ServerMethodDefinition;
 import io.grpc.Status;
+import io.tidemark.server.rpc.ByteSemaphore;
 import io.tidemark.server.rpc.CallLoop;
 import io.tidemark.server.rpc.Methods;
 import io.tidemark.server.rpc.Request;
@@ -16,6 +17,7 @@ import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ScheduledExecutorService;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A call without a transport. Its client takes one message, and another one each time the test says
@@ -32,9 +34,12 @@ final class DirectCall extends ServerCall<Request, Spliced> {
   private final Attributes attributes;
 
   private DirectCall(
-      ServerMethodDefinition<Request, Spliced> method, ScheduledExecutorService loop) {
+      ServerMethodDefinition<Request, Spliced> method,
+      ScheduledExecutorService loop,
+      ByteSemaphore.@Nullable Account responses) {
     this.method = method;
-    this.attributes = Attributes.newBuilder().set(CallLoop.KEY, loop).build();
+    this.attributes =
+        Attributes.newBuilder().set(CallLoop.KEY, loop).set(CallLoop.RESPONSES, responses).build();
     this.listener = method.getServerCallHandler().startCall(this, new Metadata());
   }
 
@@ -43,9 +48,11 @@ final class DirectCall extends ServerCall<Request, Spliced> {
       Methods methods,
       MethodDescriptor<?, ?> method,
       MessageLite request,
-      ScheduledExecutorService loop) {
+      ScheduledExecutorService loop,
+      ByteSemaphore.@Nullable Account responses) {
     DirectCall call =
-        new DirectCall(Objects.requireNonNull(methods.find(method.getFullMethodName())), loop);
+        new DirectCall(
+            Objects.requireNonNull(methods.find(method.getFullMethodName())), loop, responses);
     Request message = Request.of(request.toByteString(), methods.messageBytesMax());
     // Calls belong to their event loop, which may have something to tell this one by now.
     CompletableFuture.runAsync(

@@ -16,9 +16,9 @@ import io.tidemark.server.access.Quota;
 import io.tidemark.server.access.ReadLanes;
 import io.tidemark.server.access.Reads;
 import io.tidemark.server.access.Replica;
-import io.tidemark.server.access.ReplyBudget;
 import io.tidemark.server.concurrency.ConcurrencyServices;
 import io.tidemark.server.lease.LeaseGrants;
+import io.tidemark.server.rpc.ByteSemaphore;
 import io.tidemark.server.rpc.Methods;
 import io.tidemark.statemachine.auth.AuthState;
 import io.tidemark.statemachine.auth.Caller;
@@ -34,6 +34,7 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ScheduledFuture;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The parts of a member that services are built of, in the hands of a test; nobody needs a name.
@@ -50,6 +51,10 @@ final class DirectServices implements AutoCloseable {
   final BlockingQueue<ReadView> views = new LinkedBlockingQueue<>();
 
   final Loop loop = new Loop();
+
+  /** The account of the calls' connection; none unless a test sets one. */
+  ByteSemaphore.@Nullable Account responses;
+
   final Replica replica;
   final Guard guard;
   final Quota quota;
@@ -103,18 +108,18 @@ final class DirectServices implements AutoCloseable {
     LeaseGrants grants = new LeaseGrants(Duration.ofSeconds(1));
     new ConcurrencyServices(
             new ConcurrencyServices.Access(
-                guard, quota, checks, replica, reads(1 << 20, lanes.scans()), lanes, grants),
+                guard, quota, checks, replica, reads(lanes.scans()), lanes, grants),
             leaderLoss,
             headers)
         .register(methods);
   }
 
-  Reads reads(long budgetBytes, Executor scans) {
-    return new Reads(replica, guard, new ReplyBudget(budgetBytes), scans, new MetricRegistry());
+  Reads reads(Executor scans) {
+    return new Reads(replica, guard, scans, scans, new MetricRegistry());
   }
 
   DirectCall call(MethodDescriptor<?, ?> method, MessageLite request) {
-    return DirectCall.start(methods, method, request, loop);
+    return DirectCall.start(methods, method, request, loop, responses);
   }
 
   @Override

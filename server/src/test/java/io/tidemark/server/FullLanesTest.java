@@ -70,7 +70,7 @@ final class FullLanesTest {
             new Hashes(
                 "direct",
                 services.guard,
-                services.reads(1 << 20, services.lanes.scans()),
+                services.reads(services.lanes.scans()),
                 services.headers)) {
       hashes.register(services.methods);
       fill(services.lanes.scans(), goesOn);

@@ -55,7 +55,7 @@ final class KeepAliveFaultTest {
                     services.guard,
                     leaderLoss,
                     services.replica,
-                    services.reads(1 << 20, services.lanes.scans()),
+                    services.reads(services.lanes.scans()),
                     new Writes(services.replica, services.guard, services.headers),
                     services.lanes,
                     services.headers),

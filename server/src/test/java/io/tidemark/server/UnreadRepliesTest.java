@@ -15,13 +15,13 @@ import io.tidemark.server.access.Reads;
 import io.tidemark.server.access.Right;
 import io.tidemark.server.access.Writes;
 import io.tidemark.server.kv.KvService;
+import io.tidemark.server.rpc.ByteSemaphore;
 import io.tidemark.server.rpc.Spliced;
 import io.tidemark.statemachine.read.KvReads;
 import java.nio.file.Path;
-import java.util.ArrayDeque;
-import java.util.Deque;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Executor;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.ScheduledExecutorService;
 import java.util.function.BiFunction;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -71,27 +71,93 @@ final class UnreadRepliesTest {
   }
 
   @Test
-  void largeRepliesWaitOnTheLaneForLongReads() {
-    Deque<Runnable> waiting = new ArrayDeque<>();
-    Executor scans = waiting::add;
-    Reads reads = services.reads(LARGE_BYTES, scans);
+  void largeResponsesWaitWithoutAThread() throws Exception {
+    ByteSemaphore responses = limitResponses();
+    BlockingQueue<Runnable> waiting = new LinkedBlockingQueue<>();
+    Reads reads = services.reads(waiting::add);
     serve(reads, (view, request) -> ByteString.copyFrom(new byte[(int) request.getLimit()]));
     DirectCall unread = range(LARGE_BYTES);
     assertEquals(LARGE_BYTES, unread.messages.remove().size());
     DirectCall large = range(LARGE_BYTES);
     assertFalse(large.closed.isDone());
-    assertEquals(1, waiting.size());
+    assertEquals(0, waiting.size());
+    assertEquals(1, responses.waiters());
     assertEquals(7, range(7).messages.remove().size());
     unread.listener.onComplete();
-    waiting.remove().run();
+    waiting.take().run();
     assertEquals(LARGE_BYTES, large.messages.remove().size());
     assertEquals(Status.OK, large.closed.join());
     assertEquals(0, waiting.size());
+    large.listener.onComplete();
+    assertEquals(0, responses.usedBytes());
+  }
+
+  @Test
+  void writeResponsesAreCountedAndStreamedRangesWaitForThem() throws Exception {
+    ByteSemaphore responses = limitResponses();
+    serveKv(LARGE_BYTES);
+    ByteString key = ByteString.copyFromUtf8("k");
+    PutRequest put =
+        PutRequest.newBuilder()
+            .setKey(key)
+            .setValue(ByteString.copyFrom(new byte[LARGE_BYTES]))
+            .setPrevKv(true)
+            .build();
+    assertEquals(Status.OK, services.call(KVGrpc.getPutMethod(), put).closed.join());
+    DirectCall unread = services.call(KVGrpc.getPutMethod(), put);
+    assertEquals(unread.messages.take().size(), responses.usedBytes());
+
+    DirectCall stream =
+        services.call(KVGrpc.getRangeStreamMethod(), RangeRequest.newBuilder().setKey(key).build());
+    while (responses.waiters() == 0) {
+      Thread.onSpinWait();
+    }
+    assertEquals(0, stream.messages.size());
+    unread.listener.onCancel();
+    assertEquals(stream.messages.take().size(), responses.usedBytes());
+    stream.listener.onComplete();
+    assertEquals(0, responses.usedBytes());
+  }
+
+  /** Leaves network buffers for one large response. */
+  private ByteSemaphore limitResponses() {
+    ByteSemaphore responses = new ByteSemaphore(LARGE_BYTES);
+    services.responses =
+        responses.account(
+            new ByteSemaphore.Link() {
+              @Override
+              public ScheduledExecutorService loop() {
+                return services.loop;
+              }
+
+              @Override
+              public long transferredBytes() {
+                return 0;
+              }
+
+              @Override
+              public void closeStalled(long heldBytes) {}
+            });
+    return responses;
+  }
+
+  private void serveKv(int chunkBytes) {
+    new KvService(
+            services.guard,
+            services.quota,
+            services.checks,
+            services.reads(services.lanes.scans()),
+            new Writes(services.replica, services.guard, services.headers),
+            services.lanes,
+            services.headers,
+            chunkBytes)
+        .register(services.methods);
   }
 
   /** Two of them at once could be more than the heap. */
   @Test
-  void whatIsLargeForTheHeapIsReadWhenTheOthersAreSent() {
+  void whatIsLargeForTheHeapIsReadWhenTheOthersAreSent() throws Exception {
+    limitResponses();
     KVGrpc.KVBlockingStub kv = KVGrpc.newBlockingStub(lone.channel);
     int keys = 2 + (int) (Runtime.getRuntime().maxMemory() / 32 / MIB);
     for (int key = 0; key < keys; key++) {
@@ -102,8 +168,8 @@ final class UnreadRepliesTest {
                   .setValue(ByteString.copyFrom(new byte[MIB]))
                   .build());
     }
-    Deque<Runnable> waiting = new ArrayDeque<>();
-    Reads reads = services.reads(LARGE_BYTES, waiting::add);
+    BlockingQueue<Runnable> waiting = new LinkedBlockingQueue<>();
+    Reads reads = services.reads(waiting::add);
     serve(reads, (view, request) -> KvReads.range(view, request).kvs());
     RangeRequest all =
         RangeRequest.newBuilder()
@@ -116,9 +182,10 @@ final class UnreadRepliesTest {
     assertEquals(0, first.messages.size());
     waiting.remove().run();
     assertTrue(first.messages.remove().size() > keys * MIB);
-    CompletableFuture<Void> late = CompletableFuture.runAsync(waiting.remove());
+    waiting.remove().run();
+    assertEquals(0, second.messages.size());
     first.listener.onComplete();
-    late.join();
+    waiting.take().run();
     assertTrue(second.messages.remove().size() > keys * MIB);
     assertEquals(Status.OK, second.closed.join());
   }
@@ -134,17 +201,7 @@ final class UnreadRepliesTest {
                   .setValue(ByteString.copyFrom(new byte[1000]))
                   .build());
     }
-    Reads reads = services.reads(LARGE_BYTES, services.lanes.scans());
-    new KvService(
-            services.guard,
-            services.quota,
-            services.checks,
-            reads,
-            new Writes(services.replica, services.guard, services.headers),
-            services.lanes,
-            services.headers,
-            1000)
-        .register(services.methods);
+    serveKv(1000);
     RangeRequest all =
         RangeRequest.newBuilder()
             .setKey(ByteString.copyFromUtf8("1"))

@@ -39,7 +39,7 @@ class SizeLimitIT {
   private static final Duration DRAINED = Duration.ofSeconds(60);
 
   private static final Set<String> ALLOWED_REFUSALS =
-      Set.of("UNKNOWN etcdserver: too many requests", "UNAVAILABLE etcdserver: request timed out");
+      Set.of("UNAVAILABLE etcdserver: request timed out");
 
   @RegisterExtension final Clusters clusters = Clusters.perTest();
 

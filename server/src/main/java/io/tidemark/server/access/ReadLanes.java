@@ -28,12 +28,14 @@ public final class ReadLanes implements AutoCloseable {
 
   private final Lane quick;
   private final Lane scans;
+  private final Lane oversize;
   private final Lane renewals;
 
   public ReadLanes(String member) {
     int threads = Math.max(2, Runtime.getRuntime().availableProcessors() / 2);
     quick = lane(threads, QUICK_WAITING_MAX, "tidemark-" + member + "-read-");
     scans = lane(threads, LONG_WAITING_MAX, "tidemark-" + member + "-scan-");
+    oversize = lane(1, LONG_WAITING_MAX, "tidemark-" + member + "-oversize-");
     renewals = lane(1, QUICK_WAITING_MAX, "tidemark-" + member + "-renew-");
   }
 
@@ -57,6 +59,11 @@ public final class ReadLanes implements AutoCloseable {
     return scans;
   }
 
+  /** A single thread, for responses of which two may not fit into the heap. */
+  public Executor oversize() {
+    return oversize;
+  }
+
   /** For finding out who may renew a lease. */
   public Executor renewals() {
     return renewals;
@@ -70,7 +77,7 @@ public final class ReadLanes implements AutoCloseable {
   /** Waits for running reads, two seconds at most for each lane; those that wait are dropped. */
   @Override
   public void close() {
-    List<Lane> lanes = List.of(quick, scans, renewals);
+    List<Lane> lanes = List.of(quick, scans, oversize, renewals);
     lanes.forEach(lane -> lane.threads.shutdownNow());
     try {
       for (Lane lane : lanes) {

@@ -33,22 +33,20 @@ public final class Reads {
 
   private final Replica replica;
   private final Guard guard;
-  private final ReplyBudget budget;
   private final Executor scans;
+  private final Executor oversize;
   private final ReadTimes times;
 
-  /** Held while an answer is read and handed over that is too large beside another one. */
-  private final Object alone = new Object();
-
   /**
-   * @param scans the lane for long reads, where replies wait for room in the budget
+   * @param scans the lane for long reads
+   * @param oversize a single thread for responses of which two may not fit into the heap
    */
   public Reads(
-      Replica replica, Guard guard, ReplyBudget budget, Executor scans, MetricRegistry metrics) {
+      Replica replica, Guard guard, Executor scans, Executor oversize, MetricRegistry metrics) {
     this.replica = replica;
     this.guard = guard;
-    this.budget = budget;
     this.scans = scans;
+    this.oversize = oversize;
     this.times = new ReadTimes(metrics);
   }
 
@@ -62,7 +60,7 @@ public final class Reads {
       Right right,
       Reply reply,
       Function<ReadView, Spliced> read) {
-    afterBarrier(linearizable, lane, reply, () -> withView(lane, right, reply, read));
+    afterBarrier(linearizable, lane, reply, () -> withView(right, reply, read, SHARED_BYTES_MAX));
   }
 
   /** Runs {@code action} on the lane once reads are fresh enough. Does not block. */
@@ -135,32 +133,22 @@ public final class Reads {
     return replica.compactRevision();
   }
 
-  private void withView(Executor lane, Right right, Reply reply, Function<ReadView, Spliced> read) {
+  private void withView(Right right, Reply reply, Function<ReadView, Spliced> read, long bytesMax) {
     Spliced answer;
     try {
-      answer = answer(right, reply, read, SHARED_BYTES_MAX);
+      answer = answer(right, reply, read, bytesMax);
     } catch (AnswerTooLargeException large) {
-      submit(scans, reply, () -> alone(right, reply, read));
-      return;
-    }
-    if (answer == null) {
-      return;
-    }
-    if (lane == scans) {
-      budget.send(reply, answer);
-    } else if (!budget.sendNow(reply, answer)) {
-      // Read again there: answers that wait for a thread would be bounded by nothing.
-      submit(scans, reply, () -> withView(scans, right, reply, read));
-    }
-  }
-
-  /** Several answers of this size would be more than the heap: one is read and sent at a time. */
-  private void alone(Right right, Reply reply, Function<ReadView, Spliced> read) {
-    synchronized (alone) {
-      Spliced answer = answer(right, reply, read, ALONE_BYTES_MAX);
-      if (answer != null) {
-        budget.send(reply, answer);
+      if (bytesMax == ALONE_BYTES_MAX) {
+        throw large;
       }
+      submit(oversize, reply, () -> withView(right, reply, read, ALONE_BYTES_MAX));
+      return;
+    }
+    // A response that has to wait is dropped and read again: nothing would bound those kept.
+    Executor lane = bytesMax == ALONE_BYTES_MAX ? oversize : scans;
+    Runnable again = () -> submit(lane, reply, () -> withView(right, reply, read, bytesMax));
+    if (answer != null && reply.reserve(answer.size(), again)) {
+      reply.send(answer);
     }
   }
 

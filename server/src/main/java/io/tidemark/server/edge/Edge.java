@@ -172,6 +172,7 @@ public final class Edge implements AutoCloseable {
             .permitKeepAliveTime(leastPause(keepalive).toMillis(), TimeUnit.MILLISECONDS)
             .permitKeepAliveWithoutCalls(true)
             .maxInboundMessageSize(oversize(settings.messageBytesMax()))
+            .flowControlWindow(RequestAdmission.WINDOW_BYTES)
             .maxInboundMetadataSize(METADATA_BYTES_MAX)
             .maxConcurrentCallsPerConnection(settings.concurrentStreamsMax())
             .handshakeTimeout(HANDSHAKE_DAYS, TimeUnit.DAYS)
@@ -223,7 +224,8 @@ public final class Edge implements AutoCloseable {
     return String.valueOf(root.getMessage());
   }
 
-  private static int oversize(int messageBytesMax) {
+  /** The size up to which a message is read. */
+  static int oversize(int messageBytesMax) {
     return (int) Math.min(Integer.MAX_VALUE, (long) messageBytesMax * OVERSIZE_FACTOR);
   }
 

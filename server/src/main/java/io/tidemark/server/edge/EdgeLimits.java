@@ -5,32 +5,56 @@ package io.tidemark.server.edge;
  *
  * @param openBytesMax what open calls hold, headers included: {@link OpenBytes}
  * @param arrivingBytesMax requests that have come in part, before large ones are refused
+ * @param admittedBytesMax large requests that are being received or processed; further ones wait
+ * @param waitingRequestsMax large requests that wait for admission; further ones are rejected
+ * @param responseBytesMax large responses in network buffers; further reads wait
  * @param connectionsMax open connections, whatever they speak; one more is closed unread
  */
-public record EdgeLimits(long openBytesMax, long arrivingBytesMax, int connectionsMax) {
+public record EdgeLimits(
+    long openBytesMax,
+    long arrivingBytesMax,
+    long admittedBytesMax,
+    int waitingRequestsMax,
+    long responseBytesMax,
+    int connectionsMax) {
   /** Of the heap, for each connection: TLS, tables of header fields, what both ends have said. */
   private static final int CONNECTION_BYTES = 64 * 1024;
 
-  /** The limits of this process. */
-  public static EdgeLimits ofProcess(int messageBytesMax) {
-    return of(Runtime.getRuntime().maxMemory(), Edge.bufferBytesMax(), messageBytesMax);
+  /** What a waiting request holds: its first window, and a margin for the buffers around it. */
+  private static final int WAITING_REQUEST_BYTES = RequestAdmission.WINDOW_BYTES * 3 / 2;
+
+  /**
+   * The limits of this process.
+   *
+   * <p>Network buffers get a quarter for what arrives, since buffers are larger than what is in
+   * them; but no less than two of the largest requests, if those fit into half. Admitted and
+   * waiting requests together stay below that, and admitted ones fill at most half of the proposal
+   * queue.
+   *
+   * @param proposalQueueBytes the capacity of the proposal queue
+   */
+  public static EdgeLimits ofProcess(int messageBytesMax, long proposalQueueBytes) {
+    long heapBytes = Runtime.getRuntime().maxMemory();
+    long bufferBytes = Edge.bufferBytesMax();
+    long arriving = Math.max(bufferBytes / 4, Math.min(bufferBytes / 2, 2L * messageBytesMax));
+    long admitted = Math.min(arriving / 3, proposalQueueBytes / 2);
+    return new EdgeLimits(
+        heapBytes / 4,
+        arriving,
+        admitted,
+        (int) Math.min(Integer.MAX_VALUE, (arriving - admitted) / WAITING_REQUEST_BYTES),
+        bufferBytes / 4,
+        (int) Math.min(Integer.MAX_VALUE, heapBytes / CONNECTION_BYTES));
   }
 
   /** For an address with nothing but pages for probes. */
   EdgeLimits forProbes() {
-    return new EdgeLimits(openBytesMax / 8, arrivingBytesMax / 8, connectionsMax / 8 + 1);
-  }
-
-  /**
-   * The limits of a process with that much memory.
-   *
-   * <p>Network buffers get a quarter for what arrives, since buffers are larger than what is in
-   * them; but no less than two of the largest requests, if those fit into half.
-   */
-  static EdgeLimits of(long heapBytes, long bufferBytes, int messageBytesMax) {
     return new EdgeLimits(
-        heapBytes / 4,
-        Math.max(bufferBytes / 4, Math.min(bufferBytes / 2, 2L * messageBytesMax)),
-        (int) Math.min(Integer.MAX_VALUE, heapBytes / CONNECTION_BYTES));
+        openBytesMax / 8,
+        arrivingBytesMax / 8,
+        admittedBytesMax / 8,
+        waitingRequestsMax / 8,
+        responseBytesMax / 8,
+        connectionsMax / 8 + 1);
   }
 }

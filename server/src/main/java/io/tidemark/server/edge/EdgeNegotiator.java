@@ -121,7 +121,7 @@ final class EdgeNegotiator implements InternalProtocolNegotiator.ProtocolNegotia
 
   private void becomeHttp1(ChannelHandlerContext at) {
     ChannelPipeline pipeline = at.pipeline();
-    IncomingRequest incoming = incoming();
+    IncomingRequest incoming = incoming(at.channel());
     HttpConnection pages =
         HttpConnection.http1(http, access(at.channel()), bounds.open(), incoming);
     HttpObjectAggregator whole = new HttpObjectAggregator(bodyBytesMax());
@@ -149,6 +149,7 @@ final class EdgeNegotiator implements InternalProtocolNegotiator.ProtocolNegotia
     // which takes them for an error.
     pipeline.addAfter(FRAMES, null, new LeftOvers());
     pipeline.addAfter(FRAMES, null, new Http2MultiplexHandler(new PageStream()));
+    GrpcFlowControl.openConnectionWindow(pipeline.context(frames), frames);
     pipeline.remove(at.handler());
   }
 
@@ -159,6 +160,7 @@ final class EdgeNegotiator implements InternalProtocolNegotiator.ProtocolNegotia
     if (ssl != null) {
       attributes.set(Grpc.TRANSPORT_ATTR_SSL_SESSION, ssl.engine().getSession());
     }
+    GrpcFlowControl.install(grpc, Edge.oversize(settings.messageBytesMax()));
     // The handler has to be in the pipeline before it hears that negotiation is over.
     OpenStreams.count(grpc, bounds.open(), true);
     pipeline.addAfter(at.name(), null, grpc);
@@ -167,6 +169,7 @@ final class EdgeNegotiator implements InternalProtocolNegotiator.ProtocolNegotia
       pipeline.addAfter(at.name(), null, new SmallWrites());
     }
     grpc.handleProtocolNegotiationCompleted(attributes.build(), null);
+    GrpcFlowControl.openConnectionWindow(pipeline.context(grpc), grpc);
     pipeline.remove(at.handler());
   }
 
@@ -179,6 +182,7 @@ final class EdgeNegotiator implements InternalProtocolNegotiator.ProtocolNegotia
         .set(Grpc.TRANSPORT_ATTR_LOCAL_ADDR, channel.localAddress())
         .set(Grpc.TRANSPORT_ATTR_REMOTE_ADDR, channel.remoteAddress())
         .set(CallLoop.KEY, channel.eventLoop())
+        .set(CallLoop.RESPONSES, ClientConnection.of(channel).responses())
         // Not through the pipeline: HTTP/2 would wait for open streams.
         .set(CallLoop.HANG_UP, () -> channel.unsafe().close(channel.voidPromise()));
   }
@@ -190,8 +194,9 @@ final class EdgeNegotiator implements InternalProtocolNegotiator.ProtocolNegotia
     return (int) Math.min(Integer.MAX_VALUE, settings.messageBytesMax() * 2L);
   }
 
-  private IncomingRequest incoming() {
-    return new IncomingRequest(bodyBytesMax(), bounds.arriving(), settings.timings());
+  private IncomingRequest incoming(Channel channel) {
+    return new IncomingRequest(
+        ClientConnection.of(channel), bodyBytesMax(), bounds.arriving(), settings.timings());
   }
 
   /** First handler of every connection: puts TLS and the sniffer in place. */
@@ -211,6 +216,7 @@ final class EdgeNegotiator implements InternalProtocolNegotiator.ProtocolNegotia
         var unused = ctx.close();
         return;
       }
+      ClientConnection.install(ctx.channel(), bounds);
       pipeline.addAfter(
           ctx.name(), null, new FirstBytes(EdgeNegotiator.this, grpc, bounds.readiness()));
       if (tls != null) {
@@ -243,7 +249,7 @@ final class EdgeNegotiator implements InternalProtocolNegotiator.ProtocolNegotia
   private final class PageStream extends ChannelInitializer<Channel> {
     @Override
     protected void initChannel(Channel stream) {
-      IncomingRequest incoming = incoming();
+      IncomingRequest incoming = incoming(stream);
       stream
           .pipeline()
           .addLast(

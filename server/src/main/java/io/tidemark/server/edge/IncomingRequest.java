@@ -2,6 +2,7 @@ package io.tidemark.server.edge;
 
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
+import io.netty.channel.ChannelDuplexHandler;
 import io.netty.channel.ChannelHandler;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
@@ -28,16 +29,20 @@ import org.jspecify.annotations.Nullable;
  * of the request, as one that can't be read, so that it is answered in its turn; what comes behind
  * it is dropped.
  *
+ * <p>A large body is not read until {@link RequestAdmission} has admitted it; that wait does not
+ * count against the client.
+ *
  * <p>While an answer is made or sent there is no limit of time; between two requests there is
  * another one. Thread: the connection's event loop.
  */
-final class IncomingRequest extends ChannelInboundHandlerAdapter {
+final class IncomingRequest extends ChannelDuplexHandler implements RequestAdmission.Reader {
   /** A body that comes faster than this, on average, may take longer than the limit. */
   private static final int BYTES_PER_SECOND_MIN = 16 * 1024;
 
   private final int bodyBytesMax;
   private final ArrivingBytes.Budget budget;
   private final ArrivingBytes arriving;
+  private final RequestAdmission admission;
   private final EdgeSettings.Timings timings;
   private @Nullable ChannelHandlerContext at;
   private @Nullable Future<?> timer;
@@ -51,6 +56,7 @@ final class IncomingRequest extends ChannelInboundHandlerAdapter {
   private boolean arrives;
   private boolean answered;
   private boolean refused;
+  private boolean paused;
 
   /** Why a request was given up before it was whole. */
   static final class Refused extends Exception {
@@ -67,10 +73,15 @@ final class IncomingRequest extends ChannelInboundHandlerAdapter {
     }
   }
 
-  IncomingRequest(int bodyBytesMax, ArrivingBytes.Budget budget, EdgeSettings.Timings timings) {
+  IncomingRequest(
+      ClientConnection connection,
+      int bodyBytesMax,
+      ArrivingBytes.Budget budget,
+      EdgeSettings.Timings timings) {
     this.bodyBytesMax = bodyBytesMax;
     this.budget = budget;
     this.arriving = budget.open();
+    this.admission = connection.admission(this);
     this.timings = timings;
   }
 
@@ -88,6 +99,9 @@ final class IncomingRequest extends ChannelInboundHandlerAdapter {
 
   /** The last of an answer is being written; the client has as long for it as between requests. */
   void isSent() {
+    if (!admission.isReceiving()) { // else it is the next request's
+      admission.release();
+    }
     arm(timings.idle().toNanos(), this::closeIdle);
   }
 
@@ -100,6 +114,38 @@ final class IncomingRequest extends ChannelInboundHandlerAdapter {
       arm(timings.request().toNanos(), this::judgeTime);
     } else {
       arm(timings.idle().toNanos(), this::closeIdle);
+    }
+  }
+
+  @Override
+  public void pause() {
+    paused = true;
+    setAutoRead(false);
+  }
+
+  @Override
+  public void resume() {
+    paused = false;
+    if (!answered) {
+      setAutoRead(true);
+      isQuiet();
+    }
+  }
+
+  private void setAutoRead(boolean on) {
+    ChannelHandlerContext ctx = at;
+    if (ctx != null) {
+      ctx.channel().config().setAutoRead(on);
+    }
+  }
+
+  /** The aggregator asks for more whenever it has an incomplete body, auto-read or not. */
+  @Override
+  public void read(ChannelHandlerContext ctx) {
+    if (paused) {
+      setAutoRead(false);
+    } else {
+      ctx.read();
     }
   }
 
@@ -147,7 +193,7 @@ final class IncomingRequest extends ChannelInboundHandlerAdapter {
       if (promised > bodyBytesMax) {
         return 413;
       }
-      if (!budget.hasRoomFor(promised)) {
+      if (!budget.hasRoomFor(promised) || !admits(promised, promised)) {
         return 429;
       }
     }
@@ -159,7 +205,15 @@ final class IncomingRequest extends ChannelInboundHandlerAdapter {
     if (bodyBytes > bodyBytesMax) {
       return 413;
     }
-    return countsHeads || came(more) ? 0 : 429;
+    // A chunked body may grow to any size.
+    return admits(bodyBytes, bodyBytesMax) && (countsHeads || came(more)) ? 0 : 429;
+  }
+
+  /** Asks for admission once the body is known to be large; false if it is rejected. */
+  private boolean admits(long knownBytes, long expectedBytes) {
+    return knownBytes <= RequestAdmission.WINDOW_BYTES
+        || admission.isReceiving()
+        || admission.begin(expectedBytes);
   }
 
   private static long promised(HttpRequest request) {
@@ -191,12 +245,16 @@ final class IncomingRequest extends ChannelInboundHandlerAdapter {
   private void whole() {
     arrives = false;
     arriving.taken();
+    admission.received();
     if (!answered) {
       isQuiet();
     }
   }
 
   private void judgeTime() {
+    if (paused) {
+      return; // resume() starts the time anew
+    }
     long granted =
         timings.request().toNanos() + TimeUnit.SECONDS.toNanos(bytes) / BYTES_PER_SECOND_MIN;
     long left = sinceNanos + granted - System.nanoTime();
@@ -230,6 +288,8 @@ final class IncomingRequest extends ChannelInboundHandlerAdapter {
   private void over() {
     cancel();
     arriving.taken();
+    admission.release();
+    paused = false;
   }
 
   private void cancel() {

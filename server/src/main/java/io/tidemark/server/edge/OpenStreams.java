@@ -127,6 +127,18 @@ final class OpenStreams extends Http2FrameListenerDecorator {
     reset(ctx, id, Http2Error.NO_ERROR);
   }
 
+  /** Rejects a gRPC call that has started already. */
+  static void rejectCall(
+      ChannelHandlerContext ctx, Http2ConnectionHandler http2, Http2Stream stream) {
+    Http2Error why = Http2Error.ENHANCE_YOUR_CALM;
+    if (!stream.isHeadersSent()) {
+      var written =
+          http2.encoder().writeHeaders(ctx, stream.id(), inGrpc(), 0, true, ctx.newPromise());
+      why = Http2Error.NO_ERROR;
+    }
+    var reset = http2.resetStream(ctx, stream.id(), why.code(), ctx.newPromise());
+  }
+
   private void reset(ChannelHandlerContext ctx, int id, Http2Error why) {
     var written = http2.resetStream(ctx, id, why.code(), ctx.newPromise());
   }

@@ -13,6 +13,7 @@ import io.grpc.Status;
 import io.tidemark.server.http.HttpAnswer;
 import io.tidemark.server.http.HttpCaller;
 import io.tidemark.server.http.HttpFlow;
+import io.tidemark.server.rpc.ByteSemaphore;
 import io.tidemark.server.rpc.CallLoop;
 import io.tidemark.server.rpc.CallTallies;
 import io.tidemark.server.rpc.Request;
@@ -297,6 +298,10 @@ final class GatewayCall extends ServerCall<Request, Spliced> implements HttpFlow
       answerWith(reply);
     } else {
       try {
+        ByteSemaphore.Account responses = caller.attributes().get(CallLoop.RESPONSES);
+        if (responses != null) {
+          responses.suspendChecksDuring(answer);
+        }
         heavy.execute(() -> answerWith(reply));
       } catch (RejectedExecutionException full) {
         answer.complete(tooLarge());

@@ -99,6 +99,9 @@ final class RangeStreamCall {
       return;
     }
     taken();
+    if (!reply.reserve(chunkBytes, this::schedule)) {
+      return;
+    }
     long revision = request.getRevision() > 0 ? request.getRevision() : pinned.revision();
     if (reads.compactRevision() > revision) {
       reply.fail(EtcdError.COMPACTED);

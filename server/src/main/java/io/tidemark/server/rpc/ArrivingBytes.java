@@ -9,7 +9,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Counts the bytes of one request message, of a gRPC call or a page, that have arrived while the
  * rest has not: they wait in network buffers, and HTTP/2 windows don't bound them. A call with a
- * single request keeps it, so there they count until the call is over.
+ * single request keeps it, so there they count until the call is over. This is the hard limit; the
+ * transport applies backpressure to large requests well before it is reached.
  *
  * <p>Thread: the call's event loop.
  */

@@ -18,6 +18,10 @@ public final class CallLoop {
    */
   public static final Attributes.Key<Runnable> HANG_UP = Attributes.Key.create("tidemark-hang-up");
 
+  /** The connection's account for responses in network buffers; absent if there is no network. */
+  public static final Attributes.Key<ByteSemaphore.Account> RESPONSES =
+      Attributes.Key.create("tidemark-responses");
+
   private CallLoop() {}
 
   /** The loop of a call. */

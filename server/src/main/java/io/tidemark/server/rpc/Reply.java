@@ -22,6 +22,12 @@ public final class Reply extends CallTimes {
   /** A larger request isn't kept for the log, but only what the log would show of it. */
   private static final int KEPT_BYTES_MAX = 4096;
 
+  /** A response up to this size never waits for capacity. */
+  private static final int SMALL_BYTES = 64 * 1024;
+
+  /** A response up to this size is not counted: the limit on open calls bounds those. */
+  private static final int UNCOUNTED_BYTES = 8 * 1024;
+
   private static final Logger LOG = LoggerFactory.getLogger(Reply.class);
 
   private final ServerCall<Request, Spliced> call;
@@ -41,6 +47,14 @@ public final class Reply extends CallTimes {
 
   @GuardedBy("lock")
   private long sentBytes;
+
+  /** For what this call has in network buffers; null until it needs one. */
+  @GuardedBy("lock")
+  private ByteSemaphore.@Nullable Permit permit;
+
+  /** Whether the permit covers a message that the transport has not written yet. */
+  @GuardedBy("lock")
+  private boolean unwritten;
 
   private volatile boolean ended;
   private volatile @Nullable Runnable onReady;
@@ -84,10 +98,31 @@ public final class Reply extends CallTimes {
     return call.getAttributes();
   }
 
+  /**
+   * Reserves network buffers for the next message. Whatever can be read again should do so before
+   * it sends; messages without a reservation are counted, but never wait.
+   *
+   * @param bytes the expected size of the message
+   * @param onReserved runs on the event loop after a wait; the next attempt then succeeds
+   * @return whether the message may be sent now
+   */
+  public boolean reserve(long bytes, Runnable onReserved) {
+    if (bytes <= SMALL_BYTES) {
+      return true;
+    }
+    synchronized (lock) {
+      ByteSemaphore.Permit own = permit();
+      return own == null || own.reserve(bytes, onReserved);
+    }
+  }
+
   /** Sends the one message of a unary call and ends it well. */
   public void send(Spliced message) {
     synchronized (lock) {
       if (open()) {
+        if (message.size() > UNCOUNTED_BYTES) {
+          count(message);
+        }
         message(message);
         close(Status.OK);
       }
@@ -99,6 +134,11 @@ public final class Reply extends CallTimes {
     synchronized (lock) {
       if (open()) {
         message(message);
+        // Only a transport that is not ready tells when it has written the message.
+        if (message.size() > SMALL_BYTES && !call.isReady()) {
+          count(message);
+        }
+        releaseIfWritten();
       }
     }
   }
@@ -148,6 +188,12 @@ public final class Reply extends CallTimes {
   }
 
   void ready() {
+    synchronized (lock) {
+      if (unwritten && !closed && call.isReady()) {
+        unwritten = false;
+        releaseIfWritten();
+      }
+    }
     Runnable action = onReady;
     if (action != null) {
       action.run();
@@ -157,6 +203,8 @@ public final class Reply extends CallTimes {
   void ended() {
     ended = true;
     synchronized (lock) {
+      unwritten = false;
+      releaseIfWritten();
       over(Status.CANCELLED);
     }
     runOnEnd();
@@ -166,6 +214,35 @@ public final class Reply extends CallTimes {
     Runnable action = onEnd.getAndSet(null);
     if (action != null) {
       action.run();
+    }
+  }
+
+  /** Null if the call is over, or if its responses go to no network. */
+  @GuardedBy("lock")
+  private ByteSemaphore.@Nullable Permit permit() {
+    if (ended || closed) {
+      return null;
+    }
+    if (permit == null) {
+      ByteSemaphore.Account account = call.getAttributes().get(CallLoop.RESPONSES);
+      permit = account == null ? null : account.permit();
+    }
+    return permit;
+  }
+
+  @GuardedBy("lock")
+  private void count(Spliced message) {
+    ByteSemaphore.Permit own = permit();
+    if (own != null) {
+      unwritten = true;
+      own.beginTransfer(message.size());
+    }
+  }
+
+  @GuardedBy("lock")
+  private void releaseIfWritten() {
+    if (permit != null && !unwritten) {
+      permit.release();
     }
   }
 
@@ -187,6 +264,7 @@ public final class Reply extends CallTimes {
   @GuardedBy("lock")
   private void close(Status status) {
     closed = true;
+    releaseIfWritten();
     call.close(status, new Metadata());
     over(status);
   }

@@ -23,6 +23,7 @@ final class FrameClient implements AutoCloseable {
   static final int SETTINGS = 4;
   static final int PING = 6;
   static final int GOAWAY = 7;
+  static final int WINDOW_UPDATE = 8;
 
   /** Flag of PING and SETTINGS. */
   static final int ACK = 1;

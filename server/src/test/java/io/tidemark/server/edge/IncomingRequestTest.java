@@ -32,7 +32,7 @@ final class IncomingRequestTest {
   private void open(Duration request, Duration idle) throws Exception {
     server =
         ProbeServer.open(
-            new EdgeLimits(1 << 30, ARRIVING_BYTES_MAX, 1000),
+            ProbeServer.limits(1 << 30, ARRIVING_BYTES_MAX, 1000),
             new EdgeSettings.Timings(NEVER, Duration.ofSeconds(2), request, idle));
   }
 

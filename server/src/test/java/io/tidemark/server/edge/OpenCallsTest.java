@@ -51,7 +51,8 @@ final class OpenCallsTest {
   @BeforeEach
   void open() throws Exception {
     server =
-        ProbeServer.open(new EdgeLimits(BYTES_MAX, 1 << 20, 3), EdgeSettings.Timings.defaults());
+        ProbeServer.open(
+            ProbeServer.limits(BYTES_MAX, 1 << 20, 3), EdgeSettings.Timings.defaults());
   }
 
   @AfterEach
@@ -136,7 +137,7 @@ final class OpenCallsTest {
     int messageBytes = 10_000;
     long kept = messageBytes + 512;
     // of such small ones three and a half
-    EdgeLimits limits = new EdgeLimits(1 << 20, kept * 7 / 3, 3);
+    EdgeLimits limits = ProbeServer.limits(1 << 20, kept * 7 / 3, 3);
     byte[] message =
         ByteBuffer.allocate(5 + messageBytes).put((byte) 0).putInt(messageBytes).array();
     Http2Headers headers = headers("/" + ProbeServer.ECHO.getFullMethodName(), "application/grpc");

@@ -15,7 +15,6 @@ import io.netty.handler.codec.http.HttpMethod;
 import io.netty.handler.codec.http.HttpVersion;
 import io.netty.util.ReferenceCountUtil;
 import io.tidemark.server.http.HttpAnswer;
-import io.tidemark.server.rpc.ArrivingBytes;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
@@ -30,24 +29,34 @@ final class PipelinedRequestsTest {
 
   private final List<String> asked = new ArrayList<>();
   private final OpenBytes open = new OpenBytes(1 << 20);
-  private final EmbeddedChannel channel =
-      new EmbeddedChannel(
-          new ChannelOutboundHandlerAdapter() {
-            @Override
-            public void write(ChannelHandlerContext ctx, Object message, ChannelPromise written) {
-              ReferenceCountUtil.release(message);
-              unread.add(written);
-            }
-          },
-          HttpConnection.http1(
-              question -> {
-                asked.add(question.path());
-                return CompletableFuture.completedFuture(HttpAnswer.text(200, "hello"));
-              },
-              HttpAccess.anybody(),
-              open,
-              new IncomingRequest(
-                  1 << 20, new ArrivingBytes.Budget(1 << 20), EdgeSettings.Timings.defaults())));
+  private final EmbeddedChannel channel = new EmbeddedChannel();
+
+  PipelinedRequestsTest() {
+    EdgeBounds bounds = EdgeBounds.of(ProbeServer.limits(1 << 20, 1 << 20, 1));
+    ClientConnection.install(channel, bounds);
+    channel
+        .pipeline()
+        .addLast(
+            new ChannelOutboundHandlerAdapter() {
+              @Override
+              public void write(ChannelHandlerContext ctx, Object message, ChannelPromise written) {
+                ReferenceCountUtil.release(message);
+                unread.add(written);
+              }
+            },
+            HttpConnection.http1(
+                question -> {
+                  asked.add(question.path());
+                  return CompletableFuture.completedFuture(HttpAnswer.text(200, "hello"));
+                },
+                HttpAccess.anybody(),
+                open,
+                new IncomingRequest(
+                    ClientConnection.of(channel),
+                    1 << 20,
+                    bounds.arriving(),
+                    EdgeSettings.Timings.defaults())));
+  }
 
   private static FullHttpRequest get(String path) {
     FullHttpRequest request =

@@ -137,6 +137,11 @@ final class ProbeServer implements AutoCloseable {
     return new ProbeServer(Wire.TLS, settings("https://127.0.0.1:0", files, Keepalive.defaults()));
   }
 
+  /** Limits under which nothing waits. */
+  static EdgeLimits limits(long openBytes, long arrivingBytes, int connections) {
+    return new EdgeLimits(openBytes, arrivingBytes, 1 << 30, 0, 1 << 30, connections);
+  }
+
   /** Without TLS. */
   static ProbeServer open(EdgeLimits limits, EdgeSettings.Timings timings) throws IOException {
     return new ProbeServer(
@@ -148,7 +153,7 @@ final class ProbeServer implements AutoCloseable {
         url,
         tls,
         keepalive,
-        EdgeLimits.ofProcess(MESSAGE_BYTES_MAX),
+        EdgeLimits.ofProcess(MESSAGE_BYTES_MAX, 64 << 20),
         EdgeSettings.Timings.defaults());
   }
 

@@ -1,0 +1,175 @@
+package io.tidemark.it.kv;
+
+import static java.util.stream.Collectors.counting;
+import static java.util.stream.Collectors.groupingBy;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import com.google.protobuf.ByteString;
+import io.grpc.CallOptions;
+import io.grpc.ClientCall;
+import io.grpc.ConnectivityState;
+import io.grpc.ManagedChannel;
+import io.grpc.Metadata;
+import io.grpc.netty.NettyChannelBuilder;
+import io.tidemark.api.etcdserverpb.KVGrpc;
+import io.tidemark.api.etcdserverpb.PutRequest;
+import io.tidemark.api.etcdserverpb.RangeRequest;
+import io.tidemark.it.client.Attempt;
+import io.tidemark.it.client.MemberClient;
+import io.tidemark.it.process.Await;
+import io.tidemark.it.rig.ClusterPlan;
+import io.tidemark.it.rig.ProcessCluster;
+import io.tidemark.it.support.Clusters;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
+import java.time.Duration;
+import java.util.Base64;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.TimeUnit;
+import java.util.function.IntFunction;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+
+/** One member with default settings queues bursts, and a stalled client starves no other. */
+@Tag("kv")
+class OverloadIT {
+  private static final int CONCURRENCY = 64;
+  private static final ByteString VALUE = ByteString.copyFrom(new byte[1_500_000]);
+  private static final Map<String, Long> ALL_OK = Map.of("OK", (long) CONCURRENCY);
+  private static final Duration TIMEOUT = Duration.ofSeconds(60);
+
+  @RegisterExtension static final Clusters CLUSTERS = Clusters.perClass();
+
+  @SuppressWarnings("NullAway.Init")
+  private static ProcessCluster cluster;
+
+  @BeforeAll
+  static void start() {
+    cluster = CLUSTERS.start(ClusterPlan.of(1));
+  }
+
+  @Test
+  void aBurstOnOneConnectionSucceeds() {
+    MemberClient client = cluster.client(0).patient(TIMEOUT);
+    assertEquals(ALL_OK, concurrently(i -> outcome(client.put(put("one/" + i)))));
+  }
+
+  @Test
+  void aBurstOnManyConnectionsSucceeds() {
+    assertEquals(
+        ALL_OK,
+        concurrently(
+            i -> {
+              try (MemberClient client = MemberClient.connect(port())) {
+                return outcome(client.patient(TIMEOUT).put(put("many/" + i)));
+              }
+            }));
+  }
+
+  @Test
+  void aBurstThroughTheGatewaySucceeds() {
+    String value = Base64.getEncoder().encodeToString(VALUE.toByteArray());
+    HttpClient http = HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
+    HttpRequest request =
+        HttpRequest.newBuilder(cluster.member(0).spec().clientUrl().resolve("/v3/kv/put"))
+            .timeout(TIMEOUT)
+            .POST(
+                HttpRequest.BodyPublishers.ofString(
+                    "{\"key\":\"eg==\",\"value\":\"" + value + "\"}"))
+            .build();
+    assertEquals(
+        ALL_OK,
+        concurrently(
+            i ->
+                http.sendAsync(request, HttpResponse.BodyHandlers.ofString())
+                    .thenApply(response -> response.statusCode() == 200 ? "OK" : response.body())
+                    .exceptionally(Throwable::toString)
+                    .join()));
+  }
+
+  @Test
+  void aClientThatStopsReadingIsDisconnectedAndStarvesNoOther() throws Exception {
+    MemberClient client = cluster.client(0);
+    client.put("small/a", "v").answer();
+    for (int i = 0; i < 3; i++) {
+      client.put(put("large/" + i)).answer();
+    }
+    ManagedChannel stalled =
+        NettyChannelBuilder.forAddress("127.0.0.1", port())
+            .usePlaintext()
+            .flowControlWindow(64 * 1024)
+            .build();
+    try {
+      CompletableFuture<Void> responding = new CompletableFuture<>();
+      for (int i = 0; i < CONCURRENCY; i++) {
+        startUnreadRange(stalled, responding);
+      }
+      responding.get(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
+
+      assertEquals(1, client.range(prefix("small")).answer().getKvsCount());
+      assertEquals(3, client.range(prefix("large")).answer().getKvsCount());
+      Await.until(
+          "the stalled client to be disconnected",
+          TIMEOUT,
+          () -> stalled.getState(false) == ConnectivityState.IDLE);
+    } finally {
+      stalled.shutdownNow();
+    }
+  }
+
+  /** A range whose response is never requested, so that its flow-control window stays closed. */
+  private static void startUnreadRange(ManagedChannel channel, CompletableFuture<Void> responding) {
+    var call = channel.newCall(KVGrpc.getRangeMethod(), CallOptions.DEFAULT);
+    call.start(
+        new ClientCall.Listener<>() {
+          @Override
+          public void onHeaders(Metadata headers) {
+            responding.complete(null);
+          }
+        },
+        new Metadata());
+    call.sendMessage(prefix("large"));
+    call.halfClose();
+  }
+
+  /** Runs the requests at the same time and counts their outcomes. */
+  private static Map<String, Long> concurrently(IntFunction<String> request) {
+    ExecutorService clients = Executors.newFixedThreadPool(CONCURRENCY);
+    try {
+      List<CompletableFuture<String>> outcomes =
+          IntStream.range(0, CONCURRENCY)
+              .mapToObj(i -> CompletableFuture.supplyAsync(() -> request.apply(i), clients))
+              .toList();
+      return outcomes.stream().collect(groupingBy(CompletableFuture::join, counting()));
+    } finally {
+      clients.shutdownNow();
+    }
+  }
+
+  private static String outcome(Attempt<?> attempt) {
+    return attempt.answered() ? "OK" : attempt.outcome();
+  }
+
+  private static int port() {
+    return cluster.member(0).spec().clientPort();
+  }
+
+  private static PutRequest put(String key) {
+    return PutRequest.newBuilder().setKey(ByteString.copyFromUtf8(key)).setValue(VALUE).build();
+  }
+
+  private static RangeRequest prefix(String directory) {
+    return RangeRequest.newBuilder()
+        .setKey(ByteString.copyFromUtf8(directory + "/"))
+        .setRangeEnd(ByteString.copyFromUtf8(directory + "0"))
+        .build();
+  }
+}

@@ -1,0 +1,319 @@
+package io.tidemark.server.rpc;
+
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+import java.util.ArrayList;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Bounds the bytes of large messages in one direction over all client connections. Waiting takes no
+ * thread: a waiter is called back on its connection's event loop.
+ *
+ * <p>Fairness: connections are served round-robin, and the waiters of one connection in order. A
+ * connection reserves at most half of the capacity. A single message is granted whatever its size,
+ * once nothing else is reserved.
+ *
+ * <p>Stalled clients: a connection whose messages make no progress is closed after 5 minutes, after
+ * 5 seconds if anything waits, and after 2 seconds if twice the capacity is in use. While another
+ * connection waits, a message may also take no longer than 30 seconds plus a second for each 256
+ * KiB that its connection holds.
+ *
+ * <p>Thread-safe; all state is guarded by this object's monitor, and nothing blocks.
+ */
+public final class ByteSemaphore {
+  // Time is counted in checks, one a second, so that a pause of this process blames no client.
+  private static final int STALLED_CHECKS = 300;
+  private static final int STALLED_CHECKS_CONTENDED = 5;
+  private static final int STALLED_CHECKS_OVERCOMMITTED = 2;
+  private static final int SLOW_CHECKS = 30;
+  private static final int SLOW_BYTES_PER_CHECK = 256 * 1024;
+
+  /** Less than this between two checks is no progress; keepalive pings are far smaller. */
+  private static final int PROGRESS_BYTES = 1024;
+
+  private final long capacity;
+
+  /** Accounts with waiters, in the order in which they are served. */
+  @GuardedBy("this")
+  private final Set<Account> waiting = new LinkedHashSet<>();
+
+  @GuardedBy("this")
+  private int waiters;
+
+  @GuardedBy("this")
+  private int reservations;
+
+  @GuardedBy("this")
+  private long used;
+
+  /** One direction of a client connection. */
+  public interface Link {
+    /** The connection's event loop, on which the other methods are called. */
+    ScheduledExecutorService loop();
+
+    /** Bytes transferred so far in this direction. */
+    long transferredBytes();
+
+    /** Closes the connection, because it holds so many bytes and makes too little progress. */
+    void closeStalled(long heldBytes);
+  }
+
+  /** A semaphore of {@code capacity} bytes. */
+  public ByteSemaphore(long capacity) {
+    this.capacity = capacity;
+  }
+
+  /** The account of a new connection. It needs no closing, but its permits must be released. */
+  public Account account(Link link) {
+    return new Account(link);
+  }
+
+  /** The number of permits that wait. */
+  public synchronized int waiters() {
+    return waiters;
+  }
+
+  /** The bytes that permits hold. */
+  public synchronized long usedBytes() {
+    return used;
+  }
+
+  /** Grants what fits now, and returns those permits. */
+  @GuardedBy("this")
+  private List<Permit> grant() {
+    if (waiting.isEmpty()) {
+      return List.of();
+    }
+    List<Permit> granted = new ArrayList<>();
+    for (Permit next = next(); next != null && fits(next); next = next()) {
+      Account account = next.account;
+      next.dequeue();
+      if (waiting.remove(account)) {
+        waiting.add(account);
+      }
+      next.reserved = true;
+      reservations++;
+      account.reserved++;
+      next.resize(next.wanted);
+      granted.add(next);
+    }
+    return granted;
+  }
+
+  @GuardedBy("this")
+  private @Nullable Permit next() {
+    for (Account account : waiting) {
+      Permit head = account.queue.iterator().next();
+      if (account.reserved == 0 || account.held + head.wanted <= capacity / 2) {
+        return head;
+      }
+    }
+    return null;
+  }
+
+  @GuardedBy("this")
+  private boolean fits(Permit permit) {
+    return used + permit.wanted <= capacity || (reservations == 0 && used <= capacity);
+  }
+
+  /** What one connection holds and waits for. Its fields are guarded by the semaphore. */
+  public final class Account {
+    private final Link link;
+    private final Set<Permit> queue = new LinkedHashSet<>();
+
+    /** The permits whose progress depends on the client, oldest first. */
+    private final Set<Permit> transfers = new LinkedHashSet<>();
+
+    private long held;
+    private int reserved;
+    private int suspensions;
+    private boolean checking;
+    private long checks;
+    private int stalledChecks;
+    private long transferredAtCheck;
+
+    private Account(Link link) {
+      this.link = link;
+    }
+
+    /** A permit that holds nothing yet. */
+    public Permit permit() {
+      return new Permit(this);
+    }
+
+    /**
+     * Until {@code work} completes, a lack of progress is this member's fault, not the client's.
+     */
+    public void suspendChecksDuring(CompletionStage<?> work) {
+      addSuspensions(1);
+      var unused = work.whenComplete((result, failure) -> addSuspensions(-1));
+    }
+
+    private void addSuspensions(int delta) {
+      synchronized (ByteSemaphore.this) {
+        suspensions += delta;
+      }
+    }
+
+    private void scheduleCheck() {
+      onLoop(this::check, 1);
+    }
+
+    private void check() {
+      long transferred = link.transferredBytes();
+      long heldBytes;
+      boolean late;
+      synchronized (ByteSemaphore.this) {
+        boolean progress = transferred - transferredAtCheck >= PROGRESS_BYTES;
+        transferredAtCheck = transferred;
+        checking = !transfers.isEmpty();
+        stalledChecks = progress || !checking || suspensions > 0 ? 0 : stalledChecks + 1;
+        if (!checking) {
+          return;
+        }
+        checks += suspensions > 0 ? 0 : 1;
+        late = stalledChecks >= stalledChecksMax() || isTooSlow();
+        heldBytes = held;
+      }
+      if (late) {
+        link.closeStalled(heldBytes);
+      } else {
+        scheduleCheck();
+      }
+    }
+
+    @GuardedBy("ByteSemaphore.this")
+    private int stalledChecksMax() {
+      if (used > 2 * capacity) {
+        return STALLED_CHECKS_OVERCOMMITTED;
+      }
+      return waiters > 0 ? STALLED_CHECKS_CONTENDED : STALLED_CHECKS;
+    }
+
+    @GuardedBy("ByteSemaphore.this")
+    private boolean isTooSlow() {
+      long age = checks - transfers.iterator().next().firstCheck;
+      return waiters > queue.size() && age > SLOW_CHECKS + held / SLOW_BYTES_PER_CHECK;
+    }
+
+    private void onLoop(Runnable task, long delaySeconds) {
+      try {
+        var unused = link.loop().schedule(task, delaySeconds, TimeUnit.SECONDS);
+      } catch (RejectedExecutionException stopping) {
+        // The event loop has closed its connections.
+      }
+    }
+  }
+
+  /** The bytes of one message at a time. Its fields are guarded by the semaphore. */
+  public final class Permit {
+    private final Account account;
+    private volatile Runnable onGranted = () -> {};
+    private long wanted;
+    private long bytes;
+    private boolean reserved;
+    private long firstCheck;
+
+    private Permit(Account account) {
+      this.account = account;
+    }
+
+    /**
+     * Reserves bytes, unless this permit has a reservation already.
+     *
+     * @param onGranted runs on the event loop when the bytes are granted later; it may still run
+     *     after {@link #release}
+     * @return whether the permit has a reservation now; if not, it waits
+     */
+    public boolean reserve(long size, Runnable onGranted) {
+      List<Permit> granted;
+      boolean now;
+      synchronized (ByteSemaphore.this) {
+        if (reserved) {
+          return true;
+        }
+        this.onGranted = onGranted;
+        wanted = size;
+        waiters += account.queue.add(this) ? 1 : 0;
+        waiting.add(account);
+        granted = grant();
+        now = granted.remove(this);
+      }
+      granted.forEach(Permit::notifyGranted);
+      return now;
+    }
+
+    /**
+     * Holds exactly {@code size} bytes from now on, even beyond the capacity, and expects the
+     * client to transfer them.
+     */
+    public void beginTransfer(long size) {
+      List<Permit> granted;
+      boolean first;
+      synchronized (ByteSemaphore.this) {
+        resize(size);
+        firstCheck = account.checks;
+        account.transfers.remove(this);
+        account.transfers.add(this);
+        first = !account.checking;
+        account.checking = true;
+        granted = grant();
+      }
+      granted.forEach(Permit::notifyGranted);
+      if (first) {
+        account.scheduleCheck();
+      }
+    }
+
+    /** Keeps the bytes, but expects no more of the client. */
+    public void endTransfer() {
+      synchronized (ByteSemaphore.this) {
+        account.transfers.remove(this);
+      }
+    }
+
+    /** Gives up what this permit holds or waits for. It may be used again. */
+    public void release() {
+      List<Permit> granted;
+      synchronized (ByteSemaphore.this) {
+        dequeue();
+        account.transfers.remove(this);
+        resize(0);
+        if (reserved) {
+          reserved = false;
+          reservations--;
+          account.reserved--;
+        }
+        granted = grant();
+      }
+      granted.forEach(Permit::notifyGranted);
+    }
+
+    private void dequeue() {
+      synchronized (ByteSemaphore.this) {
+        waiters -= account.queue.remove(this) ? 1 : 0;
+        if (account.queue.isEmpty()) {
+          waiting.remove(account);
+        }
+      }
+    }
+
+    private void resize(long size) {
+      synchronized (ByteSemaphore.this) {
+        used += size - bytes;
+        account.held += size - bytes;
+        bytes = size;
+      }
+    }
+
+    private void notifyGranted() {
+      account.onLoop(onGranted, 0);
+    }
+  }
+}

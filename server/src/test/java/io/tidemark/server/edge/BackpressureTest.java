@@ -1,0 +1,215 @@
+package io.tidemark.server.edge;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.BytesValue;
+import io.grpc.CallOptions;
+import io.grpc.ClientCall;
+import io.grpc.ManagedChannel;
+import io.grpc.Metadata;
+import io.grpc.MethodDescriptor;
+import io.grpc.Status;
+import io.grpc.stub.ClientCalls;
+import io.netty.handler.codec.http2.DefaultHttp2Headers;
+import io.netty.handler.codec.http2.Http2Headers;
+import io.tidemark.server.http.HttpAnswer;
+import io.tidemark.server.rpc.ByteSemaphore;
+import io.tidemark.server.rpc.Reply;
+import io.tidemark.server.rpc.Spliced;
+import java.io.ByteArrayInputStream;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpRequest.BodyPublishers;
+import java.net.http.HttpResponse.BodyHandlers;
+import java.nio.ByteBuffer;
+import java.util.List;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Future;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.function.BooleanSupplier;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+/** With capacity for one large request and two waiting ones: they wait before any is rejected. */
+@Timeout(60)
+final class BackpressureTest {
+  private static final int LARGE_BYTES = 1_000_000;
+  private static final BytesValue LARGE = BytesValue.of(ByteString.copyFrom(new byte[LARGE_BYTES]));
+  private static final int WINDOW_BYTES = RequestAdmission.WINDOW_BYTES;
+
+  private final ProbeServer server =
+      ProbeServer.open(
+          new EdgeLimits(1 << 30, 2 * LARGE_BYTES + 500_000, LARGE_BYTES, 2, 1 << 30, 100),
+          EdgeSettings.Timings.defaults());
+  private final ByteSemaphore requests = server.edge.bounds().requests();
+  private final ManagedChannel channel = server.client().build();
+
+  BackpressureTest() throws Exception {}
+
+  @AfterEach
+  void close() {
+    ProbeServer.stop(channel);
+    server.close();
+    assertEquals(0, requests.usedBytes());
+    assertEquals(0, requests.waiters());
+  }
+
+  @Test
+  void largeCallsWaitAndSmallOnesPass() throws Exception {
+    Future<BytesValue> first = call(ProbeServer.NEVER, LARGE);
+    Reply unanswered = server.unanswered.take();
+    List<Future<BytesValue>> waiting =
+        List.of(call(ProbeServer.ECHO, LARGE), call(ProbeServer.ECHO, LARGE));
+    await(() -> requests.waiters() == 2);
+
+    BytesValue small = BytesValue.of(ByteString.copyFrom(new byte[60_000]));
+    assertEquals(small, call(ProbeServer.ECHO, small).get());
+    assertEquals(
+        "RESOURCE_EXHAUSTED etcdserver: too many requests", failure(call(ProbeServer.ECHO, LARGE)));
+
+    unanswered.send(Spliced.of(small.toByteString()));
+    assertEquals(small, first.get());
+    for (Future<BytesValue> call : waiting) {
+      assertEquals(LARGE, call.get());
+    }
+  }
+
+  @Test
+  void aStreamSendsLargeMessagesOneAfterAnother() throws Exception {
+    BlockingQueue<BytesValue> echoes = new LinkedBlockingQueue<>();
+    var stream = channel.newCall(ProbeServer.ECHO_STREAM, CallOptions.DEFAULT);
+    stream.start(
+        new ClientCall.Listener<>() {
+          @Override
+          public void onMessage(BytesValue message) {
+            echoes.add(message);
+          }
+        },
+        new Metadata());
+    List<BytesValue> messages =
+        List.of(LARGE, BytesValue.getDefaultInstance(), LARGE, justAboveTheWindow(), LARGE);
+    stream.request(messages.size());
+    messages.forEach(stream::sendMessage);
+    for (BytesValue message : messages) {
+      assertEquals(message, echoes.take());
+    }
+  }
+
+  @Test
+  void aClientThatStopsSendingIsDisconnectedWhenAnotherWaits() throws Exception {
+    try (FrameClient stalled = FrameClient.connect(server)) {
+      stalled.open(1, post("/" + ProbeServer.ECHO.getFullMethodName(), "application/grpc"));
+      byte[] prefix = ByteBuffer.allocate(5).put((byte) 0).putInt(LARGE_BYTES).array();
+      stalled.write(FrameClient.DATA, 0, 1, prefix);
+      await(() -> requests.usedBytes() == LARGE_BYTES);
+
+      assertEquals(LARGE, call(ProbeServer.ECHO, LARGE).get());
+      await(() -> server.edge.connectionCount() == 1);
+    }
+  }
+
+  @Test
+  void http1BodiesWaitUnread() throws Exception {
+    HttpClient http = server.http(HttpClient.Version.HTTP_1_1);
+    byte[] body = new byte[LARGE_BYTES];
+    HttpRequest sized =
+        HttpRequest.newBuilder(server.uri("/slow")).POST(BodyPublishers.ofByteArray(body)).build();
+    HttpRequest chunked =
+        HttpRequest.newBuilder(server.uri("/slow"))
+            .POST(BodyPublishers.ofInputStream(() -> new ByteArrayInputStream(body)))
+            .build();
+    var first = http.sendAsync(sized, BodyHandlers.ofString());
+    var unanswered = server.slowPages.take();
+    var second = http.sendAsync(sized, BodyHandlers.ofString());
+    var third = http.sendAsync(chunked, BodyHandlers.ofString());
+    await(() -> requests.waiters() == 2);
+    assertEquals(0, server.slowPages.size());
+
+    unanswered.complete(HttpAnswer.text(200, "done"));
+    server.slowPages.take().complete(HttpAnswer.text(200, "done"));
+    server.slowPages.take().complete(HttpAnswer.text(200, "done"));
+    for (var response : List.of(first, second, third)) {
+      assertEquals("done", response.get().body());
+    }
+  }
+
+  /** The waiting stream alone fills HTTP/2's default connection window. */
+  @Test
+  void aWaitingHttp2BodyDoesNotBlockTheAdmittedOne() throws Exception {
+    try (FrameClient client = FrameClient.connect(server)) {
+      for (int stream : List.of(1, 3)) {
+        client.open(stream, post("/hello", "text/plain").addInt("content-length", LARGE_BYTES));
+      }
+      await(() -> requests.waiters() == 1);
+      send(client, 3, WINDOW_BYTES);
+      sendBody(client, 1, WINDOW_BYTES, LARGE_BYTES);
+      sendBody(client, 3, 0, LARGE_BYTES - WINDOW_BYTES);
+    }
+  }
+
+  /** Sends the rest of a body as the stream's window allows, and expects status 200. */
+  private static void sendBody(FrameClient client, int stream, int window, int bytes)
+      throws Exception {
+    int credit = window;
+    for (int left = bytes; left > 0; ) {
+      while (credit == 0) {
+        FrameClient.Frame update = client.read(FrameClient.WINDOW_UPDATE);
+        if (update.stream() != 0) {
+          assertEquals(stream, update.stream());
+          credit = update.payload().asReadOnlyByteBuffer().getInt();
+        }
+      }
+      int part = Math.min(left, credit);
+      send(client, stream, part);
+      credit -= part;
+      left -= part;
+    }
+    client.write(FrameClient.DATA, FrameClient.END_STREAM, stream, new byte[0]);
+    FrameClient.Frame response = client.read(FrameClient.HEADERS);
+    assertEquals(stream, response.stream());
+    assertEquals("200", client.fields(response).status().toString());
+  }
+
+  private static void send(FrameClient client, int stream, int bytes) throws Exception {
+    for (int left = bytes; left > 0; left -= 16_384) {
+      client.write(FrameClient.DATA, 0, stream, new byte[Math.min(left, 16_384)]);
+    }
+  }
+
+  private static BytesValue justAboveTheWindow() {
+    return BytesValue.of(ByteString.copyFrom(new byte[WINDOW_BYTES]));
+  }
+
+  private static Http2Headers post(String path, String contentType) {
+    return new DefaultHttp2Headers()
+        .method("POST")
+        .scheme("http")
+        .path(path)
+        .authority("a")
+        .add("content-type", contentType)
+        .add("te", "trailers");
+  }
+
+  private Future<BytesValue> call(
+      MethodDescriptor<BytesValue, BytesValue> method, BytesValue request) {
+    return ClientCalls.futureUnaryCall(channel.newCall(method, CallOptions.DEFAULT), request);
+  }
+
+  private static String failure(Future<?> call) {
+    Status status = Status.fromThrowable(assertThrows(ExecutionException.class, call::get));
+    return status.getCode() + " " + status.getDescription();
+  }
+
+  private static void await(BooleanSupplier condition) throws InterruptedException {
+    while (!condition.getAsBoolean()) {
+      if (Thread.interrupted()) {
+        throw new InterruptedException();
+      }
+      Thread.yield();
+    }
+  }
+}
