@@ -36,9 +36,6 @@ final class EngineOptions implements AutoCloseable {
   // Its rows come at random places: each merge of new files rewrites the whole level below them.
   private static final int L0_COMPACTION_FILES_HIST = 8;
 
-  // No limit would mean that opening a store opens every file, thousands for some 10 GB.
-  private static final int OPEN_FILES = 100_000;
-
   private static final long NO_CEILING = 1L << 40;
   private static final long REFILL_MICROS = 20_000;
   private static final int FAIRNESS = 10;
@@ -75,7 +72,7 @@ final class EngineOptions implements AutoCloseable {
                 .setAtomicFlush(true)
                 .setDbWriteBufferSize(limits.memtablesTotalBytes())
                 .setMaxBackgroundJobs(3)
-                .setMaxOpenFiles(OPEN_FILES)
+                .setMaxOpenFiles(limits.openFiles())
                 .setSkipStatsUpdateOnDbOpen(true)
                 .setRateLimiter(pace)
                 .setBytesPerSync(1024 * 1024)

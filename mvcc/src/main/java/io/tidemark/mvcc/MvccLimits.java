@@ -12,6 +12,7 @@ package io.tidemark.mvcc;
  * @param reclaimBytes removed bytes after which freed space is handed back to the file system
  * @param backgroundBytesPerSecond ceiling for flushes and compactions together; the engine goes as
  *     far below it as it can, to a twentieth, so that the log's writes find the disk free
+ * @param openFiles SST files that RocksDB keeps open ({@code max_open_files})
  */
 public record MvccLimits(
     long blockCacheBytes,
@@ -21,8 +22,12 @@ public record MvccLimits(
     int flushCommands,
     int sliceRows,
     long reclaimBytes,
-    long backgroundBytesPerSecond) {
+    long backgroundBytesPerSecond,
+    int openFiles) {
   private static final long MIB = 1024 * 1024;
+
+  // No limit would mean that opening a store opens every file, thousands for some 10 GB.
+  private static final int OPEN_FILES_MAX = 100_000;
 
   public MvccLimits {
     if (blockCacheBytes <= 0
@@ -32,14 +37,16 @@ public record MvccLimits(
         || flushCommands <= 0
         || sliceRows <= 0
         || reclaimBytes <= 0
-        || backgroundBytesPerSecond <= 0) {
+        || backgroundBytesPerSecond <= 0
+        || openFiles <= 0) {
       throw new IllegalArgumentException("limits must be positive");
     }
   }
 
   /** Bounds under which an idle member stays small. */
   public static MvccLimits defaults() {
-    return new MvccLimits(64 * MIB, 16 * MIB, 64 * MIB, 32 * MIB, 50_000, 500, 64 * MIB, 256 * MIB);
+    return new MvccLimits(
+        64 * MIB, 16 * MIB, 64 * MIB, 32 * MIB, 50_000, 500, 64 * MIB, 256 * MIB, OPEN_FILES_MAX);
   }
 
   /**
@@ -56,7 +63,22 @@ public record MvccLimits(
         flushCommands,
         sliceRows,
         reclaimBytes,
-        backgroundBytesPerSecond);
+        backgroundBytesPerSecond,
+        openFiles);
+  }
+
+  /** The same with at most {@code files} SST files open at a time. */
+  public MvccLimits withOpenFiles(int files) {
+    return new MvccLimits(
+        blockCacheBytes,
+        memtableBytes,
+        memtablesTotalBytes,
+        flushBytes,
+        flushCommands,
+        sliceRows,
+        reclaimBytes,
+        backgroundBytesPerSecond,
+        Math.min(files, OPEN_FILES_MAX));
   }
 
   public MvccLimits withFlush(long bytes, int commands) {
@@ -68,7 +90,8 @@ public record MvccLimits(
         commands,
         sliceRows,
         reclaimBytes,
-        backgroundBytesPerSecond);
+        backgroundBytesPerSecond,
+        openFiles);
   }
 
   public MvccLimits withSlices(int rows, long reclaimAfterBytes) {
@@ -80,7 +103,8 @@ public record MvccLimits(
         flushCommands,
         rows,
         reclaimAfterBytes,
-        backgroundBytesPerSecond);
+        backgroundBytesPerSecond,
+        openFiles);
   }
 
   MvccLimits withBackgroundBytesPerSecond(long bytes) {
@@ -92,6 +116,7 @@ public record MvccLimits(
         flushCommands,
         sliceRows,
         reclaimBytes,
-        bytes);
+        bytes,
+        openFiles);
   }
 }

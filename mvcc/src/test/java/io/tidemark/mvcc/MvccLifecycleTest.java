@@ -105,7 +105,8 @@ class MvccLifecycleTest {
   @Test
   @Timeout(value = 30, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
   void aBurstIsNotHeldUpByTheBackgroundsPace() {
-    MvccLimits limits = new MvccLimits(MIB, MIB, 8 * MIB, MIB, 50_000, 1_000, MIB, 100 << 10);
+    MvccLimits limits =
+        new MvccLimits(MIB, MIB, 8 * MIB, MIB, 50_000, 1_000, MIB, 100 << 10, 1_000);
     try (MvccStore store = MvccStore.open(directory.resolve("db"), limits, "test")) {
       putLarge(store, 30);
       assertEquals(31, store.revision());

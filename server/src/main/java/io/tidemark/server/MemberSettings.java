@@ -6,6 +6,7 @@ import io.tidemark.clusterconfig.MemberIds;
 import io.tidemark.clusterconfig.TlsFiles;
 import io.tidemark.clusterconfig.tls.TlsSettings;
 import io.tidemark.mvcc.MvccLimits;
+import io.tidemark.raftcore.settings.DescriptorLimits;
 import io.tidemark.raftcore.settings.PeerMember;
 import io.tidemark.raftcore.settings.RaftLimits;
 import io.tidemark.raftcore.settings.RaftMemberSettings;
@@ -78,7 +79,9 @@ final class MemberSettings {
         config.limits().warningApply(),
         RaftLimits.defaults(config.limits().maxRequestBytes())
             .withSnapshotEntries(config.raft().snapshotCount()),
-        MvccLimits.defaults().withMemoryBytes(config.limits().storeMemoryBytes()),
+        MvccLimits.defaults()
+            .withMemoryBytes(config.limits().storeMemoryBytes())
+            .withOpenFiles(DescriptorLimits.ofProcess().storeFiles()),
         WatchLimits.defaults()
             .withFragmentBytes(messageBytesMax(config))
             .withProgressInterval(config.limits().watchProgressInterval()),

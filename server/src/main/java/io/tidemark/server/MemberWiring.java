@@ -80,7 +80,10 @@ final class MemberWiring {
   private final EdgeSettings edgeSettings;
   private final Closing closing = new Closing();
   private final ReadinessGate readiness = new ReadinessGate();
-  private @Nullable Edge edge;
+
+  // Read by the metrics endpoint.
+  private volatile @Nullable Edge edge;
+  private volatile @Nullable Edge metricsEdge;
 
   /**
    * Blocks on asking the other members: for seconds, or for a minute if none responds to a join.
@@ -265,7 +268,9 @@ final class MemberWiring {
     List<URI> urls = config.urls().listenMetrics();
     if (!urls.isEmpty()) {
       Methods none = new Methods(edgeSettings.messageBytesMax());
-      closing.add("metrics port", Edge.open(edgeSettings.pagesOn(urls), none, probes));
+      Edge opened = Edge.open(edgeSettings.pagesOn(urls), none, probes);
+      metricsEdge = opened;
+      closing.add("metrics port", opened);
     }
   }
 
@@ -279,9 +284,17 @@ final class MemberWiring {
         families -> {
           gauges.addTo(families);
           raftGauges.addTo(families);
+          addRejections(families, "client", edge);
+          addRejections(families, "metrics", metricsEdge);
           ProcessFigures.add(families);
         };
     return pages.addGet("/metrics", new MetricsPage(metrics, figures));
+  }
+
+  private static void addRejections(Families families, String listener, @Nullable Edge edge) {
+    families.counter(
+        "tidemark_connections_rejected_total{listener=\"" + listener + "\"}",
+        edge == null ? 0 : (double) edge.rejectedConnections());
   }
 
   private Pages pages(Pages probes, Replica replica, Gate gate, Methods methods, ReadLanes lanes) {

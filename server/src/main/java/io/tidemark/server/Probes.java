@@ -40,7 +40,7 @@ record Probes(Replica replica, Gate gate, Reads reads, ReadLanes lanes) implemen
   @Override
   public CompletionStage<String> serializableRead() {
     try {
-      return CompletableFuture.supplyAsync(this::read, lanes.quick());
+      return CompletableFuture.supplyAsync(this::read, lanes.probes());
     } catch (RejectedExecutionException full) {
       return CompletableFuture.completedFuture(EtcdError.TOO_MANY_REQUESTS.message());
     }

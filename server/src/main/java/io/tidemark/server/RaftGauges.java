@@ -38,6 +38,9 @@ final class RaftGauges {
     lines.gauge("tidemark_write_queued_bytes", (double) waiting.queuedBytes());
     addAlarms(lines);
     PeerTraffic traffic = raft.traffic();
+    lines.counter(
+        "tidemark_connections_rejected_total{listener=\"peer\"}",
+        (double) traffic.connections().rejections());
     for (String id : traffic.ids()) {
       PeerTraffic.Peer peer = traffic.peer(id);
       String to = "{To=\"" + id + "\"}";

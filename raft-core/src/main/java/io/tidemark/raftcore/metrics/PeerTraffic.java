@@ -1,5 +1,6 @@
 package io.tidemark.raftcore.metrics;
 
+import io.tidemark.raftcore.settings.DescriptorLimits;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -11,6 +12,14 @@ import java.util.concurrent.atomic.LongAdder;
  */
 public final class PeerTraffic {
   private final Map<String, Peer> peers = new ConcurrentHashMap<>();
+
+  private final ConnectionQuota connections =
+      new ConnectionQuota("peer", DescriptorLimits.ofProcess().peerConnections());
+
+  /** The quota of the connections that the peer port accepts. */
+  public ConnectionQuota connections() {
+    return connections;
+  }
 
   /** What went to and came from one member. */
   public static final class Peer {

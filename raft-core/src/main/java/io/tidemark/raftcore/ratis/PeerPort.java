@@ -16,6 +16,10 @@ import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.thirdparty.io.grpc.ServerServiceDefinition;
 import org.apache.ratis.thirdparty.io.grpc.netty.NettyServerBuilder;
 import org.apache.ratis.thirdparty.io.netty.channel.EventLoopGroup;
+import org.apache.ratis.thirdparty.io.netty.channel.ServerChannel;
+import org.apache.ratis.thirdparty.io.netty.channel.epoll.EpollEventLoopGroup;
+import org.apache.ratis.thirdparty.io.netty.channel.epoll.EpollServerSocketChannel;
+import org.apache.ratis.thirdparty.io.netty.channel.socket.nio.NioServerSocketChannel;
 import org.apache.ratis.util.NettyUtils;
 
 /**
@@ -131,9 +135,18 @@ final class PeerPort implements GrpcServices.Customizer, AutoCloseable {
     pool.shutdown();
   }
 
+  private ServerChannel listener() {
+    ServerChannel listener =
+        bosses instanceof EpollEventLoopGroup
+            ? new EpollServerSocketChannel()
+            : new NioServerSocketChannel();
+    listener.pipeline().addFirst(new PeerConnectionLimiter(traffic.connections()));
+    return listener;
+  }
+
   private NettyServerBuilder looped(NettyServerBuilder builder) {
     return builder
-        .channelType(NettyUtils.getServerChannelClass(bosses))
+        .channelFactory(this::listener)
         .bossEventLoopGroup(bosses)
         .workerEventLoopGroup(workers);
   }

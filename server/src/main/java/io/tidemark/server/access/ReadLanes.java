@@ -30,6 +30,7 @@ public final class ReadLanes implements AutoCloseable {
   private final Lane scans;
   private final Lane oversize;
   private final Lane renewals;
+  private final Lane probes;
 
   public ReadLanes(String member) {
     int threads = Math.max(2, Runtime.getRuntime().availableProcessors() / 2);
@@ -37,6 +38,7 @@ public final class ReadLanes implements AutoCloseable {
     scans = lane(threads, LONG_WAITING_MAX, "tidemark-" + member + "-scan-");
     oversize = lane(1, LONG_WAITING_MAX, "tidemark-" + member + "-oversize-");
     renewals = lane(1, QUICK_WAITING_MAX, "tidemark-" + member + "-renew-");
+    probes = lane(1, QUICK_WAITING_MAX, "tidemark-" + member + "-probe-");
   }
 
   private record Lane(ThreadPoolExecutor threads, int waitingMax) implements Executor {
@@ -69,6 +71,11 @@ public final class ReadLanes implements AutoCloseable {
     return renewals;
   }
 
+  /** For health probes, which client reads must neither delay nor displace. */
+  public Executor probes() {
+    return probes;
+  }
+
   /** As {@link #scans}, but never full: for a caller that has no more than a few tasks there. */
   public Executor reserved() {
     return scans.threads;
@@ -77,7 +84,7 @@ public final class ReadLanes implements AutoCloseable {
   /** Waits for running reads, two seconds at most for each lane; those that wait are dropped. */
   @Override
   public void close() {
-    List<Lane> lanes = List.of(quick, scans, oversize, renewals);
+    List<Lane> lanes = List.of(quick, scans, oversize, renewals, probes);
     lanes.forEach(lane -> lane.threads.shutdownNow());
     try {
       for (Lane lane : lanes) {

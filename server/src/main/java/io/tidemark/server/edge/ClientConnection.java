@@ -56,6 +56,11 @@ final class ClientConnection extends ChannelDuplexHandler {
     return new RequestAdmission(bounds, requests, channel.eventLoop(), reader);
   }
 
+  /** The socket's channel. */
+  Channel channel() {
+    return channel;
+  }
+
   ByteSemaphore.Account responses() {
     return responses;
   }

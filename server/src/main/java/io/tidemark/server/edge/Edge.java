@@ -3,12 +3,14 @@ package io.tidemark.server.edge;
 import io.grpc.Server;
 import io.grpc.netty.InternalNettyServerBuilder;
 import io.grpc.netty.NettyServerBuilder;
+import io.netty.channel.ServerChannel;
 import io.netty.channel.group.ChannelGroup;
 import io.netty.channel.group.DefaultChannelGroup;
 import io.netty.channel.unix.DomainSocketAddress;
 import io.netty.util.concurrent.GlobalEventExecutor;
 import io.netty.util.internal.PlatformDependent;
 import io.tidemark.clusterconfig.tls.TlsSettings;
+import io.tidemark.raftcore.metrics.ConnectionQuota;
 import io.tidemark.server.http.HttpEndpoint;
 import io.tidemark.server.rpc.CallTracers;
 import io.tidemark.server.rpc.Methods;
@@ -51,13 +53,18 @@ public final class Edge implements AutoCloseable {
       new DefaultChannelGroup(GlobalEventExecutor.INSTANCE, true);
 
   private final EdgeBounds bounds;
+  private final ConnectionQuota quota;
+  private final ConnectionLimiter limiter;
 
   private @Nullable ServerTls tls;
   private int callUrls;
 
-  private Edge(EdgeLoops loops, EdgeLimits limits, ReadinessGate readiness) {
+  private Edge(EdgeLoops loops, EdgeSettings settings, ReadinessGate readiness) {
     this.loops = loops;
-    this.bounds = EdgeBounds.of(limits, readiness);
+    this.bounds = EdgeBounds.of(settings.limits(), readiness);
+    String listener = settings.listenUrls().isEmpty() ? "metrics" : "client";
+    this.quota = new ConnectionQuota(listener, settings.limits().connectionsMax());
+    this.limiter = new ConnectionLimiter(quota);
   }
 
   /**
@@ -67,7 +74,7 @@ public final class Edge implements AutoCloseable {
    */
   public static Edge open(EdgeSettings settings, Methods methods, HttpEndpoint http)
       throws IOException {
-    Edge edge = new Edge(new EdgeLoops(settings.member()), settings.limits(), methods.readiness());
+    Edge edge = new Edge(new EdgeLoops(settings.member()), settings, methods.readiness());
     try {
       TlsSettings chosen = settings.tls();
       ServerTls tls = chosen == null ? null : new ServerTls(settings.member(), chosen);
@@ -126,6 +133,11 @@ public final class Edge implements AutoCloseable {
     return connections.size();
   }
 
+  /** The number of connections rejected because too many were open. */
+  public long rejectedConnections() {
+    return quota.rejections();
+  }
+
   /** What clients make this edge hold. */
   EdgeBounds bounds() {
     return bounds;
@@ -167,7 +179,7 @@ public final class Edge implements AutoCloseable {
             .directExecutor()
             .bossEventLoopGroup(loops.acceptors())
             .workerEventLoopGroup(loops.workers())
-            .channelType(unix ? loops.unix() : loops.tcp())
+            .channelFactory(() -> limited(unix ? loops.unix() : loops.tcp()))
             .protocolNegotiator(negotiator)
             .permitKeepAliveTime(leastPause(keepalive).toMillis(), TimeUnit.MILLISECONDS)
             .permitKeepAliveWithoutCalls(true)
@@ -209,6 +221,11 @@ public final class Edge implements AutoCloseable {
           (first, second) -> new Listener(needsTls(url) ? url : first.url(), true));
     }
     return byAddress.values();
+  }
+
+  private ServerChannel limited(ServerChannel listener) {
+    listener.pipeline().addFirst(limiter);
+    return listener;
   }
 
   /** Pings that leave a client at the least pause may well arrive a little closer together. */

@@ -11,7 +11,6 @@ record EdgeBounds(
     ByteSemaphore requests,
     int waitingRequestsMax,
     ByteSemaphore responses,
-    int connectionsMax,
     ReadinessGate readiness) {
   static EdgeBounds of(EdgeLimits limits, ReadinessGate readiness) {
     return new EdgeBounds(
@@ -20,7 +19,6 @@ record EdgeBounds(
         new ByteSemaphore(limits.admittedBytesMax()),
         limits.waitingRequestsMax(),
         new ByteSemaphore(limits.responseBytesMax()),
-        limits.connectionsMax(),
         readiness);
   }
 }

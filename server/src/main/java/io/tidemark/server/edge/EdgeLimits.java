@@ -1,5 +1,7 @@
 package io.tidemark.server.edge;
 
+import io.tidemark.raftcore.settings.DescriptorLimits;
+
 /**
  * What clients may make one edge hold, over all connections.
  *
@@ -8,7 +10,7 @@ package io.tidemark.server.edge;
  * @param admittedBytesMax large requests that are being received or processed; further ones wait
  * @param waitingRequestsMax large requests that wait for admission; further ones are rejected
  * @param responseBytesMax large responses in network buffers; further reads wait
- * @param connectionsMax open connections, whatever they speak; one more is closed unread
+ * @param connectionsMax open connections, whatever they speak; see {@link ConnectionLimiter}
  */
 public record EdgeLimits(
     long openBytesMax,
@@ -44,7 +46,9 @@ public record EdgeLimits(
         admitted,
         (int) Math.min(Integer.MAX_VALUE, (arriving - admitted) / WAITING_REQUEST_BYTES),
         bufferBytes / 4,
-        (int) Math.min(Integer.MAX_VALUE, heapBytes / CONNECTION_BYTES));
+        (int)
+            Math.min(
+                DescriptorLimits.ofProcess().clientConnections(), heapBytes / CONNECTION_BYTES));
   }
 
   /** For an address with nothing but pages for probes. */
@@ -55,6 +59,6 @@ public record EdgeLimits(
         admittedBytesMax / 8,
         waitingRequestsMax / 8,
         responseBytesMax / 8,
-        connectionsMax / 8 + 1);
+        Math.min(DescriptorLimits.ofProcess().metricsConnections(), connectionsMax / 8 + 1));
   }
 }

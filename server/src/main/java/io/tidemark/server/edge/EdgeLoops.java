@@ -42,16 +42,16 @@ final class EdgeLoops {
     return workers;
   }
 
-  Class<? extends ServerChannel> tcp() {
-    return epoll ? EpollServerSocketChannel.class : NioServerSocketChannel.class;
+  ServerChannel tcp() {
+    return epoll ? new EpollServerSocketChannel() : new NioServerSocketChannel();
   }
 
   /** Listening on a path in the file system needs epoll. */
-  Class<? extends ServerChannel> unix() {
+  ServerChannel unix() {
     if (!epoll) {
       throw new UnsupportedOperationException("unix sockets need epoll");
     }
-    return EpollServerDomainSocketChannel.class;
+    return new EpollServerDomainSocketChannel();
   }
 
   /** Blocks until the threads have ended, for two seconds at most. */

@@ -154,6 +154,10 @@ final class EdgeNegotiator implements InternalProtocolNegotiator.ProtocolNegotia
   }
 
   private void becomeGrpc(ChannelHandlerContext at, GrpcHttp2ConnectionHandler grpc) {
+    if (ConnectionLimiter.isOverflow(at.channel())) {
+      var unused = at.close();
+      return;
+    }
     ChannelPipeline pipeline = at.pipeline();
     Attributes.Builder attributes = attributes(at.channel());
     SslHandler ssl = pipeline.get(SslHandler.class);
@@ -211,11 +215,6 @@ final class EdgeNegotiator implements InternalProtocolNegotiator.ProtocolNegotia
     public void handlerAdded(ChannelHandlerContext ctx) {
       ChannelPipeline pipeline = ctx.pipeline();
       connections.add(ctx.channel());
-      if (connections.size() > bounds.connectionsMax()) {
-        LOG.debug("connection from {} closed: too many", ctx.channel().remoteAddress());
-        var unused = ctx.close();
-        return;
-      }
       ClientConnection.install(ctx.channel(), bounds);
       pipeline.addAfter(
           ctx.name(), null, new FirstBytes(EdgeNegotiator.this, grpc, bounds.readiness()));

@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
+import io.netty.channel.Channel;
 import io.netty.channel.ChannelFuture;
 import io.netty.channel.ChannelFutureListener;
 import io.netty.channel.ChannelHandlerContext;
@@ -138,15 +139,20 @@ final class HttpConnection extends SimpleChannelInboundHandler<FullHttpRequest> 
     if (refusal != null) {
       return refused(refusal);
     }
-    long bytes = bytes(request);
-    if (!open.take(bytes)) {
+    Channel connection = ClientConnection.of(ctx.channel()).channel();
+    long size = bytes(request);
+    // One probe at a time is not counted, so the limit on connections bounds probes.
+    boolean probe = !busy && waiting.isEmpty() && OpenBytes.isProbe(request.uri(), size);
+    long bytes = probe ? 0 : size;
+    if (!ConnectionLimiter.admits(connection, request.method().equals(HttpMethod.GET))
+        || (!probe && !open.take(bytes))) {
       return refused(HttpRefusals.tooMany());
     }
     heldBytes += bytes;
     try {
       HttpCaller caller = new HttpCaller(EdgeNegotiator.attributes(ctx.channel()).build());
       HttpQuestion question = question(request, caller);
-      boolean lasting = HttpUtil.isKeepAlive(request);
+      boolean lasting = HttpUtil.isKeepAlive(request) && !ConnectionLimiter.isOverflow(connection);
       boolean chunked = !request.protocolVersion().equals(HttpVersion.HTTP_1_0);
       String host = question.headers().get("host");
       if (!access.serves(host)) {

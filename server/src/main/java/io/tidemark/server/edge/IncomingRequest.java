@@ -39,6 +39,8 @@ final class IncomingRequest extends ChannelDuplexHandler implements RequestAdmis
   /** A body that comes faster than this, on average, may take longer than the limit. */
   private static final int BYTES_PER_SECOND_MIN = 16 * 1024;
 
+  private static final int PROBE_HEAD_BYTES = 4096;
+
   private final int bodyBytesMax;
   private final ArrivingBytes.Budget budget;
   private final ArrivingBytes arriving;
@@ -230,7 +232,9 @@ final class IncomingRequest extends ChannelDuplexHandler implements RequestAdmis
       begin();
     }
     bytes += more;
-    return arriving.arrived(more);
+    boolean room = arriving.arrived(more);
+    // The head of a health probe must pass, and is not known for one before it is complete.
+    return room || (countsHeads ? bytes <= PROBE_HEAD_BYTES : bytes == 0);
   }
 
   private void begin() {

@@ -1,6 +1,7 @@
 package io.tidemark.server.edge;
 
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.regex.Pattern;
 
 /**
  * What open calls hold on the heap: their headers, which the transport and the calls keep, and a
@@ -13,11 +14,23 @@ final class OpenBytes {
   /** A call without its headers; a watch with its stream of HTTP/2 is the largest. */
   static final int CALL_BYTES = 8 * 1024;
 
+  private static final Pattern PROBE = Pattern.compile("/(livez|readyz|health)([/?].*)?");
+
   private final long bytesMax;
   private final AtomicLong bytes = new AtomicLong();
 
   OpenBytes(long bytesMax) {
     this.bytesMax = bytesMax;
+  }
+
+  /**
+   * Whether a request is a health probe of ordinary size. Those are never rejected for overload: a
+   * member that fails them is restarted or taken out of service.
+   *
+   * @param bytes what the request would be counted with
+   */
+  static boolean isProbe(CharSequence uri, long bytes) {
+    return bytes <= 2 * CALL_BYTES && PROBE.matcher(uri).matches();
   }
 
   /** Whether there was room; then they have to be given back. */

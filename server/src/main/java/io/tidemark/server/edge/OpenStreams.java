@@ -12,7 +12,9 @@ import io.netty.handler.codec.http2.Http2FrameListenerDecorator;
 import io.netty.handler.codec.http2.Http2Headers;
 import io.netty.handler.codec.http2.Http2Stream;
 import io.tidemark.api.errors.EtcdError;
+import java.util.HashSet;
 import java.util.Map;
+import java.util.Set;
 
 /**
  * Counts what the streams of one HTTP/2 connection hold, from their headers until the connection
@@ -26,10 +28,14 @@ final class OpenStreams extends Http2FrameListenerDecorator {
   /** Of a header field, besides name and value; what HTTP/2 counts for its own limit. */
   private static final int FIELD_BYTES = 32;
 
+  /** Probes of one connection that may be open beyond the budget. */
+  private static final int PROBES_MAX = 4;
+
   private final Http2ConnectionHandler http2;
   private final OpenBytes budget;
   private final boolean grpc;
   private final Http2Connection.PropertyKey taken;
+  private final Set<Integer> probes = new HashSet<>();
 
   private OpenStreams(Http2ConnectionHandler http2, OpenBytes budget, boolean grpc) {
     super(http2.decoder().frameListener());
@@ -104,6 +110,13 @@ final class OpenStreams extends Http2FrameListenerDecorator {
       stream.setProperty(taken, before == null ? bytes : before + bytes);
       return true;
     }
+    CharSequence path = headers.path();
+    boolean probe = !grpc && before == null && path != null && OpenBytes.isProbe(path, bytes);
+    if (probe && probes.size() < PROBES_MAX) {
+      probes.add(id);
+      stream.setProperty(taken, 0L);
+      return true;
+    }
     if (before == null) {
       refuse(ctx, id);
     } else {
@@ -113,6 +126,9 @@ final class OpenStreams extends Http2FrameListenerDecorator {
   }
 
   private void giveBack(Http2Stream stream) {
+    if (!probes.isEmpty()) {
+      probes.remove(stream.id());
+    }
     Long bytes = stream.removeProperty(taken);
     if (bytes != null) {
       budget.giveBack(bytes);

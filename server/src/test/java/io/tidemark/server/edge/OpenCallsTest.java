@@ -227,7 +227,28 @@ final class OpenCallsTest {
   }
 
   @Test
-  void oneConnectionTooManyIsClosedUnread() throws Exception {
+  void probesAreAnsweredWhenEveryBudgetIsUsedUp() throws Exception {
+    server.close();
+    server = ProbeServer.open(ProbeServer.limits(0, 0, 10), EdgeSettings.Timings.defaults());
+    try (FrameClient http2 = FrameClient.connect(server)) {
+      int stream = 1;
+      for (String path : List.of("/livez", "/readyz?verbose", "/health", "/hello")) {
+        // This server has no probe handlers: 404 means that the request reached the router.
+        String status = path.equals("/hello") ? "429" : "404";
+        try (Socket http1 = connect()) {
+          send(http1, "GET " + path + " HTTP/1.1\r\nHost: a\r\nConnection: close\r\n\r\n");
+          assertEquals("HTTP/1.1 " + status, firstAndLast(http1).get(0).substring(0, 12));
+        }
+        http2.open(stream, headers(path, "text/plain").method("GET"));
+        http2.write(FrameClient.DATA, FrameClient.END_STREAM, stream, new byte[0]);
+        assertEquals(status, http2.fields(http2.read(FrameClient.HEADERS)).status().toString());
+        stream += 2;
+      }
+    }
+  }
+
+  @Test
+  void aConnectionBeyondTheLimitIsServedOneGetAtMost() throws Exception {
     try (Socket first = connect();
         Socket second = connect();
         Socket third = connect()) {
@@ -237,6 +258,17 @@ final class OpenCallsTest {
       }
       try (Socket fourth = connect()) {
         assertEquals(-1, fourth.getInputStream().read());
+      }
+      try (Socket fourth = connect()) {
+        send(fourth, "GET /hello HTTP/1.1\r\nHost: a\r\n\r\n");
+        assertEquals(List.of("HTTP/1.1 200 OK", "hello []"), firstAndLast(fourth));
+      }
+      try (Socket fourth = connect()) {
+        send(fourth, "POST /hello HTTP/1.1\r\nHost: a\r\n\r\n");
+        assertEquals("HTTP/1.1 429 Too Many Requests", firstAndLast(fourth).get(0));
+      }
+      while (server.edge.rejectedConnections() < 2) {
+        Thread.onSpinWait();
       }
       first.close();
       while (server.edge.connectionCount() > 2) {

@@ -15,6 +15,7 @@ import io.netty.handler.codec.http.HttpMethod;
 import io.netty.handler.codec.http.HttpVersion;
 import io.netty.util.ReferenceCountUtil;
 import io.tidemark.server.http.HttpAnswer;
+import io.tidemark.server.rpc.ReadinessGate;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
@@ -32,7 +33,8 @@ final class PipelinedRequestsTest {
   private final EmbeddedChannel channel = new EmbeddedChannel();
 
   PipelinedRequestsTest() {
-    EdgeBounds bounds = EdgeBounds.of(ProbeServer.limits(1 << 20, 1 << 20, 1));
+    EdgeBounds bounds =
+        EdgeBounds.of(ProbeServer.limits(1 << 20, 1 << 20, 1), ReadinessGate.opened());
     ClientConnection.install(channel, bounds);
     channel
         .pipeline()
