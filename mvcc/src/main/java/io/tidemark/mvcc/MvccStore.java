@@ -3,6 +3,7 @@ package io.tidemark.mvcc;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import java.nio.file.Path;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 import org.rocksdb.ReadOptions;
 import org.slf4j.Logger;
@@ -30,6 +31,7 @@ public final class MvccStore implements AutoCloseable {
   private final Sweeper sweeper;
   private final FlushLoop flushes;
   private final RunBuilder runs;
+  private final AtomicLong openViews = new AtomicLong();
   private final Object lifecycle = new Object();
 
   @GuardedBy("lifecycle")
@@ -126,8 +128,18 @@ public final class MvccStore implements AutoCloseable {
         current = SharedSnapshot.take(engine);
         shared = current;
       }
-      return new ReadView(current);
+      return new ReadView(current, openViews);
     }
+  }
+
+  /** The number of views that are open now. */
+  public long openViews() {
+    return openViews.get();
+  }
+
+  /** The number of key versions that physical compaction has removed since the last call. */
+  public long takeCompactedVersions() {
+    return sweeper.takeRemovedVersions();
   }
 
   /** Begins the entry at {@code index}, which must be newer than what is applied. Thread: apply. */
@@ -241,7 +253,10 @@ public final class MvccStore implements AutoCloseable {
         engine.mergeFiles();
       } catch (StoreFault e) {
         // They are merged all the same; if the store is broken, the next write will say so.
-        LOG.warn("the store in {} can't write down its options", directory, e);
+        LOG.atWarn()
+            .addKeyValue("path", directory)
+            .setCause(e)
+            .log("failed to persist RocksDB options");
       } finally {
         engine.release();
       }
@@ -340,7 +355,7 @@ public final class MvccStore implements AutoCloseable {
   }
 
   private void failed(RuntimeException e) {
-    LOG.error("background work on the store in {} failed", directory, e);
+    LOG.atError().addKeyValue("path", directory).setCause(e).log("background storage task failed");
     fault = e;
   }
 

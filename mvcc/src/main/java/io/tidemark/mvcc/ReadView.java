@@ -2,6 +2,7 @@ package io.tidemark.mvcc;
 
 import com.google.protobuf.ByteString;
 import io.tidemark.api.mvccpb.KeyValue;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BiConsumer;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
@@ -20,11 +21,14 @@ import org.jspecify.annotations.Nullable;
 public final class ReadView implements AutoCloseable {
   private final SharedSnapshot snapshot;
   private final StoreReader reader;
+  private final AtomicLong openViews;
   private long answerBytesLeft = Long.MAX_VALUE;
   private boolean closed;
 
   /** Takes over one use of {@code snapshot}. */
-  ReadView(SharedSnapshot snapshot) {
+  ReadView(SharedSnapshot snapshot, AtomicLong openViews) {
+    this.openViews = openViews;
+    openViews.incrementAndGet();
     this.snapshot = snapshot;
     this.reader = snapshot.reader();
   }
@@ -187,6 +191,7 @@ public final class ReadView implements AutoCloseable {
   public void close() {
     if (!closed) {
       closed = true;
+      openViews.decrementAndGet();
       snapshot.release();
     }
   }

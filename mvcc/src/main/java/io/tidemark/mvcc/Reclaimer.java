@@ -87,7 +87,8 @@ final class Reclaimer implements AutoCloseable {
     } catch (StoreFault e) {
       // As a rule the disk is too full to rewrite a file. That harms nobody, and after any graver
       // fault the next write fails by itself.
-      LOG.warn("the space of what was compacted stays taken until the next compaction", e);
+      LOG.warn(
+          "RocksDB compactRange failed; disk space will be reclaimed at the next compaction", e);
     }
   }
 

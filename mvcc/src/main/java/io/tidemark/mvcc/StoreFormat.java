@@ -26,7 +26,11 @@ final class StoreFormat {
     }
     int format = found != null && found.length == 1 ? found[0] : -1;
     if (format == WITHOUT_COUNTS || format == WITHOUT_SETTLED) {
-      LOG.info("the store in {} has format {} and is upgraded to {}", directory, format, CURRENT);
+      LOG.atInfo()
+          .addKeyValue("path", directory)
+          .addKeyValue("from", format)
+          .addKeyValue("to", CURRENT)
+          .log("upgrading storage format");
       upgrade(engine, format);
     } else if (format != CURRENT) {
       String bytes = found == null ? "none" : HexFormat.of().formatHex(found);

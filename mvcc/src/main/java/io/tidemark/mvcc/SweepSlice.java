@@ -5,6 +5,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.concurrent.atomic.AtomicLong;
 
 /**
  * One slice of physical compaction: walks a bounded number of rows of {@code rev} and removes the
@@ -21,6 +22,7 @@ final class SweepSlice {
   private final Engine engine;
   private final int rowsMax;
   private long freedBytes;
+  private final AtomicLong removedVersions = new AtomicLong();
 
   SweepSlice(Engine engine, int rowsMax) {
     this.engine = engine;
@@ -33,6 +35,7 @@ final class SweepSlice {
     SettledSlice settled = new SettledSlice(engine, batch, state.main());
     Map<ByteString, List<Long>> superseded = new TreeMap<>(KeyOrder::compare);
     long removed = 0;
+    long versions = 0;
     long doomed = 0;
     long kept = 0;
     int rows = 0;
@@ -51,6 +54,8 @@ final class SweepSlice {
           superseded.computeIfAbsent(key, first -> new ArrayList<>(1)).add(row.before());
           removed += row.beforeBytes();
         }
+        // A tombstone counts when it is passed, not when a later put supersedes it.
+        versions += (row.showsPrevious() ? 1 : 0) + (row.version().tombstone() ? 1 : 0);
         freedBytes += row.beforeBytes() + row.bytes() + row.version().value().size();
         if (row.version().mod() < state.target()) {
           doomed += row.bytes();
@@ -62,6 +67,7 @@ final class SweepSlice {
     }
     settled.finish();
     superseded.forEach((key, revisions) -> remove(batch, key, revisions));
+    removedVersions.addAndGet(versions);
     if (!next.underWay()) {
       byte[] oldest = KeyLayout.revKey(0, 0);
       batch.deleteRange(engine.familyId(Family.REV), oldest, KeyLayout.revKey(state.target(), 0));
@@ -77,6 +83,11 @@ final class SweepSlice {
     long freed = freedBytes;
     freedBytes = 0;
     return freed;
+  }
+
+  /** Key versions and tombstones removed since the last call. Any thread. */
+  long takeRemovedVersions() {
+    return removedVersions.getAndSet(0);
   }
 
   private static SweepState advanced(

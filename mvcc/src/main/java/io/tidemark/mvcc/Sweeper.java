@@ -59,6 +59,10 @@ final class Sweeper implements AutoCloseable {
     reclaimer.start();
   }
 
+  long takeRemovedVersions() {
+    return slices.takeRemovedVersions();
+  }
+
   SweepState state() {
     return state;
   }

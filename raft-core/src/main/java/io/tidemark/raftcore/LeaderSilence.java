@@ -1,5 +1,6 @@
 package io.tidemark.raftcore;
 
+import io.tidemark.clusterconfig.GoDuration;
 import java.time.Duration;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -35,19 +36,19 @@ final class LeaderSilence {
   boolean look(Duration age, long index, long revision) {
     boolean silent = age.compareTo(bound) > 0;
     if (silent && longest.isZero()) {
-      LOG.warn(
-          "{}: nothing heard of the leader for {} ms; own store at revision {}, index {}",
-          member,
-          age.toMillis(),
-          revision,
-          index);
+      LOG.atWarn()
+          .addKeyValue("name", member)
+          .addKeyValue("elapsed", GoDuration.millis(age.toNanos()))
+          .addKeyValue("revision", revision)
+          .addKeyValue("applied-index", index)
+          .log("no heartbeat from the leader; serializable reads may be stale");
     } else if (!silent && !longest.isZero()) {
-      LOG.info(
-          "{}: the leader is heard again after {} ms; own store at revision {}, index {}",
-          member,
-          longest.toMillis(),
-          revision,
-          index);
+      LOG.atInfo()
+          .addKeyValue("name", member)
+          .addKeyValue("elapsed", GoDuration.millis(longest.toNanos()))
+          .addKeyValue("revision", revision)
+          .addKeyValue("applied-index", index)
+          .log("heartbeats from the leader have resumed");
     }
     longest = silent ? age : Duration.ZERO;
     return silent;

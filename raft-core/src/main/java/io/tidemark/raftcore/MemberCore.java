@@ -12,6 +12,7 @@ import io.tidemark.raftcore.lease.KeepAlives;
 import io.tidemark.raftcore.lease.LeaseClock;
 import io.tidemark.raftcore.lease.LeaseCounters;
 import io.tidemark.raftcore.lease.LeaseKeeper;
+import io.tidemark.raftcore.metrics.CompactionMetrics;
 import io.tidemark.raftcore.metrics.PeerTraffic;
 import io.tidemark.raftcore.metrics.SnapshotMetrics;
 import io.tidemark.raftcore.metrics.WriteMetrics;
@@ -72,7 +73,7 @@ final class MemberCore implements ApplyListener, LogEvents {
   final LeaseCounters leaseCounters;
   final WriteMetrics writeMetrics;
   final PeerTraffic traffic = new PeerTraffic();
-  final LeaderChanges leaderChanges = new LeaderChanges();
+  final ElectionLog elections;
   final Figures figures = new Figures(this);
 
   private final PeerTransport transport;
@@ -80,6 +81,7 @@ final class MemberCore implements ApplyListener, LogEvents {
   private final SnapshotStorage snapshots = new SnapshotStorage();
   private final Checkpoints checkpoints;
   private final LeaderSilence silence;
+  private final CompactionMetrics compactions;
   final ApplyTimes applyTimes;
   private final AtomicBoolean closed = new AtomicBoolean();
   private final AtomicBoolean ended = new AtomicBoolean();
@@ -110,6 +112,8 @@ final class MemberCore implements ApplyListener, LogEvents {
       throws IOException {
     this.settings = settings;
     this.faults = faults;
+    this.elections = new ElectionLog(RatisNode.peerId(settings.memberId()));
+    this.compactions = new CompactionMetrics(registry);
     SnapshotMetrics metrics = new SnapshotMetrics(registry);
     Path member = settings.dataDirectory().resolve("member");
     Path raft = member.resolve("raft");
@@ -216,6 +220,9 @@ final class MemberCore implements ApplyListener, LogEvents {
     threads.everyForLeases(LeaseKeeper.TICK_MILLIS, leaseKeeper::tick);
     threads.every(settings.heartbeatInterval().toMillis(), node.transfers()::checkQuorum);
     threads.every(settings.electionTimeout().toMillis() / 2, node::lookForVoters);
+    PeerProber prober =
+        new PeerProber(settings, membership::others, channels, traffic, threads.timer);
+    threads.every(PeerProber.INTERVAL.toMillis(), prober::tick);
     threads.after(SETTLES_AFTER, this::settle);
   }
 
@@ -241,6 +248,7 @@ final class MemberCore implements ApplyListener, LogEvents {
     if (entry.compactRevision() != 0) {
       FaultPoint.AFTER_COMPACT.hit();
       watch.compacted(entry.compactRevision());
+      compactions.scheduled(replica.store(), entry.compactRevision());
     }
     boolean firstTable = !membership.known();
     if (entry.membersChanged() || firstTable) {
@@ -291,10 +299,9 @@ final class MemberCore implements ApplyListener, LogEvents {
   public void restored(long index) {
     watch.restored();
     leaseClock.heard(replica.leases().clock());
-    LOG.info(
-        "{}: {} watchers go on from their places in the new store",
-        settings.name(),
-        watch.gauges().watchers());
+    LOG.atInfo()
+        .addKeyValue("watchers", watch.gauges().watchers())
+        .log("resuming watchers on the restored store");
     membership.read();
     appliedIndex.advance(index);
     proposer.onRestored(replica::outcomes);
@@ -377,6 +384,7 @@ final class MemberCore implements ApplyListener, LogEvents {
   }
 
   private void tick() {
+    elections.sample(node);
     silence.look(node.leaderCommit().heard().age(), appliedIndex.get(), replica.revision());
     node.rounds().tick();
     proposer.tick();
@@ -385,7 +393,7 @@ final class MemberCore implements ApplyListener, LogEvents {
   }
 
   private void onLeaderEvent() {
-    leaderChanges.look(node.leader());
+    elections.sample(node);
     if (!node.leads()) {
       node.rounds().onLeadershipLost();
     }

@@ -9,6 +9,7 @@ import io.tidemark.raftcore.membership.ChangePermits;
 import io.tidemark.raftcore.membership.ChangesInForce;
 import io.tidemark.raftcore.membership.Departure;
 import io.tidemark.raftcore.membership.Group;
+import io.tidemark.raftcore.membership.MembershipLog;
 import io.tidemark.raftcore.membership.Reconfiguration;
 import io.tidemark.raftcore.peer.ClusterAnswer;
 import io.tidemark.raftcore.peer.ClusterQuestion;
@@ -54,6 +55,7 @@ final class Membership {
   private final Departure departure;
   private final ChangesInForce changes;
   private final MembersFile file;
+  private final MembershipLog log;
   private volatile List<Member> table = List.of();
 
   /** What the table says of this member; null while it says nothing. Asked for with every call. */
@@ -93,7 +95,9 @@ final class Membership {
     this.changes =
         new ChangesInForce(
             self, group, reconfiguration::busy, departure::gone, threads.timer, threads.complete);
-    read();
+    this.log = new MembershipLog(settings.clusterId(), self);
+    load();
+    log.recovered(table);
     follow();
   }
 
@@ -103,6 +107,12 @@ final class Membership {
 
   /** Reads the table, once it may have changed, and before anybody hears of that. Thread: apply. */
   void read() {
+    List<Member> before = table;
+    load();
+    log.changed(before, table);
+  }
+
+  private void load() {
     try (ReadView view = replica.view()) {
       table = MemberTable.members(view);
     }
@@ -277,7 +287,8 @@ final class Membership {
     changes.tick();
   }
 
-  private List<Long> others() {
+  /** The ids of the other members; before there is a table, of those that were configured. */
+  List<Long> others() {
     List<Long> known =
         table.isEmpty()
             ? file.members().stream().map(PeerMember::id).toList()

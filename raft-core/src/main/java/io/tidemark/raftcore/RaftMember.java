@@ -10,6 +10,7 @@ import io.tidemark.mvcc.ReadView;
 import io.tidemark.raftcore.lease.KeepAliveResult;
 import io.tidemark.raftcore.lease.LeaseClock;
 import io.tidemark.raftcore.lease.LeaseCounters;
+import io.tidemark.raftcore.metrics.Durations;
 import io.tidemark.raftcore.metrics.PeerTraffic;
 import io.tidemark.raftcore.metrics.TidemarkMetricRegistries;
 import io.tidemark.raftcore.metrics.WriteMetrics;
@@ -24,6 +25,7 @@ import io.tidemark.raftcore.settings.Surroundings;
 import io.tidemark.statemachine.Command;
 import io.tidemark.statemachine.alarm.Alarms;
 import io.tidemark.statemachine.auth.Authority;
+import io.tidemark.statemachine.kv.KvCounters;
 import io.tidemark.statemachine.member.MemberChange;
 import io.tidemark.watch.WatchableStore;
 import java.io.IOException;
@@ -31,12 +33,15 @@ import java.io.UncheckedIOException;
 import java.nio.file.FileSystemException;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * One member of a replicated cluster, without the client edge: takes commands, gives barriers,
@@ -47,6 +52,8 @@ import java.util.concurrent.atomic.AtomicBoolean;
  * then refuses everything and waits to be stopped.
  */
 public final class RaftMember implements AutoCloseable {
+  private static final Logger LOG = LoggerFactory.getLogger(RaftMember.class);
+
   private static final Duration STOP_BUDGET = Duration.ofSeconds(2);
 
   private final MemberCore core;
@@ -173,7 +180,39 @@ public final class RaftMember implements AutoCloseable {
 
   /** Leaders that this member has come to know since its start, one after the other. */
   public long leaderChanges() {
-    return core.leaderChanges.seen();
+    return core.elections.leaderChanges();
+  }
+
+  /** Whether this member is a candidate or pre-candidate. */
+  public boolean campaigns() {
+    return core.node.campaigns();
+  }
+
+  /**
+   * The leader's match index for each follower, by hexadecimal member id; empty on other members.
+   */
+  public Map<String, Long> matchIndexes() {
+    return core.node.matchIndexes();
+  }
+
+  /** The member table as last applied; empty before the first entry. */
+  public List<Member> members() {
+    return core.membership.table();
+  }
+
+  /** Store operations since the start. */
+  public KvCounters kvCounters() {
+    return core.replica.counters();
+  }
+
+  /** How long commands took to apply, by etcd's operation names. */
+  public Durations applyDurations() {
+    return core.replica.applyDurations();
+  }
+
+  /** The number of views of the store that are open now. */
+  public long openViews() {
+    return core.replica.store().openViews();
   }
 
   /** The barriers of this member's reads. */
@@ -351,6 +390,12 @@ public final class RaftMember implements AutoCloseable {
 
   private void onPublished(ProposalResult result) {
     if (result instanceof ProposalResult.Applied) {
+      LOG.atInfo()
+          .addKeyValue("local-member-id", core.node.id())
+          .addKeyValue("name", core.settings.name())
+          .addKeyValue("client-urls", core.settings.clientUrls())
+          .addKeyValue("cluster-id", Long.toHexString(core.settings.clusterId()))
+          .log("published local member to cluster through raft");
       core.applyTimes.logFromNowOn();
       published.countDown();
       core.settle();

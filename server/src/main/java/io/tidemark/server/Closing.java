@@ -26,7 +26,10 @@ final class Closing {
       try {
         part.close().close();
       } catch (Exception e) {
-        LOG.warn("closing {} failed", part.name(), e);
+        LOG.atWarn()
+            .addKeyValue("component", part.name())
+            .setCause(e)
+            .log("failed to close a component");
       }
     }
   }

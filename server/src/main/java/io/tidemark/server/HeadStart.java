@@ -95,7 +95,7 @@ final class HeadStart {
         }
       }
     } catch (IOException e) {
-      LOG.warn("threads of this member stay ahead of its neighbours'", e);
+      LOG.warn("failed to reset thread priorities after start", e);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }

@@ -113,7 +113,9 @@ public final class Main {
           Runtime.getRuntime().halt(PANICKED);
         });
     var unused = FaultPointServer.listen(address);
-    log.warn("fault points can be set at {}: whoever reaches it can end this member", address);
+    log.atWarn()
+        .addKeyValue("address", address)
+        .log("fault points are enabled; any client of this address can crash the member");
   }
 
   private static int run(MemberConfig config, Logger log) {
@@ -182,16 +184,22 @@ public final class Main {
 
     @Override
     public void onRemoved(String member) {
-      log.warn("member {} has been permanently removed from the cluster", member);
-      log.warn("the data-dir used by this member must be removed");
+      log.atWarn()
+          .addKeyValue("name", member)
+          .addKeyValue("error", "the member has been permanently removed from the cluster")
+          .log("server error");
+      log.warn("data-dir used by this member must be removed");
       status.complete(0);
     }
   }
 
   /** Bounded: whatever hangs, the process ends. */
   private static void stop(Member member, End end, Logger log) {
-    log.info("member {} stops", member.name());
-    ProcessLog.silenceLibraries();
+    if (!end.status.isDone()) {
+      log.info("received signal; shutting down");
+    }
+    log.atInfo().addKeyValue("name", member.name()).log("closing etcd server");
+
     Thread closing = new Thread(member::close, "tidemark-" + member.name() + "-stop");
     closing.setDaemon(true);
     closing.start();
@@ -201,11 +209,14 @@ public final class Main {
       Thread.currentThread().interrupt();
     }
     if (closing.isAlive()) {
-      log.info("member {} ends before all is closed", member.name());
+      log.atInfo()
+          .addKeyValue("name", member.name())
+          .log("shutdown timed out; exiting, the next start recovers from the Raft log");
       end.over = true;
       member.endBackgroundWork();
     } else {
-      log.info("member {} stopped", member.name());
+      log.atInfo().addKeyValue("name", member.name()).log("closed etcd server");
     }
+    ProcessLog.flush();
   }
 }

@@ -32,6 +32,7 @@ import io.tidemark.server.gateway.Gateway;
 import io.tidemark.server.health.HealthService;
 import io.tidemark.server.health.Serving;
 import io.tidemark.server.http.DebugPages;
+import io.tidemark.server.http.DebugVarsHandler;
 import io.tidemark.server.http.HealthPages;
 import io.tidemark.server.http.MetricsPage;
 import io.tidemark.server.http.Pages;
@@ -93,9 +94,11 @@ final class MemberWiring {
     this.config = config;
     this.version = version;
     this.surroundings = surroundings;
+    StartupLog.starting(config, version);
     DataDirValidator.validate(config);
     signCertificates();
     this.settings = settle();
+    StartupLog.identified(settings);
     this.edgeSettings = MemberSettings.edge(config);
   }
 
@@ -106,8 +109,9 @@ final class MemberWiring {
       if (alone.isPresent()) {
         return alone.get();
       }
-      LOG.warn(
-          "--force-new-cluster has nothing to do: {} holds no member", configured.dataDirectory());
+      LOG.atWarn()
+          .addKeyValue("data-dir", configured.dataDirectory())
+          .log("--force-new-cluster is ignored: the data directory holds no member");
     }
     boolean joins = config.bootstrap().state() == Bootstrap.ClusterState.EXISTING;
     return Arrival.settle(configured, joins, surroundings.routes());
@@ -174,9 +178,15 @@ final class MemberWiring {
     Pages probes =
         probes(
             metrics, replica, new RaftGauges(raft, slow), new Probes(replica, gate, reads, lanes));
-    Edge opened = Edge.open(edgeSettings, methods, pages(probes, replica, gate, methods, lanes));
+    Edge opened =
+        Edge.open(
+            edgeSettings,
+            methods,
+            pages(probes, replica, gate, methods, lanes)
+                .addGet("/debug/vars", new DebugVarsHandler(StartupLog.settings(config), raft)));
     edge = opened;
     openMetricsPort(probes);
+    StartupLog.serving(config.urls());
     closing.add("accepting", opened::drain);
     return new Member(
         config.name(), raft, reads, opened, metrics, serving, readiness, closing, ending);
@@ -219,7 +229,16 @@ final class MemberWiring {
     RequestChecks checks =
         new RequestChecks(new RequestLimits(config.limits().maxTxnOps(), requestBytesMax));
     Quota quota = new Quota(replica, config.limits().quotaBackendBytes(), settings.memberId());
-    new KvService(guard, quota, checks, reads, writes, lanes, headers, requestBytesMax)
+    new KvService(
+            guard,
+            quota,
+            checks,
+            reads,
+            writes,
+            lanes,
+            headers,
+            replica.kvCounters(),
+            requestBytesMax)
         .register(methods);
     LeaderLoss leaderLoss = new LeaderLoss(config.name(), guard.gate(), settings.electionTimeout());
     closing.add("leader checks", leaderLoss);
@@ -251,8 +270,9 @@ final class MemberWiring {
     MaintenanceService.About about =
         new MaintenanceService.About(
             version.server(), version.cluster(), config.limits().quotaBackendBytes());
-    new MaintenanceService(guard, replica, reads, writes, lanes, headers, about).register(methods);
-    Hashes hashes = new Hashes(config.name(), guard, reads, headers);
+    new MaintenanceService(guard, replica, reads, writes, lanes, headers, about, metrics)
+        .register(methods);
+    Hashes hashes = new Hashes(config.name(), guard, reads, headers, metrics);
     closing.add("hashes", hashes);
     hashes.register(methods);
     new ConsoleService(guard, replica, reads, lanes, headers).register(methods);
@@ -287,8 +307,21 @@ final class MemberWiring {
           addRejections(families, "client", edge);
           addRejections(families, "metrics", metricsEdge);
           ProcessFigures.add(families);
+          addFeatureGates(families);
         };
-    return pages.addGet("/metrics", new MetricsPage(metrics, figures));
+    MetricsPage page = new MetricsPage(config.name(), metrics, figures);
+    closing.add("metrics thread", page);
+    return pages.addGet("/metrics", page);
+  }
+
+  /** Those of etcd's feature gates that have an effect here. */
+  private void addFeatureGates(Families families) {
+    families.gauge(
+        "etcd_server_feature_enabled{name=\"InitialCorruptCheck\",stage=\"ALPHA\"}",
+        config.corruption().atStart() ? 1 : 0);
+    families.gauge(
+        "etcd_server_feature_enabled{name=\"CompactHashCheck\",stage=\"ALPHA\"}",
+        config.corruption().afterCompaction().isZero() ? 0 : 1);
   }
 
   private static void addRejections(Families families, String listener, @Nullable Edge edge) {
@@ -307,7 +340,7 @@ final class MemberWiring {
       DebugPages debugging = new DebugPages(config.name());
       closing.add("debugging pages", debugging);
       debugging.register(pages);
-      LOG.info("profiles are served at /debug/pprof/");
+      LOG.atInfo().addKeyValue("path", "/debug/pprof").log("pprof is enabled");
     }
     return pages
         .addGet("/version", new VersionPage(version.server(), version.cluster(), gate::hasLeader))

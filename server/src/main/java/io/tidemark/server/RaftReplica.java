@@ -15,6 +15,7 @@ import io.tidemark.server.access.Replica;
 import io.tidemark.statemachine.Command;
 import io.tidemark.statemachine.alarm.Alarms;
 import io.tidemark.statemachine.auth.Authority;
+import io.tidemark.statemachine.kv.KvCounters;
 import io.tidemark.statemachine.member.MemberChange;
 import io.tidemark.watch.WatchableStore;
 import java.util.List;
@@ -62,6 +63,11 @@ record RaftReplica(RaftMember member) implements Replica {
   @Override
   public long leaseClock() {
     return member.leaseClock();
+  }
+
+  @Override
+  public KvCounters kvCounters() {
+    return member.kvCounters();
   }
 
   @Override

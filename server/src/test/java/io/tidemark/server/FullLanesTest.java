@@ -3,6 +3,7 @@ package io.tidemark.server;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
+import com.codahale.metrics.MetricRegistry;
 import com.google.protobuf.ByteString;
 import io.grpc.Status;
 import io.tidemark.api.etcdserverpb.DeleteRangeRequest;
@@ -71,7 +72,8 @@ final class FullLanesTest {
                 "direct",
                 services.guard,
                 services.reads(services.lanes.scans()),
-                services.headers)) {
+                services.headers,
+                new MetricRegistry())) {
       hashes.register(services.methods);
       fill(services.lanes.scans(), goesOn);
       fill(services.lanes.quick(), goesOn);

@@ -150,6 +150,7 @@ final class UnreadRepliesTest {
             new Writes(services.replica, services.guard, services.headers),
             services.lanes,
             services.headers,
+            services.replica.kvCounters(),
             chunkBytes)
         .register(services.methods);
   }

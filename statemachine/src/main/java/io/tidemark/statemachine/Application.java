@@ -14,6 +14,7 @@ import io.tidemark.statemachine.auth.Caller;
 import io.tidemark.statemachine.auth.Permissions;
 import io.tidemark.statemachine.kv.EntryRoom;
 import io.tidemark.statemachine.kv.KeySpace;
+import io.tidemark.statemachine.kv.KvCounters;
 import io.tidemark.statemachine.kv.PathCheck;
 import io.tidemark.statemachine.kv.ResponseBytes;
 import io.tidemark.statemachine.kv.TxnPlan;
@@ -45,15 +46,23 @@ final class Application implements Command.Cases<Outcome> {
   private final AlarmSteps alarms;
   private final MemberSteps members;
   private final WriteSteps steps;
+  private final KvCounters counters;
   private long compactRevision;
   private @Nullable DowngradeInfo downgrade;
 
-  Application(long term, EntryBatch batch, EntryLeases leases, AuthSteps auth, AlarmSteps alarms) {
+  Application(
+      long term,
+      EntryBatch batch,
+      EntryLeases leases,
+      AuthSteps auth,
+      AlarmSteps alarms,
+      KvCounters counters) {
+    this.counters = counters;
     this.batch = batch;
     this.keys = new EntryKeys(batch, Long.MAX_VALUE);
     this.boundedKeys = new EntryKeys(batch, EntryRoom.ANSWER_BYTES_MAX);
     this.leases = leases;
-    this.leaseSteps = new LeaseSteps(term, batch, leases, keys, room);
+    this.leaseSteps = new LeaseSteps(term, batch, leases, keys, room, counters);
     this.auth = auth;
     this.alarms = alarms;
     this.members = new MemberSteps(batch);
@@ -107,7 +116,11 @@ final class Application implements Command.Cases<Outcome> {
   public Outcome put(Command.Put command) {
     PutRequest request = command.request();
     EtcdError refusal = putRefusal(request);
-    return refusal != null ? rejected(refusal) : done(steps.putResponse(request));
+    if (refusal != null) {
+      return rejected(refusal);
+    }
+    counters.countPut(request);
+    return done(steps.putResponse(request));
   }
 
   @Override
@@ -117,7 +130,11 @@ final class Application implements Command.Cases<Outcome> {
       TxnPlan plan = new TxnPlan(true, List.of(new TxnPlan.Step.DeleteRange(command.request())));
       refusal = PathCheck.refusal(plan, boundedKeys, leases::exists, room);
     }
-    return refusal != null ? rejected(refusal) : done(steps.deleteRangeResponse(command.request()));
+    if (refusal != null) {
+      return rejected(refusal);
+    }
+    counters.countDeleteRange(command.request());
+    return done(steps.deleteRangeResponse(command.request()));
   }
 
   @Override
@@ -131,6 +148,7 @@ final class Application implements Command.Cases<Outcome> {
     if (refusal != null) {
       return rejected(refusal);
     }
+    counters.countTxn(command.request(), plan, /* readOnly= */ false);
     List<ByteString> operations = plan.run(steps);
     return done(ResponseBytes.txn(keys.revision(), plan.succeeded(), operations));
   }

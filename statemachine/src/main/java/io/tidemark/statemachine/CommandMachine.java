@@ -14,6 +14,7 @@ import io.tidemark.statemachine.alarm.AlarmSteps;
 import io.tidemark.statemachine.alarm.Alarms;
 import io.tidemark.statemachine.auth.AuthSteps;
 import io.tidemark.statemachine.auth.Authority;
+import io.tidemark.statemachine.kv.KvCounters;
 import io.tidemark.statemachine.lease.EntryLeases;
 import io.tidemark.statemachine.lease.LeaseTable;
 import io.tidemark.statemachine.member.MemberSteps;
@@ -40,6 +41,8 @@ public final class CommandMachine {
   private final MvccStore store;
   private final Genesis genesis;
   private final Authority authority;
+  private final KvCounters counters;
+  private final CommandObserver observer;
   private final BatchWindow window;
   private volatile Alarms alarms;
   private volatile DowngradeInfo downgrade;
@@ -54,6 +57,20 @@ public final class CommandMachine {
    * @param authority takes over this store's users and roles, and follows every change of them
    */
   public CommandMachine(MvccStore store, Genesis genesis, Authority authority) {
+    this(store, genesis, authority, new KvCounters(), CommandObserver.NONE);
+  }
+
+  /**
+   * A machine for a store that reports what it applies to {@code counters} and {@code observer}.
+   */
+  public CommandMachine(
+      MvccStore store,
+      Genesis genesis,
+      Authority authority,
+      KvCounters counters,
+      CommandObserver observer) {
+    this.counters = counters;
+    this.observer = observer;
     this.store = store;
     this.genesis = genesis;
     this.authority = authority;
@@ -98,10 +115,14 @@ public final class CommandMachine {
       AuthSteps auth = new AuthSteps(batch, index, authority.state());
       AlarmSteps alarmSteps = new AlarmSteps(batch, alarms);
       EntryLeases entryLeases = new EntryLeases(batch, leases);
-      Application application = new Application(term, batch, entryLeases, auth, alarmSteps);
+      Application application =
+          new Application(term, batch, entryLeases, auth, alarmSteps, counters);
       List<Outcome> outcomes = new ArrayList<>(decoded.commands().size());
+      observer.entryStarted();
       for (Command command : decoded.commands()) {
-        outcomes.add(application.apply(command));
+        Outcome outcome = application.apply(command);
+        outcomes.add(outcome);
+        observer.commandApplied(command, outcome);
       }
       Set<Long> removed = application.members().removed();
       BatchWindow.keep(batch, id, outcomes);

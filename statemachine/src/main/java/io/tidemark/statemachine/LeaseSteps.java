@@ -11,6 +11,7 @@ import io.tidemark.mvcc.EntryBatch;
 import io.tidemark.mvcc.KeyRange;
 import io.tidemark.statemachine.kv.EntryRoom;
 import io.tidemark.statemachine.kv.KeySpace;
+import io.tidemark.statemachine.kv.KvCounters;
 import io.tidemark.statemachine.lease.EntryLeases;
 import io.tidemark.statemachine.lease.Lease;
 import io.tidemark.statemachine.lease.LeaseExpiry;
@@ -34,6 +35,7 @@ final class LeaseSteps {
   private final EntryLeases leases;
   private final KeySpace keys;
   private final EntryRoom room;
+  private final KvCounters counters;
   private int expiredKeys;
 
   /**
@@ -41,7 +43,14 @@ final class LeaseSteps {
    *
    * @param term the entry's term
    */
-  LeaseSteps(long term, EntryBatch batch, EntryLeases leases, KeySpace keys, EntryRoom room) {
+  LeaseSteps(
+      long term,
+      EntryBatch batch,
+      EntryLeases leases,
+      KeySpace keys,
+      EntryRoom room,
+      KvCounters counters) {
+    this.counters = counters;
     this.term = term;
     this.batch = batch;
     this.leases = leases;
@@ -154,6 +163,7 @@ final class LeaseSteps {
   }
 
   private void delete(long id, List<ByteString> attached) {
+    counters.countDeletes(attached.size());
     for (ByteString key : attached) {
       batch.delete(key);
       leases.moved(key, id, 0);

@@ -68,7 +68,7 @@ public final class WatchableStore implements AutoCloseable {
     this.dispatcher = new Dispatcher(work, nanoClock, handoff, this::signalCursors);
     Consumer<Throwable> logged =
         fault -> {
-          LOG.error("watch stopped by a fault", fault);
+          LOG.error("watch dispatcher failed", fault);
           onFault.accept(fault);
         };
     String prefix = "tidemark-" + member + "-watch-";

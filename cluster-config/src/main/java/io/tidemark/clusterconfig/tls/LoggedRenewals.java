@@ -13,11 +13,14 @@ public record LoggedRenewals(String port) implements LiveCertificates.Listener {
 
   @Override
   public void renewed() {
-    LOG.info("certificates of the {} loaded again", port);
+    LOG.atInfo().addKeyValue("listener", port).log("reloaded TLS certificates");
   }
 
   @Override
   public void kept(String why) {
-    LOG.warn("certificates of the {} stay as they were: {}", port, why);
+    LOG.atWarn()
+        .addKeyValue("listener", port)
+        .addKeyValue("error", why)
+        .log("failed to reload TLS certificates; keeping the previous ones");
   }
 }

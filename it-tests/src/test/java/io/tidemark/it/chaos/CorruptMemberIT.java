@@ -30,7 +30,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 class CorruptMemberIT {
   private static final Duration SOON = Duration.ofSeconds(30);
   private static final int KILLED_BY_TERM = 143;
-  private static final String AGREE = "hold the same";
+  private static final String AGREE = "successfully checked hash on whole cluster";
 
   @RegisterExtension final Clusters clusters = Clusters.perTest();
 

@@ -117,7 +117,7 @@ class InstallKillsIT {
     cluster
         .member(victim)
         .output()
-        .awaitLine("the log to open", line -> line.contains("entries to replay"), LIMIT);
+        .awaitLine("the log to open", line -> line.contains("opened Raft log"), LIMIT);
     Before before = new Before(files.liveStore(), files.snapshots());
     Await.moment(step + " on member " + victim, LIMIT, () -> step.isReached(files, before));
     cluster.kill(victim);

@@ -98,7 +98,7 @@ class IsolatedMemberIT {
     cluster
         .member(member)
         .output()
-        .awaitLine("a warning", line -> line.contains("nothing heard of the leader"), PATIENCE);
+        .awaitLine("a warning", line -> line.contains("no heartbeat from the leader"), PATIENCE);
     cluster.awaitLeader(cluster.allBut(member));
     for (int i = 0; i < 50; i++) {
       other.put("key", "during " + i).answer();

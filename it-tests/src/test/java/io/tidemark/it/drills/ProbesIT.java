@@ -148,6 +148,7 @@ class ProbesIT {
     page.keySet().removeIf(name -> name.matches("(tidemark|jvm|ratis)_.*"));
     Map<String, String> expected = documented(here);
     Map<String, String> allowed = documented(maybe);
+    allowed.putAll(documented(Set.of("lazy")));
     allowed.forEach(
         (name, shape) -> {
           if (page.containsKey(name)) {

@@ -143,7 +143,7 @@ class PeerTlsIT {
     cluster
         .member(victim)
         .output()
-        .awaitLine("a lonely member", line -> line.contains("nothing heard of the leader"), LIMIT);
+        .awaitLine("a lonely member", line -> line.contains("no heartbeat from the leader"), LIMIT);
     Await.until(
         "an answer of the lonely member",
         LIMIT,

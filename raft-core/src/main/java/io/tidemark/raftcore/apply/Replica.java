@@ -1,13 +1,17 @@
 package io.tidemark.raftcore.apply;
 
 import com.google.protobuf.ByteString;
+import io.tidemark.api.etcdserverpb.AlarmMember;
 import io.tidemark.api.etcdserverpb.AlarmType;
 import io.tidemark.api.etcdserverpb.DowngradeInfo;
 import io.tidemark.api.etcdserverpb.Member;
+import io.tidemark.clusterconfig.GoDuration;
 import io.tidemark.mvcc.AppliedPosition;
 import io.tidemark.mvcc.MvccStore;
 import io.tidemark.mvcc.ReadView;
 import io.tidemark.raftcore.lease.LeaseState;
+import io.tidemark.raftcore.metrics.Buckets;
+import io.tidemark.raftcore.metrics.Durations;
 import io.tidemark.raftcore.metrics.SnapshotMetrics;
 import io.tidemark.raftcore.snapshot.CheckpointSource;
 import io.tidemark.raftcore.snapshot.SnapshotStorage;
@@ -20,10 +24,10 @@ import io.tidemark.statemachine.Genesis;
 import io.tidemark.statemachine.Outcome;
 import io.tidemark.statemachine.alarm.Alarms;
 import io.tidemark.statemachine.auth.Authority;
+import io.tidemark.statemachine.kv.KvCounters;
 import io.tidemark.statemachine.lease.LeaseTable;
 import io.tidemark.watch.HistorySource;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import org.slf4j.Logger;
@@ -42,6 +46,9 @@ public final class Replica implements HistorySource, CheckpointSource, LeaseStat
   private final Genesis genesis;
   private final Authority authority = new Authority();
   private final SnapshotMetrics metrics;
+  private final KvCounters counters = new KvCounters();
+  private final Durations applyDurations = new Durations(() -> Buckets.exponential(0.0001, 2, 20));
+  private final CommandReporter reporter = new CommandReporter(applyDurations);
   private volatile MvccStore store;
   private volatile CommandMachine machine;
 
@@ -52,7 +59,7 @@ public final class Replica implements HistorySource, CheckpointSource, LeaseStat
     this.metrics = metrics;
     this.store = home.open();
     try {
-      this.machine = new CommandMachine(store, genesis, authority);
+      this.machine = new CommandMachine(store, genesis, authority, counters, reporter);
     } catch (RuntimeException | Error e) {
       store.close(); // or nobody could open it again
       throw e;
@@ -61,7 +68,40 @@ public final class Replica implements HistorySource, CheckpointSource, LeaseStat
 
   /** Applies an entry; it is readable when this returns. Thread: apply. A throw is a fault. */
   public AppliedEntry apply(long term, long index, ByteString entry) {
-    return machine.apply(term, index, entry);
+    Alarms before = alarms();
+    AppliedEntry applied = machine.apply(term, index, entry);
+    logAlarmChanges(before);
+    return applied;
+  }
+
+  private void logAlarmChanges(Alarms before) {
+    Alarms after = alarms();
+    if (after.equals(before)) {
+      return;
+    }
+    after.all().stream()
+        .filter(alarm -> !before.all().contains(alarm))
+        .forEach(alarm -> logAlarm("alarm raised", alarm));
+    before.all().stream()
+        .filter(alarm -> !after.all().contains(alarm))
+        .forEach(alarm -> logAlarm("alarm disarmed", alarm));
+  }
+
+  private static void logAlarm(String message, AlarmMember alarm) {
+    LOG.atWarn()
+        .addKeyValue("alarm", alarm.getAlarm())
+        .addKeyValue("from", Long.toHexString(alarm.getMemberID()))
+        .log(message);
+  }
+
+  /** Store operations since the start, across snapshots. */
+  public KvCounters counters() {
+    return counters;
+  }
+
+  /** How long commands took to apply, by etcd's operation names. */
+  public Durations applyDurations() {
+    return applyDurations;
   }
 
   /** Takes note of an entry without commands. Thread: apply. A throw is a fault. */
@@ -82,21 +122,26 @@ public final class Replica implements HistorySource, CheckpointSource, LeaseStat
     long began = System.nanoTime();
     metrics.installing();
     MvccStore old = store;
+    Alarms alarmsBefore = alarms();
+    LOG.atInfo()
+        .addKeyValue("current-applied-index", old.applied().index())
+        .log("applying snapshot");
     long retired = home.live();
     MvccStore fresh = home.replaceBy(snapshot);
-    machine = new CommandMachine(fresh, genesis, authority);
+    machine = new CommandMachine(fresh, genesis, authority, counters, reporter);
     store = fresh;
     old.close();
     var unused = old.released().thenRun(() -> home.deleteRetired(retired));
     metrics.installed();
-    LOG.info(
-        "snapshot installed: index {} after {}, revision {} after {}, {} bytes, took {} ms",
-        fresh.applied().index(),
-        old.applied().index(),
-        fresh.revision(),
-        old.revision(),
-        SnapshotStorage.bytesBelow(snapshot),
-        Duration.ofNanos(System.nanoTime() - began).toMillis());
+    LOG.atInfo()
+        .addKeyValue("incoming-leader-snapshot-index", fresh.applied().index())
+        .addKeyValue("incoming-leader-snapshot-term", fresh.applied().term())
+        .addKeyValue("previous-revision", old.revision())
+        .addKeyValue("current-revision", fresh.revision())
+        .addKeyValue("size-bytes", SnapshotStorage.bytesBelow(snapshot))
+        .addKeyValue("took", GoDuration.millis(System.nanoTime() - began))
+        .log("applied snapshot");
+    logAlarmChanges(alarmsBefore);
   }
 
   /** Users and roles; follows every store that a snapshot brings. */

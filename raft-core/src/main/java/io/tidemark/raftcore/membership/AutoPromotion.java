@@ -84,7 +84,10 @@ public final class AutoPromotion {
     if (promote.on(new ChangePermits(self, group, members)).isPresent()) {
       return; // not now; it is looked at again
     }
-    LOG.info("{}: learner {} has caught up", Long.toHexString(self), Long.toHexString(learner));
+    LOG.atInfo()
+        .addKeyValue("local-member-id", Long.toHexString(self))
+        .addKeyValue("learner-member-id", Long.toHexString(learner))
+        .log("learner has caught up; promoting it");
     busy = true;
     var unused = propose.apply(promote).thenAcceptAsync(done -> busy = false, thread);
   }

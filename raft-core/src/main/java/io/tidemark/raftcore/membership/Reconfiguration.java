@@ -73,11 +73,19 @@ public final class Reconfiguration {
     }
     NextStep step = NextStep.of(self, now, members, present);
     if (step instanceof NextStep.Change change) {
-      LOG.info("{}: configuration {} becomes {}", Long.toHexString(self), text(now), text(change));
+      LOG.atInfo()
+          .addKeyValue("local-member-id", Long.toHexString(self))
+          .addKeyValue("old-voters", hex(now.voters()))
+          .addKeyValue("old-learners", hex(now.learners()))
+          .addKeyValue("voters", hex(change.voters()))
+          .addKeyValue("learners", hex(change.learners()))
+          .log("changing Raft configuration");
       busy = true;
       await(group.change(change.voters(), change.learners()));
     } else if (step instanceof NextStep.HandOver handOver) {
-      LOG.info("{}: was removed and hands leadership over", Long.toHexString(self));
+      LOG.atInfo()
+          .addKeyValue("local-member-id", Long.toHexString(self))
+          .log("local member was removed; transferring leadership");
       busy = true;
       await(group.handOver(handOver.candidates()));
     } else if (step instanceof NextStep.Await await) {
@@ -114,18 +122,6 @@ public final class Reconfiguration {
                   }
                 },
                 thread);
-  }
-
-  private static String text(Composition composition) {
-    return text(composition.voters(), composition.learners());
-  }
-
-  private static String text(NextStep.Change change) {
-    return text(change.voters(), change.learners());
-  }
-
-  private static String text(Set<Long> voters, Set<Long> learners) {
-    return hex(voters) + " and learners " + hex(learners);
   }
 
   private static List<String> hex(Set<Long> ids) {

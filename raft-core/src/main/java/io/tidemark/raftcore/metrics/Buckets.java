@@ -37,6 +37,13 @@ public final class Buckets implements Metric {
     sum.add(value);
   }
 
+  /** Runs a task and observes its duration in seconds. */
+  public void time(Runnable task) {
+    long start = System.nanoTime();
+    task.run();
+    observe((System.nanoTime() - start) / 1e9);
+  }
+
   /** Number of bounds. */
   public int size() {
     return bounds.length;

@@ -4,6 +4,7 @@ import io.tidemark.raftcore.settings.DescriptorLimits;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.LongAdder;
 
 /**
@@ -12,6 +13,9 @@ import java.util.concurrent.atomic.LongAdder;
  */
 public final class PeerTraffic {
   private final Map<String, Peer> peers = new ConcurrentHashMap<>();
+  private final LongAdder lateHeartbeats = new LongAdder();
+  private final Buckets snapshotFsyncSeconds = Buckets.exponential(0.001, 2, 14);
+  private final Buckets snapshotSaveSeconds = Buckets.exponential(0.1, 2, 10);
 
   private final ConnectionQuota connections =
       new ConnectionQuota("peer", DescriptorLimits.ofProcess().peerConnections());
@@ -27,7 +31,49 @@ public final class PeerTraffic {
     private final LongAdder received = new LongAdder();
     private final LongAdder unsent = new LongAdder();
 
+    private final LongAdder receiveFailures = new LongAdder();
+    private final LongAdder disconnects = new LongAdder();
+    private final AtomicBoolean active = new AtomicBoolean();
+    private final SnapshotTransfers snapshotsSent = new SnapshotTransfers();
+    private final SnapshotTransfers snapshotsReceived = new SnapshotTransfers();
+
     private Peer() {}
+
+    /** Records whether the peer is reachable, and returns whether that is a change. */
+    public boolean setActive(boolean reachable) {
+      boolean changed = active.getAndSet(reachable) != reachable;
+      if (changed && !reachable) {
+        disconnects.increment();
+      }
+      return changed;
+    }
+
+    /** Whether the last probe reached the peer. */
+    public boolean isActive() {
+      return active.get();
+    }
+
+    /** How often the peer became unreachable. */
+    public long disconnects() {
+      return disconnects.sum();
+    }
+
+    /** A Raft RPC from the peer broke off. */
+    public void receiveFailed() {
+      receiveFailures.increment();
+    }
+
+    public long receiveFailures() {
+      return receiveFailures.sum();
+    }
+
+    public SnapshotTransfers snapshotsSent() {
+      return snapshotsSent;
+    }
+
+    public SnapshotTransfers snapshotsReceived() {
+      return snapshotsReceived;
+    }
 
     /** A message of so many bytes goes there. */
     public void sends(long bytes) {
@@ -64,6 +110,27 @@ public final class PeerTraffic {
   public Peer peer(String id) {
     Peer known = peers.get(id);
     return known != null ? known : peers.computeIfAbsent(id, fresh -> new Peer());
+  }
+
+  /**
+   * This member, as the leader, sent a heartbeat more than two intervals after the previous one.
+   */
+  public void heartbeatWasLate() {
+    lateHeartbeats.increment();
+  }
+
+  public long lateHeartbeats() {
+    return lateHeartbeats.sum();
+  }
+
+  /** Time to fsync each chunk of a received snapshot. */
+  public Buckets snapshotFsyncSeconds() {
+    return snapshotFsyncSeconds;
+  }
+
+  /** Time to receive and save a snapshot, from any peer. */
+  public Buckets snapshotSaveSeconds() {
+    return snapshotSaveSeconds;
   }
 
   /** The members that there was anything with. */

@@ -32,6 +32,7 @@ public final class SnapshotMetrics {
   /** Adds what the log says of itself; each is asked for whenever somebody looks. */
   public void watchLog(Log log) {
     gauge("tidemark_raft_log_bytes", log::bytes);
+    gauge("etcd_disk_wal_write_bytes_total", log::writtenBytes);
     gauge("tidemark_raft_log_start_index", log::startIndex);
     gauge("tidemark_raft_replayed_entries", log::replayed);
     gauge("tidemark_snapshot_index", log::snapshotIndex);
@@ -73,6 +74,9 @@ public final class SnapshotMetrics {
   public interface Log {
     /** Bytes that its files take on disk. */
     long bytes();
+
+    /** Bytes appended since the start, without preallocation. */
+    long writtenBytes();
 
     /** The oldest index in it. */
     long startIndex();

@@ -389,7 +389,10 @@ public final class Proposer {
     try {
       return route.send(leader, entry, timeoutNanos);
     } catch (RuntimeException | Error e) {
-      LOG.warn("sending an entry to {} failed", leader, e);
+      LOG.atWarn()
+          .addKeyValue("leader-member-id", leader)
+          .setCause(e)
+          .log("failed to send a proposal to the leader");
       return CompletableFuture.completedFuture(SendResult.UNKNOWN);
     }
   }

@@ -7,6 +7,7 @@ import java.io.Reader;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Properties;
+import java.util.concurrent.atomic.LongAdder;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.protocol.TermIndex;
 import org.apache.ratis.server.raftlog.RaftLog;
@@ -25,6 +26,7 @@ final class DivisionLog implements SnapshotMetrics.Log {
   private final RaftServer.Division division;
   private final SnapshotStorage snapshots;
   private final Path files;
+  private final LongAdder writtenBytes = new LongAdder();
   private volatile long replayed;
 
   /**
@@ -59,13 +61,22 @@ final class DivisionLog implements SnapshotMetrics.Log {
       last = log.getTermIndex(last.getIndex() - 1); // null before the first
     }
     replayed = last == null ? 0 : Math.max(0, last.getIndex() - snapshotIndex());
-    LOG.info(
-        "{}: log from {}, snapshot {}, {} entries to replay, {} bytes",
-        division.getId(),
-        startIndex(),
-        snapshotIndex(),
-        replayed,
-        bytes());
+    LOG.atInfo()
+        .addKeyValue("local-member-id", division.getId())
+        .addKeyValue("log-start-index", startIndex())
+        .addKeyValue("snapshot-index", snapshotIndex())
+        .addKeyValue("entries-to-replay", replayed)
+        .addKeyValue("size-bytes", bytes())
+        .log("opened Raft log");
+  }
+
+  void written(long bytes) {
+    writtenBytes.add(bytes);
+  }
+
+  @Override
+  public long writtenBytes() {
+    return writtenBytes.sum();
   }
 
   @Override

@@ -7,6 +7,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.Collectors;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
 import org.apache.ratis.server.leader.LogAppender;
 import org.jspecify.annotations.Nullable;
@@ -72,6 +73,16 @@ final class LeaderAppenders {
 
   PeerTraffic traffic() {
     return traffic;
+  }
+
+  Map<String, Long> matchIndexes() {
+    return byFollower.values().stream()
+        .filter(tracked -> tracked.appender().isRunning())
+        .collect(
+            Collectors.toMap(
+                TrackedAppender::id,
+                tracked -> tracked.appender().getFollower().getMatchIndex(),
+                Math::max));
   }
 
   List<Follower> followers() {

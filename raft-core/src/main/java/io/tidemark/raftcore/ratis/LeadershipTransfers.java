@@ -1,5 +1,6 @@
 package io.tidemark.raftcore.ratis;
 
+import io.tidemark.clusterconfig.GoDuration;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Comparator;
@@ -72,7 +73,9 @@ public final class LeadershipTransfers {
     if (leadership.majority(peer -> heardOf(peer, silence))) {
       return;
     }
-    LOG.info("{}: no majority answered within {}, stepping down", leadership.peerId(), silence);
+    LOG.atWarn()
+        .addKeyValue("timeout", GoDuration.millis(silence.toNanos()))
+        .log("{} stepped down to follower since quorum is not active", leadership.peerId());
     quorum.onLost(now);
     var unused = transfer(null, STEP_DOWN);
   }
@@ -101,10 +104,12 @@ public final class LeadershipTransfers {
     }
     transferring.set(true); // the last one: this member stops
     try {
-      transfer(RaftPeerId.valueOf(successor.get()), budget)
-          .get(budget.toMillis(), TimeUnit.MILLISECONDS);
+      transferTo(successor.get(), budget).get(budget.toMillis(), TimeUnit.MILLISECONDS);
     } catch (ExecutionException | TimeoutException e) {
-      LOG.info("{}: leadership not handed over: {}", leadership.peerId(), e.toString());
+      LOG.atWarn()
+          .addKeyValue("local-member-id", leadership.peerId())
+          .addKeyValue("error", e.toString())
+          .log("stopping before the leadership transfer has finished");
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }
@@ -135,8 +140,7 @@ public final class LeadershipTransfers {
     if (!transferring.compareAndSet(false, true)) {
       return late(RaftPeerId.valueOf(target), deadline);
     }
-    return transfer(
-            RaftPeerId.valueOf(target), timeout.compareTo(election) < 0 ? timeout : election)
+    return transferTo(target, timeout.compareTo(election) < 0 ? timeout : election)
         .handle(
             (reply, failure) -> {
               boolean done = failure == null && reply.isSuccess();
@@ -163,6 +167,35 @@ public final class LeadershipTransfers {
     }
     return CompletableFuture.supplyAsync(() -> target, LATE_LOOKS)
         .thenCompose(again -> late(again, deadline));
+  }
+
+  private CompletableFuture<RaftClientReply> transferTo(String target, Duration timeout) {
+    String self = leadership.peerId();
+    long startNanos = System.nanoTime();
+    LOG.atInfo()
+        .addKeyValue("local-member-id", self)
+        .addKeyValue("current-leader-member-id", self)
+        .addKeyValue("transferee-member-id", target)
+        .log("leadership transfer starting");
+    return transfer(RaftPeerId.valueOf(target), timeout)
+        .whenComplete(
+            (reply, failure) -> {
+              if (failure == null && reply.isSuccess()) {
+                LOG.atInfo()
+                    .addKeyValue("local-member-id", self)
+                    .addKeyValue("old-leader-member-id", self)
+                    .addKeyValue("new-leader-member-id", target)
+                    .addKeyValue("took", GoDuration.millis(System.nanoTime() - startNanos))
+                    .log("leadership transfer finished");
+              } else {
+                LOG.atWarn()
+                    .addKeyValue("local-member-id", self)
+                    .addKeyValue("transferee-member-id", target)
+                    .addKeyValue(
+                        "error", String.valueOf(failure != null ? failure : reply.getException()))
+                    .log("leadership transfer failed");
+              }
+            });
   }
 
   private CompletableFuture<RaftClientReply> transfer(

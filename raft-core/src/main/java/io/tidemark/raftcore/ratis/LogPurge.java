@@ -28,7 +28,10 @@ final class LogPurge {
         division.getRaftLog().purge(end).get(SEGMENT_SECONDS, TimeUnit.SECONDS);
       }
     } catch (IOException | ExecutionException | TimeoutException e) {
-      LOG.warn("some of the log before {} stays until the next checkpoint", index, e);
+      LOG.atWarn()
+          .addKeyValue("compact-index", index)
+          .setCause(e)
+          .log("failed to purge Raft log; will retry after the next snapshot");
     } catch (InterruptedException stopping) {
       Thread.currentThread().interrupt();
     }

@@ -122,6 +122,8 @@ final class PeerPort implements GrpcServices.Customizer, AutoCloseable {
             .intercept(arriving)
             .intercept(vain)
             .intercept(votes)
+            .intercept(new VoteLogInterceptor())
+            .intercept(new SnapshotReceiveInterceptor(traffic))
             .intercept(removed)
             .intercept(recipient)
             .intercept(new PeerTrafficInterceptor(traffic)));

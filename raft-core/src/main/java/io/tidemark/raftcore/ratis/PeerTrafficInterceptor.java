@@ -32,6 +32,15 @@ final class PeerTrafficInterceptor implements ServerInterceptor {
         counted.came(message);
         super.onMessage(message);
       }
+
+      @Override
+      public void onCancel() {
+        PeerTraffic.Peer from = counted.peer;
+        if (from != null) {
+          from.receiveFailed();
+        }
+        super.onCancel();
+      }
     };
   }
 

@@ -71,7 +71,9 @@ public final class PeerTransport implements AutoCloseable {
 
   /** Puts a server that is being built under TLS, if that is how members talk. */
   NettyServerBuilder secure(NettyServerBuilder builder) {
-    return secured == null ? builder : builder.sslContext(secured.serving());
+    return secured == null
+        ? builder
+        : builder.protocolNegotiator(new PeerTlsNegotiator(secured.serving()));
   }
 
   @Override

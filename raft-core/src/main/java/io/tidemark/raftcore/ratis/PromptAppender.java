@@ -1,5 +1,7 @@
 package io.tidemark.raftcore.ratis;
 
+import io.tidemark.clusterconfig.GoDuration;
+import io.tidemark.raftcore.metrics.SnapshotTransfers;
 import io.tidemark.raftcore.snapshot.Deliveries;
 import java.io.IOException;
 import java.time.Duration;
@@ -112,6 +114,7 @@ final class PromptAppender extends GrpcLogAppender {
       open.onError(new TimeoutException("entries stay without an answer"));
     }
     if (System.nanoTime() - probeAtNanos >= 0) {
+      checkHeartbeatDelay(System.nanoTime() - probeAtNanos, heartbeatNanos);
       probeAtNanos = System.nanoTime() + heartbeatNanos;
       open.probe();
     }
@@ -121,6 +124,25 @@ final class PromptAppender extends GrpcLogAppender {
     }
     long untilProbe = probeAtNanos - System.nanoTime();
     return pause == 0 ? untilProbe : Math.min(pause, untilProbe);
+  }
+
+  /**
+   * As in etcd, a heartbeat is late when more than two intervals have passed since the previous
+   * one.
+   */
+  private void checkHeartbeatDelay(long delayNanos, long intervalNanos) {
+    if (delayNanos > intervalNanos) {
+      appenders.traffic().heartbeatWasLate();
+      LOGGER
+          .atWarn()
+          .addKeyValue("to", getFollowerId())
+          .addKeyValue("heartbeat-interval", GoDuration.millis(intervalNanos))
+          .addKeyValue("expected-duration", GoDuration.millis(2 * intervalNanos))
+          .addKeyValue("exceeded-duration", GoDuration.millis(delayNanos - intervalNanos))
+          .log(
+              "leader failed to send out heartbeat on time; took too long, leader is overloaded"
+                  + " likely from slow disk");
+    }
   }
 
   /** Sends a snapshot or a request with entries, if one is needed. Blocks. */
@@ -139,17 +161,23 @@ final class PromptAppender extends GrpcLogAppender {
   }
 
   private void send(SnapshotInfo snapshot) throws InterruptedException {
-    LOGGER.info(
-        "{}: sending snapshot {}; the follower needs entry {}, the log begins with {}",
-        this,
-        snapshot.getIndex(),
-        getFollower().getNextIndex(),
-        getRaftLog().getStartIndex());
+    LOGGER
+        .atInfo()
+        .addKeyValue("snapshot-index", snapshot.getIndex())
+        .addKeyValue("remote-peer-id", getFollowerId())
+        .addKeyValue("peer-next-index", getFollower().getNextIndex())
+        .addKeyValue("log-start-index", getRaftLog().getStartIndex())
+        .log("sending database snapshot");
     deliveries.begin(
         getFollowerId().toString(),
         snapshot,
         new SnapshotReceiver(getFollower()),
         Timestamp.currentTime());
+    SnapshotTransfers metrics =
+        appenders.traffic().peer(getFollowerId().toString()).snapshotsSent();
+    metrics.started();
+    long startNanos = System.nanoTime();
+    boolean sent = false;
     try {
       SnapshotTransfer transfer =
           new SnapshotTransfer(CHUNK_PATIENCE, this::isRunning, this::onChunkReply);
@@ -159,14 +187,28 @@ final class PromptAppender extends GrpcLogAppender {
           stub.installSnapshot(transfer));
       getFollower().setSnapshotIndex(snapshot.getIndex());
       retries.succeeded();
+      sent = true;
+      LOGGER
+          .atInfo()
+          .addKeyValue("snapshot-index", snapshot.getIndex())
+          .addKeyValue("remote-peer-id", getFollowerId())
+          .log("sent database snapshot");
     } catch (IOException | RuntimeException e) {
-      LOGGER.warn("{}: snapshot {} didn't arrive: {}", this, snapshot.getIndex(), e.toString());
+      LOGGER
+          .atWarn()
+          .addKeyValue("snapshot-index", snapshot.getIndex())
+          .addKeyValue("remote-peer-id", getFollowerId())
+          .addKeyValue("error", e.toString())
+          .log("failed to send database snapshot");
       if (retries.failed(System.nanoTime())) {
-        LOGGER.warn(
-            "{}: no snapshot arrives, see that member's log; the next one goes in {} s",
-            this,
-            SnapshotRetries.REST.toSeconds());
+        LOGGER
+            .atWarn()
+            .addKeyValue("remote-peer-id", getFollowerId())
+            .addKeyValue("backoff", SnapshotRetries.REST.toSeconds() + "s")
+            .log("snapshot transfers keep failing; backing off, see the peer's log");
       }
+    } finally {
+      metrics.ended(sent, System.nanoTime() - startNanos);
     }
   }
 
@@ -263,7 +305,12 @@ final class PromptAppender extends GrpcLogAppender {
   /** The line has failed. Under its lock. */
   void onLost(Throwable cause) {
     if (backoff.failed() && isRunning()) {
-      LOGGER.warn("{}: no line to the follower, trying on: {}", this, cause.toString());
+      LOGGER
+          .atWarn()
+          .addKeyValue("local-member-id", getServer().getId())
+          .addKeyValue("remote-peer-id", getFollowerId())
+          .addKeyValue("error", cause.toString())
+          .log("lost TCP streaming connection with remote peer");
     }
     signal.signal();
   }

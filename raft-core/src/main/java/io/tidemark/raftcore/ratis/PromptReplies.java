@@ -35,14 +35,17 @@ final class PromptReplies implements ClientInterceptor, Executor {
         new InternalConfigurator() {
           @Override
           public void configureChannelBuilder(ManagedChannelBuilder<?> builder) {
-            builder.intercept(replies);
+            builder.intercept(replies, new VoteLogInterceptor());
             LostConnections.endIn(builder);
           }
         };
     try {
       InternalConfiguratorRegistry.setConfigurators(List.of(configurator));
     } catch (IllegalStateException e) {
-      LOG.info("somebody else configures Ratis's gRPC: replies of peers take a thread more", e);
+      LOG.atInfo()
+          .addKeyValue("error", e.toString())
+          .log(
+              "gRPC channel configurators are already set; peer responses are handled on a separate thread");
     }
   }
 

@@ -60,7 +60,9 @@ final class RatisClosing {
         }
         free(closer);
       }
-      LOG.warn("{}: Ratis doesn't close", division.getId());
+      LOG.atWarn()
+          .addKeyValue("local-member-id", division.getId())
+          .log("timed out closing the Raft server");
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }
@@ -70,7 +72,9 @@ final class RatisClosing {
   private void free(Thread closer) {
     for (StackTraceElement frame : closer.getStackTrace()) {
       if (frame.getClassName().equals(AwaitToRun.class.getName())) {
-        LOG.info("{}: freeing the log's closing from the eviction thread", division.getId());
+        LOG.atInfo()
+            .addKeyValue("local-member-id", division.getId())
+            .log("closing the Raft log is blocked by its cache eviction thread; unblocking it");
         closer.interrupt();
         return;
       }
@@ -108,7 +112,10 @@ final class RatisClosing {
     try {
       server.close();
     } catch (IOException e) {
-      LOG.warn("{}: closing Ratis", division.getId(), e);
+      LOG.atWarn()
+          .addKeyValue("local-member-id", division.getId())
+          .setCause(e)
+          .log("failed to close the Raft server");
     }
     last.run();
   }

@@ -83,10 +83,11 @@ final class RatisGroup implements Group {
               if (failure == null && reply.isSuccess()) {
                 return true;
               }
-              LOG.info(
-                  "{}: configuration not changed: {}",
-                  node.id(),
-                  failure != null ? failure.toString() : String.valueOf(reply.getException()));
+              LOG.atInfo()
+                  .addKeyValue("local-member-id", node.id())
+                  .addKeyValue(
+                      "error", String.valueOf(failure != null ? failure : reply.getException()))
+                  .log("failed to change Raft configuration");
               return false;
             });
   }

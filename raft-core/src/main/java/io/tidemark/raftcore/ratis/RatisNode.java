@@ -19,6 +19,7 @@ import io.tidemark.raftcore.snapshot.SnapshotStorage;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
@@ -39,6 +40,7 @@ import org.apache.ratis.server.storage.RaftStorage;
 import org.apache.ratis.server.storage.RaftStorageDirectory;
 import org.apache.ratis.thirdparty.io.grpc.ManagedChannel;
 import org.apache.ratis.util.ExitUtils;
+import org.apache.ratis.util.LifeCycle;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -113,7 +115,7 @@ public final class RatisNode implements LeaderLog {
             stateMachine::pauses,
             e -> events.fault("bringing in a snapshot", e),
             settings.electionTimeout().dividedBy(2),
-            snapshotSyncs);
+            fsync -> snapshotSyncs.execute(() -> traffic.snapshotFsyncSeconds().time(fsync)));
     LastingVotes votes =
         new LastingVotes(groupDirectory.resolve(RaftStorageDirectory.CURRENT_DIR_NAME), events);
     stateMachine.beforeEachLeader(votes::sync);
@@ -216,7 +218,8 @@ public final class RatisNode implements LeaderLog {
     cuts.guard();
     port.started(division);
     ApplySignal.mend(division);
-    stateMachine.beforeEachFlush(SegmentChannel.insertion(division.getRaftLog(), fsync));
+    stateMachine.beforeEachFlush(
+        SegmentChannel.insertion(division.getRaftLog(), fsync, log::written));
   }
 
   /** The configuration. */
@@ -257,6 +260,21 @@ public final class RatisNode implements LeaderLog {
   /** Whether this member leads, ready or not. */
   public boolean leads() {
     return leadership.leads();
+  }
+
+  /** Whether this member is a candidate or pre-candidate. */
+  public boolean campaigns() {
+    return division.getInfo().isCandidate();
+  }
+
+  /** Whether Ratis has started and is not closing. */
+  public boolean isRunning() {
+    return division.getInfo().getLifeCycleState() == LifeCycle.State.RUNNING;
+  }
+
+  /** The leader's match index for each follower, by peer id; empty on other members. */
+  public Map<String, Long> matchIndexes() {
+    return leads() ? appenders.matchIndexes() : Map.of();
   }
 
   /** The current term. */

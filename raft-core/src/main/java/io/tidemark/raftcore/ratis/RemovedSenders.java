@@ -1,7 +1,5 @@
 package io.tidemark.raftcore.ratis;
 
-import java.util.Set;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.LongPredicate;
 import org.apache.ratis.thirdparty.io.grpc.Metadata;
 import org.apache.ratis.thirdparty.io.grpc.ServerCall;
@@ -22,7 +20,6 @@ final class RemovedSenders implements ServerInterceptor {
 
   private final String self;
   private final LongPredicate removed;
-  private final Set<String> told = ConcurrentHashMap.newKeySet();
 
   /**
    * One that has refused nobody yet.
@@ -51,9 +48,10 @@ final class RemovedSenders implements ServerInterceptor {
   }
 
   private Status refusal(String sender) {
-    if (told.add(sender)) {
-      LOG.warn("{}: refuses messages of {}, which was removed from the cluster", self, sender);
-    }
+    LOG.atWarn()
+        .addKeyValue("local-member-id", self)
+        .addKeyValue("removed-member-id", sender)
+        .log("rejected Raft message from removed member");
     return Status.FAILED_PRECONDITION.withDescription(
         "member " + sender + " has been permanently removed from the cluster");
   }

@@ -8,6 +8,7 @@ import java.nio.channels.FileLock;
 import java.nio.channels.ReadableByteChannel;
 import java.nio.channels.WritableByteChannel;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.LongConsumer;
 import java.util.function.Supplier;
 import org.apache.ratis.server.raftlog.RaftLog;
 import org.jspecify.annotations.Nullable;
@@ -26,13 +27,15 @@ final class SegmentChannel extends FileChannel {
 
   private final FileChannel file;
   private final boolean fsync;
+  private final LongConsumer writtenBytes;
   private boolean known;
   private long size;
   private long position;
 
-  SegmentChannel(FileChannel file, boolean fsync) {
+  SegmentChannel(FileChannel file, boolean fsync, LongConsumer writtenBytes) {
     this.file = file;
     this.fsync = fsync;
+    this.writtenBytes = writtenBytes;
   }
 
   /**
@@ -40,7 +43,7 @@ final class SegmentChannel extends FileChannel {
    *
    * @param fsync false for {@code --unsafe-no-fsync}
    */
-  static Runnable insertion(RaftLog log, boolean fsync) {
+  static Runnable insertion(RaftLog log, boolean fsync, LongConsumer writtenBytes) {
     Supplier<Object> streams = Unexported.reader(Unexported.read(log, "fileLogWorker"), "out");
     AtomicReference<@Nullable Object> last = new AtomicReference<>();
     return () -> {
@@ -50,7 +53,8 @@ final class SegmentChannel extends FileChannel {
         Unexported.replace(
             buffered,
             FIELD,
-            new SegmentChannel((FileChannel) Unexported.read(buffered, FIELD), fsync));
+            new SegmentChannel(
+                (FileChannel) Unexported.read(buffered, FIELD), fsync, writtenBytes));
       }
     };
   }
@@ -93,6 +97,7 @@ final class SegmentChannel extends FileChannel {
   public int write(ByteBuffer bytes) throws IOException {
     int written = file.write(bytes);
     position += written;
+    writtenBytes.accept(written);
     size = Math.max(size, position);
     return written;
   }

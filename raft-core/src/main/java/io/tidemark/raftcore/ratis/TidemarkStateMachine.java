@@ -10,12 +10,17 @@ import io.tidemark.statemachine.AppliedEntry;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Collection;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.LongConsumer;
+import java.util.stream.Collectors;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
+import org.apache.ratis.proto.RaftProtos.RaftConfigurationProto;
+import org.apache.ratis.proto.RaftProtos.RaftPeerProto;
 import org.apache.ratis.proto.RaftProtos.RoleInfoProto;
 import org.apache.ratis.protocol.Message;
 import org.apache.ratis.protocol.RaftClientRequest;
@@ -29,6 +34,8 @@ import org.apache.ratis.statemachine.TransactionContext;
 import org.apache.ratis.statemachine.impl.BaseStateMachine;
 import org.apache.ratis.util.LifeCycle;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Ratis's state machine over a {@link Replica}.
@@ -39,6 +46,8 @@ import org.jspecify.annotations.Nullable;
  * nothing throws but a fault. Each method names its thread.
  */
 final class TidemarkStateMachine extends BaseStateMachine {
+  private static final Logger LOG = LoggerFactory.getLogger(TidemarkStateMachine.class);
+
   private static final CompletableFuture<Message> APPLIED =
       CompletableFuture.completedFuture(Message.EMPTY);
 
@@ -51,6 +60,7 @@ final class TidemarkStateMachine extends BaseStateMachine {
   private final Map<Long, Submission> submissions = new ConcurrentHashMap<>();
   private final AtomicInteger pauses = new AtomicInteger();
   private volatile boolean stopping;
+  private final AtomicReference<String> loggedConfiguration = new AtomicReference<>("");
 
   /** Writes the log; null until it has flushed something. */
   private volatile @Nullable Thread logWorker;
@@ -236,6 +246,28 @@ final class TidemarkStateMachine extends BaseStateMachine {
   public void notifyLeaderChanged(RaftGroupMemberId member, RaftPeerId leader) {
     beforeLeader.run();
     events.leadershipChanged();
+  }
+
+  @Override
+  public void notifyConfigurationChanged(
+      long term, long index, RaftConfigurationProto configuration) {
+    // Ratis reports it again with each new leader and each chunk of a snapshot.
+    String members =
+        "voters=(%s) learners=(%s)"
+            .formatted(ids(configuration.getPeersList()), ids(configuration.getListenersList()));
+    boolean joint = configuration.getOldPeersCount() > 0;
+    if (!joint && !members.equals(loggedConfiguration.getAndSet(members))) {
+      LOG.atInfo()
+          .addKeyValue("index", index)
+          .log("{} switched to configuration {}", getId(), members);
+    }
+  }
+
+  private static String ids(List<RaftPeerProto> peers) {
+    return peers.stream()
+        .map(peer -> peer.getId().toStringUtf8())
+        .sorted()
+        .collect(Collectors.joining(" "));
   }
 
   @Override

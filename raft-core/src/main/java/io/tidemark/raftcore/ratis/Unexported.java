@@ -75,7 +75,10 @@ final class Unexported {
     try {
       field(target.getClass(), name).set(target, value);
     } catch (IllegalAccessException e) {
-      LOG.warn("Ratis keeps its own {}: writes may take longer", name, e);
+      LOG.atWarn()
+          .addKeyValue("field", name)
+          .setCause(e)
+          .log("failed to replace a Ratis field; writes may be slower");
     }
   }
 

@@ -1,5 +1,6 @@
 package io.tidemark.raftcore.snapshot;
 
+import io.tidemark.clusterconfig.GoDuration;
 import io.tidemark.mvcc.AppliedPosition;
 import io.tidemark.raftcore.faultpoint.FaultPoint;
 import io.tidemark.raftcore.metrics.SnapshotMetrics;
@@ -128,18 +129,25 @@ public final class Checkpoints {
   private void make() {
     long began = System.nanoTime();
     try {
+      LOG.atInfo()
+          .addKeyValue("local-member-applied-index", store.applied().index())
+          .log("triggering snapshot");
       SnapshotFiles.delete(building);
       AppliedPosition position = store.checkpoint(building);
       FaultPoint.BEFORE_PUBLISH.hit();
       long dispensable = storage.publish(building, position);
       metrics.published(Duration.ofNanos(System.nanoTime() - began));
+      LOG.atInfo()
+          .addKeyValue("snapshot-index", position.index())
+          .addKeyValue("took", GoDuration.millis(System.nanoTime() - began))
+          .log("saved snapshot to disk");
       FaultPoint.BEFORE_PURGE.hit();
       purge.accept(Math.min(dispensable, dueBefore));
       storage.prune();
     } catch (IOException | RuntimeException e) {
       // The next one is due soon enough, and a store that really is broken fails the apply.
       metrics.failed();
-      LOG.warn("no checkpoint this time", e);
+      LOG.warn("failed to save snapshot; will retry when the next one is due", e);
     } finally {
       running.set(false);
     }

@@ -130,7 +130,7 @@ public final class SnapshotStorage implements StateMachineStorage {
         }
       }
     } catch (IOException e) {
-      LOG.warn("old snapshots stay in {}", directory, e);
+      LOG.atWarn().addKeyValue("path", directory).setCause(e).log("failed to remove old snapshots");
     }
   }
 

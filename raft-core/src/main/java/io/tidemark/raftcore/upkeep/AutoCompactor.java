@@ -56,6 +56,10 @@ public final class AutoCompactor {
 
   private void compact(long revision) {
     busy = true;
+    LOG.atInfo()
+        .addKeyValue("name", member)
+        .addKeyValue("revision", revision)
+        .log("starting auto {} compaction", mode());
     CompactionRequest request = CompactionRequest.newBuilder().setRevision(revision).build();
     var unused =
         ways.propose
@@ -67,10 +71,21 @@ public final class AutoCompactor {
     busy = false;
     if (isCompacted(result)) {
       schedule.done(ways.nanos.getAsLong(), revision);
-      LOG.info("{}: history below revision {} is given up automatically", member, revision);
+      LOG.atInfo()
+          .addKeyValue("name", member)
+          .addKeyValue("revision", revision)
+          .log("completed auto {} compaction", mode());
     } else if (!result.equals(STOPPED)) {
-      LOG.warn("{}: automatic compaction to {} failed, tried again: {}", member, revision, result);
+      LOG.atWarn()
+          .addKeyValue("name", member)
+          .addKeyValue("revision", revision)
+          .addKeyValue("error", result)
+          .log("failed auto {} compaction; retry", mode());
     }
+  }
+
+  private String mode() {
+    return schedule instanceof PeriodicSchedule ? "periodic" : "revision";
   }
 
   /** Somebody else may have been quicker. */

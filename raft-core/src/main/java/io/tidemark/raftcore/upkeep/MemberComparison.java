@@ -80,23 +80,23 @@ public final class MemberComparison {
   private void judge(DigestQuestion question, int members, Map<Long, Integer> hashes) {
     Verdict verdict = Verdict.of(hashes, members);
     for (long corrupt : verdict.corrupt()) {
-      LOG.error(
-          "{}: data differs between members at revision {}, compacted {}: hashes {}; alarm for {}",
-          member,
-          question.revision(),
-          question.compactRevision(),
-          hex(hashes),
-          Long.toHexString(corrupt));
+      LOG.atError()
+          .addKeyValue("name", member)
+          .addKeyValue("revision", question.revision())
+          .addKeyValue("compact-revision", question.compactRevision())
+          .addKeyValue("hashes", hex(hashes))
+          .addKeyValue("corrupt-member-id", Long.toHexString(corrupt))
+          .log("found different hash values from remote peer");
       ways.alarm(corrupt);
     }
     if (verdict.corrupt().isEmpty() && hashes.size() == members) {
       comparedCompaction = question.compactRevision();
-      LOG.info(
-          "{}: all {} members hold the same at revision {}, compacted {}",
-          member,
-          members,
-          question.revision(),
-          question.compactRevision());
+      LOG.atInfo()
+          .addKeyValue("name", member)
+          .addKeyValue("number-of-peers-checked", members - 1)
+          .addKeyValue("revision", question.revision())
+          .addKeyValue("compact-revision", question.compactRevision())
+          .log("successfully checked hash on whole cluster");
     }
   }
 

@@ -26,7 +26,7 @@ class SegmentChannelTest {
   void isTheSameAsTheFileItself() throws IOException {
     Random random = new Random(1);
     try (FileChannel plain = open("plain");
-        FileChannel segment = new SegmentChannel(open("segment"), true)) {
+        FileChannel segment = new SegmentChannel(open("segment"), true, bytes -> {})) {
       for (int step = 0; step < 200; step++) {
         byte[] bytes = new byte[1 + random.nextInt(1 << random.nextInt(19))];
         random.nextBytes(bytes);

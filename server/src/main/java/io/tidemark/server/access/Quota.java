@@ -10,6 +10,8 @@ import io.tidemark.statemachine.Command;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Refuses what would no longer fit, and raises the alarm that then forbids it on every member. Only
@@ -17,6 +19,8 @@ import java.util.function.Consumer;
  * 4). Any thread; nothing blocks.
  */
 public final class Quota {
+  private static final Logger LOG = LoggerFactory.getLogger(Quota.class);
+
   /** What a lease is reckoned to take. */
   public static final long LEASE_COST = 64;
 
@@ -50,6 +54,10 @@ public final class Quota {
       onRefused.accept(EtcdError.NO_SPACE);
       return false;
     }
+    LOG.atWarn()
+        .addKeyValue("quota-size-bytes", bytes)
+        .addKeyValue("db-size-bytes", replica.dbSize())
+        .log("message exceeded backend quota; raising alarm");
     var unused =
         replica
             .propose(new Command.RaiseAlarm(alarm))

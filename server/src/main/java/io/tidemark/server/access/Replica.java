@@ -13,6 +13,7 @@ import io.tidemark.raftcore.read.BarrierResult;
 import io.tidemark.statemachine.Command;
 import io.tidemark.statemachine.alarm.Alarms;
 import io.tidemark.statemachine.auth.Authority;
+import io.tidemark.statemachine.kv.KvCounters;
 import io.tidemark.statemachine.member.MemberChange;
 import io.tidemark.watch.WatchableStore;
 import java.util.List;
@@ -51,6 +52,9 @@ public interface Replica {
 
   /** What this member has applied of leases. */
   LeaseCounters leaseCounters();
+
+  /** Store operations since the start; reads add to them. */
+  KvCounters kvCounters();
 
   /** The newest applied revision. */
   long revision();

@@ -1,6 +1,7 @@
 package io.tidemark.server.auth;
 
 import com.google.protobuf.ByteString;
+import io.grpc.Grpc;
 import io.grpc.Status;
 import io.tidemark.api.authpb.User;
 import io.tidemark.api.errors.EtcdError;
@@ -10,12 +11,16 @@ import io.tidemark.server.access.Reads;
 import io.tidemark.server.rpc.Reply;
 import io.tidemark.statemachine.auth.AuthState;
 import java.util.concurrent.RejectedExecutionException;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Authenticate: behind a read barrier the password is checked on a thread for that, and then a
  * token is issued for the revision of users and roles that it was checked under.
  */
 final class Logins {
+  private static final Logger LOG = LoggerFactory.getLogger(Logins.class);
+
   private final Guard guard;
   private final Reads reads;
   private final Passwords passwords;
@@ -55,6 +60,12 @@ final class Logins {
     if (passwords.matches(request.getPassword(), hash) && hash != null) {
       issue(request, hash, state, reply);
     } else {
+      // An unknown name is not logged: it may be a mistyped password, and of any length.
+      LOG.atWarn()
+          .addKeyValue("user", user == null ? "" : request.getName())
+          .addKeyValue("remote-addr", reply.attributes().get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR))
+          .addKeyValue("error", EtcdError.AUTH_FAILED.message())
+          .log("invalid authentication was requested");
       reply.fail(EtcdError.AUTH_FAILED);
     }
   }

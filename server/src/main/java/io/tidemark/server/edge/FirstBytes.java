@@ -3,9 +3,13 @@ package io.tidemark.server.edge;
 import io.grpc.netty.GrpcHttp2ConnectionHandler;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
+import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.handler.codec.ByteToMessageDecoder;
+import io.netty.handler.ssl.NotSslRecordException;
+import io.netty.handler.ssl.SslHandshakeCompletionEvent;
 import io.netty.util.concurrent.Future;
+import io.tidemark.clusterconfig.tls.RejectedHandshakes;
 import io.tidemark.server.rpc.ReadinessGate;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
@@ -109,8 +113,26 @@ final class FirstBytes extends ByteToMessageDecoder {
   }
 
   @Override
+  public void userEventTriggered(ChannelHandlerContext ctx, Object event) throws Exception {
+    if (event instanceof SslHandshakeCompletionEvent handshake && !handshake.isSuccess()) {
+      Channel channel = ctx.channel();
+      if (handshake.cause() instanceof NotSslRecordException) {
+        RejectedHandshakes.CLIENT.logPlaintext(channel.remoteAddress(), channel.localAddress());
+      } else {
+        RejectedHandshakes.CLIENT.logFailure(
+            channel.remoteAddress(), channel.localAddress(), handshake.cause());
+      }
+    }
+    super.userEventTriggered(ctx, event);
+  }
+
+  @Override
   public void exceptionCaught(ChannelHandlerContext ctx, Throwable cause) {
-    LOG.debug("connection from {} given up: {}", ctx.channel().remoteAddress(), cause.toString());
+    // Only the class: the message may quote what the client sent.
+    LOG.atDebug()
+        .addKeyValue("remote-addr", ctx.channel().remoteAddress())
+        .addKeyValue("error", cause.getClass().getName())
+        .log("closed client connection");
     abandon(ctx);
   }
 

@@ -10,9 +10,13 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** {@code /health}, {@code /livez} and {@code /readyz}, with the bodies that etcd gives. */
 public final class HealthPages {
+  private static final Logger LOG = LoggerFactory.getLogger(HealthPages.class);
+
   private static final String OK = "";
 
   private final HealthProbes probes;
@@ -82,6 +86,7 @@ public final class HealthPages {
   }
 
   private static HttpAnswer unhealthy(String reason) {
+    LOG.atWarn().addKeyValue("reason", reason).addKeyValue("status-code", 503).log("/health error");
     return HttpAnswer.json(503, "{\"health\":\"false\",\"reason\":\"" + reason + "\"}");
   }
 
@@ -170,6 +175,10 @@ public final class HealthPages {
     if (errors.stream().allMatch(String::isEmpty)) {
       return HttpAnswer.text(200, verbose ? lines + "ok\n" : "ok\n");
     }
+    LOG.atWarn()
+        .addKeyValue("reason", lines.toString())
+        .addKeyValue("status-code", 503)
+        .log("Health check error");
     return HttpAnswer.text(503, lines.toString());
   }
 }

@@ -11,37 +11,72 @@ import com.google.protobuf.ByteString;
 import io.tidemark.raftcore.metrics.Buckets;
 import io.tidemark.server.metrics.Families;
 import io.tidemark.server.metrics.Total;
+import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
 /**
  * {@code /metrics}: the registry in Prometheus's text format, and what is asked for on the spot.
+ *
+ * <p>A scrape reads files and the store, so it runs on a thread of its own. At most 64 scrapes are
+ * queued; further ones get 503.
  */
-public final class MetricsPage implements HttpEndpoint {
+public final class MetricsPage implements HttpEndpoint, AutoCloseable {
   private static final String CONTENT_TYPE = "text/plain; version=0.0.4; charset=utf-8";
   private static final double NANOS = 1e9;
+  private static final int QUEUED_MAX = 64;
 
   private final MetricRegistry registry;
   private final Consumer<Families> more;
+  private final ThreadPoolExecutor thread;
 
   /**
    * A page.
    *
    * @param more adds the figures that nobody keeps in the registry
    */
-  public MetricsPage(MetricRegistry registry, Consumer<Families> more) {
+  public MetricsPage(String member, MetricRegistry registry, Consumer<Families> more) {
     this.registry = registry;
     this.more = more;
+    this.thread =
+        new ThreadPoolExecutor(
+            1,
+            1,
+            1,
+            TimeUnit.MINUTES,
+            new ArrayBlockingQueue<>(QUEUED_MAX),
+            task -> {
+              Thread scraper = new Thread(task, "tidemark-" + member + "-metrics");
+              scraper.setDaemon(true);
+              return scraper;
+            });
+    thread.allowCoreThreadTimeOut(true);
   }
 
   @Override
   public CompletionStage<HttpAnswer> answer(HttpQuestion question) {
+    try {
+      return CompletableFuture.supplyAsync(this::scrape, thread);
+    } catch (RejectedExecutionException e) {
+      return CompletableFuture.completedFuture(
+          HttpAnswer.text(503, "too many concurrent scrapes, or the member is stopping\n"));
+    }
+  }
+
+  @Override
+  public void close() {
+    thread.shutdown();
+  }
+
+  private HttpAnswer scrape() {
     Families families = new Families();
     more.accept(families);
     registry.getMetrics().forEach((name, metric) -> add(families, prometheus(name), metric));
-    return CompletableFuture.completedFuture(
-        HttpAnswer.of(200, CONTENT_TYPE, ByteString.copyFromUtf8(families.text())));
+    return HttpAnswer.of(200, CONTENT_TYPE, ByteString.copyFromUtf8(families.text()));
   }
 
   private static void add(Families out, String name, Metric metric) {

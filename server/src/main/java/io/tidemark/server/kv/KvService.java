@@ -21,6 +21,7 @@ import io.tidemark.server.rpc.Methods;
 import io.tidemark.server.rpc.Reply;
 import io.tidemark.server.rpc.Spliced;
 import io.tidemark.statemachine.Command;
+import io.tidemark.statemachine.kv.KvCounters;
 import io.tidemark.statemachine.read.KvReads;
 import io.tidemark.statemachine.request.RequestChecks;
 import java.util.concurrent.Executor;
@@ -38,6 +39,7 @@ public final class KvService {
   private final Writes writes;
   private final ReadLanes lanes;
   private final Headers headers;
+  private final KvCounters counters;
   private final int streamChunkBytes;
 
   /**
@@ -51,7 +53,9 @@ public final class KvService {
       Writes writes,
       ReadLanes lanes,
       Headers headers,
+      KvCounters counters,
       int streamChunkBytes) {
+    this.counters = counters;
     this.guard = guard;
     this.quota = quota;
     this.checks = checks;
@@ -86,6 +90,7 @@ public final class KvService {
 
   private Spliced rangeResponse(ReadView view, RangeRequest request) {
     RangePage page = KvReads.range(view, request);
+    counters.countRange();
     return Spliced.of(
         headers.field(view.revision()), page.kvs(), RangeTail.of(page.more(), page.count()));
   }
@@ -99,6 +104,7 @@ public final class KvService {
       reply.fail(Status.UNIMPLEMENTED.withDescription(unsupported));
       return;
     }
+    counters.countRange();
     RangeStreamCall call =
         new RangeStreamCall(request, reply, reads, lanes.scans(), headers, streamChunkBytes);
     reads.afterBarrier(!request.getSerializable(), lanes.scans(), reply, call::start);
@@ -124,12 +130,13 @@ public final class KvService {
       writes.propose(new Command.Txn(request), reply);
       return;
     }
+    reply.markReadOnlyTxn();
     reads.answer(
         !checks.isSerializableRead(request),
         lanes.scans(),
         permissions -> permissions.txn(request),
         reply,
-        view -> headers.complete(KvReads.readOnlyTxnResponse(view, request)));
+        view -> headers.complete(KvReads.readOnlyTxnResponse(view, request, counters)));
   }
 
   private void compact(CompactionRequest request, Reply reply) {

@@ -63,7 +63,10 @@ final class Renewals {
               refusal -> refusal.isPresent() ? failed(refusal.get()) : replica.keepAlive(id))
           .exceptionally(
               storeIsGone -> {
-                LOG.warn("lease {} not renewed: {}", Long.toHexString(id), storeIsGone.toString());
+                LOG.atWarn()
+                    .addKeyValue("lease-id", Long.toHexString(id))
+                    .addKeyValue("error", storeIsGone.toString())
+                    .log("failed to renew lease");
                 return new KeepAliveResult.Failed(EtcdError.STOPPED);
               });
     } catch (RejectedExecutionException full) {

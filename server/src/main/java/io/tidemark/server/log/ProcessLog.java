@@ -76,10 +76,18 @@ public final class ProcessLog {
         (name, level) -> context.getLogger(name).setLevel(debug ? Level.INFO : level));
   }
 
-  /** From now on libraries are silent: what they meet while they are being closed is no news. */
-  public static void silenceLibraries() {
+  /** Writes the lines that the rate limit holds back. Call before the process exits. */
+  public static void flush() {
     LoggerContext context = (LoggerContext) LoggerFactory.getILoggerFactory();
-    LIBRARIES.keySet().forEach(name -> context.getLogger(name).setLevel(Level.OFF));
+    context
+        .getLogger(org.slf4j.Logger.ROOT_LOGGER_NAME)
+        .iteratorForAppenders()
+        .forEachRemaining(
+            appender -> {
+              if (appender instanceof RateLimitingAppender limiter) {
+                limiter.flush();
+              }
+            });
   }
 
   private static Level level(Logging.Level level) {

@@ -64,10 +64,14 @@ final class RateLimitingAppender extends AppenderBase<ILoggingEvent> {
     buckets.computeIfAbsent(kind, unused -> new Bucket(own ? OWN : LIBRARY)).offer(event);
   }
 
-  /** Writes the lines that are still held back, and closes the outputs. */
+  /** Writes the lines that are held back. */
+  synchronized void flush() {
+    buckets.values().forEach(this::release);
+  }
+
   @Override
   public synchronized void stop() {
-    buckets.values().forEach(this::release);
+    flush();
     outputs.forEach(Appender::stop);
     super.stop();
   }

@@ -1,5 +1,6 @@
 package io.tidemark.server.maintenance;
 
+import com.codahale.metrics.MetricRegistry;
 import com.google.protobuf.MessageLite;
 import io.tidemark.api.errors.EtcdError;
 import io.tidemark.api.etcdserverpb.HashKVRequest;
@@ -11,6 +12,7 @@ import io.tidemark.api.etcdserverpb.ResponseHeader;
 import io.tidemark.mvcc.DigestCursor;
 import io.tidemark.mvcc.ReadView;
 import io.tidemark.mvcc.StoreDigest;
+import io.tidemark.raftcore.metrics.Buckets;
 import io.tidemark.server.access.Guard;
 import io.tidemark.server.access.Headers;
 import io.tidemark.server.access.Reads;
@@ -45,8 +47,12 @@ public final class Hashes implements AutoCloseable {
   private final Reads reads;
   private final Headers headers;
   private final ThreadPoolExecutor thread;
+  private final Buckets hashSeconds = Buckets.exponential(0.01, 2, 15);
+  private final Buckets hashKvSeconds = Buckets.exponential(0.01, 2, 15);
 
-  public Hashes(String member, Guard guard, Reads reads, Headers headers) {
+  public Hashes(String member, Guard guard, Reads reads, Headers headers, MetricRegistry registry) {
+    registry.register("etcd_mvcc_hash_duration_seconds", hashSeconds);
+    registry.register("etcd_mvcc_hash_rev_duration_seconds", hashKvSeconds);
     this.guard = guard;
     this.reads = reads;
     this.headers = headers;
@@ -70,7 +76,8 @@ public final class Hashes implements AutoCloseable {
         .add(
             MaintenanceGrpc.getHashMethod(),
             HashRequest.parser(),
-            (request, reply) -> answer(reply, view -> view.digestCursor(0), Hashes::hash))
+            (request, reply) ->
+                answer(reply, view -> view.digestCursor(0), hashSeconds, Hashes::hash))
         .add(
             MaintenanceGrpc.getHashKVMethod(),
             HashKVRequest.parser(),
@@ -78,12 +85,14 @@ public final class Hashes implements AutoCloseable {
                 answer(
                     reply,
                     view -> view.visibleKeysDigestCursor(request.getRevision()),
+                    hashKvSeconds,
                     Hashes::hashKv));
   }
 
   private void answer(
       Reply reply,
       Function<ReadView, DigestCursor> scope,
+      Buckets seconds,
       BiFunction<ResponseHeader, StoreDigest, MessageLite> response) {
     EtcdError gated = guard.gate().refusal(reply.headers());
     if (gated != null) {
@@ -93,7 +102,9 @@ public final class Hashes implements AutoCloseable {
     guard.pass(
         reply,
         Right.ADMIN,
-        admission -> reads.afterBarrier(false, thread, reply, () -> read(reply, scope, response)));
+        admission ->
+            reads.afterBarrier(
+                false, thread, reply, () -> seconds.time(() -> read(reply, scope, response))));
   }
 
   /** Thread: the one that hashes. */

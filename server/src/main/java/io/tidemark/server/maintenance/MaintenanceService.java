@@ -1,5 +1,7 @@
 package io.tidemark.server.maintenance;
 
+import com.codahale.metrics.Counter;
+import com.codahale.metrics.MetricRegistry;
 import com.google.protobuf.MessageLite;
 import io.grpc.Status;
 import io.tidemark.api.errors.EtcdError;
@@ -14,8 +16,10 @@ import io.tidemark.api.etcdserverpb.MoveLeaderRequest;
 import io.tidemark.api.etcdserverpb.MoveLeaderResponse;
 import io.tidemark.api.etcdserverpb.StatusRequest;
 import io.tidemark.api.etcdserverpb.StatusResponse;
+import io.tidemark.clusterconfig.GoDuration;
 import io.tidemark.mvcc.ReadView;
 import io.tidemark.raftcore.RaftStatus;
+import io.tidemark.raftcore.metrics.Buckets;
 import io.tidemark.raftcore.ratis.LeadershipMove;
 import io.tidemark.server.access.Guard;
 import io.tidemark.server.access.Headers;
@@ -30,9 +34,14 @@ import io.tidemark.server.rpc.Spliced;
 import io.tidemark.statemachine.Command;
 import io.tidemark.statemachine.alarm.Alarms;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** {@code etcdserverpb.Maintenance}, but for backups, hashes and downgrades. */
 public final class MaintenanceService {
+  private static final Logger LOG = LoggerFactory.getLogger(MaintenanceService.class);
+
   private static final String NO_LEADER = EtcdError.NO_LEADER.message();
 
   /** etcd gives this one no code. */
@@ -47,6 +56,8 @@ public final class MaintenanceService {
   private final ReadLanes lanes;
   private final Headers headers;
   private final About about;
+  private final Buckets defragSeconds = Buckets.exponential(0.1, 2, 13);
+  private final Counter defragsInFlight;
 
   /**
    * What a member says about itself.
@@ -64,7 +75,10 @@ public final class MaintenanceService {
       Writes writes,
       ReadLanes lanes,
       Headers headers,
-      About about) {
+      About about,
+      MetricRegistry registry) {
+    registry.register("etcd_disk_backend_defrag_duration_seconds", defragSeconds);
+    this.defragsInFlight = registry.counter("etcd_disk_defrag_inflight");
     this.guard = guard;
     this.replica = replica;
     this.reads = reads;
@@ -159,10 +173,27 @@ public final class MaintenanceService {
    * has fallen when this answers; reads and writes go on meanwhile.
    */
   private void defragment(Reply reply) {
+    LOG.info("starting defragment");
+    long startNanos = System.nanoTime();
+    defragsInFlight.inc();
     var unused =
         replica
             .physicalCompaction(replica.compactRevision())
+            .whenComplete((done, failure) -> defragmented(System.nanoTime() - startNanos, failure))
             .whenComplete((done, closed) -> send(reply, DefragmentResponse.getDefaultInstance()));
+  }
+
+  private void defragmented(long nanos, @Nullable Throwable failure) {
+    defragsInFlight.dec();
+    if (failure != null) {
+      LOG.atWarn().addKeyValue("error", failure.toString()).log("failed to defragment");
+      return;
+    }
+    defragSeconds.observe(nanos / 1e9);
+    LOG.atInfo()
+        .addKeyValue("current-db-size-bytes", replica.dbSize())
+        .addKeyValue("took", GoDuration.millis(nanos))
+        .log("finished defragment");
   }
 
   private void moveLeader(MoveLeaderRequest request, Reply reply) {

@@ -6,6 +6,7 @@ import com.google.protobuf.UnsafeByteOperations;
 import io.grpc.Status;
 import io.tidemark.api.errors.EtcdError;
 import io.tidemark.api.etcdserverpb.SnapshotResponse;
+import io.tidemark.clusterconfig.GoDuration;
 import io.tidemark.mvcc.ReadView;
 import io.tidemark.server.access.Replica;
 import io.tidemark.server.rpc.Reply;
@@ -14,6 +15,8 @@ import io.tidemark.statemachine.backup.BackupFile;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * One backup on its way to a client. The view is pinned from the begin to the end of the call,
@@ -23,6 +26,8 @@ import java.util.concurrent.TimeUnit;
  * <p>Thread: the backup's own, but {@link #stop} and the signals of the transport.
  */
 final class SnapshotCall {
+  private static final Logger LOG = LoggerFactory.getLogger(SnapshotCall.class);
+
   /** etcd's size of a piece. */
   private static final int PIECE_BYTES = 32 * 1024;
 
@@ -51,12 +56,25 @@ final class SnapshotCall {
       rests = () -> rest(pace.restAt(System.nanoTime(), replica.revision()));
       BackupFile backup = BackupFile.measure(view, rests);
       remaining = backup.bytes();
+      long startNanos = System.nanoTime();
+      LOG.atInfo()
+          .addKeyValue("total-bytes", backup.bytes())
+          .addKeyValue("revision", view.revision())
+          .addKeyValue("storage-version", storageVersion)
+          .log("sending database snapshot to client");
       byte[] digest = backup.writeTo(this::write);
       flush();
       awaitRoom();
       reply.send(message(UnsafeByteOperations.unsafeWrap(digest)));
+      LOG.atInfo()
+          .addKeyValue("total-bytes", backup.bytes())
+          .addKeyValue("took", GoDuration.millis(System.nanoTime() - startNanos))
+          .log("successfully sent database snapshot to client");
     } catch (Ended ended) {
       // The client went away, or was told why by whoever ended it.
+      LOG.atWarn()
+          .addKeyValue("remaining-bytes", remaining)
+          .log("stopped sending database snapshot to client");
     } catch (IOException | RuntimeException e) {
       reply.fault(e);
     }

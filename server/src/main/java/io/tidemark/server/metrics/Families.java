@@ -2,6 +2,7 @@ package io.tidemark.server.metrics;
 
 import com.codahale.metrics.Snapshot;
 import io.tidemark.raftcore.metrics.Buckets;
+import io.tidemark.raftcore.metrics.Durations;
 import java.util.Map;
 import java.util.TreeMap;
 
@@ -53,6 +54,24 @@ public final class Families {
     line(samples, name + "_bucket{" + inner + "le=\"+Inf\"}", (double) below);
     line(samples, name + "_sum" + labels, buckets.sum());
     line(samples, name + "_count" + labels, (double) below);
+  }
+
+  /**
+   * One histogram per operation and success.
+   *
+   * @param label the label that names the operation
+   * @param moreLabels constant labels, each preceded by a comma
+   */
+  public void histograms(String name, String label, String moreLabels, Durations durations) {
+    for (boolean success : new boolean[] {true, false}) {
+      durations.forEach(
+          success,
+          (operation, buckets) ->
+              histogram(
+                  "%s{%s=\"%s\",success=\"%b\"%s}"
+                      .formatted(name, label, operation, success, moreLabels),
+                  buckets));
+    }
   }
 
   /** All of it. */

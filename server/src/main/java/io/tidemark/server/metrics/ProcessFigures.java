@@ -7,6 +7,7 @@ import java.lang.management.MemoryMXBean;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 
 /** What this process takes, under the names that Prometheus's own libraries use. Linux. */
 public final class ProcessFigures {
@@ -16,6 +17,36 @@ public final class ProcessFigures {
   private static final double MILLIS = 1e3;
 
   private ProcessFigures() {}
+
+  private static void addAddressSpaceLimit(Families out) throws IOException {
+    for (String line : Files.readAllLines(Path.of("/proc/self/limits"))) {
+      if (line.startsWith("Max address space")) {
+        String soft = line.split(" +", -1)[3];
+        out.gauge(
+            "process_virtual_memory_max_bytes",
+            soft.equals("unlimited") ? 0x1p64 : Double.parseDouble(soft));
+      }
+    }
+  }
+
+  /** Of the process's network namespace, as in Prometheus's Go client. */
+  private static void addNetworkBytes(Families out) throws IOException {
+    List<List<String>> table =
+        Files.readAllLines(Path.of("/proc/self/net/netstat")).stream()
+            .filter(line -> line.startsWith("IpExt:"))
+            .map(line -> List.of(line.split(" ", -1)))
+            .toList();
+    if (table.size() == 2 && table.get(0).contains("InOctets")) {
+      List<String> names = table.get(0);
+      List<String> values = table.get(1);
+      out.counter(
+          "process_network_receive_bytes_total",
+          Double.parseDouble(values.get(names.indexOf("InOctets"))));
+      out.counter(
+          "process_network_transmit_bytes_total",
+          Double.parseDouble(values.get(names.indexOf("OutOctets"))));
+    }
+  }
 
   /** Adds the figures of this moment; one that can't be found out is left out. */
   public static void add(Families out) {
@@ -32,6 +63,8 @@ public final class ProcessFigures {
       String[] pages = Files.readString(MEMORY_PAGES, StandardCharsets.US_ASCII).split(" ", 3);
       out.gauge("process_virtual_memory_bytes", Long.parseLong(pages[0]) * PAGE_BYTES);
       out.gauge("process_resident_memory_bytes", Long.parseLong(pages[1]) * PAGE_BYTES);
+      addAddressSpaceLimit(out);
+      addNetworkBytes(out);
     } catch (IOException noProc) {
       // Elsewhere than on Linux there is no such file.
     }

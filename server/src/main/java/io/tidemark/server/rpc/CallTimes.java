@@ -16,6 +16,16 @@ public abstract class CallTimes {
   private long longestNanos;
   private Stage stage = Stage.HANDLING;
   private Stage longest = Stage.HANDLING;
+  private boolean readOnlyTxn;
+
+  /** The call is a Txn without writes, which is timed apart from other ones. */
+  public final void markReadOnlyTxn() {
+    readOnlyTxn = true;
+  }
+
+  final boolean isReadOnlyTxn() {
+    return readOnlyTxn;
+  }
 
   final void beginTiming() {
     beganNanos = System.nanoTime();

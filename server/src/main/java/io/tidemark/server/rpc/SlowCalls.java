@@ -31,6 +31,7 @@ public final class SlowCalls {
   private final long callNanos;
   private final long readNanos;
   private final LongAdder slowReads = new LongAdder();
+  private final RequestMetrics requests = new RequestMetrics();
 
   /**
    * @param call unary calls that take longer are logged
@@ -51,11 +52,17 @@ public final class SlowCalls {
     return slowReads.sum();
   }
 
+  /** Metrics of all timed calls, slow or not. */
+  public RequestMetrics requests() {
+    return requests;
+  }
+
   /** A call is over. */
   void ended(
       Reply reply, String method, @Nullable Object request, Status status, long responseBytes) {
     long now = System.nanoTime();
     long took = reply.sinceBeginNanos(now);
+    requests.ended(method, reply.isReadOnlyTxn(), status, took);
     if (took <= callNanos) {
       return;
     }

@@ -49,6 +49,10 @@ public final class PrometheusText {
     return families;
   }
 
+  public boolean has(String sample) {
+    return samples.containsKey(sample);
+  }
+
   /** The value of a sample as it is spelled, labels included. */
   public double value(String sample) {
     Double value = samples.get(sample);

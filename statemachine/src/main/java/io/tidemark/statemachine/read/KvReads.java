@@ -11,6 +11,7 @@ import io.tidemark.mvcc.RangeQuery;
 import io.tidemark.mvcc.ReadView;
 import io.tidemark.mvcc.RevisionException;
 import io.tidemark.statemachine.kv.KeySpace;
+import io.tidemark.statemachine.kv.KvCounters;
 import io.tidemark.statemachine.kv.Ranges;
 import io.tidemark.statemachine.kv.ReadSteps;
 import io.tidemark.statemachine.kv.ResponseBytes;
@@ -55,20 +56,22 @@ public final class KvReads {
    */
   public static TxnResponse readOnlyTxn(ReadView view, TxnRequest request) {
     try {
-      return TxnResponse.parseFrom(readOnlyTxnResponse(view, request));
+      return TxnResponse.parseFrom(readOnlyTxnResponse(view, request, new KvCounters()));
     } catch (InvalidProtocolBufferException e) {
       throw new IllegalStateException("a response of our own making is unreadable", e);
     }
   }
 
   /**
-   * As {@link #readOnlyTxn}, serialized.
+   * As {@link #readOnlyTxn}, serialized, and counted in {@code counters}.
    *
    * @throws RevisionException if a range of the chosen branch cannot be read
    */
-  public static ByteString readOnlyTxnResponse(ReadView view, TxnRequest request) {
+  public static ByteString readOnlyTxnResponse(
+      ReadView view, TxnRequest request, KvCounters counters) {
     KeySpace keys = new ViewKeys(view);
     TxnPlan plan = TxnPlan.of(request, keys);
+    counters.countTxn(request, plan, /* readOnly= */ true);
     return ResponseBytes.txn(view.revision(), plan.succeeded(), plan.run(new ReadSteps(keys)));
   }
 

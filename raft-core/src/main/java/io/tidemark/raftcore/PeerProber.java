@@ -1,0 +1,138 @@
+package io.tidemark.raftcore;
+
+import io.tidemark.raftcore.metrics.PeerTraffic;
+import io.tidemark.raftcore.peer.ClusterAnswer;
+import io.tidemark.raftcore.peer.ClusterQuestion;
+import io.tidemark.raftcore.peer.PeerChannels;
+import io.tidemark.raftcore.ratis.RatisNode;
+import io.tidemark.raftcore.settings.RaftMemberSettings;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Probes the peer port of every other member, and logs and records which are reachable. Raft alone
+ * would not tell: followers send each other nothing. At most one probe per peer is in flight.
+ * Thread: timer.
+ */
+final class PeerProber {
+  private static final Logger LOG = LoggerFactory.getLogger(PeerProber.class);
+
+  static final Duration INTERVAL = Duration.ofSeconds(1);
+
+  /** etcd's read timeout for peer connections, and the interval of its warnings. */
+  private static final long TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(5);
+
+  private final RaftMemberSettings settings;
+  private final Supplier<List<Long>> members;
+  private final PeerChannels channels;
+  private final PeerTraffic traffic;
+  private final Executor timer;
+  private final Map<Long, Probe> probes = new HashMap<>();
+
+  /**
+   * @param members the ids of the other members
+   */
+  PeerProber(
+      RaftMemberSettings settings,
+      Supplier<List<Long>> members,
+      PeerChannels channels,
+      PeerTraffic traffic,
+      Executor timer) {
+    this.settings = settings;
+    this.members = members;
+    this.channels = channels;
+    this.traffic = traffic;
+    this.timer = timer;
+  }
+
+  void tick() {
+    List<Long> ids = members.get();
+    probes.forEach(
+        (id, probe) -> {
+          if (!ids.contains(id)) {
+            probe.peer.setActive(false);
+          }
+        });
+    probes.keySet().retainAll(ids);
+    ids.forEach(id -> probes.computeIfAbsent(id, Probe::new).send());
+  }
+
+  private final class Probe {
+    private final long id;
+    private final String peerId;
+    private final PeerTraffic.Peer peer;
+    private boolean inFlight;
+    private long warnAtNanos = System.nanoTime() + TIMEOUT_NANOS;
+
+    Probe(long id) {
+      this.id = id;
+      this.peerId = RatisNode.peerId(id);
+      this.peer = traffic.peer(peerId);
+    }
+
+    void send() {
+      if (!inFlight) {
+        CompletableFuture<ClusterAnswer> response =
+            channels.describe(peerId, new ClusterQuestion(false, 0), TIMEOUT_NANOS);
+        inFlight = true;
+        var unused = response.whenCompleteAsync(this::completed, timer);
+      }
+    }
+
+    private void completed(@Nullable ClusterAnswer response, @Nullable Throwable failure) {
+      inFlight = false;
+      if (probes.get(id) != this) {
+        return; // removed in the meantime
+      }
+      if (response == null) {
+        failed(rootCause(Objects.requireNonNull(failure)));
+      } else if (response.clusterId() != settings.clusterId()) {
+        failed(
+            "cluster ID mismatch: the peer URL leads to cluster "
+                + Long.toHexString(response.clusterId()));
+      } else if (response.memberId() != id) {
+        failed(
+            "member ID mismatch: the peer URL leads to member "
+                + Long.toHexString(response.memberId()));
+      } else if (peer.setActive(true)) {
+        LOG.atInfo().addKeyValue("peer-id", peerId).log("peer became active");
+      }
+    }
+
+    private void failed(String error) {
+      long now = System.nanoTime();
+      if (peer.setActive(false)) {
+        LOG.atWarn()
+            .addKeyValue("peer-id", peerId)
+            .addKeyValue("error", error)
+            .log("peer became inactive (message send to peer failed)");
+      } else if (now - warnAtNanos >= 0) {
+        LOG.atWarn()
+            .addKeyValue("remote-peer-id", peerId)
+            .addKeyValue("error", error)
+            .log("prober detected unhealthy status");
+      } else {
+        return;
+      }
+      warnAtNanos = now + TIMEOUT_NANOS;
+    }
+  }
+
+  private static String rootCause(Throwable failure) {
+    Throwable root = failure;
+    while (root.getCause() != null) {
+      root = root.getCause();
+    }
+    return root.getMessage() == null ? root.toString() : root.getMessage();
+  }
+}

@@ -1,0 +1,53 @@
+package io.tidemark.raftcore.metrics;
+
+import com.codahale.metrics.Gauge;
+import com.codahale.metrics.Meter;
+import com.codahale.metrics.MetricRegistry;
+import io.tidemark.clusterconfig.GoDuration;
+import io.tidemark.mvcc.MvccStore;
+import java.time.Instant;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Measures and logs physical compactions. Thread-safe. */
+public final class CompactionMetrics {
+  private static final Logger LOG = LoggerFactory.getLogger(CompactionMetrics.class);
+
+  private final Buckets millis = Buckets.exponential(100, 2, 14);
+  private final Meter keys;
+  private volatile long lastEpochSeconds;
+
+  /** Registers the metrics of one member. */
+  public CompactionMetrics(MetricRegistry registry) {
+    this.keys = registry.meter("etcd_debugging_mvcc_db_compaction_keys");
+    registry.register("etcd_debugging_mvcc_db_compaction_total_duration_milliseconds", millis);
+    registry.<Gauge<Long>>register(
+        "etcd_debugging_mvcc_db_compaction_last", () -> lastEpochSeconds);
+  }
+
+  /**
+   * A compaction up to {@code revision} was applied; reports it once its history is removed. Does
+   * not block.
+   */
+  public void scheduled(MvccStore store, long revision) {
+    long startNanos = System.nanoTime();
+    var unused =
+        store
+            .physicalCompaction(revision)
+            .thenRun(() -> finished(store, revision, System.nanoTime() - startNanos));
+  }
+
+  private void finished(MvccStore store, long revision, long nanos) {
+    long removed = store.takeCompactedVersions();
+    keys.mark(removed);
+    lastEpochSeconds = Instant.now().getEpochSecond();
+    millis.observe(nanos / 1e6);
+    LOG.atInfo()
+        .addKeyValue("compact-revision", revision)
+        .addKeyValue("took", GoDuration.millis(nanos))
+        .addKeyValue("number-of-keys-compacted", removed)
+        .addKeyValue("current-db-size-bytes", store.logicalBytes())
+        .addKeyValue("current-db-size-in-use-bytes", store.logicalBytesInUse())
+        .log("finished scheduled compaction");
+  }
+}

@@ -1,0 +1,133 @@
+package io.tidemark.server;
+
+import io.tidemark.clusterconfig.AutoCompaction;
+import io.tidemark.clusterconfig.MemberConfig;
+import io.tidemark.clusterconfig.MemberUrls;
+import io.tidemark.clusterconfig.Security;
+import io.tidemark.clusterconfig.TlsFiles;
+import io.tidemark.raftcore.settings.RaftMemberSettings;
+import java.net.URI;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Objects;
+import java.util.stream.Collectors;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.slf4j.spi.LoggingEventBuilder;
+
+/**
+ * Logs a member's version, configuration and listeners with etcd's messages. Logs no key, password
+ * or token option.
+ */
+final class StartupLog {
+  private static final Logger LOG = LoggerFactory.getLogger(StartupLog.class);
+
+  private StartupLog() {}
+
+  /** The effective settings by flag name, in a fixed order. */
+  static Map<String, Object> settings(MemberConfig config) {
+    Map<String, Object> flags = new LinkedHashMap<>();
+    flags.put("name", config.name());
+    flags.put("data-dir", config.dataDir());
+    flags.put("force-new-cluster", config.bootstrap().forceNewCluster());
+    flags.put("heartbeat-interval", config.raft().heartbeatMillis() + "ms");
+    flags.put("election-timeout", config.raft().electionMillis() + "ms");
+    flags.put("snapshot-count", config.raft().snapshotCount());
+    flags.put("snapshot-catchup-entries", config.raft().snapshotCatchupEntries());
+    flags.put("initial-advertise-peer-urls", config.urls().advertisePeer());
+    flags.put("listen-peer-urls", config.urls().listenPeer());
+    flags.put("advertise-client-urls", config.urls().advertiseClient());
+    flags.put("listen-client-urls", config.urls().listenClient());
+    flags.put("listen-client-http-urls", config.urls().listenClientHttp());
+    flags.put("listen-metrics-urls", config.urls().listenMetrics());
+    flags.put("cors", config.http().cors());
+    flags.put("host-whitelist", config.http().hostWhitelist());
+    flags.put("initial-cluster", initialCluster(config));
+    flags.put("initial-cluster-state", config.bootstrap().state().name().toLowerCase(Locale.ROOT));
+    flags.put("quota-backend-bytes", config.limits().quotaBackendBytes());
+    flags.put("max-request-bytes", config.limits().maxRequestBytes());
+    flags.put("max-txn-ops", config.limits().maxTxnOps());
+    flags.put("max-concurrent-streams", config.limits().maxConcurrentStreams());
+    flags.put("max-learners", config.limits().maxLearners());
+    flags.put("initial-corrupt-check", config.corruption().atStart());
+    flags.put("corrupt-check-time", config.corruption().period().toSeconds() + "s");
+    flags.put("auto-compaction-mode", config.compaction().mode().name().toLowerCase(Locale.ROOT));
+    flags.put("auto-compaction-retention", retention(config.compaction()));
+    return flags;
+  }
+
+  /** Before anything is opened, so that a start that fails or hangs has said what it is. */
+  static void starting(MemberConfig config, TidemarkVersion version) {
+    LoggingEventBuilder line =
+        LOG.atInfo()
+            .addKeyValue("etcd-version", version.server())
+            .addKeyValue("tidemark-version", TidemarkVersion.TIDEMARK)
+            .addKeyValue("java-version", System.getProperty("java.version"))
+            .addKeyValue("os", System.getProperty("os.name"))
+            .addKeyValue("arch", System.getProperty("os.arch"))
+            .addKeyValue("max-cpu-available", Runtime.getRuntime().availableProcessors())
+            .addKeyValue("max-heap-bytes", Runtime.getRuntime().maxMemory());
+    for (Map.Entry<String, Object> flag : settings(config).entrySet()) {
+      line = line.addKeyValue(flag.getKey(), flag.getValue());
+    }
+    line.log("starting an etcd server");
+    logTls("starting with peer TLS", config.security().peer(), config.security());
+    logTls("starting with client TLS", config.security().client(), config.security());
+  }
+
+  /** Once the member knows its identity. */
+  static void identified(RaftMemberSettings settings) {
+    LOG.atInfo()
+        .addKeyValue("local-member-id", Long.toHexString(settings.memberId()))
+        .addKeyValue("cluster-id", Long.toHexString(settings.clusterId()))
+        .log("starting local member");
+  }
+
+  /** Once all ports are bound. */
+  static void serving(MemberUrls urls) {
+    urls.listenPeer().forEach(url -> logListener("serving peer traffic", url));
+    for (List<URI> clientUrls : List.of(urls.listenClient(), urls.listenClientHttp())) {
+      for (URI url : clientUrls) {
+        logListener(
+            url.getScheme().endsWith("s")
+                ? "serving client traffic securely"
+                : "serving client traffic insecurely; this is strongly discouraged!",
+            url);
+      }
+    }
+    urls.listenMetrics().forEach(url -> logListener("serving metrics", url));
+  }
+
+  private static void logListener(String message, URI url) {
+    LOG.atInfo().addKeyValue("address", url).log(message);
+  }
+
+  private static void logTls(String message, TlsFiles files, Security security) {
+    if (files.enabled()) {
+      LOG.atInfo()
+          .addKeyValue("cert-file", Objects.toString(files.certFile(), ""))
+          .addKeyValue("trusted-ca-file", Objects.toString(files.trustedCaFile(), ""))
+          .addKeyValue("crl-file", Objects.toString(files.crlFile(), ""))
+          .addKeyValue("auto-tls", files.autoTls())
+          .addKeyValue("client-cert-auth", files.clientCertAuth())
+          .addKeyValue("allowed-cn", files.allowedCommonNames())
+          .addKeyValue("allowed-hostname", files.allowedHostnames())
+          .addKeyValue("cipher-suites", security.cipherSuites())
+          .log(message);
+    }
+  }
+
+  private static String initialCluster(MemberConfig config) {
+    return config.bootstrap().initialCluster().entrySet().stream()
+        .flatMap(member -> member.getValue().stream().map(url -> member.getKey() + "=" + url))
+        .collect(Collectors.joining(","));
+  }
+
+  private static String retention(AutoCompaction compaction) {
+    return compaction.mode() == AutoCompaction.Mode.REVISION
+        ? Long.toString(compaction.retentionRevisions())
+        : compaction.retentionPeriod().toSeconds() + "s";
+  }
+}

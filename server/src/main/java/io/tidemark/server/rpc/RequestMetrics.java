@@ -1,0 +1,77 @@
+package io.tidemark.server.rpc;
+
+import io.grpc.MethodDescriptor;
+import io.grpc.Status;
+import io.tidemark.api.errors.EtcdError;
+import io.tidemark.api.etcdserverpb.AuthGrpc;
+import io.tidemark.raftcore.metrics.Buckets;
+import io.tidemark.raftcore.metrics.Durations;
+import io.tidemark.server.metrics.Families;
+import java.util.Arrays;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.LongAdder;
+
+/**
+ * etcd's metrics of unary requests by request type, on the member that the client called.
+ * Thread-safe.
+ */
+public final class RequestMetrics {
+  private static final String AUTH = "etcdserverpb.Auth/";
+  private static final String PROMOTE = "etcdserverpb.Cluster/MemberPromote";
+  private static final Map<String, String> TYPES = types();
+
+  private final Durations durations = new Durations(() -> Buckets.exponential(0.001, 2, 14));
+  private final LongAdder promotions = new LongAdder();
+
+  /** The keys are etcd's error messages or gRPC codes: a fixed set. */
+  private final Map<String, Long> failedPromotions = new ConcurrentHashMap<>();
+
+  RequestMetrics() {}
+
+  private static Map<String, String> types() {
+    Map<String, String> types = new HashMap<>();
+    List.of("Range", "Put", "DeleteRange", "Txn")
+        .forEach(name -> types.put("etcdserverpb.KV/" + name, name));
+    types.put("etcdserverpb.KV/Compact", "Compaction");
+    types.put("etcdserverpb.Lease/LeaseGrant", "LeaseGrant");
+    types.put("etcdserverpb.Lease/LeaseRevoke", "LeaseRevoke");
+    types.put("etcdserverpb.Maintenance/Alarm", "Alarm");
+    for (MethodDescriptor<?, ?> method : AuthGrpc.getServiceDescriptor().getMethods()) {
+      String name = method.getFullMethodName().substring(AUTH.length());
+      types.put(method.getFullMethodName(), name.startsWith("Auth") ? name : "Auth" + name);
+    }
+    return Map.copyOf(types);
+  }
+
+  void ended(String method, boolean readOnlyTxn, Status status, long nanos) {
+    String type = readOnlyTxn ? "ReadonlyTxn" : TYPES.get(method);
+    if (type != null) {
+      durations.observe(type, status.isOk(), nanos);
+    } else if (method.equals(PROMOTE) && status.isOk()) {
+      promotions.increment();
+    } else if (method.equals(PROMOTE)) {
+      failedPromotions.merge(reason(status), 1L, Long::sum);
+    }
+  }
+
+  private static String reason(Status status) {
+    return Arrays.stream(EtcdError.values())
+        .map(EtcdError::message)
+        .filter(message -> message.equals(status.getDescription()))
+        .findAny()
+        .orElse(status.getCode().name());
+  }
+
+  /** Adds the samples of this moment. */
+  public void addTo(Families out) {
+    out.histograms("etcd_server_request_duration_seconds", "type", "", durations);
+    out.counter("etcd_server_learner_promote_successes", (double) promotions.sum());
+    failedPromotions.forEach(
+        (reason, count) ->
+            out.counter(
+                "etcd_server_learner_promote_failures{Reason=\"" + reason + "\"}", (double) count));
+  }
+}

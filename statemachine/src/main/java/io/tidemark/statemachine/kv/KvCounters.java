@@ -1,0 +1,131 @@
+package io.tidemark.statemachine.kv;
+
+import io.tidemark.api.etcdserverpb.DeleteRangeRequest;
+import io.tidemark.api.etcdserverpb.PutRequest;
+import io.tidemark.api.etcdserverpb.RangeRequest;
+import io.tidemark.api.etcdserverpb.RequestOp;
+import io.tidemark.api.etcdserverpb.TxnRequest;
+import java.util.List;
+import java.util.concurrent.atomic.LongAdder;
+
+/**
+ * Counts store operations as etcd's {@code etcd_mvcc_*_total} metrics do: a compare is a range, so
+ * is reading the previous key-value pair, and a transaction is any request with more than one
+ * operation. Nothing that is applied reads these counters. Thread-safe.
+ */
+public final class KvCounters {
+  private final LongAdder ranges = new LongAdder();
+  private final LongAdder puts = new LongAdder();
+  private final LongAdder deletes = new LongAdder();
+  private final LongAdder txns = new LongAdder();
+  private final LongAdder putBytes = new LongAdder();
+  private final Operations operations = new Operations();
+
+  public void countRange() {
+    ranges.increment();
+  }
+
+  public void countPut(PutRequest request) {
+    countTransaction(operations.put(request));
+  }
+
+  public void countDeleteRange(DeleteRangeRequest request) {
+    countTransaction(operations.deleteRange(request));
+  }
+
+  /** Counts the deletion of a lease's keys. */
+  public void countDeletes(int keys) {
+    deletes.add(keys);
+    countTransaction(keys);
+  }
+
+  /** Counts the compares of a Txn and the operations of the branch that it took. */
+  public void countTxn(TxnRequest request, TxnPlan plan, boolean readOnly) {
+    int compares = compares(request, plan);
+    ranges.add(compares);
+    int steps = operations.nested(plan);
+    if (readOnly) {
+      countTransaction(compares + steps);
+    } else { // etcd evaluates the compares in a transaction of their own
+      countTransaction(compares);
+      countTransaction(steps);
+    }
+  }
+
+  public long ranges() {
+    return ranges.sum();
+  }
+
+  public long puts() {
+    return puts.sum();
+  }
+
+  public long deletes() {
+    return deletes.sum();
+  }
+
+  public long txns() {
+    return txns.sum();
+  }
+
+  /** Bytes of the keys and values in put requests. */
+  public long putBytes() {
+    return putBytes.sum();
+  }
+
+  private void countTransaction(int operationCount) {
+    if (operationCount > 1) {
+      txns.increment();
+    }
+  }
+
+  private static int compares(TxnRequest request, TxnPlan plan) {
+    int count = request.getCompareCount();
+    List<RequestOp> branch = plan.succeeded() ? request.getSuccessList() : request.getFailureList();
+    for (int i = 0; i < branch.size(); i++) {
+      if (plan.steps().get(i) instanceof TxnPlan.Step.Nested nested) {
+        count += compares(branch.get(i).getRequestTxn(), nested.plan());
+      }
+    }
+    return count;
+  }
+
+  /** Counts a step, and returns the number of operations in it. */
+  private final class Operations implements TxnPlan.Step.Cases<Integer> {
+    @Override
+    public Integer range(RangeRequest request) {
+      ranges.increment();
+      return 1;
+    }
+
+    @Override
+    public Integer put(PutRequest request) {
+      puts.increment();
+      putBytes.add((long) request.getKey().size() + request.getValue().size());
+      return withPrevious(
+          request.getPrevKv() || request.getIgnoreValue() || request.getIgnoreLease());
+    }
+
+    @Override
+    public Integer deleteRange(DeleteRangeRequest request) {
+      deletes.increment();
+      return withPrevious(request.getPrevKv());
+    }
+
+    @Override
+    public Integer nested(TxnPlan plan) {
+      int count = 0;
+      for (TxnPlan.Step step : plan.steps()) {
+        count += step.on(this);
+      }
+      return count;
+    }
+
+    private int withPrevious(boolean readsPrevious) {
+      if (readsPrevious) {
+        ranges.increment();
+      }
+      return readsPrevious ? 2 : 1;
+    }
+  }
+}
