@@ -20,7 +20,7 @@ final class FlushLoop implements AutoCloseable {
   private final Engine engine;
   private final DiskPace pace;
   private final MvccLimits limits;
-  private final Consumer<RuntimeException> faults;
+  private final Consumer<Throwable> faults;
   private final Thread thread;
   private final Object lock = new Object();
 
@@ -46,7 +46,7 @@ final class FlushLoop implements AutoCloseable {
   /** Own thread. */
   private long pacedNanos = System.nanoTime();
 
-  FlushLoop(Engine engine, MvccLimits limits, String member, Consumer<RuntimeException> faults) {
+  FlushLoop(Engine engine, MvccLimits limits, String member, Consumer<Throwable> faults) {
     this.engine = engine;
     this.limits = limits;
     this.pace = new DiskPace(limits.backgroundBytesPerSecond());
@@ -130,7 +130,7 @@ final class FlushLoop implements AutoCloseable {
           lock.notifyAll();
         }
       }
-    } catch (RuntimeException e) {
+    } catch (RuntimeException | Error e) {
       faults.accept(e);
     }
   }

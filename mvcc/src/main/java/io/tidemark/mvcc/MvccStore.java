@@ -41,7 +41,7 @@ public final class MvccStore implements AutoCloseable {
   private boolean closed;
 
   private volatile StoreState state;
-  private volatile @Nullable RuntimeException fault;
+  private volatile @Nullable Throwable fault;
 
   // Apply thread.
   private final CountBuckets buckets;
@@ -215,8 +215,8 @@ public final class MvccStore implements AutoCloseable {
 
   /**
    * Completes when everything that compaction up to {@code revision} made superfluous is removed.
-   * Completes on a thread of the store, so continue elsewhere; fails when the store is closed
-   * first.
+   * Completes on a thread of the store, so continue elsewhere; fails when the work fails or the
+   * store is closed first.
    */
   public CompletableFuture<Void> physicalCompaction(long revision) {
     return sweeper.swept(revision);
@@ -313,7 +313,7 @@ public final class MvccStore implements AutoCloseable {
   }
 
   private void write(StoreState next, EntryRows rows, int commands) {
-    RuntimeException earlier = fault;
+    Throwable earlier = fault;
     if (earlier != null) {
       throw new StoreFault("the store has failed before", earlier);
     }
@@ -354,7 +354,7 @@ public final class MvccStore implements AutoCloseable {
     }
   }
 
-  private void failed(RuntimeException e) {
+  private void failed(Throwable e) {
     LOG.atError().addKeyValue("path", directory).setCause(e).log("background storage task failed");
     fault = e;
   }

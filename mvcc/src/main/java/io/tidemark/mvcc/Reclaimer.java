@@ -16,7 +16,7 @@ final class Reclaimer implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(Reclaimer.class);
 
   private final Engine engine;
-  private final Consumer<RuntimeException> faults;
+  private final Consumer<Throwable> faults;
   private final Thread thread;
   private final CompactRangeOptions how = new CompactRangeOptions();
   private final Object lock = new Object();
@@ -27,7 +27,7 @@ final class Reclaimer implements AutoCloseable {
   @GuardedBy("lock")
   private boolean stopped;
 
-  Reclaimer(Engine engine, String member, Consumer<RuntimeException> faults) {
+  Reclaimer(Engine engine, String member, Consumer<Throwable> faults) {
     this.engine = engine;
     this.faults = faults;
     this.how.setExclusiveManualCompaction(false);
@@ -54,7 +54,7 @@ final class Reclaimer implements AutoCloseable {
         handBack();
         done = next;
       }
-    } catch (RuntimeException e) {
+    } catch (RuntimeException | Error e) {
       faults.accept(e);
     }
   }

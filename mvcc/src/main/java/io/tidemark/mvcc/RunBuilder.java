@@ -20,7 +20,7 @@ final class RunBuilder implements AutoCloseable {
   private final Engine engine;
   private final CountShape shape;
   private final Supplier<StoreState> states;
-  private final Consumer<RuntimeException> faults;
+  private final Consumer<Throwable> faults;
   private final Thread thread;
   private final Object lock = new Object();
   private RunMarks marks;
@@ -38,10 +38,7 @@ final class RunBuilder implements AutoCloseable {
   private volatile boolean stopped;
 
   RunBuilder(
-      Engine engine,
-      Supplier<StoreState> states,
-      String member,
-      Consumer<RuntimeException> faults) {
+      Engine engine, Supplier<StoreState> states, String member, Consumer<Throwable> faults) {
     this.engine = engine;
     this.shape = engine.shape();
     this.states = states;
@@ -90,7 +87,7 @@ final class RunBuilder implements AutoCloseable {
           lock.notifyAll();
         }
       }
-    } catch (RuntimeException e) {
+    } catch (RuntimeException | Error e) {
       faults.accept(e);
     }
   }

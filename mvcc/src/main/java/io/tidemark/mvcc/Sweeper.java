@@ -9,6 +9,7 @@ import java.util.TreeMap;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Removes in the background what compaction made unreadable, in slices, each one written with the
@@ -22,7 +23,7 @@ final class Sweeper implements AutoCloseable {
   private final Reclaimer reclaimer;
   private final SweepSlice slices;
   private final MvccLimits limits;
-  private final Consumer<RuntimeException> faults;
+  private final Consumer<Throwable> faults;
   private final Thread thread;
   private final Object lock = new Object();
 
@@ -32,8 +33,9 @@ final class Sweeper implements AutoCloseable {
   @GuardedBy("lock")
   private long wanted;
 
+  /** Why no more work is done: a failure, or the store was closed. Null while it runs. */
   @GuardedBy("lock")
-  private boolean stopped;
+  private @Nullable Throwable stopCause;
 
   private volatile SweepState state;
   private long freedBytes;
@@ -43,7 +45,7 @@ final class Sweeper implements AutoCloseable {
       MvccLimits limits,
       SweepState state,
       String member,
-      Consumer<RuntimeException> faults) {
+      Consumer<Throwable> faults) {
     this.reclaimer = new Reclaimer(engine, member, faults);
     this.limits = limits;
     this.slices = new SweepSlice(engine, limits.sliceRows());
@@ -75,14 +77,17 @@ final class Sweeper implements AutoCloseable {
     }
   }
 
-  /** Completes on the sweep thread when everything up to {@code revision} is removed. */
+  /**
+   * Completes on the sweep thread when everything up to {@code revision} is removed; fails if the
+   * work fails or the store is closed first.
+   */
   CompletableFuture<Void> swept(long revision) {
     synchronized (lock) {
       if (state.swept() >= revision) {
         return CompletableFuture.completedFuture(null);
       }
-      if (stopped) {
-        return CompletableFuture.failedFuture(new CancellationException("the store is closed"));
+      if (stopCause != null) {
+        return CompletableFuture.failedFuture(stopCause);
       }
       return waiting.computeIfAbsent(revision, ignored -> new CompletableFuture<>()).copy();
     }
@@ -93,14 +98,15 @@ final class Sweeper implements AutoCloseable {
       while (awaitWork()) {
         runSlice();
       }
-    } catch (RuntimeException e) {
+    } catch (RuntimeException | Error e) {
       faults.accept(e);
+      stop(e);
     }
   }
 
   private boolean awaitWork() {
     synchronized (lock) {
-      while (!stopped && !state.underWay() && wanted <= state.swept()) {
+      while (stopCause == null && !state.underWay() && wanted <= state.swept()) {
         try {
           lock.wait();
         } catch (InterruptedException e) {
@@ -108,10 +114,10 @@ final class Sweeper implements AutoCloseable {
           return false;
         }
       }
-      if (!stopped && !state.underWay()) {
+      if (stopCause == null && !state.underWay()) {
         state = state.begin(wanted);
       }
-      return !stopped;
+      return stopCause == null;
     }
   }
 
@@ -135,16 +141,21 @@ final class Sweeper implements AutoCloseable {
   /** Stops after the slice that is running. Blocks for that. */
   @Override
   public void close() {
+    stop(new CancellationException("the store was closed or replaced by a snapshot"));
+    Threads.join(thread);
+    reclaimer.close();
+  }
+
+  private void stop(Throwable cause) {
     List<CompletableFuture<Void>> abandoned;
     synchronized (lock) {
-      stopped = true;
+      if (stopCause == null) {
+        stopCause = cause;
+      }
       abandoned = new ArrayList<>(waiting.values());
       waiting.clear();
       lock.notifyAll();
     }
-    Threads.join(thread);
-    reclaimer.close();
-    abandoned.forEach(
-        future -> future.completeExceptionally(new CancellationException("the store is closed")));
+    abandoned.forEach(future -> future.completeExceptionally(cause));
   }
 }

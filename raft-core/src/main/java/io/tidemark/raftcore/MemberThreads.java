@@ -29,7 +29,7 @@ import org.slf4j.LoggerFactory;
  * holds one task.
  *
  * <p>An {@link Error} that a task ends with is told to the member: nobody else would hear of it,
- * and a task that comes again and again wouldn't any more.
+ * and a periodic task would stop running. Any other exception is logged as an error.
  */
 final class MemberThreads implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(MemberThreads.class);
@@ -78,12 +78,12 @@ final class MemberThreads implements AutoCloseable {
     return new LeaseThread() {
       @Override
       public void execute(Runnable task) {
-        lease.execute(() -> guarded(task));
+        lease.execute(task);
       }
 
       @Override
       public void schedule(Runnable task, long nanos) {
-        var unused = lease.schedule(() -> guarded(task), nanos, TimeUnit.NANOSECONDS);
+        var unused = lease.schedule(task, nanos, TimeUnit.NANOSECONDS);
       }
     };
   }
@@ -97,8 +97,12 @@ final class MemberThreads implements AutoCloseable {
     try {
       task.run();
     } catch (RuntimeException e) {
-      LOG.warn("tick failed", e);
+      logFailure(e);
     }
+  }
+
+  private static void logFailure(Throwable cause) {
+    LOG.error("background task failed", cause);
   }
 
   /** Runs a task soon, unless the member has stopped by then. */
@@ -170,6 +174,8 @@ final class MemberThreads implements AutoCloseable {
     }
     if (cause instanceof Error error) {
       fault.accept(error);
+    } else if (cause != null) {
+      logFailure(cause);
     }
   }
 
@@ -190,6 +196,7 @@ final class MemberThreads implements AutoCloseable {
     return task -> {
       Thread thread = new Thread(task, "tidemark-" + member + "-" + role);
       thread.setDaemon(true);
+      thread.setUncaughtExceptionHandler((failed, cause) -> {}); // reported by afterExecute
       return thread;
     };
   }

@@ -2,7 +2,11 @@ package io.tidemark.raftcore;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.AppenderBase;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CountDownLatch;
@@ -10,6 +14,7 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.slf4j.LoggerFactory;
 
 /** An error on any of a member's threads reaches the member. */
 class MemberThreadsTest {
@@ -28,20 +33,51 @@ class MemberThreadsTest {
         () -> {
           throw error;
         };
-    List<Runnable> ways =
-        List.of(
-            () -> threads.every(1, failing),
-            () -> threads.everyForLeases(1, failing),
-            () -> threads.leaseThread().execute(failing),
-            () -> threads.leaseThread().schedule(failing, 1),
-            () -> threads.after(Duration.ofMillis(1), failing),
-            () -> threads.timer.execute(failing),
-            () -> threads.digest.execute(failing),
-            () -> threads.background.execute(failing),
-            () -> threads.complete.execute(failing));
+    List<Runnable> ways = new ArrayList<>(oneOffSubmissions(failing));
+    ways.add(() -> threads.every(1, failing));
+    ways.add(() -> threads.everyForLeases(1, failing));
     for (Runnable way : ways) {
       way.run();
       assertEquals(error, faults.poll(5, TimeUnit.SECONDS));
+    }
+    assertEquals(0, faults.size());
+  }
+
+  private List<Runnable> oneOffSubmissions(Runnable task) {
+    return List.of(
+        () -> threads.leaseThread().execute(task),
+        () -> threads.leaseThread().schedule(task, 1),
+        () -> threads.after(Duration.ofMillis(1), task),
+        () -> threads.timer.execute(task),
+        () -> threads.digest.execute(task),
+        () -> threads.background.execute(task),
+        () -> threads.complete.execute(task));
+  }
+
+  @Test
+  void everyExceptionIsLogged() throws InterruptedException {
+    BlockingQueue<String> logged = new LinkedBlockingQueue<>();
+    AppenderBase<ILoggingEvent> appender =
+        new AppenderBase<>() {
+          @Override
+          protected void append(ILoggingEvent event) {
+            logged.add(event.getLevel() + " " + event.getThrowableProxy().getMessage());
+          }
+        };
+    appender.start();
+    Logger logger = (Logger) LoggerFactory.getLogger(MemberThreads.class);
+    logger.addAppender(appender);
+    try {
+      Runnable failing =
+          () -> {
+            throw new IllegalStateException("on purpose");
+          };
+      for (Runnable submission : oneOffSubmissions(failing)) {
+        submission.run();
+        assertEquals("ERROR on purpose", logged.poll(5, TimeUnit.SECONDS));
+      }
+    } finally {
+      logger.detachAppender(appender);
     }
     assertEquals(0, faults.size());
   }

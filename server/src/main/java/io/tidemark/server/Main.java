@@ -76,6 +76,12 @@ public final class Main {
         return BAD_CONFIGURATION;
       }
       Logger log = LoggerFactory.getLogger(Main.class);
+      Thread.setDefaultUncaughtExceptionHandler(
+          (thread, cause) ->
+              log.atError()
+                  .addKeyValue("thread", thread.getName())
+                  .setCause(cause)
+                  .log("uncaught exception"));
       valid.warnings().forEach(log::warn);
       return run(valid.config(), log);
     }

@@ -9,6 +9,8 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Ends the streams of clients that want a leader ({@code hasleader}) when this member has known
@@ -16,6 +18,7 @@ import java.util.concurrent.TimeUnit;
  * tidemark-<member>-leader-check}; any thread may call.
  */
 public final class LeaderLoss implements AutoCloseable {
+  private static final Logger LOG = LoggerFactory.getLogger(LeaderLoss.class);
   private static final int MISSED_CHECKS_MAX = 3;
 
   private final Gate gate;
@@ -66,7 +69,14 @@ public final class LeaderLoss implements AutoCloseable {
     missedChecks = gate.hasLeader() ? 0 : missedChecks + 1;
     if (missedChecks >= MISSED_CHECKS_MAX) {
       Status noLeader = RpcStatus.of(EtcdError.NO_LEADER);
-      streams.forEach(stream -> stream.terminate(noLeader));
+      for (Stream stream : streams) {
+        try {
+          stream.terminate(noLeader);
+        } catch (RuntimeException e) {
+          // An exception would cancel the periodic check without a trace.
+          LOG.error("failed to end a stream that requires a leader", e);
+        }
+      }
     }
   }
 }

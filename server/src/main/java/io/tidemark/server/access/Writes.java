@@ -43,12 +43,11 @@ public final class Writes {
     run(
         new Command.Compact(request),
         reply,
-        response -> {
-          var unused =
-              replica
-                  .physicalCompaction(request.getRevision())
-                  .whenComplete((done, failure) -> reply.send(headers.complete(response)));
-        });
+        response ->
+            reply.faultOn(
+                replica
+                    .physicalCompaction(request.getRevision())
+                    .thenRun(() -> reply.send(headers.complete(response)))));
   }
 
   /**

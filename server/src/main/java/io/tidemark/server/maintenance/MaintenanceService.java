@@ -176,11 +176,11 @@ public final class MaintenanceService {
     LOG.info("starting defragment");
     long startNanos = System.nanoTime();
     defragsInFlight.inc();
-    var unused =
+    reply.faultOn(
         replica
             .physicalCompaction(replica.compactRevision())
             .whenComplete((done, failure) -> defragmented(System.nanoTime() - startNanos, failure))
-            .whenComplete((done, closed) -> send(reply, DefragmentResponse.getDefaultInstance()));
+            .thenRun(() -> send(reply, DefragmentResponse.getDefaultInstance())));
   }
 
   private void defragmented(long nanos, @Nullable Throwable failure) {

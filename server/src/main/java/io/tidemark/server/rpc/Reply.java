@@ -8,7 +8,9 @@ import io.grpc.MethodDescriptor;
 import io.grpc.ServerCall;
 import io.grpc.Status;
 import io.tidemark.api.errors.EtcdError;
+import io.tidemark.raftcore.concurrent.Futures;
 import io.tidemark.statemachine.request.RequestSummary;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -159,6 +161,18 @@ public final class Reply extends CallTimes {
   public void fault(Throwable cause) {
     LOG.error("call to {} failed", call.getMethodDescriptor().getFullMethodName(), cause);
     fail(Status.UNKNOWN.withDescription("etcdserver: internal error: " + cause.getMessage()));
+  }
+
+  /**
+   * Ends the call by {@link #fault} if the stage fails, so that the client does not wait in vain.
+   */
+  public void faultOn(CompletionStage<?> stage) {
+    var unused =
+        stage.exceptionally(
+            failure -> {
+              fault(Futures.unwrap(failure));
+              return null;
+            });
   }
 
   /** Nobody waits for the answer any more: cancelled, past its deadline, or answered. */

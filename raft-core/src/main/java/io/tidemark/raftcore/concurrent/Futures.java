@@ -1,0 +1,37 @@
+package io.tidemark.raftcore.concurrent;
+
+import java.util.concurrent.CancellationException;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.CompletionStage;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Ends chains of futures. A callback's exception only fails the stage that the chain returns, so it
+ * is lost if that stage is discarded. Thread-safe.
+ */
+public final class Futures {
+  private static final Logger LOG = LoggerFactory.getLogger(Futures.class);
+
+  private Futures() {}
+
+  /** Logs an error if the stage fails. Cancellation is part of a shutdown and is not logged. */
+  public static void logFailure(CompletionStage<?> stage) {
+    var unused =
+        stage.exceptionally(
+            failure -> {
+              Throwable cause = unwrap(failure);
+              if (!(cause instanceof CancellationException)) {
+                LOG.error("asynchronous task failed", cause);
+              }
+              return null;
+            });
+  }
+
+  /** Returns the exception that a dependent stage has wrapped in a {@link CompletionException}. */
+  public static Throwable unwrap(Throwable failure) {
+    return failure instanceof CompletionException && failure.getCause() != null
+        ? failure.getCause()
+        : failure;
+  }
+}
