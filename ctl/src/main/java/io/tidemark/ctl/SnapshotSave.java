@@ -6,6 +6,7 @@ import io.tidemark.api.etcdserverpb.SnapshotResponse;
 import io.tidemark.server.SnapshotRestore;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.nio.channels.Channels;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -14,9 +15,12 @@ import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.Iterator;
 import java.util.List;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.Callable;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /**
@@ -26,6 +30,12 @@ import picocli.CommandLine.Parameters;
 @Command(name = "save", description = "Save a backup of one member to a file.")
 final class SnapshotSave implements Callable<Integer> {
   private final Session session;
+
+  @Option(
+      names = "--data-dir",
+      paramLabel = "DIR",
+      description = "Read the data directory of a stopped member instead of an endpoint.")
+  @Nullable Path dataDir;
 
   @Parameters(arity = "0..*", paramLabel = "FILE")
   List<String> words = List.of();
@@ -39,15 +49,15 @@ final class SnapshotSave implements Callable<Integer> {
     if (words.size() != 1) {
       throw CommandFailure.badArguments("snapshot save expects one argument");
     }
-    List<Endpoint> endpoints = session.endpoints();
-    if (endpoints.size() != 1) {
+    List<Endpoint> endpoints = dataDir == null ? session.endpoints() : List.of();
+    if (endpoints.size() > 1) {
       throw CommandFailure.badArguments(
           "snapshot must be requested to one selected node, not multiple " + endpoints);
     }
     Path file = Path.of(words.get(0)).toAbsolutePath();
     Path part = file.resolveSibling(file.getFileName() + ".part");
     try {
-      receive(part);
+      write(part);
       SnapshotRestore.verify(part);
       Files.move(part, file, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
     } catch (IOException e) {
@@ -57,16 +67,31 @@ final class SnapshotSave implements Callable<Integer> {
     return 0;
   }
 
-  /** Without a time-out: a backup takes as long as it takes. */
-  private void receive(Path part) throws IOException {
+  private void write(Path part) throws IOException {
     Files.deleteIfExists(part);
-    try (Connection connection = session.connect();
-        FileChannel out =
-            FileChannel.open(
-                part,
-                Set.of(StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE),
-                PosixFilePermissions.asFileAttribute(
-                    PosixFilePermissions.fromString("rw-------")))) {
+    try (FileChannel out =
+        FileChannel.open(
+            part,
+            Set.of(StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE),
+            PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------")))) {
+      if (dataDir == null) {
+        receive(out);
+      } else {
+        String position =
+            SnapshotRestore.save(
+                dataDir, Objects.requireNonNull(part.getParent()), Channels.newOutputStream(out));
+        session.out().print("Read " + dataDir + ": " + position + "\n");
+      }
+      out.force(true);
+    } catch (IOException | RuntimeException e) {
+      Files.deleteIfExists(part);
+      throw e;
+    }
+  }
+
+  /** Without a time-out: a backup takes as long as it takes. */
+  private void receive(FileChannel out) throws IOException {
+    try (Connection connection = session.connect()) {
       ProgressBar bar = ProgressBar.on(session.err());
       Iterator<SnapshotResponse> pieces =
           MaintenanceGrpc.newBlockingStub(connection.channel())
@@ -80,7 +105,6 @@ final class SnapshotSave implements Callable<Integer> {
         }
       }
       bar.end();
-      out.force(true);
     }
   }
 }

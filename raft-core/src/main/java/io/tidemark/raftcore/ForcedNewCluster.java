@@ -1,17 +1,12 @@
 package io.tidemark.raftcore;
 
-import com.codahale.metrics.MetricRegistry;
-import com.google.protobuf.ByteString;
 import io.tidemark.api.etcdserverpb.Member;
 import io.tidemark.mvcc.AppliedPosition;
 import io.tidemark.mvcc.ReadView;
 import io.tidemark.raftcore.apply.Replica;
-import io.tidemark.raftcore.metrics.SnapshotMetrics;
 import io.tidemark.raftcore.ratis.LogAtRest;
-import io.tidemark.raftcore.ratis.RatisNode;
 import io.tidemark.raftcore.settings.PeerMember;
 import io.tidemark.raftcore.settings.RaftMemberSettings;
-import io.tidemark.raftcore.snapshot.StoreHome;
 import io.tidemark.statemachine.Genesis;
 import io.tidemark.statemachine.read.MemberTable;
 import java.io.IOException;
@@ -59,16 +54,9 @@ public final class ForcedNewCluster {
     Path raft = directory.resolve("raft");
     long cluster = settings.clusterId();
     try (LogAtRest log = LogAtRest.open(raft, cluster)) {
-      Path received = raft.resolve(RatisNode.group(cluster).toString()).resolve("sm");
-      AppliedPosition position =
-          takeOver(
-              log,
-              settings,
-              new Replica(
-                  new StoreHome(
-                      directory.resolve("kv"), received, settings.mvccLimits(), settings.name()),
-                  genesis,
-                  new SnapshotMetrics(new MetricRegistry())));
+      Replica replica =
+          LogReplay.openStore(directory, genesis, settings.mvccLimits(), settings.name());
+      AppliedPosition position = takeOver(log, settings, replica);
       log.replace(position, settings.memberId());
     }
     DirectoryOwner.mark(directory, settings);
@@ -90,8 +78,7 @@ public final class ForcedNewCluster {
       LogAtRest log, RaftMemberSettings settings, Replica replica) throws IOException {
     try {
       AppliedPosition before = replica.applied();
-      log.cutIncomplete(before.index());
-      log.read(new Replay(replica));
+      LogReplay.run(log, replica);
       AppliedPosition last = replica.applied();
       List<Member> members = members(replica);
       Member self =
@@ -124,19 +111,6 @@ public final class ForcedNewCluster {
   private static List<Member> members(Replica replica) {
     try (ReadView view = replica.view()) {
       return MemberTable.members(view);
-    }
-  }
-
-  /** Entries that the store has already are passed over by the replica. */
-  private record Replay(Replica replica) implements LogAtRest.Reader {
-    @Override
-    public void commands(long term, long index, ByteString entry) {
-      replica.apply(term, index, entry);
-    }
-
-    @Override
-    public void other(long term, long index) {
-      replica.advance(term, index);
     }
   }
 }

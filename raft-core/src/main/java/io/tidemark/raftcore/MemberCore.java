@@ -23,6 +23,7 @@ import io.tidemark.raftcore.ratis.PeerTransport;
 import io.tidemark.raftcore.ratis.RatisNode;
 import io.tidemark.raftcore.read.AppliedIndex;
 import io.tidemark.raftcore.read.ReadBarriers;
+import io.tidemark.raftcore.settings.PeerMember;
 import io.tidemark.raftcore.settings.RaftLimits;
 import io.tidemark.raftcore.settings.RaftMemberSettings;
 import io.tidemark.raftcore.settings.Surroundings;
@@ -39,6 +40,7 @@ import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import org.slf4j.Logger;
@@ -405,9 +407,13 @@ final class MemberCore implements ApplyListener, LogEvents {
 
   /** What the founders agree on. */
   static Genesis genesis(RaftMemberSettings settings) {
+    return genesis(settings.clusterId(), settings.founders());
+  }
+
+  static Genesis genesis(long clusterId, List<PeerMember> founders) {
     return new Genesis(
-        settings.clusterId(),
-        settings.founders().stream()
+        clusterId,
+        founders.stream()
             .map(
                 founder ->
                     Member.newBuilder()

@@ -42,13 +42,10 @@ final class Opening {
   static void log(RaftMemberSettings settings, RatisNode node) throws IOException {
     Path member = settings.dataDirectory().resolve("member");
     Path raft = member.resolve("raft");
-    Path group = raft.resolve(RatisNode.group(settings.clusterId()).toString());
     Path mark = member.resolve(LOG_BEGUN);
     boolean begun = Files.exists(mark);
     try {
-      if (begun) {
-        refuseWithout(group.resolve("current").resolve(META));
-      }
+      requireLog(member, settings.clusterId());
       node.start();
     } catch (IOException | RuntimeException e) {
       if (isFailureToBind(e)) {
@@ -61,8 +58,11 @@ final class Opening {
     }
   }
 
-  private static void refuseWithout(Path meta) throws FileNotFoundException {
-    if (!Files.exists(meta)) {
+  /** Fails if a {@code member} directory once had a Raft log and now has none. */
+  static void requireLog(Path member, long clusterId) throws IOException {
+    Path group = member.resolve("raft").resolve(RatisNode.group(clusterId).toString());
+    Path meta = group.resolve("current").resolve(META);
+    if (Files.exists(member.resolve(LOG_BEGUN)) && !Files.exists(meta)) {
       throw new FileNotFoundException("there was a log, and now there is no " + meta);
     }
   }

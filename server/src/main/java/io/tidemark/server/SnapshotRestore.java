@@ -3,11 +3,16 @@ package io.tidemark.server;
 import io.tidemark.clusterconfig.ConfigResult;
 import io.tidemark.clusterconfig.MemberConfig;
 import io.tidemark.clusterconfig.MemberConfigReader;
+import io.tidemark.mvcc.StoreFault;
+import io.tidemark.raftcore.FaultAdvice;
 import io.tidemark.raftcore.FoundingStore;
+import io.tidemark.raftcore.OfflineBackup;
 import io.tidemark.raftcore.settings.RaftMemberSettings;
 import io.tidemark.statemachine.backup.SnapshotFile;
 import io.tidemark.statemachine.backup.StoreImport;
 import java.io.IOException;
+import java.io.OutputStream;
+import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -76,6 +81,24 @@ public final class SnapshotRestore {
    */
   public static void verify(Path file) throws IOException {
     SnapshotFile.open(file, SnapshotFile.Digest.REQUIRED).close();
+  }
+
+  /**
+   * Writes a snapshot file from the data directory of a stopped member; see {@link OfflineBackup}.
+   *
+   * @param scratchParent where a temporary copy of the data directory is made
+   * @return the position of the backup, as text for the user
+   * @throws IOException as above
+   */
+  public static String save(Path dataDirectory, Path scratchParent, OutputStream out)
+      throws IOException {
+    try {
+      OfflineBackup.Result saved = OfflineBackup.write(dataDirectory, scratchParent, out);
+      return "revision %d, last log entry: term %d, index %d"
+          .formatted(saved.revision(), saved.term(), saved.index());
+    } catch (UncheckedIOException | StoreFault e) {
+      throw new IOException("cannot read " + dataDirectory + ": " + FaultAdvice.of(e), e);
+    }
   }
 
   /**

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import com.google.protobuf.ByteString;
 import io.tidemark.api.etcdserverpb.Member;
 import io.tidemark.api.etcdserverpb.PutResponse;
 import io.tidemark.api.etcdserverpb.RangeResponse;
@@ -25,7 +26,9 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -85,6 +88,50 @@ class LostMajorityIT {
       }
     }
     assertEquals(next, Replicas.agreed(cluster).revision());
+  }
+
+  /** A restarted survivor serves nothing without a leader, so its directory is read instead. */
+  @Test
+  void aStoppedMembersDirectoryGivesABackup() throws IOException {
+    assumeTrue(Product.underTest() == Product.TIDEMARK, "ours only");
+    ProcessCluster cluster = clusters.start(ClusterPlan.of(1));
+    for (int i = 0; i < 50; i++) {
+      cluster.client(0).put("key" + i % 20, "value" + i).answer();
+    }
+    Replicas.State before = Replicas.agreed(cluster);
+    Path data = cluster.member(0).spec().dataDir();
+    Path backups = Files.createDirectory(cluster.directory().resolve("backups"));
+    Path file = backups.resolve("offline.db");
+    Command save = ctl("snapshot", "save", "--data-dir=" + data, file.toString());
+    assertEquals(
+        "Error: the member in "
+            + data
+            + " is running; stop it, or use --endpoints instead of --data-dir\n",
+        save.run(LIMIT).err());
+    assertEquals(Map.of(), contents(backups));
+
+    cluster.kill(0); // the store was never flushed: all writes are in the log only
+    Map<Path, ByteString> stopped = contents(data);
+    Ended saved = save.run(LIMIT);
+    assertEquals(0, saved.code(), saved::all);
+    assertTrue(saved.out().startsWith("Read " + data + ": revision 51, "), saved::all);
+    assertEquals(stopped, contents(data));
+    assertEquals(Set.of(file), contents(backups).keySet());
+
+    deleteTree(data);
+    cluster.restoreFrom(0, file);
+    cluster.restart(0);
+    assertEquals(before, Replicas.state(cluster.client(0), before.revision()));
+  }
+
+  private static Map<Path, ByteString> contents(Path tree) throws IOException {
+    Map<Path, ByteString> contents = new TreeMap<>();
+    try (Stream<Path> paths = Files.walk(tree)) {
+      for (Path file : paths.filter(Files::isRegularFile).toList()) {
+        contents.put(file, ByteString.copyFrom(Files.readAllBytes(file)));
+      }
+    }
+    return contents;
   }
 
   /** No store was flushed: what the members know is in their logs. */

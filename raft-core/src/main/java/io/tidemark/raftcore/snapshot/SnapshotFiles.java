@@ -23,7 +23,7 @@ import java.util.stream.Stream;
  * <p>The digests that Ratis leaves beside received files are not part of a snapshot. Blocks on the
  * disk.
  */
-final class SnapshotFiles {
+public final class SnapshotFiles {
   private static final Pattern NAME = Pattern.compile("cp-(\\d+)_(\\d+)");
   private static final String DIGEST = ".md5";
 
@@ -96,7 +96,8 @@ final class SnapshotFiles {
     }
   }
 
-  static void delete(Path directory) throws IOException {
+  /** Deletes a directory tree, if it exists. */
+  public static void delete(Path directory) throws IOException {
     if (!Files.exists(directory)) {
       return;
     }
