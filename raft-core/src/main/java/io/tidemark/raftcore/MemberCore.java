@@ -17,6 +17,8 @@ import io.tidemark.raftcore.metrics.PeerTraffic;
 import io.tidemark.raftcore.metrics.SnapshotMetrics;
 import io.tidemark.raftcore.metrics.WriteMetrics;
 import io.tidemark.raftcore.peer.PeerChannels;
+import io.tidemark.raftcore.peer.ReverseStreamDialer;
+import io.tidemark.raftcore.peer.ReverseStreams;
 import io.tidemark.raftcore.propose.Proposer;
 import io.tidemark.raftcore.ratis.LogEvents;
 import io.tidemark.raftcore.ratis.PeerTransport;
@@ -41,6 +43,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.UUID;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import org.slf4j.Logger;
@@ -79,6 +82,7 @@ final class MemberCore implements ApplyListener, LogEvents {
   final Figures figures = new Figures(this);
 
   private final PeerTransport transport;
+  private final ReverseStreamDialer reverseDialer;
   private final FaultHandler faults;
   private final SnapshotStorage snapshots = new SnapshotStorage();
   private final Checkpoints checkpoints;
@@ -147,6 +151,10 @@ final class MemberCore implements ApplyListener, LogEvents {
                 e -> fault("serving watchers", e)));
     replica.authority().onChange(watch::permissionsChanged);
     this.appliedIndex = new AppliedIndex(replica.applied().index(), threads.complete);
+    UUID group = RatisNode.group(settings.clusterId());
+    String self = RatisNode.peerId(settings.memberId());
+    PeerAnswers peerHandler = new PeerAnswers(this);
+    ReverseStreams reverse = new ReverseStreams(group, self, settings.electionTimeout());
     this.node =
         new RatisNode(
             settings,
@@ -157,14 +165,15 @@ final class MemberCore implements ApplyListener, LogEvents {
             snapshots,
             AppliedDump.before(this, settings.name()),
             this,
-            new PeerAnswers(this),
+            peerHandler,
+            reverse,
             transport,
             traffic);
     parts.opened(node::close);
     metrics.watchLog(node.log());
     metrics.watchStore(replica::memoryBytes);
-    this.channels =
-        new PeerChannels(RatisNode.group(settings.clusterId()), node::openChannel, traffic);
+    this.channels = new PeerChannels(group, node::openChannel, reverse, traffic);
+    this.reverseDialer = new ReverseStreamDialer(group, self, channels, peerHandler);
     this.checkpoints =
         new Checkpoints(
             replica,
@@ -225,6 +234,7 @@ final class MemberCore implements ApplyListener, LogEvents {
     PeerProber prober =
         new PeerProber(settings, membership::others, channels, traffic, threads.timer);
     threads.every(PeerProber.INTERVAL.toMillis(), prober::tick);
+    threads.every(settings.electionTimeout().toMillis() / 2, this::maintainReverseStreams);
     threads.after(SETTLES_AFTER, this::settle);
   }
 
@@ -389,9 +399,15 @@ final class MemberCore implements ApplyListener, LogEvents {
     elections.sample(node);
     silence.look(node.leaderCommit().heard().age(), appliedIndex.get(), replica.revision());
     node.rounds().tick();
+    channels.tick();
     proposer.tick();
     barriers.tick();
     keepAlives.tick();
+  }
+
+  private void maintainReverseStreams() {
+    reverseDialer.maintain(
+        membership.others().stream().map(RatisNode::peerId).toList(), node.leads());
   }
 
   private void onLeaderEvent() {

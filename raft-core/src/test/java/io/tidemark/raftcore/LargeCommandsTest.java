@@ -10,6 +10,7 @@ import io.tidemark.api.etcdserverpb.RequestOp;
 import io.tidemark.api.etcdserverpb.TxnRequest;
 import io.tidemark.raftcore.metrics.PeerTraffic;
 import io.tidemark.raftcore.peer.PeerChannels;
+import io.tidemark.raftcore.peer.ReverseStreams;
 import io.tidemark.raftcore.peer.SendResult;
 import io.tidemark.raftcore.propose.ProposalResult;
 import io.tidemark.raftcore.ratis.RatisNode;
@@ -110,6 +111,8 @@ class LargeCommandsTest {
           new PeerChannels(
               RatisNode.group(settings.clusterId()),
               any -> NettyChannelBuilder.forAddress("127.0.0.1", port).usePlaintext().build(),
+              new ReverseStreams(
+                  RatisNode.group(settings.clusterId()), "test", TestCluster.ELECTION),
               new PeerTraffic())) {
         for (ByteString entry : invalid) {
           assertEquals(SendResult.REFUSED, peer.forward("a", entry.toByteArray(), timeout).get());

@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import com.google.protobuf.ByteString;
 import io.tidemark.raftcore.metrics.PeerTraffic;
 import io.tidemark.raftcore.peer.PeerChannels;
+import io.tidemark.raftcore.peer.ReverseStreams;
 import io.tidemark.raftcore.propose.ProposalResult;
 import io.tidemark.raftcore.ratis.PeerTransport;
 import io.tidemark.raftcore.ratis.RatisNode;
@@ -131,6 +132,8 @@ final class OtherVersionsTest {
                   id ->
                       transport.open(
                           settings.founders().get(0).peerUrls().get(0), PeerRoutes.ofProperty()),
+                  new ReverseStreams(
+                      RatisNode.group(settings.clusterId()), "test", TestCluster.ELECTION),
                   new PeerTraffic())) {
         var unused =
             channels.forward(

@@ -25,6 +25,10 @@ public enum FaultKind {
   ISOLATE,
   /** One member isn't heard by the others, or doesn't hear them. */
   ONE_WAY,
+  /** Connections to one member's peer port carry nothing; those that it opens work. */
+  BLOCK_INBOUND,
+  /** Connections that one member opens carry nothing; those to its peer port work. */
+  BLOCK_OUTBOUND,
   /** Two halves that only one member in between can talk to. */
   BRIDGE,
   /** A majority here, a minority there. */
@@ -73,7 +77,18 @@ public enum FaultKind {
   /** Whether the processes of all members live through it. */
   public boolean sparesProcesses() {
     return switch (this) {
-      case PAUSE, CLOCK_JUMP, ISOLATE, ONE_WAY, BRIDGE, SPLIT, DELAY, LOSS, SLOW_DISK, DISK_STALL ->
+      case PAUSE,
+          CLOCK_JUMP,
+          ISOLATE,
+          ONE_WAY,
+          BLOCK_INBOUND,
+          BLOCK_OUTBOUND,
+          BRIDGE,
+          SPLIT,
+          DELAY,
+          LOSS,
+          SLOW_DISK,
+          DISK_STALL ->
           true;
       default -> false;
     };

@@ -48,6 +48,17 @@ final class LinkFault implements Fault {
         });
   }
 
+  /** A leader keeps leading: it replicates, and is reached, over its own connections. */
+  static Fault blockInbound(ProcessCluster cluster, int victim) {
+    return new LinkFault(
+        cluster.links(), Set.of(victim), false, links -> links.blockInbound(victim));
+  }
+
+  static Fault blockOutbound(ProcessCluster cluster, int victim) {
+    return new LinkFault(
+        cluster.links(), Set.of(victim), true, links -> links.blockOutbound(victim));
+  }
+
   /** The victim alone in the middle, the others in two halves. */
   static Fault bridge(ProcessCluster cluster, int victim, Random random) {
     List<Integer> others = shuffled(cluster.allBut(victim), random);

@@ -83,6 +83,8 @@ public final class Nemesis {
       case CLOCK_JUMP -> new ClockJump(cluster, victim, random);
       case ISOLATE -> LinkFault.isolate(cluster, victim);
       case ONE_WAY -> LinkFault.oneWay(cluster, victim, random);
+      case BLOCK_INBOUND -> LinkFault.blockInbound(cluster, victim);
+      case BLOCK_OUTBOUND -> LinkFault.blockOutbound(cluster, victim);
       case BRIDGE -> LinkFault.bridge(cluster, victim, random);
       case SPLIT -> LinkFault.split(cluster, victim, random);
       case DELAY -> LinkFault.delay(cluster, victim, random);

@@ -71,6 +71,22 @@ public final class PeerLinks implements AutoCloseable {
     others(member, other -> cutOneWay(other, member));
   }
 
+  /** Connections that {@code dialer} opens to {@code listener} carry nothing; the others work. */
+  public void blockConnections(int dialer, int listener) {
+    link(dialer, listener).forward().open(false);
+    link(dialer, listener).backward().open(false);
+  }
+
+  /** As a firewall rule that drops traffic to the member's peer port. */
+  public void blockInbound(int member) {
+    others(member, other -> blockConnections(other, member));
+  }
+
+  /** As a firewall rule that drops the member's traffic to other peer ports. */
+  public void blockOutbound(int member) {
+    others(member, other -> blockConnections(member, other));
+  }
+
   /** Each chunk from {@code from} to {@code to} arrives this much later. */
   public void delay(int from, int to, Duration delay) {
     oneWay(from, to, gate -> gate.delay(delay));

@@ -1,5 +1,6 @@
 package io.tidemark.raftcore.peer;
 
+import java.util.List;
 import java.util.UUID;
 import org.apache.ratis.thirdparty.io.grpc.MethodDescriptor;
 
@@ -22,25 +23,23 @@ import org.apache.ratis.thirdparty.io.grpc.MethodDescriptor;
  *   <li>{@code Digest}: see {@link DigestQuestion} and {@link DigestAnswer}.
  *   <li>{@code Figures}: nothing; answered by an encoded {@code tidemarkpb.MemberFigures}.
  * </ul>
+ *
+ * <p>The first four go to the leader. They also exist as {@link ReverseStreams}, under the same
+ * method names in a service of their own.
  */
 final class PeerCalls {
   static final String FORWARD = "Forward";
   static final String READ_INDEX = "ReadIndex";
+  static final String KEEP_ALIVE = "KeepAlive";
+  static final String PERMIT = "Permit";
+  static final List<String> TO_LEADER = List.of(FORWARD, READ_INDEX, KEEP_ALIVE, PERMIT);
 
   private final String service;
-  private final MethodDescriptor<byte[], byte[]> forward;
-  private final MethodDescriptor<byte[], byte[]> readIndex;
-  private final MethodDescriptor<byte[], byte[]> keepAlive;
-  private final MethodDescriptor<byte[], byte[]> permit;
   private final MethodDescriptor<byte[], byte[]> digest;
   private final MethodDescriptor<byte[], byte[]> figures;
 
   PeerCalls(UUID group) {
     this.service = "tidemark.peer.v1." + group;
-    this.forward = unary(FORWARD);
-    this.readIndex = unary(READ_INDEX);
-    this.keepAlive = unary("KeepAlive");
-    this.permit = unary("Permit");
     this.digest = unary("Digest");
     this.figures = unary("Figures");
   }
@@ -49,20 +48,12 @@ final class PeerCalls {
     return service;
   }
 
-  MethodDescriptor<byte[], byte[]> forward() {
-    return forward;
+  String reverseService() {
+    return service + ".reverse";
   }
 
-  MethodDescriptor<byte[], byte[]> readIndex() {
-    return readIndex;
-  }
-
-  MethodDescriptor<byte[], byte[]> keepAlive() {
-    return keepAlive;
-  }
-
-  MethodDescriptor<byte[], byte[]> permit() {
-    return permit;
+  MethodDescriptor<byte[], byte[]> reverse(String method) {
+    return RawCalls.stream(reverseService(), method);
   }
 
   MethodDescriptor<byte[], byte[]> digest() {
@@ -73,7 +64,7 @@ final class PeerCalls {
     return figures;
   }
 
-  private MethodDescriptor<byte[], byte[]> unary(String method) {
+  MethodDescriptor<byte[], byte[]> unary(String method) {
     return RawCalls.unary(service, method);
   }
 }

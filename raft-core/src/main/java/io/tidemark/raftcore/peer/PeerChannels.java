@@ -7,6 +7,7 @@ import io.tidemark.raftcore.metrics.PeerTraffic;
 import java.nio.ByteBuffer;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
@@ -18,17 +19,23 @@ import org.apache.ratis.thirdparty.io.grpc.ManagedChannel;
 import org.apache.ratis.thirdparty.io.grpc.Metadata;
 import org.apache.ratis.thirdparty.io.grpc.MethodDescriptor;
 import org.apache.ratis.thirdparty.io.grpc.Status;
-import org.apache.ratis.thirdparty.io.grpc.StatusRuntimeException;
 
 /**
- * The client side of {@link PeerCalls}: one lazily opened channel per peer. Thread-safe; calls
- * don't block.
+ * The client side of {@link PeerCalls}: one lazily opened channel per peer. Requests to the leader
+ * use its {@link ReverseStreams} where it has opened them. Thread-safe; calls don't block.
  */
 public final class PeerChannels implements AutoCloseable {
   private final PeerCalls calls;
   private final Function<String, ManagedChannel> opener;
+  private final ReverseStreams reverse;
   private final PeerTraffic traffic;
   private final Map<String, ManagedChannel> channels = new ConcurrentHashMap<>();
+
+  /** Requests to the leader that are in flight on a connection of this member's own. */
+  private final Set<DialedCall> dialed = ConcurrentHashMap.newKeySet();
+
+  private record DialedCall(
+      String peerId, String method, Departure departure, CompletableFuture<byte[]> response) {}
 
   /**
    * Channels to the members of a group.
@@ -36,16 +43,21 @@ public final class PeerChannels implements AutoCloseable {
    * @param opener makes the channel to a peer id
    * @param traffic counts what goes and comes
    */
-  public PeerChannels(UUID group, Function<String, ManagedChannel> opener, PeerTraffic traffic) {
+  public PeerChannels(
+      UUID group,
+      Function<String, ManagedChannel> opener,
+      ReverseStreams reverse,
+      PeerTraffic traffic) {
     this.calls = new PeerCalls(group);
     this.opener = opener;
+    this.reverse = reverse;
     this.traffic = traffic;
   }
 
   /** Hands an entry to the member that is thought to lead. Never completes exceptionally. */
   public CompletableFuture<SendResult> forward(String peerId, byte[] entry, long timeoutNanos) {
     Departure departure = new Departure();
-    return call(peerId, calls.forward(), entry, timeoutNanos, departure)
+    return callLeader(peerId, PeerCalls.FORWARD, entry, timeoutNanos, departure)
         .handle(
             (answer, failure) -> {
               if (failure != null) {
@@ -59,7 +71,7 @@ public final class PeerChannels implements AutoCloseable {
 
   /** Asks a member for a confirmed index; exceptional when there is none. */
   public CompletableFuture<Long> readIndex(String peerId, long timeoutNanos) {
-    return call(peerId, calls.readIndex(), new byte[0], timeoutNanos, new Departure())
+    return callLeader(peerId, PeerCalls.READ_INDEX, new byte[0], timeoutNanos, new Departure())
         .thenApply(
             answer -> {
               if (answer.length != Long.BYTES) {
@@ -73,14 +85,15 @@ public final class PeerChannels implements AutoCloseable {
 
   /** Has a member renew leases; exceptional when it can't, or doesn't lead. */
   public CompletableFuture<long[]> keepAlive(String peerId, long[] ids, long timeoutNanos) {
-    return call(peerId, calls.keepAlive(), Longs.toBytes(ids), timeoutNanos, new Departure())
+    return callLeader(
+            peerId, PeerCalls.KEEP_ALIVE, Longs.toBytes(ids), timeoutNanos, new Departure())
         .thenApply(Longs::fromBytes);
   }
 
   /** Asks the leader for the error that forbids a change of members; exceptional without one. */
   public CompletableFuture<Optional<EtcdError>> permit(
       String peerId, byte[] change, long timeoutNanos) {
-    return call(peerId, calls.permit(), change, timeoutNanos, new Departure())
+    return callLeader(peerId, PeerCalls.PERMIT, change, timeoutNanos, new Departure())
         .thenApply(
             answer -> {
               if (answer.length != 1) {
@@ -119,9 +132,43 @@ public final class PeerChannels implements AutoCloseable {
         .thenApply(ClusterAnswer::decode);
   }
 
+  /**
+   * Enforces the deadlines of reverse streams. Also fails requests that went over this member's own
+   * connection, which may be blocked, once a reverse stream is open: their callers retry there.
+   * Called several times a second.
+   */
+  public void tick() {
+    reverse.tick();
+    for (DialedCall call : dialed) {
+      if (reverse.isOpen(call.peerId(), call.method())) {
+        call.departure().left = true; // the RPC isn't cancelled, and may still arrive
+        call.response().completeExceptionally(Status.ABORTED.asRuntimeException());
+      }
+    }
+  }
+
   @Override
   public void close() {
     channels.values().forEach(ManagedChannel::shutdownNow);
+  }
+
+  ManagedChannel channel(String peerId) {
+    return channels.computeIfAbsent(peerId, opener);
+  }
+
+  private CompletableFuture<byte[]> callLeader(
+      String peerId, String method, byte[] request, long timeoutNanos, Departure departure) {
+    CompletableFuture<byte[]> streamed = reverse.call(peerId, method, request, timeoutNanos);
+    if (streamed != null) {
+      departure.left = true;
+      return counted(peerId, request, streamed);
+    }
+    // A copy, so that tick() can complete it without disturbing the RPC's own accounting.
+    CompletableFuture<byte[]> response =
+        call(peerId, calls.unary(method), request, timeoutNanos, departure).copy();
+    DialedCall call = new DialedCall(peerId, method, departure, response);
+    dialed.add(call);
+    return response.whenComplete((bytes, failure) -> dialed.remove(call));
   }
 
   private CompletableFuture<byte[]> call(
@@ -130,31 +177,37 @@ public final class PeerChannels implements AutoCloseable {
       byte[] request,
       long timeoutNanos,
       Departure departure) {
-    ManagedChannel channel = channels.computeIfAbsent(peerId, opener);
+    ManagedChannel channel = channel(peerId);
     if (channel.getState(false) == ConnectivityState.TRANSIENT_FAILURE) {
       // The peer may be back; gRPC's own pause between attempts grows to minutes.
       channel.resetConnectBackoff();
     }
-    PeerTraffic.Peer peer = traffic.peer(peerId);
-    peer.sends(request.length);
-    return ClusterQuestion.raw(
+    return counted(
+        peerId,
+        request,
+        ClusterQuestion.raw(
             channel,
             method,
             request,
-            ClusterQuestion.options(timeoutNanos).withStreamTracerFactory(departure))
-        .whenComplete(
-            (answer, failure) -> {
-              if (failure == null) {
-                peer.receives(answer.length);
-              } else {
-                peer.failsToSend();
-              }
-            });
+            ClusterQuestion.options(timeoutNanos).withStreamTracerFactory(departure)));
+  }
+
+  private CompletableFuture<byte[]> counted(
+      String peerId, byte[] request, CompletableFuture<byte[]> response) {
+    PeerTraffic.Peer peer = traffic.peer(peerId);
+    peer.sends(request.length);
+    return response.whenComplete(
+        (answer, failure) -> {
+          if (failure == null) {
+            peer.receives(answer.length);
+          } else {
+            peer.failsToSend();
+          }
+        });
   }
 
   private static boolean unimplemented(Throwable failure) {
-    return failure instanceof StatusRuntimeException status
-        && status.getStatus().getCode() == Status.Code.UNIMPLEMENTED;
+    return Status.fromThrowable(failure).getCode() == Status.Code.UNIMPLEMENTED;
   }
 
   /** Whether a call got as far as a connection: before that, the peer can't have seen it. */

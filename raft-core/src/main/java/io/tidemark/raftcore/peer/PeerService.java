@@ -3,10 +3,12 @@ package io.tidemark.raftcore.peer;
 import io.tidemark.api.errors.EtcdError;
 import io.tidemark.api.tidemarkpb.MemberFigures;
 import java.nio.ByteBuffer;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
 import org.apache.ratis.thirdparty.io.grpc.ServerServiceDefinition;
 import org.apache.ratis.thirdparty.io.grpc.Status;
 import org.apache.ratis.thirdparty.io.grpc.stub.ServerCalls;
@@ -18,44 +20,22 @@ public final class PeerService {
   /** The calls that writes and reads wait for, by bare names. Their handlers never wait. */
   public static final Set<String> PROMPT = Set.of(PeerCalls.FORWARD, PeerCalls.READ_INDEX);
 
-  private static final byte[] NOBODY = new byte[0];
+  static final byte[] NO_RESULT = new byte[0];
 
   private PeerService() {}
 
   /** The service for the given group, to be added to the peer port. */
   public static ServerServiceDefinition define(UUID group, PeerHandler handler) {
     PeerCalls calls = new PeerCalls(group);
-    return ServerServiceDefinition.builder(calls.service())
-        .addMethod(
-            calls.forward(),
-            ServerCalls.asyncUnaryCall(
-                (entry, observer) ->
-                    answer(
-                        observer,
-                        handler.forward(entry).thenApply(r -> new byte[] {(byte) r.code()}))))
-        .addMethod(
-            calls.readIndex(),
-            ServerCalls.asyncUnaryCall(
-                (nothing, observer) ->
-                    answer(
-                        observer,
-                        handler.readIndex().handle((index, failure) -> encode(index, failure)))))
-        .addMethod(
-            calls.keepAlive(),
-            ServerCalls.asyncUnaryCall(
-                (ids, observer) ->
-                    answer(
-                        observer,
-                        handler
-                            .keepAlive(Longs.fromBytes(ids))
-                            .handle((ttls, failure) -> encode(ttls, failure)))))
-        .addMethod(
-            calls.permit(),
-            ServerCalls.asyncUnaryCall(
-                (entry, observer) ->
-                    answer(
-                        observer,
-                        handler.permit(entry).handle((error, failure) -> encode(error, failure)))))
+    ServerServiceDefinition.Builder service = ServerServiceDefinition.builder(calls.service());
+    leaderHandlers(handler)
+        .forEach(
+            (method, serve) ->
+                service.addMethod(
+                    calls.unary(method),
+                    ServerCalls.asyncUnaryCall(
+                        (request, observer) -> answer(observer, serve.apply(request)))));
+    return service
         .addMethod(
             calls.digest(),
             ServerCalls.asyncUnaryCall(
@@ -67,6 +47,23 @@ public final class PeerService {
                 (nothing, observer) ->
                     answer(observer, handler.figures().thenApply(MemberFigures::toByteArray))))
         .build();
+  }
+
+  /** The methods of {@link PeerCalls#TO_LEADER} by name, for unary calls and reverse streams. */
+  static Map<String, Function<byte[], CompletableFuture<byte[]>>> leaderHandlers(
+      PeerHandler handler) {
+    return Map.of(
+        PeerCalls.FORWARD,
+        entry -> handler.forward(entry).thenApply(result -> new byte[] {(byte) result.code()}),
+        PeerCalls.READ_INDEX,
+        nothing -> handler.readIndex().handle((index, failure) -> encode(index, failure)),
+        PeerCalls.KEEP_ALIVE,
+        ids ->
+            handler
+                .keepAlive(Longs.fromBytes(ids))
+                .handle((ttls, failure) -> encode(ttls, failure)),
+        PeerCalls.PERMIT,
+        entry -> handler.permit(entry).handle((error, failure) -> encode(error, failure)));
   }
 
   private static CompletableFuture<DigestAnswer> digest(PeerHandler handler, byte[] question) {
@@ -92,18 +89,18 @@ public final class PeerService {
 
   private static byte[] encode(@Nullable Optional<EtcdError> error, @Nullable Throwable failure) {
     if (error == null || failure != null) {
-      return NOBODY;
+      return NO_RESULT;
     }
     return new byte[] {(byte) error.map(EtcdError::id).orElse(0).intValue()};
   }
 
   private static byte[] encode(long @Nullable [] ttls, @Nullable Throwable failure) {
-    return ttls == null || failure != null ? NOBODY : Longs.toBytes(ttls);
+    return ttls == null || failure != null ? NO_RESULT : Longs.toBytes(ttls);
   }
 
   private static byte[] encode(@Nullable Long index, @Nullable Throwable failure) {
     return index == null || failure != null
-        ? NOBODY
+        ? NO_RESULT
         : ByteBuffer.allocate(Long.BYTES).putLong(index).array();
   }
 

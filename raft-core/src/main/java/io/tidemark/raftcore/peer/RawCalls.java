@@ -7,15 +7,24 @@ import java.io.InputStream;
 import java.io.UncheckedIOException;
 import org.apache.ratis.thirdparty.io.grpc.MethodDescriptor;
 
-/** Unary methods whose messages are plain bytes. */
+/** Methods whose messages are plain bytes. */
 final class RawCalls {
   private static final MethodDescriptor.Marshaller<byte[]> BYTES = new Bytes();
 
   private RawCalls() {}
 
   static MethodDescriptor<byte[], byte[]> unary(String service, String method) {
+    return of(MethodDescriptor.MethodType.UNARY, service, method);
+  }
+
+  static MethodDescriptor<byte[], byte[]> stream(String service, String method) {
+    return of(MethodDescriptor.MethodType.BIDI_STREAMING, service, method);
+  }
+
+  private static MethodDescriptor<byte[], byte[]> of(
+      MethodDescriptor.MethodType type, String service, String method) {
     return MethodDescriptor.<byte[], byte[]>newBuilder(BYTES, BYTES)
-        .setType(MethodDescriptor.MethodType.UNARY)
+        .setType(type)
         .setFullMethodName(MethodDescriptor.generateFullMethodName(service, method))
         .build();
   }

@@ -9,6 +9,7 @@ import io.tidemark.raftcore.metrics.PeerTraffic;
 import io.tidemark.raftcore.metrics.SnapshotMetrics;
 import io.tidemark.raftcore.peer.PeerHandler;
 import io.tidemark.raftcore.peer.PeerService;
+import io.tidemark.raftcore.peer.ReverseStreams;
 import io.tidemark.raftcore.peer.SendResult;
 import io.tidemark.raftcore.read.ReadIndexRounds;
 import io.tidemark.raftcore.settings.PeerMember;
@@ -92,6 +93,7 @@ public final class RatisNode implements LeaderLog {
       ApplyListener listener,
       LogEvents events,
       PeerHandler peers,
+      ReverseStreams reverse,
       PeerTransport transport,
       PeerTraffic traffic)
       throws IOException {
@@ -120,7 +122,8 @@ public final class RatisNode implements LeaderLog {
         new LastingVotes(groupDirectory.resolve(RaftStorageDirectory.CURRENT_DIR_NAME), events);
     stateMachine.beforeEachLeader(votes::sync);
     this.port = new PeerPort(id, settings, arriving, votes, transport, traffic, peers::refuses);
-    port.serve(PeerService.define(group, peers), PeerService.defineForAll(peers));
+    port.serve(
+        PeerService.define(group, peers), PeerService.defineForAll(peers), reverse.service());
     this.addresses = new AddressBook(id, routes);
     for (PeerMember founder : settings.founders()) {
       addresses.put(peerId(founder.id()), founder.peerUrls());

@@ -1,0 +1,133 @@
+package io.tidemark.raftcore.peer;
+
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Objects;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+import org.apache.ratis.thirdparty.io.grpc.CallOptions;
+import org.apache.ratis.thirdparty.io.grpc.ClientCall;
+import org.apache.ratis.thirdparty.io.grpc.ConnectivityState;
+import org.apache.ratis.thirdparty.io.grpc.ManagedChannel;
+import org.apache.ratis.thirdparty.io.grpc.Metadata;
+import org.apache.ratis.thirdparty.io.grpc.Status;
+
+/**
+ * Opens the streams of {@link ReverseStreams} to every other member and serves the requests that
+ * arrive on them. Followers open them too, so that they exist when a follower is elected.
+ *
+ * <p>{@link #maintain} belongs to the timer thread; requests are served on gRPC's threads. Nothing
+ * blocks. The streams end with the channels.
+ */
+public final class ReverseStreamDialer {
+  private final PeerCalls calls;
+  private final String self;
+  private final PeerChannels channels;
+  private final Map<String, Function<byte[], CompletableFuture<byte[]>>> handlers;
+  private final Map<Key, Stream> streams = new HashMap<>();
+
+  private record Key(String peerId, String method) {}
+
+  /**
+   * No streams yet.
+   *
+   * @param self this member's peer id
+   */
+  public ReverseStreamDialer(UUID group, String self, PeerChannels channels, PeerHandler handler) {
+    this.calls = new PeerCalls(group);
+    this.self = self;
+    this.channels = channels;
+    this.handlers = PeerService.leaderHandlers(handler);
+  }
+
+  /**
+   * Opens missing streams, pings all, and ends those to removed members. To be called twice per
+   * election timeout.
+   *
+   * @param peerIds all other members
+   * @param leader whether this member leads; only then it overrides gRPC's connection backoff
+   */
+  public void maintain(Collection<String> peerIds, boolean leader) {
+    streams.forEach(
+        (key, stream) -> {
+          if (!peerIds.contains(key.peerId())) {
+            stream.cancel();
+          }
+        });
+    streams.values().removeIf(stream -> stream.closed);
+    for (String peerId : peerIds) {
+      ManagedChannel channel = channels.channel(peerId);
+      boolean reopened = false;
+      for (String method : PeerCalls.TO_LEADER) {
+        Key key = new Key(peerId, method);
+        Stream stream = streams.get(key);
+        byte[] ping = ReverseFrame.ping(self, peerId);
+        if (stream == null) {
+          stream = new Stream(channel.newCall(calls.reverse(method), CallOptions.DEFAULT), method);
+          streams.put(key, stream);
+          stream.start(ping);
+          reopened = true;
+        } else {
+          stream.ping(ping);
+        }
+      }
+      // This also resolves the name again: a connected channel may have reached the wrong member.
+      if (reopened && (leader || channel.getState(false) == ConnectivityState.READY)) {
+        channel.resetConnectBackoff();
+      }
+    }
+  }
+
+  /** The lock is this object; it serializes the use of the call. */
+  private final class Stream extends ClientCall.Listener<byte[]> {
+    private final ClientCall<byte[], byte[]> call;
+    private final String method;
+    private volatile boolean closed;
+
+    Stream(ClientCall<byte[], byte[]> call, String method) {
+      this.call = call;
+      this.method = method;
+    }
+
+    synchronized void start(byte[] ping) {
+      call.start(this, new Metadata());
+      call.request(1);
+      send(ping);
+    }
+
+    synchronized void ping(byte[] ping) {
+      if (call.isReady()) {
+        send(ping);
+      }
+    }
+
+    synchronized void cancel() {
+      closed = true;
+      call.cancel("the member was removed", null);
+    }
+
+    private synchronized void send(byte[] frame) {
+      if (!closed) {
+        call.sendMessage(frame);
+      }
+    }
+
+    @Override
+    public void onMessage(byte[] frame) {
+      call.request(1);
+      long callId = ReverseFrame.callId(frame);
+      var unused =
+          Objects.requireNonNull(handlers.get(method))
+              .apply(ReverseFrame.payload(frame))
+              .exceptionally(failure -> PeerService.NO_RESULT)
+              .thenAccept(response -> send(ReverseFrame.of(callId, response)));
+    }
+
+    @Override
+    public void onClose(Status status, Metadata trailers) {
+      closed = true;
+    }
+  }
+}
