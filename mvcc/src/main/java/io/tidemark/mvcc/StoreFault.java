@@ -1,5 +1,8 @@
 package io.tidemark.mvcc;
 
+import org.rocksdb.RocksDBException;
+import org.rocksdb.Status;
+
 /**
  * The storage engine failed or its content makes no sense. Nothing that was read since can be
  * trusted: the member must stop.
@@ -13,5 +16,17 @@ public final class StoreFault extends RuntimeException {
 
   public StoreFault(String message, Throwable cause) {
     super(message, cause);
+  }
+
+  /** Whether one of RocksDB's checksums or format checks failed, or an SST file is missing. */
+  public boolean isCorruption() {
+    if (!(getCause() instanceof RocksDBException e)
+        || e.getStatus() == null
+        || e.getStatus().getCode() != Status.Code.Corruption) {
+      return false;
+    }
+    // RocksDB also reports some I/O errors, such as a denied permission, as corruption.
+    String state = String.valueOf(e.getStatus().getState());
+    return !state.contains("IO error") || state.contains("No such file or directory");
   }
 }

@@ -1,28 +1,31 @@
 package io.tidemark.raftcore;
 
+import io.tidemark.mvcc.StoreFault;
+import io.tidemark.raftcore.snapshot.CorruptDataException;
 import java.io.IOException;
-import java.net.BindException;
-import java.nio.file.AccessDeniedException;
 import java.nio.file.FileSystemException;
 import java.nio.file.Path;
-import java.util.regex.Pattern;
+import java.util.function.Predicate;
+import org.apache.ratis.protocol.exceptions.ChecksumException;
 
 /**
  * What an administrator should do about a member that can't go on, or can't start, for its files.
- * Pure.
+ * Replacing a member discards its data, so that is advised only when a checksum or a format check
+ * has failed. Pure.
  */
 public final class FaultAdvice {
   private static final String FULL = "No space left on device";
 
-  /** The files are another process's. Not the damaged block of a store. */
-  private static final Pattern LOCK = Pattern.compile("\\block", Pattern.CASE_INSENSITIVE);
-
   private static final String MAKE_ROOM =
       "the disk is full: make room and start the member again; nothing that was acknowledged is lost";
 
+  private static final String RESTART =
+      "keep the data directory, fix the cause and start the member again";
+
   private static final String REPLACE =
       "remove this member from the cluster and add it again with an empty data directory; never start it"
-          + " on an older copy of its files";
+          + " on an older copy of its files. If the other members are not a majority, keep the files"
+          + " and restore a backup instead";
 
   private FaultAdvice() {}
 
@@ -32,32 +35,21 @@ public final class FaultAdvice {
    * @param cause as told to a {@link FaultHandler}
    */
   public static String of(Throwable cause) {
-    String reason = reason(cause);
-    if (isFull(cause)) {
-      return reason + "; " + MAKE_ROOM;
-    }
-    return reason
-        + "; check the disk and the log of the member: if its files are sound, start it again, else "
-        + REPLACE;
+    return reason(cause)
+        + "; "
+        + (isCorruption(cause) ? "the member's files are damaged: " + REPLACE : remedy(cause));
   }
 
   /**
-   * The failure to open files that were there, with what to do. What isn't about their content
-   * stays what it is.
+   * The failure to open a member's files, with what to do.
    *
    * @param what such as {@code the log}
    */
   static IOException opening(String what, Path where, Exception failure) {
-    Throwable root = root(failure);
-    if (isFull(failure)) {
+    if (!isCorruption(failure)) {
       return new IOException(
-          "can't open " + what + " in " + where + ": " + reason(failure) + "; " + MAKE_ROOM,
+          "can't open " + what + " in " + where + ": " + reason(failure) + "; " + remedy(failure),
           failure);
-    }
-    if (root instanceof BindException
-        || root instanceof AccessDeniedException
-        || LOCK.matcher(reason(failure)).find()) {
-      return failure instanceof IOException io ? io : new IOException(reason(failure), failure);
     }
     return new IOException(
         what
@@ -73,23 +65,33 @@ public final class FaultAdvice {
 
   /** The innermost message, in which a library says what it met. */
   static String reason(Throwable failure) {
-    Throwable root = root(failure);
+    Throwable root = failure;
+    while (root.getCause() != null && root.getCause() != root) {
+      root = root.getCause();
+    }
     return root.getMessage() == null || root instanceof FileSystemException
         ? root.toString()
         : root.getMessage();
   }
 
-  private static Throwable root(Throwable failure) {
-    Throwable root = failure;
-    while (root.getCause() != null && root.getCause() != root) {
-      root = root.getCause();
-    }
-    return root;
+  private static String remedy(Throwable failure) {
+    return anyCause(failure, cause -> String.valueOf(cause.getMessage()).contains(FULL))
+        ? MAKE_ROOM
+        : RESTART;
   }
 
-  private static boolean isFull(Throwable failure) {
+  private static boolean isCorruption(Throwable failure) {
+    return anyCause(
+        failure,
+        cause ->
+            cause instanceof CorruptDataException
+                || cause instanceof ChecksumException
+                || (cause instanceof StoreFault fault && fault.isCorruption()));
+  }
+
+  private static boolean anyCause(Throwable failure, Predicate<Throwable> test) {
     for (Throwable at = failure; at != null; at = at.getCause()) {
-      if (at.getMessage() != null && at.getMessage().contains(FULL)) {
+      if (test.test(at)) {
         return true;
       }
     }

@@ -5,10 +5,10 @@ import io.tidemark.raftcore.apply.Replica;
 import io.tidemark.raftcore.metrics.SnapshotMetrics;
 import io.tidemark.raftcore.ratis.RatisNode;
 import io.tidemark.raftcore.settings.RaftMemberSettings;
+import io.tidemark.raftcore.snapshot.CorruptDataException;
 import io.tidemark.raftcore.snapshot.DurableFile;
 import io.tidemark.raftcore.snapshot.StoreHome;
 import io.tidemark.statemachine.Genesis;
-import java.io.FileNotFoundException;
 import java.io.IOException;
 import java.net.BindException;
 import java.net.InetSocketAddress;
@@ -62,8 +62,9 @@ final class Opening {
   static void requireLog(Path member, long clusterId) throws IOException {
     Path group = member.resolve("raft").resolve(RatisNode.group(clusterId).toString());
     Path meta = group.resolve("current").resolve(META);
-    if (Files.exists(member.resolve(LOG_BEGUN)) && !Files.exists(meta)) {
-      throw new FileNotFoundException("there was a log, and now there is no " + meta);
+    // Not !exists, which is also true of a file that merely can't be reached.
+    if (Files.exists(member.resolve(LOG_BEGUN)) && Files.notExists(meta)) {
+      throw new CorruptDataException("there was a log, and now there is no " + meta);
     }
   }
 

@@ -132,7 +132,7 @@ class DamagedFilesTest {
 
   @Test
   void segmentThatIsGone() throws Exception {
-    refusesWithout(closedSegment(), "Found a gap between logs");
+    refusesWithout(closedSegment(), "log entries are missing between ");
   }
 
   @Test
@@ -167,13 +167,50 @@ class DamagedFilesTest {
 
   @Test
   void oneBitOfAClosedSegment() throws Exception {
-    refusesWithOneBitChanged(closedSegment(), 100, "Log entry corrupted");
+    refusesWithOneBitChanged(closedSegment(), 100, " is invalid");
   }
 
   @Test
   void oneBitOfTheNewestRecord() throws Exception {
     Path open = segments(name -> name.startsWith("log_inprogress_")).get(0);
-    refusesWithOneBitChanged(open, 100, "Log entry corrupted");
+    refusesWithOneBitChanged(open, 100, " is invalid");
+  }
+
+  @Test
+  void oneBitOfTheManifestOfTheStore() throws Exception {
+    refusesWithOneBitChanged(storeFile("MANIFEST-.*"), 20, "checksum mismatch");
+  }
+
+  @Test
+  void sstFileThatIsGone() throws Exception {
+    refusesWithout(storeFile(".*\\.sst"), "No such file or directory");
+  }
+
+  /** A link to itself can't be opened even by root, as with any I/O error or denied permission. */
+  @Test
+  void filesThatCannotBeReadAreNotCalledDamaged() throws Exception {
+    Path aside = directory.resolve("aside");
+    for (Path file :
+        List.of(storeFile(".*\\.sst"), member.resolve("kv/CURRENT"), closedSegment())) {
+      Files.move(file, aside);
+      Files.createSymbolicLink(file, file);
+      String message =
+          String.valueOf(
+              assertThrows(UncheckedIOException.class, () -> cluster.start(0)).getMessage());
+      assertTrue(message.contains("Too many levels of symbolic links"), message);
+      assertTrue(message.endsWith("fix the cause and start the member again"), message);
+      Files.move(aside, file, StandardCopyOption.REPLACE_EXISTING);
+    }
+    goesOn();
+  }
+
+  private Path storeFile(String pattern) throws IOException {
+    try (Stream<Path> files = Files.walk(member.resolve("kv"))) {
+      return files
+          .filter(file -> file.getFileName().toString().matches(pattern))
+          .max(Path::compareTo)
+          .orElseThrow();
+    }
   }
 
   private void refusesWithOneBitChanged(Path file, int at, String reason) throws Exception {

@@ -1,11 +1,12 @@
 package io.tidemark.raftcore;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertSame;
 
+import io.tidemark.mvcc.StoreFault;
+import io.tidemark.raftcore.snapshot.CorruptDataException;
 import java.io.IOException;
-import java.net.BindException;
 import java.nio.file.Path;
+import org.apache.ratis.protocol.exceptions.ChecksumException;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -26,9 +27,7 @@ class FaultAdviceTest {
   @Test
   void brokenDiskOfARunningMember() {
     assertEquals(
-        "Input/output error; check the disk and the log of the member: if its files are sound, start it"
-            + " again, else remove this member from the cluster and add it again with an empty data"
-            + " directory; never start it on an older copy of its files",
+        "Input/output error; keep the data directory, fix the cause and start the member again",
         FaultAdvice.of(new RuntimeException("log failed", new IOException("Input/output error"))));
   }
 
@@ -41,41 +40,35 @@ class FaultAdviceTest {
   }
 
   @Test
-  void whatIsNotAboutContentStaysAsItIs() {
-    IOException port = new BindException("Address already in use");
-    assertSame(port, FaultAdvice.opening("the log", Path.of("d"), port));
-    IOException other =
-        new IOException("While lock file: d/LOCK: Resource temporarily unavailable");
-    assertSame(other, FaultAdvice.opening("the store", Path.of("d"), other));
-  }
-
-  /** As RocksDB and Ratis say it; a block is no lock. */
-  @ParameterizedTest
-  @ValueSource(
-      strings = {
-        "Corruption: block checksum mismatch: stored = 1, computed = 2 in 000012.sst offset 0 size 9",
-        "Corruption: Corrupted compressed block contents",
-        "log entry corrupted: CHECKSUM MISMATCH"
-      })
-  void damagedContentGetsAdvice(String reason) {
+  void failedChecksGetTheAdviceToReplaceTheMember() {
+    String replace =
+        "remove this member from the cluster and add it again with an empty data directory; never"
+            + " start it on an older copy of its files. If the other members are not a majority,"
+            + " keep the files and restore a backup instead";
     assertEquals(
-        "the store in d is damaged or not whole: "
-            + reason
-            + "; nothing was changed. If files were lost or altered by accident, put the very same"
-            + " files back; else remove this member from the cluster and add it again with an empty"
-            + " data directory; never start it on an older copy of its files",
-        FaultAdvice.opening("the store", Path.of("d"), new IOException(reason)).getMessage());
+        "the log in d is damaged or not whole: bad; nothing was changed. If files were lost or"
+            + " altered by accident, put the very same files back; else "
+            + replace,
+        FaultAdvice.opening("the log", Path.of("d"), new CorruptDataException("bad")).getMessage());
+    assertEquals(
+        "bad; the member's files are damaged: " + replace,
+        FaultAdvice.of(new RuntimeException(new ChecksumException("bad", 0))));
   }
 
   @ParameterizedTest
   @ValueSource(
       strings = {
-        "lock hold by current process, acquire time 1 acquiring thread 2: d/LOCK: No locks available",
-        "The directory is already locked: d",
+        "Read-only file system",
+        "Too many open files",
+        "the store in d has format 04, and this version reads formats 01 to 03",
+        "While lock file: d/LOCK: Resource temporarily unavailable",
         "Failed to lock storage d"
       })
-  void filesOfAnotherProcessAreNotCalledDamaged(String reason) {
-    IOException held = new IOException(reason);
-    assertSame(held, FaultAdvice.opening("the store", Path.of("d"), held));
+  void everyOtherFailureNamesItsCause(String reason) {
+    assertEquals(
+        "can't open the store in d: "
+            + reason
+            + "; keep the data directory, fix the cause and start the member again",
+        FaultAdvice.opening("the store", Path.of("d"), new StoreFault(reason)).getMessage());
   }
 }

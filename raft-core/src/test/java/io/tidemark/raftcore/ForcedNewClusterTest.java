@@ -16,16 +16,12 @@ import io.tidemark.statemachine.Command;
 import io.tidemark.statemachine.member.MemberChange;
 import io.tidemark.statemachine.read.MemberTable;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -34,7 +30,6 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(120)
 final class ForcedNewClusterTest {
   private static final Duration READY = Duration.ofSeconds(30);
-  private static final int SECTOR = 512;
 
   @TempDir Path directory;
 
@@ -171,34 +166,18 @@ final class ForcedNewClusterTest {
     }
   }
 
-  /** As a power failure leaves it: the file has the length, but the last sectors never came. */
+  /** As a power failure leaves it: the file has the length, but a page was never written. */
   @Test
   void recordThatWasNeverWrittenWholeIsLeftOut() throws Exception {
     try (TestCluster cluster = new TestCluster(directory, 1).startAll()) {
       long revision = cluster.putNow(0, "k", "whole");
-      String value = "v".repeat(4 * SECTOR);
-      cluster.putNow(0, "last", value);
-      cluster.abort(0);
-      Path log = openSegment(cluster.directoryOf(0));
-      byte[] bytes = Files.readAllBytes(log);
-      int within = new String(bytes, StandardCharsets.ISO_8859_1).indexOf(value) + SECTOR;
-      Arrays.fill(bytes, within / SECTOR * SECTOR, bytes.length, (byte) 0);
-      Files.write(log, bytes);
+      TornWriteTest.tearAWrite(cluster, "last");
 
       assertTrue(cluster.force(0).awaitReady(READY));
       assertEquals("whole", cluster.read(0, "k"));
       assertNull(cluster.read(0, "last"));
       assertEquals(revision + 1, cluster.putNow(0, "k", "alone"));
       assertEquals(List.of(), List.copyOf(cluster.faults));
-    }
-  }
-
-  private static Path openSegment(Path member) throws IOException {
-    try (Stream<Path> files = Files.walk(member)) {
-      return files
-          .filter(file -> file.getFileName().toString().startsWith("log_inprogress_"))
-          .findFirst()
-          .orElseThrow();
     }
   }
 

@@ -137,7 +137,7 @@ final class FileFault implements Fault {
 
   @Override
   public String confirm(String proof) {
-    boolean cut = cluster.member(victim).recentOutput().contains("cutting it off");
+    boolean cut = cluster.member(victim).recentOutput().contains("repairing a torn write");
     return way != Way.TORN || cut ? proof : "";
   }
 }

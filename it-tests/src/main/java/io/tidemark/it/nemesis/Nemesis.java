@@ -77,8 +77,8 @@ public final class Nemesis {
     return switch (step.kind()) {
       case KILL -> ProcessFault.kill(cluster, Set.of(victim));
       case BLACKOUT -> ProcessFault.kill(cluster, everybody());
-      case POWER_LOSS -> new PowerLoss(cluster, Set.of(victim));
-      case POWER_OUTAGE -> new PowerLoss(cluster, everybody());
+      case POWER_LOSS -> new PowerLoss(cluster, Set.of(victim), random);
+      case POWER_OUTAGE -> new PowerLoss(cluster, everybody(), random);
       case PAUSE -> ProcessFault.pause(cluster, victim);
       case CLOCK_JUMP -> new ClockJump(cluster, victim, random);
       case ISOLATE -> LinkFault.isolate(cluster, victim);

@@ -3,6 +3,7 @@ package io.tidemark.it.nemesis;
 import io.tidemark.it.rig.ProcessCluster;
 import io.tidemark.it.rig.UnsyncedWrites.Loss;
 import java.time.Duration;
+import java.util.Random;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.locks.LockSupport;
@@ -16,13 +17,15 @@ final class PowerLoss implements Fault {
 
   private final ProcessCluster cluster;
   private final Set<Integer> victims;
+  private final Random random;
   private final Set<String> files = new TreeSet<>();
   private long bytes;
   private long logBytes;
   private boolean allLost = true;
 
   /** The cluster's members must have switches. */
-  PowerLoss(ProcessCluster cluster, Set<Integer> victims) {
+  PowerLoss(ProcessCluster cluster, Set<Integer> victims, Random random) {
+    this.random = random;
     this.cluster = cluster;
     this.victims = Set.copyOf(victims);
   }
@@ -32,7 +35,7 @@ final class PowerLoss implements Fault {
     victims.forEach(victim -> cluster.power(victim).stallSyncs());
     LockSupport.parkNanos(STUCK.toNanos());
     for (int victim : victims) {
-      Loss loss = cluster.power(victim).off(cluster.member(victim));
+      Loss loss = cluster.power(victim).off(cluster.member(victim), random);
       bytes += loss.bytes();
       logBytes += loss.logBytes();
       files.addAll(loss.files());

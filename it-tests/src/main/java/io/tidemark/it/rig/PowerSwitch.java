@@ -12,6 +12,7 @@ import java.nio.file.StandardCopyOption;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Random;
 
 /**
  * Takes the power from one member: it is gone, and so is all that it wrote and hadn't synced. A
@@ -121,14 +122,18 @@ public final class PowerSwitch {
     }
   }
 
-  /** Kills the member and takes away what it hadn't synced. It can be started again then. */
-  public UnsyncedWrites.Loss off(MemberProcess process) {
+  /**
+   * Kills the member and takes away what it hadn't synced. It can be started again then.
+   *
+   * @param random chooses the sectors of the log that reached the disk nevertheless
+   */
+  public UnsyncedWrites.Loss off(MemberProcess process, Random random) {
     long pid = process.pid();
     process.kill();
     try {
       Files.deleteIfExists(stall);
       UnsyncedWrites.Loss loss =
-          UnsyncedWrites.of(directory.resolve(member + JOURNAL + "." + pid)).takeAway(data);
+          UnsyncedWrites.of(directory.resolve(member + JOURNAL + "." + pid)).takeAway(data, random);
       deleteJournals();
       return loss;
     } catch (IOException failed) {

@@ -12,10 +12,14 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Collections;
 import java.util.Deque;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Random;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.stream.Stream;
@@ -27,6 +31,7 @@ import java.util.stream.Stream;
 public final class UnsyncedWrites {
   private static final int WORDS = 6;
   private static final long WRITE = 1;
+  private static final int SECTOR = 512;
 
   /**
    * One write.
@@ -110,8 +115,11 @@ public final class UnsyncedWrites {
     return bytes;
   }
 
-  /** Takes them away from the files below a directory. */
-  Loss takeAway(Path directory) throws IOException {
+  /**
+   * Takes them away from the files below a directory. A disk writes sectors in any order, so the
+   * open log segment keeps some of its unsynced ones, but never all.
+   */
+  Loss takeAway(Path directory, Random random) throws IOException {
     long bytes = 0;
     long logBytes = 0;
     Set<String> files = new TreeSet<>();
@@ -122,7 +130,7 @@ public final class UnsyncedWrites {
       if (all == null || !done.add(inode)) { // a file may have several names
         continue;
       }
-      long lost = undo(file, all);
+      long lost = undo(file, all, random);
       if (lost > 0) {
         String name = file.getFileName().toString();
         files.add(name);
@@ -141,7 +149,7 @@ public final class UnsyncedWrites {
     }
   }
 
-  private static long undo(Path file, Deque<Write> newestFirst) throws IOException {
+  private static long undo(Path file, Deque<Write> newestFirst, Random random) throws IOException {
     byte[] before = Files.readAllBytes(file);
     try (FileChannel channel = FileChannel.open(file, StandardOpenOption.WRITE)) {
       for (Write write : newestFirst) {
@@ -155,10 +163,28 @@ public final class UnsyncedWrites {
       }
     }
     byte[] after = Files.readAllBytes(file);
+    if (file.getFileName().toString().startsWith("log_inprogress_")) {
+      keepSomeSectors(before, after, random);
+      Files.write(file, after);
+    }
     long lost = before.length - after.length;
     for (int i = 0; i < after.length; i++) {
       lost += before[i] == after[i] ? 0 : 1;
     }
     return lost;
+  }
+
+  private static void keepSomeSectors(byte[] written, byte[] synced, Random random) {
+    List<Integer> unsynced = new ArrayList<>();
+    for (int at = 0; at < synced.length; at += SECTOR) {
+      int end = Math.min(at + SECTOR, synced.length);
+      if (!Arrays.equals(written, at, end, synced, at, end)) {
+        unsynced.add(at);
+      }
+    }
+    Collections.shuffle(unsynced, random);
+    for (int at : unsynced.subList(0, unsynced.size() / 2)) {
+      System.arraycopy(written, at, synced, at, Math.min(SECTOR, synced.length - at));
+    }
   }
 }

@@ -53,6 +53,19 @@ class ChaosIT {
     run(3, List.of(FaultKind.INSTALL));
   }
 
+  @Test
+  void nothingAcknowledgedIsLostWithThePower() throws IOException {
+    assumeTrue(FaultKind.POWER_OUTAGE.isAvailable(), "power loss needs gcc");
+    run(3, List.of(FaultKind.POWER_OUTAGE));
+  }
+
+  @Test
+  @Tag("long")
+  void oneMemberLosesPowerAndThenAll() throws IOException {
+    assumeTrue(FaultKind.POWER_LOSS.isAvailable(), "power loss needs gcc");
+    run(3, List.of(FaultKind.POWER_LOSS, FaultKind.POWER_OUTAGE));
+  }
+
   private Recording run(int members, List<FaultKind> kinds) throws IOException {
     assumeTrue(Product.underTest() == Product.TIDEMARK, "etcd has no hook for links");
     ChaosPlan plan =

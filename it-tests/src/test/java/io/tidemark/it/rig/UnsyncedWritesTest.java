@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Random;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -43,7 +44,8 @@ class UnsyncedWritesTest {
     }
 
     UnsyncedWrites.Loss loss =
-        UnsyncedWrites.of(directory.resolve("m.journal." + process.pid())).takeAway(data);
+        UnsyncedWrites.of(directory.resolve("m.journal." + process.pid()))
+            .takeAway(data, new Random(1));
 
     assertEquals("abc", Files.readString(data.resolve("appended")));
     assertEquals("ab12efgh", Files.readString(data.resolve("overwritten")));

@@ -1,6 +1,7 @@
 package io.tidemark.raftcore.ratis;
 
 import io.tidemark.raftcore.metrics.SnapshotMetrics;
+import io.tidemark.raftcore.snapshot.CorruptDataException;
 import io.tidemark.raftcore.snapshot.SnapshotStorage;
 import java.io.IOException;
 import java.io.Reader;
@@ -54,7 +55,12 @@ final class DivisionLog implements SnapshotMetrics.Log {
    */
   void open(Opening opening) throws IOException {
     long known = knownTerm();
-    opening.run();
+    try {
+      opening.run();
+    } catch (IOException | RuntimeException e) {
+      throwIfCorrupt(e);
+      throw e;
+    }
     RaftLog log = division.getRaftLog();
     TermIndex last = log.getLastEntryTermIndex();
     while (last != null && last.getTerm() > known) {
@@ -77,6 +83,18 @@ final class DivisionLog implements SnapshotMetrics.Log {
   @Override
   public long writtenBytes() {
     return writtenBytes.sum();
+  }
+
+  /** The types of Ratis's exceptions don't tell a damaged log from any other failure to start. */
+  private void throwIfCorrupt(Exception failure) throws CorruptDataException {
+    try {
+      LogRemains.verify(files);
+    } catch (CorruptDataException corrupt) {
+      corrupt.addSuppressed(failure);
+      throw corrupt;
+    } catch (IOException unreadable) {
+      failure.addSuppressed(unreadable);
+    }
   }
 
   @Override

@@ -2,6 +2,7 @@ package io.tidemark.raftcore.ratis;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.util.ArrayDeque;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
@@ -21,7 +22,10 @@ import org.jspecify.annotations.Nullable;
  * leader commits. Here that index ends before each cut that waits.
  *
  * <p>And Ratis keeps them when a snapshot comes that ends among them, to send them to others once
- * it leads. Raft discards such a log (figure 13 of the paper), and so does this. Thread-safe.
+ * it leads. Raft discards such a log (figure 13 of the paper), and so does this.
+ *
+ * <p>As it sees every change of the flush index, it also keeps the {@link DurableIndex}.
+ * Thread-safe.
  */
 final class LogCuts {
   private static final String FLUSH_INDEX = "flushIndex";
@@ -32,6 +36,7 @@ final class LogCuts {
 
   private final RaftServer.Division division;
   private final LogEvents events;
+  private final DurableIndex durable;
 
   /** The first entry that each cut takes, in the order of the worker's queue. */
   @GuardedBy("this")
@@ -40,8 +45,9 @@ final class LogCuts {
   /** The least of these. */
   private volatile long firstStale = NO_CUT;
 
-  LogCuts(RaftServer.Division division, LogEvents events) {
+  LogCuts(RaftServer.Division division, LogEvents events, DurableIndex durable) {
     this.division = division;
+    this.durable = durable;
     this.events = events;
   }
 
@@ -119,15 +125,34 @@ final class LogCuts {
 
     @Override
     public boolean updateIncreasingly(long index, Consumer<Object> log) {
+      if (index > flushed.get()) {
+        try {
+          durable.advance(index); // first: the flush index lets entries be acknowledged
+        } catch (IOException e) {
+          throw failed(e);
+        }
+      }
       return flushed.updateIncreasingly(index, log);
     }
 
     /** The end of a cut; or of a snapshot's install, during which none waits. */
     @Override
     public boolean setUnconditionally(long index, Consumer<Object> log) {
+      if (index < flushed.get()) {
+        try {
+          durable.reset(index);
+        } catch (IOException e) {
+          throw failed(e);
+        }
+      }
       boolean changed = flushed.setUnconditionally(index, log);
       onDone();
       return changed;
+    }
+
+    private UncheckedIOException failed(IOException e) {
+      events.fault("writing the log", e);
+      return new UncheckedIOException(e);
     }
   }
 }

@@ -1,9 +1,11 @@
 package io.tidemark.raftcore.ratis;
 
+import io.tidemark.raftcore.snapshot.CorruptDataException;
 import io.tidemark.raftcore.snapshot.DurableFile;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Comparator;
 import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -66,11 +68,44 @@ final class LogRemains {
     List<LogSegmentPath> segments = LogSegmentPath.getLogSegmentPaths(storage);
     long first = segments.stream().mapToLong(s -> firstIndex(s.getPath())).min().orElse(0);
     if (first > applied + 1) {
-      throw new IOException(
+      throw new CorruptDataException(
           String.format(
               "the log begins with entry %d, but the store ends with entry %d: entries between them"
                   + " are missing",
               first, applied));
+    }
+  }
+
+  /**
+   * Checks the closed segments' checksums, and that no entry is missing between segments. Reads the
+   * whole log.
+   *
+   * @param current the directory with the segments
+   * @throws CorruptDataException if a check fails
+   */
+  static void verify(Path current) throws IOException {
+    List<Path> segments;
+    try (Stream<Path> files = Files.list(current)) {
+      segments =
+          files
+              .filter(file -> FIRST.matcher(file.getFileName().toString()).matches())
+              .sorted(Comparator.comparingLong(LogRemains::firstIndex))
+              .toList();
+    }
+    for (int i = 0; i < segments.size(); i++) {
+      Path segment = segments.get(i);
+      Matcher closed = CLOSED.matcher(segment.getFileName().toString());
+      if (!closed.matches()) {
+        continue;
+      }
+      SegmentScan scan = SegmentScan.of(Files.readAllBytes(segment), firstIndex(segment));
+      if (scan.tail() != SegmentScan.Tail.EMPTY || scan.last() < Long.parseLong(closed.group(2))) {
+        throw new CorruptDataException(scan.describe(segment));
+      }
+      if (i + 1 < segments.size() && firstIndex(segments.get(i + 1)) > scan.last() + 1) {
+        throw new CorruptDataException(
+            "log entries are missing between " + segment + " and " + segments.get(i + 1));
+      }
     }
   }
 
@@ -143,13 +178,10 @@ final class LogRemains {
     return -1;
   }
 
-  /** Negative if there is no entry; the largest if Ratis has to look, and refuse. */
+  /** Negative if there is no entry. {@link LogTail} has checked the segment before. */
   private static long lastIn(Path open) throws IOException {
     long first = firstIndex(open);
     SegmentScan scan = SegmentScan.of(Files.readAllBytes(open), first);
-    if (scan.refused()) {
-      return Long.MAX_VALUE;
-    }
     return scan.last() < first ? -1 : scan.last();
   }
 }

@@ -1,79 +1,87 @@
 package io.tidemark.raftcore.ratis;
 
+import io.tidemark.raftcore.ratis.SegmentScan.Tail;
+import io.tidemark.raftcore.snapshot.CorruptDataException;
 import io.tidemark.raftcore.snapshot.DurableFile;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
-import java.util.List;
+import org.apache.ratis.server.raftlog.RaftLog;
 import org.apache.ratis.server.raftlog.segmented.LogSegmentPath;
 import org.apache.ratis.server.storage.RaftStorage;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * What a power failure leaves of a record that was being written: its file has the length, but some
- * sectors never came to the disk and read as zeros. Nobody was told that such a record is there, so
- * it is cut off. Ratis would refuse the log for its checksum.
+ * Repairs a torn write at the end of the Raft log. After a power failure, any sectors of the
+ * records that were waiting for an fsync may read as zeros. None of these records was acknowledged,
+ * so the log is truncated before the first invalid one. Ratis would reject it for its checksum.
  *
- * <p>Only what can be nothing else is cut: the last record of the open segment, with nothing but
- * zeros from the beginning of some sector to its end, its checksum among them, with nothing behind
- * it, and newer than the store. A sector of zeros before a checksum that is there proves nothing:
- * the zeros may be a client's, and the record damaged after it was acknowledged. Anything else
- * stays as it is, for Ratis to refuse.
+ * <p>As in etcd's WAL, that record must contain a sector of zeros or run past the end of the file.
+ * Beyond etcd, it must also be newer than the {@link DurableIndex} and the store, because damage to
+ * an acknowledged record can look the same.
  */
 final class LogTail {
   private static final Logger LOG = LoggerFactory.getLogger(LogTail.class);
 
-  /** The smallest unit that a disk writes whole; larger ones are multiples of it. */
-  static final int SECTOR = 512;
-
   private LogTail() {}
 
   /**
-   * Cuts an incomplete record off the open segment. Before Ratis opens the log; blocks on the disk
-   * for reading one segment.
+   * Truncates a torn write off the open segment. Before Ratis opens the log; blocks on the disk for
+   * reading one segment.
    *
-   * @param applied the store's position: up to it everything was complete once
+   * @param applied the store's applied index
+   * @throws CorruptDataException if the segment is damaged in another way; it is left unchanged
    */
   static void cutIncomplete(RaftStorage storage, long applied) throws IOException {
-    List<LogSegmentPath> segments = LogSegmentPath.getLogSegmentPaths(storage);
-    for (LogSegmentPath segment : segments) {
-      Path file = segment.getPath();
-      if (LogRemains.isOpen(file)) {
-        cut(file, LogRemains.firstIndex(file), applied);
-        // Also what a killed process wrote last: all that is found will be confirmed to a leader.
-        DurableFile.syncContent(file);
+    try (DurableIndex durable = new DurableIndex(storage.getStorageDir().getRoot().toPath())) {
+      long last = RaftLog.INVALID_LOG_INDEX;
+      for (LogSegmentPath segment : LogSegmentPath.getLogSegmentPaths(storage)) {
+        Path file = segment.getPath();
+        if (LogRemains.isOpen(file)) {
+          last = cut(file, LogRemains.firstIndex(file), applied, durable);
+          // Also what a killed process wrote last: all that is found will be acknowledged.
+          DurableFile.syncContent(file);
+        }
+      }
+      durable.reset(last);
+    }
+  }
+
+  /** As above, for one file. Returns the index of its last entry. */
+  static long cut(Path segment, long firstIndex, long applied, DurableIndex durable)
+      throws IOException {
+    byte[] bytes = Files.readAllBytes(segment);
+    SegmentScan scan = SegmentScan.of(bytes, firstIndex);
+    if (scan.end() == bytes.length) {
+      // Raft's truncation leaves this too, and lowers the durable index only afterwards.
+      return scan.last();
+    }
+    long invalid = scan.last() + 1;
+    if (scan.tail() == Tail.CORRUPT || (scan.tail() == Tail.TORN && invalid <= applied)) {
+      throw new CorruptDataException(scan.describe(segment));
+    }
+    long fsynced = durable.read();
+    if (fsynced >= invalid && fsynced > applied) {
+      throw new CorruptDataException(
+          String.format(
+              "%s, and it is not a torn write: the log was fsynced up to entry %d (a cluster of one"
+                  + " without a backup can give up the entries from %d on by deleting %s)",
+              scan.describe(segment), fsynced, invalid, durable.path()));
+    }
+    if (scan.tail() != Tail.EMPTY) {
+      LOG.atWarn()
+          .addKeyValue("path", segment)
+          .addKeyValue("index", invalid)
+          .addKeyValue("offset", scan.end())
+          .addKeyValue("durable-index", fsynced)
+          .log("repairing a torn write: truncating the Raft log");
+      try (FileChannel file = FileChannel.open(segment, StandardOpenOption.WRITE)) {
+        file.truncate(scan.end());
       }
     }
-  }
-
-  /** As above, for one file. */
-  static void cut(Path segment, long firstIndex, long applied) throws IOException {
-    byte[] bytes = Files.readAllBytes(segment);
-    SegmentScan.Frame bad = SegmentScan.of(bytes, firstIndex).bad();
-    if (bad == null || bad.index() <= applied || !isIncomplete(bytes, bad)) {
-      return;
-    }
-    LOG.warn(
-        "{}: record {} at byte {} was never written whole (the power failed?): cutting it off",
-        segment,
-        bad.index(),
-        bad.from());
-    try (FileChannel file = FileChannel.open(segment, StandardOpenOption.WRITE)) {
-      file.truncate(bad.from());
-    }
-  }
-
-  private static boolean isIncomplete(byte[] bytes, SegmentScan.Frame bad) {
-    if (!SegmentScan.isZero(bytes, bad.to(), bytes.length)) {
-      return false; // something follows it, so it was whole once
-    }
-    int sector = (bad.from() / SECTOR + 1) * SECTOR; // its first one has its first bytes
-    int last = (bad.to() - 1) / SECTOR * SECTOR;
-    return last >= sector
-        && bad.to() - last >= SegmentScan.CHECKSUM_BYTES
-        && SegmentScan.isZero(bytes, last, bad.to());
+    return scan.last();
   }
 }

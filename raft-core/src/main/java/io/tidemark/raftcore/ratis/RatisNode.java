@@ -67,6 +67,7 @@ public final class RatisNode implements LeaderLog {
   private final RatisGroup ratisGroup;
   private final DivisionLog log;
   private final LogCuts cuts;
+  private final DurableIndex durableIndex;
   private final OwnRequests requests;
   private final LeadershipTransfers transfers;
   private final LeaderCommit leaderCommit;
@@ -147,7 +148,8 @@ public final class RatisNode implements LeaderLog {
             .setOption(RaftStorage.StartupOption.RECOVER);
     this.server = built(builder);
     this.division = division(groupId);
-    this.cuts = new LogCuts(division, events);
+    this.durableIndex = new DurableIndex(groupDirectory);
+    this.cuts = new LogCuts(division, events, durableIndex);
     stateMachine.beforeEachCut(cuts::onQueued);
     this.leadership = new DivisionLeadership(division, appenders);
     port.following(leadership::follows);
@@ -387,6 +389,7 @@ public final class RatisNode implements LeaderLog {
     boolean quiet = new RatisClosing(division, server, stateMachine::logWorker, port::close).run();
     addresses.close();
     snapshotSyncs.shutdown();
+    durableIndex.close();
     return quiet;
   }
 

@@ -3,7 +3,6 @@ package io.tidemark.raftcore.snapshot;
 import io.tidemark.mvcc.MvccLimits;
 import io.tidemark.mvcc.MvccStore;
 import io.tidemark.raftcore.faultpoint.FaultPoint;
-import java.io.FileNotFoundException;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
@@ -64,7 +63,7 @@ public final class StoreHome {
   public MvccStore open() {
     try {
       Files.createDirectories(home);
-      if (!Files.exists(home.resolve(CURRENT))) {
+      if (Files.notExists(home.resolve(CURRENT))) {
         refuseStores();
         point(1);
       }
@@ -130,7 +129,7 @@ public final class StoreHome {
       List<Path> stores =
           children.filter(c -> c.getFileName().toString().startsWith(STORE)).sorted().toList();
       if (!stores.isEmpty()) {
-        throw new FileNotFoundException(
+        throw new CorruptDataException(
             "there are stores "
                 + stores
                 + ", but no file "
@@ -151,7 +150,12 @@ public final class StoreHome {
   }
 
   private Path current() throws IOException {
-    return home.resolve(Files.readString(home.resolve(CURRENT), StandardCharsets.UTF_8).trim());
+    Path file = home.resolve(CURRENT);
+    String name = Files.readString(file, StandardCharsets.ISO_8859_1).trim();
+    if (!name.matches(STORE + "\\d{1,18}")) {
+      throw new CorruptDataException(file + " names no store");
+    }
+    return home.resolve(name);
   }
 
   private static long number(Path store) {

@@ -2,6 +2,7 @@ package io.tidemark.raftcore.ratis;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import io.tidemark.raftcore.ratis.SegmentScan.Tail;
 import java.io.IOException;
 import java.util.Arrays;
 import org.junit.jupiter.api.BeforeEach;
@@ -26,34 +27,34 @@ class SegmentScanTest {
     lastTo = bytes.lastTo();
   }
 
-  private static void assertWhole(long last, byte[] bytes) {
-    assertEquals(new SegmentScan(last, null, false), SegmentScan.of(bytes, FIRST));
+  private static void assertScan(long last, int end, Tail tail, byte[] bytes) {
+    assertEquals(new SegmentScan(last, end, tail), SegmentScan.of(bytes, FIRST));
   }
 
   @Test
   void wholeSegment() {
-    assertWhole(9, whole);
-    assertWhole(9, Arrays.copyOf(whole, lastTo));
-    assertWhole(9, Arrays.copyOf(whole, lastTo + 1));
+    assertScan(9, lastTo, Tail.EMPTY, whole);
+    assertScan(9, lastTo, Tail.EMPTY, Arrays.copyOf(whole, lastTo));
+    assertScan(9, lastTo, Tail.EMPTY, Arrays.copyOf(whole, lastTo + 1));
   }
 
   @Test
   void noRecords() {
-    assertWhole(6, new byte[0]);
-    assertWhole(6, Arrays.copyOf(whole, HEADER));
-    assertWhole(6, new byte[PADDING]);
+    assertScan(6, 0, Tail.EMPTY, new byte[0]);
+    assertScan(6, HEADER, Tail.EMPTY, Arrays.copyOf(whole, HEADER));
+    assertScan(6, 0, Tail.EMPTY, new byte[PADDING]);
   }
 
   @Test
   void headerThatWasNeverWrittenWhole() {
-    assertWhole(6, Arrays.copyOf(whole, HEADER - 3));
-    assertWhole(6, Arrays.copyOf(Arrays.copyOf(whole, HEADER - 3), PADDING));
+    assertScan(6, 0, Tail.EMPTY, Arrays.copyOf(whole, HEADER - 3));
+    assertScan(6, 0, Tail.EMPTY, Arrays.copyOf(Arrays.copyOf(whole, HEADER - 3), PADDING));
   }
 
-  /** Whatever stands behind it, Ratis is to refuse it: an empty log would be deleted. */
+  /** Whatever stands behind it, it is refused: an empty log would be deleted. */
   @Test
   void headerOfSomethingElse() {
-    SegmentScan refused = new SegmentScan(6, null, true);
+    SegmentScan refused = new SegmentScan(6, 0, Tail.CORRUPT);
     for (int at = 0; at < HEADER; at++) {
       byte[] bytes = whole.clone();
       bytes[at] ^= 1;
@@ -68,31 +69,28 @@ class SegmentScanTest {
 
   @Test
   void lastRecordRunsOverTheEnd() {
-    assertWhole(8, Arrays.copyOf(whole, lastTo - 1));
-    assertWhole(8, Arrays.copyOf(whole, lastFrom + 2));
+    assertScan(8, lastFrom, Tail.PARTIAL, Arrays.copyOf(whole, lastTo - 1));
+    assertScan(8, lastFrom, Tail.PARTIAL, Arrays.copyOf(whole, lastFrom + 2));
+    assertScan(8, lastFrom, Tail.PARTIAL, Arrays.copyOf(whole, lastFrom + 1));
   }
 
   @Test
   void wrongChecksum() {
     byte[] bytes = whole.clone();
     bytes[lastFrom + 1_000] ^= 1;
-    assertEquals(
-        new SegmentScan(8, new SegmentScan.Frame(9, lastFrom, lastTo), true),
-        SegmentScan.of(bytes, FIRST));
+    assertEquals(new SegmentScan(8, lastFrom, Tail.CORRUPT), SegmentScan.of(bytes, FIRST));
   }
 
-  /** Lengths are whole, have 10 bytes at most, and aren't negative. */
+  /** Lengths have 10 bytes at most, and aren't negative. */
   @Test
   void lengthThatIsNone() {
-    assertEquals(
-        new SegmentScan(8, null, true), SegmentScan.of(Arrays.copyOf(whole, lastFrom + 1), FIRST));
     byte[] endless = whole.clone();
     Arrays.fill(endless, lastFrom, lastFrom + 20, (byte) 0xff);
-    assertEquals(new SegmentScan(8, null, true), SegmentScan.of(endless, FIRST));
+    assertEquals(new SegmentScan(8, lastFrom, Tail.CORRUPT), SegmentScan.of(endless, FIRST));
     byte[] negative = whole.clone();
     Arrays.fill(negative, lastFrom, lastFrom + 4, (byte) 0xff);
     negative[lastFrom + 4] = 0x0f;
-    assertEquals(new SegmentScan(8, null, true), SegmentScan.of(negative, FIRST));
+    assertEquals(new SegmentScan(8, lastFrom, Tail.CORRUPT), SegmentScan.of(negative, FIRST));
   }
 
   /** Zeros where a record was don't make what follows them dispensable. */
@@ -100,9 +98,9 @@ class SegmentScanTest {
   void recordBehindZeros() {
     byte[] bytes = whole.clone();
     Arrays.fill(bytes, HEADER, HEADER + 50, (byte) 0);
-    assertEquals(new SegmentScan(6, null, true), SegmentScan.of(bytes, FIRST));
+    assertEquals(new SegmentScan(6, HEADER, Tail.CORRUPT), SegmentScan.of(bytes, FIRST));
     byte[] end = whole.clone();
     end[end.length - 1] = 1;
-    assertEquals(new SegmentScan(9, null, true), SegmentScan.of(end, FIRST));
+    assertEquals(new SegmentScan(9, lastTo, Tail.CORRUPT), SegmentScan.of(end, FIRST));
   }
 }
