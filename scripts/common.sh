@@ -50,8 +50,11 @@ jdk_version() {
 
 # Sets REPLY to a number that orders versions: 17.0.15 -> 17000015.
 version_rank() {
-  local major minor patch rest
-  IFS=.+-_ read -r major minor patch rest <<<"$1"
+  local major='' minor='' patch=''
+  # No here-strings in what a start runs: bash before 5.1 needs a writable temporary directory for them.
+  if [[ $1 =~ ^([0-9]*)([.+_-]([0-9]*))?([.+_-]([0-9]*))? ]]; then
+    major=${BASH_REMATCH[1]} minor=${BASH_REMATCH[3]} patch=${BASH_REMATCH[5]}
+  fi
   REPLY=$((10#${major:-0} * 1000000 + 10#${minor:-0} * 1000 + 10#${patch:-0}))
 }
 
@@ -152,10 +155,10 @@ process_state() {
 
 # Sets REPLY to the niceness of this process, where the system tells it; else to 0.
 niceness() {
-  local -a fields
   process_fields "$$"
-  read -r -a fields <<<"$REPLY"
-  REPLY=${fields[16]:-0}
+  # shellcheck disable=SC2086 # numbers and a letter, to be split
+  set -- $REPLY
+  REPLY=${17:-0}
 }
 
 is_zombie() {
@@ -189,22 +192,27 @@ discard_runtimes() {
   done
 }
 
-# Puts RocksDB's library for this machine next to the jars in a directory. Without it every start would
-# inflate 17 MB into the directory for temporary files, and a killed member would leave them there.
-# Where it can't be done, RocksDB finds its library in the jar.
+# Puts the native libraries for this machine next to the jars in a directory, as a distribution has them.
+# Without them every start would inflate 17 MB into the data directory, which it does where this fails.
 unpack_native() {
-  local platform libc=''
+  local platform arch libc=''
   case $(uname -sm) in
-    'Linux x86_64') platform=linux64 ;;
-    'Linux aarch64') platform=linux-aarch64 ;;
+    'Linux x86_64') platform=linux64 arch=x86_64 ;;
+    'Linux aarch64') platform=linux-aarch64 arch=aarch_64 ;;
     *) return 0 ;;
   esac
   if compgen -G '/lib/ld-musl-*' >/dev/null; then libc=-musl; fi
   (
     mkdir "$1/native" && cd "$1/native" &&
-      "$JDK/bin/jar" xf ../rocksdbjni-*.jar "librocksdbjni-$platform$libc.so"
+      "$JDK/bin/jar" xf ../rocksdbjni-*.jar "librocksdbjni-$platform$libc.so" &&
+      "$JDK/bin/jar" xf ../ratis-thirdparty-misc-*.jar \
+        META-INF/native/liborg_apache_ratis_thirdparty_netty_{transport_native_epoll,tcnative_linux}_"$arch".so &&
+      "$JDK/bin/jar" xf ../netty-transport-native-epoll-*.jar META-INF/native/
   ) >/dev/null 2>&1 || true
 }
+
+# Sets REPLY to the JVM flag for the native libraries that are unpacked beside the jars in a directory.
+library_path() { REPLY=-Djava.library.path=$1/native:$1/native/META-INF/native; }
 
 # Sets RUNTIME to the directory with the jars to run, given their fingerprint. It is this process's until
 # the process ends; the caller turns itself into the JVM by `exec`. Where no directory can be made, it is

@@ -59,5 +59,26 @@
       <fileMode>0644</fileMode>
       <directoryMode>0755</directoryMode>
     </dependencySet>
+    <dependencySet>
+      <!-- Unpacked, so that a start needs no directory that is both writable and executable. -->
+      <outputDirectory>lib/native</outputDirectory>
+      <useProjectArtifact>false</useProjectArtifact>
+      <scope>runtime</scope>
+      <includes>
+        <include>org.rocksdb:rocksdbjni</include>
+        <include>org.apache.ratis:ratis-thirdparty-misc</include>
+        <include>io.netty:netty-transport-native-epoll</include>
+      </includes>
+      <unpack>true</unpack>
+      <unpackOptions>
+        <includes>
+          <include>librocksdbjni-linux64*.so</include>
+          <include>librocksdbjni-linux-aarch64*.so</include>
+          <include>META-INF/native/*.so</include>
+        </includes>
+      </unpackOptions>
+      <fileMode>0644</fileMode>
+      <directoryMode>0755</directoryMode>
+    </dependencySet>
   </dependencySets>
 </assembly>

@@ -38,6 +38,10 @@ public final class Main {
    */
   private static final long STOP_MILLIS = 1_800;
 
+  /** Where our Netty and Ratis's copy extract their libraries, and delete them once loaded. */
+  private static final List<String> NETTY_WORKDIRS =
+      List.of("io.netty.native.workdir", "org.apache.ratis.thirdparty.io.netty.native.workdir");
+
   private Main() {}
 
   /** Entry point. */
@@ -124,12 +128,22 @@ public final class Main {
         .log("fault points are enabled; any client of this address can crash the member");
   }
 
+  /** Before any class of RocksDB or Netty is used, which would extract its library elsewhere. */
+  private static void loadNativeLibraries(MemberConfig config) throws IOException {
+    DataDirValidator.validate(config); // not even a transient file goes into a foreign directory
+    String directory = NativeLibraries.load(config.dataDir()).toAbsolutePath().toString();
+    for (String property : NETTY_WORKDIRS) {
+      System.setProperty(property, System.getProperty(property, directory));
+    }
+  }
+
   private static int run(MemberConfig config, Logger log) {
     CompletableFuture<Void> serves = new CompletableFuture<>();
     HeadStart.endWith(serves);
     End end = new End(log);
     Member member;
     try {
+      loadNativeLibraries(config);
       faultPoints(log);
       member = Member.start(config, end);
     } catch (IOException | RuntimeException e) {

@@ -115,6 +115,7 @@ public final class SnapshotRestore {
     SnapshotFile.Digest digest =
         wish.checkDigest() ? SnapshotFile.Digest.REQUIRED : SnapshotFile.Digest.IGNORED;
     try (SnapshotFile file = SnapshotFile.open(wish.file(), digest)) {
+      NativeLibraries.load(data);
       StoreImport.Changes changes =
           new StoreImport.Changes(wish.bumpRevision(), wish.markCompacted());
       StoreImport.Loaded loaded =

@@ -69,6 +69,14 @@ class DistributionIT {
     serves(Command.of("java", "-jar", jar));
   }
 
+  /** No directory is both writable and executable, so only unpacked libraries can be loaded. */
+  @Test
+  void theArchiveExtractsNoNativeLibrary() throws Exception {
+    Path mounts = Files.createTempDirectory(directory, "mounts");
+    NativeLibrariesIT.loadsAllLibraries(
+        mounts, "ro,noexec", "noexec", List.of(home.resolve("bin/tidemark").toString()));
+  }
+
   private static void serves(Command member) throws Exception {
     List<Integer> ports = Ports.free(2);
     String client = "127.0.0.1:" + ports.get(0);
@@ -96,7 +104,9 @@ class DistributionIT {
     String notices = Files.readString(home.resolve("THIRD-PARTY.txt"));
     try (Stream<Path> jars = Files.list(home.resolve("lib"))) {
       for (Path jar :
-          jars.filter(file -> !file.getFileName().toString().startsWith("tidemark-")).toList()) {
+          jars.filter(Files::isRegularFile)
+              .filter(file -> !file.getFileName().toString().startsWith("tidemark-"))
+              .toList()) {
         String name = jar.getFileName().toString().replaceFirst("-\\d.*", "");
         assertTrue(notices.contains(":" + name + ":"), () -> name + " in THIRD-PARTY.txt");
       }

@@ -1,0 +1,126 @@
+package io.tidemark.it.drills;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import io.tidemark.it.process.Command;
+import io.tidemark.it.process.Command.Ended;
+import io.tidemark.it.process.Command.Running;
+import io.tidemark.it.process.Ports;
+import io.tidemark.it.process.Product;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * A member loads its native libraries whatever the mount options of the temporary directory, and
+ * leaves no file for a SIGKILL to strand. The mounts are made in a namespace of the member's own.
+ */
+@Tag("drills")
+class NativeLibrariesIT {
+  private static final Duration LIMIT = Duration.ofSeconds(90);
+
+  /** Mounts {@code tmp} and {@code data} with the options in $1 and $2, then runs the rest. */
+  private static final String MOUNT =
+      "mount -t tmpfs -o \"$1\" none tmp && mount -t tmpfs -o \"$2\" none data"
+          + " && shift 2 && exec \"$@\"";
+
+  @TempDir Path directory;
+
+  @Test
+  void plainJavaStartsWithAReadOnlyTemporaryDirectory() throws IOException {
+    loadsAllLibraries(directory, "ro,noexec", "rw", plainJava());
+  }
+
+  @Test
+  void plainJavaStartsWithANoexecDataDirectory() throws IOException {
+    loadsAllLibraries(directory, "rw", "noexec", plainJava());
+  }
+
+  @Test
+  void theLauncherNeedsNoExecutableDirectory() throws IOException {
+    loadsAllLibraries(
+        directory, "noexec", "noexec", List.of(Product.script("tidemark").toString()));
+  }
+
+  @Test
+  void plainJavaNamesTheCauseIfNoDirectoryWorks() throws IOException {
+    Ended ended = member(directory, "ro", "noexec", plainJava()).run(LIMIT);
+    assertEquals(1, ended.code(), ended::all);
+    assertTrue(ended.err().contains("cannot load RocksDB's native library"), ended::all);
+    assertTrue(ended.err().contains("Read-only file system"), ended::all);
+    assertFalse(ended.all().contains("damaged"), ended::all);
+  }
+
+  /** Starts a member with the mount options for its temporary directory and its data directory. */
+  static void loadsAllLibraries(Path home, String tmp, String data, List<String> launcher)
+      throws IOException {
+    try (Running running = member(home, tmp, data, launcher).start(home.resolve("member.log"))) {
+      running.output().awaitLine("ready", line -> line.contains("ready to serve client"), LIMIT);
+      Path process = Path.of("/proc", Long.toString(running.process().pid()));
+      String maps = Files.readString(process.resolve("maps"));
+      for (String library :
+          List.of(
+              "/librocksdbjni",
+              "/libnetty_transport_native_epoll",
+              "/liborg_apache_ratis_thirdparty_netty_transport_native_epoll")) {
+        assertTrue(maps.contains(library), library);
+      }
+      assertEquals(List.of(), names(process.resolve("cwd/tmp")));
+      assertEquals(List.of("member"), names(process.resolve("cwd/data")));
+    }
+  }
+
+  private static Command member(Path home, String tmp, String data, List<String> launcher)
+      throws IOException {
+    Path temporary = Files.createDirectory(home.resolve("tmp"));
+    Files.createDirectory(home.resolve("data"));
+    Command mounted = Command.of("unshare", "-rm", "sh", "-c", MOUNT, "sh", tmp, data).in(home);
+    assumeTrue(
+        Command.of("sh", "-c", "command -v unshare").run(LIMIT).code() == 0
+            && mounted.with("true").run(LIMIT).code() == 0,
+        "mount options need a mount namespace");
+    String client = "http://127.0.0.1:" + Ports.free();
+    String peer = "http://127.0.0.1:" + Ports.free();
+    return mounted
+        .with(launcher.toArray(String[]::new))
+        .with(
+            "--data-dir=data",
+            "--listen-client-urls=" + client,
+            "--advertise-client-urls=" + client,
+            "--listen-peer-urls=" + peer,
+            "--initial-advertise-peer-urls=" + peer)
+        .env(
+            Map.of(
+                "TMPDIR",
+                temporary.toString(),
+                "JAVA_TOOL_OPTIONS",
+                "-Djava.io.tmpdir=" + temporary));
+  }
+
+  /** As {@code java -jar}: the libraries are only in the jars. */
+  private static List<String> plainJava() {
+    return List.of(
+        Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+        "-XX:TieredStopAtLevel=1",
+        "-XX:-UsePerfData",
+        "-cp",
+        Product.checkout().resolve("server/target/dist/lib") + "/*",
+        "io.tidemark.server.Main");
+  }
+
+  private static List<String> names(Path directory) throws IOException {
+    try (Stream<Path> files = Files.list(directory)) {
+      return files.map(file -> file.getFileName().toString()).toList();
+    }
+  }
+}
