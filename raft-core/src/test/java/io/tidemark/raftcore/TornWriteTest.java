@@ -29,7 +29,7 @@ class TornWriteTest {
 
   /** Leaves the files of member 0 as a power failure does during the fsync of a put. */
   static void tearAWrite(TestCluster cluster, String key) throws Exception {
-    Path durable = find(cluster, "current").resolveSibling(DURABLE_INDEX);
+    Path durable = find(cluster, "current").resolve(DURABLE_INDEX);
     byte[] beforeTheFsync = Files.exists(durable) ? Files.readAllBytes(durable) : new byte[0];
     cluster.putNow(0, key, VALUE);
     cluster.abort(0);

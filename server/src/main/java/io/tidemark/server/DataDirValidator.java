@@ -52,6 +52,14 @@ final class DataDirValidator {
     if (config.isInitialized()) {
       return;
     }
+    Path wal = config.walDir();
+    if (wal != null && entries(wal).stream().anyMatch(file -> file.toString().endsWith(".wal"))) {
+      throw rejected(
+          data,
+          "holds no member, but --wal-dir=" + wal + " holds a WAL written by etcd",
+          "Set --data-dir to that etcd's data directory to get the import command, or use an"
+              + " empty --wal-dir.");
+    }
     if (Files.exists(data.resolve("proxy/cluster"))
         || (Files.isRegularFile(data.resolve("log")) && Files.exists(data.resolve("conf")))) {
       throw rejected(data, "was written by an etcd v2 proxy or by etcd 0.4", "Use an empty one.");

@@ -47,6 +47,19 @@ final class DataDirValidatorTest {
   }
 
   @Test
+  void etcdsWalInASeparateDirectoryIsRejected() throws Exception {
+    create("log/0-0.wal");
+    List<Path> before = tree();
+    MemberConfig config =
+        LoneMember.config(data.resolve("empty"), List.of(), "--wal-dir=" + data.resolve("log"));
+    IOException rejection = assertThrows(IOException.class, () -> Member.start(config).close());
+    assertTrue(
+        String.valueOf(rejection.getMessage()).contains("holds a WAL written by etcd"),
+        rejection::getMessage);
+    assertEquals(before, tree());
+  }
+
+  @Test
   void leftoversOfAnInterruptedFirstStartAreNoState() throws Exception {
     create("member/founders", "member/owner.new", "lost+found/1", "notes.txt");
     Files.createDirectories(data.resolve("member/raft"));

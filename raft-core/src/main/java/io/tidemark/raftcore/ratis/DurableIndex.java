@@ -41,9 +41,9 @@ final class DurableIndex implements AutoCloseable {
   @GuardedBy("this")
   private boolean closed;
 
-  /** The file in a Raft group's directory; the first write opens it. */
-  DurableIndex(Path groupDirectory) {
-    this.path = groupDirectory.resolve(FILE);
+  /** The file in the directory of the log segments; the first write opens it. */
+  DurableIndex(Path logDirectory) {
+    this.path = logDirectory.resolve(FILE);
   }
 
   Path path() {

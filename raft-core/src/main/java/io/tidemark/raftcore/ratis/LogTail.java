@@ -36,7 +36,8 @@ final class LogTail {
    * @throws CorruptDataException if the segment is damaged in another way; it is left unchanged
    */
   static void cutIncomplete(RaftStorage storage, long applied) throws IOException {
-    try (DurableIndex durable = new DurableIndex(storage.getStorageDir().getRoot().toPath())) {
+    try (DurableIndex durable =
+        new DurableIndex(storage.getStorageDir().getCurrentDir().toPath())) {
       long last = RaftLog.INVALID_LOG_INDEX;
       for (LogSegmentPath segment : LogSegmentPath.getLogSegmentPaths(storage)) {
         Path file = segment.getPath();

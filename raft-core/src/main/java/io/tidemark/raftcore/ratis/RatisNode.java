@@ -148,7 +148,8 @@ public final class RatisNode implements LeaderLog {
             .setOption(RaftStorage.StartupOption.RECOVER);
     this.server = built(builder);
     this.division = division(groupId);
-    this.durableIndex = new DurableIndex(groupDirectory);
+    this.durableIndex =
+        new DurableIndex(groupDirectory.resolve(RaftStorageDirectory.CURRENT_DIR_NAME));
     this.cuts = new LogCuts(division, events, durableIndex);
     stateMachine.beforeEachCut(cuts::onQueued);
     this.leadership = new DivisionLeadership(division, appenders);
