@@ -14,12 +14,16 @@ public final class KeyOrder {
   /** So many bytes one by one cost less than allocating the four buffers. */
   private static final int ONE_BY_ONE = 32;
 
+  /** Long keys that agree in so many bytes probably share a long prefix. */
+  private static final int PROBE_BYTES = 2;
+
   private KeyOrder() {}
 
   /** As a {@link java.util.Comparator} does. */
   public static int compare(ByteString left, ByteString right) {
     int common = Math.min(left.size(), right.size());
-    for (int i = 0; i < Math.min(common, ONE_BY_ONE); i++) {
+    int oneByOne = common > ONE_BY_ONE ? PROBE_BYTES : common;
+    for (int i = 0; i < oneByOne; i++) {
       int order = Byte.compareUnsigned(left.byteAt(i), right.byteAt(i));
       if (order != 0) {
         return order;

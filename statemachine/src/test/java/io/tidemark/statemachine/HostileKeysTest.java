@@ -45,6 +45,15 @@ final class HostileKeysTest {
         machine -> putReadAndDelete(machine, HostileKeysTest::colliding));
   }
 
+  /** The worst case of a sorted map: every comparison reads the whole prefix. */
+  @Test
+  void keysWithALongCommonPrefix() {
+    String padding = "x".repeat(40);
+    assertSimilarCost(
+        machine -> putReadAndDelete(machine, i -> random(i) + padding),
+        machine -> putReadAndDelete(machine, i -> padding + random(i)));
+  }
+
   @Test
   void putsThatKeepTheValueAfterManyDeletes() {
     assertSimilarCost(
