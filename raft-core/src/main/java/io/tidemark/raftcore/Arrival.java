@@ -145,11 +145,11 @@ public final class Arrival {
     ClusterAnswer cluster =
         answers.stream().filter(this::namesThis).findFirst().orElse(answers.get(0));
     Member self = matched(cluster);
-    LOG.info(
-        "{} joins cluster {} as member {}",
-        configured.name(),
-        Long.toHexString(cluster.clusterId()),
-        Long.toHexString(self.getID()));
+    LOG.atInfo()
+        .addKeyValue("name", configured.name())
+        .addKeyValue("cluster-id", Long.toHexString(cluster.clusterId()))
+        .addKeyValue("local-member-id", Long.toHexString(self.getID()))
+        .log("joining an existing cluster");
     List<PeerMember> founders = new ArrayList<>();
     for (Member founder : cluster.founders()) {
       founders.add(

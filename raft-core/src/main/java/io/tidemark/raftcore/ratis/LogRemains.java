@@ -126,7 +126,10 @@ final class LogRemains {
     if (last >= applied) {
       return;
     }
-    LOG.info("the log ends at {}, the store is at {}: dropping the log", last, applied);
+    LOG.atInfo()
+        .addKeyValue("last-index", last)
+        .addKeyValue("applied-index", applied)
+        .log("discarding a Raft log that ends before the store");
     delete(segments, storage);
   }
 

@@ -74,7 +74,10 @@ public final class StoreHome {
       if (received.isEmpty() || received.get(0).position().index() <= store.applied().index()) {
         return store;
       }
-      LOG.info("{}: bringing in snapshot {}", member, received.get(0).directory());
+      LOG.atInfo()
+          .addKeyValue("name", member)
+          .addKeyValue("path", received.get(0).directory())
+          .log("restoring the store from a received snapshot");
       store.close();
       store.released().join();
       MvccStore fresh = replaceBy(received.get(0).directory());
@@ -119,7 +122,11 @@ public final class StoreHome {
     try {
       SnapshotFiles.delete(home.resolve(STORE + number));
     } catch (IOException e) {
-      LOG.warn("{}: old store files stay in {}", member, home, e);
+      LOG.atWarn()
+          .addKeyValue("name", member)
+          .addKeyValue("path", home)
+          .setCause(e)
+          .log("failed to remove old store files");
     }
   }
 

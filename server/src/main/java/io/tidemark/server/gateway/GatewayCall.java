@@ -116,7 +116,10 @@ final class GatewayCall extends ServerCall<Request, Spliced> implements HttpFlow
       pump();
       listener.onReady();
     } catch (RuntimeException e) {
-      LOG.error("call to {} failed", route.method(), e);
+      LOG.atError()
+          .addKeyValue("method", route.method())
+          .setCause(e)
+          .log("request failed with an internal error");
       cancel(Status.UNKNOWN.withDescription("etcdserver: internal error: " + e.getMessage()));
     }
     if (timeoutNanos != CallHeaders.NO_TIMEOUT && !ended) {

@@ -159,7 +159,10 @@ public final class Reply extends CallTimes {
 
   /** Ends the call for a reason that is no client's fault; the cause is logged. */
   public void fault(Throwable cause) {
-    LOG.error("call to {} failed", call.getMethodDescriptor().getFullMethodName(), cause);
+    LOG.atError()
+        .addKeyValue("method", call.getMethodDescriptor().getFullMethodName())
+        .setCause(cause)
+        .log("request failed with an internal error");
     fail(Status.UNKNOWN.withDescription("etcdserver: internal error: " + cause.getMessage()));
   }
 

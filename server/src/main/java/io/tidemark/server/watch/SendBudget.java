@@ -231,7 +231,7 @@ final class SendBudget {
       // With a large list it holds up the queues of its connection's other calls, too.
       inTheWay |= queuesShort.getAsBoolean() && (unwritten > 0 || hasQueued.getAsBoolean());
       if (hangUp != null && inTheWay) {
-        LOG.info("connection closed: its client doesn't read, and others wait");
+        LOG.info("closed the connection of a client that does not read its watch responses");
         hangUp.run();
       } else {
         startDeadline();

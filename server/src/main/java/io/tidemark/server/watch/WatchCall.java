@@ -142,7 +142,7 @@ final class WatchCall extends ServerCall.Listener<Request> implements LeaderLoss
     try {
       return send();
     } catch (RuntimeException | Error failure) {
-      LOG.warn("watch stream given up", failure);
+      LOG.warn("closing watch stream after an error", failure);
       giveUp();
       return 0;
     }
