@@ -36,6 +36,8 @@ final class ForwardedEntryValidator {
   private static void validate(Command command) {
     if (command instanceof Command.OnBehalf wrapper) {
       validate(wrapper.command());
+    } else if (command instanceof Command.RenewLeases || command instanceof Command.ExpireLease) {
+      throw new EntryFormatException("only the leader renews and expires leases");
     } else if (command instanceof Command.ChangeMembers members) {
       if (members.change() instanceof MemberChange.Add add) {
         validate(add.member().getPeerURLsList());

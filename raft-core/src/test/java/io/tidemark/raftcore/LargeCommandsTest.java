@@ -19,6 +19,7 @@ import io.tidemark.raftcore.settings.RaftMemberSettings;
 import io.tidemark.statemachine.BatchId;
 import io.tidemark.statemachine.Command;
 import io.tidemark.statemachine.EntryCodec;
+import io.tidemark.statemachine.lease.LeaseRenewals;
 import io.tidemark.statemachine.member.MemberChange;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -94,12 +95,14 @@ class LargeCommandsTest {
     BatchId id = new BatchId(7, 1, 1);
     ByteString valid = EntryCodec.encode(id, List.of(put(1).encoded()));
     Command badUrl = new Command.ChangeMembers(new MemberChange.Update(7, List.of("no url")));
+    Command leaderOnly = new Command.RenewLeases(new LeaseRenewals(1, -1, List.of()));
     List<ByteString> invalid =
         List.of(
             ByteString.copyFromUtf8("garbage"),
             valid.substring(0, valid.size() - 1),
             EntryCodec.encode(id, List.of(ByteString.copyFrom(new byte[] {-1, 0, 0, 0, 0}))),
             EntryCodec.encode(id, List.of(badUrl.encoded())),
+            EntryCodec.encode(id, List.of(leaderOnly.encoded())),
             EntryCodec.encode(new BatchId(7, 1, -1), List.of(put(1).encoded())),
             EntryCodec.encode(id, List.of(put(RaftLimits.ENTRY_BYTES_MAX).encoded())));
     try (TestCluster cluster = new TestCluster(directory, 1).startAll()) {
