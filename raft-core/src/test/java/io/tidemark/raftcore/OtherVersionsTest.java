@@ -5,16 +5,10 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
-import io.tidemark.raftcore.metrics.PeerTraffic;
-import io.tidemark.raftcore.peer.PeerChannels;
-import io.tidemark.raftcore.peer.ReverseStreams;
 import io.tidemark.raftcore.propose.ProposalResult;
-import io.tidemark.raftcore.ratis.PeerTransport;
-import io.tidemark.raftcore.ratis.RatisNode;
-import io.tidemark.raftcore.settings.PeerRoutes;
-import io.tidemark.raftcore.settings.RaftMemberSettings;
 import io.tidemark.statemachine.BatchId;
 import io.tidemark.statemachine.EntryCodec;
+import java.lang.reflect.Field;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -124,22 +118,11 @@ final class OtherVersionsTest {
       long revision = cluster.putNow(0, "k", "1");
       byte[] entry = EntryCodec.encode(new BatchId(77, 1, 1), List.<ByteString>of()).toByteArray();
       entry[0] = 2;
-      RaftMemberSettings settings = cluster.founderSettings(0);
-      try (PeerTransport transport = new PeerTransport(settings);
-          PeerChannels channels =
-              new PeerChannels(
-                  RatisNode.group(settings.clusterId()),
-                  id ->
-                      transport.open(
-                          settings.founders().get(0).peerUrls().get(0), PeerRoutes.ofProperty()),
-                  new ReverseStreams(
-                      RatisNode.group(settings.clusterId()), "test", TestCluster.ELECTION),
-                  new PeerTraffic())) {
-        var unused =
-            channels.forward(
-                RatisNode.peerId(settings.memberId()), entry, TimeUnit.SECONDS.toNanos(20));
-        TestCluster.await("the fault", () -> !cluster.faults.isEmpty());
-      }
+      // As a newer leader would append it: a forwarded entry of this format is rejected.
+      Field core = RaftMember.class.getDeclaredField("core");
+      core.setAccessible(true);
+      var unused = ((MemberCore) core.get(cluster.member(0))).node.submit(entry);
+      TestCluster.await("the fault", () -> !cluster.faults.isEmpty());
       String fault = cluster.faults.remove();
       assertTrue(
           fault.contains("applying entry ")
