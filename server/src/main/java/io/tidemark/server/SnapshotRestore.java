@@ -92,6 +92,12 @@ public final class SnapshotRestore {
    */
   public static String save(Path dataDirectory, Path scratchParent, OutputStream out)
       throws IOException {
+    Path libraries = Files.createTempDirectory(scratchParent, "tidemark-");
+    try {
+      NativeLibraries.load(libraries);
+    } finally {
+      Files.delete(libraries);
+    }
     try {
       OfflineBackup.Result saved = OfflineBackup.write(dataDirectory, scratchParent, out);
       return "revision %d, last log entry: term %d, index %d"
