@@ -7,6 +7,7 @@ import io.tidemark.raftcore.apply.AppliedDump;
 import io.tidemark.raftcore.apply.ApplyListener;
 import io.tidemark.raftcore.apply.ApplyTimes;
 import io.tidemark.raftcore.apply.Replica;
+import io.tidemark.raftcore.concurrent.Futures;
 import io.tidemark.raftcore.faultpoint.FaultPoint;
 import io.tidemark.raftcore.lease.KeepAlives;
 import io.tidemark.raftcore.lease.LeaseClock;
@@ -326,7 +327,7 @@ final class MemberCore implements ApplyListener, LogEvents {
     if (closed.compareAndSet(false, true)) {
       threads.timer.execute(
           () -> {
-            var unused = membership.closed().thenAccept(this::onClosed);
+            Futures.logFailure(membership.closed().thenAccept(this::onClosed));
           });
     }
   }

@@ -5,6 +5,7 @@ import io.tidemark.api.errors.EtcdError;
 import io.tidemark.api.etcdserverpb.Member;
 import io.tidemark.mvcc.ReadView;
 import io.tidemark.raftcore.apply.Replica;
+import io.tidemark.raftcore.concurrent.Futures;
 import io.tidemark.raftcore.membership.ChangePermits;
 import io.tidemark.raftcore.membership.ChangesInForce;
 import io.tidemark.raftcore.membership.Departure;
@@ -193,21 +194,21 @@ final class Membership {
     } else {
       answer = channels.permit(leader, encode(change), ASK_NANOS);
     }
-    var unused =
-        answer.whenComplete(
-            (refusal, failure) -> {
-              if (failure == null) {
-                result.complete(refusal);
-              } else if (System.nanoTime() - deadlineNanos > 0) {
-                result.complete(
-                    Optional.of(
-                        change instanceof MemberChange.Promote
-                            ? EtcdError.TIMEOUT
-                            : EtcdError.UNHEALTHY));
-              } else {
-                threads.later(() -> ask(change, deadlineNanos, result));
-              }
-            });
+    Futures.whenComplete(
+        answer,
+        (refusal, failure) -> {
+          if (failure == null) {
+            result.complete(refusal);
+          } else if (System.nanoTime() - deadlineNanos > 0) {
+            result.complete(
+                Optional.of(
+                    change instanceof MemberChange.Promote
+                        ? EtcdError.TIMEOUT
+                        : EtcdError.UNHEALTHY));
+          } else {
+            threads.later(() -> ask(change, deadlineNanos, result));
+          }
+        });
   }
 
   /** As above for a peer that takes this member for the leader, out of {@link #encode}. */

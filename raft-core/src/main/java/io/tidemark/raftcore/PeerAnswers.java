@@ -2,6 +2,7 @@ package io.tidemark.raftcore;
 
 import io.tidemark.api.errors.EtcdError;
 import io.tidemark.api.tidemarkpb.MemberFigures;
+import io.tidemark.raftcore.concurrent.Futures;
 import io.tidemark.raftcore.peer.ClusterAnswer;
 import io.tidemark.raftcore.peer.ClusterQuestion;
 import io.tidemark.raftcore.peer.DigestAnswer;
@@ -77,7 +78,7 @@ final class PeerAnswers implements PeerHandler {
           () -> core.membership.describe(question.memberId()), core.threads.complete);
     }
     CompletableFuture<Void> asFreshAsCanBe = new CompletableFuture<>();
-    var unused = core.barriers.request().thenRun(() -> asFreshAsCanBe.complete(null));
+    Futures.logFailure(core.barriers.request().thenRun(() -> asFreshAsCanBe.complete(null)));
     return asFreshAsCanBe
         .completeOnTimeout(null, FRESH_SECONDS, TimeUnit.SECONDS)
         .thenApplyAsync(

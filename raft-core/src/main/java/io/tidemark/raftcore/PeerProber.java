@@ -1,5 +1,6 @@
 package io.tidemark.raftcore;
 
+import io.tidemark.raftcore.concurrent.Futures;
 import io.tidemark.raftcore.metrics.PeerTraffic;
 import io.tidemark.raftcore.peer.ClusterAnswer;
 import io.tidemark.raftcore.peer.ClusterQuestion;
@@ -85,7 +86,7 @@ final class PeerProber {
         CompletableFuture<ClusterAnswer> response =
             channels.describe(peerId, new ClusterQuestion(false, 0), TIMEOUT_NANOS);
         inFlight = true;
-        var unused = response.whenCompleteAsync(this::completed, timer);
+        Futures.whenComplete(response, this::completed, timer);
       }
     }
 

@@ -7,6 +7,7 @@ import io.tidemark.api.etcdserverpb.DowngradeInfo;
 import io.tidemark.api.etcdserverpb.Member;
 import io.tidemark.api.tidemarkpb.MemberView;
 import io.tidemark.mvcc.ReadView;
+import io.tidemark.raftcore.concurrent.Futures;
 import io.tidemark.raftcore.lease.KeepAliveResult;
 import io.tidemark.raftcore.lease.LeaseClock;
 import io.tidemark.raftcore.lease.LeaseCounters;
@@ -385,7 +386,7 @@ public final class RaftMember implements AutoCloseable {
             .addAllClientURLs(core.settings.clientUrls())
             .build();
     ByteString command = new Command.PublishMember(member).encoded();
-    var unused = core.proposer.propose(command).thenAccept(this::onPublished);
+    Futures.logFailure(core.proposer.propose(command).thenAccept(this::onPublished));
   }
 
   private void onPublished(ProposalResult result) {

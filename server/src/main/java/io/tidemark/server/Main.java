@@ -5,6 +5,7 @@ import io.tidemark.clusterconfig.MemberConfig;
 import io.tidemark.clusterconfig.MemberConfigReader;
 import io.tidemark.raftcore.FaultAdvice;
 import io.tidemark.raftcore.FaultHandler;
+import io.tidemark.raftcore.concurrent.Futures;
 import io.tidemark.raftcore.faultpoint.FaultPoint;
 import io.tidemark.raftcore.faultpoint.FaultPointServer;
 import io.tidemark.server.log.ProcessLog;
@@ -152,7 +153,7 @@ public final class Main {
       return FAILED;
     }
     Runtime.getRuntime().addShutdownHook(new Thread(() -> stop(member, end, log), "tidemark-stop"));
-    var unused =
+    Futures.logFailure(
         member
             .ready()
             .thenRun(
@@ -166,7 +167,7 @@ public final class Main {
                     System.err.println("tidemark: " + READY);
                   }
                   serves.complete(null);
-                });
+                }));
     return end.status.join();
   }
 

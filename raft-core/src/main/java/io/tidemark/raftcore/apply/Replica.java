@@ -9,6 +9,7 @@ import io.tidemark.clusterconfig.GoDuration;
 import io.tidemark.mvcc.AppliedPosition;
 import io.tidemark.mvcc.MvccStore;
 import io.tidemark.mvcc.ReadView;
+import io.tidemark.raftcore.concurrent.Futures;
 import io.tidemark.raftcore.lease.LeaseState;
 import io.tidemark.raftcore.metrics.Buckets;
 import io.tidemark.raftcore.metrics.Durations;
@@ -131,7 +132,7 @@ public final class Replica implements HistorySource, CheckpointSource, LeaseStat
     machine = new CommandMachine(fresh, genesis, authority, counters, reporter);
     store = fresh;
     old.close();
-    var unused = old.released().thenRun(() -> home.deleteRetired(retired));
+    Futures.logFailure(old.released().thenRun(() -> home.deleteRetired(retired)));
     metrics.installed();
     LOG.atInfo()
         .addKeyValue("incoming-leader-snapshot-index", fresh.applied().index())

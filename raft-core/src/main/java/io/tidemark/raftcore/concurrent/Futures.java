@@ -3,6 +3,9 @@ package io.tidemark.raftcore.concurrent;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Executor;
+import java.util.function.BiConsumer;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -26,6 +29,27 @@ public final class Futures {
               }
               return null;
             });
+  }
+
+  /**
+   * Runs a callback that handles both the result and the failure of a stage, and logs an error only
+   * if the callback itself throws.
+   */
+  public static <T> void whenComplete(
+      CompletionStage<T> stage, BiConsumer<T, @Nullable Throwable> callback) {
+    whenComplete(stage, callback, Runnable::run);
+  }
+
+  /** As {@link #whenComplete(CompletionStage, BiConsumer)}, on the given executor. */
+  public static <T> void whenComplete(
+      CompletionStage<T> stage, BiConsumer<T, @Nullable Throwable> callback, Executor executor) {
+    logFailure(
+        stage.handleAsync(
+            (result, failure) -> {
+              callback.accept(result, failure);
+              return null;
+            },
+            executor));
   }
 
   /** Returns the exception that a dependent stage has wrapped in a {@link CompletionException}. */

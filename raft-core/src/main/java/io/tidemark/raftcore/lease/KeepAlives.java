@@ -2,6 +2,7 @@ package io.tidemark.raftcore.lease;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.tidemark.api.errors.EtcdError;
+import io.tidemark.raftcore.concurrent.Futures;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -131,8 +132,7 @@ public final class KeepAlives {
       questions.add(question);
     }
     long[] ids = group.stream().mapToLong(w -> w.id).toArray();
-    var unused =
-        source.renew(ids).whenComplete((ttls, failure) -> onAnswer(question, ttls, failure));
+    Futures.whenComplete(source.renew(ids), (ttls, failure) -> onAnswer(question, ttls, failure));
   }
 
   private void onAnswer(Question question, long @Nullable [] ttls, @Nullable Throwable failure) {

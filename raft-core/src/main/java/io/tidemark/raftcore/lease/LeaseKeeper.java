@@ -2,6 +2,7 @@ package io.tidemark.raftcore.lease;
 
 import com.google.protobuf.ByteString;
 import io.tidemark.api.errors.EtcdError;
+import io.tidemark.raftcore.concurrent.Futures;
 import io.tidemark.raftcore.peer.SendResult;
 import io.tidemark.statemachine.AppliedEntry;
 import io.tidemark.statemachine.BatchId;
@@ -305,7 +306,8 @@ public final class LeaseKeeper {
     lastClock = told;
     ByteString entry =
         EntryCodec.encode(new BatchId(run.memberId(), run.incarnation(), sent.sequence), commands);
-    var unused = log.submit(entry).thenAccept(result -> thread.execute(() -> landed(sent, result)));
+    Futures.logFailure(
+        log.submit(entry).thenAccept(result -> thread.execute(() -> landed(sent, result))));
   }
 
   private void later(long nanos) {

@@ -1,6 +1,7 @@
 package io.tidemark.raftcore.membership;
 
 import io.tidemark.api.etcdserverpb.Member;
+import io.tidemark.raftcore.concurrent.Futures;
 import io.tidemark.statemachine.member.MemberChange;
 import java.util.HashMap;
 import java.util.List;
@@ -89,6 +90,6 @@ public final class AutoPromotion {
         .addKeyValue("learner-member-id", Long.toHexString(learner))
         .log("learner has caught up; promoting it");
     busy = true;
-    var unused = propose.apply(promote).thenAcceptAsync(done -> busy = false, thread);
+    Futures.logFailure(propose.apply(promote).thenAcceptAsync(done -> busy = false, thread));
   }
 }

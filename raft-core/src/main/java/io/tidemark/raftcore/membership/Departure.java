@@ -1,5 +1,6 @@
 package io.tidemark.raftcore.membership;
 
+import io.tidemark.raftcore.concurrent.Futures;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
@@ -107,7 +108,7 @@ public final class Departure {
     if ((removed || lost(now)) && now - askedNanos >= ASK_NANOS) {
       askedNanos = now;
       for (long other : others.get()) {
-        var unused = ask.apply(other).thenAcceptAsync(this::heard, thread);
+        Futures.logFailure(ask.apply(other).thenAcceptAsync(this::heard, thread));
       }
     }
   }

@@ -1,6 +1,7 @@
 package io.tidemark.raftcore.membership;
 
 import io.tidemark.api.etcdserverpb.Member;
+import io.tidemark.raftcore.concurrent.Futures;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
@@ -94,7 +95,7 @@ public final class Reconfiguration {
   }
 
   private void await(CompletableFuture<Boolean> done) {
-    var unused =
+    Futures.logFailure(
         done.thenAcceptAsync(
             well -> {
               busy = false;
@@ -103,14 +104,14 @@ public final class Reconfiguration {
                 tick();
               }
             },
-            thread);
+            thread));
   }
 
   private void ask(long id) {
     if (!asked.add(id)) {
       return;
     }
-    var unused =
+    Futures.logFailure(
         presence
             .apply(id)
             .thenAcceptAsync(
@@ -121,7 +122,7 @@ public final class Reconfiguration {
                     tick();
                   }
                 },
-                thread);
+                thread));
   }
 
   private static List<String> hex(Set<Long> ids) {

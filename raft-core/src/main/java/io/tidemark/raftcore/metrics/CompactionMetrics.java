@@ -5,6 +5,7 @@ import com.codahale.metrics.Meter;
 import com.codahale.metrics.MetricRegistry;
 import io.tidemark.clusterconfig.GoDuration;
 import io.tidemark.mvcc.MvccStore;
+import io.tidemark.raftcore.concurrent.Futures;
 import java.time.Instant;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -31,10 +32,10 @@ public final class CompactionMetrics {
    */
   public void scheduled(MvccStore store, long revision) {
     long startNanos = System.nanoTime();
-    var unused =
+    Futures.logFailure(
         store
             .physicalCompaction(revision)
-            .thenRun(() -> finished(store, revision, System.nanoTime() - startNanos));
+            .thenRun(() -> finished(store, revision, System.nanoTime() - startNanos)));
   }
 
   private void finished(MvccStore store, long revision, long nanos) {

@@ -2,6 +2,7 @@ package io.tidemark.raftcore.peer;
 
 import io.tidemark.api.errors.EtcdError;
 import io.tidemark.api.tidemarkpb.MemberFigures;
+import io.tidemark.raftcore.concurrent.Futures;
 import java.nio.ByteBuffer;
 import java.util.Map;
 import java.util.Optional;
@@ -105,15 +106,15 @@ public final class PeerService {
   }
 
   private static void answer(StreamObserver<byte[]> observer, CompletableFuture<byte[]> future) {
-    var unused =
-        future.whenComplete(
-            (bytes, failure) -> {
-              if (failure != null) {
-                observer.onError(Status.UNKNOWN.withCause(failure).asRuntimeException());
-                return;
-              }
-              observer.onNext(bytes);
-              observer.onCompleted();
-            });
+    Futures.whenComplete(
+        future,
+        (bytes, failure) -> {
+          if (failure != null) {
+            observer.onError(Status.UNKNOWN.withCause(failure).asRuntimeException());
+            return;
+          }
+          observer.onNext(bytes);
+          observer.onCompleted();
+        });
   }
 }

@@ -1,5 +1,6 @@
 package io.tidemark.raftcore.peer;
 
+import io.tidemark.raftcore.concurrent.Futures;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.Map;
@@ -118,11 +119,11 @@ public final class ReverseStreamDialer {
     public void onMessage(byte[] frame) {
       call.request(1);
       long callId = ReverseFrame.callId(frame);
-      var unused =
+      Futures.logFailure(
           Objects.requireNonNull(handlers.get(method))
               .apply(ReverseFrame.payload(frame))
               .exceptionally(failure -> PeerService.NO_RESULT)
-              .thenAccept(response -> send(ReverseFrame.of(callId, response)));
+              .thenAccept(response -> send(ReverseFrame.of(callId, response))));
     }
 
     @Override

@@ -3,6 +3,7 @@ package io.tidemark.raftcore.propose;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import com.google.protobuf.ByteString;
 import io.tidemark.api.errors.EtcdError;
+import io.tidemark.raftcore.concurrent.Futures;
 import io.tidemark.raftcore.metrics.WriteMetrics;
 import io.tidemark.raftcore.peer.SendResult;
 import io.tidemark.raftcore.settings.RaftLimits;
@@ -381,7 +382,8 @@ public final class Proposer {
       lock.unlock();
     }
     long left = batch.commands.get(batch.commands.size() - 1).deadlineNanos - now;
-    var unused = send(leader, entry, left).thenAccept(result -> onAnswer(batch, attempt, result));
+    Futures.logFailure(
+        send(leader, entry, left).thenAccept(result -> onAnswer(batch, attempt, result)));
   }
 
   /** What is thrown on the way, for want of memory say, may come before or after the sending. */

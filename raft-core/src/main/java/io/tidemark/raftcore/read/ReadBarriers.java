@@ -2,6 +2,7 @@ package io.tidemark.raftcore.read;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.tidemark.api.errors.EtcdError;
+import io.tidemark.raftcore.concurrent.Futures;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -151,16 +152,14 @@ public final class ReadBarriers {
       askedNanos = begin;
       asking = true;
     }
-    var unused =
-        source
-            .ask()
-            .whenComplete(
-                (index, failure) -> {
-                  if (nanoClock.getAsLong() - begin > SLOW_NANOS) {
-                    slow.increment();
-                  }
-                  onAnswer(question, index);
-                });
+    Futures.whenComplete(
+        source.ask(),
+        (index, failure) -> {
+          if (nanoClock.getAsLong() - begin > SLOW_NANOS) {
+            slow.increment();
+          }
+          onAnswer(question, index);
+        });
   }
 
   /**

@@ -3,6 +3,7 @@ package io.tidemark.raftcore.upkeep;
 import com.google.protobuf.ByteString;
 import io.tidemark.api.errors.EtcdError;
 import io.tidemark.api.etcdserverpb.CompactionRequest;
+import io.tidemark.raftcore.concurrent.Futures;
 import io.tidemark.raftcore.propose.ProposalResult;
 import io.tidemark.statemachine.Command;
 import io.tidemark.statemachine.Outcome;
@@ -61,10 +62,10 @@ public final class AutoCompactor {
         .addKeyValue("revision", revision)
         .log("starting auto {} compaction", mode());
     CompactionRequest request = CompactionRequest.newBuilder().setRevision(revision).build();
-    var unused =
+    Futures.logFailure(
         ways.propose
             .apply(new Command.AutoCompact(request).encoded())
-            .thenAcceptAsync(result -> ended(revision, result), ways.thread);
+            .thenAcceptAsync(result -> ended(revision, result), ways.thread));
   }
 
   private void ended(long revision, ProposalResult result) {

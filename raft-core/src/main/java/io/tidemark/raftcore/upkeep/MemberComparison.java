@@ -1,5 +1,6 @@
 package io.tidemark.raftcore.upkeep;
 
+import io.tidemark.raftcore.concurrent.Futures;
 import io.tidemark.raftcore.peer.DigestQuestion;
 import io.tidemark.raftcore.settings.UpkeepSettings;
 import java.time.Duration;
@@ -68,13 +69,13 @@ public final class MemberComparison {
 
   private void compare(DigestQuestion question, List<Long> members) {
     busy = true;
-    var unused =
+    Futures.logFailure(
         Round.ask(question, members, ways, ways::leads)
             .thenAccept(
                 hashes -> {
                   busy = false;
                   judge(question, members.size(), hashes);
-                });
+                }));
   }
 
   private void judge(DigestQuestion question, int members, Map<Long, Integer> hashes) {

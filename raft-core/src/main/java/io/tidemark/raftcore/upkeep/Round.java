@@ -1,5 +1,6 @@
 package io.tidemark.raftcore.upkeep;
 
+import io.tidemark.raftcore.concurrent.Futures;
 import io.tidemark.raftcore.peer.DigestAnswer;
 import io.tidemark.raftcore.peer.DigestQuestion;
 import java.util.ArrayList;
@@ -61,9 +62,9 @@ final class Round {
               .handleAsync(
                   (answer, failure) -> failure == null && note(id, answer), ways.thread()));
     }
-    var unused =
+    Futures.logFailure(
         CompletableFuture.allOf(works.toArray(CompletableFuture<?>[]::new))
-            .thenRunAsync(() -> looked(works), ways.thread());
+            .thenRunAsync(() -> looked(works), ways.thread()));
   }
 
   private void looked(List<CompletableFuture<Boolean>> works) {

@@ -131,14 +131,7 @@ public final class Guard {
 
   /** Goes on once this member knows what all acknowledged writes did, else fails the call. */
   public void behindBarrier(Reply reply, Runnable action) {
-    var unused =
-        barrier()
-            .thenAccept(failure -> failure.ifPresentOrElse(reply::fail, action))
-            .exceptionally(
-                bug -> {
-                  reply.fault(bug);
-                  return null;
-                });
+    reply.faultOn(barrier().thenAccept(failure -> failure.ifPresentOrElse(reply::fail, action)));
   }
 
   /** Empty once this member's data is fresh enough, else why that couldn't be found out. */

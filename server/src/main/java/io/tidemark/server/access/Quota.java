@@ -6,6 +6,7 @@ import io.tidemark.api.etcdserverpb.AlarmType;
 import io.tidemark.api.etcdserverpb.PutRequest;
 import io.tidemark.api.etcdserverpb.RequestOp;
 import io.tidemark.api.etcdserverpb.TxnRequest;
+import io.tidemark.raftcore.concurrent.Futures;
 import io.tidemark.statemachine.Command;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -58,14 +59,12 @@ public final class Quota {
         .addKeyValue("quota-size-bytes", bytes)
         .addKeyValue("db-size-bytes", replica.dbSize())
         .log("message exceeded backend quota; raising alarm");
-    var unused =
-        replica
-            .propose(new Command.RaiseAlarm(alarm))
-            .whenComplete(
-                (result, bug) -> {
-                  raising.set(false);
-                  onRefused.accept(EtcdError.NO_SPACE);
-                });
+    Futures.whenComplete(
+        replica.propose(new Command.RaiseAlarm(alarm)),
+        (result, bug) -> {
+          raising.set(false);
+          onRefused.accept(EtcdError.NO_SPACE);
+        });
     return false;
   }
 

@@ -70,10 +70,11 @@ public final class Reads {
       return;
     }
     reply.enter(Stage.BARRIER);
-    var unused =
+    reply.faultOn(
         barrier()
             .thenAccept(
-                failure -> failure.ifPresentOrElse(reply::fail, () -> submit(lane, reply, action)));
+                failure ->
+                    failure.ifPresentOrElse(reply::fail, () -> submit(lane, reply, action))));
   }
 
   /** Empty once this member's data is fresh enough, else why that couldn't be found out. */

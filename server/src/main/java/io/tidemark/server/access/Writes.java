@@ -55,7 +55,7 @@ public final class Writes {
    * who is told that a member was removed may stop it.
    */
   public void changeMembers(MemberChange change, Reply reply) {
-    var unused =
+    reply.faultOn(
         replica
             .permit(change)
             .thenAccept(
@@ -66,11 +66,11 @@ public final class Writes {
                             run(
                                 new Command.ChangeMembers(change),
                                 reply,
-                                response -> whenInForce(change, response, reply))));
+                                response -> whenInForce(change, response, reply)))));
   }
 
   private void whenInForce(MemberChange change, ByteString response, Reply reply) {
-    var unused =
+    reply.faultOn(
         replica
             .inForce(change)
             .thenAccept(
@@ -80,7 +80,7 @@ public final class Writes {
                   } else {
                     reply.fail(EtcdError.TIMEOUT);
                   }
-                });
+                }));
   }
 
   private void run(Command command, Reply reply, Consumer<ByteString> onDone) {
@@ -116,15 +116,10 @@ public final class Writes {
       return;
     }
     reply.enter(Stage.LOG);
-    var unused =
+    reply.faultOn(
         replica
             .propose(command, CallLoop.of(reply.attributes()))
-            .thenAccept(result -> result.on(new Answer(reply, onDone, onRejected)))
-            .exceptionally(
-                bug -> {
-                  reply.fault(bug);
-                  return null;
-                });
+            .thenAccept(result -> result.on(new Answer(reply, onDone, onRejected))));
   }
 
   private record Answer(Reply reply, Consumer<ByteString> onDone, Consumer<EtcdError> onRejected)

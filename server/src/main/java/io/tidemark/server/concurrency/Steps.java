@@ -10,6 +10,7 @@ import io.tidemark.api.etcdserverpb.RangeResponse;
 import io.tidemark.api.etcdserverpb.TxnRequest;
 import io.tidemark.api.etcdserverpb.TxnResponse;
 import io.tidemark.mvcc.ReadView;
+import io.tidemark.raftcore.concurrent.Futures;
 import io.tidemark.raftcore.propose.ProposalResult;
 import io.tidemark.server.access.Admission;
 import io.tidemark.server.access.Quota;
@@ -113,14 +114,14 @@ final class Steps {
   /** A linearizable range. */
   CompletableFuture<RangeResponse> range(RangeRequest request) {
     CompletableFuture<RangeResponse> answer = new CompletableFuture<>();
-    var unused =
+    Futures.logFailure(
         reads
             .barrier()
             .thenAccept(
                 failure ->
                     failure.ifPresentOrElse(
                         error -> answer.completeExceptionally(refused(error)),
-                        () -> read(request, answer)));
+                        () -> read(request, answer))));
     return answer;
   }
 

@@ -68,7 +68,7 @@ public final class ConsoleService {
         Right.KNOWN,
         admission -> {
           boolean root = guard.admit(reply, Right.ADMIN).refusal() == null;
-          var unused = replica.everyone().thenAccept(views -> send(reply, members(views, root)));
+          reply.faultOn(replica.everyone().thenAccept(views -> send(reply, members(views, root))));
         });
   }
 

@@ -6,6 +6,7 @@ import io.grpc.Status;
 import io.tidemark.api.errors.EtcdError;
 import io.tidemark.api.etcdserverpb.LeaseKeepAliveRequest;
 import io.tidemark.api.etcdserverpb.LeaseKeepAliveResponse;
+import io.tidemark.raftcore.concurrent.Futures;
 import io.tidemark.raftcore.lease.KeepAliveResult;
 import io.tidemark.server.access.Headers;
 import io.tidemark.server.access.LeaderLoss;
@@ -77,7 +78,7 @@ final class KeepAliveCall extends ServerCall.Listener<Request> implements Leader
       long revision = renewals.revision();
       Question question = new Question(id, revision, renewals.renew(id));
       unanswered.add(question);
-      var unused = question.result.thenRun(this::answerSoon);
+      Futures.logFailure(question.result.thenRun(this::answerSoon));
     } catch (Methods.RefusedMessage e) {
       end(e.status());
       return;

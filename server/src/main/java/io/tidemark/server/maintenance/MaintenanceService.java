@@ -197,8 +197,8 @@ public final class MaintenanceService {
   }
 
   private void moveLeader(MoveLeaderRequest request, Reply reply) {
-    var unused =
-        replica.moveLeadership(request.getTargetID()).thenAccept(move -> moved(move, reply));
+    reply.faultOn(
+        replica.moveLeadership(request.getTargetID()).thenAccept(move -> moved(move, reply)));
   }
 
   private static void moved(LeadershipMove move, Reply reply) {

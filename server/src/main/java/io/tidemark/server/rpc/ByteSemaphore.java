@@ -1,6 +1,7 @@
 package io.tidemark.server.rpc;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.tidemark.raftcore.concurrent.Futures;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -152,7 +153,7 @@ public final class ByteSemaphore {
      */
     public void suspendChecksDuring(CompletionStage<?> work) {
       addSuspensions(1);
-      var unused = work.whenComplete((result, failure) -> addSuspensions(-1));
+      Futures.whenComplete(work, (result, failure) -> addSuspensions(-1));
     }
 
     private void addSuspensions(int delta) {

@@ -7,6 +7,7 @@ import io.grpc.ServerCall;
 import io.grpc.Status;
 import io.tidemark.api.errors.EtcdError;
 import io.tidemark.api.etcdserverpb.WatchGrpc;
+import io.tidemark.raftcore.concurrent.Futures;
 import io.tidemark.server.access.Guard;
 import io.tidemark.server.access.Headers;
 import io.tidemark.server.access.LeaderLoss;
@@ -85,7 +86,7 @@ public final class WatchService implements AutoCloseable {
     leaderLoss.add(watch, headers);
     if (guard.needsBarrier(headers) || guard.mayLagBehindAuthEnable(headers)) {
       // A login that this member hasn't heard of: requests wait in the transport until it has.
-      var unused = guard.barrier().whenComplete((passed, failed) -> watch.startLater());
+      Futures.whenComplete(guard.barrier(), (passed, failed) -> watch.startLater());
     } else {
       watch.start();
     }

@@ -1,0 +1,47 @@
+package io.tidemark.it.architecture;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import io.tidemark.it.process.Product;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+
+/**
+ * An exception in a callback of a future is lost if the dependent stage is discarded. Such a chain
+ * must end in {@code exceptionally}, {@code Futures} or {@code Reply.faultOn}.
+ */
+final class DiscardedFuturesTest {
+  /** A statement that begins so, up to the next line that is indented no deeper. */
+  private static final Pattern DISCARDED =
+      Pattern.compile("^( +)var unused\\w* =.*\\n(?:\\1 .*\\n)*", Pattern.MULTILINE);
+
+  private static final Pattern CALLBACK =
+      Pattern.compile("\\.(then(Accept|Run|Apply|Compose)|whenComplete|handle)(Async)?\\(");
+
+  @Test
+  void noCallbackLosesItsException() throws IOException {
+    List<String> found = new ArrayList<>();
+    for (String module : List.of("mvcc", "watch", "raft-core", "server")) {
+      try (Stream<Path> tree = Files.walk(Product.checkout().resolve(module + "/src/main/java"))) {
+        for (Path file : tree.filter(Files::isRegularFile).toList()) {
+          Matcher statements = DISCARDED.matcher(Files.readString(file));
+          while (statements.find()) {
+            String statement = statements.group();
+            if (CALLBACK.matcher(statement).find() && !statement.contains(".exceptionally(")) {
+              found.add(file.getFileName().toString());
+            }
+          }
+        }
+      }
+    }
+    // Its callback is empty and never runs.
+    assertEquals(List.of("PromptAnswers.java"), found);
+  }
+}
