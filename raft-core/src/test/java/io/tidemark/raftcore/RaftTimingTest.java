@@ -26,8 +26,7 @@ final class RaftTimingTest {
 
   @BeforeAll
   static void start(@TempDir Path directory) throws Exception {
-    cluster =
-        new TestCluster(directory, 3, RaftLimits.defaults(1 << 20), ELECTION).startAll();
+    cluster = new TestCluster(directory, 3, RaftLimits.defaults(1 << 20), ELECTION).startAll();
   }
 
   @AfterAll
