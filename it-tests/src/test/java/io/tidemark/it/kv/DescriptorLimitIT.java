@@ -1,6 +1,7 @@
 package io.tidemark.it.kv;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
@@ -78,6 +79,12 @@ class DescriptorLimitIT {
         assertEquals("HTTP/1.1 200 OK", response.lines().findFirst().orElseThrow());
       }
     }
+    // Silent connections have just taken all overflow slots; the first attempt has to succeed.
+    for (int i = 0; i < 50; i++) {
+      clusters.closing(new Socket(InetAddress.getLoopbackAddress(), clientPort));
+    }
+    assertNotNull(get(clientPort, "/livez"));
+
     String metrics = Await.value("metrics", TIMEOUT, () -> get(metricsPort, "/metrics"));
     for (String listener : List.of("client", "peer", "metrics")) {
       String sample = "tidemark_connections_rejected_total{listener=\"" + listener + "\"} ";

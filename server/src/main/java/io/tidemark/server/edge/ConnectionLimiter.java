@@ -7,6 +7,8 @@ import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.util.AttributeKey;
 import io.tidemark.raftcore.metrics.ConnectionQuota;
 import java.net.SocketAddress;
+import java.util.Queue;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 
@@ -15,14 +17,19 @@ import java.util.concurrent.TimeUnit;
  *
  * <p>A few <i>overflow</i> connections are accepted beyond the quota, each for one HTTP GET that it
  * has to send at once. So health probes and metrics are still served while idle clients hold the
- * whole quota, and an orchestrator does not restart a healthy member. Any other connection beyond
- * the quota is closed unread.
+ * whole quota, and an orchestrator does not restart a healthy member. A new connection displaces
+ * the oldest one that has sent no request, so silent clients cannot hold these slots either. Any
+ * other connection beyond the quota is closed unread.
  *
  * <p>Thread: the acceptor's event loop; the static methods run on the connection's.
  */
 @ChannelHandler.Sharable
 final class ConnectionLimiter extends ChannelInboundHandlerAdapter {
-  private static final int OVERFLOW_CONNECTIONS = 16;
+  private static final int OVERFLOW_CONNECTIONS = 24;
+
+  /** Fewer than all, since a displaced connection keeps its descriptor until it has closed. */
+  private static final int UNSERVED_CONNECTIONS = 16;
+
   private static final long REQUEST_SECONDS = 2;
   private static final long RESPONSE_SECONDS = 10;
 
@@ -32,6 +39,9 @@ final class ConnectionLimiter extends ChannelInboundHandlerAdapter {
 
   private final ConnectionQuota quota;
   private final Semaphore overflow = new Semaphore(OVERFLOW_CONNECTIONS);
+
+  /** Overflow connections, oldest first; served and closed ones are dropped at the next accept. */
+  private final Queue<Channel> unserved = new ConcurrentLinkedQueue<>();
 
   ConnectionLimiter(ConnectionQuota quota) {
     this.quota = quota;
@@ -77,16 +87,37 @@ final class ConnectionLimiter extends ChannelInboundHandlerAdapter {
     ctx.fireChannelRead(connection); // gives it an event loop
     closeAfter(connection, REQUEST_SECONDS, false);
     closeAfter(connection, RESPONSE_SECONDS, true);
+    unserved.removeIf(other -> !other.isOpen() || other.attr(SERVED).get());
+    unserved.add(connection);
+    if (unserved.size() > UNSERVED_CONNECTIONS) {
+      displace(ctx.channel(), unserved.remove());
+    }
+  }
+
+  /**
+   * Accepts nothing until the oldest connection has closed. So new connections wait in the listen
+   * backlog, and cannot displace a probe faster than the event loops read.
+   */
+  private static void displace(Channel listener, Channel oldest) {
+    listener.config().setAutoRead(false);
+    oldest
+        .eventLoop()
+        .execute(
+            () -> {
+              close(oldest, false);
+              listener.config().setAutoRead(true);
+            });
+  }
+
+  private static void close(Channel connection, boolean evenIfServed) {
+    if (evenIfServed || !connection.attr(SERVED).get()) {
+      // Not through the pipeline: HTTP/2 would wait for open streams.
+      connection.unsafe().close(connection.voidPromise());
+    }
   }
 
   private static void closeAfter(Channel connection, long seconds, boolean evenIfServed) {
-    Runnable close =
-        () -> {
-          if (evenIfServed || !connection.attr(SERVED).get()) {
-            // Not through the pipeline: HTTP/2 would wait for open streams.
-            connection.unsafe().close(connection.voidPromise());
-          }
-        };
+    Runnable close = () -> close(connection, evenIfServed);
     var timer = connection.eventLoop().schedule(close, seconds, TimeUnit.SECONDS);
     var unused = connection.closeFuture().addListener(closed -> timer.cancel(false));
   }
