@@ -121,7 +121,7 @@ final class UnreadRepliesTest {
 
   /** Leaves network buffers for one large response. */
   private ByteSemaphore limitResponses() {
-    ByteSemaphore responses = new ByteSemaphore(LARGE_BYTES);
+    ByteSemaphore responses = new ByteSemaphore(LARGE_BYTES, 0, 0);
     services.responses =
         responses.account(
             new ByteSemaphore.Link() {

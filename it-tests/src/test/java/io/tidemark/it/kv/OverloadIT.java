@@ -20,16 +20,21 @@ import io.tidemark.it.process.Await;
 import io.tidemark.it.rig.ClusterPlan;
 import io.tidemark.it.rig.ProcessCluster;
 import io.tidemark.it.support.Clusters;
+import java.net.InetAddress;
+import java.net.Socket;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
+import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
+import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.function.IntFunction;
 import java.util.stream.IntStream;
@@ -45,6 +50,9 @@ class OverloadIT {
   private static final ByteString VALUE = ByteString.copyFrom(new byte[1_500_000]);
   private static final Map<String, Long> ALL_OK = Map.of("OK", (long) CONCURRENCY);
   private static final Duration TIMEOUT = Duration.ofSeconds(60);
+
+  /** Enough to wait for one stalled client to be disconnected, but not for many in turn. */
+  private static final Duration UNDELAYED = Duration.ofSeconds(20);
 
   @RegisterExtension static final Clusters CLUSTERS = Clusters.perClass();
 
@@ -110,7 +118,7 @@ class OverloadIT {
     try {
       CompletableFuture<Void> responding = new CompletableFuture<>();
       for (int i = 0; i < CONCURRENCY; i++) {
-        startUnreadRange(stalled, responding);
+        startUnreadRange(stalled, "large", responding);
       }
       responding.get(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
 
@@ -125,8 +133,58 @@ class OverloadIT {
     }
   }
 
+  @Test
+  void clientsThatStopSendingDelayNoOther() throws Exception {
+    String head = "POST /v3/kv/put HTTP/1.1\r\nHost: a\r\nContent-Length: 3000000\r\n\r\n";
+    byte[] start = (head + " ".repeat(64 * 1024)).getBytes(StandardCharsets.US_ASCII);
+    List<Socket> stalled = new ArrayList<>();
+    try {
+      for (int i = 0; i < 60; i++) {
+        stalled.add(new Socket(InetAddress.getLoopbackAddress(), port()));
+        stalled.get(i).getOutputStream().write(start);
+      }
+      cluster.client(0).put("after", "the stalled requests").answer();
+      assertEquals("OK", outcome(cluster.client(0).patient(UNDELAYED).put(put("undelayed"))));
+    } finally {
+      for (Socket socket : stalled) {
+        socket.close();
+      }
+    }
+  }
+
+  @Test
+  void otherCallsOnItsConnectionDoNotExcuseAnUnreadResponse() throws Exception {
+    MemberClient client = cluster.client(0).patient(UNDELAYED);
+    client.put("busy/a", "v".repeat(8000)).answer();
+    for (int i = 0; i < 24; i++) { // two such responses exceed the capacity
+      client.put(put("huge/" + i)).answer();
+    }
+    ManagedChannel stalled =
+        NettyChannelBuilder.forAddress("127.0.0.1", port())
+            .usePlaintext()
+            .flowControlWindow(64 * 1024)
+            .build();
+    ScheduledExecutorService timer = Executors.newSingleThreadScheduledExecutor();
+    try {
+      CompletableFuture<Void> responding = new CompletableFuture<>();
+      startUnreadRange(stalled, "huge", responding);
+      responding.get(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
+      var unused =
+          timer.scheduleWithFixedDelay(
+              () -> KVGrpc.newBlockingStub(stalled).range(prefix("busy")),
+              0,
+              100,
+              TimeUnit.MILLISECONDS);
+      assertEquals(24, client.range(prefix("huge")).answer().getKvsCount());
+    } finally {
+      timer.shutdownNow();
+      stalled.shutdownNow();
+    }
+  }
+
   /** A range whose response is never requested, so that its flow-control window stays closed. */
-  private static void startUnreadRange(ManagedChannel channel, CompletableFuture<Void> responding) {
+  private static void startUnreadRange(
+      ManagedChannel channel, String directory, CompletableFuture<Void> responding) {
     var call = channel.newCall(KVGrpc.getRangeMethod(), CallOptions.DEFAULT);
     call.start(
         new ClientCall.Listener<>() {
@@ -136,7 +194,7 @@ class OverloadIT {
           }
         },
         new Metadata());
-    call.sendMessage(prefix("large"));
+    call.sendMessage(prefix(directory));
     call.halfClose();
   }
 

@@ -6,11 +6,13 @@ import io.netty.channel.ChannelDuplexHandler;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelOutboundBuffer;
 import io.netty.channel.ChannelPromise;
+import io.netty.handler.codec.http2.Http2ConnectionHandler;
 import io.netty.handler.codec.http2.Http2StreamChannel;
 import io.netty.util.AttributeKey;
 import io.tidemark.server.rpc.ByteSemaphore;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -29,6 +31,7 @@ final class ClientConnection extends ChannelDuplexHandler {
   private final EdgeBounds bounds;
   private final ByteSemaphore.Account requests;
   private final ByteSemaphore.Account responses;
+  private @Nullable SendProgress streams;
   private long readBytes;
   private long submittedBytes;
 
@@ -53,7 +56,20 @@ final class ClientConnection extends ChannelDuplexHandler {
 
   /** Admission for the requests of one HTTP/2 stream or HTTP/1.1 connection. */
   RequestAdmission admission(RequestAdmission.Reader reader) {
-    return new RequestAdmission(bounds, requests, channel.eventLoop(), reader);
+    return new RequestAdmission(bounds, requests, channel.eventLoop(), () -> readBytes, reader);
+  }
+
+  /** Measures the progress of responses for each stream, of a connection that has none yet. */
+  SendProgress observeStreams(Http2ConnectionHandler http2, boolean grpc) {
+    streams = SendProgress.install(http2, grpc, this::writtenBytes);
+    return streams;
+  }
+
+  /** The progress of the responses on this connection's own channel or on one of its streams. */
+  LongSupplier sendProgress(Channel carrier) {
+    return streams != null && carrier instanceof Http2StreamChannel stream
+        ? streams.ofStream(stream.stream().id())
+        : this::writtenBytes;
   }
 
   /** The socket's channel. */

@@ -13,12 +13,14 @@ record EdgeBounds(
     ByteSemaphore responses,
     ReadinessGate readiness) {
   static EdgeBounds of(EdgeLimits limits, ReadinessGate readiness) {
+    long admitted = limits.admittedBytesMax();
+    long responses = limits.responseBytesMax();
     return new EdgeBounds(
         new OpenBytes(limits.openBytesMax()),
         new ArrivingBytes.Budget(limits.arrivingBytesMax()),
-        new ByteSemaphore(limits.admittedBytesMax()),
+        new ByteSemaphore(admitted, EdgeLimits.spareRequestBytes(admitted), admitted / 4),
         limits.waitingRequestsMax(),
-        new ByteSemaphore(limits.responseBytesMax()),
+        new ByteSemaphore(responses, responses / 4, responses / 32),
         readiness);
   }
 }

@@ -7,9 +7,11 @@ import io.tidemark.raftcore.settings.DescriptorLimits;
  *
  * @param openBytesMax what open calls hold, headers included: {@link OpenBytes}
  * @param arrivingBytesMax requests that have come in part, before large ones are refused
- * @param admittedBytesMax large requests that are being received or processed; further ones wait
+ * @param admittedBytesMax large requests that are being received or processed; further ones share
+ *     half as much again for what they have sent, and then wait
  * @param waitingRequestsMax large requests that wait for admission; further ones are rejected
- * @param responseBytesMax large responses in network buffers; further reads wait
+ * @param responseBytesMax large responses in network buffers; modest ones share a quarter as much
+ *     again, and further reads wait
  * @param connectionsMax open connections, whatever they speak; see {@link ConnectionLimiter}
  */
 public record EdgeLimits(
@@ -39,16 +41,22 @@ public record EdgeLimits(
     long heapBytes = Runtime.getRuntime().maxMemory();
     long bufferBytes = Edge.bufferBytesMax();
     long arriving = Math.max(bufferBytes / 4, Math.min(bufferBytes / 2, 2L * messageBytesMax));
-    long admitted = Math.min(arriving / 3, proposalQueueBytes / 2);
+    long admitted = Math.min(arriving / 4, proposalQueueBytes / 3);
+    long waiting = arriving - admitted - spareRequestBytes(admitted);
     return new EdgeLimits(
         heapBytes / 4,
         arriving,
         admitted,
-        (int) Math.min(Integer.MAX_VALUE, (arriving - admitted) / WAITING_REQUEST_BYTES),
+        (int) Math.min(Integer.MAX_VALUE, waiting / WAITING_REQUEST_BYTES),
         bufferBytes / 4,
         (int)
             Math.min(
                 DescriptorLimits.ofProcess().clientConnections(), heapBytes / CONNECTION_BYTES));
+  }
+
+  /** The capacity for the received parts of requests that have no reservation. */
+  static long spareRequestBytes(long admittedBytesMax) {
+    return admittedBytesMax / 2;
   }
 
   /** For an address with nothing but pages for probes. */

@@ -143,6 +143,7 @@ final class EdgeNegotiator implements InternalProtocolNegotiator.ProtocolNegotia
     ChannelPipeline pipeline = at.pipeline();
     // The multiplexer looks for the codec when it is added.
     Http2FrameCodec frames = Http2FrameCodecBuilder.forServer().build();
+    ClientConnection.of(at.channel()).observeStreams(frames, false);
     OpenStreams.count(frames, bounds.open(), false);
     pipeline.addAfter(at.name(), FRAMES, frames);
     // Connection frames that the multiplexer leaves over must not reach grpc-netty's last handler,
@@ -164,6 +165,8 @@ final class EdgeNegotiator implements InternalProtocolNegotiator.ProtocolNegotia
     if (ssl != null) {
       attributes.set(Grpc.TRANSPORT_ATTR_SSL_SESSION, ssl.engine().getSession());
     }
+    SendProgress progress = ClientConnection.of(at.channel()).observeStreams(grpc, true);
+    attributes.set(CallLoop.SEND_PROGRESS, progress::ofCall);
     GrpcFlowControl.install(grpc, Edge.oversize(settings.messageBytesMax()));
     // The handler has to be in the pipeline before it hears that negotiation is over.
     OpenStreams.count(grpc, bounds.open(), true);
@@ -182,11 +185,13 @@ final class EdgeNegotiator implements InternalProtocolNegotiator.ProtocolNegotia
    * etcd, a certificate logs nobody in through the gateway.
    */
   static Attributes.Builder attributes(Channel channel) {
+    ClientConnection connection = ClientConnection.of(channel);
     return Attributes.newBuilder()
         .set(Grpc.TRANSPORT_ATTR_LOCAL_ADDR, channel.localAddress())
         .set(Grpc.TRANSPORT_ATTR_REMOTE_ADDR, channel.remoteAddress())
         .set(CallLoop.KEY, channel.eventLoop())
-        .set(CallLoop.RESPONSES, ClientConnection.of(channel).responses())
+        .set(CallLoop.RESPONSES, connection.responses())
+        .set(CallLoop.SEND_PROGRESS, headers -> connection.sendProgress(channel))
         // Not through the pipeline: HTTP/2 would wait for open streams.
         .set(CallLoop.HANG_UP, () -> channel.unsafe().close(channel.voidPromise()));
   }

@@ -15,13 +15,13 @@ import org.jspecify.annotations.Nullable;
  * Applies {@link RequestAdmission} to the streams of a gRPC connection. grpc-java replenishes a
  * stream's window for as long as a message is incomplete, so by itself it applies no backpressure
  * to unary calls. This listener reads the length prefix of each message (gRPC over HTTP/2,
- * "Length-Prefixed-Message") and withholds WINDOW_UPDATE frames until a large one is admitted. The
+ * "Length-Prefixed-Message") and withholds WINDOW_UPDATE frames while a large one waits. The
  * connection window is replenished regardless, so a waiting stream blocks no other.
  *
  * <p>Thread: the connection's event loop.
  */
 final class GrpcFlowControl extends Http2FrameListenerDecorator {
-  private static final int PREFIX_BYTES = 5;
+  static final int PREFIX_BYTES = 5;
 
   private final Http2ConnectionHandler http2;
   private final int messageBytesMax;
@@ -86,16 +86,12 @@ final class GrpcFlowControl extends Http2FrameListenerDecorator {
       stream.setProperty(key, inbound);
     }
     inbound.scan(data);
-    int processed = super.onDataRead(ctx, id, data, padding, end);
     // While the call has requested no message, gRPC itself withholds the window.
-    if (!end
-        && inbound.needsAdmission()
-        && http2.decoder().flowController().unconsumedBytes(stream) <= padding
-        && !inbound.admit()) {
-      super.onRstStreamRead(ctx, id, Http2Error.CANCEL.code()); // tells gRPC that the call is over
-      OpenStreams.rejectCall(ctx, http2, stream);
+    int unconsumed = http2.decoder().flowController().unconsumedBytes(stream);
+    if (!end && unconsumed <= data.readableBytes() + padding) {
+      inbound.admit(); // before gRPC consumes the frame, which may replenish the window
     }
-    return processed;
+    return super.onDataRead(ctx, id, data, padding, end);
   }
 
   /** The position within the current message of one stream. */
@@ -134,19 +130,16 @@ final class GrpcFlowControl extends Http2FrameListenerDecorator {
       }
     }
 
-    boolean needsAdmission() {
-      return remaining > 0
+    void admit() {
+      if (remaining > 0
           && length > RequestAdmission.WINDOW_BYTES
           && length <= messageBytesMax
-          && stream.state() == Http2Stream.State.OPEN
-          && (admission == null || !admission.isReceiving());
-    }
-
-    boolean admit() {
-      if (admission == null) {
-        admission = ClientConnection.of(ctx.channel()).admission(this);
+          && stream.state() == Http2Stream.State.OPEN) {
+        if (admission == null) {
+          admission = ClientConnection.of(ctx.channel()).admission(this);
+        }
+        admission.arrived(length - remaining, length);
       }
-      return admission.begin(length);
     }
 
     @Override
@@ -154,13 +147,35 @@ final class GrpcFlowControl extends Http2FrameListenerDecorator {
       changeWindow(ctx, http2, stream, -RequestAdmission.WINDOW_BYTES);
     }
 
-    /** Grants the rest of the message at once; afterwards the window is as small as before. */
     @Override
     public void resume() {
+      changeWindow(ctx, http2, stream, RequestAdmission.WINDOW_BYTES);
+      flushLater();
+    }
+
+    /** Grants the rest of the message at once; afterwards the window is as small as before. */
+    @Override
+    public void reserved() {
       int rest = (int) remaining;
-      changeWindow(ctx, http2, stream, RequestAdmission.WINDOW_BYTES + rest);
+      changeWindow(ctx, http2, stream, rest);
       changeWindow(ctx, http2, stream, -rest);
-      // Not from here: a flush may close streams while their frames are being read.
+      flushLater();
+    }
+
+    @Override
+    public void reject() {
+      try {
+        // Tells gRPC that the call is over.
+        listener.onRstStreamRead(ctx, stream.id(), Http2Error.CANCEL.code());
+        OpenStreams.rejectCall(ctx, http2, stream);
+      } catch (Http2Exception e) {
+        http2.onError(ctx, false, e);
+      }
+      flushLater();
+    }
+
+    /** Not at once: a flush may close streams while their frames are being read. */
+    private void flushLater() {
       ctx.executor().execute(ctx::flush);
     }
   }

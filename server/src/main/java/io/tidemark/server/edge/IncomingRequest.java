@@ -29,7 +29,7 @@ import org.jspecify.annotations.Nullable;
  * of the request, as one that can't be read, so that it is answered in its turn; what comes behind
  * it is dropped.
  *
- * <p>A large body is not read until {@link RequestAdmission} has admitted it; that wait does not
+ * <p>A large body is read only as far as {@link RequestAdmission} admits it; that wait does not
  * count against the client.
  *
  * <p>While an answer is made or sent there is no limit of time; between two requests there is
@@ -54,6 +54,7 @@ final class IncomingRequest extends ChannelDuplexHandler implements RequestAdmis
 
   private long bytes;
   private long bodyBytes;
+  private long promisedBytes;
   private boolean countsHeads;
   private boolean arrives;
   private boolean answered;
@@ -134,6 +135,14 @@ final class IncomingRequest extends ChannelDuplexHandler implements RequestAdmis
     }
   }
 
+  @Override
+  public void reject() {
+    ChannelHandlerContext ctx = at;
+    if (ctx != null) {
+      refuse(ctx, 429);
+    }
+  }
+
   private void setAutoRead(boolean on) {
     ChannelHandlerContext ctx = at;
     if (ctx != null) {
@@ -190,12 +199,12 @@ final class IncomingRequest extends ChannelDuplexHandler implements RequestAdmis
   /** The status that ends the request here; 0 for none. */
   private int refusal(Object message) {
     if (message instanceof HttpRequest request) {
-      long promised = promised(request);
+      promisedBytes = promised(request);
       bodyBytes = 0;
-      if (promised > bodyBytesMax) {
+      if (promisedBytes > bodyBytesMax) {
         return 413;
       }
-      if (!budget.hasRoomFor(promised) || !admits(promised, promised)) {
+      if (!budget.hasRoomFor(promisedBytes)) {
         return 429;
       }
     }
@@ -207,15 +216,13 @@ final class IncomingRequest extends ChannelDuplexHandler implements RequestAdmis
     if (bodyBytes > bodyBytesMax) {
       return 413;
     }
-    // A chunked body may grow to any size.
-    return admits(bodyBytes, bodyBytesMax) && (countsHeads || came(more)) ? 0 : 429;
-  }
-
-  /** Asks for admission once the body is known to be large; false if it is rejected. */
-  private boolean admits(long knownBytes, long expectedBytes) {
-    return knownBytes <= RequestAdmission.WINDOW_BYTES
-        || admission.isReceiving()
-        || admission.begin(expectedBytes);
+    if (!countsHeads && !came(more)) {
+      return 429;
+    }
+    // A chunked body that has turned out to be large may grow to any size.
+    boolean unbounded = promisedBytes == 0 && bodyBytes > RequestAdmission.WINDOW_BYTES;
+    admission.arrived(bodyBytes, unbounded ? bodyBytesMax : promisedBytes);
+    return 0;
   }
 
   private static long promised(HttpRequest request) {

@@ -4,20 +4,27 @@ import io.tidemark.server.rpc.ByteSemaphore;
 import java.util.concurrent.Future;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Backpressure for the large requests of one HTTP/2 stream or HTTP/1.1 connection. A request is
- * read beyond its first window only once its whole declared size is reserved, so that partly
- * received requests cannot deadlock. The reservation lasts until the response, which keeps the
- * proposal queue from overflowing.
+ * Backpressure for the large requests of one HTTP/2 stream or HTTP/1.1 connection. A request holds
+ * nothing until half of its first window has arrived. Then its whole declared size is reserved if
+ * possible, so that partly received requests cannot deadlock. Otherwise it goes on for as long as
+ * it can borrow the bytes that have really arrived: clients that declare much and send little take
+ * the reservations at most, and make nobody wait. What a request holds lasts until the response,
+ * which keeps the proposal queue from overflowing.
  *
- * <p>Bound: {@link EdgeLimits#admittedBytesMax}. Policy: wait; reject only when {@link
- * EdgeLimits#waitingRequestsMax} requests wait already. Thread: the connection's event loop.
+ * <p>Bound: {@link EdgeLimits#admittedBytesMax}. Policy: wait; when more than {@link
+ * EdgeLimits#waitingRequestsMax} requests wait, reject one of the connection with the most. Thread:
+ * the connection's event loop.
  */
 final class RequestAdmission {
   /** HTTP/2's initial flow-control window. A request of up to this size is never held back. */
   static final int WINDOW_BYTES = 65_535;
+
+  /** Netty replenishes a window when half of it is used; a request asks just before that. */
+  private static final int FREE_BYTES = WINDOW_BYTES / 2 - GrpcFlowControl.PREFIX_BYTES;
 
   /** Longer than a write takes by default. Locks and streams must not keep a reservation. */
   private static final long HOLD_SECONDS = 10;
@@ -26,63 +33,92 @@ final class RequestAdmission {
   interface Reader {
     void pause();
 
-    /** The request is admitted, or it has arrived completely in spite of the pause. */
     void resume();
+
+    /** The whole request is reserved, so the client may send the rest at once. */
+    default void reserved() {}
+
+    /** Ends the paused request with "too many requests". */
+    void reject();
   }
 
   private final EdgeBounds bounds;
   private final ByteSemaphore.Account account;
   private final ScheduledExecutorService loop;
   private final Reader reader;
-  private ByteSemaphore.@Nullable Permit permit;
-  private boolean waiting;
+  private final ByteSemaphore.Permit permit;
+  private long declaredBytes;
+  private long arrivedBytes;
   private boolean receiving;
+  private boolean waiting;
+  private boolean reserved;
   private @Nullable Future<?> expiry;
 
+  /**
+   * @param readBytes what the connection has received. A client may send its requests one after
+   *     another, so the progress of a single stream would not tell a stalled client.
+   */
   RequestAdmission(
       EdgeBounds bounds,
       ByteSemaphore.Account account,
       ScheduledExecutorService loop,
+      LongSupplier readBytes,
       Reader reader) {
     this.bounds = bounds;
     this.account = account;
     this.loop = loop;
     this.reader = reader;
+    this.permit = account.permit(readBytes, this::reject);
   }
 
-  /** Whether a request has begun and has not been received completely. */
+  /** Whether a request has asked for admission and has not been received completely. */
   boolean isReceiving() {
     return receiving;
   }
 
-  /**
-   * A request of so many bytes begins. Pauses the reader, and resumes it now or later.
-   *
-   * @return false if the request has to be rejected
-   */
-  boolean begin(long bytes) {
-    release();
-    ByteSemaphore.Permit wanted = account.permit();
-    boolean granted = wanted.reserve(bytes, () -> admit(wanted, bytes));
-    if (!granted && bounds.requests().waiters() > bounds.waitingRequestsMax()) {
-      wanted.release();
-      return false;
+  /** So many bytes of a request of the declared size have arrived. May pause the reader. */
+  void arrived(long bytes, long declared) {
+    if (declared <= WINDOW_BYTES || bytes < FREE_BYTES) {
+      return;
     }
-    permit = wanted;
-    receiving = true;
-    waiting = true;
-    reader.pause();
-    if (granted) {
-      admit(wanted, bytes);
+    if (!receiving) {
+      release();
+      receiving = true;
+      permit.beginTransfer();
     }
-    return true;
+    arrivedBytes = bytes;
+    declaredBytes = declared;
+    admit();
   }
 
-  private void admit(ByteSemaphore.Permit granted, long bytes) {
-    if (granted.equals(permit)) {
-      granted.beginTransfer(bytes);
+  private void admit() {
+    if (!receiving || reserved) {
+      return;
+    }
+    if (!permit.reserve(declaredBytes, arrivedBytes, this::admit)) {
+      if (!waiting) {
+        waiting = true;
+        permit.endTransfer();
+        reader.pause();
+      }
+      account.limitWaiters(bounds.waitingRequestsMax());
+      return;
+    }
+    if (waiting) {
       waiting = false;
+      permit.beginTransfer();
       reader.resume();
+    }
+    if (permit.isReserved()) {
+      reserved = true;
+      reader.reserved();
+    }
+  }
+
+  private void reject() {
+    if (waiting) {
+      release();
+      reader.reject();
     }
   }
 
@@ -91,7 +127,7 @@ final class RequestAdmission {
     if (waiting) {
       release();
       reader.resume();
-    } else if (receiving && permit != null) {
+    } else if (receiving) {
       receiving = false;
       permit.endTransfer();
       expiry = loop.schedule(this::release, HOLD_SECONDS, TimeUnit.SECONDS);
@@ -100,15 +136,15 @@ final class RequestAdmission {
 
   /** The request was answered or abandoned. */
   void release() {
+    if (receiving || expiry != null) { // small requests never take the semaphore's lock
+      permit.release();
+    }
     waiting = false;
     receiving = false;
+    reserved = false;
     if (expiry != null) {
       expiry.cancel(false);
       expiry = null;
-    }
-    if (permit != null) {
-      permit.release();
-      permit = null;
     }
   }
 }

@@ -1,7 +1,10 @@
 package io.tidemark.server.rpc;
 
 import io.grpc.Attributes;
+import io.grpc.Metadata;
 import java.util.concurrent.ScheduledExecutorService;
+import java.util.function.Function;
+import java.util.function.LongSupplier;
 
 /**
  * Where a call's connection lives. Messages that are sent from there leave with few system calls:
@@ -21,6 +24,13 @@ public final class CallLoop {
   /** The connection's account for responses in network buffers; absent if there is no network. */
   public static final Attributes.Key<ByteSemaphore.Account> RESPONSES =
       Attributes.Key.create("tidemark-responses");
+
+  /**
+   * Given a call's headers, a count of bytes that grows while the client takes that call's
+   * responses, to be read on the loop. Absent if there is no network.
+   */
+  public static final Attributes.Key<Function<Metadata, LongSupplier>> SEND_PROGRESS =
+      Attributes.Key.create("tidemark-send-progress");
 
   private CallLoop() {}
 

@@ -114,7 +114,7 @@ public final class Reply extends CallTimes {
     }
     synchronized (lock) {
       ByteSemaphore.Permit own = permit();
-      return own == null || own.reserve(bytes, onReserved);
+      return own == null || own.reserve(bytes, bytes, onReserved);
     }
   }
 
@@ -242,7 +242,11 @@ public final class Reply extends CallTimes {
     }
     if (permit == null) {
       ByteSemaphore.Account account = call.getAttributes().get(CallLoop.RESPONSES);
-      permit = account == null ? null : account.permit();
+      var progress = call.getAttributes().get(CallLoop.SEND_PROGRESS);
+      if (account != null) {
+        permit =
+            progress == null ? account.permit() : account.permit(progress.apply(headers), () -> {});
+      }
     }
     return permit;
   }
@@ -252,7 +256,8 @@ public final class Reply extends CallTimes {
     ByteSemaphore.Permit own = permit();
     if (own != null) {
       unwritten = true;
-      own.beginTransfer(message.size());
+      own.hold(message.size());
+      own.beginTransfer();
     }
   }
 

@@ -1,10 +1,12 @@
 package io.tidemark.server.edge;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.BytesValue;
+import com.google.protobuf.Int64Value;
 import io.grpc.CallOptions;
 import io.grpc.ClientCall;
 import io.grpc.ManagedChannel;
@@ -40,6 +42,8 @@ final class BackpressureTest {
   private static final int LARGE_BYTES = 1_000_000;
   private static final BytesValue LARGE = BytesValue.of(ByteString.copyFrom(new byte[LARGE_BYTES]));
   private static final int WINDOW_BYTES = RequestAdmission.WINDOW_BYTES;
+  private static final byte[] PREFIX =
+      ByteBuffer.allocate(5).put((byte) 0).putInt(LARGE_BYTES).array();
 
   private final ProbeServer server =
       ProbeServer.open(
@@ -103,13 +107,88 @@ final class BackpressureTest {
   void aClientThatStopsSendingIsDisconnectedWhenAnotherWaits() throws Exception {
     try (FrameClient stalled = FrameClient.connect(server)) {
       stalled.open(1, post("/" + ProbeServer.ECHO.getFullMethodName(), "application/grpc"));
-      byte[] prefix = ByteBuffer.allocate(5).put((byte) 0).putInt(LARGE_BYTES).array();
-      stalled.write(FrameClient.DATA, 0, 1, prefix);
+      stalled.write(FrameClient.DATA, 0, 1, PREFIX);
+      send(stalled, 1, WINDOW_BYTES - PREFIX.length);
       await(() -> requests.usedBytes() == LARGE_BYTES);
 
       assertEquals(LARGE, call(ProbeServer.ECHO, LARGE).get());
       await(() -> server.edge.connectionCount() == 1);
     }
+  }
+
+  @Test
+  void aDeclaredLengthReservesNothing() throws Exception {
+    try (FrameClient grpc = FrameClient.connect(server);
+        FrameClient http = FrameClient.connect(server)) {
+      for (int stream = 1; stream < 10; stream += 2) {
+        grpc.open(stream, post("/" + ProbeServer.ECHO.getFullMethodName(), "application/grpc"));
+        grpc.write(FrameClient.DATA, 0, stream, PREFIX);
+        http.open(stream, post("/hello", "text/plain").addInt("content-length", LARGE_BYTES));
+      }
+      for (FrameClient client : List.of(grpc, http)) {
+        client.ping(1);
+        client.read(FrameClient.PING);
+      }
+      assertEquals(0, requests.usedBytes());
+      assertEquals(LARGE, call(ProbeServer.ECHO, LARGE).get());
+    }
+  }
+
+  @Test
+  void aFullQueueRejectsACallOfTheConnectionWithTheMostWaiters() throws Exception {
+    var unused = call(ProbeServer.NEVER, LARGE);
+    Reply unanswered = server.unanswered.take();
+    BlockingQueue<Status.Code> outcomes = new LinkedBlockingQueue<>();
+    for (int i = 0; i < 2; i++) {
+      var call = channel.newCall(ProbeServer.ECHO, CallOptions.DEFAULT);
+      call.start(
+          new ClientCall.Listener<>() {
+            @Override
+            public void onClose(Status status, Metadata trailers) {
+              outcomes.add(status.getCode());
+            }
+          },
+          new Metadata());
+      call.request(1);
+      call.sendMessage(LARGE);
+      call.halfClose();
+    }
+    await(() -> requests.waiters() == 2);
+    ManagedChannel other = server.client().build();
+    try {
+      Future<BytesValue> newcomer =
+          ClientCalls.futureUnaryCall(other.newCall(ProbeServer.ECHO, CallOptions.DEFAULT), LARGE);
+      assertEquals(Status.Code.RESOURCE_EXHAUSTED, outcomes.take());
+      unanswered.send(Spliced.of(ByteString.EMPTY));
+      assertEquals(LARGE, newcomer.get());
+      assertEquals(Status.Code.OK, outcomes.take());
+    } finally {
+      ProbeServer.stop(other);
+    }
+  }
+
+  /** The window is used up at every check, and the transfer outlasts the limit for a stall. */
+  @Test
+  void aSlowReaderIsNotDisconnected() throws Exception {
+    // Far beyond this capacity, a stalled client has two seconds.
+    EdgeLimits limits = new EdgeLimits(1 << 30, 1 << 30, 1 << 30, 2, 1000, 100);
+    try (ProbeServer tight = ProbeServer.open(limits, EdgeSettings.Timings.defaults());
+        FrameClient client = FrameClient.connect(tight)) {
+      client.open(1, post("/" + ProbeServer.BIG.getFullMethodName(), "application/grpc"));
+      byte[] size = Int64Value.of(LARGE_BYTES).toByteArray();
+      ByteBuffer message = ByteBuffer.allocate(5 + size.length).put((byte) 0).putInt(size.length);
+      client.write(FrameClient.DATA, FrameClient.END_STREAM, 1, message.put(size).array());
+      client.write(FrameClient.WINDOW_UPDATE, 0, 0, increment(LARGE_BYTES));
+      for (int i = 0; i < 20; i++) {
+        assertFalse(client.isSentAwayUntil(System.nanoTime() + 200_000_000));
+        client.write(FrameClient.WINDOW_UPDATE, 0, 1, increment(4096));
+      }
+      assertEquals(1, tight.edge.connectionCount());
+    }
+  }
+
+  private static byte[] increment(int bytes) {
+    return ByteBuffer.allocate(4).putInt(bytes).array();
   }
 
   @Test
@@ -140,21 +219,23 @@ final class BackpressureTest {
   /** The waiting stream alone fills HTTP/2's default connection window. */
   @Test
   void aWaitingHttp2BodyDoesNotBlockTheAdmittedOne() throws Exception {
-    try (FrameClient client = FrameClient.connect(server)) {
+    // Too little spare capacity for even one window.
+    EdgeLimits limits = new EdgeLimits(1 << 30, 1 << 30, WINDOW_BYTES, 2, 1 << 30, 100);
+    try (ProbeServer tight = ProbeServer.open(limits, EdgeSettings.Timings.defaults());
+        FrameClient client = FrameClient.connect(tight)) {
       for (int stream : List.of(1, 3)) {
         client.open(stream, post("/hello", "text/plain").addInt("content-length", LARGE_BYTES));
+        send(client, stream, WINDOW_BYTES);
       }
-      await(() -> requests.waiters() == 1);
-      send(client, 3, WINDOW_BYTES);
-      sendBody(client, 1, WINDOW_BYTES, LARGE_BYTES);
-      sendBody(client, 3, 0, LARGE_BYTES - WINDOW_BYTES);
+      await(() -> tight.edge.bounds().requests().waiters() == 1);
+      sendBody(client, 1, LARGE_BYTES - WINDOW_BYTES);
+      sendBody(client, 3, LARGE_BYTES - WINDOW_BYTES);
     }
   }
 
   /** Sends the rest of a body as the stream's window allows, and expects status 200. */
-  private static void sendBody(FrameClient client, int stream, int window, int bytes)
-      throws Exception {
-    int credit = window;
+  private static void sendBody(FrameClient client, int stream, int bytes) throws Exception {
+    int credit = 0;
     for (int left = bytes; left > 0; ) {
       while (credit == 0) {
         FrameClient.Frame update = client.read(FrameClient.WINDOW_UPDATE);

@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Test;
 /** Fairness and the deadlines for stalled clients, on an event loop with a manual clock. */
 final class ByteSemaphoreTest {
   private final EmbeddedChannel channel = new EmbeddedChannel();
-  private final ByteSemaphore semaphore = new ByteSemaphore(100);
+  private ByteSemaphore semaphore = new ByteSemaphore(100, 0, 0);
   private final List<String> granted = new ArrayList<>();
 
   ByteSemaphoreTest() {
@@ -88,6 +88,47 @@ final class ByteSemaphoreTest {
   }
 
   @Test
+  void aTrickleIsNoProgressIfAnotherWaits() {
+    Client trickling = transferring(100);
+    new Client().reserve("waiting", 1);
+    assertEquals(5, trickling.secondsUntilClosed(2048));
+  }
+
+  @Test
+  void aSlowTransferHasThirtySecondsIfAnotherWaits() {
+    Client slow = transferring(100);
+    new Client().reserve("waiting", 1);
+    assertEquals(31, slow.secondsUntilClosed(8192));
+  }
+
+  @Test
+  void aStalledMessageIsNotExcusedByItsConnection() {
+    Client busy = new Client();
+    ByteSemaphore.Permit unread = busy.account.permit(() -> 0, () -> {});
+    assertTrue(unread.reserve(100, 100, () -> {}));
+    unread.beginTransfer();
+    new Client().reserve("waiting", 1);
+    assertEquals(5, busy.secondsUntilClosed(1 << 20));
+  }
+
+  @Test
+  void modestMessagesBorrowWhileTheCapacityIsHeld() {
+    semaphore = new ByteSemaphore(100, 20, 10);
+    new Client().reserve("huge", 110);
+    new Client().reserve("large", 11);
+    Client a = new Client();
+    ByteSemaphore.Permit first = a.reserve("a1", 10);
+    a.reserve("a2", 10);
+    new Client().reserve("b", 10);
+    new Client().reserve("c", 10);
+    assertEquals(List.of("huge", "a1", "b"), granted);
+    first.release();
+    channel.runPendingTasks();
+    assertEquals(List.of("huge", "a1", "b", "a2"), granted);
+    assertEquals(130, semaphore.usedBytes());
+  }
+
+  @Test
   void theMembersOwnDelayIsNotHeldAgainstTheClient() {
     Client client = transferring(201);
     CompletableFuture<Void> work = new CompletableFuture<>();
@@ -100,7 +141,7 @@ final class ByteSemaphoreTest {
 
   private Client transferring(long bytes) {
     Client client = new Client();
-    client.reserve("transfer", bytes).beginTransfer(bytes);
+    client.reserve("transfer", bytes).beginTransfer();
     return client;
   }
 
@@ -111,7 +152,7 @@ final class ByteSemaphoreTest {
 
     ByteSemaphore.Permit reserve(String name, long bytes) {
       ByteSemaphore.Permit permit = account.permit();
-      if (permit.reserve(bytes, () -> granted.add(name))) {
+      if (permit.reserve(bytes, bytes, () -> granted.add(name))) {
         granted.add(name);
       }
       return permit;
