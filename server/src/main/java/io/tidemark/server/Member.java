@@ -26,7 +26,7 @@ import org.slf4j.LoggerFactory;
  */
 public final class Member implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(Member.class);
-  private static final Duration LOOK_AGAIN = Duration.ofMinutes(1);
+  private static final Duration NOT_READY_LOG_INTERVAL = Duration.ofSeconds(10);
 
   private final String name;
   private final RaftMember raft;
@@ -183,16 +183,26 @@ public final class Member implements AutoCloseable {
     waiter.start();
   }
 
+  private void logNotReady(String reason) {
+    LOG.atInfo()
+        .addKeyValue("name", name)
+        .addKeyValue("reason", reason)
+        .log("not serving client requests yet");
+  }
+
   private void awaitReady() {
     try {
       // Asked for at once: its way to the leader and back goes beside that of the publication.
       CompletableFuture<Optional<EtcdError>> barrier = reads.barrier();
-      while (!raft.awaitReady(LOOK_AGAIN)) {
-        LOG.info("member {} still waits for the cluster", name);
+      while (!raft.awaitReady(NOT_READY_LOG_INTERVAL)) {
+        logNotReady(
+            raft.hasLeader()
+                ? "catching up with the leader"
+                : "no leader; a majority of the members must be running and reachable");
       }
       Optional<EtcdError> failure = barrier.join();
       while (failure.isPresent() && !Thread.interrupted()) {
-        LOG.info("member {} can't read yet: {}", name, failure.get().message());
+        logNotReady(failure.get().message());
         failure = reads.barrier().join();
       }
       if (failure.isEmpty() && !ready.isDone()) {

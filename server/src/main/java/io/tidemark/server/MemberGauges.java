@@ -6,17 +6,20 @@ import io.tidemark.raftcore.lease.LeaseCounters;
 import io.tidemark.server.access.Replica;
 import io.tidemark.server.metrics.Families;
 import io.tidemark.watch.WatchGauges;
+import java.util.function.BooleanSupplier;
 
 /** The state of a member as metrics under etcd's names. Any thread. */
 final class MemberGauges {
   private final Replica replica;
   private final TidemarkVersion version;
   private final long quotaBytes;
+  private final BooleanSupplier ready;
 
-  MemberGauges(Replica replica, TidemarkVersion version, long quotaBytes) {
+  MemberGauges(Replica replica, TidemarkVersion version, long quotaBytes, BooleanSupplier ready) {
     this.replica = replica;
     this.version = version;
     this.quotaBytes = quotaBytes;
+    this.ready = ready;
   }
 
   void addTo(Families lines) {
@@ -37,8 +40,6 @@ final class MemberGauges {
     lines.gauge("etcd_server_quota_backend_bytes", quotaBytes);
     lines.gauge("etcd_mvcc_db_total_size_in_bytes", status.dbSize());
     lines.gauge("etcd_mvcc_db_total_size_in_use_in_bytes", status.dbSizeInUse());
-    lines.gauge("etcd_debugging_mvcc_current_revision", status.appliedRevision());
-    lines.gauge("etcd_debugging_mvcc_compact_revision", replica.compactRevision());
     lines.gauge("etcd_debugging_mvcc_watch_stream_total", watch.streams());
     lines.gauge("etcd_debugging_mvcc_watcher_total", watch.watchers());
     lines.gauge("etcd_debugging_mvcc_slow_watcher_total", watch.unsynced() + watch.victims());
@@ -49,8 +50,6 @@ final class MemberGauges {
     lines.counter("etcd_debugging_lease_revoked_total", leases.revoked());
     lines.counter("etcd_debugging_lease_renewed_total", leases.renewed());
     lines.counter("etcd_debugging_server_lease_expired_total", leases.expired());
-    lines.gauge("etcd_debugging_auth_revision", replica.authority().state().revision());
-    lines.gauge("tidemark_applied_revision", status.appliedRevision());
     lines.gauge("tidemark_leader_commit_index", status.leaderCommitHeard());
     lines.gauge("tidemark_leader_commit_age_milliseconds", status.leaderCommitAge().toMillis());
     lines.gauge("tidemark_watch_synced_watchers", watch.synced());
@@ -59,11 +58,18 @@ final class MemberGauges {
     lines.gauge("tidemark_watch_queued_bytes", watch.queuedBytes());
     lines.gauge("tidemark_watch_ring_revisions", watch.ringRevisions());
     lines.gauge("tidemark_watch_ring_bytes", watch.ringBytes());
-    lines.gauge("tidemark_watch_dispatched_revision", status.dispatchedRevision());
     lines.counter("tidemark_watch_compact_cancels_total", watch.compactCancels());
     lines.counter("tidemark_watch_overflows_total", watch.overflows());
     lines.counter("tidemark_watch_disk_revisions_total", watch.diskRevisions());
     lines.counter("tidemark_watch_progress_answered_total", watch.progressAnswered());
     lines.counter("tidemark_watch_progress_silent_total", watch.progressSilent());
+    // Before the member has caught up, its revisions may be below those it reported earlier.
+    if (ready.getAsBoolean()) {
+      lines.gauge("etcd_debugging_mvcc_current_revision", status.appliedRevision());
+      lines.gauge("etcd_debugging_mvcc_compact_revision", replica.compactRevision());
+      lines.gauge("etcd_debugging_auth_revision", replica.authority().state().revision());
+      lines.gauge("tidemark_applied_revision", status.appliedRevision());
+      lines.gauge("tidemark_watch_dispatched_revision", status.dispatchedRevision());
+    }
   }
 }

@@ -299,7 +299,8 @@ final class MemberWiring {
       MetricRegistry metrics, Replica replica, RaftGauges raftGauges, Probes probes) {
     Pages pages = new Pages();
     new HealthPages(probes, metrics).register(pages);
-    MemberGauges gauges = new MemberGauges(replica, version, config.limits().quotaBackendBytes());
+    MemberGauges gauges =
+        new MemberGauges(replica, version, config.limits().quotaBackendBytes(), readiness::isOpen);
     Consumer<Families> figures =
         families -> {
           gauges.addTo(families);

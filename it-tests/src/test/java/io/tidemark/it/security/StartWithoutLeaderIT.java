@@ -62,7 +62,9 @@ class StartWithoutLeaderIT {
     Await.until("/livez", LIMIT, () -> isLive(url));
     assertEquals(200, get(url + "/health?serializable=true").statusCode());
     assertEquals(503, get(url + "/health").statusCode());
-    assertEquals(200, get(url + "/metrics").statusCode());
+    String metrics = get(url + "/metrics").body();
+    assertTrue(metrics.contains("\netcd_server_has_leader 0"), metrics);
+    assertFalse(metrics.contains("etcd_debugging_mvcc_current_revision"), metrics);
     assertEquals(NOT_READY + "\n", get(url + "/tidemark/status").body());
 
     MemberClient anonymous =
