@@ -5,6 +5,7 @@ import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Collectors;
 
 /**
  * How the cluster comes into being.
@@ -33,5 +34,12 @@ public record Bootstrap(
   public enum ClusterState {
     NEW,
     EXISTING
+  }
+
+  /** The initial cluster in the syntax of {@code --initial-cluster}. */
+  public String initialClusterFlag() {
+    return initialCluster.entrySet().stream()
+        .flatMap(member -> member.getValue().stream().map(url -> member.getKey() + "=" + url))
+        .collect(Collectors.joining(","));
   }
 }

@@ -96,7 +96,7 @@ final class PeerProber {
         return; // removed in the meantime
       }
       if (response == null) {
-        failed(rootCause(Objects.requireNonNull(failure)));
+        failed(FaultAdvice.reason(Objects.requireNonNull(failure)));
       } else if (response.clusterId() != settings.clusterId()) {
         failed(
             "cluster ID mismatch: the peer URL leads to cluster "
@@ -127,13 +127,5 @@ final class PeerProber {
       }
       warnAtNanos = now + TIMEOUT_NANOS;
     }
-  }
-
-  private static String rootCause(Throwable failure) {
-    Throwable root = failure;
-    while (root.getCause() != null) {
-      root = root.getCause();
-    }
-    return root.getMessage() == null ? root.toString() : root.getMessage();
   }
 }

@@ -140,10 +140,6 @@ final class DataDirValidator {
   }
 
   private static String importCommand(MemberConfig config, Path db, Path target) {
-    String cluster =
-        config.bootstrap().initialCluster().entrySet().stream()
-            .flatMap(entry -> entry.getValue().stream().map(url -> entry.getKey() + "=" + url))
-            .collect(Collectors.joining(","));
     String peerUrls =
         config.urls().advertisePeer().stream().map(URI::toString).collect(Collectors.joining(","));
     Stream<String> arguments =
@@ -152,7 +148,7 @@ final class DataDirValidator {
             db.toString(),
             "--data-dir=" + target,
             "--name=" + config.name(),
-            "--initial-cluster=" + cluster,
+            "--initial-cluster=" + config.bootstrap().initialClusterFlag(),
             "--initial-cluster-token=" + config.bootstrap().token(),
             "--initial-advertise-peer-urls=" + peerUrls);
     return Stream.concat(ctl(), arguments)

@@ -12,7 +12,6 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
-import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.slf4j.spi.LoggingEventBuilder;
@@ -44,7 +43,7 @@ final class StartupLog {
     flags.put("listen-metrics-urls", config.urls().listenMetrics());
     flags.put("cors", config.http().cors());
     flags.put("host-whitelist", config.http().hostWhitelist());
-    flags.put("initial-cluster", initialCluster(config));
+    flags.put("initial-cluster", config.bootstrap().initialClusterFlag());
     flags.put("initial-cluster-state", config.bootstrap().state().name().toLowerCase(Locale.ROOT));
     flags.put("quota-backend-bytes", config.limits().quotaBackendBytes());
     flags.put("max-request-bytes", config.limits().maxRequestBytes());
@@ -117,12 +116,6 @@ final class StartupLog {
           .addKeyValue("cipher-suites", security.cipherSuites())
           .log(message);
     }
-  }
-
-  private static String initialCluster(MemberConfig config) {
-    return config.bootstrap().initialCluster().entrySet().stream()
-        .flatMap(member -> member.getValue().stream().map(url -> member.getKey() + "=" + url))
-        .collect(Collectors.joining(","));
   }
 
   private static String retention(AutoCompaction compaction) {
