@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.raftcore.settings.RaftLimits;
 import java.io.IOException;
+import java.io.OutputStream;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -16,6 +17,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.function.Executable;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
@@ -152,6 +154,25 @@ class DamagedFilesTest {
     deleteTree(member.resolve("kv")); // the empty one that a start makes
     Files.move(aside, member.resolve("kv"));
     goesOn();
+  }
+
+  /** Both replay the log without a leader, which could have supplied the missing entries. */
+  @Test
+  void offlineBackupAndForceNewClusterRejectALogWithAGap() throws Exception {
+    for (Path snapshot : snapshots()) {
+      deleteTree(snapshot);
+    }
+    deleteTree(member.resolve("kv"));
+    long firstIndex = first(segments(name -> name.matches("log_\\d+-\\d+")).get(0));
+    String expected =
+        "entries 0 to "
+            + (firstIndex - 1)
+            + " are missing from the Raft log; use another member's data directory or a backup";
+    Executable backup =
+        () ->
+            OfflineBackup.write(cluster.directoryOf(0), directory, OutputStream.nullOutputStream());
+    assertEquals(expected, assertThrows(IOException.class, backup).getMessage());
+    assertEquals(expected, assertThrows(IOException.class, () -> cluster.force(0)).getMessage());
   }
 
   private List<Path> snapshots() throws IOException {
