@@ -1,18 +1,18 @@
 package io.tidemark.raftcore;
 
 import com.google.protobuf.UnsafeByteOperations;
-import io.tidemark.clusterconfig.PeerUrls;
 import io.tidemark.raftcore.settings.RaftLimits;
 import io.tidemark.statemachine.Command;
 import io.tidemark.statemachine.Entry;
 import io.tidemark.statemachine.EntryCodec;
 import io.tidemark.statemachine.EntryFormatException;
-import io.tidemark.statemachine.member.MemberChange;
-import java.util.List;
 
 /**
  * Checks an entry that a peer forwarded before the leader appends it. A committed entry that cannot
- * be applied stops every member, and again after each restart. Stateless; never blocks.
+ * be applied stops every member, and again after each restart.
+ *
+ * <p>It must accept everything that a follower can make of a client request, however wrong the
+ * request is: the other commands in the entry would be rejected with it. Stateless; never blocks.
  */
 final class ForwardedEntryValidator {
   private ForwardedEntryValidator() {}
@@ -38,19 +38,6 @@ final class ForwardedEntryValidator {
       validate(wrapper.command());
     } else if (command instanceof Command.RenewLeases || command instanceof Command.ExpireLease) {
       throw new EntryFormatException("only the leader renews and expires leases");
-    } else if (command instanceof Command.ChangeMembers members) {
-      if (members.change() instanceof MemberChange.Add add) {
-        validate(add.member().getPeerURLsList());
-      } else if (members.change() instanceof MemberChange.Update update) {
-        validate(update.peerUrls());
-      }
-    }
-  }
-
-  /** Every member parses these URLs when it applies the change. */
-  private static void validate(List<String> peerUrls) {
-    if (PeerUrls.checked(peerUrls).isEmpty()) {
-      throw new EntryFormatException("membership change with invalid peer URLs");
     }
   }
 }

@@ -93,15 +93,15 @@ class LargeCommandsTest {
   @Test
   void theLeaderAppendsNoInvalidForwardedEntry() throws Exception {
     BatchId id = new BatchId(7, 1, 1);
-    ByteString valid = EntryCodec.encode(id, List.of(put(1).encoded()));
+    // A wrong request gets its own error when it is applied.
     Command badUrl = new Command.ChangeMembers(new MemberChange.Update(7, List.of("no url")));
+    ByteString valid = EntryCodec.encode(id, List.of(badUrl.encoded(), put(1).encoded()));
     Command leaderOnly = new Command.RenewLeases(new LeaseRenewals(1, -1, List.of()));
     List<ByteString> invalid =
         List.of(
             ByteString.copyFromUtf8("garbage"),
             valid.substring(0, valid.size() - 1),
             EntryCodec.encode(id, List.of(ByteString.copyFrom(new byte[] {-1, 0, 0, 0, 0}))),
-            EntryCodec.encode(id, List.of(badUrl.encoded())),
             EntryCodec.encode(id, List.of(leaderOnly.encoded())),
             EntryCodec.encode(new BatchId(7, 1, -1), List.of(put(1).encoded())),
             EntryCodec.encode(id, List.of(put(RaftLimits.ENTRY_BYTES_MAX).encoded())));
