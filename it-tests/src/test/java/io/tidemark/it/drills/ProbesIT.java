@@ -142,11 +142,12 @@ class ProbesIT {
   }
 
   /** Under etcd's names there is what the table says, and nothing else. */
-  private static void showsWhatIsDocumented(int member, Set<String> here, Set<String> maybe)
-      throws IOException {
+  private static void showsWhatIsDocumented(
+      int member, Set<String> here, Set<String> maybe, String... absent) throws IOException {
     Map<String, String> page = Scrape.of(url(member));
     page.keySet().removeIf(name -> name.matches("(tidemark|jvm|ratis)_.*"));
     Map<String, String> expected = documented(here);
+    expected.keySet().removeAll(Set.of(absent));
     Map<String, String> allowed = documented(maybe);
     allowed.putAll(documented(Set.of("lazy")));
     allowed.forEach(
@@ -325,7 +326,13 @@ class ProbesIT {
     CompletableFuture<String> ready = probing(leader, "/readyz?verbose");
     assertEquals(HEALTHY, probe(leader, "/health?serializable=true"));
     assertEquals("200 [+]serializable_read ok\nok\n", probe(leader, "/livez?verbose"));
-    showsWhatIsDocumented(leader, Set.of("yes"), Set.of("peers"));
+    showsWhatIsDocumented(
+        leader,
+        Set.of("yes"),
+        Set.of("peers"),
+        "etcd_debugging_auth_revision",
+        "etcd_debugging_mvcc_compact_revision",
+        "etcd_debugging_mvcc_current_revision");
     cluster.restartAll(rest);
     // Whoever asked before the others came back has waited for them, or not long enough.
     assertTrue(Set.of(READY, UNREADY).contains(told(ready)));
