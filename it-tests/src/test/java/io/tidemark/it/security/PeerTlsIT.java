@@ -5,12 +5,12 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import io.tidemark.api.etcdserverpb.StatusResponse;
-import io.tidemark.it.client.Attempt;
 import io.tidemark.it.client.MemberClient;
+import io.tidemark.it.client.MemberMetrics;
 import io.tidemark.it.process.Authority;
 import io.tidemark.it.process.Await;
 import io.tidemark.it.process.MemberSpec;
+import io.tidemark.it.process.OutputLog;
 import io.tidemark.it.process.Product;
 import io.tidemark.it.rig.ClusterPlan;
 import io.tidemark.it.rig.ProcessCluster;
@@ -33,6 +33,7 @@ import javax.net.ssl.SSLParameters;
 import javax.net.ssl.SSLSocket;
 import javax.net.ssl.TrustManager;
 import javax.net.ssl.X509ExtendedTrustManager;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -135,25 +136,29 @@ class PeerTlsIT {
         "--peer-client-cert-auth");
   }
 
-  /** Starts a member's process on its own data, with other certificates: it hears nobody. */
+  /**
+   * Restarts a member on its own data with other certificates. It never hears from the leader, so
+   * it serves its metrics and no client requests.
+   */
   private static void intrude(ProcessCluster cluster, int victim, List<String> flags) {
     MemberSpec spec = cluster.member(victim).spec();
     cluster.member(victim).respec(spec.among(spec.initialCluster(), flags));
     cluster.member(victim).start();
-    cluster
-        .member(victim)
-        .output()
-        .awaitLine("a lonely member", line -> line.contains("no heartbeat from the leader"), LIMIT);
-    Await.until(
-        "an answer of the lonely member",
-        LIMIT,
-        () -> {
-          MemberClient lonely = cluster.client(victim);
-          lonely.redial();
-          Attempt<StatusResponse> status = lonely.status();
-          return status.answered() && status.answer().getLeader() == 0;
-        });
+    OutputLog log = cluster.member(victim).output();
+    log.awaitLine(
+        "the election timeout", line -> line.contains("no heartbeat from the leader"), LIMIT);
+    MemberMetrics metrics = Await.value("metrics", LIMIT, () -> metricsOrNull(spec));
+    assertEquals(0, metrics.get("etcd_server_has_leader"));
+    assertEquals(0, metrics.get("etcd_server_leader_changes_seen_total"));
     cluster.kill(victim);
+  }
+
+  private static @Nullable MemberMetrics metricsOrNull(MemberSpec spec) {
+    try {
+      return MemberMetrics.of(spec.clientUrl());
+    } catch (IOException notListening) {
+      return null;
+    }
   }
 
   private static long write(ProcessCluster cluster, String key) {
