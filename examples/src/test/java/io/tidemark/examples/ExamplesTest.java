@@ -39,9 +39,12 @@ class ExamplesTest {
   private Client client;
 
   @BeforeEach
-  void connect() {
+  void connect() throws Exception {
     cluster.start();
     client = Client.builder().endpoints(cluster.clientEndpoints()).build();
+    // jetcd loads Vert.x and connects during its first request. On a busy machine that takes longer
+    // than the timeout that the examples give a request.
+    client.getKVClient().get(bytes("connected")).get();
   }
 
   @AfterEach
