@@ -41,6 +41,16 @@
     <test.jvm.args>-Xmx${test.heap} -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -XX:+UseTransparentHugePages -Djava.awt.headless=true</test.jvm.args>
     <test.heap>768m</test.heap>
     <tests.directory>${project.basedir}/src/test/java</tests.directory>
+    <!-- The first tier of TESTING.md. The profiles "it" and "long" select the other two. -->
+    <surefire.includes>**/*Test.java,**/*Properties.java</surefire.includes>
+    <excludedGroups>long,simulation</excludedGroups>
+    <skipITs>true</skipITs>
+    <!-- Test JVMs that run side by side: per module for *Test, and for *IT. -->
+    <test.forks>1</test.forks>
+    <it.forks>2</it.forks>
+    <maven.test.redirectTestOutputToFile>true</maven.test.redirectTestOutputToFile>
+    <!-- Set by JaCoCo in the profile "coverage". -->
+    <coverage.agent />
 
     <archunit.version>1.4.1</archunit.version>
     <bcrypt.version>0.10.2</bcrypt.version>
@@ -466,7 +476,8 @@
         <artifactId>maven-surefire-plugin</artifactId>
         <version>3.5.4</version>
         <configuration>
-          <argLine>${test.jvm.args}</argLine>
+          <argLine>${test.jvm.args} @{coverage.agent}</argLine>
+          <forkCount>${test.forks}</forkCount>
           <trimStackTrace>false</trimStackTrace>
         </configuration>
       </plugin>
@@ -474,7 +485,9 @@
         <artifactId>maven-failsafe-plugin</artifactId>
         <version>3.5.4</version>
         <configuration>
-          <argLine>${test.jvm.args}</argLine>
+          <argLine>${test.jvm.args} @{coverage.agent} -Dit.fork=${surefire.forkNumber}</argLine>
+          <forkCount>${it.forks}</forkCount>
+          <runOrder>alphabetical</runOrder>
           <trimStackTrace>false</trimStackTrace>
         </configuration>
         <executions>
@@ -514,6 +527,77 @@
   </build>
 
   <profiles>
+    <profile>
+      <!-- The second tier: the simulation tests and every *IT, without the tag "long". -->
+      <id>it</id>
+      <properties>
+        <excludedGroups>long</excludedGroups>
+        <skipITs>false</skipITs>
+        <surefire.includes>**/*SimulationTest.java</surefire.includes>
+      </properties>
+    </profile>
+    <profile>
+      <!-- The third tier: only tests with the tag "long", one JVM at a time. -->
+      <id>long</id>
+      <properties>
+        <groups>long</groups>
+        <excludedGroups />
+        <skipITs>false</skipITs>
+        <test.forks>1</test.forks>
+        <it.forks>1</it.forks>
+      </properties>
+    </profile>
+    <profile>
+      <!--
+        Runs tests on the output of an earlier "mvn verify" and changes no class and no jar. Name no goal:
+        mvn -Pit,prebuilt. The phase "compile" compiles nothing here, but without it Maven 3 looks for the
+        other modules in the local repository.
+      -->
+      <id>prebuilt</id>
+      <properties>
+        <enforcer.skip>true</enforcer.skip>
+        <protoc.skip>true</protoc.skip>
+        <maven.resources.skip>true</maven.resources.skip>
+        <maven.main.skip>true</maven.main.skip>
+      </properties>
+      <build>
+        <defaultGoal>compile surefire:test failsafe:integration-test failsafe:verify</defaultGoal>
+      </build>
+    </profile>
+    <profile>
+      <!-- Coverage of the code that runs inside test JVMs. The module it-tests writes the aggregate report. -->
+      <id>coverage</id>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.jacoco</groupId>
+            <artifactId>jacoco-maven-plugin</artifactId>
+            <version>0.8.14</version>
+            <configuration>
+              <excludes>
+                <!-- Generated code and test harnesses. -->
+                <exclude>io/tidemark/api/*pb/**</exclude>
+                <exclude>io/tidemark/it/**</exclude>
+              </excludes>
+            </configuration>
+            <executions>
+              <execution>
+                <id>agent</id>
+                <goals>
+                  <goal>prepare-agent</goal>
+                </goals>
+                <configuration>
+                  <propertyName>coverage.agent</propertyName>
+                  <includes>
+                    <include>io.tidemark.*</include>
+                  </includes>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
     <profile>
       <!-- What is given to others: archives, and sources and javadoc beside the jars; see scripts/dist. -->
       <id>dist</id>
@@ -615,7 +699,7 @@
       <id>quick</id>
       <properties>
         <test>NoTestUnlessNamed</test>
-        <skipITs>true</skipITs>
+        <excludedGroups>long</excludedGroups>
         <spotless.check.skip>true</spotless.check.skip>
         <enforcer.skip>true</enforcer.skip>
       </properties>

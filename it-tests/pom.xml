@@ -51,4 +51,61 @@
       <artifactId>HdrHistogram</artifactId>
     </dependency>
   </dependencies>
+
+  <profiles>
+    <profile>
+      <!-- Writes target/site/jacoco-aggregate, which covers direct dependencies only. -->
+      <id>coverage</id>
+      <dependencies>
+        <dependency>
+          <groupId>io.tidemark</groupId>
+          <artifactId>tidemark-api</artifactId>
+        </dependency>
+        <dependency>
+          <groupId>io.tidemark</groupId>
+          <artifactId>tidemark-cluster-config</artifactId>
+        </dependency>
+        <dependency>
+          <groupId>io.tidemark</groupId>
+          <artifactId>tidemark-mvcc</artifactId>
+        </dependency>
+        <dependency>
+          <groupId>io.tidemark</groupId>
+          <artifactId>tidemark-watch</artifactId>
+        </dependency>
+        <dependency>
+          <groupId>io.tidemark</groupId>
+          <artifactId>tidemark-statemachine</artifactId>
+        </dependency>
+        <dependency>
+          <groupId>io.tidemark</groupId>
+          <artifactId>tidemark-raft-core</artifactId>
+        </dependency>
+        <dependency>
+          <groupId>io.tidemark</groupId>
+          <artifactId>tidemark-server</artifactId>
+        </dependency>
+      </dependencies>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.jacoco</groupId>
+            <artifactId>jacoco-maven-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>report</id>
+                <phase>verify</phase>
+                <goals>
+                  <goal>report-aggregate</goal>
+                </goals>
+                <configuration>
+                  <includeCurrentProject>true</includeCurrentProject>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+  </profiles>
 </project>

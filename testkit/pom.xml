@@ -86,7 +86,7 @@
         <!-- The tests look at the JVM's shutdown hooks. -->
         <artifactId>maven-surefire-plugin</artifactId>
         <configuration>
-          <argLine>${test.jvm.args} --add-opens java.base/java.lang=ALL-UNNAMED</argLine>
+          <argLine>${test.jvm.args} @{coverage.agent} --add-opens java.base/java.lang=ALL-UNNAMED</argLine>
         </configuration>
       </plugin>
     </plugins>

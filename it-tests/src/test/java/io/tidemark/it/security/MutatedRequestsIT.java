@@ -39,7 +39,7 @@ import org.slf4j.LoggerFactory;
  */
 @Tag("security")
 @Timeout(600)
-final class MutatedRequestsTest {
+final class MutatedRequestsIT {
   private static final int REQUESTS = Integer.getInteger("mutated.requests", 100_000);
   private static final long SEED = Long.getLong("mutated.seed", System.nanoTime());
   private static final int IMPROPER_MAX = 20;

@@ -55,7 +55,7 @@ import org.junit.jupiter.api.io.TempDir;
  */
 @Tag("security")
 @Timeout(300)
-final class EveryRpcRightsTest {
+final class EveryRpcRightsIT {
   private static final int MEMBERS = 3;
 
   @TempDir Path files;

@@ -9,13 +9,15 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Random;
 import java.util.Set;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
  * What a power failure takes from a process that was killed: all it hadn't synced, nothing else.
  */
-class UnsyncedWritesTest {
+@Tag("chaos")
+class UnsyncedWritesIT {
   @TempDir Path directory;
 
   @Test
