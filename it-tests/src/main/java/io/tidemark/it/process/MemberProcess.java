@@ -12,6 +12,14 @@ import org.jspecify.annotations.Nullable;
  * thread owns it; the exit hook of the JVM kills what is left.
  */
 public final class MemberProcess implements AutoCloseable {
+  /**
+   * JVM flags of the members that tests start: {@code TIDEMARK_JVM_FLAGS} if it is set (empty for
+   * the production flags). The default turns off the optimizing compiler, which costs a member that
+   * lives for seconds more CPU time than it saves.
+   */
+  public static final String JVM_FLAGS =
+      System.getenv().getOrDefault("TIDEMARK_JVM_FLAGS", "-XX:TieredStopAtLevel=1");
+
   private static final String READY = "ready to serve client requests";
 
   private final Product product;
@@ -44,6 +52,7 @@ public final class MemberProcess implements AutoCloseable {
     ProcessBuilder builder = new ProcessBuilder(spec.commandLine(product));
     builder.redirectErrorStream(true).directory(spec.home().toFile());
     builder.environment().keySet().removeIf(name -> name.startsWith("ETCD"));
+    builder.environment().put("TIDEMARK_JVM_FLAGS", JVM_FLAGS);
     builder.environment().putAll(spec.environment());
     try {
       Process launched = builder.start();

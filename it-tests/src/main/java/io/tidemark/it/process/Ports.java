@@ -4,66 +4,80 @@ import com.google.errorprone.annotations.concurrent.GuardedBy;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
-import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
 
 /**
- * Hands out free loopback ports, below the range that the kernel takes for outgoing connections, so
- * that a port stays free while its member is down. The range is {@code it.ports} (25000-25999
- * unless told). Any thread.
+ * Allocates loopback ports that stay free while their member is down. Thread-safe.
+ *
+ * <p>The ports lie below the kernel's ephemeral range, so no outgoing connection takes one. Each
+ * JVM allocates from a slice of its own, which it reserves by listening on the slice's first port
+ * until it exits, so test JVMs can run in parallel.
  */
 public final class Ports {
-  private static final String RANGE = System.getProperty("it.ports", "25000-25999");
-  private static final int FIRST = Integer.parseInt(RANGE.substring(0, RANGE.indexOf('-')));
-  private static final int LAST = Integer.parseInt(RANGE.substring(RANGE.indexOf('-') + 1));
+  // Between the ports that the documentation and scripts/cluster use (12379, 22379).
+  private static final int FIRST = 13_000;
+  private static final int END = 20_000;
+  private static final int SLICE = 500;
 
+  private static final ServerSocket RESERVATION = reserveSlice();
+
+  /** Offset in the slice at which the next search starts. */
   @GuardedBy("Ports.class")
-  private static int next = FIRST + (int) (ProcessHandle.current().pid() * 37 % (LAST - FIRST + 1));
+  private static int next = 1;
 
   private Ports() {}
 
-  /** A port nobody listens on now and that this JVM has not handed out lately. */
-  public static synchronized int free() {
-    for (int tried = FIRST; tried <= LAST; tried++) {
-      int port = next;
-      next = next == LAST ? FIRST : next + 1;
-      if (isFree(port)) {
-        return port;
-      }
-    }
-    throw new IllegalStateException("no free port in " + RANGE);
+  /** A port that is not in use and that this JVM has not allocated recently. */
+  public static int free() {
+    return block(1);
   }
 
-  /** Several of them, all different. */
+  /** Several distinct ports. */
   public static List<Integer> free(int count) {
-    List<Integer> ports = new ArrayList<>();
-    for (int i = 0; i < count; i++) {
-      ports.add(free());
-    }
-    return ports;
+    return Stream.generate(Ports::free).limit(count).toList();
   }
 
   /** The first of {@code count} adjacent free ports. */
   public static synchronized int block(int count) {
-    for (int tried = FIRST; tried <= LAST; tried++) {
-      int base = free();
-      boolean all = base + count - 1 <= LAST;
-      for (int port = base + 1; all && port < base + count; port++) {
-        all = isFree(port);
+    int slice = RESERVATION.getLocalPort();
+    for (int tried = 0; tried < SLICE; tried++) {
+      if (next + count > SLICE) {
+        next = 1;
       }
-      if (all) {
-        next = base + count > LAST ? FIRST : base + count;
+      int base = slice + next;
+      if (IntStream.range(base, base + count).allMatch(Ports::isFree)) {
+        next += count;
         return base;
       }
+      next++;
     }
-    throw new IllegalStateException("no " + count + " adjacent free ports in " + RANGE);
+    throw new IllegalStateException(
+        "no " + count + " adjacent free ports from " + slice + " to " + (slice + SLICE - 1));
+  }
+
+  private static ServerSocket reserveSlice() {
+    for (int port = FIRST; port < END; port += SLICE) {
+      try {
+        return listen(port);
+      } catch (IOException reserved) {
+        // Another JVM has this slice.
+      }
+    }
+    throw new IllegalStateException(
+        "all port slices from " + FIRST + " to " + END + " are reserved; run fewer test JVMs");
   }
 
   private static boolean isFree(int port) {
-    try (ServerSocket probe = new ServerSocket(port, 1, InetAddress.getLoopbackAddress())) {
+    try (ServerSocket probe = listen(port)) {
       return probe.isBound();
     } catch (IOException taken) {
       return false;
     }
+  }
+
+  private static ServerSocket listen(int port) throws IOException {
+    return new ServerSocket(port, 1, InetAddress.getLoopbackAddress());
   }
 }

@@ -34,10 +34,6 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ProcessCluster implements AutoCloseable {
   private static final Duration READY = Duration.ofSeconds(60);
-
-  /** Members live for seconds here; compiling them well would cost more than it saves. */
-  private static final String SHORT_LIVED = "-XX:TieredStopAtLevel=1";
-
   private static final Duration LEADER = Duration.ofSeconds(30);
 
   private final ClusterPlan plan;
@@ -329,7 +325,7 @@ public final class ProcessCluster implements AutoCloseable {
   private Map<String, String> environment(int index) {
     Map<String, String> environment = new HashMap<>();
     String routes = links == null ? "" : " -Dtidemark.peer.routes=" + links.routesOf(index);
-    environment.put("TIDEMARK_JVM_FLAGS", SHORT_LIVED + routes);
+    environment.put("TIDEMARK_JVM_FLAGS", MemberProcess.JVM_FLAGS + routes);
     Path jdk = plan.jdks().get(index);
     if (jdk != null) {
       environment.put("TIDEMARK_JAVA_HOME", jdk.toString());

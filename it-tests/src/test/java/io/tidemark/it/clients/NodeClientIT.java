@@ -7,7 +7,6 @@ import io.tidemark.it.rig.ClusterPlan;
 import io.tidemark.it.rig.ProcessCluster;
 import io.tidemark.it.support.Clusters;
 import io.tidemark.it.support.NodeScripts;
-import java.io.IOException;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -22,8 +21,7 @@ class NodeClientIT {
   private static ProcessCluster cluster;
 
   @BeforeAll
-  static void start() throws IOException {
-    NodeScripts.install("check.js");
+  static void start() {
     cluster = CLUSTERS.start(ClusterPlan.of(3));
   }
 

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.tidemark.it.process.Command;
 import io.tidemark.it.process.Command.Ended;
+import io.tidemark.it.process.MemberProcess;
 import io.tidemark.it.process.Ports;
 import io.tidemark.it.process.Product;
 import io.tidemark.it.rig.ClusterPlan;
@@ -123,7 +124,12 @@ class DocumentedCommandsIT {
     script = onFreePorts(script).replace("scripts/", Product.checkout() + "/scripts/");
     Ended ended =
         Command.of(List.of("bash", "-euo", "pipefail", "-c", "exec 2>&1\n" + script))
-            .env(Map.of("TIDEMARKCTL_ENDPOINTS", "127.0.0.1:" + base))
+            .env(
+                Map.of(
+                    "TIDEMARKCTL_ENDPOINTS",
+                    "127.0.0.1:" + base,
+                    "TIDEMARK_JVM_FLAGS",
+                    MemberProcess.JVM_FLAGS))
             .in(directory)
             .run(LIMIT);
     assertEquals(0, ended.code(), ended::all);

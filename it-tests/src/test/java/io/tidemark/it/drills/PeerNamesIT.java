@@ -110,8 +110,7 @@ class PeerNamesIT {
             "--listen-peer-urls=http://" + listenAddress + ":" + peerPorts.get(member)),
         Map.of(
             "LD_PRELOAD", directory.resolve("fakedns.so").toString(),
-            "FAKE_DNS", directory.toString(),
-            "TIDEMARK_JVM_FLAGS", "-XX:TieredStopAtLevel=1"));
+            "FAKE_DNS", directory.toString()));
   }
 
   private String peerUrl(int member) {

@@ -8,7 +8,6 @@ import io.tidemark.it.rig.ClusterPlan;
 import io.tidemark.it.rig.ProcessCluster;
 import io.tidemark.it.support.Clusters;
 import io.tidemark.it.support.NodeScripts;
-import java.io.IOException;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -23,8 +22,7 @@ class NodeUsersIT {
   private static ProcessCluster cluster;
 
   @BeforeAll
-  static void start() throws IOException {
-    NodeScripts.install("check-users.js");
+  static void start() {
     cluster = CLUSTERS.start(ClusterPlan.of(3).flags("--bcrypt-cost=4"));
     MemberClient client = cluster.client(0);
     Accounts.role(client, "keys", "n", "o");

@@ -141,8 +141,7 @@ class TlsClientsIT {
   }
 
   @Test
-  void nodeWithCertificateAndUser() throws IOException {
-    NodeScripts.install("check-tls.js");
+  void nodeWithCertificateAndUser() {
     Ended ended =
         NodeScripts.run(
             "check-tls.js",

@@ -26,7 +26,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Backups go over to a real etcd and come from one, with all that a client can see. */
-@Tag("snapshot")
+@Tag("kv")
 class BackupIT {
   private static final Duration LIMIT = Duration.ofSeconds(60);
 

@@ -54,7 +54,7 @@ class MirroredTreeIT {
   private final Random random = new Random(7);
   private int changes;
 
-  @Tag("snapshot")
+  @Tag("kv")
   @ParameterizedTest
   @EnumSource
   void copiesOnEveryMemberEqualTheTree(Mirror.Kind client) {

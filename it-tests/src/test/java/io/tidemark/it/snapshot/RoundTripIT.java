@@ -32,7 +32,7 @@ class RoundTripIT {
   }
 
   @Test
-  @Tag("snapshot")
+  @Tag("kv")
   void tenThousandKeys() throws Exception {
     thereAndBack(10_000);
   }

@@ -1,47 +1,63 @@
 package io.tidemark.it.support;
 
+import static java.nio.file.StandardCopyOption.REPLACE_EXISTING;
+import static java.nio.file.StandardOpenOption.CREATE;
+import static java.nio.file.StandardOpenOption.WRITE;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.tidemark.it.process.Command;
 import io.tidemark.it.process.Command.Ended;
 import io.tidemark.it.process.Product;
 import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
 import java.time.Duration;
+import java.util.Map;
 
-/** The scripts of {@code src/test/node} in a directory where the npm client etcd3 is installed. */
+/**
+ * Runs the scripts in {@code src/test/node}. Their npm packages are installed into {@code
+ * .tools/node} on first use, and again when {@code package-lock.json} changes.
+ */
 public final class NodeScripts {
   private static final Path SOURCES = Product.checkout().resolve("it-tests/src/test/node");
-  private static final Path WORK = Product.checkout().resolve("it-tests/target/node");
+  private static final Path PACKAGES = Product.checkout().resolve(".tools/node");
+  private static final String LOCKFILE = "package-lock.json";
 
   private NodeScripts() {}
 
-  /** Copies the scripts; installs the client if it isn't there yet. */
-  public static void install(String... scripts) throws IOException {
-    Files.createDirectories(WORK);
-    for (String file : new String[] {"package.json", "package-lock.json"}) {
-      copy(file);
-    }
-    for (String script : scripts) {
-      copy(script);
-    }
-    if (!Files.isDirectory(WORK.resolve("node_modules/etcd3"))) {
-      Ended installed =
-          Command.of("npm", "ci", "--no-audit", "--no-fund", "--ignore-scripts")
-              .in(WORK)
-              .run(Duration.ofMinutes(3));
-      assertEquals(0, installed.code(), installed::all);
-    }
-  }
-
   /** Runs a script to its end. */
   public static Ended run(String script, String... arguments) {
-    return Command.of("node", script).with(arguments).in(WORK).run(Duration.ofSeconds(60));
+    try {
+      install();
+    } catch (IOException failed) {
+      throw new UncheckedIOException("cannot install npm packages into " + PACKAGES, failed);
+    }
+    return Command.of("node", SOURCES.resolve(script).toString())
+        .with(arguments)
+        .env(Map.of("NODE_PATH", PACKAGES.resolve("node_modules").toString()))
+        .run(Duration.ofSeconds(60));
   }
 
-  private static void copy(String file) throws IOException {
-    Files.copy(SOURCES.resolve(file), WORK.resolve(file), StandardCopyOption.REPLACE_EXISTING);
+  private static synchronized void install() throws IOException {
+    Files.createDirectories(PACKAGES);
+    try (FileChannel otherJvms = FileChannel.open(PACKAGES.resolve("lock"), CREATE, WRITE)) {
+      otherJvms.lock();
+      // Written last, and deleted by npm ci: an interrupted installation is repeated.
+      Path installed = PACKAGES.resolve("node_modules/.installed");
+      if (Files.exists(installed) && Files.mismatch(installed, SOURCES.resolve(LOCKFILE)) < 0) {
+        return;
+      }
+      for (String file : new String[] {"package.json", LOCKFILE}) {
+        Files.copy(SOURCES.resolve(file), PACKAGES.resolve(file), REPLACE_EXISTING);
+      }
+      Ended npm =
+          Command.of("npm", "ci", "--no-audit", "--no-fund", "--ignore-scripts")
+              .in(PACKAGES)
+              .run(Duration.ofMinutes(3));
+      assertEquals(0, npm.code(), npm::all);
+      Files.copy(SOURCES.resolve(LOCKFILE), installed, REPLACE_EXISTING);
+    }
   }
 }
