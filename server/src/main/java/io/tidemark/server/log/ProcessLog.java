@@ -64,6 +64,7 @@ public final class ProcessLog {
               var unused = context.getScheduledExecutorService().schedule(task, delay, unit);
             });
     limiter.setContext(context);
+    limiter.addFilter(new NotReadyFilter());
     limiter.start();
     context.getLogger(org.slf4j.Logger.ROOT_LOGGER_NAME).addAppender(limiter);
     forwardJavaLogging();
