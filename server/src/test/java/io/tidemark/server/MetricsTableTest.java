@@ -219,9 +219,9 @@ class MetricsTableTest {
   /** Calls count the same, whichever way they come. */
   @Test
   void callsAreCounted() throws Exception {
-    String put = "{grpc_type=\"unary\",grpc_service=\"etcdserverpb.KV\",grpc_method=\"Put\"}";
-    String ok = put.replace("}", ",grpc_code=\"OK\"}");
-    String bad = put.replace("}", ",grpc_code=\"InvalidArgument\"}");
+    String put = "{grpc_method=\"Put\",grpc_service=\"etcdserverpb.KV\",grpc_type=\"unary\"}";
+    String ok = put.replace("{", "{grpc_code=\"OK\",");
+    String bad = put.replace("{", "{grpc_code=\"InvalidArgument\",");
     PrometheusText before = scrape(lone);
     assertEquals(0, before.value("grpc_server_started_total" + put));
     KVGrpc.newBlockingStub(lone.channel)

@@ -25,8 +25,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 @Timeout(120)
 class ClustersTest {
   private static final String PUTS =
-      "grpc_server_handled_total{grpc_type=\"unary\",grpc_service=\"etcdserverpb.KV\","
-          + "grpc_method=\"Put\",grpc_code=\"OK\"}";
+      "grpc_server_handled_total{grpc_code=\"OK\",grpc_method=\"Put\","
+          + "grpc_service=\"etcdserverpb.KV\",grpc_type=\"unary\"}";
 
   @Test
   void onePartitionedClusterLeavesAnotherAlone() throws Exception {

@@ -104,13 +104,14 @@ public final class CallTallies {
 
     Method(MethodDescriptor<?, ?> method) {
       unary = method.getType() == MethodDescriptor.MethodType.UNARY;
+      // In alphabetical order, as Go's client library prints them: scripts match whole lines.
       String labels =
-          "grpc_type=\""
-              + type(method.getType())
+          "grpc_method=\""
+              + method.getBareMethodName()
               + "\",grpc_service=\""
               + method.getServiceName()
-              + "\",grpc_method=\""
-              + method.getBareMethodName()
+              + "\",grpc_type=\""
+              + type(method.getType())
               + "\"";
       started = Total.in(registry, "grpc_server_started_total{" + labels + "}");
       received = Total.in(registry, "grpc_server_msg_received_total{" + labels + "}");
@@ -120,7 +121,7 @@ public final class CallTallies {
             code,
             Total.in(
                 registry,
-                "grpc_server_handled_total{" + labels + ",grpc_code=\"" + name(code) + "\"}"));
+                "grpc_server_handled_total{grpc_code=\"" + name(code) + "\"," + labels + "}"));
       }
       seconds =
           timed

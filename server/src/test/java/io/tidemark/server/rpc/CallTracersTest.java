@@ -17,10 +17,10 @@ final class CallTracersTest {
   private long handled(String code) {
     return Total.in(
             registry,
-            "grpc_server_handled_total{grpc_type=\"bidi_stream\",grpc_service=\"etcdserverpb.Watch\","
-                + "grpc_method=\"Watch\",grpc_code=\""
+            "grpc_server_handled_total{grpc_code=\""
                 + code
-                + "\"}")
+                + "\",grpc_method=\"Watch\",grpc_service=\"etcdserverpb.Watch\","
+                + "grpc_type=\"bidi_stream\"}")
         .getCount();
   }
 
