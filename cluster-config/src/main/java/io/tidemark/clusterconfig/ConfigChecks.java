@@ -14,6 +14,8 @@ import java.util.stream.Stream;
 final class ConfigChecks {
   private static final int MAX_ELECTION_MILLIS = 50_000;
   private static final Set<String> TLS_VERSIONS = Set.of("TLS1.2", "TLS1.3");
+  private static final Set<String> V2_DEPRECATION_STAGES =
+      Set.of("write-only", "write-only-skip-check", "write-only-drop-data", "gone");
 
   private final Settings settings;
   private final MemberConfig config;
@@ -30,6 +32,16 @@ final class ConfigChecks {
     checkCluster(malformedClusterEntries);
     checkBootstrapMethod();
     checkTls();
+    checkV2Deprecation();
+  }
+
+  /** The flag has no effect, but {@code not-yet} would ask for a v2 API. */
+  private void checkV2Deprecation() {
+    String stage = settings.text("v2-deprecation");
+    if (!V2_DEPRECATION_STAGES.contains(stage)) {
+      settings.invalid(
+          "v2-deprecation", "invalid value \"" + stage + "\"; there is no v2 API, remove the flag");
+    }
   }
 
   private void checkTiming() {
@@ -181,6 +193,11 @@ final class ConfigChecks {
     scheme("client", "--cert-file, --key-file", security.client(), config.urls().listenClient());
     scheme(
         "peer", "--peer-cert-file, --peer-key-file", security.peer(), config.urls().listenPeer());
+    if (!security.client().enabled()
+        && config.urls().listenMetrics().stream().anyMatch(UrlList::isTls)) {
+      settings.problem(
+          "client TLS key/cert (--cert-file, --key-file) must be provided for metrics secure url");
+    }
     version("tls-min-version", security.tlsMinVersion());
     if (!security.tlsMaxVersion().isEmpty()) {
       version("tls-max-version", security.tlsMaxVersion());

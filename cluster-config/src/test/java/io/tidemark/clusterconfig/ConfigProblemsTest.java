@@ -170,8 +170,21 @@ class ConfigProblemsTest {
             "--listen-client-urls=https://localhost:2379",
             "--advertise-client-urls=https://localhost:2379"));
     assertEquals(
+        List.of(
+            "client TLS key/cert (--cert-file, --key-file) must be provided for metrics secure url"),
+        Reading.problems("--listen-metrics-urls=https://localhost:2381"));
+    assertEquals(
         List.of("min version (TLS1.3) is greater than max version (TLS1.2)"),
         Reading.problems("--tls-min-version=TLS1.3", "--tls-max-version=TLS1.2"));
+  }
+
+  @Test
+  void theV2ApiCannotBeRequested() {
+    assertEquals(
+        List.of(
+            "invalid value \"not-yet\" for flag -v2-deprecation: invalid value \"not-yet\";"
+                + " there is no v2 API, remove the flag"),
+        Reading.problems("--v2-deprecation=not-yet"));
   }
 
   @Test
