@@ -14,6 +14,8 @@ final class ConfigAssembly {
   private static final Duration PROGRESS_DEFAULT = Duration.ofMinutes(10);
   private static final Duration PROGRESS_LEAST = Duration.ofMillis(100);
   private static final long DEFAULT_QUOTA_BYTES = 2_147_483_648L;
+  private static final int DEFAULT_COMPACTION_BATCH_LIMIT = 500;
+  private static final int COMPACTION_BATCH_LIMIT_MAX = 1_000_000; // a batch is built in the heap
   private static final long STORE_MEMORY_LEAST = 16L * 1024 * 1024;
   private static final long DEFAULT_SNAPSHOT_COUNT = 10_000;
   private static final long MAX_UINT32 = 4_294_967_295L;
@@ -126,9 +128,12 @@ final class ConfigAssembly {
 
   private MemberLimits limits() {
     long quota = settings.longBetween("quota-backend-bytes", Long.MIN_VALUE, Long.MAX_VALUE);
+    int batchLimit = settings.intBetween("compaction-batch-limit", 0, COMPACTION_BATCH_LIMIT_MAX);
     return new MemberLimits(
         quota == 0 ? DEFAULT_QUOTA_BYTES : Math.max(quota, -1),
         settings.longBetween("store-memory-bytes", STORE_MEMORY_LEAST, Long.MAX_VALUE),
+        batchLimit == 0 ? DEFAULT_COMPACTION_BATCH_LIMIT : batchLimit,
+        settings.duration("compaction-sleep-interval"),
         settings.intBetween("max-txn-ops", 0, Integer.MAX_VALUE),
         settings.intBetween("max-request-bytes", 1, MemberLimits.MAX_REQUEST_BYTES_CEILING),
         settings.longBetween("max-concurrent-streams", 1, MAX_UINT32),

@@ -120,8 +120,8 @@ final class FlagTable {
     bool("unsafe-no-fsync", false, "Do not fsync the Raft log; a power failure loses data.");
     text("auto-compaction-mode", "periodic", "'periodic' or 'revision'.");
     text("auto-compaction-retention", "0", "Hours or duration kept, or revisions kept; 0 is off.");
-    foreign("compaction-batch-limit", Kind.COUNT, "1000");
-    foreign("compaction-sleep-interval", Kind.DURATION, "10ms");
+    count("compaction-batch-limit", "500", "Key versions in one batch of a physical compaction.");
+    honoured("compaction-sleep-interval", Kind.DURATION, "0s", "Pause between those batches.");
     foreign("max-wals", Kind.COUNT, "5");
     foreign("max-snapshots", Kind.COUNT, "5");
     foreign("backend-batch-interval", Kind.DURATION, "0s");

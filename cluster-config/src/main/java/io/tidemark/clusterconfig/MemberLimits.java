@@ -7,6 +7,8 @@ import java.time.Duration;
  *
  * @param quotaBackendBytes size at which writes are refused; -1 is no limit, never 0
  * @param storeMemoryBytes what the store may use for caches and for what isn't written out yet
+ * @param compactionBatchLimit key versions in one batch of a physical compaction; positive
+ * @param compactionSleepInterval pause between those batches
  * @param maxTxnOps operations in each list of a transaction
  * @param maxRequestBytes serialized size of one write request
  * @param maxConcurrentStreams HTTP/2 streams of one client connection, up to 2^32-1
@@ -18,6 +20,8 @@ import java.time.Duration;
 public record MemberLimits(
     long quotaBackendBytes,
     long storeMemoryBytes,
+    int compactionBatchLimit,
+    Duration compactionSleepInterval,
     int maxTxnOps,
     int maxRequestBytes,
     long maxConcurrentStreams,

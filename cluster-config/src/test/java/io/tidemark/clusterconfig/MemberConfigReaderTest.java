@@ -40,6 +40,8 @@ class MemberConfigReaderTest {
         new MemberLimits(
             2_147_483_648L,
             134_217_728L,
+            500,
+            Duration.ZERO,
             128,
             1_572_864,
             4_294_967_295L,

@@ -1,5 +1,7 @@
 package io.tidemark.mvcc;
 
+import java.time.Duration;
+
 /**
  * Memory and pacing of one store.
  *
@@ -9,6 +11,7 @@ package io.tidemark.mvcc;
  * @param flushBytes written bytes after which the background flush runs
  * @param flushCommands commands after which the background flush runs
  * @param sliceRows rows that one slice of physical compaction looks at
+ * @param slicePause pause between two slices of one compaction; none unless positive
  * @param reclaimBytes removed bytes after which freed space is handed back to the file system
  * @param backgroundBytesPerSecond ceiling for flushes and compactions together; the engine goes as
  *     far below it as it can, to a twentieth, so that the log's writes find the disk free
@@ -21,6 +24,7 @@ public record MvccLimits(
     long flushBytes,
     int flushCommands,
     int sliceRows,
+    Duration slicePause,
     long reclaimBytes,
     long backgroundBytesPerSecond,
     int openFiles) {
@@ -46,7 +50,16 @@ public record MvccLimits(
   /** Bounds under which an idle member stays small. */
   public static MvccLimits defaults() {
     return new MvccLimits(
-        64 * MIB, 16 * MIB, 64 * MIB, 32 * MIB, 50_000, 500, 64 * MIB, 256 * MIB, OPEN_FILES_MAX);
+        64 * MIB,
+        16 * MIB,
+        64 * MIB,
+        32 * MIB,
+        50_000,
+        500,
+        Duration.ZERO,
+        64 * MIB,
+        256 * MIB,
+        OPEN_FILES_MAX);
   }
 
   /**
@@ -62,6 +75,7 @@ public record MvccLimits(
         flushBytes,
         flushCommands,
         sliceRows,
+        slicePause,
         reclaimBytes,
         backgroundBytesPerSecond,
         openFiles);
@@ -76,6 +90,7 @@ public record MvccLimits(
         flushBytes,
         flushCommands,
         sliceRows,
+        slicePause,
         reclaimBytes,
         backgroundBytesPerSecond,
         Math.min(files, OPEN_FILES_MAX));
@@ -89,6 +104,22 @@ public record MvccLimits(
         bytes,
         commands,
         sliceRows,
+        slicePause,
+        reclaimBytes,
+        backgroundBytesPerSecond,
+        openFiles);
+  }
+
+  /** The same with physical compaction in batches of {@code rows}, {@code pause} apart. */
+  public MvccLimits withCompactionBatches(int rows, Duration pause) {
+    return new MvccLimits(
+        blockCacheBytes,
+        memtableBytes,
+        memtablesTotalBytes,
+        flushBytes,
+        flushCommands,
+        rows,
+        pause,
         reclaimBytes,
         backgroundBytesPerSecond,
         openFiles);
@@ -102,6 +133,7 @@ public record MvccLimits(
         flushBytes,
         flushCommands,
         rows,
+        slicePause,
         reclaimAfterBytes,
         backgroundBytesPerSecond,
         openFiles);
@@ -115,6 +147,7 @@ public record MvccLimits(
         flushBytes,
         flushCommands,
         sliceRows,
+        slicePause,
         reclaimBytes,
         bytes,
         openFiles);

@@ -29,6 +29,7 @@ public final class MvccStore implements AutoCloseable {
   private final Engine engine;
   private final ReadOptions applyReads;
   private final Sweeper sweeper;
+  private final boolean resumedCompaction;
   private final FlushLoop flushes;
   private final RunBuilder runs;
   private final AtomicLong openViews = new AtomicLong();
@@ -49,7 +50,12 @@ public final class MvccStore implements AutoCloseable {
   private final RawBatch rows = new RawBatch(4096);
   private @Nullable EntryBatch open;
 
-  private MvccStore(Path directory, Engine engine, MvccLimits limits, String member) {
+  private MvccStore(
+      Path directory,
+      Engine engine,
+      MvccLimits limits,
+      String member,
+      CompactionListener listener) {
     this.directory = directory;
     this.engine = engine;
     this.state = readState(engine);
@@ -57,7 +63,8 @@ public final class MvccStore implements AutoCloseable {
     this.buckets = new CountBuckets(engine);
     this.flushes = new FlushLoop(engine, limits, member, this::failed);
     // Last what has native objects: a row that can't be read leaves none behind.
-    this.sweeper = new Sweeper(engine, limits, readSweep(engine), member, this::failed);
+    this.sweeper = new Sweeper(engine, limits, readSweep(engine), member, listener, this::failed);
+    this.resumedCompaction = sweeper.state().swept() < state.compactRevision();
     this.applyReads = new ReadOptions();
   }
 
@@ -73,27 +80,45 @@ public final class MvccStore implements AutoCloseable {
    * @param member names the threads: {@code tidemark-<member>-<role>}
    */
   public static MvccStore open(Path directory, MvccLimits limits, String member) {
-    return open(directory, limits, member, CountShape.DEFAULT);
+    return open(directory, limits, member, CompactionListener.NONE);
+  }
+
+  /** Opens the store like {@link #open(Path, MvccLimits, String)}, with a compaction listener. */
+  public static MvccStore open(
+      Path directory, MvccLimits limits, String member, CompactionListener listener) {
+    return opened(
+        directory, Engine.open(directory, limits, CountShape.DEFAULT), limits, member, listener);
   }
 
   /**
    * As above, but its files stay as they are until {@link #mergeFiles}: merging some hundred MB can
    * wait, who starts the store for others can't. Reads take longer the longer that is.
    */
-  public static MvccStore openUnmerged(Path directory, MvccLimits limits, String member) {
+  public static MvccStore openUnmerged(
+      Path directory, MvccLimits limits, String member, CompactionListener listener) {
     return opened(
-        directory, Engine.open(directory, limits, CountShape.DEFAULT, false), limits, member);
+        directory,
+        Engine.open(directory, limits, CountShape.DEFAULT, false),
+        limits,
+        member,
+        listener);
   }
 
   /** For tests, which want small shapes. */
   static MvccStore open(Path directory, MvccLimits limits, String member, CountShape shape) {
-    return opened(directory, Engine.open(directory, limits, shape), limits, member);
+    return opened(
+        directory, Engine.open(directory, limits, shape), limits, member, CompactionListener.NONE);
   }
 
-  private static MvccStore opened(Path directory, Engine engine, MvccLimits limits, String member) {
+  private static MvccStore opened(
+      Path directory,
+      Engine engine,
+      MvccLimits limits,
+      String member,
+      CompactionListener listener) {
     try {
       StoreFormat.check(engine, directory);
-      MvccStore store = new MvccStore(directory, engine, limits, member);
+      MvccStore store = new MvccStore(directory, engine, limits, member, listener);
       store.sweeper.start(store.state.compactRevision());
       store.flushes.start();
       store.runs.start();
@@ -220,6 +245,11 @@ public final class MvccStore implements AutoCloseable {
    */
   public CompletableFuture<Void> physicalCompaction(long revision) {
     return sweeper.swept(revision);
+  }
+
+  /** Whether a physical compaction was unfinished when the store was opened. */
+  public boolean resumedCompaction() {
+    return resumedCompaction;
   }
 
   /**

@@ -21,12 +21,14 @@ final class SweepSlice {
 
   private final Engine engine;
   private final int rowsMax;
+  private final CompactionListener listener;
   private long freedBytes;
   private final AtomicLong removedVersions = new AtomicLong();
 
-  SweepSlice(Engine engine, int rowsMax) {
+  SweepSlice(Engine engine, int rowsMax, CompactionListener listener) {
     this.engine = engine;
     this.rowsMax = rowsMax;
+    this.listener = listener;
   }
 
   /** Does the next slice of the round that is under way and returns the state after it. */
@@ -74,7 +76,9 @@ final class SweepSlice {
       removeRuns(batch, state.target());
     }
     batch.put(engine.familyId(Family.META), SweepState.key(), next.encode());
+    listener.beforeBatch(!next.underWay());
     engine.write(batch.toBytes());
+    listener.afterBatch(!next.underWay());
     return next;
   }
 

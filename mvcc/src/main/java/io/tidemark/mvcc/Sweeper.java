@@ -8,6 +8,7 @@ import java.util.NavigableMap;
 import java.util.TreeMap;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -45,10 +46,11 @@ final class Sweeper implements AutoCloseable {
       MvccLimits limits,
       SweepState state,
       String member,
+      CompactionListener listener,
       Consumer<Throwable> faults) {
     this.reclaimer = new Reclaimer(engine, member, faults);
     this.limits = limits;
-    this.slices = new SweepSlice(engine, limits.sliceRows());
+    this.slices = new SweepSlice(engine, limits.sliceRows(), listener);
     this.state = state;
     this.faults = faults;
     this.thread = new Thread(this::run, "tidemark-" + member + "-sweep");
@@ -97,27 +99,37 @@ final class Sweeper implements AutoCloseable {
     try {
       while (awaitWork()) {
         runSlice();
+        pauseBetweenSlices();
       }
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
     } catch (RuntimeException | Error e) {
       faults.accept(e);
       stop(e);
     }
   }
 
-  private boolean awaitWork() {
+  private boolean awaitWork() throws InterruptedException {
     synchronized (lock) {
       while (stopCause == null && !state.underWay() && wanted <= state.swept()) {
-        try {
-          lock.wait();
-        } catch (InterruptedException e) {
-          Thread.currentThread().interrupt();
-          return false;
-        }
+        lock.wait();
       }
       if (stopCause == null && !state.underWay()) {
         state = state.begin(wanted);
       }
       return stopCause == null;
+    }
+  }
+
+  private void pauseBetweenSlices() throws InterruptedException {
+    long start = System.nanoTime();
+    long pause = limits.slicePause().toNanos();
+    synchronized (lock) {
+      long left = pause;
+      while (stopCause == null && state.underWay() && left > 0) {
+        TimeUnit.NANOSECONDS.timedWait(lock, left);
+        left = pause - (System.nanoTime() - start);
+      }
     }
   }
 

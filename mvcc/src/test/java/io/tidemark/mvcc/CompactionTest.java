@@ -5,6 +5,7 @@ import static io.tidemark.mvcc.StoreSteps.compact;
 import static io.tidemark.mvcc.StoreSteps.put;
 import static io.tidemark.mvcc.StoreSteps.valueAt;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -14,8 +15,11 @@ import java.io.IOException;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.Random;
+import java.util.concurrent.ArrayBlockingQueue;
+import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -76,6 +80,35 @@ class CompactionTest {
       assertEquals(
           List.of("000000000000000262=", "000000000000000263=", "000000000000000361="),
           StoreContents.hexRows(store, Family.SETTLED));
+    }
+  }
+
+  @Test
+  void closingInterruptsThePauseBetweenBatchesAndOpeningResumes() throws Exception {
+    MvccLimits slow = MvccLimits.defaults().withCompactionBatches(1, Duration.ofHours(1));
+    BlockingQueue<Boolean> batches = new ArrayBlockingQueue<>(10);
+    CompactionListener listener =
+        new CompactionListener() {
+          @Override
+          public void afterBatch(boolean last) {
+            batches.add(last);
+          }
+        };
+    try (MvccStore store = MvccStore.open(directory, slow, "test", listener)) {
+      assertFalse(store.resumedCompaction());
+      for (int index = 1; index <= 3; index++) {
+        put(store, index, "k", "v");
+      }
+      compact(store, 4, 4);
+      assertEquals(false, batches.poll(60, TimeUnit.SECONDS));
+    }
+    assertEquals(List.of(), List.copyOf(batches));
+
+    try (MvccStore store = MvccStore.open(directory, MvccLimits.defaults(), "test", listener)) {
+      assertTrue(store.resumedCompaction());
+      store.physicalCompaction(4).get(60, TimeUnit.SECONDS);
+      assertEquals(List.of(true), List.copyOf(batches));
+      assertEquals(1, StoreContents.rows(store, Family.REV));
     }
   }
 

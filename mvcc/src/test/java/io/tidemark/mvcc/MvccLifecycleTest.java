@@ -14,6 +14,7 @@ import io.tidemark.api.mvccpb.KeyValue;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.Random;
 import java.util.concurrent.CancellationException;
@@ -106,7 +107,7 @@ class MvccLifecycleTest {
   @Timeout(value = 30, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
   void aBurstIsNotHeldUpByTheBackgroundsPace() {
     MvccLimits limits =
-        new MvccLimits(MIB, MIB, 8 * MIB, MIB, 50_000, 1_000, MIB, 100 << 10, 1_000);
+        new MvccLimits(MIB, MIB, 8 * MIB, MIB, 50_000, 1_000, Duration.ZERO, MIB, 100 << 10, 1_000);
     try (MvccStore store = MvccStore.open(directory.resolve("db"), limits, "test")) {
       putLarge(store, 30);
       assertEquals(31, store.revision());
@@ -119,7 +120,8 @@ class MvccLifecycleTest {
   void filesAreMergedWhenTheStoreIsToldTo() throws Exception {
     int flushes = 12; // three times as many as the engine lets stand
     Path db = directory.resolve("db");
-    try (MvccStore store = MvccStore.openUnmerged(db, MvccLimits.defaults(), "test")) {
+    try (MvccStore store =
+        MvccStore.openUnmerged(db, MvccLimits.defaults(), "test", CompactionListener.NONE)) {
       for (int i = 1; i <= flushes; i++) {
         put(store, i, "k");
         store.flush();

@@ -222,6 +222,9 @@ final class MemberCore implements ApplyListener, LogEvents {
   }
 
   void start() throws IOException {
+    if (replica.store().resumedCompaction()) {
+      compactions.scheduled(replica.store(), replica.compactRevision());
+    }
     watch.start();
     proposer.start();
     Opening.log(settings, node);
@@ -231,6 +234,7 @@ final class MemberCore implements ApplyListener, LogEvents {
     upkeep.start();
     threads.everyForLeases(LeaseKeeper.TICK_MILLIS, leaseKeeper::tick);
     threads.every(settings.heartbeatInterval().toMillis(), node.transfers()::checkQuorum);
+    threads.every(settings.heartbeatInterval().toMillis(), node.transfers()::checkLog);
     threads.every(settings.electionTimeout().toMillis() / 2, node::lookForVoters);
     PeerProber prober =
         new PeerProber(settings, membership::others, channels, traffic, threads.timer);
@@ -262,6 +266,9 @@ final class MemberCore implements ApplyListener, LogEvents {
       FaultPoint.AFTER_COMPACT.hit();
       watch.compacted(entry.compactRevision());
       compactions.scheduled(replica.store(), entry.compactRevision());
+    }
+    if (entry.membersChanged()) {
+      FaultPoint.BEFORE_CONF_CHANGE.hit();
     }
     boolean firstTable = !membership.known();
     if (entry.membersChanged() || firstTable) {

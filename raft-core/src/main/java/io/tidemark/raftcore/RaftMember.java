@@ -147,6 +147,18 @@ public final class RaftMember implements AutoCloseable {
   }
 
   /**
+   * Waits for the fsync of the Raft log that is in progress, if any. Does not block.
+   *
+   * @return false after the request timeout; never completes exceptionally
+   */
+  public CompletableFuture<Boolean> logFlushed() {
+    return core.node
+        .logFlushed()
+        .thenApply(flushed -> true)
+        .completeOnTimeout(false, core.settings.requestTimeout().toMillis(), TimeUnit.MILLISECONDS);
+  }
+
+  /**
    * Renews a lease, through any member. The future never completes exceptionally; threads and
    * longest wait as for {@link #propose}.
    */

@@ -112,10 +112,11 @@ public final class Main {
     }
   }
 
-  /** gofail's own variable; nothing listens without it. */
+  /** gofail's own variables; without them no failpoint can be set. */
   private static void faultPoints(Logger log) throws IOException {
-    String address = System.getenv("GOFAIL_HTTP");
-    if (address == null || address.isEmpty()) {
+    String address = System.getenv().getOrDefault("GOFAIL_HTTP", "");
+    String assignments = System.getenv().getOrDefault("GOFAIL_FAILPOINTS", "");
+    if (address.isEmpty() && assignments.isEmpty()) {
       return;
     }
     FaultPoint.endBy(
@@ -123,10 +124,22 @@ public final class Main {
           System.err.println("tidemark: " + message);
           Runtime.getRuntime().halt(PANICKED);
         });
-    var unused = FaultPointServer.listen(address);
-    log.atWarn()
-        .addKeyValue("address", address)
-        .log("fault points are enabled; any client of this address can crash the member");
+    try {
+      for (String unknown : FaultPoint.setAll(assignments)) {
+        log.atWarn()
+            .addKeyValue("name", unknown)
+            .log("ignored an unknown failpoint in GOFAIL_FAILPOINTS");
+      }
+    } catch (IllegalArgumentException e) {
+      throw new IOException(
+          "GOFAIL_FAILPOINTS must be NAME=TERMS[;NAME=TERMS]...: " + e.getMessage(), e);
+    }
+    if (!address.isEmpty()) {
+      var unused = FaultPointServer.listen(address);
+      log.atWarn()
+          .addKeyValue("address", address)
+          .log("fault points are enabled; any client of this address can crash the member");
+    }
   }
 
   /** Before any class of RocksDB or Netty is used, which would extract its library elsewhere. */

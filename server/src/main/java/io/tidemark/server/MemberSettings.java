@@ -81,6 +81,8 @@ final class MemberSettings {
             .withSnapshotEntries(config.raft().snapshotCount()),
         MvccLimits.defaults()
             .withMemoryBytes(config.limits().storeMemoryBytes())
+            .withCompactionBatches(
+                config.limits().compactionBatchLimit(), config.limits().compactionSleepInterval())
             .withOpenFiles(DescriptorLimits.ofProcess().storeFiles()),
         WatchLimits.defaults()
             .withFragmentBytes(messageBytesMax(config))

@@ -10,6 +10,7 @@ import io.tidemark.server.access.Reads;
 import io.tidemark.server.access.Replica;
 import io.tidemark.server.http.HealthProbes;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.RejectedExecutionException;
@@ -48,8 +49,13 @@ record Probes(Replica replica, Gate gate, Reads reads, ReadLanes lanes) implemen
 
   @Override
   public CompletionStage<String> linearizableRead() {
+    // A leader serves reads without its disk. In etcd they wait for it, so a stalled disk fails
+    // probes.
     return reads
         .barrier()
+        .thenCombine(
+            replica.logFlushed(),
+            (failure, flushed) -> flushed ? failure : Optional.of(EtcdError.TIMEOUT))
         .thenCompose(
             failure ->
                 failure.isPresent()

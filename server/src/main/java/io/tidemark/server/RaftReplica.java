@@ -56,6 +56,11 @@ record RaftReplica(RaftMember member) implements Replica {
   }
 
   @Override
+  public CompletableFuture<Boolean> logFlushed() {
+    return member.logFlushed();
+  }
+
+  @Override
   public CompletableFuture<KeepAliveResult> keepAlive(long leaseId) {
     return member.keepAlive(leaseId);
   }

@@ -2,9 +2,13 @@ package io.tidemark.it.chaos;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.tidemark.api.etcdserverpb.MaintenanceGrpc;
+import io.tidemark.api.etcdserverpb.MoveLeaderRequest;
+import io.tidemark.api.etcdserverpb.MoveLeaderResponse;
 import io.tidemark.it.process.MemberProcess;
 import io.tidemark.it.process.Ports;
 import io.tidemark.it.process.Product;
@@ -44,16 +48,42 @@ class FaultPointsIT {
     return answer.statusCode() + " " + answer.body();
   }
 
+  /** etcd issue 15247. */
+  @Test
+  void leaderWhoseDiskStallsIsReplaced() throws Exception {
+    assumeTrue(Product.underTest() == Product.TIDEMARK, "etcd is built without gofail");
+    ProcessCluster cluster = clusters.start(ClusterPlan.of(3));
+    restartWithFailpoints(cluster);
+    long stalled = cluster.client(0).status().answer().getHeader().getMemberId();
+    MoveLeaderResponse unused =
+        MaintenanceGrpc.newBlockingStub(cluster.client(cluster.awaitLeader()).channel())
+            .moveLeader(MoveLeaderRequest.newBuilder().setTargetID(stalled).build());
+    cluster.client(0).put("a", "1").answer();
+
+    assertEquals("204 ", ask("PUT", "/raftBeforeSave", "sleep(\"10m\")"));
+
+    // The followers have the entry, so the next leader commits it.
+    assertEquals(3, cluster.client(1).put("a", "2").answer().getHeader().getRevision());
+    assertNotEquals(0, cluster.awaitLeader(cluster.allBut(0)));
+    assertEquals(4, cluster.client(2).put("a", "3").answer().getHeader().getRevision());
+    cluster.kill(0);
+  }
+
+  private void restartWithFailpoints(ProcessCluster cluster) {
+    MemberProcess member = cluster.member(0);
+    cluster.kill(0);
+    port = Ports.free();
+    member.respec(member.spec().with(Map.of("GOFAIL_HTTP", "127.0.0.1:" + port)));
+    cluster.restart(0);
+  }
+
   @Test
   void memberThatDiesAfterApplyingKeepsWhatItApplied() throws Exception {
     assumeTrue(Product.underTest() == Product.TIDEMARK, "Debian's etcd is built without gofail");
     ProcessCluster cluster = clusters.start(ClusterPlan.of(1));
     MemberProcess member = cluster.member(0);
     cluster.client(0).put("a", "1").answer();
-    cluster.kill(0);
-    port = Ports.free();
-    member.respec(member.spec().with(Map.of("GOFAIL_HTTP", "127.0.0.1:" + port)));
-    cluster.restart(0);
+    restartWithFailpoints(cluster);
 
     assertEquals("204 ", ask("PUT", "/beforeApplyOneEntryNormal", "1*sleep(700)"));
     long began = System.nanoTime();

@@ -1,6 +1,9 @@
 package io.tidemark.raftcore.faultpoint;
 
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
@@ -29,8 +32,35 @@ public final class FaultPoint {
   /** Before the leader takes an entry into its log. Thread: submitting, under the log's lock. */
   public static final FaultPoint BEFORE_LEADER_APPEND = new FaultPoint("raftBeforeLeaderAppend");
 
+  /** Before entries are written to the Raft log and fsynced. Thread: log worker. */
+  public static final FaultPoint BEFORE_SAVE = new FaultPoint("raftBeforeSave");
+
+  /** After that, before they are acknowledged. Thread: log worker. */
+  public static final FaultPoint AFTER_SAVE = new FaultPoint("raftAfterSave");
+
+  /** Between the write and the fsync of the Raft log. Thread: log worker. */
+  public static final FaultPoint BEFORE_SYNC = new FaultPoint("walBeforeSync");
+
+  /** After the fsync, before the durable index is recorded. Thread: log worker. */
+  public static final FaultPoint AFTER_SYNC = new FaultPoint("walAfterSync");
+
+  /** Before a stored membership change takes effect in this member. Thread: apply. */
+  public static final FaultPoint BEFORE_CONF_CHANGE = new FaultPoint("beforeApplyOneConfChange");
+
+  /** Before the leader appends the lease renewals that it has accepted. Thread: lease. */
+  public static final FaultPoint BEFORE_RENEW = new FaultPoint("beforeCheckpointInLeaseRenew");
+
+  /** Before the last chunk of a received snapshot is saved. Thread: gRPC. */
+  public static final FaultPoint BEFORE_SAVE_SNAPSHOT = new FaultPoint("raftBeforeSaveSnap");
+
+  /** After that. Thread: gRPC. */
+  public static final FaultPoint AFTER_SAVE_SNAPSHOT = new FaultPoint("raftAfterSaveSnap");
+
   /** Before a received snapshot is opened. Thread: apply. */
   public static final FaultPoint BEFORE_OPEN_SNAPSHOT = new FaultPoint("applyBeforeOpenSnapshot");
+
+  /** After that. Thread: apply. */
+  public static final FaultPoint AFTER_OPEN_SNAPSHOT = new FaultPoint("applyAfterOpenSnapshot");
 
   /** Before the store that was made of a snapshot becomes the live one. Thread: apply. */
   public static final FaultPoint BEFORE_APPLY_SNAPSHOT = new FaultPoint("raftBeforeApplySnap");
@@ -47,6 +77,20 @@ public final class FaultPoint {
   /** After a compaction is in the store, before history goes. Thread: apply. */
   public static final FaultPoint AFTER_COMPACT =
       new FaultPoint("compactAfterCommitScheduledCompact");
+
+  /** Before each batch of a physical compaction but the last. Thread: compaction. */
+  public static final FaultPoint BEFORE_COMPACT_BATCH = new FaultPoint("compactBeforeCommitBatch");
+
+  /** After such a batch. Thread: compaction. */
+  public static final FaultPoint AFTER_COMPACT_BATCH = new FaultPoint("compactAfterCommitBatch");
+
+  /** Before the last batch, which records the compaction as finished. Thread: compaction. */
+  public static final FaultPoint BEFORE_FINISH_COMPACT =
+      new FaultPoint("compactBeforeSetFinishedCompact");
+
+  /** After that batch. Thread: compaction. */
+  public static final FaultPoint AFTER_FINISH_COMPACT =
+      new FaultPoint("compactAfterSetFinishedCompact");
 
   private static volatile Consumer<String> ending =
       message -> {
@@ -93,6 +137,36 @@ public final class FaultPoint {
     for (long left = time.toNanos(); left > 0; left = deadline - System.nanoTime()) {
       LockSupport.parkNanos(left);
     }
+  }
+
+  /**
+   * Sets several points, as gofail's {@code GOFAIL_FAILPOINTS} does.
+   *
+   * @param assignments {@code NAME=TERMS[;NAME=TERMS]...}
+   * @return the names that do not exist, which are ignored
+   * @throws IllegalArgumentException if the text is malformed
+   */
+  public static List<String> setAll(String assignments) {
+    List<String> unknown = new ArrayList<>();
+    parse(assignments)
+        .forEach(
+            (name, terms) ->
+                named(name).ifPresentOrElse(point -> point.set(terms), () -> unknown.add(name)));
+    return unknown;
+  }
+
+  /** Splits {@code NAME=TERMS[;NAME=TERMS]...}; throws IllegalArgumentException if malformed. */
+  static Map<String, String> parse(String assignments) {
+    Map<String, String> termsByName = new LinkedHashMap<>();
+    for (String assignment : assignments.split(";", -1)) {
+      int equals = assignment.indexOf('=');
+      if (equals >= 0) {
+        termsByName.put(assignment.substring(0, equals).strip(), assignment.substring(equals + 1));
+      } else if (!assignment.isBlank()) {
+        throw new IllegalArgumentException("fail to parse failpoint: " + assignment.strip());
+      }
+    }
+    return termsByName;
   }
 
   /** The point of that name. */

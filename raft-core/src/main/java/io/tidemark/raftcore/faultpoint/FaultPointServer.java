@@ -5,7 +5,6 @@ import com.sun.net.httpserver.HttpServer;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
-import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Collectors;
@@ -102,17 +101,11 @@ public final class FaultPointServer implements AutoCloseable {
   }
 
   private static Answer put(String key, String body) {
-    Map<String, String> wanted = new LinkedHashMap<>();
-    if (key.equals("failpoints")) {
-      for (String one : body.strip().split(";", -1)) {
-        int equals = one.indexOf('=');
-        if (equals < 0) {
-          return new Answer(400, "fail to parse failpoint: " + one + "\n");
-        }
-        wanted.put(one.substring(0, equals).strip(), one.substring(equals + 1));
-      }
-    } else {
-      wanted.put(key, body);
+    Map<String, String> wanted;
+    try {
+      wanted = key.equals("failpoints") ? FaultPoint.parse(body) : Map.of(key, body);
+    } catch (IllegalArgumentException malformed) {
+      return new Answer(400, malformed.getMessage() + "\n");
     }
     for (Map.Entry<String, String> one : wanted.entrySet()) {
       Optional<FaultPoint> point = FaultPoint.named(one.getKey());

@@ -3,6 +3,7 @@ package io.tidemark.raftcore.lease;
 import com.google.protobuf.ByteString;
 import io.tidemark.api.errors.EtcdError;
 import io.tidemark.raftcore.concurrent.Futures;
+import io.tidemark.raftcore.faultpoint.FaultPoint;
 import io.tidemark.raftcore.peer.SendResult;
 import io.tidemark.statemachine.AppliedEntry;
 import io.tidemark.statemachine.BatchId;
@@ -301,6 +302,9 @@ public final class LeaseKeeper {
     commands.add(new Command.RenewLeases(new LeaseRenewals(term, told, all)).encoded());
     expiries.forEach(expiry -> commands.add(new Command.ExpireLease(expiry).encoded()));
     Flight sent = new Flight(--sequence, groups, grants, expiries);
+    if (!groups.isEmpty()) {
+      FaultPoint.BEFORE_RENEW.hit();
+    }
     flight = sent;
     lastSentNanos = nanos;
     lastClock = told;

@@ -1,5 +1,6 @@
 package io.tidemark.raftcore.ratis;
 
+import io.tidemark.raftcore.faultpoint.FaultPoint;
 import io.tidemark.raftcore.snapshot.DurableFile;
 import io.tidemark.raftcore.snapshot.SnapshotStorage;
 import java.io.IOException;
@@ -121,7 +122,13 @@ final class ArrivingSnapshot implements ServerInterceptor {
           if (part.getDone() && Files.exists(arriving)) {
             log.makeWayFor(TermIndex.valueOf(part.getTermIndex()));
           }
+          if (part.getDone()) {
+            FaultPoint.BEFORE_SAVE_SNAPSHOT.hit();
+          }
           take(part, arriving, () -> super.onMessage(message));
+          if (part.getDone()) {
+            FaultPoint.AFTER_SAVE_SNAPSHOT.hit();
+          }
           unsynced++;
           List<Path> files = files(part, arriving); // the chunk itself may go
           synced = synced.thenRunAsync(() -> sync(files), disk);

@@ -56,6 +56,11 @@ final class DivisionLeadership implements Leadership {
 
   @Override
   public boolean majority(Predicate<String> acknowledged) {
+    return quorum(peer -> peer.equals(self) || acknowledged.test(peer));
+  }
+
+  /** Whether the voters that pass the test are a quorum; this member counts only if it passes. */
+  boolean quorum(Predicate<String> acknowledged) {
     RaftConfiguration configuration = division.getRaftConf();
     Collection<RaftPeer> previous = configuration.getPreviousPeers();
     return majority(configuration.getCurrentPeers(), acknowledged)
@@ -76,11 +81,7 @@ final class DivisionLeadership implements Leadership {
   }
 
   private boolean majority(Collection<RaftPeer> voters, Predicate<String> acknowledged) {
-    long count =
-        voters.stream()
-            .map(peer -> peer.getId().toString())
-            .filter(peer -> peer.equals(self) || acknowledged.test(peer))
-            .count();
+    long count = voters.stream().map(peer -> peer.getId().toString()).filter(acknowledged).count();
     return count > voters.size() / 2;
   }
 }

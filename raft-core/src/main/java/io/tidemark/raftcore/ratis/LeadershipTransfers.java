@@ -1,10 +1,10 @@
 package io.tidemark.raftcore.ratis;
 
 import io.tidemark.clusterconfig.GoDuration;
+import io.tidemark.raftcore.concurrent.Futures;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Comparator;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
@@ -15,15 +15,17 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import org.apache.ratis.protocol.RaftClientReply;
 import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.server.RaftServer;
+import org.apache.ratis.server.raftlog.RaftLog;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
  * How this member gives its leadership away: to a member that is named, to the most advanced one
- * when it stops, and to nobody when no majority answers any more.
+ * when it stops or its disk stalls, and to nobody when no majority answers any more.
  *
- * <p>Thread-safe but {@link #checkQuorum}. Nothing blocks but {@link #handOver}.
+ * <p>Thread-safe but {@link #checkQuorum} and {@link #checkLog}. Nothing blocks but {@link
+ * #handOver}.
  */
 public final class LeadershipTransfers {
   private static final Logger LOG = LoggerFactory.getLogger(LeadershipTransfers.class);
@@ -38,6 +40,7 @@ public final class LeadershipTransfers {
   private final LeaderAppenders appenders;
   private final Duration election;
   private final QuorumCheck quorum;
+  private final LogStallDetector logStall;
 
   /** Ratis refuses another one while one is under way, which must not be mistaken for that. */
   private final AtomicBoolean transferring = new AtomicBoolean();
@@ -57,6 +60,7 @@ public final class LeadershipTransfers {
     this.appenders = appenders;
     this.election = election;
     this.quorum = new QuorumCheck(heartbeat, election);
+    this.logStall = new LogStallDetector(election);
   }
 
   /**
@@ -80,6 +84,49 @@ public final class LeadershipTransfers {
     var unused = transfer(null, STEP_DOWN);
   }
 
+  /**
+   * Transfers the leadership if this member's disk has held up commits for an election timeout. To
+   * be called each heartbeat interval. Doesn't block. Thread: timer.
+   */
+  public void checkLog() {
+    boolean leads = leadership.leads();
+    long flushIndex = leads ? division.getRaftLog().getFlushIndex() : 0;
+    boolean behind = leads && leadership.quorum(peer -> matchIndex(peer) > flushIndex);
+    if (logStall.stalled(System.nanoTime(), flushIndex, behind)) {
+      LOG.atWarn()
+          .addKeyValue("local-member-id", leadership.peerId())
+          .addKeyValue("flush-index", flushIndex)
+          .addKeyValue("timeout", GoDuration.millis(election.toNanos()))
+          .log("writing the Raft log has stalled; transferring leadership; check the disk");
+      mostAdvancedVoter().ifPresent(this::moveOrStepDown);
+    }
+  }
+
+  /** Ratis rejects a transfer during a membership change, which a stalled leader cannot finish. */
+  private void moveOrStepDown(String successor) {
+    Futures.logFailure(
+        move(successor, election)
+            .thenAccept(
+                result -> {
+                  if (result != LeadershipMove.DONE && leadership.leads()) {
+                    var unused = transfer(null, STEP_DOWN);
+                  }
+                }));
+  }
+
+  private Optional<String> mostAdvancedVoter() {
+    return leadership.voters().stream()
+        .filter(peer -> appenders.get(peer) != null)
+        .max(Comparator.comparingLong(this::matchIndex));
+  }
+
+  private long matchIndex(String peer) {
+    LeaderAppenders.TrackedAppender tracked = appenders.get(peer);
+    return tracked == null
+        ? RaftLog.INVALID_LOG_INDEX
+        : tracked.appender().getFollower().getMatchIndex();
+  }
+
   private boolean heardOf(String peer, Duration silence) {
     LeaderAppenders.TrackedAppender line = appenders.get(peer);
     return line != null && line.heardWithin(silence, System.nanoTime());
@@ -93,12 +140,7 @@ public final class LeadershipTransfers {
     if (!leadership.leads()) {
       return;
     }
-    Optional<String> successor =
-        leadership.voters().stream()
-            .map(appenders::get)
-            .filter(Objects::nonNull)
-            .max(Comparator.comparingLong(line -> line.appender().getFollower().getMatchIndex()))
-            .map(LeaderAppenders.TrackedAppender::id);
+    Optional<String> successor = mostAdvancedVoter();
     if (successor.isEmpty()) {
       return;
     }

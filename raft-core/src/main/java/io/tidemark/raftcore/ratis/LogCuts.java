@@ -24,8 +24,8 @@ import org.jspecify.annotations.Nullable;
  * <p>And Ratis keeps them when a snapshot comes that ends among them, to send them to others once
  * it leads. Raft discards such a log (figure 13 of the paper), and so does this.
  *
- * <p>As it sees every change of the flush index, it also keeps the {@link DurableIndex}.
- * Thread-safe.
+ * <p>As it sees every change of the flush index, it also keeps the {@link DurableIndex} and ends
+ * each {@link LogFlush}. Thread-safe.
  */
 final class LogCuts {
   private static final String FLUSH_INDEX = "flushIndex";
@@ -37,6 +37,7 @@ final class LogCuts {
   private final RaftServer.Division division;
   private final LogEvents events;
   private final DurableIndex durable;
+  private final LogFlush flush;
 
   /** The first entry that each cut takes, in the order of the worker's queue. */
   @GuardedBy("this")
@@ -45,8 +46,9 @@ final class LogCuts {
   /** The least of these. */
   private volatile long firstStale = NO_CUT;
 
-  LogCuts(RaftServer.Division division, LogEvents events, DurableIndex durable) {
+  LogCuts(RaftServer.Division division, LogEvents events, DurableIndex durable, LogFlush flush) {
     this.division = division;
+    this.flush = flush;
     this.durable = durable;
     this.events = events;
   }
@@ -132,6 +134,7 @@ final class LogCuts {
           throw failed(e);
         }
       }
+      flush.finished();
       return flushed.updateIncreasingly(index, log);
     }
 

@@ -67,6 +67,7 @@ public final class RatisNode implements LeaderLog {
   private final RatisGroup ratisGroup;
   private final DivisionLog log;
   private final LogCuts cuts;
+  private final LogFlush flush = new LogFlush();
   private final DurableIndex durableIndex;
   private final OwnRequests requests;
   private final LeadershipTransfers transfers;
@@ -150,7 +151,7 @@ public final class RatisNode implements LeaderLog {
     this.division = division(groupId);
     this.durableIndex =
         new DurableIndex(groupDirectory.resolve(RaftStorageDirectory.CURRENT_DIR_NAME));
-    this.cuts = new LogCuts(division, events, durableIndex);
+    this.cuts = new LogCuts(division, events, durableIndex, flush);
     stateMachine.beforeEachCut(cuts::onQueued);
     this.leadership = new DivisionLeadership(division, appenders);
     port.following(leadership::follows);
@@ -224,8 +225,17 @@ public final class RatisNode implements LeaderLog {
     cuts.guard();
     port.started(division);
     ApplySignal.mend(division);
+    Runnable insertChannel = SegmentChannel.insertion(division.getRaftLog(), fsync, log::written);
     stateMachine.beforeEachFlush(
-        SegmentChannel.insertion(division.getRaftLog(), fsync, log::written));
+        () -> {
+          insertChannel.run();
+          flush.started();
+        });
+  }
+
+  /** Completes on the log worker when the log's flush in progress ends; at once without one. */
+  public CompletableFuture<Void> logFlushed() {
+    return flush.completion();
   }
 
   /** The configuration. */

@@ -1,5 +1,6 @@
 package io.tidemark.raftcore.ratis;
 
+import io.tidemark.raftcore.faultpoint.FaultPoint;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.MappedByteBuffer;
@@ -114,7 +115,9 @@ final class SegmentChannel extends FileChannel {
   @Override
   public void force(boolean metadata) throws IOException {
     if (fsync) {
+      FaultPoint.BEFORE_SYNC.hit();
       file.force(metadata);
+      FaultPoint.AFTER_SYNC.hit();
     }
   }
 

@@ -26,6 +26,7 @@ public final class StoreHome {
   private static final Logger LOG = LoggerFactory.getLogger(StoreHome.class);
   private static final String CURRENT = "CURRENT";
   private static final String STORE = "store-";
+  private static final CompactionFaultPoints FAULT_POINTS = new CompactionFaultPoints();
 
   private final Path home;
   private final Path snapshots;
@@ -69,7 +70,7 @@ public final class StoreHome {
       }
       long live = number(current());
       delete(other -> other != live); // retired ones, and copies that a crash left unfinished
-      MvccStore store = MvccStore.openUnmerged(current(), limits, member);
+      MvccStore store = MvccStore.openUnmerged(current(), limits, member, FAULT_POINTS);
       List<SnapshotFiles.Found> received = SnapshotFiles.list(snapshots);
       if (received.isEmpty() || received.get(0).position().index() <= store.applied().index()) {
         return store;
@@ -96,7 +97,8 @@ public final class StoreHome {
       SnapshotFiles.delete(target);
       SnapshotFiles.copy(snapshot, target);
       // Opened first: a copy that can't be is never the live store.
-      MvccStore store = MvccStore.open(target, limits, member);
+      MvccStore store = MvccStore.open(target, limits, member, FAULT_POINTS);
+      FaultPoint.AFTER_OPEN_SNAPSHOT.hit();
       FaultPoint.BEFORE_APPLY_SNAPSHOT.hit();
       point(next);
       return store;

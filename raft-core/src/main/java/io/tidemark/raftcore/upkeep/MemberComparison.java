@@ -91,13 +91,16 @@ public final class MemberComparison {
       ways.alarm(corrupt);
     }
     if (verdict.corrupt().isEmpty() && hashes.size() == members) {
-      comparedCompaction = question.compactRevision();
       LOG.atInfo()
           .addKeyValue("name", member)
           .addKeyValue("number-of-peers-checked", members - 1)
           .addKeyValue("revision", question.revision())
           .addKeyValue("compact-revision", question.compactRevision())
           .log("successfully checked hash on whole cluster");
+      if (question.compactRevision() > comparedCompaction) {
+        LOG.atInfo().addKeyValue("name", member).log("finished compaction hash check");
+      }
+      comparedCompaction = question.compactRevision();
     }
   }
 

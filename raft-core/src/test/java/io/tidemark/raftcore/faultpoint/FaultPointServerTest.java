@@ -10,6 +10,7 @@ import java.net.http.HttpRequest;
 import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse.BodyHandlers;
 import java.time.Duration;
+import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -57,14 +58,27 @@ class FaultPointServerTest {
     assertEquals(
         """
         200 afterApplyOneEntryNormal=
+        applyAfterOpenSnapshot=
         applyBeforeOpenSnapshot=
+        beforeApplyOneConfChange=
         beforeApplyOneEntryNormal=
+        beforeCheckpointInLeaseRenew=
         checkpointBeforePublish=
         checkpointBeforePurge=
+        compactAfterCommitBatch=
         compactAfterCommitScheduledCompact=
+        compactAfterSetFinishedCompact=
+        compactBeforeCommitBatch=
+        compactBeforeSetFinishedCompact=
         raftAfterApplySnap=
+        raftAfterSave=
+        raftAfterSaveSnap=
         raftBeforeApplySnap=sleep(5)
         raftBeforeLeaderAppend=
+        raftBeforeSave=
+        raftBeforeSaveSnap=
+        walAfterSync=
+        walBeforeSync=
         """,
         ask("GET", "/", ""));
   }
@@ -89,6 +103,14 @@ class FaultPointServerTest {
     assertEquals("204 ", ask("PUT", "/failpoints", NAME + "=off;raftAfterApplySnap=off"));
     assertEquals("200 off\n", ask("GET", "/raftAfterApplySnap", ""));
     assertEquals("204 ", ask("DELETE", "/raftAfterApplySnap", ""));
+  }
+
+  @Test
+  void environmentVariableSetsKnownPointsAndReturnsUnknownNames() throws Exception {
+    assertEquals(List.of("nowhere"), FaultPoint.setAll(NAME + "=sleep(\"2s\");nowhere=off;"));
+    assertEquals("200 sleep(\"2s\")\n", ask("GET", "/" + NAME, ""));
+    assertEquals(List.of(), FaultPoint.setAll(""));
+    assertThrows(IllegalArgumentException.class, () -> FaultPoint.setAll(NAME));
   }
 
   @Test

@@ -41,6 +41,12 @@ public interface Replica {
   /** When it has passed, {@link #view} shows everything that was acknowledged before the call. */
   CompletableFuture<BarrierResult> readBarrier();
 
+  /**
+   * Completes when the Raft log's fsync in progress has ended, possibly on the thread that writes
+   * the log; with false after the request timeout.
+   */
+  CompletableFuture<Boolean> logFlushed();
+
   /** Whether this member has no vote. Cheap: asked with every call. */
   boolean isLearner();
 
