@@ -37,7 +37,8 @@ final class Columns {
 
   static final List<String> HEALTH = List.of("endpoint", "health", "took", "error");
 
-  static final List<String> SNAPSHOT = List.of("hash", "revision", "total keys", "total size");
+  static final List<String> SNAPSHOT =
+      List.of("hash", "revision", "total keys", "total size", "version");
 
   private Columns() {}
 
@@ -46,7 +47,8 @@ final class Columns {
         Long.toHexString(snapshot.hash()),
         Long.toString(snapshot.revision()),
         Long.toString(snapshot.totalKeys()),
-        GoText.size(snapshot.totalSize()));
+        GoText.size(snapshot.totalSize()),
+        snapshot.version());
   }
 
   static List<String> of(Member member) {

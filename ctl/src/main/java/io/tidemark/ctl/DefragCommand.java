@@ -3,6 +3,7 @@ package io.tidemark.ctl;
 import io.grpc.StatusRuntimeException;
 import io.tidemark.api.etcdserverpb.DefragmentRequest;
 import io.tidemark.api.etcdserverpb.MaintenanceGrpc;
+import java.time.Duration;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -24,11 +25,20 @@ final class DefragCommand implements Callable<Integer> {
     int exitCode = 0;
     for (Endpoint endpoint : EndpointCommand.endpoints(session, cluster)) {
       try (Connection connection = session.connect(endpoint)) {
+        long start = System.nanoTime();
         var unused =
             connection
                 .limited(MaintenanceGrpc.newBlockingStub(connection.channel()))
                 .defragment(DefragmentRequest.getDefaultInstance());
-        session.out().print("Finished defragmenting etcd member[" + endpoint.given() + "]\n");
+        String took = GoText.duration(Duration.ofNanos(System.nanoTime() - start));
+        session
+            .out()
+            .print(
+                "Finished defragmenting etcd member["
+                    + endpoint.given()
+                    + "]. took "
+                    + took
+                    + "\n");
       } catch (StatusRuntimeException e) {
         session
             .err()

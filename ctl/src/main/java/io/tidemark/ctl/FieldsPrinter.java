@@ -190,6 +190,7 @@ final class FieldsPrinter implements Printer {
     field("Revision", status.revision());
     field("Keys", status.totalKeys());
     field("Size", status.totalSize());
+    field("Version", status.version());
   }
 
   private void header(ResponseHeader header) {

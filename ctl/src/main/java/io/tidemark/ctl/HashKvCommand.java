@@ -39,6 +39,8 @@ final class HashKvCommand implements Callable<Integer> {
                         endpoint.given()
                             + ", "
                             + Integer.toUnsignedString(response.getHash())
+                            + ", "
+                            + response.getHashRevision()
                             + "\n"));
       }
     }

@@ -159,8 +159,13 @@ final class JsonPrinter implements Printer {
   @Override
   public void snapshot(FileStatus status) {
     line(
-        "{\"hash\":%d,\"revision\":%d,\"totalKey\":%d,\"totalSize\":%d}"
-            .formatted(status.hash(), status.revision(), status.totalKeys(), status.totalSize()));
+        "{\"hash\":%d,\"revision\":%d,\"totalKey\":%d,\"totalSize\":%d,\"version\":%s}"
+            .formatted(
+                status.hash(),
+                status.revision(),
+                status.totalKeys(),
+                status.totalSize(),
+                GoText.quote(status.version())));
   }
 
   private void line(Message message) {

@@ -29,7 +29,7 @@ final class SnapshotCommand {
   /** Reads a file to its end and says what it holds. */
   @Command(
       name = "status",
-      description = "Hash, revision, number of entries and size of a snapshot file.")
+      description = "Hash, revision, number of keys, size and storage version of a snapshot file.")
   static final class StatusCommand implements Callable<Integer> {
     private final Session session;
 

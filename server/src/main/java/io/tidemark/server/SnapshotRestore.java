@@ -31,10 +31,12 @@ public final class SnapshotRestore {
    *
    * @param hash CRC-32C of all names of buckets, keys and values, unsigned
    * @param revision of the last entry
-   * @param totalKeys entries of all buckets
+   * @param totalKeys keys that exist at that revision
    * @param totalSize bytes of all pages
+   * @param version etcd's storage version; empty if the file has none
    */
-  public record FileStatus(long hash, long revision, long totalKeys, long totalSize) {}
+  public record FileStatus(
+      long hash, long revision, long totalKeys, long totalSize, String version) {}
 
   /**
    * A founder to be.
@@ -70,7 +72,11 @@ public final class SnapshotRestore {
     try (SnapshotFile snapshot = SnapshotFile.open(file, SnapshotFile.Digest.IF_PRESENT)) {
       SnapshotFile.Status status = snapshot.status();
       return new FileStatus(
-          status.hash(), status.revision(), status.totalKeys(), status.totalSize());
+          status.hash(),
+          status.revision(),
+          status.totalKeys(),
+          status.totalSize(),
+          status.version());
     }
   }
 

@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
 public enum Product {
   /** Ours, through {@code scripts/tidemark}. */
   TIDEMARK,
-  /** A real etcd from the search path. */
+  /** A real etcd: see {@link EtcdBinaries}. */
   ETCD;
 
   /** The one that {@code it.product} names; ours unless told. */
@@ -23,7 +23,7 @@ public enum Product {
 
   /** The command line's first words. */
   List<String> command() {
-    return this == TIDEMARK ? List.of(script("tidemark").toString()) : List.of("etcd");
+    return this == TIDEMARK ? List.of(script("tidemark").toString()) : List.of(EtcdBinaries.etcd());
   }
 
   /** A script of the checkout that this test runs in. */

@@ -79,7 +79,7 @@ class FaultPointsIT {
 
   @Test
   void memberThatDiesAfterApplyingKeepsWhatItApplied() throws Exception {
-    assumeTrue(Product.underTest() == Product.TIDEMARK, "Debian's etcd is built without gofail");
+    assumeTrue(Product.underTest() == Product.TIDEMARK, "etcd is built without gofail");
     ProcessCluster cluster = clusters.start(ClusterPlan.of(1));
     MemberProcess member = cluster.member(0);
     cluster.client(0).put("a", "1").answer();

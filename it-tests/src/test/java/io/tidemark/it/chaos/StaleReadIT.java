@@ -77,7 +77,6 @@ class StaleReadIT {
   /** etcd 20418. */
   @Test
   void leaderStoppedUnderReads() {
-    assumeTrue(Product.underTest() == Product.TIDEMARK, "etcd 3.4.23 has issue 20418");
     ProcessCluster cluster = clusters.start(ClusterPlan.of(3));
     int leader = cluster.awaitLeader();
     cluster.client(leader).put("key0", "before the pause").answer();

@@ -7,13 +7,14 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.tidemark.it.process.Command;
 import io.tidemark.it.process.Command.Ended;
 import io.tidemark.it.process.Command.Running;
+import io.tidemark.it.process.EtcdBinaries;
 import io.tidemark.it.rig.ClusterPlan;
 import io.tidemark.it.rig.ProcessCluster;
 import io.tidemark.it.support.Clusters;
+import io.tidemark.it.support.RequiresEtcd37;
 import java.io.PrintStream;
 import java.time.Duration;
 import java.util.List;
-import java.util.Map;
 import java.util.function.Predicate;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -21,7 +22,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** The distribution's unmodified etcdctl against each member: what it prints is what etcd's is. */
+/** Unmodified etcdctl against each member: what it prints is what etcd's is. */
 @Tag("clients")
 class EtcdctlIT {
   private static final Duration LIMIT = Duration.ofSeconds(30);
@@ -36,8 +37,7 @@ class EtcdctlIT {
   }
 
   private static Command etcdctl(int member) {
-    return Command.of("etcdctl", "--endpoints=" + cluster.endpoint(member))
-        .env(Map.of("ETCDCTL_API", "3"));
+    return EtcdBinaries.etcdctl("--endpoints=" + cluster.endpoint(member));
   }
 
   private static void prints(String expected, Command command) {
@@ -191,6 +191,7 @@ class EtcdctlIT {
 
   @ParameterizedTest
   @ValueSource(ints = {0, 1, 2})
+  @RequiresEtcd37
   void endpointStatus(int member) {
     Ended ended = etcdctl(member).with("endpoint", "status").run(LIMIT);
     assertEquals(0, ended.code(), ended::all);
@@ -199,8 +200,8 @@ class EtcdctlIT {
         ended
             .out()
             .matches(
-                "%s, [0-9a-f]{1,16}, 3\\.\\d+\\.\\d+, [0-9.]+ [kMG]?B, %s, false, \\d+, \\d+, \\d+, \n"
-                    .formatted(cluster.endpoint(member), leads)),
+                "%s, [0-9a-f]{1,16}, 3\\.7\\.\\d+, 3\\.7\\.0, %s, %<s, \\d+%%, 2\\.1 GB, %s, false, \\d+, \\d+, \\d+, , , false\n"
+                    .formatted(cluster.endpoint(member), "[0-9.]+ [kMG]?B", leads)),
         ended::all);
   }
 

@@ -6,12 +6,12 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.tidemark.it.process.Command;
 import io.tidemark.it.process.Command.Ended;
 import io.tidemark.it.process.Command.Running;
+import io.tidemark.it.process.EtcdBinaries;
 import io.tidemark.it.rig.ClusterPlan;
 import io.tidemark.it.rig.ProcessCluster;
 import io.tidemark.it.support.Clusters;
 import java.time.Duration;
 import java.util.List;
-import java.util.Map;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.BeforeAll;
@@ -20,7 +20,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Leases, locks and elections with the distribution's unmodified etcdctl, against each member. */
+/** Leases, locks and elections with unmodified etcdctl, against each member. */
 @Tag("clients")
 class EtcdctlLeaseIT {
   private static final Duration LIMIT = Duration.ofSeconds(30);
@@ -37,8 +37,7 @@ class EtcdctlLeaseIT {
   }
 
   private static Command etcdctl(int member) {
-    return Command.of("etcdctl", "--endpoints=" + cluster.endpoint(member))
-        .env(Map.of("ETCDCTL_API", "3"));
+    return EtcdBinaries.etcdctl("--endpoints=" + cluster.endpoint(member));
   }
 
   private static void prints(String expected, Command command) {

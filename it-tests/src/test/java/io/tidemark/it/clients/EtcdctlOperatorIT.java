@@ -6,13 +6,14 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.tidemark.it.client.MemberClient;
 import io.tidemark.it.process.Command;
 import io.tidemark.it.process.Command.Ended;
+import io.tidemark.it.process.EtcdBinaries;
 import io.tidemark.it.process.Product;
 import io.tidemark.it.rig.ClusterPlan;
 import io.tidemark.it.rig.ProcessCluster;
 import io.tidemark.it.support.Clusters;
+import io.tidemark.it.support.RequiresEtcd37;
 import java.time.Duration;
 import java.util.List;
-import java.util.Map;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -38,8 +39,7 @@ class EtcdctlOperatorIT {
   }
 
   private static Command etcdctl(int member) {
-    return Command.of("etcdctl", "--endpoints=" + cluster.endpoint(member))
-        .env(Map.of("ETCDCTL_API", "3"));
+    return EtcdBinaries.etcdctl("--endpoints=" + cluster.endpoint(member));
   }
 
   private static Command ours(int member, String... words) {
@@ -54,6 +54,14 @@ class EtcdctlOperatorIT {
     assertEquals(expected, ended.out(), ended::all);
   }
 
+  private static void defragments(int member, Command command) {
+    Ended ended = command.run(LIMIT);
+    assertEquals(0, ended.code(), ended::all);
+    assertEquals(
+        "Finished defragmenting etcd member[" + cluster.endpoint(member) + "]. took T\n",
+        ended.out().replaceFirst("took [0-9.]+[µm]?s", "took T"));
+  }
+
   private static String memberId(int member) {
     Ended status = etcdctl(member).with("endpoint", "status").run(LIMIT);
     return status.out().split(", ", -1)[1];
@@ -61,6 +69,7 @@ class EtcdctlOperatorIT {
 
   /** Fill, alarm, compact, defragment, disarm, put: the drill of etcd's documentation. */
   @Test
+  @RequiresEtcd37
   void aFullStoreIsBroughtBack() {
     MemberClient client = cluster.client(1);
     String value = "x".repeat(VALUE_BYTES);
@@ -82,11 +91,9 @@ class EtcdctlOperatorIT {
     long revision = client.get("full").answer().getHeader().getRevision();
     prints("compacted revision " + revision + "\n", etcdctl(2).with("compact", "" + revision));
     for (int i = 0; i < 2; i++) {
-      prints(
-          "Finished defragmenting etcd member[" + cluster.endpoint(i) + "]\n",
-          etcdctl(i).with("defrag"));
+      defragments(i, etcdctl(i).with("defrag"));
     }
-    prints("Finished defragmenting etcd member[" + cluster.endpoint(2) + "]\n", ours(2, "defrag"));
+    defragments(2, ours(2, "defrag"));
     assertEquals(
         1, etcdctl(0).with("put", "k", "v").run(LIMIT).code(), "the alarm stands until disarmed");
     assertEquals(
@@ -99,7 +106,7 @@ class EtcdctlOperatorIT {
     List<String> hashes =
         Stream.of(0, 1, 2)
             .map(i -> etcdctl(i).with("endpoint", "hashkv").run(LIMIT))
-            .map(ended -> ended.out().split(", ", -1)[1].strip())
+            .map(ended -> ended.out().split(", ", 2)[1].strip())
             .distinct()
             .toList();
     assertEquals(1, hashes.size(), () -> "hashes " + hashes);

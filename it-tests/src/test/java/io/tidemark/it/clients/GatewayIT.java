@@ -6,12 +6,16 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
+import io.tidemark.it.process.Command;
+import io.tidemark.it.process.EtcdBinaries;
 import io.tidemark.it.process.Product;
 import io.tidemark.it.rig.ClusterPlan;
 import io.tidemark.it.rig.ProcessCluster;
 import io.tidemark.it.support.Clusters;
+import io.tidemark.it.support.RequiresEtcd37;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse.BodyHandlers;
+import java.time.Duration;
 import java.util.Base64;
 import java.util.List;
 import java.util.Map;
@@ -33,6 +37,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
  */
 @Tag("clients")
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
+@RequiresEtcd37
 class GatewayIT {
   @RegisterExtension static final Clusters CLUSTERS = Clusters.perClass();
 
@@ -43,10 +48,6 @@ class GatewayIT {
   private static Map<ProcessCluster, String> tokens = Map.of();
 
   private record Answer(int status, JsonElement body) {}
-
-  /** Of 3.5 and later, so Debian's 3.4 can't be asked; {@link LaterGatewayIT} asks ours. */
-  private static final Set<String> LATER =
-      Set.of("maintenance/hashkv", "maintenance/downgrade", "auth/status");
 
   /** Every path of etcd 3.7. */
   private static final Set<String> PATHS =
@@ -103,7 +104,13 @@ class GatewayIT {
 
   private static void same(int status, String path, String body) throws Exception {
     Answer expected = answer(etcd, path, body);
-    assertEquals(expected, answer(ours, path, body), path + " " + body);
+    Answer actual = answer(ours, path, body);
+    if (actual.status() != 200) {
+      // For clients of etcd 3.5 and older, an error also has its message under "error".
+      JsonObject error = actual.body().getAsJsonObject();
+      assertEquals(error.get("message"), error.remove("error"), path + " " + body);
+    }
+    assertEquals(expected, actual, path + " " + body);
     assertEquals(status, expected.status(), () -> path + " " + expected);
   }
 
@@ -111,20 +118,6 @@ class GatewayIT {
       throws Exception {
     same(status, path, body);
     assertTrue(send(ours, path, body).contains('"' + message + '"'), path);
-  }
-
-  /** Where the error is one, but another HTTP status or text follows from 3.7. */
-  private static void errors(
-      String path, String body, int etcdStatus, int status, int code, String message)
-      throws Exception {
-    assertEquals(
-        etcdStatus,
-        GatewayRequests.HTTP.send(request(etcd, path, body), BodyHandlers.ofString()).statusCode());
-    Answer answer = answer(ours, path, body);
-    assertEquals(status, answer.status(), path);
-    assertEquals(code, answer.body().getAsJsonObject().get("code").getAsInt(), path);
-    assertEquals(message, answer.body().getAsJsonObject().get("message").getAsString(), path);
-    assertEquals(message, answer.body().getAsJsonObject().get("error").getAsString(), path);
   }
 
   private static List<JsonElement> lines(
@@ -193,17 +186,15 @@ class GatewayIT {
         "/v3/kv/txn",
         "{'success':[{'request_put':{'key':'<a>'}},{'request_put':{'key':'<a>'}}]}");
     sameError(400, "unexpected EOF", "/v3/kv/range", "{");
-    errors("/v3/nothing", "{}", 404, 404, 5, "Not Found");
-    assertEquals(400, answer(etcd, "/v3/kv/range", "{'key':'<a>','sort_order':'NOPE'}").status());
-    assertEquals(400, answer(ours, "/v3/kv/range", "{'key':'<a>','sort_order':'NOPE'}").status());
+    sameError(404, "Not Found", "/v3/nothing", "{}");
+    same(200, "/v3/kv/range", "{'key':'<c>','sort_order':'NOPE','nope':1}");
   }
 
   @Test
   @Order(3)
   void leases() throws Exception {
     same(200, "/v3/lease/grant", "{'TTL':60,'ID':'77'}");
-    errors(
-        "/v3/lease/grant", "{'TTL':60,'ID':77}", 412, 400, 9, "etcdserver: lease already exists");
+    sameError(400, "etcdserver: lease already exists", "/v3/lease/grant", "{'TTL':60,'ID':77}");
     same(200, "/v3/kv/put", "{'key':'<leased>','lease':'77'}");
     for (String prefix : List.of("/v3/", "/v3/kv/")) {
       same(200, prefix + "lease/timetolive", "{'ID':'77','keys':true}");
@@ -258,13 +249,11 @@ class GatewayIT {
   void cluster() throws Exception {
     same(200, "/v3/cluster/member/list", "{}");
     same(200, "/v3/maintenance/defragment", "{}");
-    errors(
-        "/v3/maintenance/transfer-leadership",
-        "{'targetID':'5'}",
-        412,
+    sameError(
         400,
-        9,
-        "etcdserver: bad leader transferee");
+        "etcdserver: bad leader transferee",
+        "/v3/maintenance/transfer-leadership",
+        "{'targetID':'5'}");
     for (ProcessCluster each : List.of(etcd, ours)) {
       var status = answer(each, "/v3/maintenance/status", "").body().getAsJsonObject();
       assertTrue(status.keySet().containsAll(List.of("header", "version", "dbSize", "leader")));
@@ -291,18 +280,72 @@ class GatewayIT {
         "{'ID':'5','peerURLs':['http://127.0.0.1:1']}");
   }
 
-  /** 3.4 leaves the header out. */
   @Test
   @Order(6)
   void alarms() throws Exception {
     String which = "'memberID':'5','alarm':'NOSPACE'}";
     for (String body :
         List.of("{'action':'ACTIVATE'," + which, "{}", "{'action':'DEACTIVATE'," + which, "{}")) {
-      Answer expected = answer(etcd, "/v3/maintenance/alarm", body);
-      Answer answer = answer(ours, "/v3/maintenance/alarm", body);
-      answer.body().getAsJsonObject().remove("header");
-      assertEquals(expected, answer, body);
+      same(200, "/v3/maintenance/alarm", body);
     }
+  }
+
+  @Test
+  @Order(6)
+  void hashKv() throws Exception {
+    sameButForTheHash("");
+    sameButForTheHash("{'revision':'5'}");
+    String path = "/v3/maintenance/hashkv";
+    sameError(
+        400, "etcdserver: mvcc: required revision has been compacted", path, "{'revision':'2'}");
+    sameError(
+        400, "etcdserver: mvcc: required revision is a future revision", path, "{'revision':1000}");
+  }
+
+  /** The hash differs from etcd's by design; it must be the one that gRPC clients get. */
+  private static void sameButForTheHash(String body) throws Exception {
+    JsonObject expected = answer(etcd, "/v3/maintenance/hashkv", body).body().getAsJsonObject();
+    JsonObject actual = answer(ours, "/v3/maintenance/hashkv", body).body().getAsJsonObject();
+    List<String> login = tokens.isEmpty() ? List.of() : List.of("--user=root:p");
+    Command.Ended grpc =
+        EtcdBinaries.etcdctl("--endpoints=" + ours.endpoint(0), "endpoint", "hashkv")
+            .with("--rev=" + expected.get("hash_revision").getAsString())
+            .with(login.toArray(String[]::new))
+            .run(Duration.ofSeconds(30));
+    assertEquals(0, grpc.code(), grpc::all);
+    expected.addProperty("hash", Long.parseLong(grpc.out().split(", ", -1)[1]));
+    assertEquals(expected, actual, body);
+  }
+
+  /** Runs last, since etcd starts to change its storage version. */
+  @Test
+  @Order(8)
+  void downgrade() throws Exception {
+    tokens = Map.of();
+    String path = "/v3/maintenance/downgrade";
+    same(200, path, "{'action':'VALIDATE','version':'3.6.0'}");
+    same(200, path, "{'action':'VALIDATE','version':'3.6'}");
+    sameError(
+        400,
+        "etcdserver: wrong downgrade target version format",
+        path,
+        "{'action':'VALIDATE','version':'three'}");
+    sameError(
+        400,
+        "etcdserver: invalid downgrade target version",
+        path,
+        "{'action':'ENABLE','version':'3.5'}");
+    sameError(500, "etcdserver: unknown method", path, "{'action':7,'version':'3.6'}");
+    same(200, path, "{'action':'CANCEL'}");
+    same(200, path, "{'action':'ENABLE','version':'3.6'}");
+    // From here on etcd's responses depend on how far its downgrade has come.
+    Answer again = answer(ours, path, "{'action':'ENABLE','version':'3.6'}");
+    assertEquals(400, again.status());
+    assertEquals(
+        "etcdserver: cluster has a downgrade job in progress",
+        again.body().getAsJsonObject().get("message").getAsString());
+    assertEquals(200, answer(ours, path, "{'action':'CANCEL'}").status());
+    assertEquals(200, answer(ours, path, "{'action':'VALIDATE','version':'3.6'}").status());
   }
 
   /** Files differ; the lines that carry them don't. */
@@ -352,17 +395,21 @@ class GatewayIT {
     same(200, "/v3/auth/user/grant", "{'user':'u','role':'r'}");
     same(200, "/v3/auth/user/get", "{'name':'u'}");
     same(200, "/v3/auth/user/list", "{}");
+    same(200, "/v3/auth/status", "{}");
     same(200, "/v3/auth/enable", "{}");
+    same(200, "/v3/auth/status", "");
     sameError(400, "etcdserver: user name is empty", "/v3/kv/put", "{'key':'<a>'}");
     sameError(
         400,
         "etcdserver: authentication failed, invalid user ID or password",
         "/v3/auth/authenticate",
         "{'name':'u','password':'p'}");
+    sameError(400, "etcdserver: user name is empty", "/v3/maintenance/hashkv", "{}");
     login("{'name':'u','password':'q'}");
     same(200, "/v3/kv/put", "{'key':'<a>'}");
     sameError(403, "etcdserver: permission denied", "/v3/kv/put", "{'key':'<z>'}");
     login("{'name':'root','password':'p'}");
+    sameButForTheHash("{}");
     same(200, "/v3/auth/user/revoke", "{'name':'u','role':'r'}");
     same(200, "/v3/auth/user/delete", "{'name':'u'}");
     same(200, "/v3/auth/role/revoke", "{'role':'r','key':'<a>','range_end':'<b>'}");
@@ -371,15 +418,11 @@ class GatewayIT {
   }
 
   @Test
-  @Order(8)
+  @Order(9)
   void noPathWasLeftOut() throws Exception {
     Set<String> left = new TreeSet<>(PATHS);
     left.removeAll(ASKED);
-    assertEquals(LATER, left);
-    for (String path : LATER) {
-      assertEquals(
-          404, GatewayRequests.post(etcd, "/v3/" + path, "{}").statusCode(), "3.4 has no " + path);
-    }
+    assertEquals(Set.of(), left);
   }
 
   private static void login(String credentials) throws Exception {

@@ -6,8 +6,6 @@ import io.tidemark.it.rig.ProcessCluster;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
-import java.net.http.HttpResponse;
-import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.Base64;
@@ -37,11 +35,6 @@ final class GatewayRequests {
     return HttpRequest.newBuilder(URI.create("http://" + cluster.endpoint(0) + path))
         .timeout(Duration.ofSeconds(20))
         .POST(HttpRequest.BodyPublishers.ofString(json(body)));
-  }
-
-  static HttpResponse<String> post(ProcessCluster cluster, String path, String body)
-      throws Exception {
-    return HTTP.send(to(cluster, path, body).build(), BodyHandlers.ofString());
   }
 
   /** Without ids, terms, addresses and tokens, which differ from cluster to cluster. */

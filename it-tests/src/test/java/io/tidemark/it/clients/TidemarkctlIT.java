@@ -14,6 +14,7 @@ import io.tidemark.it.process.Await;
 import io.tidemark.it.process.Command;
 import io.tidemark.it.process.Command.Ended;
 import io.tidemark.it.process.Command.Running;
+import io.tidemark.it.process.EtcdBinaries;
 import io.tidemark.it.process.Product;
 import io.tidemark.it.rig.ClusterPlan;
 import io.tidemark.it.rig.ProcessCluster;
@@ -22,7 +23,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
-import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -259,9 +259,7 @@ class TidemarkctlIT {
   @Test
   void contendsWithEtcdctlForOneLock() {
     Command theirs =
-        Command.of("etcdctl", "--endpoints=" + cluster.endpoint(0))
-            .env(Map.of("ETCDCTL_API", "3"))
-            .with("lock", "both", "--ttl=60");
+        EtcdBinaries.etcdctl("--endpoints=" + cluster.endpoint(0)).with("lock", "both", "--ttl=60");
     try (Running etcdctl = theirs.start(cluster.directory().resolve("both-etcdctl.log"))) {
       etcdctl.output().awaitLine("the lock", line -> line.startsWith("both/"), LIMIT);
       try (Running ours =

@@ -1,33 +1,64 @@
 package io.tidemark.it.differential;
 
+import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
-import io.tidemark.api.errors.EtcdError;
+import com.google.protobuf.Message;
 import io.tidemark.api.etcdserverpb.LeaseKeepAliveResponse;
-import java.util.EnumSet;
+import io.tidemark.api.etcdserverpb.RangeRequest;
+import io.tidemark.api.etcdserverpb.RangeResponse;
+import io.tidemark.api.etcdserverpb.RequestOp;
+import io.tidemark.api.etcdserverpb.ResponseOp;
+import io.tidemark.api.etcdserverpb.TxnRequest;
+import io.tidemark.api.etcdserverpb.TxnResponse;
+import io.tidemark.api.mvccpb.KeyValue;
+import java.util.List;
 import java.util.Optional;
-import java.util.Set;
 
 /** The differences that are meant, each a row of docs/compatibility.md. */
 enum Allowance {
-  /** "Unknown sort order or target": ignored by 3.4, an error since 3.6. */
-  UNKNOWN_SORT_ORDER {
+  /** "Lease of a key in a keys_only response": etcd 3.7 leaves it out, all earlier ones set it. */
+  LEASE_IN_KEYS_ONLY {
     @Override
     boolean covers(Ask ask, Reply etcd, Reply ours) {
-      return ask.call() == Call.RANGE && is(ours, EtcdError.INVALID_SORT_OPTION);
+      if (!ours.isOk() || (ask.call() != Call.RANGE && ask.call() != Call.TXN)) {
+        return false;
+      }
+      try {
+        ByteString raw = ours.messages().get(0);
+        Message stripped =
+            ask.request() instanceof TxnRequest txn
+                ? withoutLeases(txn, TxnResponse.parseFrom(raw))
+                : withoutLeases((RangeRequest) ask.request(), RangeResponse.parseFrom(raw));
+        // Equal lengths mean that nothing was stripped, and the difference is another one.
+        return stripped.getSerializedSize() < raw.size()
+            && new Pair.Replies(etcd, ours.with(List.of(stripped.toByteString()))).agree(ask);
+      } catch (InvalidProtocolBufferException e) {
+        throw new AssertionError(e);
+      }
     }
-  },
-  /** "Several refusals in one transaction": the first in execution order, as in 3.7. */
-  SEVERAL_REFUSALS {
-    private final Set<EtcdError> judgedByState =
-        EnumSet.of(
-            EtcdError.KEY_NOT_FOUND,
-            EtcdError.LEASE_NOT_FOUND,
-            EtcdError.COMPACTED,
-            EtcdError.FUTURE_REV);
 
-    @Override
-    boolean covers(Ask ask, Reply etcd, Reply ours) {
-      return ask.call() == Call.TXN && among(judgedByState, etcd) && among(judgedByState, ours);
+    private RangeResponse withoutLeases(RangeRequest request, RangeResponse response) {
+      RangeResponse.Builder stripped = response.toBuilder();
+      if (request.getKeysOnly() && request.getSortTarget() != RangeRequest.SortTarget.VALUE) {
+        stripped.getKvsBuilderList().forEach(KeyValue.Builder::clearLease);
+      }
+      return stripped.build();
+    }
+
+    private TxnResponse withoutLeases(TxnRequest request, TxnResponse response) {
+      List<RequestOp> branch =
+          response.getSucceeded() ? request.getSuccessList() : request.getFailureList();
+      TxnResponse.Builder stripped = response.toBuilder();
+      for (int i = 0; i < response.getResponsesCount(); i++) {
+        ResponseOp.Builder op = stripped.getResponsesBuilder(i);
+        if (op.hasResponseRange()) {
+          op.setResponseRange(
+              withoutLeases(branch.get(i).getRequestRange(), op.getResponseRange()));
+        } else if (op.hasResponseTxn()) {
+          op.setResponseTxn(withoutLeases(branch.get(i).getRequestTxn(), op.getResponseTxn()));
+        }
+      }
+      return stripped.build();
     }
   },
   /** "Header of a keep-alive": the answering member's own revision, which may be behind. */
@@ -64,13 +95,5 @@ enum Allowance {
       }
     }
     return Optional.empty();
-  }
-
-  private static boolean among(Set<EtcdError> errors, Reply reply) {
-    return errors.stream().anyMatch(error -> is(reply, error));
-  }
-
-  private static boolean is(Reply reply, EtcdError error) {
-    return reply.code().value() == error.code() && reply.text().equals(error.message());
   }
 }

@@ -33,15 +33,6 @@ record Ask(Call call, Message request) {
         : Stream.empty();
   }
 
-  /**
-   * Whether the only puts stand in transactions inside a transaction: etcd 3.4 doesn't see them
-   * when there is no space, and carries them out (docs/compatibility.md).
-   */
-  boolean putsOnlyInside() {
-    return operations().noneMatch(RequestOp::hasRequestPut)
-        && operations().anyMatch(RequestOp::hasRequestTxn);
-  }
-
   @Override
   public String toString() {
     return call + " {" + TextFormat.printer().shortDebugString(request) + "}";

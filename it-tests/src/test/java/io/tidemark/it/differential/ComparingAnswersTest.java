@@ -130,17 +130,18 @@ class ComparingAnswersTest {
   }
 
   @Test
-  void allowancesAreNarrow() {
-    Reply unknown = error(EtcdError.INVALID_SORT_OPTION);
+  void onlyAKeysOnlyRangeMayHaveALeaseThatEtcdLeavesOut() {
+    Ask keysOnly = new Ask(Call.RANGE, RangeRequest.newBuilder().setKeysOnly(true).build());
+    RangeResponse.Builder leased = range(1, 7).toBuilder();
+    leased.getKvsBuilder(0).setLease(5);
+    Reply etcd = ok(range(1, 7));
     assertEquals(
-        Optional.of(Allowance.UNKNOWN_SORT_ORDER), Allowance.of(RANGE, ok(range(1, 7)), unknown));
-    assertEquals(Optional.empty(), Allowance.of(TXN, ok(range(1, 7)), unknown));
-    Reply lease = error(EtcdError.LEASE_NOT_FOUND);
-    Reply future = error(EtcdError.FUTURE_REV);
-    assertEquals(Optional.of(Allowance.SEVERAL_REFUSALS), Allowance.of(TXN, lease, future));
-    assertEquals(Optional.empty(), Allowance.of(RANGE, lease, future));
-    assertEquals(Optional.empty(), Allowance.of(TXN, lease, error(EtcdError.EMPTY_KEY)));
-    assertEquals(Optional.empty(), Allowance.of(TXN, lease, ok(range(1, 7))));
+        Optional.of(Allowance.LEASE_IN_KEYS_ONLY),
+        Allowance.of(keysOnly, etcd, ok(leased.build())));
+    assertEquals(Optional.empty(), Allowance.of(RANGE, etcd, ok(leased.build())));
+    assertEquals(Optional.empty(), Allowance.of(keysOnly, ok(leased.build()), etcd));
+    assertEquals(Optional.empty(), Allowance.of(keysOnly, etcd, ok(leased.setCount(2).build())));
+    assertEquals(Optional.empty(), Allowance.of(keysOnly, etcd, error(EtcdError.COMPACTED)));
   }
 
   /** A follower may be behind; what it says of the lease has to be right, and it is never ahead. */

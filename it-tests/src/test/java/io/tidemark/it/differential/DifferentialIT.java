@@ -14,6 +14,7 @@ import io.tidemark.it.process.Product;
 import io.tidemark.it.rig.ClusterPlan;
 import io.tidemark.it.rig.ProcessCluster;
 import io.tidemark.it.support.Clusters;
+import io.tidemark.it.support.RequiresEtcd37;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
@@ -26,6 +27,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
  * Random requests to a real etcd and to a cluster of ours: each pair of answers is equal byte by
  * byte, or its difference is an {@link Allowance}. {@code -Dit.seed=N} runs a seed again.
  */
+@RequiresEtcd37
 class DifferentialIT {
   private static final int FIELD_USES_MIN = 200;
   private static final int ERROR_HITS_MIN = 20;

@@ -58,7 +58,6 @@ final class DifferentialRun {
   private final Map<Allowance, Integer> allowed = new EnumMap<>(Allowance.class);
   private final List<String> differences = new ArrayList<>();
   private int asked;
-  private int notAsked;
 
   /** Raises and takes back an alarm in both clusters. */
   interface Alarms {
@@ -90,12 +89,7 @@ final class DifferentialRun {
   private void underAlarm(AlarmType type) {
     alarms.set(AlarmAction.ACTIVATE, type);
     for (int i = 0; i < ALARM_LASTS; i++) {
-      Ask ask = next();
-      if (ask.putsOnlyInside()) {
-        notAsked++;
-      } else {
-        compare(ask);
-      }
+      compare(next());
     }
     alarms.set(AlarmAction.DEACTIVATE, type);
   }
@@ -230,7 +224,6 @@ final class DifferentialRun {
           .append(allowance)
           .append('\n');
     }
-    report.append("  not asked, nested puts without space: ").append(notAsked).append('\n');
     differences.forEach(difference -> report.append("  differs ").append(difference).append('\n'));
     return report.toString();
   }

@@ -60,9 +60,10 @@ final class KvRequests {
     }
   }
 
-  /** etcd 3.4 takes an order that nobody knows for none; a target that nobody knows stops it. */
+  /** A range with an unknown sort order or sort target. */
   RangeRequest strangelyOrdered() {
-    return range().toBuilder().setSortOrderValue(7).build();
+    RangeRequest.Builder range = range().toBuilder();
+    return (world.percent(50) ? range.setSortOrderValue(7) : range.setSortTargetValue(7)).build();
   }
 
   PutRequest put() {

@@ -7,6 +7,7 @@ import io.tidemark.api.etcdserverpb.RangeResponse;
 import io.tidemark.it.client.MemberClient;
 import io.tidemark.it.process.Command;
 import io.tidemark.it.process.Command.Ended;
+import io.tidemark.it.process.EtcdBinaries;
 import io.tidemark.it.process.MemberProcess;
 import io.tidemark.it.process.MemberSpec;
 import io.tidemark.it.process.Ports;
@@ -60,9 +61,10 @@ class DataDirIT {
 
   /** The members of a TLS cluster have https peer URLs, and an import has no certificates. */
   @Test
-  void aDirectoryRestoredByEtcdctlIsImportedWithHttpsPeerUrls() throws IOException {
-    Path data = directory.resolve("by-etcdctl");
-    succeeds(etcdctl("snapshot", "restore", snapshot.toString(), "--data-dir=" + data));
+  void aDirectoryRestoredByEtcdutlIsImportedWithHttpsPeerUrls() throws IOException {
+    Path data = directory.resolve("by-etcdutl");
+    succeeds(
+        EtcdBinaries.etcdutl("snapshot", "restore", snapshot.toString(), "--data-dir=" + data));
     String peer = "https://127.0.0.1:" + etcd.peerPort();
     String command =
         rejectedWithCommand(
@@ -124,9 +126,7 @@ class DataDirIT {
   }
 
   private static Command etcdctl(String... words) {
-    return Command.of("etcdctl", "--command-timeout=30s")
-        .with(words)
-        .env(Map.of("ETCDCTL_API", "3"));
+    return EtcdBinaries.etcdctl("--command-timeout=30s").with(words);
   }
 
   private static Ended succeeds(Command command) {

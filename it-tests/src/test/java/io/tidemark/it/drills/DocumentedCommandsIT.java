@@ -6,12 +6,14 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.tidemark.it.process.Command;
 import io.tidemark.it.process.Command.Ended;
+import io.tidemark.it.process.EtcdBinaries;
 import io.tidemark.it.process.MemberProcess;
 import io.tidemark.it.process.Ports;
 import io.tidemark.it.process.Product;
 import io.tidemark.it.rig.ClusterPlan;
 import io.tidemark.it.rig.ProcessCluster;
 import io.tidemark.it.support.Clusters;
+import io.tidemark.it.support.RequiresEtcd37;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -106,6 +108,7 @@ class DocumentedCommandsIT {
 
   @Tag("drills")
   @Test
+  @RequiresEtcd37
   void migratingFromEtcd() throws IOException {
     ProcessCluster etcd = clusters.start(ClusterPlan.of(1, Product.ETCD));
     etcd.client(0).put("greeting", "hello").answer();
@@ -130,6 +133,7 @@ class DocumentedCommandsIT {
                     "127.0.0.1:" + base,
                     "TIDEMARK_JVM_FLAGS",
                     MemberProcess.JVM_FLAGS))
+            .env(Map.of("PATH", EtcdBinaries.directory() + ":" + System.getenv("PATH")))
             .in(directory)
             .run(LIMIT);
     assertEquals(0, ended.code(), ended::all);

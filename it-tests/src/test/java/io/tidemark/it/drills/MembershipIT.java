@@ -11,6 +11,7 @@ import io.tidemark.it.history.Workload;
 import io.tidemark.it.process.Await;
 import io.tidemark.it.process.Command;
 import io.tidemark.it.process.Command.Ended;
+import io.tidemark.it.process.EtcdBinaries;
 import io.tidemark.it.process.MemberProcess;
 import io.tidemark.it.process.MemberSpec;
 import io.tidemark.it.process.Patience;
@@ -43,8 +44,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /**
- * Members come and go under writes, by the distribution's unmodified etcdctl: nothing acknowledged
- * is lost, and at the end the members hold the same.
+ * Members come and go under writes, by unmodified etcdctl: nothing acknowledged is lost, and at the
+ * end the members hold the same.
  */
 @Tag("clients")
 class MembershipIT {
@@ -58,9 +59,8 @@ class MembershipIT {
   private ProcessCluster cluster;
 
   private Ended etcdctl(int through, String... words) {
-    return Command.of("etcdctl", "--endpoints=" + cluster.endpoint(through))
+    return EtcdBinaries.etcdctl("--endpoints=" + cluster.endpoint(through))
         .with("--command-timeout=20s")
-        .env(Map.of("ETCDCTL_API", "3"))
         .with(words)
         .run(Patience.stretch(LIMIT));
   }
@@ -134,8 +134,8 @@ class MembershipIT {
       lost.client(0).put("key" + i % 7, "value" + i).answer();
     }
     Path file = lost.directory().resolve("backup.db");
-    Command save = Command.of("etcdctl", "--endpoints=" + lost.endpoint(0), "snapshot", "save");
-    Ended saved = save.env(Map.of("ETCDCTL_API", "3")).with(file.toString()).run(LIMIT);
+    Command save = EtcdBinaries.etcdctl("--endpoints=" + lost.endpoint(0), "snapshot", "save");
+    Ended saved = save.with(file.toString()).run(LIMIT);
     assertEquals(0, saved.code(), saved::all);
     Replicas.State before = Replicas.state(lost.client(0), 21);
 

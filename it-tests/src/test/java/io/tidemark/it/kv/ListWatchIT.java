@@ -2,7 +2,6 @@ package io.tidemark.it.kv;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.google.protobuf.ByteString;
 import io.tidemark.api.etcdserverpb.RangeRequest;
@@ -13,7 +12,6 @@ import io.tidemark.api.mvccpb.KeyValue;
 import io.tidemark.it.client.MemberClient;
 import io.tidemark.it.client.WatchProbe;
 import io.tidemark.it.process.Await;
-import io.tidemark.it.process.Product;
 import io.tidemark.it.rig.ClusterPlan;
 import io.tidemark.it.rig.ProcessCluster;
 import io.tidemark.it.rig.Replicas;
@@ -68,7 +66,6 @@ class ListWatchIT {
   }
 
   private void listWatch(Duration compaction) {
-    assumeTrue(Product.underTest() == Product.TIDEMARK, "etcd 3.4.23 has issue 15220");
     ProcessCluster cluster = clusters.start(ClusterPlan.of(3));
     WatchProbe witness =
         clusters.closing(cluster.client(0).watch()).create(Replicas.everythingFrom(1));

@@ -1,7 +1,6 @@
 package io.tidemark.it.kv;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.google.protobuf.ByteString;
 import io.tidemark.api.etcdserverpb.Compare;
@@ -13,7 +12,6 @@ import io.tidemark.api.etcdserverpb.TxnRequest;
 import io.tidemark.it.client.Attempt;
 import io.tidemark.it.client.MemberClient;
 import io.tidemark.it.process.Await;
-import io.tidemark.it.process.Product;
 import io.tidemark.it.rig.ClusterPlan;
 import io.tidemark.it.rig.ProcessCluster;
 import io.tidemark.it.rig.Replicas;
@@ -226,7 +224,6 @@ class RefusedRequestsIT {
   @ParameterizedTest
   @ValueSource(ints = {0, 1, 2})
   void refusedReadInsideAWritingTxn(int member) {
-    assumeTrue(cluster.product() == Product.TIDEMARK, "etcd 3.4.23 has the fault");
     refused(member, FUTURE, client -> client.txn(putThenRead(before + 100)));
     refused(member, COMPACTED, client -> client.txn(putThenRead(compacted - 1)));
   }

@@ -2,7 +2,6 @@ package io.tidemark.it.kv;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.tidemark.api.etcdserverpb.WatchResponse;
 import io.tidemark.api.mvccpb.Event;
@@ -73,7 +72,6 @@ class WatchCompactionIT {
   @ParameterizedTest
   @ValueSource(ints = {0, 1, 2})
   void startAtShowsTheDeleteAtThatRevision(int member) {
-    assumeTrue(cluster.product() == Product.TIDEMARK, "etcd 3.4.23 has issue 18089");
     assertShowsDelete(member);
   }
 
@@ -81,7 +79,6 @@ class WatchCompactionIT {
   @ParameterizedTest
   @ValueSource(ints = {0, 1, 2})
   void startAtShowsTheDeleteAfterARestart(int member) {
-    assumeTrue(cluster.product() == Product.TIDEMARK, "etcd 3.4.23 has issue 19179");
     cluster.kill(member);
     cluster.restart(member);
     assertShowsDelete(member);
@@ -102,7 +99,6 @@ class WatchCompactionIT {
   @ParameterizedTest
   @ValueSource(ints = {0, 1, 2})
   void sixHundredWatchesBelowAreAllToldOnce(int member) {
-    assumeTrue(cluster.product() == Product.TIDEMARK, "etcd 3.4.23 has issue 17529");
     int watches = 600;
     try (WatchProbe probe = cluster.client(member).watch()) {
       for (int i = 0; i < watches; i++) {

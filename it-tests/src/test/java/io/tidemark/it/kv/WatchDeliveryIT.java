@@ -2,7 +2,6 @@ package io.tidemark.it.kv;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.tidemark.api.etcdserverpb.WatchCreateRequest;
 import io.tidemark.api.etcdserverpb.WatchResponse;
@@ -11,7 +10,6 @@ import io.tidemark.it.client.MemberClient;
 import io.tidemark.it.client.WatchProbe;
 import io.tidemark.it.history.Workload;
 import io.tidemark.it.process.Await;
-import io.tidemark.it.process.Product;
 import io.tidemark.it.rig.ClusterPlan;
 import io.tidemark.it.rig.ProcessCluster;
 import io.tidemark.it.rig.Replicas;
@@ -119,7 +117,6 @@ class WatchDeliveryIT {
   @ParameterizedTest
   @ValueSource(ints = {0, 1, 2})
   void bookmarksUnderWrites(int member) {
-    assumeTrue(cluster.product() == Product.TIDEMARK, "etcd 3.4.23 has issue 15220");
     WatchCreateRequest request = Replicas.everythingFrom(2);
     try (WatchProbe probe = cluster.client(member).watch();
         Workload load = Workload.start("mark" + member + "-", cluster.clients(), 3, 5, member)) {
@@ -191,11 +188,9 @@ class WatchDeliveryIT {
       assertEquals(7, probe.awaitCreated(2).getWatchId());
       probe.create(WatchProbe.request("b", "", 0).setWatchId(7).build());
       assertRefused(probe.awaitCreated(3), "mvcc: duplicate watch ID provided on the WatchStream");
-      if (cluster.product() == Product.TIDEMARK) {
-        probe.create("b", "", -1);
-        assertRefused(
-            probe.awaitCreated(4), "etcdserver: mvcc: required revision has been compacted");
-      }
+      probe.create("b", "", -1);
+      assertRefused(
+          probe.awaitCreated(4), "etcdserver: mvcc: required revision has been compacted");
       cluster.client(0).put("refused", "1").answer();
       assertEquals("refused", probe.awaitEvents(0, 1).get(0).getKv().getKey().toStringUtf8());
     }

@@ -4,21 +4,21 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.tidemark.it.process.Command;
 import io.tidemark.it.process.Command.Ended;
+import io.tidemark.it.process.EtcdBinaries;
 import io.tidemark.it.process.Product;
 import io.tidemark.it.rig.ClusterPlan;
 import io.tidemark.it.rig.ProcessCluster;
 import io.tidemark.it.support.Clusters;
 import java.time.Duration;
 import java.util.List;
-import java.util.Map;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /**
- * The distribution's etcdctl says the same of etcd and of a cluster of ours, whose members take
- * turns: exit codes, output and errors of everything it does with users, roles and passwords.
+ * etcdctl says the same of etcd and of a cluster of ours, whose members take turns: exit codes,
+ * output and errors of everything it does with users, roles and passwords.
  */
 @Tag("security")
 class EtcdctlUsersIT {
@@ -148,8 +148,7 @@ class EtcdctlUsersIT {
     int input = line.indexOf('<');
     String words = line.substring(bar + 1, input < 0 ? line.length() : input);
     Command command =
-        Command.of("etcdctl", "--endpoints=" + endpoint)
-            .env(Map.of("ETCDCTL_API", "3"))
+        EtcdBinaries.etcdctl("--endpoints=" + endpoint)
             .reading(input < 0 ? "" : line.substring(input + 1));
     if (bar > 0) {
       command = command.with("--user=" + line.substring(0, bar));

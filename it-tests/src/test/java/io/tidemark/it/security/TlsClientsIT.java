@@ -12,6 +12,7 @@ import io.tidemark.it.client.MemberClient;
 import io.tidemark.it.process.Authority;
 import io.tidemark.it.process.Command;
 import io.tidemark.it.process.Command.Ended;
+import io.tidemark.it.process.EtcdBinaries;
 import io.tidemark.it.process.MemberSpec;
 import io.tidemark.it.process.Ports;
 import io.tidemark.it.rig.ClusterPlan;
@@ -23,7 +24,6 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
@@ -85,9 +85,8 @@ class TlsClientsIT {
 
   private static Ended etcdctl(Authority.@Nullable Identity shown, String user, String... words) {
     Command command =
-        Command.of(
-                "etcdctl", "--endpoints=https://" + endpoint, "--cacert=" + authority.certificate())
-            .env(Map.of("ETCDCTL_API", "3"));
+        EtcdBinaries.etcdctl(
+            "--endpoints=https://" + endpoint, "--cacert=" + authority.certificate());
     if (shown != null) {
       command = command.with("--cert=" + shown.certificate(), "--key=" + shown.key());
     }

@@ -1,6 +1,4 @@
-/**
- * Who may do what: users, roles and tokens on real clusters, beside etcd where that is installed.
- */
+/** Who may do what: users, roles and tokens on real clusters, compared with etcd. */
 @NullMarked
 package io.tidemark.it.security;
 

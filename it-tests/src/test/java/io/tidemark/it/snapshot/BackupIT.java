@@ -8,16 +8,17 @@ import io.tidemark.it.client.MemberClient;
 import io.tidemark.it.process.Await;
 import io.tidemark.it.process.Command;
 import io.tidemark.it.process.Command.Ended;
+import io.tidemark.it.process.EtcdBinaries;
 import io.tidemark.it.process.Product;
 import io.tidemark.it.rig.ClusterPlan;
 import io.tidemark.it.rig.ProcessCluster;
 import io.tidemark.it.support.Clusters;
+import io.tidemark.it.support.RequiresEtcd37;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Arrays;
-import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -39,13 +40,15 @@ class BackupIT {
   }
 
   @Test
+  @RequiresEtcd37
   void oursOpensInEtcd() throws IOException {
     ProcessCluster ours = clusters.start(ClusterPlan.of(1));
     Contents contents = Contents.write(ours.client(0), 150, 1);
     Path file = directory.resolve("ours");
     ends(0, etcdctl(ours, "snapshot", "save", file.toString()));
 
-    String status = ends(0, etcdctl("snapshot", "status", file.toString(), "-w", "table")).out();
+    String status =
+        ends(0, EtcdBinaries.etcdutl("snapshot", "status", file.toString(), "-w", "table")).out();
     assertEquals(status, ends(0, ctl("snapshot", "status", file.toString(), "-w", "table")).out());
     assertTrue(status.contains(" " + contents.revision() + " "), status);
 
@@ -63,7 +66,7 @@ class BackupIT {
   }
 
   private static String statusWithoutHash(Path file) {
-    return ends(0, etcdctl("snapshot", "status", file.toString(), "-w", "json"))
+    return ends(0, EtcdBinaries.etcdutl("snapshot", "status", file.toString(), "-w", "json"))
         .out()
         .replaceFirst("\"hash\":\\d+,", "");
   }
@@ -156,11 +159,7 @@ class BackupIT {
   }
 
   private static Command etcdctl(ProcessCluster cluster, String... words) {
-    return etcdctl("--endpoints=" + cluster.endpoint(0)).with(words);
-  }
-
-  private static Command etcdctl(String... words) {
-    return Command.of("etcdctl").with(words).env(Map.of("ETCDCTL_API", "3"));
+    return EtcdBinaries.etcdctl("--endpoints=" + cluster.endpoint(0)).with(words);
   }
 
   private static Command ctl(String... words) {

@@ -6,13 +6,14 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.tidemark.it.process.Command;
 import io.tidemark.it.process.Command.Ended;
+import io.tidemark.it.process.EtcdBinaries;
 import io.tidemark.it.process.Product;
 import io.tidemark.it.rig.ClusterPlan;
 import io.tidemark.it.rig.ProcessCluster;
 import io.tidemark.it.support.Clusters;
+import io.tidemark.it.support.RequiresEtcd37;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.Map;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -20,6 +21,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A store with history goes over to a real etcd, and from there back again, by the two tools. */
+@RequiresEtcd37
 class RoundTripIT {
   private static final Duration LIMIT = Duration.ofSeconds(60);
 
@@ -73,19 +75,17 @@ class RoundTripIT {
   }
 
   private static void save(ProcessCluster from, Path file) {
-    ends(etcdctl("--endpoints=" + from.endpoint(0), "snapshot", "save", file.toString()));
+    ends(
+        EtcdBinaries.etcdctl(
+            "--endpoints=" + from.endpoint(0), "snapshot", "save", file.toString()));
   }
 
   private static void sameStatus(Path file) {
     String[] status = {"snapshot", "status", file.toString(), "-w", "json"};
-    String theirs = ends(etcdctl(status)).out();
+    String theirs = ends(EtcdBinaries.etcdutl(status)).out();
     String ours = ends(Command.of(Product.script("tidemarkctl").toString()).with(status)).out();
     assertEquals(theirs, ours);
     assertTrue(theirs.contains("\"totalKey\""), theirs);
-  }
-
-  private static Command etcdctl(String... words) {
-    return Command.of("etcdctl").with(words).env(Map.of("ETCDCTL_API", "3"));
   }
 
   private static Ended ends(Command command) {

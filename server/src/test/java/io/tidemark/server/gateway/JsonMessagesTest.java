@@ -98,15 +98,15 @@ class JsonMessagesTest {
             TxnRequest.getDefaultInstance()));
   }
 
-  /** A request with a name that we don't know would mean something else without it. */
+  /** As in etcd 3.7, whose gateway parses with {@code DiscardUnknown}. */
   @Test
-  void unknownNamesOfEnumsAreRefused() {
-    assertThrows(
-        BadRequestException.class,
-        () -> read("{\"sort_order\":\"NOPE\"}", RangeRequest.getDefaultInstance()));
-    assertThrows(
-        BadRequestException.class,
-        () -> read("{\"sort_order\":\"NOPE\",\"a\":1}", RangeRequest.getDefaultInstance()));
+  void unknownEnumNamesAreIgnored() throws Exception {
+    assertEquals(
+        RangeRequest.getDefaultInstance(),
+        read("{\"sort_order\":\"NOPE\"}", RangeRequest.getDefaultInstance()));
+    assertEquals(
+        RangeRequest.getDefaultInstance(),
+        read("{\"sort_order\":\"NOPE\",\"a\":1}", RangeRequest.getDefaultInstance()));
   }
 
   private static void assertInvalid(String field, String json, Message empty) {

@@ -58,7 +58,7 @@ record KeyBucket(Runnable pause) implements BucketRows {
     if (sub < 0 || sub > Integer.MAX_VALUE) {
       throw new DamagedFileException("revision " + main + " has no part " + sub);
     }
-    boolean tombstone = key.size() > KEY_BYTES;
+    boolean tombstone = isTombstone(key);
     if (value.isEmpty() && !tombstone) {
       return;
     }
@@ -73,6 +73,10 @@ record KeyBucket(Runnable pause) implements BucketRows {
           "revision " + main + " holds a key of revision " + pair.getModRevision());
     }
     into.add(new StoredRecord(main, (int) sub, tombstone, pair));
+  }
+
+  static boolean isTombstone(ByteString key) {
+    return key.size() > KEY_BYTES;
   }
 
   /** The main revision of an entry. */

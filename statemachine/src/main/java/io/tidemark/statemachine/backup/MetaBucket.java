@@ -10,7 +10,9 @@ import io.tidemark.statemachine.backup.bbolt.DamagedFileException;
 import io.tidemark.statemachine.read.MemberTable;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.stream.Collectors;
 
 /** Bucket {@code meta}: position in the log, members that vote, how far history is compacted. */
@@ -18,6 +20,7 @@ final class MetaBucket implements BucketRows {
   static final String NAME = "meta";
   private static final String FINISHED_COMPACTION = "finishedCompactRev";
   private static final String SCHEDULED_COMPACTION = "scheduledCompactRev";
+  private static final String STORAGE_VERSION = "storageVersion";
 
   @Override
   public String name() {
@@ -45,19 +48,37 @@ final class MetaBucket implements BucketRows {
    * The oldest revision that a file wants readable; -1 for all. An unfinished compaction counts.
    */
   static long compactRevision(BboltFile file) throws IOException {
-    long[] newest = {-1};
+    return Math.max(revision(file, FINISHED_COMPACTION), revision(file, SCHEDULED_COMPACTION));
+  }
+
+  /** Whether the entries that the last compaction made obsolete are gone. */
+  static boolean isCompactionFinished(BboltFile file) throws IOException {
+    return revision(file, FINISHED_COMPACTION) >= revision(file, SCHEDULED_COMPACTION);
+  }
+
+  /** The version of etcd's storage schema; empty before etcd 3.6, and in Tidemark's backups. */
+  static String storageVersion(BboltFile file) throws IOException {
+    return value(file, STORAGE_VERSION).map(ByteString::toStringUtf8).orElse("");
+  }
+
+  private static long revision(BboltFile file, String name) throws IOException {
+    Optional<ByteString> value = value(file, name);
+    if (value.isPresent() && value.get().size() < Long.BYTES) {
+      throw new DamagedFileException(name + " is no revision");
+    }
+    return value.map(bytes -> bytes.asReadOnlyByteBuffer().getLong()).orElse(-1L);
+  }
+
+  private static Optional<ByteString> value(BboltFile file, String name) throws IOException {
+    List<ByteString> found = new ArrayList<>();
     file.entries(
         NAME,
         (key, value) -> {
-          String name = key.toStringUtf8();
-          if (name.equals(FINISHED_COMPACTION) || name.equals(SCHEDULED_COMPACTION)) {
-            if (value.size() < Long.BYTES) {
-              throw new DamagedFileException(name + " is no revision");
-            }
-            newest[0] = Math.max(newest[0], value.asReadOnlyByteBuffer().getLong());
+          if (key.toStringUtf8().equals(name)) {
+            found.add(ByteString.copyFrom(value.asReadOnlyByteBuffer()));
           }
         });
-    return newest[0];
+    return found.stream().findFirst();
   }
 
   private static String voters(List<Member> members) {

@@ -43,10 +43,11 @@ public final class SnapshotFile implements AutoCloseable {
    *
    * @param hash CRC-32C of all names of buckets, keys and values, unsigned
    * @param revision of the last entry; 0 for none
-   * @param totalKeys entries of all buckets
+   * @param totalKeys keys that exist at that revision
    * @param totalSize size of all pages
+   * @param version etcd's storage version; empty if the file has none
    */
-  public record Status(long hash, long revision, long totalKeys, long totalSize) {}
+  public record Status(long hash, long revision, long totalKeys, long totalSize, String version) {}
 
   /**
    * Opens a file.
@@ -93,6 +94,8 @@ public final class SnapshotFile implements AutoCloseable {
   /** Reads all of it. */
   public Status status() throws IOException {
     Count count = new Count();
+    LiveKeyCounter liveKeys =
+        new LiveKeyCounter(MetaBucket.compactRevision(file), MetaBucket.isCompactionFinished(file));
     file.buckets(
         (name, bucket) -> {
           count.add(name);
@@ -102,13 +105,18 @@ public final class SnapshotFile implements AutoCloseable {
               (key, value) -> {
                 count.add(key);
                 count.add(value);
-                count.entries++;
                 if (keys) {
                   count.revision = KeyBucket.main(key);
+                  liveKeys.add(key, value);
                 }
               });
         });
-    return new Status(count.crc.getValue(), count.revision, count.entries, file.contentBytes());
+    return new Status(
+        count.crc.getValue(),
+        count.revision,
+        liveKeys.count(),
+        file.contentBytes(),
+        MetaBucket.storageVersion(file));
   }
 
   BboltFile pages() {
@@ -123,7 +131,6 @@ public final class SnapshotFile implements AutoCloseable {
   private static final class Count {
     final CRC32C crc = new CRC32C();
     long revision;
-    long entries;
 
     void add(ByteString bytes) {
       crc.update(bytes.asReadOnlyByteBuffer());

@@ -74,8 +74,7 @@ class RoundTripTest {
       restore(directory.resolve("f"), directory.resolve("b"), StoreImport.Changes.NONE);
       assertSame(store, directory.resolve("b"));
       assertEquals(4, status("f").revision());
-      // Five changes; position, term and voters; whether rights count, and their revision.
-      assertEquals(10, status("f").totalKeys());
+      assertEquals(2, status("f").totalKeys());
     }
   }
 

@@ -1,0 +1,15 @@
+package io.tidemark.it.support;
+
+import java.lang.annotation.ElementType;
+import java.lang.annotation.Retention;
+import java.lang.annotation.RetentionPolicy;
+import java.lang.annotation.Target;
+import org.junit.jupiter.api.condition.EnabledIf;
+
+/** Skips a test, or all tests of a class, on a machine that has only etcd 3.4. */
+@Target({ElementType.TYPE, ElementType.METHOD})
+@Retention(RetentionPolicy.RUNTIME)
+@EnabledIf(
+    value = "io.tidemark.it.process.EtcdBinaries#hasReference",
+    disabledReason = "needs etcd 3.7: install Go and run scripts/tools etcd-3.7")
+public @interface RequiresEtcd37 {}
