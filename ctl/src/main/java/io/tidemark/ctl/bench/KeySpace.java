@@ -68,7 +68,7 @@ public final class KeySpace {
     return new SplittableRandom(seed * 1_000_003L + caller);
   }
 
-  ByteString key(int index) {
+  public ByteString key(int index) {
     byte[] key = new byte[prefixBytes.length + DIGITS];
     System.arraycopy(prefixBytes, 0, key, 0, prefixBytes.length);
     int rest = index;

@@ -11,7 +11,7 @@ import java.time.Duration;
  * @param leaderId 0 when it knows no leader
  * @param sizeBytes of its database
  */
-public record MemberView(long memberId, long leaderId, long term, String version, long sizeBytes) {
+public record MemberView(long memberId, long leaderId, long term, long sizeBytes) {
 
   /** Asks a member; blocks up to {@code deadline}. Failure: {@link LoadFailure}. */
   public static MemberView of(Endpoint endpoint, Duration deadline) {
@@ -25,7 +25,6 @@ public record MemberView(long memberId, long leaderId, long term, String version
         status.getHeader().getMemberId(),
         status.getLeader(),
         status.getRaftTerm(),
-        status.getVersion(),
         status.getDbSize());
   }
 

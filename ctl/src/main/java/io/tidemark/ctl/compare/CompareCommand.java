@@ -7,10 +7,10 @@ import io.tidemark.ctl.bench.LoadFailure;
 import io.tidemark.ctl.bench.Phases;
 import java.io.IOException;
 import java.io.PrintWriter;
+import java.math.BigDecimal;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.time.Instant;
 import java.time.LocalDate;
 import java.time.ZoneOffset;
 import java.util.ArrayList;
@@ -20,6 +20,8 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.Callable;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;
@@ -39,6 +41,7 @@ final class CompareCommand implements Callable<Integer> {
   /** Peers listen ten ports above the clients. */
   private static final int MEMBERS_MAX = 9;
 
+  private static final int DEFAULT_FAILOVERS = 3;
   private static final long QUOTA_BYTES = 8L << 30;
 
   @Spec private CommandSpec spec = CommandSpec.create();
@@ -48,21 +51,22 @@ final class CompareCommand implements Callable<Integer> {
 
   @Option(
       names = "--duration",
-      defaultValue = "8s",
+      defaultValue = "3s",
       converter = BenchDuration.class,
       description = "measured time of each run (default: ${DEFAULT-VALUE})")
   private Duration duration = Duration.ZERO;
 
   @Option(
       names = "--warmup",
-      defaultValue = "2s",
+      defaultValue = "500ms",
       converter = BenchDuration.class,
-      description = "time before that, discarded (default: ${DEFAULT-VALUE})")
+      description =
+          "time before that, discarded; tidemarkctl bench only (default: ${DEFAULT-VALUE})")
   private Duration warmup = Duration.ZERO;
 
   @Option(
       names = "--jit-warmup",
-      defaultValue = "20s",
+      defaultValue = "12s",
       converter = BenchDuration.class,
       description =
           "Tidemark runs each row this long before anything is measured"
@@ -82,10 +86,12 @@ final class CompareCommand implements Callable<Integer> {
       names = "--rows",
       split = ",",
       description =
-          "only these rows (default: all); put-1@follower says who takes that one's calls")
+          "rows to measure (default: those of the README); put-1@follower overrides --through")
   private List<String> only = List.of();
 
-  @Option(names = "--list", description = "print the names of the rows and end")
+  @Option(
+      names = "--list",
+      description = "print the names of all rows, or of those in --rows, and exit")
   private boolean list;
 
   @Option(
@@ -96,8 +102,9 @@ final class CompareCommand implements Callable<Integer> {
 
   @Option(
       names = "--leader-kills",
-      description = "instead of rows: kill leaders this often, and tell how long no write succeeds")
-  private int leaderKills;
+      description =
+          "at the end, measure this many failovers (default: 3; 0 with --rows or fewer than 3 members)")
+  private @Nullable Integer leaderKills;
 
   @Option(names = "--etcd-only", description = "leave Tidemark out")
   private boolean etcdOnly;
@@ -106,29 +113,18 @@ final class CompareCommand implements Callable<Integer> {
   private boolean tidemarkOnly;
 
   @Option(
-      names = "--stop-idle",
-      description = "stop the waiting cluster by SIGSTOP; it may elect anew when it goes on")
-  private boolean stopIdle;
-
-  @Option(
       names = "--secured",
       description = "clients talk TLS, with certificates of the members' own, and sign in as root")
   private boolean secured;
 
-  @Option(
-      names = "--value-bytes",
-      split = ",",
-      defaultValue = "256",
-      description = "several lengths measure each row with each (default: ${DEFAULT-VALUE})")
-  private List<Integer> valueBytes = List.of();
+  @Option(names = "--value-bytes", defaultValue = "256", description = "default: ${DEFAULT-VALUE}")
+  private int valueBytes;
 
   @Option(
       names = "--key-space",
-      split = ",",
       defaultValue = "10000",
-      description =
-          "several numbers of keys measure each row with each (default: ${DEFAULT-VALUE})")
-  private List<Integer> keySpace = List.of();
+      description = "number of keys (default: ${DEFAULT-VALUE})")
+  private int keySpace;
 
   @Option(
       names = "--rate",
@@ -143,8 +139,14 @@ final class CompareCommand implements Callable<Integer> {
   private int basePort;
 
   @Option(
+      names = "--benchmark",
+      defaultValue = ".tools/etcd-3.7/benchmark",
+      description = "etcd's benchmark tool (default: ${DEFAULT-VALUE})")
+  private String benchmark = "";
+
+  @Option(
       names = "--etcd",
-      defaultValue = "etcd",
+      defaultValue = ".tools/etcd-3.7/etcd",
       description = "program (default: ${DEFAULT-VALUE})")
   private String etcd = "";
 
@@ -165,7 +167,9 @@ final class CompareCommand implements Callable<Integer> {
   @Option(names = "--out", description = "file for the results as JSON")
   private @Nullable Path out;
 
-  @Option(names = "--page", description = "file for the results as Markdown")
+  @Option(
+      names = "--page",
+      description = "file for the results as Markdown, with more details than are printed")
   private @Nullable Path page;
 
   @Parameters(
@@ -203,32 +207,47 @@ final class CompareCommand implements Callable<Integer> {
   }
 
   private List<Row> rows() {
-    List<Row> rows = new ArrayList<>();
-    for (Through each : through) {
-      for (Row row : Row.all(each, rate)) {
-        if (only.isEmpty() || only.contains(row.name())) {
-          rows.add(row);
-        }
-        if (each == through.get(0)) {
-          Arrays.stream(Through.values())
-              .map(row::via)
-              .filter(other -> only.contains(other.fullName()))
-              .forEach(rows::add);
-        }
-      }
+    List<String> names = only;
+    if (only.isEmpty()) {
+      names = list ? Row.all(Through.LEADER, rate).stream().map(Row::name).toList() : Row.DEFAULTS;
     }
-    for (String name : only) {
-      if (rows.stream().noneMatch(row -> row.name().equals(name) || row.fullName().equals(name))) {
-        throw new ParameterException(spec.commandLine(), "no such row: " + name);
+    List<Row> rows = new ArrayList<>();
+    for (String name : names) {
+      List<Row> named =
+          Arrays.stream(Through.values())
+              .flatMap(each -> Row.all(each, rate).stream())
+              .filter(
+                  row ->
+                      row.fullName().equals(name)
+                          || (row.name().equals(name) && through.contains(row.through())))
+              .toList();
+      if (named.isEmpty()) {
+        throw new ParameterException(spec.commandLine(), "no such row: " + name + "; see --list");
       }
+      rows.addAll(named);
+    }
+    if (secured && rows.stream().anyMatch(row -> row.client() == Client.BENCHMARK)) {
+      throw new ParameterException(
+          spec.commandLine(),
+          "etcd's benchmark does not accept the self-signed certificates of --secured; choose other rows with --rows");
+    }
+    if (pairs < 1 || jitWarmup.isZero()) {
+      throw new ParameterException(spec.commandLine(), "--pairs and --jit-warmup must be above 0");
     }
     if (etcdOnly && tidemarkOnly) {
       throw new ParameterException(spec.commandLine(), "nothing is left to measure");
     }
-    if (members < 1 || members > MEMBERS_MAX || (leaderKills > 0 && members < 3)) {
+    if (members < 1 || members > MEMBERS_MAX || (failovers() > 0 && members < 3)) {
       throw new ParameterException(spec.commandLine(), "not with " + members + " members");
     }
     return rows;
+  }
+
+  private int failovers() {
+    if (leaderKills != null) {
+      return leaderKills;
+    }
+    return only.isEmpty() && members >= 3 ? DEFAULT_FAILOVERS : 0;
   }
 
   private static void requireDisk(Path directory) throws IOException {
@@ -240,13 +259,18 @@ final class CompareCommand implements Callable<Integer> {
 
   private void measure(List<Row> rows, Path directory, PrintWriter terminal)
       throws IOException, InterruptedException {
-    List<KeySpace> spaces = spaces();
     List<String> flags = new ArrayList<>();
     flags.addAll(List.of("--quota-backend-bytes", Long.toString(QUOTA_BYTES)));
     flags.addAll(memberFlags);
     Shape shape = new Shape(members, flags, secured);
     Contender first = new Contender(Contender.ETCD, etcd);
     Contender second = new Contender(Contender.TIDEMARK, tidemark);
+    String conditions =
+        conditions(
+            Stream.of(first, second)
+                .filter(each -> each.equals(first) ? !tidemarkOnly : !etcdOnly)
+                .map(Contender::version)
+                .collect(Collectors.joining(" and ")));
     try (Clusters clusters = new Clusters()) {
       LocalCluster ofEtcd = tidemarkOnly ? null : clusters.start(first, directory, basePort, shape);
       LocalCluster ofTidemark =
@@ -257,106 +281,69 @@ final class CompareCommand implements Callable<Integer> {
           new Comparison(
               ofEtcd,
               ofTidemark,
-              spaces.get(0),
+              new KeySpace("bench/", keySpace, valueBytes, 1),
               Phases.of(warmup, duration),
-              stopIdle,
+              new EtcdBenchmark(benchmark, directory),
               spec.commandLine().getErr());
       if (secured) {
         comparison.demandPasswords();
       }
-      if (leaderKills > 0) {
-        List<LeaderKills> kills = comparison.killLeaders(leaderKills);
-        writeJson(
-            "leader_kills", kills.stream().map(LeaderKills::toJson).toList(), ofEtcd, ofTidemark);
-        kills.forEach(each -> terminal.println(each.toText()));
-        terminal.flush();
-        return;
-      }
       comparison.fill();
-      List<RowResult> cold =
-          page == null ? List.of() : List.of(comparison.cold(rows.get(0), duration));
-      comparison.warmUp(rows, jitWarmup);
       List<RowResult> results = new ArrayList<>();
-      for (KeySpace space : spaces) {
-        Comparison among = comparison.among(space);
-        if (space != spaces.get(0)) {
-          among.fill();
-        }
-        for (Row row : rows) {
-          results.add(among.run(spaces.size() == 1 ? row : row.among(space), pairs));
-          // After every row, so that a run that is cut short leaves something.
-          writeJson("rows", results.stream().map(RowResult::toJson).toList(), ofEtcd, ofTidemark);
-          if (page != null) {
-            write(page, new ResultsPage(conditions(ofEtcd, ofTidemark), cold, results).toText());
-          }
-        }
+      RowResult cold = comparison.cold();
+      comparison.warmUp(rows, jitWarmup);
+      for (Row row : rows) {
+        results.add(comparison.run(row, pairs));
+        // After every row, so that a run that is cut short leaves something.
+        save(new ResultsPage(conditions, results, List.of()));
       }
-      terminal.println(RowResult.header());
-      results.forEach(result -> terminal.println(result.toText()));
+      results.add(cold);
+      save(new ResultsPage(conditions, results, List.of()));
+      // Last, because a restarted member is cold again.
+      List<LeaderKills> kills = failovers() == 0 ? List.of() : comparison.killLeaders(failovers());
+      ResultsPage all = new ResultsPage(conditions, results, kills);
+      save(all);
+      terminal.print(all.summary());
       terminal.flush();
     }
   }
 
-  /**
-   * One for each length of values with each number of keys; apart, so that lists hold only theirs.
-   */
-  private List<KeySpace> spaces() {
-    List<KeySpace> spaces = new ArrayList<>();
-    for (int size : keySpace) {
-      for (int bytes : valueBytes) {
-        spaces.add(new KeySpace("bench/" + size + "x" + bytes + "/", size, bytes, 1));
-      }
-    }
-    return spaces;
-  }
-
-  private String conditions(@Nullable LocalCluster ofEtcd, @Nullable LocalCluster ofTidemark) {
+  private String conditions(String versions) {
     return String.format(
         Locale.ROOT,
-        "%s, %d cores, clients included; %d members of each (etcd %s, Tidemark %s), all on one disk;"
-            + " %d interleaved pairs of %.0f s after %.0f s of warm-up a row; values of %s B,"
-            + " %s keys.",
+        "%s (JDK %d), %s: %d members each, with the same flags and scheduling priority. Members and"
+            + " client share %d cores and one disk%s.%nEach row is %d interleaved pairs of %s s runs,"
+            + " after a warm-up with that workload of %s s for Tidemark and %s s for etcd; %,d keys.",
+        versions,
+        Runtime.version().feature(),
         LocalDate.now(ZoneOffset.UTC),
-        Runtime.getRuntime().availableProcessors(),
         members,
-        ofEtcd == null ? "left out" : ofEtcd.version(),
-        ofTidemark == null ? "left out" : ofTidemark.version(),
+        Runtime.getRuntime().availableProcessors(),
+        secured ? "; clients use TLS and passwords" : "",
         pairs,
-        duration.toMillis() / 1000.0,
-        jitWarmup.toMillis() / 1000.0,
-        inWords(valueBytes),
-        inWords(keySpace));
+        seconds(duration),
+        seconds(jitWarmup),
+        seconds(Comparison.ETCD_WARMUP),
+        keySpace);
   }
 
-  private static String inWords(List<Integer> numbers) {
-    return String.join(", ", numbers.stream().map(String::valueOf).toList());
+  private static String seconds(Duration duration) {
+    return BigDecimal.valueOf(duration.toMillis(), 3).stripTrailingZeros().toPlainString();
   }
 
-  private void writeJson(
-      String name,
-      List<Map<String, Object>> results,
-      @Nullable LocalCluster ofEtcd,
-      @Nullable LocalCluster ofTidemark)
-      throws IOException {
-    if (out == null) {
-      return;
+  private void save(ResultsPage results) throws IOException {
+    if (page != null) {
+      write(page, results.toText());
     }
-    Map<String, Object> json = new LinkedHashMap<>();
-    json.put("finished", Instant.now().toString());
-    json.put("cores", Runtime.getRuntime().availableProcessors());
-    json.put("kernel", System.getProperty("os.version", ""));
-    json.put("etcd_version", ofEtcd == null ? "" : ofEtcd.version());
-    json.put("tidemark_version", ofTidemark == null ? "" : ofTidemark.version());
-    json.put("pairs", pairs);
-    json.put("seconds", JsonText.rounded(duration.toMillis() / 1000.0, 3));
-    json.put("members", members);
-    json.put("member_flags", memberFlags);
-    json.put("secured", secured);
-    json.put("value_bytes", valueBytes);
-    json.put("key_space", keySpace);
-    json.put("idle_cluster", stopIdle ? "stopped" : "running");
-    json.put(name, results);
-    write(out, JsonText.of(json) + "\n");
+    if (out != null) {
+      Map<String, Object> json = new LinkedHashMap<>();
+      json.put("conditions", results.conditions());
+      json.put("kernel", System.getProperty("os.version", ""));
+      json.put("member_flags", memberFlags);
+      json.put("rows", results.rows().stream().map(RowResult::toJson).toList());
+      json.put("leader_kills", results.failovers().stream().map(LeaderKills::toJson).toList());
+      write(out, JsonText.of(json) + "\n");
+    }
   }
 
   private static void write(Path file, String text) throws IOException {

@@ -1,6 +1,9 @@
 package io.tidemark.ctl.compare;
 
+import com.google.errorprone.annotations.CanIgnoreReturnValue;
+import io.tidemark.ctl.bench.Endpoint;
 import io.tidemark.ctl.bench.KeySpace;
+import io.tidemark.ctl.bench.Load;
 import io.tidemark.ctl.bench.LoadReport;
 import io.tidemark.ctl.bench.LoadRun;
 import io.tidemark.ctl.bench.Phases;
@@ -14,19 +17,18 @@ import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs lines against clusters that are already up. The contender that waits is idle, or stopped by
- * a signal if asked; before its turn it then has to show a leader and linearizable reads again.
- * Blocking; main thread only.
+ * Runs lines against clusters that are already up. The contender that waits is idle. Blocking; main
+ * thread only.
  */
 final class Comparison {
-  /** The client warms up on etcd too, if for less time: it has no code to compile. */
-  private static final Duration ETCD_WARMUP = Duration.ofSeconds(2);
+  /** etcd gets a shorter warm-up, since it has no code to compile. */
+  static final Duration ETCD_WARMUP = Duration.ofSeconds(2);
 
   private final @Nullable LocalCluster etcd;
   private final @Nullable LocalCluster tidemark;
   private final KeySpace keys;
   private final Phases phases;
-  private final boolean stopIdle;
+  private final EtcdBenchmark benchmark;
   private final PrintWriter progress;
 
   Comparison(
@@ -34,19 +36,14 @@ final class Comparison {
       @Nullable LocalCluster tidemark,
       KeySpace keys,
       Phases phases,
-      boolean stopIdle,
+      EtcdBenchmark benchmark,
       PrintWriter progress) {
     this.etcd = etcd;
     this.tidemark = tidemark;
     this.keys = keys;
     this.phases = phases;
-    this.stopIdle = stopIdle;
+    this.benchmark = benchmark;
     this.progress = progress;
-  }
-
-  /** The same clusters, with loads on other keys. */
-  Comparison among(KeySpace others) {
-    return new Comparison(etcd, tidemark, others, phases, stopIdle, progress);
   }
 
   /** Waits for the clusters and asks their clients to sign in from now on. */
@@ -61,7 +58,7 @@ final class Comparison {
   void fill() throws InterruptedException {
     for (LocalCluster cluster : clusters()) {
       cluster.awaitReady();
-      say("%s is up, version %s", cluster.contender().name(), cluster.version());
+      say("%s is up", cluster.contender().name());
       new LoadRun(Target.of(cluster.endpoints()), keys, phases, Window.ignored()).fill(0);
     }
   }
@@ -75,17 +72,34 @@ final class Comparison {
       Row row = rows.get(i).toWarmUp();
       for (LocalCluster cluster : clusters()) {
         Duration length = cluster == tidemark ? perRow : ETCD_WARMUP;
-        if (!length.isZero()) {
-          say("warm-up %s %s", row.title(), cluster.contender().name());
-          measure(row, cluster, Phases.of(Duration.ZERO, length));
-        }
+        say("warm-up %s %s", row.title(), cluster.contender().name());
+        warmUp(row, cluster, length);
       }
     }
   }
 
-  /** One run of each, as they are right after their start. */
-  RowResult cold(Row row, Duration length) throws InterruptedException {
-    return run(row, 1, Phases.of(Duration.ZERO, length));
+  private void warmUp(Row row, LocalCluster cluster, Duration length) throws InterruptedException {
+    if (row.client() == Client.TIDEMARKCTL) {
+      drive(row, cluster, Phases.of(Duration.ZERO, length), Window.ignored());
+      return;
+    }
+    // Several runs, each sized by the rate of the one before. No run is longer than a measured
+    // one, so a wrong estimate costs little.
+    long end = System.nanoTime() + length.toNanos();
+    for (long left = length.toNanos(); left > 0; left = end - System.nanoTime()) {
+      long nanos =
+          Math.min(Math.max(left, phases.measured().toNanos() / 3), phases.measured().toNanos());
+      drive(row, cluster, Phases.of(Duration.ZERO, Duration.ofNanos(nanos)), Window.ignored());
+    }
+  }
+
+  /** One run of puts against each cluster, before Tidemark has had any warm-up. */
+  RowResult cold() throws InterruptedException {
+    if (etcd != null) {
+      // Our client is a JVM too, and its compilation must not be charged to the first cluster.
+      warmUp(Row.cold(), etcd, phases.measured());
+    }
+    return run(Row.cold(), 1, Phases.of(Duration.ZERO, phases.measured()));
   }
 
   /** Kills each cluster's leader so many times, in turn. */
@@ -118,28 +132,35 @@ final class Comparison {
             outcome.leaderChanged() ? ", leader changed" : "");
       }
     }
-    return new RowResult(row, ofEtcd, ofTidemark);
+    return new RowResult(row, row.describe(keys), ofEtcd, ofTidemark);
   }
 
   private Outcome measure(Row row, LocalCluster cluster, Phases length)
       throws InterruptedException {
     LocalCluster other = cluster == etcd ? tidemark : etcd;
-    if (stopIdle && other != null) {
-      other.pause();
+    if (other != null) {
+      other.awaitIdle();
     }
-    try {
-      cluster.awaitReady();
-      int leader = cluster.leader();
-      UsageInWindow usage = new UsageInWindow(cluster, other);
-      Target target = Target.of(row.through().choose(cluster.endpoints(), leader));
-      LoadReport report = new LoadRun(target, keys, length, usage).run(row.on(cluster, leader));
-      cluster.awaitReady();
-      return usage.outcome(report, cluster.leader() != leader);
-    } finally {
-      if (stopIdle && other != null) {
-        other.resume();
-      }
-    }
+    cluster.awaitReady();
+    int leader = cluster.leader();
+    UsageInWindow usage = new UsageInWindow(cluster, other);
+    LoadReport report = drive(row, cluster, length, usage);
+    cluster.awaitReady();
+    return usage.outcome(report, cluster.leader() != leader);
+  }
+
+  @CanIgnoreReturnValue
+  private LoadReport drive(Row row, LocalCluster cluster, Phases length, Window window)
+      throws InterruptedException {
+    cluster.awaitReady();
+    int leader = cluster.leader();
+    List<Endpoint> endpoints = row.through().choose(cluster.endpoints(), leader);
+    Load load = row.on(cluster, leader);
+    return switch (row.client()) {
+      case BENCHMARK -> benchmark.run(load, endpoints, row.keys(keys), length.measured(), window);
+      case TIDEMARKCTL ->
+          new LoadRun(Target.of(endpoints), row.keys(keys), length, window).run(load);
+    };
   }
 
   private List<LocalCluster> clusters() {

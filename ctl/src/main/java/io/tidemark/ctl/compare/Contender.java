@@ -1,5 +1,9 @@
 package io.tidemark.ctl.compare;
 
+import io.tidemark.ctl.bench.LoadFailure;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+
 /**
  * A program that can be a member and takes etcd's flags.
  *
@@ -9,4 +13,25 @@ package io.tidemark.ctl.compare;
 record Contender(String name, String program) {
   static final String ETCD = "etcd";
   static final String TIDEMARK = "tidemark";
+
+  String product() {
+    return name.equals(ETCD) ? "etcd" : "Tidemark";
+  }
+
+  /** The product and its release, such as {@code etcd 3.7.4}, from {@code --version}. */
+  String version() {
+    String label = product() + " Version: ";
+    try {
+      Process process = new ProcessBuilder(program, "--version").redirectErrorStream(true).start();
+      String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+      return output
+          .lines()
+          .filter(line -> line.startsWith(label))
+          .map(line -> product() + " " + line.substring(label.length()))
+          .findFirst()
+          .orElseThrow(() -> new LoadFailure(program + " --version printed: " + output));
+    } catch (IOException e) {
+      throw new LoadFailure("running " + program + ": " + e.getMessage(), e);
+    }
+  }
 }

@@ -49,10 +49,10 @@ record LeaderKills(Contender contender, List<Double> seconds) {
     Spread spread = Spread.of(seconds);
     return String.format(
         Locale.ROOT,
-        "%-10s no writes after %d deaths of the leader: median %.2f s, %.2f to %.2f s",
-        contender.name(),
-        seconds.size(),
+        "%s %.1f s (median of %d, %.1f to %.1f)",
+        contender.product(),
         spread.median(),
+        seconds.size(),
         spread.least(),
         spread.greatest());
   }

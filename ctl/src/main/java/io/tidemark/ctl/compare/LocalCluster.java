@@ -21,6 +21,9 @@ final class LocalCluster implements AutoCloseable {
   private static final long POLL_MILLIS = 200;
   private static final long READY_NANOS = 180_000_000_000L;
 
+  private static final double IDLE_CORES = 0.2;
+  private static final int IDLE_POLLS_MAX = 5;
+
   private static final Admission ROOT = new Admission(true, "root", "compare");
 
   private final Contender contender;
@@ -29,7 +32,6 @@ final class LocalCluster implements AutoCloseable {
   private final Shape shape;
   private final List<Endpoint> endpoints = new ArrayList<>();
   private final List<MemberProcess> members = new ArrayList<>();
-  private String version = "";
 
   /** Processor time of members that were replaced. */
   private double goneCpuSeconds;
@@ -119,10 +121,6 @@ final class LocalCluster implements AutoCloseable {
     return List.copyOf(endpoints);
   }
 
-  String version() {
-    return version;
-  }
-
   /** Makes root, with a password, and asks everybody to sign in from now on. */
   void demandPasswords() {
     ROOT.demand(endpoints.get(0));
@@ -156,7 +154,6 @@ final class LocalCluster implements AutoCloseable {
     long leaderId = 0;
     for (int i = 0; i < endpoints.size(); i++) {
       MemberView view = MemberView.of(endpoints.get(i), PROBE_DEADLINE);
-      version = view.version();
       if (view.leaderId() == 0 || (leaderId != 0 && leaderId != view.leaderId())) {
         throw new LoadFailure(contender.name() + ": no leader that all members agree on");
       }
@@ -171,23 +168,25 @@ final class LocalCluster implements AutoCloseable {
     return leader;
   }
 
+  /**
+   * Waits, for a second at most, until the members are nearly idle, so that the background work of
+   * one cluster is not charged to the next run of the other.
+   */
+  void awaitIdle() throws InterruptedException {
+    for (int i = 0; i < IDLE_POLLS_MAX; i++) {
+      double before = usage().cpuSeconds();
+      members.get(0).requireAlive(POLL_MILLIS);
+      if (usage().cpuSeconds() - before < IDLE_CORES * POLL_MILLIS / 1000) {
+        return;
+      }
+    }
+  }
+
   /** All members together. */
   ProcUsage usage() {
     return members.stream()
         .map(MemberProcess::usage)
         .reduce(new ProcUsage(goneCpuSeconds, 0), ProcUsage::plus);
-  }
-
-  void pause() throws InterruptedException {
-    for (MemberProcess member : members) {
-      member.signal("STOP");
-    }
-  }
-
-  void resume() throws InterruptedException {
-    for (MemberProcess member : members) {
-      member.signal("CONT");
-    }
   }
 
   /** Kills one member, as a crash would. */

@@ -59,15 +59,6 @@ final class MemberProcess implements AutoCloseable {
     }
   }
 
-  /** Stops it where it is, or lets it go on. */
-  void signal(String signal) throws InterruptedException {
-    try {
-      new ProcessBuilder("kill", "-" + signal, Long.toString(process.pid())).start().waitFor();
-    } catch (IOException e) {
-      throw new LoadFailure("kill -" + signal + ": " + e.getMessage(), e);
-    }
-  }
-
   /** Asks it to end. */
   void terminate() {
     process.destroy();

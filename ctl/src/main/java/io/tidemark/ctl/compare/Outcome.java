@@ -32,6 +32,11 @@ record Outcome(
     return foreignCpuSeconds / report.seconds();
   }
 
+  /** How many cores the other cluster kept busy while it waited for its turn. */
+  double idleClusterCores() {
+    return otherCpuSeconds / report.seconds();
+  }
+
   /** How many cores the client kept busy: near one for each of its loops, it is the limit. */
   double clientCores() {
     return report.clientCpuSeconds() / report.seconds();

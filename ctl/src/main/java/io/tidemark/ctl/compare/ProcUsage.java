@@ -20,6 +20,9 @@ record ProcUsage(double cpuSeconds, long rssBytes) {
 
   private static final int SYSTEM_TIME = 15 - 3;
 
+  private static final int CHILDREN_USER_TIME = 16 - 3;
+  private static final int CHILDREN_SYSTEM_TIME = 17 - 3;
+
   private static final int IDLE = 4;
   private static final int WAITING = 5;
 
@@ -33,6 +36,16 @@ record ProcUsage(double cpuSeconds, long rssBytes) {
       if (!Files.exists(proc)) {
         return new ProcUsage(0, 0);
       }
+      throw new UncheckedIOException(e);
+    }
+  }
+
+  /** CPU time of all children of this process that have exited, in seconds. */
+  static double childrenCpuSeconds() {
+    try {
+      return seconds(
+          Files.readString(Path.of("/proc/self/stat")), CHILDREN_USER_TIME, CHILDREN_SYSTEM_TIME);
+    } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
   }
@@ -56,10 +69,13 @@ record ProcUsage(double cpuSeconds, long rssBytes) {
     return ticks / TICKS_PER_SECOND;
   }
 
-  static ProcUsage parse(String stat, String status) {
+  private static double seconds(String stat, int user, int system) {
     // The command in brackets may hold blanks and brackets; the last one ends it.
     String[] fields = stat.substring(stat.lastIndexOf(')') + 2).split(" ", -1);
-    long ticks = Long.parseLong(fields[USER_TIME]) + Long.parseLong(fields[SYSTEM_TIME]);
+    return (Long.parseLong(fields[user]) + Long.parseLong(fields[system])) / TICKS_PER_SECOND;
+  }
+
+  static ProcUsage parse(String stat, String status) {
     long rssKib =
         status
             .lines()
@@ -67,7 +83,7 @@ record ProcUsage(double cpuSeconds, long rssBytes) {
             .mapToLong(line -> Long.parseLong(line.replaceAll("[^0-9]", "")))
             .findFirst()
             .orElse(0);
-    return new ProcUsage(ticks / TICKS_PER_SECOND, rssKib * 1024);
+    return new ProcUsage(seconds(stat, USER_TIME, SYSTEM_TIME), rssKib * 1024);
   }
 
   ProcUsage plus(ProcUsage other) {

@@ -2,39 +2,57 @@ package io.tidemark.ctl.compare;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.Collectors;
 
 /**
- * A comparison as a page for people, in Markdown.
+ * A comparison in Markdown.
  *
- * @param conditions what it was measured on and how, as one sentence
- * @param cold the first seconds of both, before any warm-up
+ * @param conditions versions, machine and method, as sentences
+ * @param failovers one for each cluster; empty if no leader was killed
  */
-record ResultsPage(String conditions, List<RowResult> cold, List<RowResult> warm) {
-  private static final String HEADER =
+record ResultsPage(String conditions, List<RowResult> rows, List<LeaderKills> failovers) {
+  private static final String LEGEND =
+      "Cells with two numbers are etcd / Tidemark, medians. The ratio is Tidemark's throughput"
+          + " to etcd's: the median of the pairs, and their range. CPU and resident memory are"
+          + " those of all members together.";
+
+  private static final String SUMMARY_HEADER =
       """
-      | Load | op/s | ratio | p50 ms | ratio | p99 ms | ratio | CPU s per M ops | RSS MiB | client's cores | |
-      |---|---|---|---|---|---|---|---|---|---|---|""";
+      | Workload | Client | Operations/s | Ratio | p50 latency, ms | Server CPU, µs/op | Memory, MiB |
+      |---|---|---|---|---|---|---|""";
+
+  private static final String DETAILS_HEADER =
+      """
+      | Row | p99 latency, ms | p99 ratio | Client, cores | Idle cluster, cores | Other processes, cores | Remarks |
+      |---|---|---|---|---|---|---|""";
 
   ResultsPage {
-    cold = List.copyOf(cold);
-    warm = List.copyOf(warm);
+    rows = List.copyOf(rows);
+    failovers = List.copyOf(failovers);
   }
 
-  String toText() {
-    List<String> lines = new ArrayList<>();
-    lines.add("# Tidemark beside etcd");
-    lines.add("");
-    lines.add("Written by `scripts/compare`. " + conditions);
-    lines.add(
-        "Pairs of figures are etcd / Tidemark, medians; ratios are Tidemark's to etcd's, pair by"
-            + " pair: median, least and greatest. CPU and memory are those of all members.");
-    table("Warm", warm, lines);
-    table("Cold: the first seconds after the start, one run", cold, lines);
+  /** The part that goes into the README. */
+  String summary() {
+    List<String> lines = new ArrayList<>(List.of(conditions, LEGEND, "", SUMMARY_HEADER));
+    rows.forEach(row -> lines.add(row.toSummary()));
+    if (!failovers.isEmpty()) {
+      lines.add("");
+      lines.add(
+          failovers.stream()
+              .map(LeaderKills::toText)
+              .collect(
+                  Collectors.joining(
+                      "; ", "From SIGKILL of the leader to the next successful put: ", ".")));
+    }
     return String.join("\n", lines) + "\n";
   }
 
-  private static void table(String title, List<RowResult> rows, List<String> lines) {
-    lines.addAll(List.of("", "## " + title, "", HEADER));
-    rows.forEach(row -> lines.add(row.toMarkdown()));
+  /** The whole page: the summary, and what tells how far it can be trusted. */
+  String toText() {
+    List<String> lines = new ArrayList<>();
+    lines.addAll(List.of("# Tidemark beside etcd", "", "Written by `scripts/compare`.", ""));
+    lines.addAll(List.of(summary(), "## Details", "", DETAILS_HEADER));
+    rows.forEach(row -> lines.add(row.toDetails()));
+    return String.join("\n", lines) + "\n";
   }
 }

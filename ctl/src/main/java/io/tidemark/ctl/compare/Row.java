@@ -13,21 +13,44 @@ import java.util.function.Function;
 /**
  * One line of the comparison: a load, and which members it goes through.
  *
+ * @param description for the results table; {@code %s} stands for the size of the values
+ * @param valueBytes size of the values; 0 for that of {@code --value-bytes}
  * @param warming what members are warmed up by: the load, or a smaller one where it takes minutes
  */
 record Row(
     String name,
+    String description,
+    Client client,
+    int valueBytes,
     Through through,
     BiFunction<LocalCluster, Integer, Load> load,
     BiFunction<LocalCluster, Integer, Load> warming) {
+  /** The rows of the README, as {@code --rows} takes them. */
+  static final List<String> DEFAULTS =
+      List.of(
+          "benchmark-put-256@spread",
+          "benchmark-put-1@leader",
+          "benchmark-range-lin-256@spread",
+          "benchmark-txn-256@spread",
+          "benchmark-watch-fanout@spread",
+          "put-256@spread",
+          "range-lin-256@spread",
+          "watch-fanout@spread",
+          "watch-quiet-leader@leader",
+          // Last, so that the storage work it leaves behind slows no other row.
+          "benchmark-put-large-256@spread");
+
+  private static final String GETS = "linearizable gets of %s";
+  private static final String TXNS = "read-modify-write transactions of %s";
   private static final int MANY = 256;
   private static final List<Integer> CALLERS = List.of(1, 16, MANY, 1_000);
+  private static final int LARGE_VALUE_BYTES = 16 * 1024;
   private static final int PAGE = 500;
   private static final int FANOUT_STREAMS = 1_000;
   private static final int FANOUT_WRITERS = 4;
   private static final int QUIET_RATE = 50;
 
-  /** About half of what etcd takes from 256 callers on two cores. */
+  /** Puts per second: a busy cluster that is not saturated. */
   private static final int HALF_LOAD_RATE = 3_000;
 
   private static final int FEW_WATCHERS = 1_000;
@@ -43,16 +66,16 @@ record Row(
   private static final long LEASE_SECONDS = 60;
 
   private Row(String name, Through through, BiFunction<LocalCluster, Integer, Load> load) {
-    this(name, through, load, load);
+    this(name, name, Client.TIDEMARKCTL, 0, through, load, load);
   }
 
   /** The same with the load for warming up. */
   Row toWarmUp() {
-    return new Row(name, through, warming);
+    return new Row(name, description, client, valueBytes, through, warming, warming);
   }
 
   private Row warmedBy(Row smaller) {
-    return new Row(name, through, load, smaller.load);
+    return new Row(name, description, client, valueBytes, through, load, smaller.load);
   }
 
   /** The load when {@code leader} leads the cluster. */
@@ -60,14 +83,28 @@ record Row(
     return load.apply(cluster, leader);
   }
 
-  /** The same, named after the keys it is measured on. */
-  Row among(KeySpace keys) {
-    String which = name + ", " + keys.size() + " keys of " + keys.valueBytes() + " B";
-    return new Row(which, through, load, warming);
+  Row describedAs(String text) {
+    return new Row(name, text, client, valueBytes, through, load, warming);
+  }
+
+  private Row describedAs(String text, int clients) {
+    return describedAs(text + ", " + clients + (clients == 1 ? " client" : " clients"));
+  }
+
+  /** The keys of this row, given those of the command line. */
+  KeySpace keys(KeySpace given) {
+    return valueBytes == 0 ? given : new KeySpace(given.prefix(), given.size(), valueBytes, 1);
+  }
+
+  /** The workload in words: operation, value size, concurrency and the members that are called. */
+  String describe(KeySpace given) {
+    int bytes = keys(given).valueBytes();
+    String size = bytes > 0 && bytes % 1024 == 0 ? bytes / 1024 + " KiB" : bytes + " B";
+    return description.replace("%s", size) + ", " + through.description();
   }
 
   Row via(Through other) {
-    return new Row(name, other, load, warming);
+    return new Row(name, description, client, valueBytes, other, load, warming);
   }
 
   /** As on the command line. */
@@ -86,13 +123,52 @@ record Row(
    */
   static List<Row> all(Through through, int rate) {
     List<Row> rows = new ArrayList<>();
-    CALLERS.forEach(n -> rows.add(plain("put-" + n, through, new Load.Put(n))));
-    CALLERS.forEach(n -> rows.add(plain("range-lin-" + n, through, new Load.Range(n, false, 0))));
+    CALLERS.forEach(
+        n -> rows.add(plain("put-" + n, through, new Load.Put(n)).describedAs("puts of %s", n)));
+    CALLERS.forEach(
+        n ->
+            rows.add(
+                plain("range-lin-" + n, through, new Load.Range(n, false, 0))
+                    .describedAs(GETS, n)));
     rows.add(plain("range-ser-256", through, new Load.Range(MANY, true, 0)));
     rows.add(plain("list-1", through, new Load.Pages(Load.Callers.closed(1), false, PAGE)));
-    CALLERS.forEach(n -> rows.add(plain("txn-" + n, through, new Load.Txn(n, false))));
+    CALLERS.forEach(
+        n -> rows.add(plain("txn-" + n, through, new Load.Txn(n, false)).describedAs(TXNS, n)));
     rows.addAll(besides(through, rate));
+    rows.addAll(byEtcdBenchmark(through));
     return rows;
+  }
+
+  /** Runs for a fixed time, which etcd's benchmark can do only once it knows the rate. */
+  static Row cold() {
+    return plain("cold-put-" + MANY, Through.SPREAD, new Load.Put(MANY))
+        .describedAs("**without warm-up** (one pair): puts of %s", MANY);
+  }
+
+  private static List<Row> byEtcdBenchmark(Through through) {
+    List<Row> rows = new ArrayList<>();
+    for (int n : CALLERS) {
+      rows.add(plain("put-" + n, through, new Load.Put(n)).describedAs("puts of %s", n));
+      rows.add(
+          plain("range-lin-" + n, through, new Load.Range(n, false, 0))
+              .describedAs(GETS + " (one key)", n));
+      rows.add(plain("txn-" + n, through, new Load.Txn(n, false)).describedAs(TXNS, n));
+    }
+    // The tool puts the value "data", and watches through the members that it writes to.
+    rows.add(
+        watch("watch-fanout", through, through, FANOUT_STREAMS, FANOUT_WRITERS, 0)
+            .describedAs("watch events of 4 B to 1,000 streams", FANOUT_WRITERS));
+    rows.replaceAll(row -> row.byEtcdBenchmark(0));
+    rows.add(
+        plain("put-large-" + MANY, through, new Load.Put(MANY))
+            .describedAs("puts of %s", MANY)
+            .byEtcdBenchmark(LARGE_VALUE_BYTES));
+    return rows;
+  }
+
+  private Row byEtcdBenchmark(int bytes) {
+    return new Row(
+        "benchmark-" + name, description, Client.BENCHMARK, bytes, through, load, warming);
   }
 
   /** Watches, leases, backups and what befalls a cluster, most of them beside puts. */
@@ -103,11 +179,13 @@ record Row(
     return List.of(
         watch("watch-latency-leader", through, Through.LEADER, 1, MANY, rate),
         watch("watch-latency-follower", through, Through.FOLLOWER, 1, MANY, rate),
-        watch("watch-quiet-leader", through, Through.LEADER, 1, MANY, QUIET_RATE),
+        watch("watch-quiet-leader", through, Through.LEADER, 1, MANY, QUIET_RATE)
+            .describedAs("from a put of %s to its event, " + QUIET_RATE + " puts/s"),
         watch("watch-quiet-follower", through, Through.FOLLOWER, 1, MANY, QUIET_RATE),
         watch("watch-busy-leader", through, Through.LEADER, 1, MANY, HALF_LOAD_RATE),
         watch("watch-busy-follower", through, Through.FOLLOWER, 1, MANY, HALF_LOAD_RATE),
-        watch("watch-fanout", through, Through.SPREAD, FANOUT_STREAMS, FANOUT_WRITERS, 0),
+        watch("watch-fanout", through, Through.SPREAD, FANOUT_STREAMS, FANOUT_WRITERS, 0)
+            .describedAs("watch events of %s to 1,000 streams", FANOUT_WRITERS),
         plain("watch-idle-1k", through, new Load.WatchIdle(FEW_WATCHERS, IDLE_STREAMS, rate)),
         plain("watch-idle-10k", through, new Load.WatchIdle(IDLE_WATCHERS, IDLE_STREAMS, rate)),
         plain("watch-idle-100k", through, new Load.WatchIdle(CROWD, CROWD_STREAMS, rate)),

@@ -6,12 +6,11 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.function.ToDoubleFunction;
+import java.util.stream.Stream;
 
 /** All runs of one line: the i-th of each contender make a pair. Either list may be empty. */
-record RowResult(Row row, List<Outcome> etcd, List<Outcome> tidemark) {
+record RowResult(Row row, String workload, List<Outcome> etcd, List<Outcome> tidemark) {
   private static final Map<String, ToDoubleFunction<Outcome>> FIGURES = figures();
-
-  private static final String LINE = "%-36s %15s  %-17s %15s  %-17s %16s  %-17s %11s %11s %9s";
 
   RowResult {
     etcd = List.copyOf(etcd);
@@ -26,6 +25,7 @@ record RowResult(Row row, List<Outcome> etcd, List<Outcome> tidemark) {
     figures.put("cpu_seconds_per_million", Outcome::cpuSecondsPerMillion);
     figures.put("rss_mebibytes", Outcome::rssMebibytes);
     figures.put("client_cores", Outcome::clientCores);
+    figures.put("idle_cluster_cores", Outcome::idleClusterCores);
     figures.put("foreign_cores", Outcome::foreignCores);
     return figures;
   }
@@ -51,6 +51,7 @@ record RowResult(Row row, List<Outcome> etcd, List<Outcome> tidemark) {
   Map<String, Object> toJson() {
     Map<String, Object> json = new LinkedHashMap<>();
     json.put("row", row.name());
+    json.put("workload", workload);
     json.put("through", row.through().name().toLowerCase(Locale.ROOT));
     for (String figure : FIGURES.keySet()) {
       Map<String, Object> spreads = new LinkedHashMap<>();
@@ -70,57 +71,41 @@ record RowResult(Row row, List<Outcome> etcd, List<Outcome> tidemark) {
     return json;
   }
 
-  static String header() {
-    return String.format(
-        Locale.ROOT,
-        LINE,
-        "row (etcd / tidemark, ratio)",
-        "op/s",
-        "ratio",
-        "p50 ms",
-        "ratio",
-        "p99 ms",
-        "ratio",
-        "CPU s/Mop",
-        "RSS MiB",
-        "others");
+  /** One line of the summary table. Errors are named here too, since they distort a rate. */
+  String toSummary() {
+    return tableRow(
+        workload + (errors(etcd) + errors(tidemark) == 0 ? "" : " (" + errorCounts() + ")"),
+        row.client().toMarkdown(),
+        both("operations_per_second", 0),
+        bothRatio("operations_per_second"),
+        hasLatency() ? both("p50_ms", 1) : "-",
+        both("cpu_seconds_per_million", 1),
+        both("rss_mebibytes", 0));
   }
 
-  /** One line under {@link #header()}; medians, and ratios with their least and greatest. */
-  String toText() {
-    return String.format(
-            Locale.ROOT,
-            LINE,
-            row.title(),
-            both("operations_per_second", 0),
-            bothRatio("operations_per_second"),
-            both("p50_ms", 2),
-            bothRatio("p50_ms"),
-            both("p99_ms", 2),
-            bothRatio("p99_ms"),
-            both("cpu_seconds_per_million", 0),
-            both("rss_mebibytes", 0),
-            both("foreign_cores", 1))
-        + remarks();
+  /** One line of the details table. */
+  String toDetails() {
+    return tableRow(
+        "`" + row.fullName() + "`",
+        hasLatency() ? both("p99_ms", 1) : "-",
+        hasLatency() ? bothRatio("p99_ms") : "-",
+        both("client_cores", 2),
+        both("idle_cluster_cores", 2),
+        both("foreign_cores", 2),
+        remarks().strip());
   }
 
-  /** One line of a table in Markdown, with the client's cores in place of the others'. */
-  String toMarkdown() {
-    return "| "
-        + String.join(
-            " | ",
-            row.title(),
-            both("operations_per_second", 0),
-            bothRatio("operations_per_second"),
-            both("p50_ms", 2),
-            bothRatio("p50_ms"),
-            both("p99_ms", 2),
-            bothRatio("p99_ms"),
-            both("cpu_seconds_per_million", 0),
-            both("rss_mebibytes", 0),
-            both("client_cores", 2),
-            remarks().strip())
-        + " |";
+  private static String tableRow(String... cells) {
+    return "| " + String.join(" | ", cells) + " |";
+  }
+
+  private boolean hasLatency() {
+    return Stream.concat(etcd.stream(), tidemark.stream())
+        .anyMatch(run -> run.report().latency().max() > 0);
+  }
+
+  private String errorCounts() {
+    return "errors " + errors(etcd) + "/" + errors(tidemark);
   }
 
   private String both(String figure, int fractionDigits) {
@@ -135,7 +120,7 @@ record RowResult(Row row, List<Outcome> etcd, List<Outcome> tidemark) {
     return runs.isEmpty()
         ? "-"
         : String.format(
-            Locale.ROOT, "%." + fractionDigits + "f", Spread.of(values(runs, figure)).median());
+            Locale.ROOT, "%,." + fractionDigits + "f", Spread.of(values(runs, figure)).median());
   }
 
   /** What puts feel of the row's other load; empty where there is none. */
@@ -171,7 +156,7 @@ record RowResult(Row row, List<Outcome> etcd, List<Outcome> tidemark) {
       remarks.append("  cut short ").append(cutShort(etcd)).append('/').append(cutShort(tidemark));
     }
     if (errors(etcd) + errors(tidemark) > 0) {
-      remarks.append("  errors ").append(errors(etcd)).append('/').append(errors(tidemark));
+      remarks.append("  ").append(errorCounts());
     }
     if (leaderChanges(etcd) + leaderChanges(tidemark) > 0) {
       remarks

@@ -9,6 +9,14 @@ enum Through {
   FOLLOWER,
   SPREAD;
 
+  String description() {
+    return switch (this) {
+      case LEADER -> "leader";
+      case FOLLOWER -> "one follower";
+      case SPREAD -> "all members";
+    };
+  }
+
   /** The endpoints to call when {@code leader} leads; the follower is the next member. */
   List<Endpoint> choose(List<Endpoint> members, int leader) {
     return switch (this) {

@@ -21,20 +21,27 @@ final class CompareCommandTest {
   void rowsAreChosenByNameForEveryWayThrough() {
     assertEquals(0, line.execute("--list", "--rows=put-1,watch-fanout", "--through=leader,spread"));
     assertEquals(
-        "put-1 via leader\nwatch-fanout via leader\nput-1 via spread\nwatch-fanout via spread\n",
+        "put-1 via leader\nput-1 via spread\nwatch-fanout via leader\nwatch-fanout via spread\n",
         out.toString());
   }
 
   @Test
   void aRowMayNameItsOwnWayThrough() {
     assertEquals(0, line.execute("--list", "--rows=backup,put-1@follower,put-1"));
-    assertEquals("put-1 via leader\nput-1 via follower\nbackup via leader\n", out.toString());
+    assertEquals("backup via leader\nput-1 via follower\nput-1 via leader\n", out.toString());
+  }
+
+  @Test
+  void theDefaultRowsExist() {
+    assertEquals(0, line.execute("--list", "--rows=" + String.join(",", Row.DEFAULTS)));
+    assertEquals(Row.DEFAULTS.size(), out.toString().lines().count());
   }
 
   @Test
   void mistakesAreUsageErrors() {
     assertEquals(2, line.execute("--list", "--rows=put-1@nobody"));
     assertEquals(2, line.execute("--list", "--rows=put-2"));
+    assertEquals(2, line.execute("--list", "--rows=benchmark-put-1", "--secured"));
     assertEquals(2, line.execute("--list", "--etcd-only", "--tidemark-only"));
     assertEquals(2, line.execute("--through=nobody"));
     assertEquals(2, line.execute("--list", "--members=10"));

@@ -3,6 +3,7 @@ package io.tidemark.ctl.compare;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.tidemark.ctl.bench.Endpoint;
+import io.tidemark.ctl.bench.KeySpace;
 import io.tidemark.ctl.bench.Latency;
 import io.tidemark.ctl.bench.Load;
 import io.tidemark.ctl.bench.LoadReport;
@@ -34,6 +35,7 @@ final class RowResultTest {
   private final RowResult result =
       new RowResult(
           Row.all(Through.SPREAD, 500).get(0),
+          "puts",
           List.of(outcome(2000, 4, 0.2), outcome(1000, 8, 0.2)),
           List.of(outcome(3000, 2, 0.1), outcome(500, 8, 0.4)));
 
@@ -51,38 +53,46 @@ final class RowResultTest {
   }
 
   @Test
-  void oneLineOfTheTable() {
+  void aClusterThatIsLeftOutHasNoResults() {
     assertEquals(
-        "put-1 via spread                           750 / 875  1.00 (0.50-1.50)      1.00"
-            + " / 1.00  1.00 (1.00-1.00)       6.00 / 5.00  0.75 (0.50-1.00)    150 / 417       3 / 3 0.5 / 0.5",
-        result.toText());
+        "| puts | `tidemarkctl bench` | - / 875 | - | - / 1.0 | - / 416.7 | - / 3 |",
+        new RowResult(result.row(), "puts", List.of(), result.tidemark()).toSummary());
+  }
+
+  @Test
+  void aWorkloadNamesValueSizeClientsAndMembers() {
+    KeySpace keys = new KeySpace("k/", 10, 256, 1);
+    List<Row> rows = Row.all(Through.SPREAD, 500);
+    assertEquals("puts of 256 B, 1 client, all members", rows.get(0).describe(keys));
     assertEquals(
-        "put-1 via spread                             - / 875  -                        -"
-            + " / 1.00  -                         - / 5.00  -                     - / 417       - / 3   - / 0.5",
-        new RowResult(result.row(), List.of(), result.tidemark()).toText());
+        "puts of 16 KiB, 256 clients, all members", rows.get(rows.size() - 1).describe(keys));
   }
 
   @Test
   void runsThatDidNotComeToTheEndAreNamed() {
     Outcome part = outcome(1000, 8, 0.2, Map.of(LoadReport.REVISIONS_LEFT, 5L));
-    String line = new RowResult(result.row(), List.of(part, part), result.tidemark()).toMarkdown();
+    String line =
+        new RowResult(result.row(), "", List.of(part, part), result.tidemark()).toDetails();
     assertEquals("| cut short 2/0 |", line.substring(line.lastIndexOf("| ")));
   }
 
   @Test
   void aPage() {
-    List<String> lines =
-        new ResultsPage("One machine.", List.of(), List.of(result)).toText().lines().toList();
-    assertEquals("Written by `scripts/compare`. One machine.", lines.get(2));
+    LeaderKills kills = new LeaderKills(new Contender("etcd", "etcd"), List.of(1.0, 2.0, 1.2));
+    ResultsPage page = new ResultsPage("One machine.", List.of(result), List.of(kills));
+    List<String> summary = page.summary().lines().toList();
+    assertEquals("One machine.", summary.get(0));
     assertEquals(
         List.of(
-            "## Warm",
+            "| puts | `tidemarkctl bench` | 750 / 875 | 1.00 (0.50-1.50) | 1.0 / 1.0 | 150.0 / 416.7 | 3 / 3 |",
             "",
-            "| Load | op/s | ratio | p50 ms | ratio | p99 ms | ratio | CPU s per M ops | RSS MiB | client's cores | |",
-            "|---|---|---|---|---|---|---|---|---|---|---|",
-            "| put-1 via spread | 750 / 875 | 1.00 (0.50-1.50) | 1.00 / 1.00 | 1.00 (1.00-1.00)"
-                + " | 6.00 / 5.00 | 0.75 (0.50-1.00) | 150 / 417 | 3 / 3 | 0.25 / 0.25 |  |"),
-        lines.subList(5, 10));
+            "From SIGKILL of the leader to the next successful put: etcd 1.2 s (median of 3, 1.0 to 2.0)."),
+        summary.subList(5, 8));
+    List<String> lines = page.toText().lines().toList();
+    assertEquals(summary, lines.subList(4, 12));
+    assertEquals(
+        "| `put-1@spread` | 6.0 / 5.0 | 0.75 (0.50-1.00) | 0.25 / 0.25 | 0.00 / 0.00 | 0.50 / 0.50 |  |",
+        lines.get(lines.size() - 1));
   }
 
   @Test
