@@ -47,10 +47,9 @@ class BackupIT {
     Path file = directory.resolve("ours");
     ends(0, etcdctl(ours, "snapshot", "save", file.toString()));
 
-    String status =
-        ends(0, EtcdBinaries.etcdutl("snapshot", "status", file.toString(), "-w", "table")).out();
-    assertEquals(status, ends(0, ctl("snapshot", "status", file.toString(), "-w", "table")).out());
-    assertTrue(status.contains(" " + contents.revision() + " "), status);
+    String status = ends(0, EtcdBinaries.etcdutl("snapshot", "status", file.toString())).out();
+    assertEquals(status, ends(0, ctl("snapshot", "status", file.toString())).out());
+    assertTrue(status.contains(", " + contents.revision() + ", "), status);
 
     // Our own command saves the same; only the position in the log may have moved on.
     Path again = directory.resolve("again");
