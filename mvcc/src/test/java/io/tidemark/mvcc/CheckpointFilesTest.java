@@ -11,13 +11,13 @@ import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A checkpoint waits for one flush, and is whole whatever the engine does meanwhile. */
 class CheckpointFilesTest {
   private static final int KEYS = 50;
-  private static final int CHECKPOINTS = 20;
 
   @TempDir Path directory;
 
@@ -35,6 +35,16 @@ class CheckpointFilesTest {
 
   @Test
   void copiesAreWholeWhileFilesAreFlushedAndMergedAway() {
+    assertCopiesAreWhole(8);
+  }
+
+  @Test
+  @Tag("long")
+  void manyCopiesAreWholeWhileFilesAreFlushedAndCompacted() {
+    assertCopiesAreWhole(20);
+  }
+
+  private void assertCopiesAreWhole(int checkpoints) {
     List<Long> indexes = new ArrayList<>();
     MvccLimits limits = MvccLimits.defaults().withFlush(1 << 20, KEYS);
     try (MvccStore store = MvccStore.open(directory.resolve("db"), limits)) {
@@ -48,7 +58,7 @@ class CheckpointFilesTest {
                 }
               });
       try {
-        for (int i = 0; i < CHECKPOINTS; i++) {
+        for (int i = 0; i < checkpoints; i++) {
           long before = store.applied().index();
           long copied = store.checkpoint(directory.resolve("copy" + i)).index();
           assertTrue(copied >= before, () -> copied + " is older than " + before);
@@ -59,7 +69,7 @@ class CheckpointFilesTest {
         writer.join();
       }
     }
-    for (int i = 0; i < CHECKPOINTS; i++) {
+    for (int i = 0; i < checkpoints; i++) {
       assertHolds(directory.resolve("copy" + i), indexes.get(i));
     }
   }

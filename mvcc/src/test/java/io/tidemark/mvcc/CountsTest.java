@@ -155,7 +155,7 @@ class CountsTest {
         if (dice == 0) {
           KeyRange range = new KeyRange(key, key(number + random.nextInt(200)));
           batch.deleteRange(range, pair -> {});
-          keys.removeIf(range::contains);
+          keys.subSet(range.key(), range.rangeEnd()).clear();
         } else if (dice < 3 && !keys.isEmpty()) {
           ByteString gone = keys.ceiling(key) == null ? keys.first() : keys.ceiling(key);
           batch.deleteRange(KeyRange.single(gone), pair -> {});

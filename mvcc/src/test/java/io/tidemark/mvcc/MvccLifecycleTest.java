@@ -23,6 +23,7 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -60,13 +61,23 @@ class MvccLifecycleTest {
 
   /** What isn't closed keeps files or threads, since all hangs together in the engine. */
   @Test
+  void openingsLeaveNoFileAndNoThread() throws IOException {
+    assertOpeningsLeaveNothing(20);
+  }
+
+  @Test
+  @Tag("long")
   void aHundredOpeningsLeaveNoFileAndNoThread() throws IOException {
+    assertOpeningsLeaveNothing(100);
+  }
+
+  private void assertOpeningsLeaveNothing(int openings) throws IOException {
     Path descriptors = Path.of("/proc/self/fd");
     assumeTrue(Files.isDirectory(descriptors), "no /proc here");
     openUseAndClose(0);
     int files = entries(descriptors);
     int threads = entries(Path.of("/proc/self/task"));
-    for (int i = 1; i <= 100; i++) {
+    for (int i = 1; i <= openings; i++) {
       openUseAndClose(i);
     }
     // A thread or a file more may be the runtime's own; a store that stays takes more than ten.

@@ -15,7 +15,6 @@ import io.tidemark.raftcore.settings.Surroundings;
 import io.tidemark.raftcore.settings.UpkeepSettings;
 import io.tidemark.raftcore.settings.WalSettings;
 import io.tidemark.watch.WatchLimits;
-import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
@@ -56,12 +55,6 @@ class DirectoryOwnerTest {
         UpkeepSettings.NONE);
   }
 
-  private static int freePort() throws IOException {
-    try (ServerSocket socket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-      return socket.getLocalPort();
-    }
-  }
-
   private static RaftMember start(RaftMemberSettings settings) {
     return RaftMember.start(
         settings,
@@ -85,7 +78,7 @@ class DirectoryOwnerTest {
 
   @Test
   void otherMembersAndClustersAreRefusedAndChangeNothing() throws Exception {
-    int port = freePort();
+    int port = FreePorts.take();
     RaftMemberSettings own = settings(0xC1, 0xA1, port);
     runOnce(own);
     assertEquals("1 a1 c1\n", Files.readString(directory.resolve("member/owner")));
@@ -109,7 +102,7 @@ class DirectoryOwnerTest {
   void aFormatOfLaterIsRefused() throws Exception {
     Files.createDirectories(directory.resolve("member"));
     Files.writeString(directory.resolve("member/owner"), "2 x\n");
-    RaftMemberSettings own = settings(0xC1, 0xA1, freePort());
+    RaftMemberSettings own = settings(0xC1, 0xA1, FreePorts.take());
     String message = refusal(own);
     assertTrue(message.endsWith("has format '2', this program knows '1'"), message);
   }

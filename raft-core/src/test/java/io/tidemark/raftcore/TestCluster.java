@@ -28,8 +28,6 @@ import io.tidemark.statemachine.Outcome;
 import io.tidemark.statemachine.read.MemberTable;
 import io.tidemark.watch.WatchLimits;
 import java.io.IOException;
-import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.net.URI;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -45,7 +43,6 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
-import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.apache.ratis.util.CodeInjectionForTesting;
 import org.jspecify.annotations.Nullable;
@@ -55,9 +52,7 @@ final class TestCluster implements AutoCloseable {
   static final Duration ELECTION = Duration.ofSeconds(1);
   private static final Duration SLOW = Duration.ofMillis(100);
 
-  /** Each JVM starts elsewhere, so that two that test at a time seldom meet. */
-  private static final AtomicInteger PORTS =
-      new AtomicInteger(24_000 + (int) (ProcessHandle.current().pid() * 37 % 900));
+  private static final AtomicInteger CLUSTERS = new AtomicInteger();
 
   final Queue<String> faults = new ConcurrentLinkedQueue<>();
   final Queue<Long> removed = new ConcurrentLinkedQueue<>();
@@ -95,14 +90,15 @@ final class TestCluster implements AutoCloseable {
     this.election = election;
     this.directory = directory;
     this.limits = limits;
-    int base = freePorts(size);
+    // Ports are reused, so IDs and names come from a counter.
+    int base = CLUSTERS.addAndGet(size);
     this.clusterId = 0xC0FFEE00L + base;
     for (int i = 0; i < size; i++) {
       founders.add(
           new PeerMember(
               0xA000_0000_0000_0000L + base + i,
               "m" + i + "-" + base,
-              List.of(URI.create("http://127.0.0.1:" + (base + i)))));
+              List.of(URI.create("http://127.0.0.1:" + FreePorts.take()))));
       members.add(null);
       metrics.add(new MetricRegistry());
     }
@@ -117,24 +113,6 @@ final class TestCluster implements AutoCloseable {
     CodeInjectionForTesting.put("RaftServerImpl.appendEntries", partition);
     CodeInjectionForTesting.put("RaftServerImpl.requestVote", partition);
     CodeInjectionForTesting.put("RaftServerImpl.installSnapshot", partition);
-  }
-
-  /** The first of {@code count} adjacent ports that nobody listens on now. */
-  private static int freePorts(int count) {
-    while (true) {
-      int base = PORTS.getAndAdd(count);
-      if (IntStream.range(base, base + count).allMatch(TestCluster::isFree)) {
-        return base;
-      }
-    }
-  }
-
-  private static boolean isFree(int port) {
-    try (ServerSocket probe = new ServerSocket(port, 1, InetAddress.getLoopbackAddress())) {
-      return probe.isBound();
-    } catch (IOException taken) {
-      return false;
-    }
   }
 
   TestCluster startAll() throws InterruptedException {
@@ -195,7 +173,7 @@ final class TestCluster implements AutoCloseable {
 
   /** A place for one more member; nothing knows of it yet. */
   PeerMember newcomer(long id) {
-    int port = freePorts(1);
+    int port = FreePorts.take();
     members.add(null);
     metrics.add(new MetricRegistry());
     PeerMember fresh =

@@ -3,30 +3,49 @@ package io.tidemark.server;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
-import java.util.concurrent.atomic.AtomicInteger;
 
 /**
- * Loopback ports for tests, below the range that the kernel takes for outgoing connections: out of
- * that range one could be taken before its member listens. Any thread.
+ * Loopback ports for tests, below the kernel's ephemeral range, where an outgoing connection could
+ * take a port before its member listens. Test JVMs run side by side, so each reserves a block by
+ * listening on its first port until the JVM exits: no other JVM takes the port of a stopped member.
+ * Thread-safe.
  */
 final class FreePorts {
   private static final int FIRST = 23_000;
-  private static final int COUNT = 1_000;
-  private static final AtomicInteger NEXT =
-      new AtomicInteger((int) (ProcessHandle.current().pid() * 37 % COUNT));
+  private static final int END = 25_000;
+  private static final int BLOCK = 100;
+  private static final ServerSocket RESERVATION = reserveBlock();
+
+  private static int offset;
 
   private FreePorts() {}
 
-  /** A port that nobody listens on and that wasn't given out lately. */
-  static int take() {
-    for (int tried = 0; tried < COUNT; tried++) {
-      int port = FIRST + NEXT.getAndIncrement() % COUNT;
-      try (ServerSocket probe = new ServerSocket(port, 1, InetAddress.getLoopbackAddress())) {
+  /** Returns the next unused port of this JVM's block, starting over at the end of the block. */
+  static synchronized int take() {
+    for (int tried = 1; tried < BLOCK; tried++) {
+      offset = offset % (BLOCK - 1) + 1;
+      try (ServerSocket probe = listen(RESERVATION.getLocalPort() + offset)) {
         return probe.getLocalPort();
-      } catch (IOException taken) {
+      } catch (IOException inUse) {
         continue;
       }
     }
-    throw new IllegalStateException("no free port");
+    throw new IllegalStateException("all ports are in use in the block of " + RESERVATION);
+  }
+
+  private static ServerSocket reserveBlock() {
+    for (int port = FIRST; port < END; port += BLOCK) {
+      try {
+        return listen(port);
+      } catch (IOException reserved) {
+        continue;
+      }
+    }
+    throw new IllegalStateException(
+        "all port blocks from " + FIRST + " to " + END + " are reserved; run fewer test JVMs");
+  }
+
+  private static ServerSocket listen(int port) throws IOException {
+    return new ServerSocket(port, 1, InetAddress.getLoopbackAddress());
   }
 }
