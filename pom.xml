@@ -18,6 +18,7 @@
 
   <modules>
     <module>api</module>
+    <module>checks</module>
     <module>judge</module>
     <module>cluster-config</module>
     <module>mvcc</module>
@@ -45,7 +46,9 @@
     <surefire.includes>**/*Test.java,**/*Properties.java</surefire.includes>
     <excludedGroups>long,simulation</excludedGroups>
     <skipITs>true</skipITs>
-    <!-- Test JVMs that run side by side: per module for *Test, and for *IT. -->
+    <checks.skip>false</checks.skip>
+    <!-- Test JVMs that run side by side: per module for *Test, and for *IT. A module whose tests mostly wait
+         for timeouts and fsync raises test.forks. -->
     <test.forks>1</test.forks>
     <it.forks>2</it.forks>
     <maven.test.redirectTestOutputToFile>true</maven.test.redirectTestOutputToFile>
@@ -450,27 +453,36 @@
         <configuration>
           <parameters>true</parameters>
           <showWarnings>true</showWarnings>
-          <!-- Error Prone needs the exports in .mvn/jvm.config. -->
           <compilerArgs>
-            <arg>-XDcompilePolicy=simple</arg>
-            <arg>--should-stop=ifError=FLOW</arg>
-            <arg>-XDaddTypeAnnotationsToSymbol=true</arg>
             <arg>-Xlint:all,-processing,-serial,-classfile,-exports,-options</arg>
-            <arg>-Xplugin:ErrorProne -XepDisableAllWarnings -XepDisableWarningsInGeneratedCode -XepExcludedPaths:.*/target/(jmh/)?generated-(test-)?sources/.* -Xep:NullAway:ERROR -XepOpt:NullAway:OnlyNullMarked=true -Xep:GuardedBy:ERROR -Xep:MissingOverride:ERROR -Xep:FallThrough:ERROR -Xep:DoubleCheckedLocking:ERROR -Xep:NonAtomicVolatileUpdate:ERROR -Xep:SynchronizeOnNonFinalField:ERROR -Xep:StaticGuardedByInstance:ERROR -Xep:LockNotBeforeTry:ERROR -Xep:EqualsUnsafeCast:ERROR -Xep:NarrowingCompoundAssignment:ERROR -Xep:UnusedMethod:ERROR -Xep:UnusedNestedClass:ERROR -Xep:CatchAndPrintStackTrace:ERROR -Xep:Finally:ERROR -Xep:ThreadJoinLoop:ERROR -Xep:StreamResourceLeak:ERROR -Xep:UnsynchronizedOverridesSynchronized:ERROR -Xep:InputStreamSlowMultibyteRead:ERROR</arg>
           </compilerArgs>
-          <annotationProcessorPaths>
-            <path>
-              <groupId>com.google.errorprone</groupId>
-              <artifactId>error_prone_core</artifactId>
-              <version>${error-prone.version}</version>
-            </path>
-            <path>
-              <groupId>com.uber.nullaway</groupId>
-              <artifactId>nullaway</artifactId>
-              <version>${nullaway.version}</version>
-            </path>
-          </annotationProcessorPaths>
         </configuration>
+        <executions>
+          <execution>
+            <!-- Has goals only in the module "checks". Error Prone needs the exports in .mvn/jvm.config. -->
+            <id>error-prone</id>
+            <configuration>
+              <compilerArgs combine.self="override">
+                <arg>-XDcompilePolicy=simple</arg>
+                <arg>--should-stop=ifError=FLOW</arg>
+                <arg>-XDaddTypeAnnotationsToSymbol=true</arg>
+                <arg>-Xplugin:ErrorProne -XepDisableAllWarnings -Xep:NullAway:ERROR -XepOpt:NullAway:OnlyNullMarked=true -Xep:GuardedBy:ERROR -Xep:MissingOverride:ERROR -Xep:FallThrough:ERROR -Xep:DoubleCheckedLocking:ERROR -Xep:NonAtomicVolatileUpdate:ERROR -Xep:SynchronizeOnNonFinalField:ERROR -Xep:StaticGuardedByInstance:ERROR -Xep:LockNotBeforeTry:ERROR -Xep:EqualsUnsafeCast:ERROR -Xep:NarrowingCompoundAssignment:ERROR -Xep:UnusedMethod:ERROR -Xep:UnusedNestedClass:ERROR -Xep:CatchAndPrintStackTrace:ERROR -Xep:Finally:ERROR -Xep:ThreadJoinLoop:ERROR -Xep:StreamResourceLeak:ERROR -Xep:UnsynchronizedOverridesSynchronized:ERROR -Xep:InputStreamSlowMultibyteRead:ERROR</arg>
+              </compilerArgs>
+              <annotationProcessorPaths>
+                <path>
+                  <groupId>com.google.errorprone</groupId>
+                  <artifactId>error_prone_core</artifactId>
+                  <version>${error-prone.version}</version>
+                </path>
+                <path>
+                  <groupId>com.uber.nullaway</groupId>
+                  <artifactId>nullaway</artifactId>
+                  <version>${nullaway.version}</version>
+                </path>
+              </annotationProcessorPaths>
+            </configuration>
+          </execution>
+        </executions>
       </plugin>
       <plugin>
         <artifactId>maven-surefire-plugin</artifactId>
@@ -543,9 +555,18 @@
         <groups>long</groups>
         <excludedGroups />
         <skipITs>false</skipITs>
-        <test.forks>1</test.forks>
         <it.forks>1</it.forks>
       </properties>
+      <build>
+        <plugins>
+          <plugin>
+            <artifactId>maven-surefire-plugin</artifactId>
+            <configuration>
+              <forkCount>1</forkCount>
+            </configuration>
+          </plugin>
+        </plugins>
+      </build>
     </profile>
     <profile>
       <!--
@@ -663,7 +684,7 @@
           <plugin>
             <artifactId>maven-compiler-plugin</artifactId>
             <configuration>
-              <annotationProcessorPaths combine.children="append">
+              <annotationProcessorPaths>
                 <path>
                   <groupId>org.openjdk.jmh</groupId>
                   <artifactId>jmh-generator-annprocess</artifactId>
@@ -691,33 +712,15 @@
       </build>
     </profile>
     <profile>
-      <!--
-        The inner loop: no Error Prone, no format check, no tests but those named by -Dtest.
-        It builds into a directory of its own, so that classes compiled without the checks are never
-        mistaken for checked ones by the incremental compiler.
-      -->
+      <!-- The inner loop: no static checks, no format check, no tests but those named by -Dtest. -->
       <id>quick</id>
       <properties>
         <test>NoTestUnlessNamed</test>
         <excludedGroups>long</excludedGroups>
+        <checks.skip>true</checks.skip>
         <spotless.check.skip>true</spotless.check.skip>
         <enforcer.skip>true</enforcer.skip>
       </properties>
-      <build>
-        <directory>${project.basedir}/target/quick</directory>
-        <plugins>
-          <plugin>
-            <artifactId>maven-compiler-plugin</artifactId>
-            <configuration>
-              <compilerArgs combine.self="override">
-                <arg>-Xlint:-options</arg>
-              </compilerArgs>
-              <annotationProcessorPaths combine.self="override" />
-              <proc>none</proc>
-            </configuration>
-          </plugin>
-        </plugins>
-      </build>
     </profile>
   </profiles>
 </project>

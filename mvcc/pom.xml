@@ -12,6 +12,10 @@
   <name>Tidemark MVCC store</name>
   <description>Revisions over RocksDB.</description>
 
+  <properties>
+    <test.forks>2</test.forks>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>io.tidemark</groupId>

@@ -12,6 +12,10 @@
   <name>Tidemark Raft core</name>
   <description>The only module that knows Apache Ratis.</description>
 
+  <properties>
+    <test.forks>4</test.forks>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>io.tidemark</groupId>

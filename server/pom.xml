@@ -12,6 +12,10 @@
   <name>Tidemark server</name>
   <description>The edge and the object graph of one member.</description>
 
+  <properties>
+    <test.forks>3</test.forks>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>io.tidemark</groupId>

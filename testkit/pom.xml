@@ -12,6 +12,10 @@
   <name>Tidemark testkit</name>
   <description>Clusters inside one JVM, for tests.</description>
 
+  <properties>
+    <test.forks>2</test.forks>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>io.tidemark</groupId>
