@@ -107,7 +107,8 @@ public final class Footprint {
   /** Compacts slice by slice on this thread, beside the store, whose sweeper has no work. */
   private void slices() {
     Engine engine = filled.store.engine();
-    SweepSlice slice = new SweepSlice(engine, MvccLimits.defaults().sliceRows());
+    SweepSlice slice =
+        new SweepSlice(engine, MvccLimits.defaults().sliceRows(), CompactionListener.NONE);
     SweepState state = SweepState.INITIAL.begin(filled.store.revision());
     long[] times = new long[1 << 20];
     int count = 0;
