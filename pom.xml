@@ -27,6 +27,7 @@
     <module>raft-core</module>
     <module>server</module>
     <module>ctl</module>
+    <module>dist</module>
     <module>testkit</module>
     <module>it-tests</module>
   </modules>
@@ -356,24 +357,8 @@
           <version>3.4.2</version>
         </plugin>
         <plugin>
-          <!-- What scripts/ run: all run-time jars in target/dist/lib, whatever the build directory. -->
           <artifactId>maven-dependency-plugin</artifactId>
           <version>3.8.1</version>
-          <executions>
-            <execution>
-              <id>dist</id>
-              <phase>package</phase>
-              <goals>
-                <goal>copy-dependencies</goal>
-              </goals>
-              <configuration>
-                <includeScope>runtime</includeScope>
-                <outputDirectory>${project.basedir}/target/dist/lib</outputDirectory>
-                <overWriteSnapshots>true</overWriteSnapshots>
-                <silent>true</silent>
-              </configuration>
-            </execution>
-          </executions>
         </plugin>
         <plugin>
           <artifactId>maven-install-plugin</artifactId>
@@ -622,9 +607,6 @@
     <profile>
       <!-- What is given to others: archives, and sources and javadoc beside the jars; see scripts/dist. -->
       <id>dist</id>
-      <modules>
-        <module>dist</module>
-      </modules>
       <build>
         <plugins>
           <plugin>

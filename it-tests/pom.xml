@@ -31,6 +31,14 @@
       <artifactId>tidemark-judge</artifactId>
     </dependency>
     <dependency>
+      <!-- Makes Maven assemble the installation before the tests that run it. -->
+      <groupId>io.tidemark</groupId>
+      <artifactId>tidemark-dist</artifactId>
+      <version>${project.version}</version>
+      <type>pom</type>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
       <groupId>com.tngtech.archunit</groupId>
       <artifactId>archunit-junit5</artifactId>
       <scope>test</scope>

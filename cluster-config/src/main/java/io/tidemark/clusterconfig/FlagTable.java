@@ -142,7 +142,7 @@ final class FlagTable {
     count("max-txn-ops", "128", "Operations in one list of a transaction.");
     count(
         "max-request-bytes",
-        "1572864",
+        Integer.toString(MemberLimits.MAX_REQUEST_BYTES_DEFAULT),
         "Largest client request that this member accepts; at most 16777216.");
     count("max-concurrent-streams", "4294967295", "Streams of one client connection.");
     honoured("max-learners", Kind.NUMBER, "1", "Non-voting members at a time.");

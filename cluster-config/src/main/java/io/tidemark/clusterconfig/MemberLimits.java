@@ -29,6 +29,9 @@ public record MemberLimits(
     Duration watchProgressInterval,
     Duration warningApply,
     Duration warningUnary) {
+  /** The default of {@code --max-request-bytes}, as in etcd: 1.5 MiB. */
+  public static final int MAX_REQUEST_BYTES_DEFAULT = 1_572_864;
+
   /**
    * The largest value of {@code --max-request-bytes}. It is part of the peer protocol and of the
    * log format: every member replicates and reads back requests of this size, whatever its own

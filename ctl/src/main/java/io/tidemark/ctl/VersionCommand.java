@@ -1,12 +1,12 @@
 package io.tidemark.ctl;
 
+import io.tidemark.server.TidemarkVersion;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 
 /** {@code version}. */
 @Command(name = "version", description = "Show the version.")
 final class VersionCommand implements Callable<Integer> {
-  private static final String VERSION = "0.1.0";
   private static final String API_VERSION = "3.7";
 
   private final Session session;
@@ -17,7 +17,14 @@ final class VersionCommand implements Callable<Integer> {
 
   @Override
   public Integer call() {
-    session.out().print("tidemarkctl version: " + VERSION + "\nAPI version: " + API_VERSION + "\n");
+    session
+        .out()
+        .print(
+            "tidemarkctl version: "
+                + TidemarkVersion.TIDEMARK
+                + "\nAPI version: "
+                + API_VERSION
+                + "\n");
     return 0;
   }
 }

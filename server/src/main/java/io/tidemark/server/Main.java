@@ -3,16 +3,20 @@ package io.tidemark.server;
 import io.tidemark.clusterconfig.ConfigResult;
 import io.tidemark.clusterconfig.MemberConfig;
 import io.tidemark.clusterconfig.MemberConfigReader;
+import io.tidemark.clusterconfig.MemberLimits;
 import io.tidemark.raftcore.FaultAdvice;
 import io.tidemark.raftcore.FaultHandler;
 import io.tidemark.raftcore.concurrent.Futures;
 import io.tidemark.raftcore.faultpoint.FaultPoint;
 import io.tidemark.raftcore.faultpoint.FaultPointServer;
+import io.tidemark.server.edge.Edge;
 import io.tidemark.server.log.ProcessLog;
 import java.io.IOException;
 import java.lang.management.ManagementFactory;
+import java.nio.charset.StandardCharsets;
 import java.security.Security;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -21,14 +25,23 @@ import org.slf4j.LoggerFactory;
  * Runs one member as a process.
  *
  * <p>Exit status: 0 after help or version and when the member was removed from its cluster, 1 when
- * the member can't start or can't go on, 2 for a wrong configuration, 128 + n when signal n ended
- * it. A signal hands leadership over first.
+ * the member can't start or can't go on, 2 for a wrong configuration, 3 when the heap is exhausted,
+ * 128 + n when signal n ended it. A signal hands leadership over first.
  */
 public final class Main {
   private static final int FAILED = 1;
   private static final int BAD_CONFIGURATION = 2;
 
+  /** The status of {@code -XX:+ExitOnOutOfMemoryError}. */
+  private static final int OUT_OF_MEMORY = 3;
+
+  /** Encoded in advance: nothing can be allocated when it is needed. */
+  private static final byte[] OUT_OF_MEMORY_MESSAGE =
+      "tidemark: terminating due to java.lang.OutOfMemoryError; raise the heap limit (-Xmx)\n"
+          .getBytes(StandardCharsets.UTF_8);
+
   private static final String READY = "ready to serve client requests";
+  private static final String UNCAUGHT = "uncaught exception";
 
   /** As a Go program that panics. */
   private static final int PANICKED = 2;
@@ -39,21 +52,54 @@ public final class Main {
    */
   private static final long STOP_MILLIS = 1_800;
 
-  /** Where our Netty and Ratis's copy extract their libraries, and delete them once loaded. */
-  private static final List<String> NETTY_WORKDIRS =
-      List.of("io.netty.native.workdir", "org.apache.ratis.thirdparty.io.netty.native.workdir");
+  private static final String RATIS_NETTY = "org.apache.ratis.thirdparty.io.netty.";
+
+  /** The property prefixes of our Netty and of Ratis's copy. */
+  private static final List<String> NETTY_PREFIXES = List.of("io.netty.", RATIS_NETTY);
 
   private Main() {}
 
   /** Entry point. */
   public static void main(String[] args) {
-    shortenDnsCaches();
+    setDefaultProperties();
     Thread ahead = new Thread(Main::goAhead, "tidemark-ahead");
     ahead.setDaemon(true);
     ahead.start();
     int status = MemberConfigReader.read(args, System.getenv()).on(new Start());
     System.out.flush();
     System.exit(status);
+  }
+
+  /**
+   * Sets the system properties of a member's process, except those that are set already. They are
+   * here and not in the launcher so that {@code java -jar} gets them too. Call before Netty, the
+   * common pool or name resolution is first used.
+   */
+  public static void setDefaultProperties() {
+    int cores = Runtime.getRuntime().availableProcessors();
+    for (String netty : NETTY_PREFIXES) {
+      // Registering JFR events takes a tenth of the CPU time of a start.
+      setDefault(netty + "jfr.enabled", false);
+      setDefault(netty + "leakDetection.level", "disabled");
+    }
+    // On few cores one thread writes to all followers, and wakes up once for each entry.
+    setDefault(RATIS_NETTY + "eventLoopThreads", (cores + 1) / 2);
+    // With a parallelism of 1, CompletableFuture starts a thread for each task.
+    setDefault("java.util.concurrent.ForkJoinPool.common.parallelism", Math.max(2, cores));
+    shortenDnsCaches();
+  }
+
+  private static void setDefault(String property, Object value) {
+    System.setProperty(property, System.getProperty(property, value.toString()));
+  }
+
+  /** For a JVM without {@code -XX:+ExitOnOutOfMemoryError}, which cannot be set at run time. */
+  private static void haltOutOfMemory() {
+    try {
+      System.err.write(OUT_OF_MEMORY_MESSAGE, 0, OUT_OF_MEMORY_MESSAGE.length);
+    } finally {
+      Runtime.getRuntime().halt(OUT_OF_MEMORY);
+    }
   }
 
   /**
@@ -81,13 +127,24 @@ public final class Main {
         return BAD_CONFIGURATION;
       }
       Logger log = LoggerFactory.getLogger(Main.class);
+      ProcessLog.onOutOfMemory(Main::haltOutOfMemory);
       Thread.setDefaultUncaughtExceptionHandler(
-          (thread, cause) ->
-              log.atError()
-                  .addKeyValue("thread", thread.getName())
-                  .setCause(cause)
-                  .log("uncaught exception"));
+          (thread, cause) -> {
+            // Reaches the check for an exhausted heap without allocating, unlike the fluent API.
+            log.trace(UNCAUGHT, cause);
+            log.atError().addKeyValue("thread", thread.getName()).setCause(cause).log(UNCAUGHT);
+          });
       valid.warnings().forEach(log::warn);
+      int maxRequestBytes = valid.config().limits().maxRequestBytes();
+      Optional<String> memory =
+          MemoryValidator.problem(
+              maxRequestBytes, Runtime.getRuntime().maxMemory(), Edge.bufferBytesMax());
+      if (memory.isPresent() && maxRequestBytes > MemberLimits.MAX_REQUEST_BYTES_DEFAULT) {
+        System.err.println("tidemark: " + memory.get());
+        return BAD_CONFIGURATION;
+      }
+      // A small container with the default flags may never receive a large request.
+      memory.ifPresent(log::warn);
       return run(valid.config(), log);
     }
 
@@ -146,14 +203,13 @@ public final class Main {
   private static void loadNativeLibraries(MemberConfig config) throws IOException {
     DataDirValidator.validate(config); // not even a transient file goes into a foreign directory
     String directory = NativeLibraries.load(config.dataDir()).toAbsolutePath().toString();
-    for (String property : NETTY_WORKDIRS) {
-      System.setProperty(property, System.getProperty(property, directory));
+    for (String netty : NETTY_PREFIXES) {
+      // Netty extracts its libraries there, and deletes them once loaded.
+      setDefault(netty + "native.workdir", directory);
     }
   }
 
   private static int run(MemberConfig config, Logger log) {
-    CompletableFuture<Void> serves = new CompletableFuture<>();
-    HeadStart.endWith(serves);
     End end = new End(log);
     Member member;
     try {
@@ -179,7 +235,6 @@ public final class Main {
                     // scripts/recover waits for it, and the log may go anywhere
                     System.err.println("tidemark: " + READY);
                   }
-                  serves.complete(null);
                 }));
     return end.status.join();
   }

@@ -1,6 +1,10 @@
 package io.tidemark.server;
 
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.UncheckedIOException;
 import java.util.Locale;
+import java.util.Properties;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -11,10 +15,12 @@ import org.jspecify.annotations.Nullable;
  * @param cluster reported as cluster and storage version, {@code x.y.0}
  */
 public record TidemarkVersion(String server, String cluster) {
-  /** Our own version. */
-  public static final String TIDEMARK = "0.1.0";
+  private static final Properties VERSIONS = load();
 
-  private static final String COMPATIBLE_WITH = "3.7.1";
+  /** Our own version, from the build. */
+  public static final String TIDEMARK = VERSIONS.getProperty("tidemark");
+
+  private static final String COMPATIBLE_WITH = VERSIONS.getProperty("etcd");
 
   public TidemarkVersion {
     if (!server.matches("[0-9]+\\.[0-9]+\\.[0-9]+")) {
@@ -31,6 +37,16 @@ public record TidemarkVersion(String server, String cluster) {
   public static TidemarkVersion reported(@Nullable String override) {
     String server = override == null || override.isEmpty() ? COMPATIBLE_WITH : override;
     return new TidemarkVersion(server, server.replaceFirst("\\.[0-9]+$", ".0"));
+  }
+
+  private static Properties load() {
+    try (InputStream in = TidemarkVersion.class.getResourceAsStream("version.properties")) {
+      Properties versions = new Properties();
+      versions.load(in);
+      return versions;
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
   }
 
   /** What {@code --version} prints; the first line is the one that tools look for. */

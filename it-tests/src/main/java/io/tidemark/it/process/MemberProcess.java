@@ -44,6 +44,21 @@ public final class MemberProcess implements AutoCloseable {
     spec = next;
   }
 
+  /**
+   * The same memory limits on every machine, since a member derives its bounds from them: those of
+   * a small server, or the least that {@code --max-request-bytes} requires.
+   */
+  private String memoryFlags() {
+    long requestBytes =
+        spec.flags().stream()
+            .filter(flag -> flag.startsWith("--max-request-bytes="))
+            .mapToLong(flag -> Long.parseLong(flag.substring(flag.indexOf('=') + 1)))
+            .max()
+            .orElse(0);
+    return "-Xmx%s -XX:MaxDirectMemorySize=%s "
+        .formatted(Math.max(512 << 20, 128 * requestBytes), Math.max(256 << 20, 96 * requestBytes));
+  }
+
   /** Launches the process; it is not ready yet. */
   public void start() {
     if (isAlive()) {
@@ -54,6 +69,7 @@ public final class MemberProcess implements AutoCloseable {
     builder.environment().keySet().removeIf(name -> name.startsWith("ETCD"));
     builder.environment().put("TIDEMARK_JVM_FLAGS", JVM_FLAGS);
     builder.environment().putAll(spec.environment());
+    builder.environment().merge("TIDEMARK_JVM_FLAGS", memoryFlags(), (own, memory) -> memory + own);
     try {
       Process launched = builder.start();
       launched.getOutputStream().close();

@@ -31,6 +31,11 @@ public enum Product {
     return checkout().resolve("scripts").resolve(name);
   }
 
+  /** The installation that the build assembles, which {@code scripts/tidemark} runs. */
+  public static Path installation() {
+    return checkout().resolve("dist/target/tidemark");
+  }
+
   /**
    * The checkout's top directory: {@code it.home}, else the nearest parent with a scripts folder.
    */

@@ -32,7 +32,7 @@ final class InstalledJdks {
     }
   }
 
-  /** Asks the launcher, so that both always agree. */
+  /** Asks the function that {@code scripts/tidemark} uses, so that both always agree. */
   static Path newest() {
     Ended found =
         Command.of("bash", "-c", ". \"$0\"; find_jdk; printf %s \"$JDK\"")

@@ -54,11 +54,9 @@ class DistributionIT {
   @Test
   void theArchiveRunsAMemberAndAClient() throws Exception {
     run(Duration.ofMinutes(3), home.resolve("bin/train").toString());
-    try (Stream<Path> archives = Files.list(home.resolve("archive"))) {
+    try (Stream<Path> cache = Files.list(home.resolve("cache"))) {
       assertEquals(
-          2,
-          archives.filter(file -> file.toString().matches(".*\\.(aot|jsa)")).count(),
-          "archives");
+          List.of(true), cache.map(file -> file.toString().matches(".*\\.(aot|jsa)")).toList());
     }
     serves(Command.of(home.resolve("bin/tidemark").toString()));
   }

@@ -2,35 +2,44 @@ package io.tidemark.it.drills;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
-import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.junit.jupiter.api.Assumptions.abort;
 
-import io.tidemark.it.process.Await;
+import com.google.protobuf.ByteString;
+import io.tidemark.api.etcdserverpb.KVGrpc;
+import io.tidemark.api.etcdserverpb.PutRequest;
+import io.tidemark.it.client.MemberClient;
 import io.tidemark.it.process.Command;
 import io.tidemark.it.process.Command.Ended;
 import io.tidemark.it.process.Command.Running;
+import io.tidemark.it.process.MemberProcess;
 import io.tidemark.it.process.Ports;
 import io.tidemark.it.process.Product;
+import io.tidemark.it.rig.ClusterPlan;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.FileTime;
 import java.time.Duration;
-import java.util.HashSet;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.concurrent.TimeUnit;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** {@code scripts/tidemark}, as a service manager uses it. */
+/** The launcher and {@code java -jar}, as a service manager uses them. */
 @Tag("drills")
 class LauncherIT {
   private static final Duration LIMIT = Duration.ofSeconds(60);
+  private static final Duration BUILD = Duration.ofMinutes(10);
+  private static final long MIB = 1 << 20;
   private static final String READY = "ready to serve client requests";
 
   @TempDir Path directory;
@@ -39,13 +48,28 @@ class LauncherIT {
     return Command.of(Product.script("tidemark").toString()).with(flags);
   }
 
-  /** A Java that isn't there is not missed. */
+  /** The launcher as it is distributed, without the checkout's choice of JDK. */
+  private static Command installed() {
+    return Command.of(Product.installation().resolve("bin/tidemark").toString());
+  }
+
+  @BeforeAll
+  static void build() {
+    Ended ended = Command.of(Product.script("cluster").toString(), "build").run(BUILD);
+    assertEquals(0, ended.code(), ended::all);
+  }
+
   @Test
-  void versionNeedsNoJvm() {
+  void versionComesFromTheBuildAndNeedsNoJvm() throws IOException {
+    Matcher pom =
+        Pattern.compile("<version>(.*?)</version>")
+            .matcher(Files.readString(Product.checkout().resolve("pom.xml")));
+    assertTrue(pom.find());
     Ended ended = tidemark("--version").env(Map.of("TIDEMARK_JAVA_HOME", "/nowhere")).run(LIMIT);
     assertEquals(0, ended.code(), ended::all);
-    assertEquals(
-        List.of("etcd Version: 3.7.1", "Tidemark Version: 0.1.0"), ended.out().lines().toList());
+    List<String> expected = List.of("etcd Version: 3.7.1", "Tidemark Version: " + pom.group(1));
+    assertEquals(expected, ended.out().lines().toList());
+    assertEquals(expected, plainJar().with("--version").run(LIMIT).out().lines().limit(2).toList());
     Ended older = tidemark("-version").env(Map.of("ETCD_COMPAT_VERSION", "3.6.14")).run(LIMIT);
     assertEquals("etcd Version: 3.6.14", older.out().lines().findFirst().orElseThrow());
   }
@@ -75,91 +99,190 @@ class LauncherIT {
     assertFalse(Files.exists(data), "data directory");
   }
 
-  /** On more than two cores there is no head start, and a heap for more under way. */
   @Test
-  void flagsFollowFromMemoryAndCores() throws IOException {
-    List<String> small = flags(2, 1600);
-    assertTrue(
-        small.containsAll(List.of("-Xmx400m", "-XX:MaxDirectMemorySize=200m")), small::toString);
-    assertTrue(small.contains("-XX:+UseG1GC"), small::toString);
-    assertEquals(
-        Command.of("sh", "-c", "renice -1 -p $$").run(LIMIT).code() == 0,
-        small.stream().anyMatch(flag -> flag.startsWith("-Dtidemark.usual.niceness=")),
-        small::toString);
-    assertTrue(flags(2, 500).contains("-Xmx256m"));
-    assertTrue(flags(2, 64_000).contains("-Xmx512m"));
-    List<String> large = flags(8, 64_000);
-    assertTrue(large.containsAll(List.of("-Xmx2048m", "-XX:+UseG1GC")), large::toString);
-    assertTrue(large.stream().noneMatch(flag -> flag.contains("niceness")), large::toString);
-    assertTrue(flags(8, 4_000).contains("-Xmx1000m"));
-    List<String> quota = flags(8, 4_000, "250000 100000");
-    assertTrue(quota.containsAll(List.of("-Xmx768m", "-XX:+UseG1GC")), quota::toString);
+  void runsThroughSymbolicLinksFromTheCache() throws IOException {
+    Path launcher = Product.installation().resolve("bin/tidemark");
+    Files.createSymbolicLink(directory.resolve("absolute link"), launcher);
+    Files.createSymbolicLink(directory.resolve("etcd"), Path.of("absolute link"));
+    Ended help = Command.of("./etcd", "--help").in(directory).run(LIMIT);
+    assertEquals(0, help.code(), help::all);
+    assertTrue(help.out().contains("listen-client-urls"), help::all);
+
+    Path ctl = Files.createSymbolicLink(directory.resolve("ctl"), Product.script("tidemarkctl"));
+    Ended version =
+        Command.of(ctl.toString(), "version")
+            .env(Map.of("TIDEMARKCTL_JVM_FLAGS", "-Xlog:class+load"))
+            .run(LIMIT);
+    assertTrue(version.out().contains("tidemarkctl version: "), version::err);
+    assertTrue(version.out().contains("io.tidemark.ctl.Main source: shared objects file"));
+
+    Path member = Files.createSymbolicLink(directory.resolve("member"), Product.script("tidemark"));
+    Ended loaded =
+        Command.of(member.toString(), "--help")
+            .env(Map.of("TIDEMARK_JVM_FLAGS", "-Xlog:class+load"))
+            .run(LIMIT);
+    assertTrue(loaded.out().contains("io.tidemark.server.Main source: shared objects file"));
   }
 
-  private List<String> flags(int cores, int mib) throws IOException {
-    return flags(cores, mib, "max 100000");
-  }
-
-  private List<String> flags(int cores, int mib, String quota) throws IOException {
-    Path machine = Files.createDirectories(directory.resolve("machine"));
-    Path nproc = Files.writeString(machine.resolve("nproc"), "#!/bin/sh\necho " + cores + "\n");
-    assertTrue(nproc.toFile().setExecutable(true));
-    Files.writeString(machine.resolve("meminfo"), "MemTotal:  " + mib * 1024L + " kB\n");
-    Files.writeString(machine.resolve("cpu.max"), quota + "\n");
-    Files.writeString(machine.resolve("memory.max"), "max\n");
-    Map<String, String> there =
-        Map.of(
-            "TIDEMARK_SHOW_FLAGS",
-            "1",
-            "CGROUP",
-            machine.toString(),
-            "MEMINFO",
-            machine.resolve("meminfo").toString(),
-            "PATH",
-            machine + ":" + System.getenv("PATH"));
-    Ended ended = tidemark().env(there).run(LIMIT);
-    assertEquals(0, ended.code(), ended::all);
-    return ended.out().lines().toList();
-  }
-
-  /** A JVM may take an archive's classes without looking at the jars that they came from. */
   @Test
-  void anArchiveOfOtherJarsIsNotUsed() throws IOException {
-    Path scripts = Files.createDirectories(directory.resolve("checkout/scripts"));
-    Files.copy(Product.script("common.sh"), scripts.resolve("common.sh"));
-    Path lib = Files.createDirectories(directory.resolve("checkout/server/target/dist/lib"));
-    Path jar = Files.writeString(lib.resolve("a.jar"), "one");
-    Files.setLastModifiedTime(jar, FileTime.fromMillis(1_000_000));
-    String first = archiveFile(scripts);
-    assertEquals(first, archiveFile(scripts));
-    Files.setLastModifiedTime(jar, FileTime.fromMillis(2_000_000));
-    String rebuilt = archiveFile(scripts);
-    assertNotEquals(first, rebuilt);
-    Files.writeString(lib.resolve("b.jar"), "two");
-    assertNotEquals(rebuilt, archiveFile(scripts));
+  void javaComesFromTidemarkJavaHomeThenJavaHomeThenPath() throws IOException {
+    Map<String, String> unset = Map.of("TIDEMARK_JAVA_HOME", "", "JAVA_HOME", "");
+    Command launcher = installed().env(unset).env(Map.of("JAVA_HOME", "/second"));
+    Ended first = launcher.env(Map.of("TIDEMARK_JAVA_HOME", "/first")).run(LIMIT);
+    assertEquals(1, first.code());
+    assertTrue(first.err().contains("no java in /first; install Java 17"), first::all);
+    assertTrue(launcher.run(LIMIT).err().contains("no java in /second;"));
+
+    Path bin = Files.createDirectories(directory.resolve("old/bin"));
+    assertTrue(Files.createFile(bin.resolve("java")).toFile().setExecutable(true));
+    Files.writeString(bin.resolveSibling("release"), "JAVA_VERSION=\"11.0.2\"\n");
+    Ended old =
+        installed().env(unset).env(Map.of("PATH", bin + ":" + System.getenv("PATH"))).run(LIMIT);
+    assertEquals(1, old.code());
+    assertTrue(old.err().contains(bin.resolve("java") + " is too old"), old::all);
   }
 
-  private static String archiveFile(Path scripts) {
+  @Test
+  void extraFlagsOverrideJvmOptions() {
+    Map<String, String> small = jvmFlags(tidemark(), "-XX:ActiveProcessorCount=1");
+    assertEquals("true", small.get("UseG1GC"));
+    assertEquals("true", small.get("ExitOnOutOfMemoryError"));
+    Map<String, String> changed =
+        jvmFlags(tidemark(), "-Xmx3g  -XX:+UseSerialGC -XX:MaxTenuringThreshold=5");
+    assertEquals("true", changed.get("UseSerialGC"));
+    assertEquals(3072 * MIB, Long.parseLong(changed.get("MaxHeapSize")));
+    assertEquals("5", changed.get("MaxTenuringThreshold"));
+  }
+
+  @Test
+  void theHeapFollowsTheMemoryLimitOfTheCgroup() throws IOException {
+    Path limit = newCgroupMemoryLimit();
+    try {
+      Command inCgroup =
+          Command.of("sh", "-c", "echo $$ >\"$0\" && exec \"$1\"")
+              .with(limit.resolveSibling("cgroup.procs").toString())
+              .with(Product.script("tidemark").toString());
+      for (var mib : Map.of(512, 192, 1600, 400).entrySet()) {
+        Files.writeString(limit, Long.toString(mib.getKey() * MIB));
+        assertEquals(
+            mib.getValue() * MIB, Long.parseLong(jvmFlags(inCgroup, "").get("MaxHeapSize")));
+      }
+    } finally {
+      Files.delete(limit.getParent());
+    }
+  }
+
+  /** Creates a cgroup (v1 or v2) below this JVM's, and returns the file with its memory limit. */
+  private Path newCgroupMemoryLimit() {
+    try {
+      String own = Files.readString(Path.of("/proc/self/cgroup"));
+      Matcher v1 = Pattern.compile("(?m)^\\d+:memory:(.*)$").matcher(own);
+      boolean isV1 = v1.find();
+      String parent = isV1 ? "memory" + v1.group(1) : own.strip().replaceFirst("^0::", "");
+      Path group = Path.of("/sys/fs/cgroup", parent, "tidemark-" + directory.getFileName());
+      Path limit =
+          Files.createDirectory(group).resolve(isV1 ? "memory.limit_in_bytes" : "memory.max");
+      if (Files.exists(limit)) {
+        return limit;
+      }
+      Files.delete(group);
+      return abort("the memory controller is not delegated to this cgroup");
+    } catch (IOException e) {
+      return abort("cannot create a cgroup: " + e);
+    }
+  }
+
+  /** JDK 25 may load classes from an AOT cache without checking the jars that they came from. */
+  @Test
+  void theCacheOfOtherJarsIsNotUsed() throws IOException {
+    Path home = Product.installation();
+    Path copy = directory.resolve("copy");
+    Files.createDirectories(copy.resolve("lib"));
+    String commands = "cp -Rp bin conf \"$0\" && cp -p lib/tidemark*.jar \"$0/lib\"";
+    assertEquals(0, Command.of("sh", "-c", commands, copy.toString()).in(home).run(LIMIT).code());
+    Files.createSymbolicLink(copy.resolve("cache"), home.resolve("cache"));
+    Command launcher =
+        Command.of(copy.resolve("bin/tidemark").toString())
+            .env(Map.of("TIDEMARK_JAVA_HOME", ClusterPlan.newestJdk().toString()));
+    assertTrue(usesCache(launcher));
+
+    // The same name, size and time.
+    Path jar =
+        list(copy.resolve("lib")).stream()
+            .filter(file -> file.getFileName().toString().startsWith("tidemark-server-"))
+            .findFirst()
+            .orElseThrow();
+    FileTime time = Files.getLastModifiedTime(jar);
+    byte[] bytes = Files.readAllBytes(jar);
+    bytes[bytes.length / 2] ^= 1;
+    Files.setLastModifiedTime(Files.write(jar, bytes), time);
+    assertFalse(usesCache(launcher));
+  }
+
+  private static boolean usesCache(Command launcher) {
+    Map<String, String> flags = Map.of("TIDEMARK_JVM_FLAGS", "-XX:+PrintVMOptions -version");
+    return launcher.env(flags).run(LIMIT).out().matches("(?s).*(AOTCache|SharedArchiveFile)=.*");
+  }
+
+  /** The values that the JVM settles on. It exits before it runs a member. */
+  private static Map<String, String> jvmFlags(Command launcher, String extra) {
     Ended ended =
-        Command.of("bash", "-c", ". \"$0\"/common.sh; JDK_VERSION=25.0.3; archive_file server")
-            .with(scripts.toString())
+        launcher
+            .env(Map.of("TIDEMARK_JVM_FLAGS", extra + " -XX:+PrintFlagsFinal -version"))
             .run(LIMIT);
     assertEquals(0, ended.code(), ended::all);
-    return ended.out();
+    Map<String, String> flags = new HashMap<>();
+    Pattern.compile("(\\w+) += (\\S*)")
+        .matcher(ended.out())
+        .results()
+        .forEach(flag -> flags.put(flag.group(1), flag.group(2)));
+    return flags;
   }
 
-  /** A rebuild replaces what is in the build directory; no member may depend on that. */
-  private static void assertRunsFromACopy(Process member) throws IOException {
-    Path line = Path.of("/proc", Long.toString(member.pid()), "cmdline");
-    List<String> words = List.of(Files.readString(line).split("\0", -1));
-    String classPath = words.get(words.indexOf("-cp") + 1);
-    Path runtimes = Product.checkout().resolve(".runtime");
-    for (String jar : classPath.split(":", -1)) {
-      assertTrue(Path.of(jar).startsWith(runtimes), jar);
-      assertTrue(Files.exists(Path.of(jar)), jar);
+  @Test
+  void aRequestLimitThatExceedsTheMemoryIsRejected() {
+    Ended ended =
+        lone(tidemark("--max-request-bytes=8388608"), Ports.free())
+            .env(Map.of("TIDEMARK_JVM_FLAGS", "-Xmx512m"))
+            .run(LIMIT);
+    assertEquals(2, ended.code(), ended::all);
+    assertEquals(
+        "tidemark: --max-request-bytes=8388608 needs 1024 MiB of heap and 768 MiB of direct memory,"
+            + " but the JVM has 512 MiB and 512 MiB; lower the flag, or run the JVM with -Xmx1152m"
+            + " -XX:MaxDirectMemorySize=768m (in TIDEMARK_JVM_FLAGS or conf/jvm.options)\n",
+        ended.err());
+    assertFalse(Files.exists(directory.resolve("m")), "data directory");
+  }
+
+  /** Libraries catch the error, so without a check the member would run on with parts missing. */
+  @Test
+  void withoutJvmFlagsAnExhaustedHeapEndsTheMember() throws Exception {
+    int port = Ports.free();
+    Command small = plainJar("-Xmx48m", "-XX:MaxDirectMemorySize=1g");
+    PutRequest put =
+        PutRequest.newBuilder()
+            .setKey(ByteString.copyFromUtf8("k"))
+            .setValue(ByteString.copyFrom(new byte[1_500_000]))
+            .build();
+    try (Running member = lone(small, port).start(directory.resolve("member.log"));
+        MemberClient client = MemberClient.connect(port)) {
+      member.output().awaitLine("warning", line -> line.contains("needs 192 MiB of heap"), LIMIT);
+      member.output().awaitLine("ready", line -> line.contains(READY), LIMIT);
+      for (int i = 0; i < 100; i++) {
+        var unused = KVGrpc.newFutureStub(client.channel()).put(put);
+      }
+      member.output().awaitLine("cause", line -> line.contains("raise the heap limit"), LIMIT);
+      assertTrue(member.process().waitFor(LIMIT.toSeconds(), TimeUnit.SECONDS), "ends");
+      assertEquals(3, member.process().exitValue());
     }
-    Path user = Path.of(classPath.split(":", -1)[0]).resolveSibling("users/" + member.pid());
-    assertTrue(Files.exists(user), user::toString);
+  }
+
+  /** {@code java -jar}, with two flags that only save CPU time and a temporary file. */
+  private static Command plainJar(String... jvmFlags) {
+    return Command.of(Path.of(System.getProperty("java.home"), "bin", "java").toString())
+        .with("-XX:TieredStopAtLevel=1", "-XX:-UsePerfData")
+        .with(jvmFlags)
+        .with("-jar", Product.installation().resolve("lib/tidemark.jar").toString());
   }
 
   private static List<Path> list(Path directory) {
@@ -197,11 +320,10 @@ class LauncherIT {
                     "ETCD_DATA_DIR",
                     directory.resolve("passed-over").toString(),
                     "TIDEMARK_JVM_FLAGS",
-                    "-Djava.io.tmpdir=" + temporary))
+                    MemberProcess.JVM_FLAGS + " -Djava.io.tmpdir=" + temporary))
             .start(directory.resolve("member.log"))) {
       member.output().awaitLine("ready", line -> line.contains(READY), LIMIT);
       assertFalse(Files.exists(directory.resolve("passed-over")));
-      assertRunsFromACopy(member.process());
       assertEquals(List.of(), list(temporary), "what a killed member would leave behind");
       member.process().destroy();
       assertTrue(member.process().waitFor(LIMIT.toSeconds(), TimeUnit.SECONDS), "ends");
@@ -210,11 +332,10 @@ class LauncherIT {
   }
 
   /** A cluster of one. */
-  private Command lone() {
-    List<Integer> ports = Ports.free(2);
-    String client = "http://127.0.0.1:" + ports.get(0);
-    String peer = "http://127.0.0.1:" + ports.get(1);
-    return tidemark(
+  private Command lone(Command launcher, int clientPort) {
+    String client = "http://127.0.0.1:" + clientPort;
+    String peer = "http://127.0.0.1:" + Ports.free();
+    return launcher.with(
         "--name=m",
         "--data-dir=" + directory.resolve("m"),
         "--listen-client-urls=" + client,
@@ -224,60 +345,14 @@ class LauncherIT {
         "--initial-cluster=m=" + peer);
   }
 
-  /**
-   * Whoever starts before others goes back among them once it serves: all its threads do, and those
-   * that the others wait for nearly; long work goes behind them. Told to go further back than it
-   * came from, any user can see that.
-   */
-  @Test
-  void theHeadStartEnds() {
-    try (Running member =
-        lone()
-            .env(Map.of("TIDEMARK_JVM_FLAGS", "-Dtidemark.usual.niceness=7"))
-            .start(directory.resolve("member.log"))) {
-      member.output().awaitLine("ready", line -> line.contains(READY), LIMIT);
-      Path tasks = Path.of("/proc", Long.toString(member.process().pid()), "task");
-      Await.until(
-          "each thread in its place",
-          LIMIT,
-          () ->
-              niceness(tasks)
-                  .equals(Set.of("of the JVM: 3", "applies: 3", "other: 7", "patient: 13")));
-    }
-  }
-
-  private static Set<String> niceness(Path tasks) {
-    Set<String> found = new HashSet<>();
-    for (Path task : list(tasks)) {
-      try {
-        String stat = Files.readString(task.resolve("stat"));
-        String name = stat.substring(stat.indexOf('(') + 1, stat.lastIndexOf(')'));
-        String niceness = stat.substring(stat.lastIndexOf(')') + 2).split(" ", -1)[16];
-        found.add(kind(name) + ": " + niceness);
-      } catch (IOException ended) {
-        // This thread needs no place any more.
-      }
-    }
-    return found;
-  }
-
-  private static String kind(String threadName) {
-    if (threadName.matches("(C2 Compiler|rocksdb:|tidemark-cursor|tidemark-count).*")) {
-      return "patient";
-    }
-    if (threadName.matches("C1 Compiler.*|VM Thread|GC Thread.*")) {
-      return "of the JVM";
-    }
-    return threadName.equals("tidemark-apply-") ? "applies" : "other";
-  }
-
   /** What a former member wrote is put aside under etcd's name for it; the log goes on. */
   @Test
   void aFullLogIsPutAside() throws Exception {
     Path logs = Files.createDirectory(directory.resolve("logs"));
     Path log = Files.writeString(logs.resolve("m.log"), "x".repeat(1 << 20));
     try (Running member =
-        lone()
+        lone(tidemark(), Ports.free())
+            .env(Map.of("TIDEMARK_JVM_FLAGS", MemberProcess.JVM_FLAGS))
             .with(
                 "--log-outputs=" + log + ",stderr",
                 "--enable-log-rotation",

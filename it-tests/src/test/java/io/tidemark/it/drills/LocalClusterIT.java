@@ -1,7 +1,6 @@
 package io.tidemark.it.drills;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.api.etcdserverpb.AlarmRequest;
@@ -10,6 +9,7 @@ import io.tidemark.it.client.MemberClient;
 import io.tidemark.it.process.Await;
 import io.tidemark.it.process.Command;
 import io.tidemark.it.process.Command.Ended;
+import io.tidemark.it.process.MemberProcess;
 import io.tidemark.it.process.Patience;
 import io.tidemark.it.process.Ports;
 import io.tidemark.it.process.Product;
@@ -21,8 +21,10 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -32,6 +34,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("drills")
 class LocalClusterIT {
   private static final Duration LIMIT = Duration.ofMinutes(2);
+  private static final Duration BUILD = Duration.ofMinutes(10);
   private static final int MEMBERS = 3;
 
   /** Promised from empty data, once built, on two cores. */
@@ -48,6 +51,12 @@ class LocalClusterIT {
   private Path data;
   private int base;
 
+  @BeforeAll
+  static void build() {
+    Ended ended = Command.of(Product.script("cluster").toString(), "build").run(BUILD);
+    assertEquals(0, ended.code(), ended::all);
+  }
+
   @BeforeEach
   void choosePorts() {
     data = directory.resolve("data");
@@ -61,10 +70,17 @@ class LocalClusterIT {
     }
   }
 
-  private Ended cluster(String... words) {
+  private Command script(String... words) {
     return Command.of(Product.script("cluster").toString())
         .with(words)
-        .with("--data", data.toString())
+        .with("--data", data.toString());
+  }
+
+  private Ended cluster(String... words) {
+    long startSeconds = Patience.stretch(Duration.ofSeconds(60)).toSeconds();
+    return script(words)
+        .env(Map.of("TIDEMARK_JVM_FLAGS", MemberProcess.JVM_FLAGS))
+        .env(Map.of("TIDEMARK_START_SECONDS", Long.toString(startSeconds)))
         .run(LIMIT);
   }
 
@@ -164,6 +180,7 @@ class LocalClusterIT {
 
   /** Asserted as promised on a quiet machine; the more crowded it is, the longer it may take. */
   @Test
+  @Tag("long")
   void threeMembersOnNothingAreReadyInTenSeconds() {
     double load = ManagementFactory.getOperatingSystemMXBean().getSystemLoadAverage();
     Duration took = timeUp();
@@ -176,17 +193,13 @@ class LocalClusterIT {
     assertTrue(took.compareTo(limit) <= 0, () -> "ready after " + took);
   }
 
+  /** With the production JVM flags. */
   private Duration timeUp() {
     long began = System.nanoTime();
-    Ended up = up();
+    Ended up = script("up", "--detach", "--base-port", "" + base).run(LIMIT);
     Duration took = Duration.ofNanos(System.nanoTime() - began);
     assertEquals(0, up.code(), up::all);
-    if (!up.err().contains("building (mvn")) {
-      return took;
-    }
-    succeeds("down");
-    data = directory.resolve("once-built");
-    return timeUp();
+    return took;
   }
 
   @Test
@@ -203,7 +216,8 @@ class LocalClusterIT {
           up::all);
       assertTrue(isFree(base), up::all);
     }
-    assertFalse(up().code() != 0);
+    // The failed start recorded no settings, so another size is accepted.
+    succeeds("up", "--detach", "-n", "1", "--base-port", "" + base);
   }
 
   @Test

@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import io.tidemark.it.process.Command;
 import io.tidemark.it.process.Command.Ended;
 import io.tidemark.it.process.Command.Running;
+import io.tidemark.it.process.MemberProcess;
 import io.tidemark.it.process.Ports;
 import io.tidemark.it.process.Product;
 import java.io.IOException;
@@ -29,9 +30,13 @@ import org.junit.jupiter.api.io.TempDir;
 class NativeLibrariesIT {
   private static final Duration LIMIT = Duration.ofSeconds(90);
 
-  /** Mounts {@code tmp} and {@code data} with the options in $1 and $2, then runs the rest. */
+  /**
+   * Makes the installation in $0 read-only, mounts {@code tmp} and {@code data} with the options in
+   * $1 and $2, then runs the rest.
+   */
   private static final String MOUNT =
-      "mount -t tmpfs -o \"$1\" none tmp && mount -t tmpfs -o \"$2\" none data"
+      "mount --bind \"$0\" \"$0\" && mount -o remount,bind,ro \"$0\""
+          + " && mount -t tmpfs -o \"$1\" none tmp && mount -t tmpfs -o \"$2\" none data"
           + " && shift 2 && exec \"$@\"";
 
   @TempDir Path directory;
@@ -47,7 +52,7 @@ class NativeLibrariesIT {
   }
 
   @Test
-  void theLauncherNeedsNoExecutableDirectory() throws IOException {
+  void theLauncherNeedsNoExecutableDirectoryAndNoWritableInstallation() throws IOException {
     loadsAllLibraries(
         directory, "noexec", "noexec", List.of(Product.script("tidemark").toString()));
   }
@@ -84,7 +89,9 @@ class NativeLibrariesIT {
       throws IOException {
     Path temporary = Files.createDirectory(home.resolve("tmp"));
     Files.createDirectory(home.resolve("data"));
-    Command mounted = Command.of("unshare", "-rm", "sh", "-c", MOUNT, "sh", tmp, data).in(home);
+    String installation = Product.installation().toString();
+    Command mounted =
+        Command.of("unshare", "-rm", "sh", "-c", MOUNT, installation, tmp, data).in(home);
     assumeTrue(
         Command.of("sh", "-c", "command -v unshare").run(LIMIT).code() == 0
             && mounted.with("true").run(LIMIT).code() == 0,
@@ -101,21 +108,22 @@ class NativeLibrariesIT {
             "--initial-advertise-peer-urls=" + peer)
         .env(
             Map.of(
+                "TIDEMARK_JVM_FLAGS",
+                MemberProcess.JVM_FLAGS,
                 "TMPDIR",
                 temporary.toString(),
                 "JAVA_TOOL_OPTIONS",
                 "-Djava.io.tmpdir=" + temporary));
   }
 
-  /** As {@code java -jar}: the libraries are only in the jars. */
+  /** The libraries are only in the jars. */
   private static List<String> plainJava() {
     return List.of(
         Path.of(System.getProperty("java.home"), "bin", "java").toString(),
         "-XX:TieredStopAtLevel=1",
         "-XX:-UsePerfData",
-        "-cp",
-        Product.checkout().resolve("server/target/dist/lib") + "/*",
-        "io.tidemark.server.Main");
+        "-jar",
+        Product.installation().resolve("lib/tidemark.jar").toString());
   }
 
   private static List<String> names(Path directory) throws IOException {

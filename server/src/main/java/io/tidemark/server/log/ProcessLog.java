@@ -70,6 +70,17 @@ public final class ProcessLog {
     forwardJavaLogging();
   }
 
+  /**
+   * Runs an action whenever an exception is logged whose cause is an exhausted heap or metaspace.
+   * Call after {@link #configure}.
+   *
+   * @param action runs on the thread that logs, and must not allocate
+   */
+  public static void onOutOfMemory(Runnable action) {
+    ((LoggerContext) LoggerFactory.getILoggerFactory())
+        .addTurboFilter(new OutOfMemoryFilter(action));
+  }
+
   static void levels(LoggerContext context, Logging.Level wanted) {
     context.getLogger(org.slf4j.Logger.ROOT_LOGGER_NAME).setLevel(level(wanted));
     boolean debug = wanted == Logging.Level.DEBUG;

@@ -1,0 +1,40 @@
+# shellcheck shell=bash
+# Finds the JVM and its common flags. Sourced by tidemark, tidemarkctl and train, which set `home`.
+die() { printf '%s: %s\n' "${0##*/}" "$*" >&2 && exit 1; }
+
+jdk=${TIDEMARK_JAVA_HOME:-${JAVA_HOME:-}}
+java=$(command -v "${jdk:+$jdk/bin/}java") ||
+  die "no java in ${jdk:-PATH}; install Java 17 or newer, and set JAVA_HOME or TIDEMARK_JAVA_HOME to it"
+jdk=$(readlink -f "$java")
+release=$(cat "${jdk%/bin/java}/release" 2>/dev/null) || true # absent if java is a wrapper script
+if [[ $release =~ JAVA_VERSION=\"([0-9]+) ]]; then feature=${BASH_REMATCH[1]}; else feature=17; fi
+((feature >= 17)) || die "$java is too old; set JAVA_HOME or TIDEMARK_JAVA_HOME to Java 17 or newer"
+
+# JDK 25 may use an AOT cache that was made from other jars, so the name is a checksum of the JDK's
+# version and our jars. The manifest of tidemark.jar names the other jars with their versions.
+sum=$({ printf %s "$release" && cat "${home:?}"/lib/tidemark{-*,}.jar; } | cksum)
+cache=$home/cache/${sum%% *}
+
+flags=(-cp "$home/lib/tidemark.jar" "-Djava.library.path=$home/lib/native:$home/lib/native/META-INF/native"
+  --enable-native-access=ALL-UNNAMED -Dsun.misc.unsafe.memory.access=allow -XX:-UsePerfData
+  -Xlog:disable -Xlog:all=error:stderr) # by default the JVM logs to standard output
+if [ -d /sys/kernel/mm/transparent_hugepage ]; then flags+=(-XX:+UseTransparentHugePages); fi
+
+use_cache() {
+  if [ -r "$cache.aot" ]; then flags+=("-XX:AOTCache=$cache.aot"); fi
+  if [ -r "$cache.jsa" ]; then flags+=("-XX:SharedArchiveFile=$cache.jsa"); fi
+}
+
+# Appends the user's flags. The last value of a flag wins, but two selected GCs are an error.
+add_flags() {
+  if [[ " $1 " =~ \ -XX:\+Use[[:alnum:]]+GC\  ]]; then flags+=(-XX:-UseG1GC -XX:-UseSerialGC); fi
+  # shellcheck disable=SC2206 # split into words, without globbing
+  set -f && flags+=($1)
+}
+
+exec_java() {
+  # Without this, RocksDB starts a shell and ldd to detect the C library.
+  compgen -G '/lib/ld-musl-*' >/dev/null || export ROCKSDB_MUSL_LIBC=${ROCKSDB_MUSL_LIBC:-false}
+  # The JVM decodes arguments, variables and file names by the locale, and only LC_ALL overrides all others.
+  exec /usr/bin/env LC_ALL=C.UTF-8 "$java" "${flags[@]}" "$@"
+}

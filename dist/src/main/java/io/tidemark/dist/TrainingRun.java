@@ -1,0 +1,126 @@
+package io.tidemark.dist;
+
+import io.tidemark.clusterconfig.ConfigResult;
+import io.tidemark.clusterconfig.MemberConfig;
+import io.tidemark.clusterconfig.MemberConfigReader;
+import io.tidemark.server.Main;
+import io.tidemark.server.Member;
+import io.tidemark.server.log.ProcessLog;
+import java.io.IOException;
+import java.net.HttpURLConnection;
+import java.net.InetAddress;
+import java.net.Proxy;
+import java.net.ServerSocket;
+import java.net.URI;
+import java.net.URL;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * Uses the classes that a member and {@code tidemarkctl} load at their start, so that the JVM can
+ * write them to one AOT cache or CDS archive when it exits. {@code bin/train} runs it.
+ *
+ * <p>Two members run in this JVM, on loopback ports; one restarts from its data directory.
+ */
+public final class TrainingRun {
+  private static final long READY_SECONDS = 120;
+
+  /** Client and peer URL of member 0, then those of member 1. */
+  private final List<String> urls;
+
+  private final Path directory;
+
+  private TrainingRun(Path directory) throws IOException {
+    this.directory = directory;
+    this.urls = freeUrls(4);
+  }
+
+  /**
+   * Exits with status 0, or 1 if a step failed.
+   *
+   * @param args an empty directory for the members' data
+   */
+  public static void main(String[] args) {
+    Main.setDefaultProperties();
+    try {
+      new TrainingRun(Path.of(args[0])).run();
+    } catch (Exception e) {
+      System.err.println("the training run failed: " + e);
+      System.exit(1);
+    }
+    Main.main(new String[] {"--version"});
+  }
+
+  private void run() throws Exception {
+    ProcessLog.configure(config(0).logging());
+    try (Member first = Member.start(config(0))) {
+      try (Member second = Member.start(config(1))) {
+        awaitReady(first, second);
+        ctl("put key value");
+        ctl("bench put --callers=16 --warmup=0s --duration=300ms");
+        ctl("lease grant 60");
+        ctl("del key --prev-kv");
+      }
+      try (Member restarted = Member.start(config(1))) {
+        awaitReady(restarted);
+        ctl("get key --prefix --write-out=json");
+        ctl("member list --write-out=table");
+        ctl("endpoint status");
+        URL health = URI.create(urls.get(0) + "/health").toURL();
+        ((HttpURLConnection) health.openConnection(Proxy.NO_PROXY)).getResponseCode();
+      }
+    }
+  }
+
+  private static void awaitReady(Member... members) throws Exception {
+    for (Member member : members) {
+      member.ready().get(READY_SECONDS, TimeUnit.SECONDS);
+    }
+  }
+
+  private MemberConfig config(int member) {
+    ConfigResult result = MemberConfigReader.read(flags(member), Map.of());
+    if (result instanceof ConfigResult.Valid valid) {
+      return valid.config();
+    }
+    throw new IllegalStateException(result.toString());
+  }
+
+  private String[] flags(int member) {
+    String client = urls.get(2 * member);
+    String peer = urls.get(2 * member + 1);
+    return new String[] {
+      "--name=m" + member,
+      "--data-dir=" + directory.resolve("m" + member),
+      "--listen-client-urls=" + client,
+      "--advertise-client-urls=" + client,
+      "--listen-peer-urls=" + peer,
+      "--initial-advertise-peer-urls=" + peer,
+      "--initial-cluster=m0=" + urls.get(1) + ",m1=" + urls.get(3)
+    };
+  }
+
+  /** A command that fails, during an election for example, costs the cache only a few classes. */
+  private void ctl(String command) {
+    String endpoints = "--endpoints=" + urls.get(0) + "," + urls.get(2);
+    String[] args = (endpoints + " " + command).split(" ", -1);
+    io.tidemark.ctl.Main.run(args, Map.of(), System.in, System.out, System.err);
+  }
+
+  private static List<String> freeUrls(int count) throws IOException {
+    List<ServerSocket> sockets = new ArrayList<>();
+    try {
+      while (sockets.size() < count) {
+        sockets.add(new ServerSocket(0, 1, InetAddress.getByName("127.0.0.1")));
+      }
+      return sockets.stream().map(socket -> "http://127.0.0.1:" + socket.getLocalPort()).toList();
+    } finally {
+      for (ServerSocket socket : sockets) {
+        socket.close();
+      }
+    }
+  }
+}
