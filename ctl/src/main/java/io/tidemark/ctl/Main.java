@@ -10,10 +10,12 @@ import java.io.PrintStream;
 import java.io.PrintWriter;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
 import picocli.CommandLine.Model.ArgSpec;
@@ -54,6 +56,8 @@ public final class Main {
     // Libraries log through SLF4J; a command's output is its own. Set before the first logger.
     System.setProperty("slf4j.provider", "org.slf4j.helpers.NOP_FallbackServiceProvider");
     System.setProperty("slf4j.internal.verbosity", "ERROR");
+    // Registering Netty's Flight Recorder events would slow down every command.
+    System.setProperty("io.netty.jfr.enabled", "false");
     PrintStream out =
         new PrintStream(
             new BufferedOutputStream(new FileOutputStream(FileDescriptor.out)),
@@ -83,7 +87,7 @@ public final class Main {
         return CommandFailure.BAD_ARGUMENTS;
       }
     }
-    CommandLine root = commandLine(env, new Session(new GlobalOptions(), in, out, err));
+    CommandLine root = commandLine(args, env, new Session(new GlobalOptions(), in, out, err));
     root.setOut(new PrintWriter(out, true, StandardCharsets.UTF_8));
     root.setErr(new PrintWriter(err, true, StandardCharsets.UTF_8));
     int exitCode = root.execute(withoutSwitchValues(args));
@@ -91,57 +95,15 @@ public final class Main {
     return exitCode;
   }
 
-  private static CommandLine commandLine(Map<String, String> env, Session session) {
-    CommandLine member = new CommandLine(MemberCommand.group());
-    member.addSubcommand(new MemberCommand.ListCommand(session));
-    member.addSubcommand(new MemberChangeCommands.Add(session));
-    member.addSubcommand(new MemberChangeCommands.Remove(session));
-    member.addSubcommand(new MemberChangeCommands.Update(session));
-    member.addSubcommand(new MemberChangeCommands.Promote(session));
-    CommandLine endpoint = new CommandLine(EndpointCommand.group());
-    endpoint.addSubcommand(new EndpointCommand.StatusCommand(session));
-    endpoint.addSubcommand(new EndpointCommand.HealthCommand(session));
-    endpoint.addSubcommand(new HashKvCommand(session));
-    CommandLine alarm = new CommandLine(AlarmCommand.group());
-    alarm
-        .addSubcommand(new AlarmCommand.ListCommand(session))
-        .addSubcommand(new AlarmCommand.Disarm(session));
-    CommandLine lease = new CommandLine(LeaseCommand.group());
-    lease
-        .addSubcommand(new LeaseCommand.Grant(session))
-        .addSubcommand(new LeaseCommand.Revoke(session))
-        .addSubcommand(new LeaseCommand.TimeToLive(session))
-        .addSubcommand(new LeaseCommand.ListLeases(session))
-        .addSubcommand(new LeaseCommand.KeepAlive(session));
-    CommandLine lock = new CommandLine(new LockCommand(session));
-    CommandLine snapshot = new CommandLine(SnapshotCommand.group());
-    snapshot.addSubcommand(new SnapshotSave(session));
-    snapshot.addSubcommand(new SnapshotCommand.StatusCommand(session));
-    snapshot.addSubcommand(new RestoreCommand(session));
+  private static CommandLine commandLine(String[] args, Map<String, String> env, Session session) {
     CommandLine root = new CommandLine(new RootCommand(session.options()));
-    root.addSubcommand(new PutCommand(session))
-        .addSubcommand(new GetCommand(session))
-        .addSubcommand(new DeleteCommand(session))
-        .addSubcommand(new TxnCommand(session))
-        .addSubcommand(new CompactionCommand(session))
-        .addSubcommand(new WatchCommand(session))
-        .addSubcommand(lease)
-        .addSubcommand(lock)
-        .addSubcommand(new ElectCommand(session))
-        .addSubcommand(member)
-        .addSubcommand(endpoint)
-        .addSubcommand(AuthCommand.group(session))
-        .addSubcommand(UserCommand.group(session))
-        .addSubcommand(RoleCommand.group(session))
-        .addSubcommand(snapshot)
-        .addSubcommand(new ImportCommand(session))
-        .addSubcommand(alarm)
-        .addSubcommand(new DefragCommand(session))
-        .addSubcommand(new MoveLeaderCommand(session))
-        .addSubcommand(new DowngradeCommand(session))
-        .addSubcommand(new TopCommand(session))
-        .addSubcommand(new BenchCommand())
-        .addSubcommand(new VersionCommand(session));
+    Map<String, Supplier<Object>> commands = commands(session);
+    // Building picocli's model of every command would take half of a short command's time. Only
+    // help, abbreviations and aliases need all of them.
+    Supplier<Object> named = commands.get(commandName(root, args));
+    for (Supplier<Object> command : named == null ? commands.values() : List.of(named)) {
+      root.addSubcommand(command.get());
+    }
     root.setExpandAtFiles(false)
         .setOverwrittenOptionsAllowed(true)
         .setPosixClusteredShortOptionsAllowed(false)
@@ -155,9 +117,88 @@ public final class Main {
               return CommandFailure.BAD_ARGUMENTS;
             })
         .setExecutionExceptionHandler((failure, command, parsed) -> report(failure, session));
-    // What follows the lock's name is another program's.
-    lock.setStopAtPositional(true);
     return root;
+  }
+
+  /** The first argument after the global options; empty if there is none or help is requested. */
+  private static String commandName(CommandLine root, String[] args) {
+    int i = 0;
+    while (i < args.length && args[i].startsWith("-")) {
+      OptionSpec option = root.getCommandSpec().optionsMap().get(args[i]);
+      if (option != null && option.usageHelp()) {
+        return "";
+      }
+      i += option == null ? 1 : 1 + option.arity().min();
+    }
+    return i < args.length ? args[i] : "";
+  }
+
+  /** The top-level commands by name, in the order in which the help lists them. */
+  private static Map<String, Supplier<Object>> commands(Session session) {
+    Map<String, Supplier<Object>> commands = new LinkedHashMap<>();
+    commands.put("put", () -> new PutCommand(session));
+    commands.put("get", () -> new GetCommand(session));
+    commands.put("del", () -> new DeleteCommand(session));
+    commands.put("txn", () -> new TxnCommand(session));
+    commands.put("compaction", () -> new CompactionCommand(session));
+    commands.put("watch", () -> new WatchCommand(session));
+    commands.put("lease", () -> lease(session));
+    // The arguments after the lock's name belong to the program that it runs.
+    commands.put("lock", () -> new CommandLine(new LockCommand(session)).setStopAtPositional(true));
+    commands.put("elect", () -> new ElectCommand(session));
+    commands.put("member", () -> member(session));
+    commands.put("endpoint", () -> endpoint(session));
+    commands.put("auth", () -> AuthCommand.group(session));
+    commands.put("user", () -> UserCommand.group(session));
+    commands.put("role", () -> RoleCommand.group(session));
+    commands.put("snapshot", () -> snapshot(session));
+    commands.put("import", () -> new ImportCommand(session));
+    commands.put("alarm", () -> alarm(session));
+    commands.put("defrag", () -> new DefragCommand(session));
+    commands.put("move-leader", () -> new MoveLeaderCommand(session));
+    commands.put("downgrade", () -> new DowngradeCommand(session));
+    commands.put("top", () -> new TopCommand(session));
+    commands.put("bench", BenchCommand::new);
+    commands.put("version", () -> new VersionCommand(session));
+    return commands;
+  }
+
+  private static CommandLine lease(Session session) {
+    return new CommandLine(LeaseCommand.group())
+        .addSubcommand(new LeaseCommand.Grant(session))
+        .addSubcommand(new LeaseCommand.Revoke(session))
+        .addSubcommand(new LeaseCommand.TimeToLive(session))
+        .addSubcommand(new LeaseCommand.ListLeases(session))
+        .addSubcommand(new LeaseCommand.KeepAlive(session));
+  }
+
+  private static CommandLine member(Session session) {
+    return new CommandLine(MemberCommand.group())
+        .addSubcommand(new MemberCommand.ListCommand(session))
+        .addSubcommand(new MemberChangeCommands.Add(session))
+        .addSubcommand(new MemberChangeCommands.Remove(session))
+        .addSubcommand(new MemberChangeCommands.Update(session))
+        .addSubcommand(new MemberChangeCommands.Promote(session));
+  }
+
+  private static CommandLine endpoint(Session session) {
+    return new CommandLine(EndpointCommand.group())
+        .addSubcommand(new EndpointCommand.StatusCommand(session))
+        .addSubcommand(new EndpointCommand.HealthCommand(session))
+        .addSubcommand(new HashKvCommand(session));
+  }
+
+  private static CommandLine snapshot(Session session) {
+    return new CommandLine(SnapshotCommand.group())
+        .addSubcommand(new SnapshotSave(session))
+        .addSubcommand(new SnapshotCommand.StatusCommand(session))
+        .addSubcommand(new RestoreCommand(session));
+  }
+
+  private static CommandLine alarm(Session session) {
+    return new CommandLine(AlarmCommand.group())
+        .addSubcommand(new AlarmCommand.ListCommand(session))
+        .addSubcommand(new AlarmCommand.Disarm(session));
   }
 
   private static int report(Exception failure, Session session) throws Exception {

@@ -52,6 +52,27 @@ class ArgumentsTest {
   }
 
   @Test
+  void theCommandIsFoundAfterOptionsAndByAliasOrAbbreviation() {
+    String notANumber = "1 Error: strconv.ParseInt: parsing \"x\": invalid syntax";
+    assertEquals(notANumber, failing("--hex", "-w", "json", "--endpoints=a:1", "compaction", "x"));
+    assertEquals(notANumber, failing("--endpoints", "get", "compaction", "x"));
+    assertEquals(notANumber, failing("compact", "x"));
+    assertEquals(notANumber, failing("comp", "x"));
+  }
+
+  @Test
+  void helpBeforeACommandListsAllCommands() {
+    assertEquals(printed("--help"), printed("--help", "version"));
+  }
+
+  private static String printed(String... args) {
+    ByteArrayOutputStream output = new ByteArrayOutputStream();
+    PrintStream out = new PrintStream(output, true, StandardCharsets.UTF_8);
+    assertEquals(0, Main.run(args, Map.of(), InputStream.nullInputStream(), out, out));
+    return output.toString(StandardCharsets.UTF_8);
+  }
+
+  @Test
   void mistakesHaveEtcdctlsTextAndCode() {
     assertEquals(
         "128 Error: get command needs one argument as key and an optional argument as range_end",
