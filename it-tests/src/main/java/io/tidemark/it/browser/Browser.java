@@ -53,6 +53,10 @@ public final class Browser implements AutoCloseable {
                 // It visits pages of this test only; and root can't have the sandbox.
                 "--no-sandbox",
                 "--disable-gpu",
+                "--disable-background-networking",
+                "--disable-component-update",
+                "--disable-extensions",
+                "--no-first-run",
                 "--disable-dev-shm-usage",
                 "--hide-scrollbars",
                 "--ignore-certificate-errors",

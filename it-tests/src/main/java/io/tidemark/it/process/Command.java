@@ -26,6 +26,12 @@ public final class Command {
     }
   }
 
+  /** The default timeouts of {@code tidemarkctl}, stretched like those of the harness. */
+  public static final Map<String, String> TIDEMARKCTL_TIMEOUTS =
+      Map.of(
+          "TIDEMARKCTL_COMMAND_TIMEOUT", Patience.stretch(Duration.ofSeconds(5)).toSeconds() + "s",
+          "TIDEMARKCTL_DIAL_TIMEOUT", Patience.stretch(Duration.ofSeconds(2)).toSeconds() + "s");
+
   private final List<String> words;
   private final Map<String, String> environment;
   private final @Nullable Path directory;
@@ -110,6 +116,7 @@ public final class Command {
       builder.directory(directory.toFile());
     }
     builder.environment().keySet().removeIf(name -> name.startsWith("ETCD"));
+    builder.environment().putAll(TIDEMARKCTL_TIMEOUTS);
     builder.environment().putAll(environment);
     return builder;
   }

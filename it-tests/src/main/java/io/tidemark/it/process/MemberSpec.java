@@ -58,6 +58,13 @@ public record MemberSpec(
     return new MemberSpec(name, clientPort, peerPort, peerScheme, home, initialCluster, flags, all);
   }
 
+  /** The same member with more flags, which override earlier ones. */
+  public MemberSpec withFlags(String... added) {
+    List<String> all = new ArrayList<>(flags);
+    all.addAll(List.of(added));
+    return among(initialCluster, all);
+  }
+
   /** What founds the cluster; the commands that restore a member take the same. */
   public List<String> founderFlags() {
     return List.of(

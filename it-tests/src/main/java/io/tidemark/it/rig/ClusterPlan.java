@@ -1,5 +1,6 @@
 package io.tidemark.it.rig;
 
+import io.tidemark.it.process.MemberSpec;
 import io.tidemark.it.process.Product;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -8,6 +9,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.UnaryOperator;
 
 /**
  * What a cluster is to look like. Each method gives a changed copy.
@@ -122,7 +124,12 @@ public record ClusterPlan(
 
   /** Starts it and waits until every member serves. */
   public ProcessCluster start() {
-    return ProcessCluster.start(this);
+    return start(UnaryOperator.identity());
+  }
+
+  /** As {@link #start()}, with each member's spec adjusted first, in the order of the members. */
+  public ProcessCluster start(UnaryOperator<MemberSpec> adjust) {
+    return ProcessCluster.start(this, adjust);
   }
 
   /** The home of an installed JDK of this feature version. */

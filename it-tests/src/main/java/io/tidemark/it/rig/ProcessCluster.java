@@ -23,6 +23,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -80,10 +81,11 @@ public final class ProcessCluster implements AutoCloseable {
   }
 
   /** Starts all members and waits until each serves. */
-  static ProcessCluster start(ClusterPlan plan) {
+  static ProcessCluster start(ClusterPlan plan, UnaryOperator<MemberSpec> adjust) {
     ProcessCluster cluster = new ProcessCluster(plan);
     LiveClusters.add(cluster);
     try {
+      cluster.members.forEach(member -> member.respec(adjust.apply(member.spec())));
       plan.snapshot().ifPresent(cluster::restoreAll);
       cluster.members.forEach(MemberProcess::start);
       for (int i = 0; i < plan.members(); i++) {

@@ -3,6 +3,7 @@ package io.tidemark.it.clients;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.tidemark.it.process.Await;
 import io.tidemark.it.process.Command;
 import io.tidemark.it.process.Command.Ended;
 import io.tidemark.it.process.Command.Running;
@@ -104,6 +105,8 @@ class EtcdctlLeaseIT {
         assertEquals(List.of(), waiter.output().lines());
         holder.process().destroy();
         waiter.output().awaitLine("its turn", "mine"::equals, LIMIT);
+        // Killed before it unlocks, it would leave its key until the lease expires.
+        Await.until("the waiter's exit", LIMIT, () -> !waiter.process().isAlive());
       }
     }
     awaitKeys(member, name + "/", 0);

@@ -19,6 +19,7 @@ import io.tidemark.it.process.Product;
 import io.tidemark.it.rig.ClusterPlan;
 import io.tidemark.it.rig.ProcessCluster;
 import io.tidemark.it.support.Clusters;
+import io.tidemark.it.support.Tidemarkctl;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -48,16 +49,16 @@ class TidemarkctlIT {
     cluster = CLUSTERS.start(ClusterPlan.of(3));
   }
 
-  private static Command ctl(String... words) {
-    return Command.of(Product.script("tidemarkctl").toString()).with(words);
+  private static Tidemarkctl ctl(String... words) {
+    return Tidemarkctl.of(words);
   }
 
-  private static Command ctl(int member, String... words) {
+  private static Tidemarkctl ctl(int member, String... words) {
     return ctl("--endpoints=" + cluster.endpoint(member)).with(words);
   }
 
-  private static void prints(String expected, Command command) {
-    Ended ended = command.run(LIMIT);
+  private static void prints(String expected, Tidemarkctl command) {
+    Ended ended = command.run();
     assertEquals(0, ended.code(), ended::all);
     assertEquals(expected, ended.out(), ended::all);
   }
@@ -76,7 +77,7 @@ class TidemarkctlIT {
   @Test
   void endpointStatusOfTheWholeCluster() {
     int leader = cluster.awaitLeader();
-    Ended ended = ctl("--endpoints=" + cluster.endpoints(), "endpoint", "status").run(LIMIT);
+    Ended ended = ctl("--endpoints=" + cluster.endpoints(), "endpoint", "status").run();
     assertEquals(0, ended.code(), ended::all);
     List<String> lines = ended.out().lines().toList();
     assertEquals(cluster.size(), lines.size(), ended::all);
@@ -97,8 +98,7 @@ class TidemarkctlIT {
     cluster.client(leader).put(key, "1").answer();
     try (WatchProbe watch = cluster.client(leader).watch()) {
       watch.create(key, "", 0).awaitCreated(0);
-      Ended ended =
-          ctl(0, "top", "--cluster", "--once", "--interval=500ms", "-w", "json").run(LIMIT);
+      Ended ended = ctl(0, "top", "--cluster", "--once", "--interval=500ms", "-w", "json").run();
       assertEquals(0, ended.code(), ended::all);
       JsonArray members =
           JsonParser.parseString(ended.out()).getAsJsonObject().getAsJsonArray("members");
@@ -119,10 +119,10 @@ class TidemarkctlIT {
       assertEquals(1, leaders, ended::all);
     }
     Ended plain =
-        ctl("--endpoints=" + cluster.endpoints(), "top", "--once", "--interval=1ms").run(LIMIT);
+        ctl("--endpoints=" + cluster.endpoints(), "top", "--once", "--interval=1ms").run();
     assertEquals(4, plain.out().lines().count(), plain::all);
     assertTrue(plain.out().startsWith("ENDPOINT"), plain::all);
-    Ended nobody = ctl("--endpoints=127.0.0.1:1", "top", "--once", "--interval=1ms").run(LIMIT);
+    Ended nobody = ctl("--endpoints=127.0.0.1:1", "top", "--once", "--interval=1ms").run();
     assertEquals(1, nobody.code(), nobody::all);
     assertTrue(nobody.out().contains(" down "), nobody::all);
   }
@@ -134,6 +134,7 @@ class TidemarkctlIT {
     long from = cluster.client(member).put(key, "old").answer().getHeader().getRevision();
     try (Running watch =
         ctl(member, "watch", "--rev=" + from, key)
+            .process()
             .start(cluster.directory().resolve("ctl-watch" + member + ".log"))) {
       watch.output().awaitLine("the old value", "old"::equals, LIMIT);
       cluster.client((member + 1) % 3).put(key, "live").answer();
@@ -145,7 +146,7 @@ class TidemarkctlIT {
 
   @Test
   void refusalIsPrintedAndFails() {
-    Ended ended = ctl(0, "put", "", "v").run(LIMIT);
+    Ended ended = ctl(0, "put", "", "v").process().run(LIMIT);
     assertEquals(1, ended.code(), ended::all);
     assertTrue(ended.err().contains("etcdserver: key is not provided"), ended::all);
   }
@@ -153,26 +154,30 @@ class TidemarkctlIT {
   @ParameterizedTest
   @ValueSource(ints = {0, 1, 2})
   void leasesLocksAndElections(int member) {
-    Ended granted = ctl(member, "lease", "grant", "60").run(LIMIT);
+    Ended granted = ctl(member, "lease", "grant", "60").run();
     assertTrue(
         granted.out().matches("lease [0-9a-f]{16} granted with TTL\\(60s\\)\n"), granted::all);
     String id = granted.out().substring(6, 22);
     String key = "ctl-leased" + member;
     prints("OK\n", ctl(member, "put", "--lease=" + id, key, "v"));
-    Ended left = ctl((member + 1) % 3, "lease", "timetolive", "--keys", id).run(LIMIT);
+    Ended left = ctl((member + 1) % 3, "lease", "timetolive", "--keys", id).run();
     assertTrue(left.out().endsWith("), attached keys([" + key + "])\n"), left::all);
     prints(
         "lease " + id + " keepalived with TTL(60)\n",
         ctl((member + 2) % 3, "lease", "keep-alive", "--once", id));
     prints("lease " + id + " revoked\n", ctl(member, "lease", "revoke", id));
     prints("lease " + id + " already expired\n", ctl(member, "lease", "timetolive", id));
-    prints("mine\n", ctl(member, "lock", "ctl-lock" + member, "echo", "mine"));
+    Ended locked = ctl(member, "lock", "ctl-lock" + member, "echo", "mine").process().run(LIMIT);
+    assertEquals(0, locked.code(), locked::all);
+    assertEquals("mine\n", locked.out(), locked::all);
     String election = "ctl-election" + member;
     try (Running leader =
             ctl(member, "elect", election, "me")
+                .process()
                 .start(cluster.directory().resolve("ctl-leader" + member + ".log"));
         Running observer =
             ctl((member + 1) % 3, "elect", "-l", election)
+                .process()
                 .start(cluster.directory().resolve("ctl-observer" + member + ".log"))) {
       leader.output().awaitLine("its election", "me"::equals, LIMIT);
       observer.output().awaitLine("the leader", "me"::equals, LIMIT);
@@ -185,10 +190,12 @@ class TidemarkctlIT {
     String holds = "echo held; until [ -e " + gate + " ]; do sleep 0.1; done";
     try (Running first =
         ctl(0, "lock", "ctl-told", "sh", "-c", holds)
+            .process()
             .start(cluster.directory().resolve("ctl-told-first.log"))) {
       first.output().awaitLine("the lock", "held"::equals, LIMIT);
       try (Running second =
           ctl(1, "lock", "ctl-told", "sh", "-c", "test -e " + gate + " && echo in turn")
+              .process()
               .start(cluster.directory().resolve("ctl-told-second.log"))) {
         awaitKeys("ctl-told/", 2);
         first.process().destroy();
@@ -204,7 +211,7 @@ class TidemarkctlIT {
   @ValueSource(strings = {"lock --ttl=60 ctl-left", "elect ctl-left me"})
   void whatAClientHoldsIsFreeOnceItIsTold(String command) {
     try (Running holder =
-        ctl(0, command.split(" ")).start(cluster.directory().resolve("ctl-left.log"))) {
+        ctl(0, command.split(" ")).process().start(cluster.directory().resolve("ctl-left.log"))) {
       holder.output().awaitLine("its key", line -> line.startsWith("ctl-left/"), LIMIT);
       holder.process().destroy();
       awaitKeys("ctl-left/", 0);
@@ -218,6 +225,7 @@ class TidemarkctlIT {
     long before = cluster.metrics(leader).get(renewed);
     try (Running holder =
         ctl(leader, "lock", "--ttl=0", "ctl-least")
+            .process()
             .start(cluster.directory().resolve("ctl-least.log"))) {
       holder.output().awaitLine("its key", line -> line.startsWith("ctl-least/"), LIMIT);
       Await.until("a renewal", LIMIT, () -> cluster.metrics(leader).get(renewed) > before);
@@ -230,6 +238,7 @@ class TidemarkctlIT {
     int follower = cluster.otherThan(cluster.awaitLeader());
     try (Running holder =
         ctl(follower, "--command-timeout=1h", "lock", "--ttl=4", "ctl-hangs")
+            .process()
             .start(cluster.directory().resolve("ctl-hangs.log"))) {
       holder.output().awaitLine("its key", line -> line.startsWith("ctl-hangs/"), LIMIT);
       cluster.member(follower).pause();
@@ -247,7 +256,7 @@ class TidemarkctlIT {
         LIMIT,
         () ->
             ctl(2, "get", "--prefix", "--keys-only", prefix)
-                    .run(LIMIT)
+                    .run()
                     .out()
                     .lines()
                     .filter(line -> line.startsWith(prefix))
@@ -264,6 +273,7 @@ class TidemarkctlIT {
       etcdctl.output().awaitLine("the lock", line -> line.startsWith("both/"), LIMIT);
       try (Running ours =
           ctl(1, "lock", "both", "echo", "mine")
+              .process()
               .start(cluster.directory().resolve("both-ctl.log"))) {
         awaitKeys("both/", 2);
         assertEquals(List.of(), ours.output().lines());
@@ -276,7 +286,7 @@ class TidemarkctlIT {
   @Test
   void memberAddUpdatePromoteRemove() {
     Ended added =
-        ctl(0, "member", "add", "fresh", "--learner", "--peer-urls=http://127.0.0.1:1").run(LIMIT);
+        ctl(0, "member", "add", "fresh", "--learner", "--peer-urls=http://127.0.0.1:1").run();
     assertEquals(0, added.code(), added::all);
     Matcher id = Pattern.compile("Member +([0-9a-f]+) added to cluster.*").matcher(added.out());
     assertTrue(id.find(), added::all);
@@ -290,18 +300,18 @@ class TidemarkctlIT {
         added::all);
     String hex = id.group(1);
     changes("updated in", hex, "update", hex, "--peer-urls=http://127.0.0.1:3");
-    Ended early = ctl(1, "member", "promote", hex).run(LIMIT);
+    Ended early = ctl(1, "member", "promote", hex).run();
     assertEquals(1, early.code(), early::all);
     assertEquals(
         "Error: etcdserver: can only promote a learner member which is in sync with leader\n",
         early.err());
     changes("removed from", hex, "remove", hex);
-    Ended twice = ctl(2, "member", "remove", hex).run(LIMIT);
+    Ended twice = ctl(2, "member", "remove", hex).run();
     assertEquals("Error: etcdserver: member not found\n", twice.err(), twice::all);
   }
 
   private static void changes(String what, String id, String... words) {
-    Ended ended = ctl(1, "member").with(words).run(LIMIT);
+    Ended ended = ctl(1, "member").with(words).run();
     assertEquals(0, ended.code(), ended::all);
     assertTrue(ended.out().startsWith("Member %16s %s cluster ".formatted(id, what)), ended::all);
   }

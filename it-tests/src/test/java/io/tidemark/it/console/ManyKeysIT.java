@@ -39,6 +39,7 @@ class ManyKeysIT {
     assumeTrue(Browser.isInstalled(), "no Chromium on this machine");
   }
 
+  /** Runs beside other tests, so only the results are checked here, not the response times. */
   @Test
   @Tag("console")
   void twentyThousandKeys() {
@@ -49,10 +50,17 @@ class ManyKeysIT {
   @Tag("long")
   @Timeout(value = 15, unit = TimeUnit.MINUTES)
   void aMillionKeys() {
-    browse(1_000_000);
+    Timings timings = browse(1_000_000);
+    assertTrue(
+        timings.steps().values().stream().allMatch(millis -> millis <= ANSWER_MAX),
+        timings::toString);
+    assertTrue(timings.longestTask() <= STUCK_MAX, timings::toString);
   }
 
-  private void browse(int keys) {
+  /** In milliseconds. */
+  private record Timings(Map<String, Double> steps, double longestTask) {}
+
+  private Timings browse(int keys) {
     ProcessCluster cluster = clusters.start(ClusterPlan.of(3));
     new Demo(cluster.client(0)).many("/many/", keys);
     long half = cluster.client(0).status().answer().getHeader().getRevision() / 2;
@@ -99,10 +107,9 @@ class ManyKeysIT {
                 + ".length === 5"));
     double stuck = page.value("window.stuck").getAsDouble();
     System.out.println(keys + " keys: " + took + ", stuck for " + stuck + " ms at most");
-    assertTrue(took.values().stream().allMatch(millis -> millis <= ANSWER_MAX), took::toString);
-    assertTrue(stuck <= STUCK_MAX, () -> "stuck for " + stuck + " ms");
     assertEquals(List.of(), page.complaints());
     page.close();
+    return new Timings(took, stuck);
   }
 
   private static String rows(int level) {

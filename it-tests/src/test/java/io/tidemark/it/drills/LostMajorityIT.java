@@ -14,6 +14,7 @@ import io.tidemark.it.process.Command;
 import io.tidemark.it.process.Command.Ended;
 import io.tidemark.it.process.MemberSpec;
 import io.tidemark.it.process.Patience;
+import io.tidemark.it.process.Ports;
 import io.tidemark.it.process.Product;
 import io.tidemark.it.rig.ClusterPlan;
 import io.tidemark.it.rig.ProcessCluster;
@@ -33,6 +34,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Two of three members are lost with their disks. What {@code docs/disaster-recovery.md} says to do
@@ -193,12 +195,12 @@ class LostMajorityIT {
 
   /** Without its data it would found an empty cluster. */
   @Test
-  void nothingIsRecoveredFromAnEmptyDirectory() {
+  void nothingIsRecoveredFromAnEmptyDirectory(@TempDir Path home) {
     assumeTrue(Product.underTest() == Product.TIDEMARK, "ours only");
-    ProcessCluster cluster = clusters.start(ClusterPlan.of(1));
-    MemberSpec member = cluster.member(0).spec();
-    cluster.kill(0);
-    deleteTree(member.dataDir());
+    int peer = Ports.free();
+    String initial = "m0=http://127.0.0.1:" + peer;
+    MemberSpec member =
+        new MemberSpec("m0", Ports.free(), peer, "http", home, initial, List.of(), Map.of());
     Command script = Command.of(Product.script("recover").toString());
     Ended ended = script.with(member.allFlags().toArray(String[]::new)).run(LIMIT);
     assertEquals(1, ended.code(), ended::all);

@@ -23,14 +23,17 @@ class RequestSizeFlagIT {
 
   @Test
   void membersWithTheDefaultLimitReplicateAndReplayTheLargestRequest() {
-    ProcessCluster cluster = clusters.start(ClusterPlan.of(2));
-    restart(cluster, List.of("--max-request-bytes=" + FLAG_MAX));
+    String raised = "--max-request-bytes=" + FLAG_MAX;
+    ProcessCluster cluster =
+        clusters.closing(
+            ClusterPlan.of(2)
+                .start(spec -> spec.name().equals("m0") ? spec.withFlags(raised) : spec));
     ByteString value = ByteString.copyFrom(new byte[FLAG_MAX - 100]);
     PutRequest put =
         PutRequest.newBuilder().setKey(ByteString.copyFromUtf8("k")).setValue(value).build();
     long revision = cluster.client(0).put(put).answer().getHeader().getRevision();
 
-    restart(cluster, List.of());
+    restartWithTheDefaultLimit(cluster);
     for (MemberClient client : cluster.clients()) {
       var stored = client.get("k").answer().getKvs(0);
       assertEquals(revision, stored.getModRevision());
@@ -38,10 +41,10 @@ class RequestSizeFlagIT {
     }
   }
 
-  private static void restart(ProcessCluster cluster, List<String> flags) {
+  private static void restartWithTheDefaultLimit(ProcessCluster cluster) {
     cluster.kill(0);
     MemberSpec spec = cluster.member(0).spec();
-    cluster.member(0).respec(spec.among(spec.initialCluster(), flags));
+    cluster.member(0).respec(spec.among(spec.initialCluster(), List.of()));
     cluster.restart(0);
     cluster.awaitLeader();
   }

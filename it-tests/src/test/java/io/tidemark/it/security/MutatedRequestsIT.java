@@ -37,10 +37,8 @@ import org.slf4j.LoggerFactory;
  * <p>{@code -Dmutated.requests=5000000 -Djunit.jupiter.execution.timeout.mode=disabled} for a long
  * run, {@code -Dmutated.seed=N} for the same requests again.
  */
-@Tag("security")
 @Timeout(600)
 final class MutatedRequestsIT {
-  private static final int REQUESTS = Integer.getInteger("mutated.requests", 100_000);
   private static final long SEED = Long.getLong("mutated.seed", System.nanoTime());
   private static final int IMPROPER_MAX = 20;
   private static final long MIB = 1 << 20;
@@ -171,25 +169,36 @@ final class MutatedRequestsIT {
     };
   }
 
+  @Tag("security")
   @Test
   void spoiltRequestsAreAnsweredAndChangeNothingThatTheyMayNot() throws Exception {
+    fuzz(Integer.getInteger("mutated.requests", 25_000));
+  }
+
+  @Tag("long")
+  @Test
+  void aHundredThousandMalformedRequests() throws Exception {
+    fuzz(100_000);
+  }
+
+  private void fuzz(int requests) throws Exception {
     Everybody.setUp(barrage.channel());
     StoreAccount account = StoreAccount.begin(barrage.channel());
     List<String> nobodies = List.of("", "nonsense", "x.1", "Bearer ", "a.b.c");
 
     // Classes, buffers and caches first.
-    send(REQUESTS / 10, nobodies, Set.of());
+    send(requests / 10, nobodies, Set.of());
     long heap = heapMib();
     long direct = directMib();
     StoreAccount.Told before = account.told();
-    send(REQUESTS / 2, nobodies, Set.of());
+    send(requests / 2, nobodies, Set.of());
     assertNobodyWasServed();
     assertEquals(before, account.told());
     assertMemory(heap, direct);
 
     answers.clear();
     long revision = before.revision();
-    send(REQUESTS / 10 * 3, List.of(account.login("enough")), Set.of());
+    send(requests / 10 * 3, List.of(account.login("enough")), Set.of());
     StoreAccount.Told after = account.told();
     assertEquals(before.others(), after.others());
     long written = after.revision() - revision;
@@ -197,7 +206,7 @@ final class MutatedRequestsIT {
     long most = 2 * answered(WRITES, false);
     assertTrue(puts > 0 && written >= puts && written <= most, puts + " " + written + " " + most);
 
-    send(REQUESTS / 10, List.of(account.login("root")), NOT_AS_ROOT);
+    send(requests / 10, List.of(account.login("root")), NOT_AS_ROOT);
     assertFalse(cluster.member(0).server().ended().isDone());
     account.assertServes();
     // What was written is kept for watchers.

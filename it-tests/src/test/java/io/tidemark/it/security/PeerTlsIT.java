@@ -24,7 +24,6 @@ import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import javax.net.ssl.SSLContext;
@@ -34,7 +33,7 @@ import javax.net.ssl.SSLSocket;
 import javax.net.ssl.TrustManager;
 import javax.net.ssl.X509ExtendedTrustManager;
 import org.jspecify.annotations.Nullable;
-import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -49,23 +48,33 @@ class PeerTlsIT {
   private static final byte[] PREFACE =
       "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n".getBytes(StandardCharsets.US_ASCII);
 
-  @RegisterExtension final Clusters clusters = Clusters.perTest();
+  @RegisterExtension static final Clusters CLUSTERS = Clusters.perClass();
 
-  @TempDir Path directory;
+  @TempDir static Path directory;
 
-  private Authority authority;
-  private Authority.Identity member;
+  private static Authority authority;
+  private static Authority.Identity revoked;
+  private static ProcessCluster cluster;
 
-  @BeforeEach
-  void authority() {
+  /** Each rejected certificate in the tests fails exactly one check: CA, common name or CRL. */
+  @BeforeAll
+  static void start() {
     assumeTrue(Product.underTest() == Product.TIDEMARK, "reads messages of ours");
     authority = new Authority(directory.resolve("ours"), "ours");
-    member = authority.sign("member");
+    Authority.Identity member = authority.sign("member");
+    revoked = authority.sign("member");
+    cluster =
+        CLUSTERS.start(
+            ClusterPlan.of(3)
+                .overTls()
+                .flags(flags(authority, member).toArray(String[]::new))
+                .flags(
+                    "--peer-cert-allowed-cn=member",
+                    "--peer-crl-file=" + authority.revoke(Set.of(revoked.serial()))));
   }
 
   @Test
   void membersWithCertificatesServeThroughKillsAndAStrangerIsRefused() throws Exception {
-    ProcessCluster cluster = start();
     long revision = write(cluster, "before");
     int victim = cluster.awaitLeader();
     cluster.kill(victim);
@@ -88,25 +97,19 @@ class PeerTlsIT {
 
   @Test
   void aMemberOfAnotherNameIsRefused() {
-    ProcessCluster cluster = start("--peer-cert-allowed-cn=member");
-    int victim = cluster.otherThan(cluster.awaitLeader());
-    cluster.kill(victim);
-    MemberSpec genuine = cluster.member(victim).spec();
-    intrude(cluster, victim, flags(authority, authority.sign("visitor")));
-    cluster.member(victim).respec(genuine);
-    cluster.restart(victim);
-    Replicas.agreed(cluster);
+    assertRejected(authority.sign("visitor"));
   }
 
   @Test
   void aRevokedMemberIsRefused() {
-    Authority.Identity lost = authority.sign("member");
-    Path list = authority.revoke(Set.of(lost.serial()));
-    ProcessCluster cluster = start("--peer-crl-file=" + list);
+    assertRejected(revoked);
+  }
+
+  private static void assertRejected(Authority.Identity shown) {
     int victim = cluster.otherThan(cluster.awaitLeader());
     cluster.kill(victim);
     MemberSpec genuine = cluster.member(victim).spec();
-    intrude(cluster, victim, flags(authority, lost));
+    intrude(cluster, victim, flags(authority, shown));
     cluster.member(victim).respec(genuine);
     cluster.restart(victim);
     Replicas.agreed(cluster);
@@ -114,18 +117,12 @@ class PeerTlsIT {
 
   @Test
   void membersSignForThemselves() throws Exception {
-    ProcessCluster cluster = clusters.start(ClusterPlan.of(3).overTls().flags("--peer-auto-tls"));
-    write(cluster, "key");
-    Replicas.agreed(cluster);
-    int peerPort = cluster.member(0).spec().peerPort();
+    ProcessCluster auto = CLUSTERS.start(ClusterPlan.of(2).overTls().flags("--peer-auto-tls"));
+    write(auto, "key");
+    Replicas.agreed(auto);
+    int peerPort = auto.member(0).spec().peerPort();
     assertTrue(speaksNothingInPlainText(peerPort));
     assertEquals("O=tidemark", handshake(peerPort).getSubjectX500Principal().getName());
-  }
-
-  private ProcessCluster start(String... more) {
-    List<String> all = new ArrayList<>(flags(authority, member));
-    all.addAll(List.of(more));
-    return clusters.start(ClusterPlan.of(3).overTls().flags(all.toArray(String[]::new)));
   }
 
   private static List<String> flags(Authority trusted, Authority.Identity shown) {

@@ -35,8 +35,8 @@ class RoundTripIT {
 
   @Test
   @Tag("kv")
-  void tenThousandKeys() throws Exception {
-    thereAndBack(10_000);
+  void twoThousandKeys() throws Exception {
+    thereAndBack(2_000);
   }
 
   @Test

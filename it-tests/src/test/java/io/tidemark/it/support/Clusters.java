@@ -47,7 +47,8 @@ public final class Clusters
   @Override
   public void handleTestExecutionException(ExtensionContext context, Throwable failure)
       throws Throwable {
-    System.out.println("==== " + context.getDisplayName() + " failed; members printed:");
+    System.out.println("==== " + context.getDisplayName() + " failed: " + failure);
+    System.out.println("==== output of the members:");
     System.out.println(LiveClusters.logs());
     throw failure;
   }
