@@ -14,6 +14,7 @@ import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.BasicFileAttributes;
 import java.nio.file.attribute.PosixFilePermission;
 import java.util.Collections;
+import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.stream.Stream;
@@ -101,12 +102,25 @@ final class FileTree {
     }
   }
 
+  /** Paths relative to the root, sorted. */
+  List<String> names() {
+    try (Stream<Path> paths = Files.walk(root)) {
+      return paths
+          .filter(Files::isRegularFile)
+          .map(file -> root.relativize(file).toString())
+          .sorted()
+          .toList();
+    } catch (IOException failed) {
+      throw new UncheckedIOException(failed);
+    }
+  }
+
   /** Content by path relative to the root. */
   Map<String, ByteString> files() {
     Map<String, ByteString> files = new TreeMap<>();
-    try (Stream<Path> paths = Files.walk(root)) {
-      for (Path file : paths.filter(Files::isRegularFile).toList()) {
-        files.put(root.relativize(file).toString(), ByteString.copyFrom(Files.readAllBytes(file)));
+    try {
+      for (String name : names()) {
+        files.put(name, ByteString.copyFrom(Files.readAllBytes(root.resolve(name))));
       }
     } catch (IOException failed) {
       throw new UncheckedIOException(failed);

@@ -25,11 +25,12 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.EnumSource;
 
 /**
  * A tree of real files is kept in the store and rebuilt from a watch on every member, while the
@@ -55,28 +56,40 @@ class MirroredTreeIT {
   private int changes;
 
   @Tag("kv")
-  @ParameterizedTest
-  @EnumSource
-  void copiesOnEveryMemberEqualTheTree(Mirror.Kind client) {
-    mirror(client, "java.base/java/util/");
+  @Test
+  void copiesOnEveryMemberEqualTheTree() {
+    mirror(FileTree.ofOurSources(directory));
   }
 
+  /** Adds this machine's settings and the sources of a JDK, where there are some. */
   @Tag("long")
-  @ParameterizedTest
-  @EnumSource
-  void copiesOnEveryMemberEqualALargeTree(Mirror.Kind client) {
-    mirror(client, "java.base/");
+  @Timeout(value = 10, unit = TimeUnit.MINUTES)
+  @Test
+  void copiesOnEveryMemberEqualALargeTree() {
+    FileTree tree = FileTree.ofOurSources(directory);
+    tree.addDirectory("etc", Path.of("/etc"));
+    ClusterPlan.installedJdk(25)
+        .or(() -> ClusterPlan.installedJdk(17))
+        .map(jdk -> jdk.resolve("lib/src.zip"))
+        .filter(Files::isReadable)
+        .ifPresent(archive -> tree.addArchive("jdk", archive, "java.base/"));
+    mirror(tree);
   }
 
-  private void mirror(Mirror.Kind client, String sources) {
+  private void mirror(FileTree tree) {
     assumeTrue(Product.underTest() == Product.TIDEMARK, "etcd has no hook for links");
-    FileTree tree = realFiles(sources);
+    for (int i = 0; i < LARGE_FILES; i++) {
+      tree.write("large/" + i, noise(LARGE_BYTES_MAX - i * 1000));
+    }
     ProcessCluster cluster =
         clusters.start(ClusterPlan.of(3).flags("--snapshot-count=" + SNAPSHOT_COUNT).onLinks());
+    List<StubMirror> stubs = new ArrayList<>();
     List<Mirror> mirrors = new ArrayList<>();
     for (int member = 0; member < cluster.size(); member++) {
-      mirrors.add(clusters.closing(client.on(cluster, member, PREFIX)));
+      stubs.add(clusters.closing(StubMirror.of(cluster.client(member), PREFIX)));
+      mirrors.add(clusters.closing(JetcdMirror.of(cluster.endpoint(member), PREFIX)));
     }
+    mirrors.addAll(stubs);
     int leader = cluster.awaitLeader();
     int writer = cluster.otherThan(leader);
     TreeSync sync = new TreeSync(cluster.client(writer), PREFIX);
@@ -100,26 +113,8 @@ class MirroredTreeIT {
       assertEquals(tree.files(), files.files());
     }
     assertTrue(cluster.metrics(lagging).get("tidemark_snapshot_installs_total") >= 1);
-    if (mirrors.get(leader) instanceof StubMirror ofTheDead
-        && mirrors.get(writer) instanceof StubMirror ofTheLiving) {
-      assertEquals(2, ofTheDead.streams(), "resumed once, after the member's death");
-      assertEquals(1, ofTheLiving.streams());
-    }
-  }
-
-  /** Our sources, this machine's settings, the sources of a JDK where there are some. */
-  private FileTree realFiles(String sources) {
-    FileTree tree = FileTree.ofOurSources(directory);
-    tree.addDirectory("etc", Path.of("/etc"));
-    ClusterPlan.installedJdk(25)
-        .or(() -> ClusterPlan.installedJdk(17))
-        .map(jdk -> jdk.resolve("lib/src.zip"))
-        .filter(Files::isReadable)
-        .ifPresent(archive -> tree.addArchive("jdk", archive, sources));
-    for (int i = 0; i < LARGE_FILES; i++) {
-      tree.write("large/" + i, noise(LARGE_BYTES_MAX - i * 1000));
-    }
-    return tree;
+    assertEquals(2, stubs.get(leader).streams(), "resumed once, after the member's death");
+    assertEquals(1, stubs.get(writer).streams());
   }
 
   private void changeWhileLeaderDies(
@@ -193,8 +188,7 @@ class MirroredTreeIT {
 
   /** Distinct names; the large files are left alone, so that the history stays small. */
   private List<String> some(FileTree tree, int count) {
-    List<String> names =
-        tree.files().keySet().stream().filter(name -> !name.startsWith("large/")).toList();
+    List<String> names = tree.names().stream().filter(name -> !name.startsWith("large/")).toList();
     return random.ints(0, names.size()).distinct().limit(count).mapToObj(names::get).toList();
   }
 
