@@ -1,0 +1,32 @@
+name: nightly
+
+on:
+  schedule:
+    - cron: '17 2 * * *'
+  workflow_dispatch:
+
+permissions:
+  contents: read
+
+jobs:
+  # Together, these jobs run what scripts/test --long runs.
+  long:
+    name: ${{ matrix.stage }}
+    runs-on: ubuntu-24.04
+    timeout-minutes: 330
+    strategy:
+      fail-fast: false
+      matrix:
+        stage: [integration, mutants, conformance]
+    steps:
+      - uses: actions/checkout@v4
+      - uses: ./.github/actions/setup
+      - run: scripts/test --long ${{ matrix.stage }}
+      - if: failure()
+        uses: actions/upload-artifact@v4
+        with:
+          name: logs ${{ matrix.stage }}
+          path: |
+            target/test-logs
+            target/conformance
+            */target/*-reports
