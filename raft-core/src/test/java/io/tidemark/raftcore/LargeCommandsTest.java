@@ -29,6 +29,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.LongStream;
 import org.apache.ratis.thirdparty.io.grpc.netty.NettyChannelBuilder;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -43,13 +44,23 @@ class LargeCommandsTest {
 
   @Test
   void largestCommandsInParallelKeepTheLeader() throws Exception {
+    assertLargestCommandsKeepTheLeader(18);
+  }
+
+  @Test
+  @Tag("long")
+  void manyLargestCommandsInParallelKeepTheLeader() throws Exception {
+    assertLargestCommandsKeepTheLeader(64);
+  }
+
+  private void assertLargestCommandsKeepTheLeader(int commands) throws Exception {
     RaftLimits defaults = RaftLimits.defaults(MAX);
     try (TestCluster cluster = new TestCluster(directory, 3, defaults, CALM).startAll()) {
       int leader = cluster.awaitLeader(-1);
       long term = cluster.member(leader).status().term();
       ByteString largest = ByteString.copyFrom(new byte[MAX - 100]);
       List<CompletableFuture<ProposalResult>> puts = new ArrayList<>();
-      for (int n = 0; n < 64; n++) {
+      for (int n = 0; n < commands; n++) {
         puts.add(cluster.put(n % 3, "k" + n % 4, largest));
       }
       int applied = 0;
