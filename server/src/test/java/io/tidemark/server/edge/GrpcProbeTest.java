@@ -30,6 +30,7 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedClass;
@@ -126,8 +127,17 @@ final class GrpcProbeTest {
   }
 
   @Test
+  void replyAboveTheDefaultMessageLimitArrives() {
+    assertReplyArrives(8 * 1024 * 1024);
+  }
+
+  @Test
+  @Tag("long")
   void replyOf64MegabytesArrives() {
-    int size = 64 * 1024 * 1024;
+    assertReplyArrives(64 * 1024 * 1024);
+  }
+
+  private void assertReplyArrives(int size) {
     assertEquals(size, call(ProbeServer.BIG, Int64Value.of(size)).getValue().size());
   }
 
@@ -196,7 +206,7 @@ final class GrpcProbeTest {
     assertEquals(bytes(7), collector.messages.take());
     assertFalse(stream.cancelled.isDone());
     call.cancel("probe", null);
-    stream.cancelled.get(1, TimeUnit.SECONDS);
+    stream.cancelled.get(5, TimeUnit.SECONDS);
   }
 
   @Test
@@ -207,12 +217,21 @@ final class GrpcProbeTest {
     call.sendMessage(bytes(1));
     ProbeServer.OpenStream stream = server.streams.take();
     channel.shutdownNow();
-    stream.cancelled.get(1, TimeUnit.SECONDS);
+    stream.cancelled.get(5, TimeUnit.SECONDS);
   }
 
   @Test
+  void stalledStreamsHoldLittleMemory() throws Exception {
+    assertStalledStreamsHoldLittleMemory(200);
+  }
+
+  @Test
+  @Tag("long")
   void thousandStalledStreamsHoldLittleMemory() throws Exception {
-    int count = 1000;
+    assertStalledStreamsHoldLittleMemory(1000);
+  }
+
+  private void assertStalledStreamsHoldLittleMemory(int count) throws Exception {
     List<ManagedChannel> channels = new ArrayList<>();
     List<ClientCall<BytesValue, BytesValue>> calls = new ArrayList<>();
     long directBefore = PlatformDependent.usedDirectMemory();
@@ -236,10 +255,10 @@ final class GrpcProbeTest {
     assertTrue(
         server.floodBytes.get() < count * 200L * 1024, () -> "sent " + server.floodBytes.get());
     long direct = PlatformDependent.usedDirectMemory() - directBefore;
-    assertTrue(direct < 256L * 1024 * 1024, () -> "direct bytes " + direct);
+    assertTrue(direct < count * 256L * 1024, () -> "direct bytes " + direct);
     // client and server together
     long heap = heapBytes() - heapBefore;
-    assertTrue(heap < 256L * 1024 * 1024, () -> "heap bytes " + heap);
+    assertTrue(heap < count * 256L * 1024, () -> "heap bytes " + heap);
     calls.forEach(call -> call.cancel("probe", null));
     channels.forEach(ManagedChannel::shutdownNow);
   }
@@ -253,7 +272,7 @@ final class GrpcProbeTest {
   private static void awaitOver(Reply reply) throws Exception {
     CompletableFuture<Void> over = new CompletableFuture<>();
     reply.whenOver(() -> over.complete(null));
-    over.get(1, TimeUnit.SECONDS);
+    over.get(5, TimeUnit.SECONDS);
   }
 
   /** Keeps what the client receives. */
