@@ -23,7 +23,8 @@ public final class EventLog {
 
   private final List<Event> events;
   private final NavigableMap<Long, List<Event>> byRevision = new TreeMap<>();
-  private final Map<ByteString, NavigableMap<Long, Optional<KeyValue>>> states = new HashMap<>();
+  private final NavigableMap<ByteString, NavigableMap<Long, Optional<KeyValue>>> states =
+      new TreeMap<>(ByteString.unsignedLexicographicalComparator());
   private final List<Violation> faults = new ArrayList<>();
 
   public EventLog(List<Event> events) {
@@ -100,6 +101,23 @@ public final class EventLog {
     Map.Entry<Long, Optional<KeyValue>> entry =
         history == null ? null : history.floorEntry(revision);
     return entry == null ? Optional.empty() : entry.getValue();
+  }
+
+  /**
+   * The key-value pairs of a range as of a revision, sorted by key.
+   *
+   * @param end exclusive, and not before {@code key}; empty for {@code key} alone
+   */
+  public List<KeyValue> rangeAt(String key, String end, long revision) {
+    if (end.isEmpty()) {
+      return stateAt(key, revision).stream().toList();
+    }
+    return states
+        .subMap(ByteString.copyFromUtf8(key), ByteString.copyFromUtf8(end))
+        .keySet()
+        .stream()
+        .flatMap(each -> stateAt(each.toStringUtf8(), revision).stream())
+        .toList();
   }
 
   /** All pairs as of the newest revision, by key. */

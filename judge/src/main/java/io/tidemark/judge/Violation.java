@@ -40,14 +40,20 @@ public record Violation(Kind kind, String detail, String key, long revision) {
     WRONG_READ,
     /** A change shows another previous pair than the log has. */
     WRONG_PREVIOUS,
-    /** A swap took the branch that its revision contradicts. */
+    /** A transaction took the branch that the state at its revision contradicts. */
     WRONG_BRANCH,
+    /** The events at a transaction's revision are not exactly its writes. */
+    NOT_ATOMIC,
+    /** A read succeeded at a compacted revision, or failed at one that was not compacted. */
+    WRONG_COMPACTION,
     /** A watch delivers one event twice. */
     DUPLICATE_EVENT,
     /** A watch delivers an older event after a newer one. */
     EVENT_ORDER,
     /** A watch skips an event. */
     MISSING_EVENT,
+    /** A watch on an open stream never reaches a revision that its member has applied. */
+    SILENT_WATCH,
     /** A watch delivers what is not in its range or not in the log. */
     UNEXPECTED_EVENT,
     /** Two lists share a revision. */
@@ -74,6 +80,8 @@ public record Violation(Kind kind, String detail, String key, long revision) {
     LEASE_EARLY,
     /** A lease outlived its time though nothing was wrong with the cluster. */
     LEASE_LATE,
+    /** Members disagree on a lease, or a lease and its keys disagree. */
+    LEASES_DIFFER,
     /** A backup is damaged, or not of a state that its member had meanwhile. */
     WRONG_BACKUP,
     /** A list of members lacks a change that was acknowledged. */

@@ -83,7 +83,8 @@ record ChaosFlags(ChaosPlan plan, @Nullable Path recheck, boolean soak, boolean 
     Path directory = out != null ? out : defaultDirectory(recheck, seed);
     Duration time = Duration.ofMillis((long) (minutes * 60_000));
     return new ChaosFlags(
-        new ChaosPlan(time, seed, members, kinds, Integer.MAX_VALUE, 1_000, directory),
+        new ChaosPlan(
+            time, seed, members, kinds, Integer.MAX_VALUE, 1_000, ChaosPlan.FULL_LOAD, directory),
         recheck,
         soak,
         help);

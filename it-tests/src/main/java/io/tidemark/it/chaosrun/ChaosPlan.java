@@ -14,6 +14,7 @@ import java.util.List;
  * @param kinds the faults to choose from
  * @param faultsMax ends the run early after so many
  * @param writesBetween acknowledged changes before each fault
+ * @param thinkTime the mean pause of a key-value client between two requests
  * @param directory for members' files and results; made if missing
  */
 public record ChaosPlan(
@@ -23,7 +24,11 @@ public record ChaosPlan(
     List<FaultKind> kinds,
     int faultsMax,
     int writesBetween,
+    Duration thinkTime,
     Path directory) {
+  /** The think time of a run that has the machine to itself. */
+  public static final Duration FULL_LOAD = Duration.ofMillis(8);
+
   public ChaosPlan {
     kinds = List.copyOf(kinds);
     if (members != 3 && members != 5) {

@@ -7,6 +7,7 @@ import io.tidemark.it.nemesis.Schedule;
 import io.tidemark.it.nemesis.Step;
 import io.tidemark.it.rig.ClusterPlan;
 import io.tidemark.it.rig.ProcessCluster;
+import io.tidemark.it.verdict.LeaseState;
 import io.tidemark.it.verdict.MemberState;
 import io.tidemark.it.verdict.Recording;
 import java.time.Duration;
@@ -62,7 +63,7 @@ public final class ChaosRun {
       clusterPlan = clusterPlan.powerSwitches();
     }
     try (ProcessCluster cluster = clusterPlan.start();
-        Load load = new Load(cluster, plan.seed())) {
+        Load load = new Load(cluster, plan.seed(), plan.thinkTime())) {
       try {
         return record(cluster, load);
       } finally {
@@ -94,8 +95,10 @@ public final class ChaosRun {
     load.keys().awaitChanges(plan.writesBetween(), FLOWS);
     Load.Result result = load.stop();
     List<MemberState> states = new ArrayList<>();
+    List<LeaseState> leaseStates = new ArrayList<>();
     for (int member = 0; member < cluster.size(); member++) {
       states.add(MemberState.of(member, cluster.client(member), result.lastRevision()));
+      leaseStates.addAll(LeaseState.of(member, cluster.client(member)));
     }
     return new Recording(
         plan.seed(),
@@ -111,7 +114,8 @@ public final class ChaosRun {
         result.backups(),
         result.leaders(),
         faults,
-        states);
+        states,
+        leaseStates);
   }
 
   private static String line(FaultRecord fault) {

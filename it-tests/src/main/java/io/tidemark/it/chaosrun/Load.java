@@ -1,8 +1,7 @@
 package io.tidemark.it.chaosrun;
 
-import com.google.protobuf.ByteString;
-import io.tidemark.api.etcdserverpb.RangeRequest;
 import io.tidemark.it.client.MemberClient;
+import io.tidemark.it.history.Compaction;
 import io.tidemark.it.history.Operation;
 import io.tidemark.it.history.Workload;
 import io.tidemark.it.load.BackupClient;
@@ -16,10 +15,12 @@ import io.tidemark.it.load.LeaseLife;
 import io.tidemark.it.load.LockClients;
 import io.tidemark.it.load.MembershipClient;
 import io.tidemark.it.load.WatchClients;
+import io.tidemark.it.process.Patience;
 import io.tidemark.it.process.Ports;
 import io.tidemark.it.rig.ProcessCluster;
 import io.tidemark.it.tape.AccountKeeper;
 import io.tidemark.it.tape.Tape;
+import io.tidemark.it.verdict.LeaseState;
 import java.net.URI;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -29,9 +30,8 @@ import java.util.concurrent.locks.LockSupport;
 /** All clients of a run, on all members. One thread starts and stops it. */
 final class Load implements AutoCloseable {
   private static final Duration ONE_ANSWER = Duration.ofSeconds(2);
-  private static final Duration THINK = Duration.ofMillis(8);
   private static final int KEY_CLIENTS = 12;
-  private static final int KEYS = 10;
+  private static final int KEYS = 24;
   private static final int WATCHERS = 4;
   private static final int CONTENDERS = 4;
   private static final int HOLDERS = 6;
@@ -55,13 +55,13 @@ final class Load implements AutoCloseable {
       List<Tape> tapes,
       List<Hold> holds,
       List<LeaseLife> leases,
-      List<Long> compactions,
+      List<Compaction> compactions,
       List<ChangeTry> changes,
       List<BackupTry> backups,
       List<LeaderWatch.Said> leaders,
       long lastRevision) {}
 
-  Load(ProcessCluster cluster, long seed) {
+  Load(ProcessCluster cluster, long seed, Duration thinkTime) {
     this.cluster = cluster;
     List<MemberClient> members = cluster.clients();
     List<MemberClient> brief = members.stream().map(client -> client.patient(ONE_ANSWER)).toList();
@@ -69,7 +69,7 @@ final class Load implements AutoCloseable {
       int number = member;
       accounts.add(AccountKeeper.start(number, () -> cluster.client(number)));
     }
-    this.keys = Workload.start("c", brief, KEY_CLIENTS, KEYS, seed).think(THINK);
+    this.keys = Workload.start("c", brief, KEY_CLIENTS, KEYS, seed).think(thinkTime);
     this.watchers = new WatchClients(members, WATCHERS, KEYS, this::newest, seed);
     this.contenders = new LockClients(members, CONTENDERS, seed);
     this.holders = new LeaseClients(members, HOLDERS, seed);
@@ -106,12 +106,13 @@ final class Load implements AutoCloseable {
   /** Stops all clients, waits until short leases are over and all accounts are complete. */
   Result stop() {
     List<Operation> operations = keys.stop();
-    List<Long> compacted = compactions.stop();
+    // Early, so that the short leases expire while the other clients stop.
+    List<LeaseLife> leases = holders.stop();
+    List<Compaction> compacted = compactions.stop();
     List<ChangeTry> changes = membership.stop();
     List<BackupTry> taken = backups.stop();
     List<Tape> tapes = new ArrayList<>(watchers.stop());
     List<Hold> holds = contenders.stop();
-    List<LeaseLife> leases = holders.stop();
     awaitLeasesEnd();
     long last = cluster.client(0).get("health").answer().getHeader().getRevision();
     accounts.forEach(account -> account.awaitRevision(last, TOLD));
@@ -122,16 +123,9 @@ final class Load implements AutoCloseable {
 
   /** Those that don't end in time are found by their judge. */
   private void awaitLeasesEnd() {
-    RangeRequest any =
-        RangeRequest.newBuilder()
-            .setKey(ByteString.copyFromUtf8(LeaseClients.PREFIX))
-            .setRangeEnd(ByteString.copyFromUtf8("life0"))
-            .setCountOnly(true)
-            .build();
-    long deadline = System.nanoTime() + LEASES_END.toNanos();
+    long deadline = System.nanoTime() + Patience.stretch(LEASES_END).toNanos();
     while (System.nanoTime() < deadline) {
-      var answer = cluster.client(0).range(any);
-      if (answer.answered() && answer.answer().getCount() == 0) {
+      if (LeaseState.ids(cluster.client(0)).stream().noneMatch(LeaseClients::isShort)) {
         return;
       }
       LockSupport.parkNanos(Duration.ofMillis(50).toNanos());

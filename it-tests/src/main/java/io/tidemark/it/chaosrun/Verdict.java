@@ -1,5 +1,6 @@
 package io.tidemark.it.chaosrun;
 
+import io.tidemark.it.history.Action;
 import io.tidemark.it.history.Outcome;
 import io.tidemark.it.load.BackupTry;
 import io.tidemark.it.load.ChangeTry;
@@ -19,6 +20,8 @@ import java.util.List;
  * @param operations attempts on keys
  * @param acknowledged changes among them that were acknowledged
  * @param unknown attempts that nobody knows the outcome of
+ * @param comparisons conditional transactions that got a response
+ * @param comparisonsSucceeded those that succeeded
  * @param watches streams
  * @param holds of the lock
  * @param leases short ones
@@ -37,6 +40,8 @@ public record Verdict(
     int operations,
     long acknowledged,
     long unknown,
+    long comparisons,
+    long comparisonsSucceeded,
     long watches,
     int holds,
     int leases,
@@ -49,6 +54,11 @@ public record Verdict(
   /** Counts. */
   public static Verdict of(Recording recording, List<Violation> violations) {
     List<FaultRecord> faults = recording.faults();
+    List<Outcome.Done> comparisons =
+        recording.operations().stream()
+            .filter(o -> o.action() instanceof Action.Txn txn && !txn.expectedMods().isEmpty())
+            .flatMap(o -> o.outcome().done().stream())
+            .toList();
     return new Verdict(
         recording.seed(),
         (int) faults.stream().filter(FaultRecord::effective).count(),
@@ -61,6 +71,8 @@ public record Verdict(
         recording.operations().stream()
             .filter(o -> o.outcome().done().isEmpty() && !o.outcome().isRejected())
             .count(),
+        comparisons.size(),
+        comparisons.stream().filter(Outcome.Done::changed).count(),
         recording.tapes().stream().filter(t -> t.purpose() == Tape.Purpose.CLIENT).count(),
         recording.holds().size(),
         recording.leases().size(),
@@ -81,7 +93,8 @@ public record Verdict(
   public String line() {
     return String.format(
         "%s: seed %d: %d faults took effect, %d did nothing, %d not recovered in time; %d operations"
-            + " (%d acknowledged changes, %d unknown), %d watch streams, %d lock holds, %d leases,"
+            + " (%d acknowledged changes, %d unknown), %d compare-and-swaps (%d succeeded),"
+            + " %d watch streams, %d lock holds, %d leases,"
             + " %d changes of members (%d more failed), %d backups (%d more failed), revision %d; %d violations",
         passed() ? "PASSED" : "FAILED",
         seed,
@@ -91,6 +104,8 @@ public record Verdict(
         operations,
         acknowledged,
         unknown,
+        comparisons,
+        comparisonsSucceeded,
         watches,
         holds,
         leases,

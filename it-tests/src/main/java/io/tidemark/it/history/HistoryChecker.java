@@ -3,15 +3,18 @@ package io.tidemark.it.history;
 import static io.tidemark.judge.Violation.Kind.APPLIED_TWICE;
 import static io.tidemark.judge.Violation.Kind.FUTURE;
 import static io.tidemark.judge.Violation.Kind.LOST_WRITE;
+import static io.tidemark.judge.Violation.Kind.NOT_ATOMIC;
 import static io.tidemark.judge.Violation.Kind.ORDER;
 import static io.tidemark.judge.Violation.Kind.REJECTED_TOOK_EFFECT;
 import static io.tidemark.judge.Violation.Kind.REVISION_REGRESSED;
 import static io.tidemark.judge.Violation.Kind.STALE;
 import static io.tidemark.judge.Violation.Kind.UNEXPLAINED_EVENT;
 import static io.tidemark.judge.Violation.Kind.WRONG_BRANCH;
+import static io.tidemark.judge.Violation.Kind.WRONG_COMPACTION;
 import static io.tidemark.judge.Violation.Kind.WRONG_PREVIOUS;
 import static io.tidemark.judge.Violation.Kind.WRONG_READ;
 
+import io.tidemark.api.errors.EtcdError;
 import io.tidemark.api.mvccpb.Event;
 import io.tidemark.api.mvccpb.KeyValue;
 import io.tidemark.it.history.Outcome.Done;
@@ -19,6 +22,7 @@ import io.tidemark.judge.EventLog;
 import io.tidemark.judge.Violation;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.Deque;
 import java.util.HashMap;
@@ -27,6 +31,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -35,7 +40,11 @@ import org.jspecify.annotations.Nullable;
  * <ol>
  *   <li>every acknowledged change is the event at its revision, and every event was asked for,
  *       once;
- *   <li>every answer shows what the log has at its header revision;
+ *   <li>a transaction that took effect has all its writes, and nothing else, in one revision, and
+ *       its comparisons held just before it, even if its client never got a response;
+ *   <li>every response shows what the log has at its header revision, or at the requested revision;
+ *   <li>a read at a revision fails after a compaction beyond it was acknowledged, and only after
+ *       one was requested; a revision that was known before the read is not a future revision;
  *   <li>an attempt that began after another ended has the larger revision if it changed something,
  *       and none that is smaller otherwise (reads of a member's own state excepted);
  *   <li>no member's revision goes back, even across restarts: this also holds for serializable
@@ -49,13 +58,16 @@ public final class HistoryChecker {
   private final EventLog log;
   private final List<Operation> operations;
   private final String scope;
+  private final List<Compaction> compactions;
   private final RevisionFloor floor;
   private final Map<Long, RevisionFloor> memberFloors;
   private final Map<Long, Operation> causes = new HashMap<>();
   private final List<Violation> violations = new ArrayList<>();
 
-  private HistoryChecker(EventLog log, List<Operation> operations, String scope) {
+  private HistoryChecker(
+      EventLog log, List<Operation> operations, String scope, List<Compaction> compactions) {
     this.log = log;
+    this.compactions = List.copyOf(compactions);
     this.scope = scope;
     this.operations = List.copyOf(operations);
     this.floor = new RevisionFloor(operations);
@@ -77,14 +89,22 @@ public final class HistoryChecker {
    * The same for keys that begin with {@code scope}; others are none of these operations' business.
    */
   public static List<Violation> check(EventLog log, List<Operation> operations, String scope) {
-    HistoryChecker checker = new HistoryChecker(log, operations, scope);
+    return check(log, operations, scope, List.of());
+  }
+
+  /** The same for a store that was compacted meanwhile. */
+  public static List<Violation> check(
+      EventLog log, List<Operation> operations, String scope, List<Compaction> compactions) {
+    HistoryChecker checker = new HistoryChecker(log, operations, scope, compactions);
     checker.violations.addAll(log.faults());
     checker.explainPuts();
     checker.explainDeletes();
     for (Operation operation : checker.operations) {
       operation.outcome().done().ifPresent(done -> checker.judge(operation, done));
+      checker.checkRequestedRevision(operation);
     }
     checker.causes.forEach(checker::judgeOrder);
+    checker.causes.forEach(checker::checkTxnEffect);
     return List.copyOf(checker.violations);
   }
 
@@ -92,15 +112,13 @@ public final class HistoryChecker {
   private void explainPuts() {
     Map<String, Operation> byValue = new HashMap<>();
     for (Operation operation : operations) {
-      writtenValue(operation.action())
-          .ifPresent(
-              value -> {
-                if (byValue.put(value, operation) != null) {
-                  throw new IllegalArgumentException("value used twice: " + value);
-                }
-              });
+      for (String value : operation.action().puts().values()) {
+        if (byValue.put(value, operation) != null) {
+          throw new IllegalArgumentException("value used twice: " + value);
+        }
+      }
     }
-    Map<Operation, Long> seen = new HashMap<>();
+    Map<String, Long> seen = new HashMap<>();
     for (Event event : log.events()) {
       if (event.getType() == Event.EventType.PUT && isInScope(event)) {
         Operation cause = byValue.get(event.getKv().getValue().toStringUtf8());
@@ -109,18 +127,22 @@ public final class HistoryChecker {
     }
   }
 
-  private void explain(Event event, @Nullable Operation cause, Map<Operation, Long> seen) {
+  private void explain(Event event, @Nullable Operation cause, Map<String, Long> seen) {
     long revision = event.getKv().getModRevision();
-    if (cause == null || !cause.action().key().equals(event.getKv().getKey().toStringUtf8())) {
+    String value = event.getKv().getValue().toStringUtf8();
+    if (cause == null || !value.equals(cause.action().puts().get(key(event.getKv())))) {
       fault(UNEXPLAINED_EVENT, "nobody asked for " + event, event);
       return;
     }
-    Long earlier = seen.putIfAbsent(cause, revision);
+    Long earlier = seen.putIfAbsent(value, revision);
     if (earlier != null) {
       fault(APPLIED_TWICE, cause + " at " + earlier + " and " + revision, event);
     }
     if (cause.outcome().isRejected()) {
       fault(REJECTED_TOOK_EFFECT, cause + " at " + revision, event);
+    }
+    if (cause.outcome().done().filter(done -> !done.changed()).isPresent()) {
+      fault(WRONG_BRANCH, cause + " reported failure, but wrote at " + revision, event);
     }
     causes.putIfAbsent(revision, cause);
   }
@@ -153,7 +175,11 @@ public final class HistoryChecker {
   private void explainDelete(
       Event event, Map<Long, Operation> answered, Map<String, Deque<Operation>> unanswered) {
     long revision = event.getKv().getModRevision();
-    String key = event.getKv().getKey().toStringUtf8();
+    Operation writer = causes.get(revision);
+    if (writer != null && writer.action() instanceof Action.Txn) {
+      return; // See checkTxnEffect.
+    }
+    String key = key(event.getKv());
     Operation cause = answered.get(revision);
     if (cause == null || !cause.action().key().equals(key)) {
       cause = unanswered.getOrDefault(key, new ArrayDeque<>()).pollFirst();
@@ -175,6 +201,71 @@ public final class HistoryChecker {
               cause + " took effect at " + revision + ", but " + known + " was known before",
               cause.action().key(),
               revision));
+    }
+  }
+
+  /** Checks the revision at which a transaction wrote, whatever its client was told. */
+  private void checkTxnEffect(long revision, Operation cause) {
+    if (!(cause.action() instanceof Action.Txn txn)) {
+      return;
+    }
+    if (!comparisonsHold(txn, revision - 1)) {
+      violations.add(
+          new Violation(WRONG_BRANCH, cause + " took effect at " + revision, txn.key(), revision));
+    }
+    List<String> expected = new ArrayList<>();
+    txn.puts().forEach((key, value) -> expected.add(write(Event.EventType.PUT, key, value)));
+    for (KeyValue deleted : rangesAt(txn.deletes().stream(), revision - 1)) {
+      expected.add(write(Event.EventType.DELETE, key(deleted), ""));
+    }
+    Collections.sort(expected);
+    List<String> written =
+        log.at(revision).stream()
+            .map(e -> write(e.getType(), key(e.getKv()), e.getKv().getValue().toStringUtf8()))
+            .sorted()
+            .toList();
+    if (!written.equals(expected)) {
+      String detail = cause + " should write " + expected + "; the log has " + written;
+      violations.add(new Violation(NOT_ATOMIC, detail, txn.key(), revision));
+    }
+  }
+
+  private static String write(Event.EventType type, String key, String value) {
+    return type + " " + key + "=" + value;
+  }
+
+  private boolean comparisonsHold(Action.Txn txn, long revision) {
+    return txn.expectedMods().entrySet().stream()
+        .allMatch(
+            expected ->
+                log.stateAt(expected.getKey(), revision)
+                    .map(KeyValue::getModRevision)
+                    .orElse(0L)
+                    .equals(expected.getValue()));
+  }
+
+  /** Checks that a read at a revision was served or rejected as that revision demands. */
+  private void checkRequestedRevision(Operation operation) {
+    if (!(operation.action() instanceof Action.Read read) || read.revision() == 0) {
+      return;
+    }
+    Stream<Compaction> beyond = compactions.stream().filter(c -> c.revision() > read.revision());
+    if (operation.outcome() instanceof Done done) {
+      if (read.revision() > done.revision()) {
+        fault(FUTURE, operation, read);
+      } else if (!read.local()
+          && beyond.anyMatch(c -> c.acknowledgedNanos() < operation.beganNanos())) {
+        fault(WRONG_COMPACTION, operation, read);
+      }
+    } else if (operation.outcome() instanceof Outcome.Rejected rejected) {
+      if (rejected.is(EtcdError.COMPACTED)
+          && beyond.noneMatch(c -> c.beganNanos() < operation.endedNanos())) {
+        fault(WRONG_COMPACTION, operation, read);
+      } else if (rejected.is(EtcdError.FUTURE_REV)
+          && !read.local()
+          && read.revision() <= floor.before(operation.beganNanos())) {
+        fault(STALE, operation, read);
+      }
     }
   }
 
@@ -213,49 +304,70 @@ public final class HistoryChecker {
   private final class Answer implements Action.Cases<List<Violation>> {
     private final Operation operation;
     private final Done done;
-    private final Optional<KeyValue> before;
-    private final Optional<KeyValue> state;
 
     Answer(Operation operation, Done done) {
       this.operation = operation;
       this.done = done;
-      this.before = log.stateAt(operation.action().key(), done.revision() - 1);
-      this.state = log.stateAt(operation.action().key(), done.revision());
     }
 
     @Override
     public List<Violation> put(Action.Put put) {
-      return expect(WRONG_PREVIOUS, done.found(), before);
+      return expectPrevious(Stream.of(KeyRange.of(put.key())));
     }
 
     @Override
     public List<Violation> delete(Action.Delete delete) {
       return done.changed()
-          ? expect(WRONG_PREVIOUS, done.found(), before)
-          : expect(WRONG_READ, Optional.empty(), state);
+          ? expectPrevious(Stream.of(KeyRange.of(delete.key())))
+          : expect(WRONG_READ, List.of(), log.rangeAt(delete.key(), "", done.revision()));
     }
 
     @Override
-    public List<Violation> swap(Action.Swap swap) {
-      Optional<KeyValue> judged = done.changed() ? before : state;
-      boolean holds = judged.map(KeyValue::getModRevision).orElse(0L) == swap.expectedMod();
-      if (holds != done.changed()) {
-        return List.of(about(WRONG_BRANCH, operation + " on " + judged, operation, done));
+    public List<Violation> txn(Action.Txn txn) {
+      if (done.changed()) {
+        return expectPrevious(
+            Stream.concat(txn.puts().keySet().stream().map(KeyRange::of), txn.deletes().stream()));
       }
-      return done.changed() ? List.of() : expect(WRONG_READ, done.found(), state);
+      List<KeyValue> compared =
+          rangesAt(txn.expectedMods().keySet().stream().map(KeyRange::of), done.revision());
+      return comparisonsHold(txn, done.revision())
+          ? List.of(about(WRONG_BRANCH, operation + " on " + compared, operation, done))
+          : expect(WRONG_READ, done.found(), compared);
     }
 
     @Override
     public List<Violation> read(Action.Read read) {
-      return expect(WRONG_READ, done.found(), state);
+      long revision = read.revision() == 0 ? done.revision() : read.revision();
+      List<KeyValue> all = rangesAt(Stream.of(read.range()), revision);
+      if (done.count() != all.size()) {
+        return List.of(about(WRONG_READ, operation + "; the log has " + all, operation, done));
+      }
+      int returned = read.limit() == 0 ? all.size() : Math.min(read.limit(), all.size());
+      return expect(WRONG_READ, done.found(), all.subList(0, returned));
+    }
+
+    private List<Violation> expectPrevious(Stream<KeyRange> written) {
+      return expect(WRONG_PREVIOUS, done.found(), rangesAt(written, done.revision() - 1));
     }
 
     private List<Violation> expect(
-        Violation.Kind kind, Optional<KeyValue> shown, Optional<KeyValue> recorded) {
+        Violation.Kind kind, List<KeyValue> shown, List<KeyValue> recorded) {
       return shown.equals(recorded)
           ? List.of()
           : List.of(about(kind, operation + "; the log has " + recorded, operation, done));
     }
+  }
+
+  /** The key-value pairs of disjoint ranges as of a revision, sorted by key. */
+  private List<KeyValue> rangesAt(Stream<KeyRange> ranges, long revision) {
+    return ranges
+        .sorted(Comparator.comparing(KeyRange::key))
+        .flatMap(range -> log.rangeAt(range.key(), range.end(), revision).stream())
+        .toList();
+  }
+
+  private static String key(KeyValue pair) {
+    return pair.getKey().toStringUtf8();
   }
 
   private boolean isInScope(Event event) {
@@ -272,34 +384,13 @@ public final class HistoryChecker {
     violations.add(about(kind, detail, operation, done));
   }
 
+  private void fault(Violation.Kind kind, Operation operation, Action.Read read) {
+    violations.add(new Violation(kind, operation.toString(), read.key(), read.revision()));
+  }
+
   private static Violation about(
       Violation.Kind kind, String detail, Operation operation, Done done) {
     return new Violation(kind, detail, operation.action().key(), done.revision());
-  }
-
-  private static Optional<String> writtenValue(Action action) {
-    return action.on(
-        new Action.Cases<>() {
-          @Override
-          public Optional<String> put(Action.Put put) {
-            return Optional.of(put.value());
-          }
-
-          @Override
-          public Optional<String> delete(Action.Delete delete) {
-            return Optional.empty();
-          }
-
-          @Override
-          public Optional<String> swap(Action.Swap swap) {
-            return Optional.of(swap.value());
-          }
-
-          @Override
-          public Optional<String> read(Action.Read read) {
-            return Optional.empty();
-          }
-        });
   }
 
   private static boolean isDelete(Action action) {

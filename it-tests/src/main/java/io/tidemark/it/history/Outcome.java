@@ -1,6 +1,8 @@
 package io.tidemark.it.history;
 
+import io.tidemark.api.errors.EtcdError;
 import io.tidemark.api.mvccpb.KeyValue;
+import java.util.List;
 import java.util.Optional;
 
 /** What became of one attempt, as far as its client knows. */
@@ -13,11 +15,21 @@ public sealed interface Outcome {
    * @param member the id of the member that responded
    * @param revision the answer's header revision
    * @param changed whether it says that the store was changed
-   * @param found the pair it shows: the previous one of a put or delete that changed something, the
-   *     current one of a read or of a swap that failed
+   * @param found the key-value pairs that it shows: the previous ones, sorted by key, if it changed
+   *     the store; otherwise those that it read
+   * @param count of a range response: the keys in the range, whatever the limit
    */
-  record Done(long member, long revision, boolean changed, Optional<KeyValue> found)
+  record Done(long member, long revision, boolean changed, List<KeyValue> found, long count)
       implements Outcome {
+    public Done {
+      found = List.copyOf(found);
+    }
+
+    /** A response that no limit has cut short. */
+    public Done(long member, long revision, boolean changed, List<KeyValue> found) {
+      this(member, revision, changed, found, found.size());
+    }
+
     @Override
     public <R> R on(Cases<R> cases) {
       return cases.done(this);
@@ -26,6 +38,11 @@ public sealed interface Outcome {
 
   /** An error that promises that nothing was changed. */
   record Rejected(String error) implements Outcome {
+    /** Whether it is this error of etcd's. */
+    boolean is(EtcdError known) {
+      return error.endsWith(known.message());
+    }
+
     @Override
     public <R> R on(Cases<R> cases) {
       return cases.rejected(this);

@@ -4,22 +4,22 @@ import com.google.protobuf.ByteString;
 import io.grpc.Status;
 import io.tidemark.api.etcdserverpb.Compare;
 import io.tidemark.api.etcdserverpb.DeleteRangeRequest;
-import io.tidemark.api.etcdserverpb.DeleteRangeResponse;
 import io.tidemark.api.etcdserverpb.PutRequest;
 import io.tidemark.api.etcdserverpb.PutResponse;
 import io.tidemark.api.etcdserverpb.RangeRequest;
 import io.tidemark.api.etcdserverpb.RangeResponse;
-import io.tidemark.api.etcdserverpb.RequestOp;
 import io.tidemark.api.etcdserverpb.ResponseHeader;
+import io.tidemark.api.etcdserverpb.ResponseOp;
 import io.tidemark.api.etcdserverpb.TxnRequest;
 import io.tidemark.api.etcdserverpb.TxnResponse;
 import io.tidemark.api.mvccpb.KeyValue;
 import io.tidemark.it.client.Attempt;
 import io.tidemark.it.client.MemberClient;
-import java.util.Optional;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
 import java.util.function.Consumer;
 import java.util.function.Function;
-import java.util.function.Supplier;
 
 /**
  * A client of one member that writes down each attempt. One thread uses it; what it writes to must
@@ -36,61 +36,84 @@ public final class Recorder {
     this.history = history;
   }
 
-  public Outcome put(String key, String value) {
-    PutRequest request =
-        PutRequest.newBuilder()
-            .setKey(ByteString.copyFromUtf8(key))
-            .setValue(ByteString.copyFromUtf8(value))
-            .setPrevKv(true)
-            .build();
-    return record(
-        new Action.Put(key, value), () -> outcome(client.put(request), Recorder::putDone));
-  }
-
-  public Outcome delete(String key) {
-    DeleteRangeRequest request =
-        DeleteRangeRequest.newBuilder()
-            .setKey(ByteString.copyFromUtf8(key))
-            .setPrevKv(true)
-            .build();
-    return record(
-        new Action.Delete(key), () -> outcome(client.delete(request), Recorder::deleteDone));
-  }
-
-  public Outcome swap(String key, long expectedMod, String value) {
-    ByteString bytes = ByteString.copyFromUtf8(key);
-    TxnRequest request =
-        TxnRequest.newBuilder()
-            .addCompare(
-                Compare.newBuilder()
-                    .setKey(bytes)
-                    .setTarget(Compare.CompareTarget.MOD)
-                    .setModRevision(expectedMod))
-            .addSuccess(
-                RequestOp.newBuilder()
-                    .setRequestPut(
-                        PutRequest.newBuilder()
-                            .setKey(bytes)
-                            .setValue(ByteString.copyFromUtf8(value))))
-            .addFailure(
-                RequestOp.newBuilder().setRequestRange(RangeRequest.newBuilder().setKey(bytes)))
-            .build();
-    return record(
-        new Action.Swap(key, expectedMod, value),
-        () -> outcome(client.txn(request), Recorder::swapDone));
-  }
-
-  public Outcome read(String key, boolean local) {
-    return record(
-        new Action.Read(key, local),
-        () -> outcome(local ? client.getLocal(key) : client.get(key), Recorder::readDone));
-  }
-
-  private Outcome record(Action action, Supplier<Outcome> attempt) {
+  /** Sends the request once, blocks until it ends, and records it. */
+  public Outcome perform(Action action) {
     long began = System.nanoTime();
-    Outcome outcome = attempt.get();
+    Outcome outcome = action.on(new Sender());
     history.accept(new Operation(name, action, began, System.nanoTime(), outcome));
     return outcome;
+  }
+
+  private final class Sender implements Action.Cases<Outcome> {
+    @Override
+    public Outcome put(Action.Put put) {
+      return outcome(
+          client.put(putRequest(put.key(), put.value())),
+          response -> done(response.getHeader(), true, previous(response)));
+    }
+
+    @Override
+    public Outcome delete(Action.Delete delete) {
+      return outcome(
+          client.delete(deleteRequest(KeyRange.of(delete.key()))),
+          response ->
+              done(response.getHeader(), response.getDeleted() > 0, response.getPrevKvsList()));
+    }
+
+    @Override
+    public Outcome txn(Action.Txn txn) {
+      TxnRequest.Builder request = TxnRequest.newBuilder();
+      txn.expectedMods()
+          .forEach(
+              (key, mod) -> {
+                request
+                    .addCompareBuilder()
+                    .setKey(bytes(key))
+                    .setTarget(Compare.CompareTarget.MOD)
+                    .setModRevision(mod);
+                request.addFailureBuilder().getRequestRangeBuilder().setKey(bytes(key));
+              });
+      txn.puts()
+          .forEach(
+              (key, value) -> request.addSuccessBuilder().setRequestPut(putRequest(key, value)));
+      txn.deletes()
+          .forEach(
+              range -> request.addSuccessBuilder().setRequestDeleteRange(deleteRequest(range)));
+      return outcome(client.txn(request.build()), Recorder::txnDone);
+    }
+
+    @Override
+    public Outcome read(Action.Read read) {
+      RangeRequest request =
+          RangeRequest.newBuilder()
+              .setKey(bytes(read.range().key()))
+              .setRangeEnd(bytes(read.range().end()))
+              .setLimit(read.limit())
+              .setRevision(read.revision())
+              .setSerializable(read.local())
+              .build();
+      return outcome(client.range(request), Recorder::readDone);
+    }
+  }
+
+  private static PutRequest putRequest(String key, String value) {
+    return PutRequest.newBuilder()
+        .setKey(bytes(key))
+        .setValue(bytes(value))
+        .setPrevKv(true)
+        .build();
+  }
+
+  private static DeleteRangeRequest deleteRequest(KeyRange range) {
+    return DeleteRangeRequest.newBuilder()
+        .setKey(bytes(range.key()))
+        .setRangeEnd(bytes(range.end()))
+        .setPrevKv(true)
+        .build();
+  }
+
+  private static ByteString bytes(String text) {
+    return ByteString.copyFromUtf8(text);
   }
 
   private static <T> Outcome outcome(Attempt<T> attempt, Function<T, Outcome> done) {
@@ -122,32 +145,32 @@ public final class Recorder {
     };
   }
 
-  private static Outcome done(ResponseHeader header, boolean changed, Optional<KeyValue> found) {
+  private static Outcome done(ResponseHeader header, boolean changed, List<KeyValue> found) {
     return new Outcome.Done(header.getMemberId(), header.getRevision(), changed, found);
   }
 
-  private static Outcome putDone(PutResponse response) {
-    Optional<KeyValue> previous =
-        response.hasPrevKv() ? Optional.of(response.getPrevKv()) : Optional.empty();
-    return done(response.getHeader(), true, previous);
+  private static List<KeyValue> previous(PutResponse response) {
+    return response.hasPrevKv() ? List.of(response.getPrevKv()) : List.of();
   }
 
-  private static Outcome deleteDone(DeleteRangeResponse response) {
-    return done(
-        response.getHeader(),
-        response.getDeleted() > 0,
-        response.getPrevKvsList().stream().findFirst());
-  }
-
-  private static Outcome swapDone(TxnResponse response) {
-    Optional<KeyValue> found =
-        response.getSucceeded()
-            ? Optional.empty()
-            : response.getResponses(0).getResponseRange().getKvsList().stream().findFirst();
+  private static Outcome txnDone(TxnResponse response) {
+    List<KeyValue> found = new ArrayList<>();
+    for (ResponseOp op : response.getResponsesList()) {
+      found.addAll(previous(op.getResponsePut()));
+      found.addAll(op.getResponseDeleteRange().getPrevKvsList());
+      found.addAll(op.getResponseRange().getKvsList());
+    }
+    found.sort(Comparator.comparing(pair -> pair.getKey().toStringUtf8()));
     return done(response.getHeader(), response.getSucceeded(), found);
   }
 
   private static Outcome readDone(RangeResponse response) {
-    return done(response.getHeader(), false, response.getKvsList().stream().findFirst());
+    ResponseHeader header = response.getHeader();
+    return new Outcome.Done(
+        header.getMemberId(),
+        header.getRevision(),
+        false,
+        response.getKvsList(),
+        response.getCount());
   }
 }

@@ -1,6 +1,5 @@
 package io.tidemark.it.history;
 
-import io.tidemark.api.mvccpb.KeyValue;
 import io.tidemark.it.client.MemberClient;
 import io.tidemark.it.process.Await;
 import io.tidemark.it.process.Patience;
@@ -16,14 +15,14 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * Clients that put, delete, swap and read a few keys through given members until they are stopped,
- * and the history of what they tried. A thread per client; a client whose attempt failed pauses
- * before the next, so that a dead member doesn't fill the history.
+ * Clients that read and write a few keys through given members until they are stopped, and the
+ * history of what they tried. A thread per client; a client whose attempt failed pauses before the
+ * next, so that a dead member doesn't fill the history.
  */
 public final class Workload implements AutoCloseable {
   /** What the clients of a workload do. */
   public enum Mix {
-    /** Puts, deletes, swaps and both kinds of reads. */
+    /** Puts, deletes, transactions, and reads of keys and ranges, also at past revisions. */
     EVERYTHING,
     /** Linearizable reads. */
     READS,
@@ -38,6 +37,7 @@ public final class Workload implements AutoCloseable {
   private final AtomicLong acknowledged = new AtomicLong();
   private final AtomicInteger attempts = new AtomicInteger();
   private final List<Thread> clients = new ArrayList<>();
+  private final CompareRevisions compareRevisions = new CompareRevisions();
   private final String name;
   private final Mix mix;
   private final int keys;
@@ -56,7 +56,7 @@ public final class Workload implements AutoCloseable {
    * Starts clients that do everything, in turn on the given members.
    *
    * @param name prefix of all values; unique within a cluster
-   * @param keys how many keys they share
+   * @param keys how many keys they share; at least 4
    */
   public static Workload start(
       String name, List<MemberClient> members, int clients, int keys, long seed) {
@@ -89,27 +89,31 @@ public final class Workload implements AutoCloseable {
   private void record(Operation operation) {
     history.add(operation);
     attempts.incrementAndGet();
-    operation
-        .outcome()
-        .done()
-        .filter(Outcome.Done::changed)
-        .ifPresent(done -> acknowledged.incrementAndGet());
+    Optional<Outcome.Done> done = operation.outcome().done();
+    if (done.isPresent()) {
+      compareRevisions.observe(operation.action(), done.get());
+      if (done.get().changed()) {
+        acknowledged.incrementAndGet();
+      }
+    }
   }
 
   private void run(int client, MemberClient member, Recorder recorder) {
     Random random = new Random(seed * 31 + client);
-    long lastMod = 0;
+    RandomActions actions = new RandomActions(keys, name + client, random, compareRevisions);
+    long revision = 0;
     boolean failed = false;
-    for (int n = 0; !stopped; n++) {
-      String key = "key" + random.nextInt(keys);
-      String value = name + client + "-" + n;
-      // After a failure the member may have restarted: a serializable read sees its first state.
-      Outcome outcome =
-          failed && mix == Mix.EVERYTHING
-              ? recorder.read(key, true)
-              : attempt(recorder, random, key, value, lastMod);
-      Optional<Outcome.Done> done = outcome.done();
-      lastMod = done.flatMap(Outcome.Done::found).map(KeyValue::getModRevision).orElse(0L);
+    while (!stopped) {
+      Action action =
+          switch (mix) {
+            case READS -> actions.get(false);
+            case PUTS -> actions.put();
+            // After a failure the member may have restarted: a serializable read sees its first
+            // state.
+            case EVERYTHING -> failed ? actions.get(true) : actions.any(revision);
+          };
+      Optional<Outcome.Done> done = recorder.perform(action).done();
+      revision = done.map(Outcome.Done::revision).orElse(revision);
       failed = done.isEmpty();
       if (failed && !stopped) {
         LockSupport.parkNanos(PAUSE_NANOS);
@@ -118,22 +122,6 @@ public final class Workload implements AutoCloseable {
         LockSupport.parkNanos((long) (2 * thinkNanos * random.nextDouble()));
       }
     }
-  }
-
-  private Outcome attempt(
-      Recorder recorder, Random random, String key, String value, long lastMod) {
-    return switch (mix) {
-      case READS -> recorder.read(key, false);
-      case PUTS -> recorder.put(key, value);
-      case EVERYTHING ->
-          switch (random.nextInt(10)) {
-            case 0 -> recorder.delete(key);
-            case 1, 2 -> recorder.swap(key, lastMod, value);
-            case 3, 4, 5 -> recorder.read(key, false);
-            case 6 -> recorder.read(key, true);
-            default -> recorder.put(key, value);
-          };
-    };
   }
 
   /** How many attempts have ended so far. */

@@ -1,20 +1,19 @@
 package io.tidemark.it.load;
 
 import io.tidemark.it.client.MemberClient;
+import io.tidemark.it.history.Compaction;
 import java.time.Duration;
 import java.util.List;
 import java.util.Queue;
 import java.util.Random;
 import java.util.concurrent.ConcurrentLinkedQueue;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.LongSupplier;
 
 /** One client that compacts every few seconds, near to what a majority has told of. */
 public final class Compactions implements AutoCloseable {
   private final List<MemberClient> members;
   private final LongSupplier told;
-  private final AtomicInteger done = new AtomicInteger();
-  private final Queue<Long> asked = new ConcurrentLinkedQueue<>();
+  private final Queue<Compaction> requested = new ConcurrentLinkedQueue<>();
   private final Crowd crowd;
 
   /**
@@ -38,21 +37,16 @@ public final class Compactions implements AutoCloseable {
     if (revision <= 1) {
       return;
     }
-    asked.add(revision);
-    if (client.compact(revision).answered()) {
-      done.incrementAndGet();
-    }
+    long began = System.nanoTime();
+    boolean acknowledged = client.compact(revision).answered();
+    requested.add(
+        new Compaction(revision, began, acknowledged ? System.nanoTime() : Long.MAX_VALUE));
   }
 
-  /** How many were answered. */
-  public int done() {
-    return done.get();
-  }
-
-  /** Stops it and tells the revisions that it asked for, answered or not. */
-  public List<Long> stop() {
+  /** Stops the client and returns all its requests, acknowledged or not. */
+  public List<Compaction> stop() {
     crowd.stop();
-    return List.copyOf(asked);
+    return List.copyOf(requested);
   }
 
   @Override

@@ -8,6 +8,7 @@ import io.tidemark.api.etcdserverpb.LeaseGrantRequest;
 import io.tidemark.api.etcdserverpb.LeaseGrpc;
 import io.tidemark.api.etcdserverpb.LeaseKeepAliveRequest;
 import io.tidemark.api.etcdserverpb.LeaseKeepAliveResponse;
+import io.tidemark.api.etcdserverpb.LeaseRevokeRequest;
 import io.tidemark.api.etcdserverpb.PutRequest;
 import io.tidemark.it.client.MemberClient;
 import java.time.Duration;
@@ -20,13 +21,18 @@ import java.util.concurrent.atomic.AtomicLong;
 
 /**
  * Holders of short leases, each with one key: they renew through whatever member answers, for a
- * while, and then take the next lease.
+ * while, and then take the next lease. One more client grants, renews and revokes a few leases that
+ * outlive the run and moves keys between them, so that the members have leases to compare at the
+ * end.
  */
 public final class LeaseClients implements AutoCloseable {
-  /** All keys under such a lease begin with this. */
-  public static final String PREFIX = "life/";
+  /** The prefix of the keys of short leases. */
+  private static final String PREFIX = "life/";
 
   private static final long FIRST_ID = 0x20_0000;
+  private static final String LONG_PREFIX = "leased/";
+  private static final int LONG_LEASES = 16;
+  private static final int LONG_TTL_SECONDS = 36_000;
   private static final Duration ONE_ANSWER = Duration.ofSeconds(2);
   private static final Duration PAUSE = Duration.ofMillis(200);
 
@@ -34,12 +40,32 @@ public final class LeaseClients implements AutoCloseable {
   private final AtomicLong nextId = new AtomicLong(FIRST_ID);
   private final List<MemberClient> members;
   private final Crowd crowd;
+  private final Crowd longLeases;
 
   /** Starts them. */
   public LeaseClients(List<MemberClient> members, int clients, long seed) {
     this.members = members;
     this.crowd = new Crowd("it-holder-", clients, seed, this::liveOnce);
+    this.longLeases = new Crowd("it-long-leases-", 1, seed, this::changeLongLease);
     crowd.start();
+    longLeases.start();
+  }
+
+  /** Responses don't matter here: whatever took effect, it did so on every member. */
+  private void changeLongLease(int who, Random random) {
+    long id = 1L + random.nextInt(LONG_LEASES);
+    grant(any(random), id, LONG_TTL_SECONDS + (long) random.nextInt(LONG_TTL_SECONDS));
+    switch (random.nextInt(5)) {
+      case 0 -> revoke(any(random), id);
+      case 1, 2 -> renew(any(random), id);
+      default -> put(any(random), LONG_PREFIX + random.nextInt(LONG_LEASES), id);
+    }
+    longLeases.pause(PAUSE);
+  }
+
+  /** Whether a lease is one of the short ones. */
+  public static boolean isShort(long id) {
+    return id >= FIRST_ID;
   }
 
   private void liveOnce(int who, Random random) {
@@ -89,6 +115,17 @@ public final class LeaseClients implements AutoCloseable {
     }
   }
 
+  private static boolean revoke(MemberClient client, long id) {
+    try {
+      return LeaseGrpc.newBlockingStub(client.channel())
+          .withDeadlineAfter(ONE_ANSWER.toMillis(), TimeUnit.MILLISECONDS)
+          .leaseRevoke(LeaseRevokeRequest.newBuilder().setID(id).build())
+          .hasHeader();
+    } catch (StatusRuntimeException failed) {
+      return false;
+    }
+  }
+
   private static boolean put(MemberClient client, String key, long lease) {
     return client
         .patient(ONE_ANSWER)
@@ -119,11 +156,13 @@ public final class LeaseClients implements AutoCloseable {
   /** Stops them and tells of all leases whose key was written. */
   public List<LeaseLife> stop() {
     crowd.stop();
+    longLeases.stop();
     return List.copyOf(lives);
   }
 
   @Override
   public void close() {
     crowd.close();
+    longLeases.close();
   }
 }

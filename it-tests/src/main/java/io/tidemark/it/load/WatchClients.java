@@ -3,6 +3,7 @@ package io.tidemark.it.load;
 import com.google.protobuf.ByteString;
 import io.tidemark.api.etcdserverpb.WatchCreateRequest;
 import io.tidemark.it.client.MemberClient;
+import io.tidemark.it.rig.Replicas;
 import io.tidemark.it.tape.Tape;
 import io.tidemark.it.tape.TapedStream;
 import java.time.Duration;
@@ -15,11 +16,17 @@ import java.util.function.LongSupplier;
 
 /**
  * Clients that open a stream on some member with one to three watches, of a key, of a range or of
- * everything, from now, from the past or from what is to come, and leave it after a while.
+ * everything, from now, from the past or from what is to come, and leave it after a while. Before a
+ * client leaves, it waits for its watches to reach the member's revision, so that a silent watch
+ * shows.
  */
 public final class WatchClients implements AutoCloseable {
   private static final int BACK_MAX = 600;
   private static final int AHEAD_MAX = 200;
+  private static final Duration POLL = Duration.ofMillis(100);
+
+  /** Longer than any fault that stalls a member without ending its streams. */
+  private static final Duration SILENCE_MAX = Duration.ofSeconds(30);
 
   private final Queue<Tape> tapes = new ConcurrentLinkedQueue<>();
   private final Crowd crowd;
@@ -54,12 +61,21 @@ public final class WatchClients implements AutoCloseable {
     try (TapedStream stream =
         TapedStream.open(member, Tape.Purpose.CLIENT, members.get(member).channel(), requests)) {
       Duration half = stay.dividedBy(2);
-      stream.awaitEnd(half);
+      listen(stream, half);
       stream.requestProgress();
-      stream.awaitEnd(half);
+      listen(stream, half);
+      stream.awaitCaughtUp(Replicas.localRevision(members.get(member)), SILENCE_MAX);
       tapes.add(stream.tape());
     }
     crowd.pause(Duration.ofMillis(100));
+  }
+
+  /** Returns early if the stream ends or the clients are stopped. */
+  private void listen(TapedStream stream, Duration time) throws InterruptedException {
+    long deadline = System.nanoTime() + time.toNanos();
+    while (!stream.ended() && !crowd.stopped() && System.nanoTime() - deadline < 0) {
+      stream.awaitEnd(POLL);
+    }
   }
 
   private static WatchCreateRequest request(int id, int keys, long newest, Random random) {

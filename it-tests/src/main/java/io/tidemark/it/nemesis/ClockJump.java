@@ -1,5 +1,6 @@
 package io.tidemark.it.nemesis;
 
+import io.tidemark.it.process.Patience;
 import io.tidemark.it.rig.MemberClock;
 import io.tidemark.it.rig.ProcessCluster;
 import java.time.Duration;
@@ -17,7 +18,7 @@ final class ClockJump implements Fault {
   /** How far a line that the member prints may be from what its clock should say. */
   private static final Duration NEAR = Duration.ofSeconds(5);
 
-  private static final Duration SHOWS = Duration.ofSeconds(10);
+  private static final Duration SHOWS = Patience.stretch(Duration.ofSeconds(10));
 
   private final ProcessCluster cluster;
   private final int victim;

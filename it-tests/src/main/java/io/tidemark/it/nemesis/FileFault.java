@@ -1,6 +1,7 @@
 package io.tidemark.it.nemesis;
 
 import io.tidemark.it.process.MemberProcess;
+import io.tidemark.it.process.Patience;
 import io.tidemark.it.rig.ProcessCluster;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -17,7 +18,7 @@ import java.util.Set;
  * say what to do; then the files are put back. A torn end of the log it has to mend by itself.
  */
 final class FileFault implements Fault {
-  private static final Duration REFUSES = Duration.ofSeconds(60);
+  private static final Duration REFUSES = Patience.stretch(Duration.ofSeconds(60));
 
   /** What is done to the files. */
   private enum Way {

@@ -1,5 +1,6 @@
 package io.tidemark.it.nemesis;
 
+import io.tidemark.it.process.Patience;
 import io.tidemark.it.proxy.PeerLinks;
 import io.tidemark.it.rig.ProcessCluster;
 import java.time.Duration;
@@ -8,12 +9,16 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Random;
 import java.util.Set;
+import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
 
 /** What happens to the links between members. */
 final class LinkFault implements Fault {
   private static final Duration RESEND = Duration.ofMillis(200);
+
+  /** Connections that a follower opens carry only a health probe every few seconds. */
+  private static final Duration TRAFFIC_TIMEOUT = Patience.stretch(Duration.ofSeconds(15));
 
   private final PeerLinks links;
   private final Set<Integer> victims;
@@ -147,6 +152,10 @@ final class LinkFault implements Fault {
 
   @Override
   public String proof() {
+    long deadline = System.nanoTime() + TRAFFIC_TIMEOUT.toNanos();
+    while (links.touched() == before && System.nanoTime() - deadline < 0) {
+      LockSupport.parkNanos(10_000_000);
+    }
     long touched = links.touched() - before;
     return touched == 0 ? "" : touched + " chunks between members held back";
   }

@@ -1,17 +1,17 @@
 package io.tidemark.it.nemesis;
 
-import io.tidemark.api.etcdserverpb.ClusterGrpc;
 import io.tidemark.api.etcdserverpb.Member;
-import io.tidemark.api.etcdserverpb.MemberAddRequest;
-import io.tidemark.api.etcdserverpb.MemberRemoveRequest;
 import io.tidemark.it.client.MemberClient;
 import io.tidemark.it.process.Await;
 import io.tidemark.it.process.MemberProcess;
+import io.tidemark.it.process.Patience;
 import io.tidemark.it.rig.ProcessCluster;
+import java.net.URI;
 import java.time.Duration;
+import java.util.List;
 import java.util.Set;
-import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A member is removed from the cluster and ends by itself; its files are deleted, and a new one is
@@ -34,38 +34,37 @@ final class Replacement implements Fault {
   @Override
   public void inflict() {
     MemberProcess process = cluster.member(victim);
-    String url = process.spec().peerUrl().toString();
-    oldId =
-        survivor().memberList().answer().getMembersList().stream()
-            .filter(member -> member.getPeerURLsList().contains(url))
-            .map(Member::getID)
-            .findFirst()
-            .orElseThrow();
-    calls(
-        "remove", stub -> stub.memberRemove(MemberRemoveRequest.newBuilder().setID(oldId).build()));
-    exit = process.awaitExit(LIMIT);
+    URI url = process.spec().peerUrl();
+    oldId = Await.value("the member list", LIMIT, () -> idsWith(url)).get(0);
+    // A change is rejected during another one or an election, and may take effect although its
+    // request timed out. So each is repeated until the member list shows it.
+    Await.until(
+        "the removal of a member",
+        LIMIT,
+        () -> survivor().memberRemove(oldId).answered() || List.of().equals(idsWith(url)));
+    exit = process.awaitExit(Patience.stretch(LIMIT));
     cluster.eraseData(victim);
-    var added =
-        calls(
-            "add", stub -> stub.memberAdd(MemberAddRequest.newBuilder().addPeerURLs(url).build()));
-    newId = added.getMember().getID();
+    newId =
+        Await.value(
+            "the addition of a member",
+            LIMIT,
+            () -> {
+              var unused = survivor().memberAdd(url, false);
+              List<Long> ids = idsWith(url);
+              return ids == null || ids.isEmpty() ? null : ids.get(0);
+            });
   }
 
-  /** A change of members is refused while another one, or an election, is under way. */
-  private <T> T calls(
-      String what, java.util.function.Function<ClusterGrpc.ClusterBlockingStub, T> call) {
-    return Await.value(
-        what + " of a member",
-        LIMIT,
-        () -> {
-          try {
-            return call.apply(
-                ClusterGrpc.newBlockingStub(survivor().channel())
-                    .withDeadlineAfter(10, TimeUnit.SECONDS));
-          } catch (io.grpc.StatusRuntimeException refused) {
-            return null;
-          }
-        });
+  /** The IDs of the members with this peer URL; null if the request fails. */
+  private @Nullable List<Long> idsWith(URI peerUrl) {
+    var list = survivor().memberList();
+    if (!list.answered()) {
+      return null;
+    }
+    return list.answer().getMembersList().stream()
+        .filter(member -> member.getPeerURLsList().contains(peerUrl.toString()))
+        .map(Member::getID)
+        .toList();
   }
 
   private MemberClient survivor() {

@@ -1,5 +1,6 @@
 package io.tidemark.it.nemesis;
 
+import io.tidemark.it.process.Patience;
 import io.tidemark.it.rig.ProcessCluster;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -12,7 +13,7 @@ import java.util.stream.IntStream;
 
 /** SIGTERM and a start on one member after the other, each serving again before the next. */
 final class RollingRestart implements Fault {
-  private static final Duration EXIT = Duration.ofSeconds(20);
+  private static final Duration EXIT = Patience.stretch(Duration.ofSeconds(20));
 
   private final ProcessCluster cluster;
   private final List<Integer> order;

@@ -1,6 +1,7 @@
 package io.tidemark.it.nemesis;
 
 import io.tidemark.it.process.MemberProcess;
+import io.tidemark.it.process.Patience;
 import io.tidemark.it.rig.ProcessCluster;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -13,8 +14,8 @@ import org.jspecify.annotations.Nullable;
  * itself; one whose disk is slow goes on.
  */
 final class SyncFault implements Fault {
-  private static final Duration STOPS = Duration.ofSeconds(30);
-  private static final Duration TRACED = Duration.ofSeconds(10);
+  private static final Duration STOPS = Patience.stretch(Duration.ofSeconds(30));
+  private static final Duration TRACED = Patience.stretch(Duration.ofSeconds(10));
 
   private final ProcessCluster cluster;
   private final int victim;

@@ -1,9 +1,13 @@
 package io.tidemark.it.nemesis;
 
+import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.concurrent.TimeUnit;
 
 /** strace on one process, which makes its calls to sync files fail or wait. One thread. */
@@ -42,20 +46,25 @@ final class Tracer implements AutoCloseable {
     }
   }
 
-  /** Whether it can be used here. */
+  /**
+   * Whether strace is installed and may attach to a process that is not its child, which Yama's
+   * {@code ptrace_scope} forbids on many systems.
+   */
   static boolean available() {
+    List<Process> started = new ArrayList<>();
     try {
+      Process idle = new ProcessBuilder("cat").start();
+      started.add(idle);
       Process probe =
-          new ProcessBuilder("strace", "-qq", "-o", "/dev/null", "true")
-              .redirectErrorStream(true)
-              .redirectOutput(ProcessBuilder.Redirect.DISCARD)
-              .start();
-      return probe.waitFor(10, TimeUnit.SECONDS) && probe.exitValue() == 0;
+          new ProcessBuilder("strace", "-o", "/dev/null", "-p", Long.toString(idle.pid())).start();
+      started.add(probe);
+      try (BufferedReader messages = probe.errorReader(StandardCharsets.UTF_8)) {
+        return messages.lines().anyMatch(line -> line.endsWith(" attached"));
+      }
     } catch (IOException missing) {
       return false;
-    } catch (InterruptedException interrupted) {
-      Thread.currentThread().interrupt();
-      return false;
+    } finally {
+      started.forEach(Process::destroyForcibly);
     }
   }
 

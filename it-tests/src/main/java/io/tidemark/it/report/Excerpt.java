@@ -103,7 +103,7 @@ final class Excerpt {
   private static boolean isAbout(Operation operation, Violation violation, int near) {
     return violation.revision() > 0
         && operation.outcome().done().isPresent()
-        && (violation.key().isEmpty() || violation.key().equals(operation.action().key()))
+        && (violation.key().isEmpty() || operation.action().touches(violation.key()))
         && Math.abs(operation.outcome().done().get().revision() - violation.revision()) <= near;
   }
 

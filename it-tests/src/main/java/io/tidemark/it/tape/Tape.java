@@ -12,13 +12,19 @@ import java.util.List;
  * @param requests the watches on it; each names its id
  * @param arrivals everything that came, in order
  * @param end the status that ended it; empty if its client did
+ * @param dueRevision a revision that the member had applied while the stream was open, and that the
+ *     client then waited for every watch to reach; 0 if it did not wait
  */
 public record Tape(
     int member,
     Purpose purpose,
     List<WatchCreateRequest> requests,
     List<Arrival> arrivals,
-    String end) {
+    String end,
+    long dueRevision) {
+  /** The watch ID of a progress notification for the whole stream. */
+  private static final long ALL_WATCHES = -1;
+
   public Tape {
     requests = List.copyOf(requests);
     arrivals = List.copyOf(arrivals);
@@ -38,6 +44,39 @@ public record Tape(
   /** The answers alone. */
   public List<WatchResponse> responses() {
     return arrivals.stream().map(Arrival::response).toList();
+  }
+
+  /**
+   * The watches that have not reached {@link #dueRevision}, by an event or a progress notification.
+   * None if the stream ended by itself, since the client then knows that it must watch again.
+   */
+  public List<WatchCreateRequest> pendingWatches() {
+    if (dueRevision == 0 || !end.isEmpty()) {
+      return List.of();
+    }
+    return requests.stream().filter(request -> position(request) < dueRevision).toList();
+  }
+
+  /** The revision up to which a watch claims to be complete; 0 before it is created. */
+  private long position(WatchCreateRequest request) {
+    boolean created = false;
+    long position = 0;
+    for (WatchResponse response : responses()) {
+      boolean own = response.getWatchId() == request.getWatchId();
+      long header = response.getHeader().getRevision();
+      if (response.getCreated()) {
+        if (own) {
+          created = true;
+          position = request.getStartRevision() == 0 ? header : request.getStartRevision() - 1;
+        }
+      } else if (created && (own || response.getWatchId() == ALL_WATCHES)) {
+        int events = response.getEventsCount();
+        long reached =
+            events == 0 ? header : response.getEvents(events - 1).getKv().getModRevision();
+        position = Math.max(position, reached);
+      }
+    }
+    return position;
   }
 
   /** The newest revision among its events; 0 without any. */

@@ -11,6 +11,7 @@ import io.tidemark.api.etcdserverpb.WatchGrpc;
 import io.tidemark.api.etcdserverpb.WatchProgressRequest;
 import io.tidemark.api.etcdserverpb.WatchRequest;
 import io.tidemark.api.etcdserverpb.WatchResponse;
+import io.tidemark.it.process.Patience;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -20,6 +21,8 @@ import org.jspecify.annotations.Nullable;
 /** A stream that is being taped. Any thread. */
 public final class TapedStream
     implements ClientResponseObserver<WatchRequest, WatchResponse>, AutoCloseable {
+  private static final Duration PROGRESS_INTERVAL = Duration.ofMillis(100);
+
   private final int member;
   private final Tape.Purpose purpose;
   private final List<WatchCreateRequest> requests;
@@ -31,6 +34,7 @@ public final class TapedStream
   private @Nullable Status end;
 
   private volatile long lastRevision;
+  private volatile long dueRevision;
   private volatile long compactRevision;
   private volatile @Nullable ClientCallStreamObserver<WatchRequest> call;
 
@@ -120,9 +124,25 @@ public final class TapedStream
     }
   }
 
+  /**
+   * Requests progress until every watch has reached a revision, the stream ends or the time is
+   * over. The recording shows which watches did not reach it.
+   *
+   * @param revision one that the stream's member has applied
+   */
+  public void awaitCaughtUp(long revision, Duration limit) throws InterruptedException {
+    dueRevision = revision;
+    long deadline = System.nanoTime() + Patience.stretch(limit).toNanos();
+    while (!tape().pendingWatches().isEmpty() && System.nanoTime() - deadline < 0) {
+      requestProgress();
+      awaitEnd(PROGRESS_INTERVAL);
+    }
+  }
+
   /** What came so far. */
   public synchronized Tape tape() {
-    return new Tape(member, purpose, requests, arrivals, end == null ? "" : end.toString());
+    return new Tape(
+        member, purpose, requests, arrivals, end == null ? "" : end.toString(), dueRevision);
   }
 
   @Override

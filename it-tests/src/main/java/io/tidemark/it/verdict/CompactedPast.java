@@ -2,11 +2,13 @@ package io.tidemark.it.verdict;
 
 import io.tidemark.api.etcdserverpb.WatchResponse;
 import io.tidemark.api.mvccpb.Event;
+import io.tidemark.it.history.Compaction;
 import io.tidemark.it.tape.Tape;
 import io.tidemark.judge.EventLog;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
+import java.util.stream.Collectors;
 
 /**
  * What a watch can't tell any more: a compaction at a revision keeps the events of that revision,
@@ -16,8 +18,8 @@ import java.util.Set;
 final class CompactedPast {
   private final Set<Long> compactions;
 
-  CompactedPast(List<Long> compactions) {
-    this.compactions = Set.copyOf(compactions);
+  CompactedPast(List<Compaction> compactions) {
+    this.compactions = compactions.stream().map(Compaction::revision).collect(Collectors.toSet());
   }
 
   /** Whether the second may stand for the first, for want of its past. */

@@ -29,7 +29,8 @@ public final class Judges {
     Account account = Account.of(recording.tapes(), past);
     EventLog log = account.log();
     List<Violation> violations = new ArrayList<>(account.violations());
-    violations.addAll(HistoryChecker.check(log, recording.operations(), KEYS));
+    violations.addAll(
+        HistoryChecker.check(log, recording.operations(), KEYS, recording.compactions()));
     recording.tapes().forEach(tape -> violations.addAll(watches(log, tape, past)));
     violations.addAll(LockChecker.check(account, LockClients.NAME, recording.holds()));
     violations.addAll(
@@ -39,6 +40,7 @@ public final class Judges {
     violations.addAll(changes(recording.changes()));
     violations.addAll(states(log, recording.states()));
     violations.addAll(tables(recording.states()));
+    violations.addAll(LeaseStateChecker.check(recording.states(), recording.leaseStates()));
     return violations;
   }
 
@@ -51,7 +53,7 @@ public final class Judges {
                   a ->
                       a.response().getCreated()
                           && a.response().getWatchId() == request.getWatchId());
-      if (created) { // else it was never heard of: nothing was promised
+      if (created) {
         violations.addAll(
             WatchChecker.check(
                 log,
@@ -60,6 +62,16 @@ public final class Judges {
                 past.completed(log, tape, request.getPrevKv()),
                 0));
       }
+    }
+    for (WatchCreateRequest request : tape.pendingWatches()) {
+      String detail =
+          "m"
+              + tape.member()
+              + " had applied revision "
+              + tape.dueRevision()
+              + ", but sent neither its events nor progress for "
+              + request;
+      violations.add(new Violation(Violation.Kind.SILENT_WATCH, detail));
     }
     return violations;
   }

@@ -1,12 +1,17 @@
 package io.tidemark.it.verdict;
 
+import com.google.gson.JsonArray;
 import com.google.gson.JsonObject;
 import com.google.protobuf.ByteString;
 import io.tidemark.api.mvccpb.KeyValue;
 import io.tidemark.it.history.Action;
+import io.tidemark.it.history.KeyRange;
 import io.tidemark.it.history.Operation;
 import io.tidemark.it.history.Outcome;
-import java.util.Optional;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
 
 /** Attempts on keys as JSON objects that people can read. */
 final class OperationJson {
@@ -36,14 +41,24 @@ final class OperationJson {
     }
 
     @Override
-    public String swap(Action.Swap swap) {
-      json.addProperty("expected", swap.expectedMod());
-      json.addProperty("value", swap.value());
-      return named("swap");
+    public String txn(Action.Txn txn) {
+      JsonObject expected = new JsonObject();
+      txn.expectedMods().forEach(expected::addProperty);
+      json.add("expected", expected);
+      JsonObject puts = new JsonObject();
+      txn.puts().forEach(puts::addProperty);
+      json.add("puts", puts);
+      JsonArray deletes = new JsonArray();
+      txn.deletes().forEach(range -> deletes.add(Flat.of(range)));
+      json.add("deletes", deletes);
+      return named("txn");
     }
 
     @Override
     public String read(Action.Read read) {
+      json.addProperty("end", read.range().end());
+      json.addProperty("limit", read.limit());
+      json.addProperty("at", read.revision());
       return named(read.local() ? "local-read" : "read");
     }
 
@@ -59,7 +74,10 @@ final class OperationJson {
       json.addProperty("member", done.member());
       json.addProperty("revision", done.revision());
       json.addProperty("changed", done.changed());
-      done.found().ifPresent(pair -> json.add("found", pairJson(pair)));
+      JsonArray found = new JsonArray();
+      done.found().forEach(pair -> found.add(pairJson(pair)));
+      json.add("found", found);
+      json.addProperty("count", done.count());
       return "done";
     }
 
@@ -102,12 +120,30 @@ final class OperationJson {
     return switch (name) {
       case "put" -> new Action.Put(key, json.get("value").getAsString());
       case "delete" -> new Action.Delete(key);
-      case "swap" ->
-          new Action.Swap(key, json.get("expected").getAsLong(), json.get("value").getAsString());
-      case "read" -> new Action.Read(key, false);
-      case "local-read" -> new Action.Read(key, true);
+      case "txn" -> txn(json);
+      case "read", "local-read" ->
+          new Action.Read(
+              Flat.read(json, KeyRange.class),
+              json.get("limit").getAsInt(),
+              json.get("at").getAsLong(),
+              name.equals("local-read"));
       default -> throw new IllegalArgumentException("no action " + name);
     };
+  }
+
+  private static Action txn(JsonObject json) {
+    Map<String, Long> expected = new HashMap<>();
+    json.getAsJsonObject("expected")
+        .entrySet()
+        .forEach(e -> expected.put(e.getKey(), e.getValue().getAsLong()));
+    Map<String, String> puts = new HashMap<>();
+    json.getAsJsonObject("puts")
+        .entrySet()
+        .forEach(e -> puts.put(e.getKey(), e.getValue().getAsString()));
+    List<KeyRange> deletes = new ArrayList<>();
+    json.getAsJsonArray("deletes")
+        .forEach(range -> deletes.add(Flat.read(range.getAsJsonObject(), KeyRange.class)));
+    return new Action.Txn(expected, puts, deletes);
   }
 
   private static Outcome outcome(JsonObject json) {
@@ -117,13 +153,14 @@ final class OperationJson {
     if (json.has("unknown")) {
       return new Outcome.Unknown(json.get("unknown").getAsString());
     }
-    Optional<KeyValue> found =
-        json.has("found") ? Optional.of(pair(json.getAsJsonObject("found"))) : Optional.empty();
+    List<KeyValue> found = new ArrayList<>();
+    json.getAsJsonArray("found").forEach(pair -> found.add(pair(pair.getAsJsonObject())));
     return new Outcome.Done(
         json.get("member").getAsLong(),
         json.get("revision").getAsLong(),
         json.get("changed").getAsBoolean(),
-        found);
+        found,
+        json.get("count").getAsLong());
   }
 
   private static KeyValue pair(JsonObject json) {

@@ -1,5 +1,6 @@
 package io.tidemark.it.verdict;
 
+import io.tidemark.it.history.Compaction;
 import io.tidemark.it.history.Operation;
 import io.tidemark.it.load.BackupTry;
 import io.tidemark.it.load.ChangeTry;
@@ -21,12 +22,13 @@ import java.util.List;
  * @param tapes watch streams
  * @param holds who held the lock
  * @param leases short leases
- * @param compactions revisions that compactions were asked for
+ * @param compactions all that were requested
  * @param changes attempts to change the members
  * @param backups attempts to take one
  * @param leaders whom members took for the leader
  * @param faults what was done to the cluster
  * @param states what the members held in the end
+ * @param leaseStates the leases of each member in the end
  */
 public record Recording(
     long seed,
@@ -37,12 +39,13 @@ public record Recording(
     List<Tape> tapes,
     List<Hold> holds,
     List<LeaseLife> leases,
-    List<Long> compactions,
+    List<Compaction> compactions,
     List<ChangeTry> changes,
     List<BackupTry> backups,
     List<LeaderWatch.Said> leaders,
     List<FaultRecord> faults,
-    List<MemberState> states) {
+    List<MemberState> states,
+    List<LeaseState> leaseStates) {
   public Recording {
     operations = List.copyOf(operations);
     tapes = List.copyOf(tapes);
@@ -54,5 +57,6 @@ public record Recording(
     leaders = List.copyOf(leaders);
     faults = List.copyOf(faults);
     states = List.copyOf(states);
+    leaseStates = List.copyOf(leaseStates);
   }
 }

@@ -9,6 +9,7 @@ import com.google.protobuf.MessageLite;
 import io.tidemark.api.etcdserverpb.WatchCreateRequest;
 import io.tidemark.api.etcdserverpb.WatchResponse;
 import io.tidemark.api.mvccpb.KeyValue;
+import io.tidemark.it.history.Compaction;
 import io.tidemark.it.history.Operation;
 import io.tidemark.it.load.BackupTry;
 import io.tidemark.it.load.ChangeTry;
@@ -37,19 +38,20 @@ import java.util.zip.GZIPOutputStream;
  * in base64. What is read back equals what was written.
  */
 public final class RecordingFile {
-  private static final int VERSION = 2;
+  private static final int VERSION = 3;
   private static final Gson GSON = new Gson();
 
   private final List<Operation> operations = new ArrayList<>();
   private final List<Tape> tapes = new ArrayList<>();
   private final List<Hold> holds = new ArrayList<>();
   private final List<LeaseLife> leases = new ArrayList<>();
-  private final List<Long> compactions = new ArrayList<>();
+  private final List<Compaction> compactions = new ArrayList<>();
   private final List<ChangeTry> changes = new ArrayList<>();
   private final List<BackupTry> backups = new ArrayList<>();
   private final List<LeaderWatch.Said> leaders = new ArrayList<>();
   private final List<FaultRecord> faults = new ArrayList<>();
   private final List<MemberState> states = new ArrayList<>();
+  private final List<LeaseState> leaseStates = new ArrayList<>();
   private JsonObject run = new JsonObject();
 
   private RecordingFile() {}
@@ -75,11 +77,7 @@ public final class RecordingFile {
       }
       plain(out, "hold", recording.holds());
       plain(out, "lease", recording.leases());
-      for (long revision : recording.compactions()) {
-        JsonObject compaction = typed("compaction", new JsonObject());
-        compaction.addProperty("revision", revision);
-        line(out, compaction);
-      }
+      plain(out, "compaction", recording.compactions());
       plain(out, "change", recording.changes());
       plain(out, "backup", recording.backups());
       plain(out, "leader", recording.leaders());
@@ -89,6 +87,7 @@ public final class RecordingFile {
       for (MemberState state : recording.states()) {
         line(out, typed("state", json(state)));
       }
+      plain(out, "lease-state", recording.leaseStates());
     }
   }
 
@@ -113,6 +112,7 @@ public final class RecordingFile {
     json.addProperty("member", tape.member());
     json.addProperty("purpose", tape.purpose().name());
     json.addProperty("end", tape.end());
+    json.addProperty("dueRevision", tape.dueRevision());
     json.add("requests", messages(tape.requests()));
     JsonArray nanos = new JsonArray();
     tape.arrivals().forEach(arrival -> nanos.add(arrival.nanos()));
@@ -167,12 +167,13 @@ public final class RecordingFile {
       case "tape" -> tapes.add(tape(json));
       case "hold" -> holds.add(Flat.read(json, Hold.class));
       case "lease" -> leases.add(Flat.read(json, LeaseLife.class));
-      case "compaction" -> compactions.add(json.get("revision").getAsLong());
+      case "compaction" -> compactions.add(Flat.read(json, Compaction.class));
       case "change" -> changes.add(Flat.read(json, ChangeTry.class));
       case "backup" -> backups.add(Flat.read(json, BackupTry.class));
       case "leader" -> leaders.add(Flat.read(json, LeaderWatch.Said.class));
       case "fault" -> faults.add(FaultJson.read(json));
       case "state" -> states.add(state(json));
+      case "lease-state" -> leaseStates.add(Flat.read(json, LeaseState.class));
       default -> throw new IOException("a line of type " + type);
     }
   }
@@ -195,7 +196,8 @@ public final class RecordingFile {
         backups,
         leaders,
         faults,
-        states);
+        states,
+        leaseStates);
   }
 
   private static Tape tape(JsonObject json) throws InvalidProtocolBufferException {
@@ -216,7 +218,8 @@ public final class RecordingFile {
         Tape.Purpose.valueOf(json.get("purpose").getAsString()),
         requests,
         arrivals,
-        json.get("end").getAsString());
+        json.get("end").getAsString(),
+        json.get("dueRevision").getAsLong());
   }
 
   private static MemberState state(JsonObject json) throws InvalidProtocolBufferException {

@@ -16,7 +16,7 @@ import io.tidemark.api.mvccpb.KeyValue;
 import io.tidemark.it.history.Action.Delete;
 import io.tidemark.it.history.Action.Put;
 import io.tidemark.it.history.Action.Read;
-import io.tidemark.it.history.Action.Swap;
+import io.tidemark.it.history.Action.Txn;
 import io.tidemark.judge.EventLog;
 import io.tidemark.judge.Violation;
 import io.tidemark.judge.Violation.Kind;
@@ -51,8 +51,8 @@ class HistoryCheckerTest {
         op(31, 40, new Read("a", false), seen(3, A3)),
         op(31, 40, new Delete("a"), changed(4, A3)),
         op(41, 50, new Delete("a"), seen(4)),
-        op(51, 60, new Swap("b", 0, "3"), changed(5)),
-        op(61, 70, new Swap("b", 4, "4"), seen(5, b5)),
+        op(51, 60, Txn.swap("b", 0, "3"), changed(5)),
+        op(61, 70, Txn.swap("b", 4, "4"), seen(5, b5)),
         op(61, 70, new Read("a", true), Story.fromOtherMember(seen(2, A2))));
   }
 
@@ -106,7 +106,7 @@ class HistoryCheckerTest {
 
   @Test
   void acknowledgedSwapLost() {
-    rejects(Kind.LOST_WRITE, log(put(A2)), FIRST, op(11, 20, new Swap("a", 2, "2"), changed(3)));
+    rejects(Kind.LOST_WRITE, log(put(A2)), FIRST, op(11, 20, Txn.swap("a", 2, "2"), changed(3)));
   }
 
   @Test
@@ -225,7 +225,7 @@ class HistoryCheckerTest {
 
   @Test
   void failedSwapAtAStaleRevision() {
-    rejects(Kind.STALE, TWO_PUTS, FIRST, SECOND, op(40, 50, new Swap("a", 3, "3"), seen(2, A2)));
+    rejects(Kind.STALE, TWO_PUTS, FIRST, SECOND, op(40, 50, Txn.swap("a", 3, "3"), seen(2, A2)));
   }
 
   @Test
@@ -305,13 +305,13 @@ class HistoryCheckerTest {
 
   @Test
   void swapSucceededAgainstItsCondition() {
-    rejects(Kind.WRONG_BRANCH, TWO_PUTS, FIRST, op(20, 30, new Swap("a", 9, "2"), changed(3)));
+    rejects(Kind.WRONG_BRANCH, TWO_PUTS, FIRST, op(20, 30, Txn.swap("a", 9, "2"), changed(3, A2)));
   }
 
   @Test
   void swapFailedAgainstItsCondition() {
     rejects(
-        Kind.WRONG_BRANCH, TWO_PUTS, FIRST, SECOND, op(40, 50, new Swap("a", 3, "3"), seen(3, A3)));
+        Kind.WRONG_BRANCH, TWO_PUTS, FIRST, SECOND, op(40, 50, Txn.swap("a", 3, "3"), seen(3, A3)));
   }
 
   @Test

@@ -8,7 +8,6 @@ import io.tidemark.api.mvccpb.KeyValue;
 import io.tidemark.it.history.Outcome.Done;
 import io.tidemark.judge.EventLog;
 import java.util.List;
-import java.util.Optional;
 
 /** Short spellings for hand-made histories. */
 final class Story {
@@ -50,25 +49,17 @@ final class Story {
     return new Operation("c", action, began, ended, outcome);
   }
 
-  static Done changed(long revision) {
-    return new Done(MEMBER, revision, true, Optional.empty());
+  static Done changed(long revision, KeyValue... found) {
+    return new Done(MEMBER, revision, true, List.of(found));
   }
 
-  static Done changed(long revision, KeyValue found) {
-    return new Done(MEMBER, revision, true, Optional.of(found));
-  }
-
-  static Done seen(long revision) {
-    return new Done(MEMBER, revision, false, Optional.empty());
-  }
-
-  static Done seen(long revision, KeyValue found) {
-    return new Done(MEMBER, revision, false, Optional.of(found));
+  static Done seen(long revision, KeyValue... found) {
+    return new Done(MEMBER, revision, false, List.of(found));
   }
 
   /** The same response from another member than the one that all others come from. */
   static Done fromOtherMember(Done done) {
-    return new Done(MEMBER + 1, done.revision(), done.changed(), done.found());
+    return new Done(MEMBER + 1, done.revision(), done.changed(), done.found(), done.count());
   }
 
   static Outcome unknown() {

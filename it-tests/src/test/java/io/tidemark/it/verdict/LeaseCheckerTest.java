@@ -55,7 +55,8 @@ class LeaseCheckerTest {
                 Tape.Purpose.ACCOUNT,
                 List.of(WatchCreateRequest.getDefaultInstance()),
                 List.of(first, second),
-                "")));
+                "",
+                0)));
   }
 
   private static FaultRecord fault(double began, double ready) {

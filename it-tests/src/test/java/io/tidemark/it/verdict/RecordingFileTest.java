@@ -70,8 +70,9 @@ class RecordingFileTest {
   void verdictCountsEverything() {
     Verdict verdict = Verdict.of(SmallRecording.GOOD, List.of());
     assertEquals(
-        "PASSED: seed 7: 1 faults took effect, 0 did nothing, 0 not recovered in time; 5 operations"
-            + " (3 acknowledged changes, 1 unknown), 1 watch streams, 1 lock holds, 1 leases,"
+        "PASSED: seed 7: 1 faults took effect, 0 did nothing, 0 not recovered in time; 7 operations"
+            + " (3 acknowledged changes, 1 unknown), 2 compare-and-swaps (1 succeeded),"
+            + " 1 watch streams, 1 lock holds, 1 leases,"
             + " 2 changes of members (1 more failed), 1 backups (1 more failed), revision 8; 0 violations",
         verdict.line());
   }

@@ -7,6 +7,8 @@ import io.tidemark.api.etcdserverpb.WatchResponse;
 import io.tidemark.api.mvccpb.Event;
 import io.tidemark.api.mvccpb.KeyValue;
 import io.tidemark.it.history.Action;
+import io.tidemark.it.history.Compaction;
+import io.tidemark.it.history.KeyRange;
 import io.tidemark.it.history.Operation;
 import io.tidemark.it.history.Outcome;
 import io.tidemark.it.load.BackupTry;
@@ -22,7 +24,7 @@ import io.tidemark.judge.Violation;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
+import java.util.Map;
 
 /** A small run by hand, one that is good and several that aren't. Times are milliseconds. */
 final class SmallRecording {
@@ -49,13 +51,30 @@ final class SmallRecording {
           change(ChangeTry.REMOVE, 12, ChangeTry.DONE));
   private static final List<BackupTry> BACKUPS =
       List.of(backup(2, 3, 4, BackupTry.WHOLE), backup(4, 0, 0, "UNAVAILABLE null"));
+  private static final List<LeaseState> LEASES =
+      List.of(
+          new LeaseState(0, 5, 600, 580, "", nanos(19_000), nanos(19_001)),
+          new LeaseState(1, 5, 600, 580, "", nanos(19_002), nanos(19_003)));
   private static final List<Operation> OPERATIONS =
       List.of(
-          op(1, 10, new Action.Put("key1", "a"), done(2, true, null)),
-          op(11, 20, new Action.Swap("key1", 2, "b"), done(3, true, null)),
+          op(1, 10, new Action.Put("key1", "a"), done(2, true)),
+          op(11, 20, Action.Txn.swap("key1", 2, "b"), done(3, true, FIRST)),
           op(21, 30, new Action.Read("key1", false), done(3, false, SECOND)),
           op(31, 40, new Action.Delete("key3"), new Outcome.Unknown("DEADLINE_EXCEEDED null")),
-          op(10_000, 10_010, new Action.Put("key2", "c"), done(8, true, null)));
+          op(10_000, 10_010, new Action.Put("key2", "c"), done(8, true)),
+          op(
+              10_020,
+              10_030,
+              new Action.Read(new KeyRange("key1", "key3"), 1, 8, false),
+              new Outcome.Done(1, 8, false, List.of(SECOND), 2)),
+          op(
+              10_040,
+              10_050,
+              new Action.Txn(
+                  Map.of("key1", 2L, "key2", 8L),
+                  Map.of("key3", "e", "key4", "f"),
+                  List.of(new KeyRange("key1", "key3"))),
+              done(8, false, SECOND, LAST)));
 
   static final Recording GOOD = recording(OPERATIONS, EVENTS, EVENTS, states("1", "1"));
 
@@ -86,7 +105,7 @@ final class SmallRecording {
               "an acknowledged write that is lost",
               Violation.Kind.LOST_WRITE,
               recording(
-                  with(3, op(31, 40, new Action.Put("key3", "x"), done(4, true, null))),
+                  with(3, op(31, 40, new Action.Put("key3", "x"), done(4, true))),
                   EVENTS,
                   EVENTS,
                   states("1", "1"))),
@@ -152,6 +171,19 @@ final class SmallRecording {
                   replaced(BACKUPS, 0, backup(4, 0, 6, BackupTry.DAMAGED + ": sha256")),
                   GOOD.states())),
           new Bad(
+              "a watch that falls silent before the last event",
+              Violation.Kind.SILENT_WATCH,
+              with(
+                  replaced(GOOD.tapes(), 2, tape(1, Tape.Purpose.CLIENT, without(EVENTS, 6))),
+                  CHANGES,
+                  BACKUPS,
+                  GOOD.states(),
+                  LEASES)),
+          new Bad(
+              "a lease that one member lacks",
+              Violation.Kind.LEASES_DIFFER,
+              with(GOOD.tapes(), CHANGES, BACKUPS, GOOD.states(), without(LEASES, 1))),
+          new Bad(
               "a revision that nobody told of",
               Violation.Kind.REVISION_GAP,
               recording(OPERATIONS, without(EVENTS, 3), without(EVENTS, 3), states("1", "1"))));
@@ -173,26 +205,36 @@ final class SmallRecording {
             tape(1, Tape.Purpose.CLIENT, first)),
         List.of(new Hold(1, "lock/contended/1", 4, nanos(42), nanos(48))),
         List.of(new LeaseLife("life/1", 3, nanos(100), nanos(200), 0)),
-        List.of(3L),
+        List.of(new Compaction(3, nanos(50), nanos(60))),
         CHANGES,
         BACKUPS,
         List.of(new LeaderWatch.Said(nanos(1), 0, 11, 11, 2)),
         List.of(
             new FaultRecord(
                 step, "m1", nanos(4_000), nanos(6_000), nanos(7_000), 900, "gone: process [1]")),
-        states);
+        states,
+        LEASES);
   }
 
   /** The good one with other changes, backups and states. */
   private static Recording with(
       List<ChangeTry> changes, List<BackupTry> backups, List<MemberState> states) {
+    return with(GOOD.tapes(), changes, backups, states, LEASES);
+  }
+
+  private static Recording with(
+      List<Tape> tapes,
+      List<ChangeTry> changes,
+      List<BackupTry> backups,
+      List<MemberState> states,
+      List<LeaseState> leaseStates) {
     return new Recording(
         GOOD.seed(),
         GOOD.members(),
         GOOD.beganNanos(),
         GOOD.endedNanos(),
         GOOD.operations(),
-        GOOD.tapes(),
+        tapes,
         GOOD.holds(),
         GOOD.leases(),
         GOOD.compactions(),
@@ -200,7 +242,8 @@ final class SmallRecording {
         backups,
         GOOD.leaders(),
         GOOD.faults(),
-        states);
+        states,
+        leaseStates);
   }
 
   private static ChangeTry change(String what, long learner, String outcome) {
@@ -243,7 +286,8 @@ final class SmallRecording {
                 .setWatchId(1)
                 .build()),
         arrivals,
-        "");
+        "",
+        purpose == Tape.Purpose.CLIENT ? 8 : 0);
   }
 
   private static WatchResponse.Builder response(long revision) {
@@ -270,9 +314,8 @@ final class SmallRecording {
     return new Operation("c1", action, nanos(began), nanos(ended), outcome);
   }
 
-  private static Outcome done(
-      long revision, boolean changed, @org.jspecify.annotations.Nullable KeyValue found) {
-    return new Outcome.Done(1, revision, changed, Optional.ofNullable(found));
+  private static Outcome done(long revision, boolean changed, KeyValue... found) {
+    return new Outcome.Done(1, revision, changed, List.of(found));
   }
 
   private static long nanos(long millis) {
