@@ -27,7 +27,7 @@ import java.util.Set;
  * order, whole revisions, none missing, bookmarks true. Unfragmented watches only.
  */
 public final class WatchChecker {
-  /** A watch id that stands for all watches of the stream. */
+  /** A watch id that stands for all active watches of the stream. */
   private static final long BROADCAST = -1;
 
   private final EventLog log;
@@ -62,8 +62,9 @@ public final class WatchChecker {
       long until) {
     WatchChecker checker = new WatchChecker(log, request);
     for (WatchResponse response : responses) {
+      boolean active = checker.created && !checker.canceled;
       if (response.getWatchId() == watchId
-          || (response.getWatchId() == BROADCAST && !response.getCreated() && checker.created)) {
+          || (response.getWatchId() == BROADCAST && !response.getCreated() && active)) {
         checker.accept(response);
       }
     }

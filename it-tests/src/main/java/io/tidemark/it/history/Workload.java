@@ -116,7 +116,7 @@ public final class Workload implements AutoCloseable {
       revision = done.map(Outcome.Done::revision).orElse(revision);
       failed = done.isEmpty();
       if (failed && !stopped) {
-        LockSupport.parkNanos(PAUSE_NANOS);
+        LockSupport.parkNanos(Math.max(PAUSE_NANOS, thinkNanos));
         member.redial();
       } else if (thinkNanos > 0) {
         LockSupport.parkNanos((long) (2 * thinkNanos * random.nextDouble()));

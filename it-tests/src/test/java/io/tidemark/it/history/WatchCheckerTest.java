@@ -238,6 +238,12 @@ class WatchCheckerTest {
   }
 
   @Test
+  void streamProgressDoesNotConcernACanceledWatch() {
+    accepts(ALL, created(1), canceled(4), bookmark(-1, 5));
+    rejects(Kind.AFTER_CANCEL, ALL, created(1), canceled(4), bookmark(0, 5));
+  }
+
+  @Test
   void neverCreated() {
     rejects(Kind.BEFORE_CREATED, ALL);
   }
