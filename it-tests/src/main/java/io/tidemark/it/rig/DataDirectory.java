@@ -19,6 +19,7 @@ import java.util.stream.Stream;
  */
 public final class DataDirectory {
   private static final Pattern SEGMENT = Pattern.compile("log_(?:inprogress_)?(\\d+)(?:-\\d+)?");
+  private static final Pattern SNAPSHOT = Pattern.compile("cp-\\d+_(\\d+)");
 
   private final Path member;
   private final Path raft;
@@ -72,11 +73,15 @@ public final class DataDirectory {
     return names(raft).stream().anyMatch(group -> !names(raft.resolve(group + "/tmp")).isEmpty());
   }
 
-  /** Names of the snapshots that are whole, the member's own or another's. */
-  public List<String> snapshots() {
+  /** The index of the newest complete snapshot, the member's own or a received one; 0 for none. */
+  public long newestSnapshot() {
     return names(raft).stream()
         .flatMap(group -> names(raft.resolve(group + "/sm")).stream())
-        .toList();
+        .map(SNAPSHOT::matcher)
+        .filter(Matcher::matches)
+        .mapToLong(snapshot -> Long.parseLong(snapshot.group(1)))
+        .max()
+        .orElse(0);
   }
 
   /** Size of all files; one with several names counts as often. */

@@ -3,7 +3,10 @@ package io.tidemark.it.chaos;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.tidemark.it.client.MemberClient;
 import io.tidemark.it.process.Await;
+import io.tidemark.it.process.MemberProcess;
+import io.tidemark.it.process.MemberSpec;
 import io.tidemark.it.process.Product;
 import io.tidemark.it.rig.ClusterPlan;
 import io.tidemark.it.rig.DataDirectory;
@@ -12,6 +15,7 @@ import io.tidemark.it.support.Clusters;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -20,12 +24,10 @@ import org.junit.jupiter.api.extension.RegisterExtension;
  * A member that needs a snapshot is killed at each step of taking it in, as its files show the step
  * from outside: it starts again, catches up, and holds the same as the others.
  */
-@Tag("snapshot")
 class InstallKillsIT {
   private static final Duration LIMIT = Duration.ofSeconds(60);
-  private static final int SNAPSHOT_COUNT = 150;
   private static final int VALUE_BYTES = 32 << 10;
-  private static final int WRITERS = 8;
+  private static final int WRITERS = 4;
 
   /** Entries beyond the last of the dead that the others' logs must have given up. */
   private static final int MARGIN = 20;
@@ -33,73 +35,89 @@ class InstallKillsIT {
   /** Steps of an install in their order. */
   private enum Step {
     /** Some files came. */
-    RECEIVING {
+    RECEIVING("applyBeforeOpenSnapshot") {
       @Override
       boolean isReached(DataDirectory files, Before before) {
         return files.isReceiving();
       }
     },
     /** All files came; the snapshot is in its place. */
-    RECEIVED {
+    RECEIVED("applyBeforeOpenSnapshot") {
       @Override
       boolean isReached(DataDirectory files, Before before) {
-        return !before.snapshots().containsAll(files.snapshots());
+        return files.newestSnapshot() >= before.lastIndex() + MARGIN;
       }
     },
     /** A new store is made out of it. */
-    COPYING {
+    COPYING("raftBeforeApplySnap") {
       @Override
       boolean isReached(DataDirectory files, Before before) {
         return files.newestStore() > before.store();
       }
     },
     /** The new store is the live one. */
-    SWAPPED {
+    SWAPPED("raftAfterApplySnap") {
       @Override
       boolean isReached(DataDirectory files, Before before) {
         return files.liveStore() > before.store();
       }
     };
 
+    /** The next failpoint. The member waits there, so that a late kill does not miss the step. */
+    final String failpoint;
+
+    Step(String failpoint) {
+      this.failpoint = failpoint;
+    }
+
     abstract boolean isReached(DataDirectory files, Before before);
   }
 
-  /** A member's files before it takes in the snapshot. */
-  private record Before(int store, List<String> snapshots) {}
+  /** A member's live store and last log index before it installs the snapshot. */
+  private record Before(int store, long lastIndex) {}
 
   @RegisterExtension final Clusters clusters = Clusters.perTest();
 
   @Test
+  @Tag("chaos")
   void killedAtEachStep() {
+    killAtEachStep(20);
+  }
+
+  @Test
+  @Tag("long")
+  void killedAtEachStepOfALargeSnapshot() {
+    killAtEachStep(150);
+  }
+
+  private void killAtEachStep(int snapshotCount) {
     assumeTrue(Product.underTest() == Product.TIDEMARK, "looks at files of ours");
     ProcessCluster cluster =
-        clusters.start(ClusterPlan.of(3).flags("--snapshot-count=" + SNAPSHOT_COUNT));
+        clusters.start(ClusterPlan.of(3).flags("--snapshot-count=" + snapshotCount));
     List<FreshKeys.Written> acknowledged = new ArrayList<>();
     for (Step step : Step.values()) {
       int victim = cluster.otherThan(cluster.awaitLeader());
-      acknowledged.addAll(loadWhileDown(cluster, victim, step));
-      killInstalling(cluster, victim, step);
+      // The leader keeps its log for the receiver of the last snapshot for 30 s, unless that member
+      // is up to date at a checkpoint. One writer through the victim ensures that it is.
+      try (FreshKeys load =
+          FreshKeys.start(step + "-up", List.of(cluster.client(victim)), 1, VALUE_BYTES)) {
+        load.awaitAcknowledged(2 * snapshotCount, LIMIT);
+        acknowledged.addAll(load.stop());
+      }
+      long last = cluster.client(victim).status().answer().getRaftIndex();
+      cluster.kill(victim);
+      acknowledged.addAll(writeUntilPurged(cluster, victim, step, last));
+      killInstalling(cluster, victim, step, last);
       cluster.restart(victim);
     }
     EveryMember.assertHolds(cluster, acknowledged, VALUE_BYTES);
   }
 
-  /**
-   * Kills the member and writes until the others have no longer the log entries that it lacks. They
-   * write before it dies, too: until their next checkpoint they take it for the one that was sent
-   * the last snapshot, and would keep the log for it half a minute longer.
-   */
-  private static List<FreshKeys.Written> loadWhileDown(
-      ProcessCluster cluster, int victim, Step step) {
-    try (FreshKeys load =
-        FreshKeys.start(
-            step + "-",
-            cluster.allBut(victim).stream().map(cluster::client).toList(),
-            WRITERS,
-            VALUE_BYTES)) {
-      load.awaitAcknowledged(WRITERS * SNAPSHOT_COUNT, LIMIT);
-      long last = cluster.client(victim).status().answer().getRaftIndex();
-      cluster.kill(victim);
+  /** Writes until the other members have purged the log entries that the victim lacks. */
+  private static List<FreshKeys.Written> writeUntilPurged(
+      ProcessCluster cluster, int victim, Step step, long last) {
+    List<MemberClient> others = cluster.allBut(victim).stream().map(cluster::client).toList();
+    try (FreshKeys load = FreshKeys.start(step + "-down", others, WRITERS, VALUE_BYTES)) {
       for (int member : cluster.allBut(victim)) {
         Await.until(
             "the log of member " + member + " to begin after entry " + last,
@@ -110,17 +128,17 @@ class InstallKillsIT {
     }
   }
 
-  private static void killInstalling(ProcessCluster cluster, int victim, Step step) {
+  private static void killInstalling(ProcessCluster cluster, int victim, Step step, long last) {
     DataDirectory files = DataDirectory.of(cluster, victim);
-    cluster.member(victim).start();
-    // What it makes of its own store at the start is not the snapshot that comes.
-    cluster
-        .member(victim)
-        .output()
-        .awaitLine("the log to open", line -> line.contains("opened Raft log"), LIMIT);
-    Before before = new Before(files.liveStore(), files.snapshots());
+    Before before = new Before(files.liveStore(), last);
+    MemberProcess process = cluster.member(victim);
+    MemberSpec plain = process.spec();
+    process.respec(plain.with(Map.of("GOFAIL_FAILPOINTS", step.failpoint + "=sleep(600000)")));
+    process.start();
+    process.output().awaitLine("the log to open", line -> line.contains("opened Raft log"), LIMIT);
     Await.moment(step + " on member " + victim, LIMIT, () -> step.isReached(files, before));
     cluster.kill(victim);
-    assertFalse(cluster.member(victim).recentOutput().contains("ready to serve"), "too late");
+    assertFalse(process.recentOutput().contains("ready to serve"), "too late");
+    process.respec(plain);
   }
 }
