@@ -32,6 +32,7 @@ final class FreshKeys implements AutoCloseable {
   private final AtomicInteger count = new AtomicInteger();
   private final List<Thread> clients = new ArrayList<>();
   private final int valueBytes;
+  private volatile long thinkNanos;
   private volatile boolean stopped;
 
   private FreshKeys(int valueBytes) {
@@ -56,6 +57,12 @@ final class FreshKeys implements AutoCloseable {
     return keys;
   }
 
+  /** From now on each client waits this long after an acknowledged put. */
+  FreshKeys think(Duration time) {
+    thinkNanos = time.toNanos();
+    return this;
+  }
+
   /** The value that goes with a key. Nothing can compress it: stores are as large as they look. */
   static ByteString value(String key, int valueBytes) {
     byte[] value = new byte[valueBytes];
@@ -77,6 +84,7 @@ final class FreshKeys implements AutoCloseable {
       if (attempt.answered()) {
         acknowledged.add(new Written(key, attempt.answer().getHeader().getRevision()));
         count.incrementAndGet();
+        LockSupport.parkNanos(thinkNanos);
       } else if (!stopped) {
         LockSupport.parkNanos(PAUSE_NANOS);
         member.redial();

@@ -24,6 +24,7 @@ class GracefulStopIT {
   private static final Duration EXIT = Duration.ofSeconds(5);
 
   private static final Duration FLOWS_AGAIN = Duration.ofSeconds(30);
+  private static final Duration THINK = Duration.ofMillis(5);
   private static final int KILLED_BY_TERM = 128 + 15;
 
   @RegisterExtension final Clusters clusters = Clusters.perTest();
@@ -33,7 +34,7 @@ class GracefulStopIT {
     ProcessCluster cluster = clusters.start(ClusterPlan.of(3));
     int leader = cluster.awaitLeader();
     List<Operation> history;
-    try (Workload load = Workload.start("t", cluster.clients(), 6, 5, 1)) {
+    try (Workload load = Workload.start("t", cluster.clients(), 6, 5, 1).think(THINK)) {
       load.awaitChanges(100, FLOWS_AGAIN);
       cluster.member(leader).terminate();
       assertEquals(KILLED_BY_TERM, cluster.member(leader).awaitExit(EXIT));

@@ -30,6 +30,7 @@ import java.util.concurrent.Executor;
 import java.util.function.Supplier;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -39,6 +40,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
  * others, serves what doesn't, and catches up afterwards.
  */
 @Tag("chaos")
+@SuppressWarnings("NullAway.Init")
 class IsolatedMemberIT {
   private static final Duration PATIENCE = Duration.ofSeconds(30);
 
@@ -59,46 +61,44 @@ class IsolatedMemberIT {
         thread.start();
       };
 
-  private static final WatchCreateRequest EVERYTHING = Replicas.everythingFrom(2);
-
   private static final Pattern LAG =
       Pattern.compile(
           "\"Lag\":\\{\"appliedRevision\":(\\d+),\"dispatchedRevision\":(\\d+),"
               + "\"leaderCommit\":(\\d+),\"entries\":\\d+,\"ageMillis\":(\\d+)}");
 
-  @RegisterExtension final Clusters clusters = Clusters.perTest();
+  @RegisterExtension static final Clusters CLUSTERS = Clusters.perClass();
+
+  private static ProcessCluster cluster;
+
+  @BeforeAll
+  static void start() {
+    assumeTrue(Product.underTest() == Product.TIDEMARK, "etcd has no hook for links");
+    cluster = CLUSTERS.start(ClusterPlan.of(3).onLinks());
+  }
 
   @Test
   void follower() {
-    ProcessCluster cluster = linked();
-    isolate(cluster, cluster.otherThan(cluster.awaitLeader()));
+    isolate(cluster.otherThan(cluster.awaitLeader()));
   }
 
   @Test
   void leader() {
-    ProcessCluster cluster = linked();
-    isolate(cluster, cluster.awaitLeader());
+    isolate(cluster.awaitLeader());
   }
 
-  private ProcessCluster linked() {
-    assumeTrue(Product.underTest() == Product.TIDEMARK, "etcd has no hook for links");
-    return clusters.start(ClusterPlan.of(3).onLinks());
-  }
-
-  private void isolate(ProcessCluster cluster, int member) {
+  private static void isolate(int member) {
     MemberClient isolated = cluster.client(member);
     MemberClient other = cluster.client(cluster.otherThan(member));
     long before = isolated.put("key", "before").answer().getHeader().getRevision();
-    WatchProbe watch = clusters.closing(isolated.watch()).create(EVERYTHING);
+    WatchCreateRequest everything = Replicas.everythingFrom(before);
+    WatchProbe watch = CLUSTERS.closing(isolated.watch()).create(everything);
     watch.awaitRevision(0, before);
-    WatchProbe demanding = clusters.closing(isolated.wantingLeader().watch()).create(EVERYTHING);
+    WatchProbe demanding = CLUSTERS.closing(isolated.wantingLeader().watch()).create(everything);
     demanding.awaitRevision(0, before);
 
+    long warned = warnings(member);
     cluster.links().isolate(member);
-    cluster
-        .member(member)
-        .output()
-        .awaitLine("a warning", line -> line.contains("no heartbeat from the leader"), PATIENCE);
+    Await.until("a warning", PATIENCE, () -> warnings(member) > warned);
     cluster.awaitLeader(cluster.allBut(member));
     for (int i = 0; i < 50; i++) {
       other.put("key", "during " + i).answer();
@@ -110,7 +110,7 @@ class IsolatedMemberIT {
     knowsNoLeader(isolated);
     Status end = demanding.awaitEnd(PATIENCE);
     assertEquals("UNAVAILABLE etcdserver: no leader", end.getCode() + " " + end.getDescription());
-    showsHowOldItsNewsIs(cluster, member, before);
+    showsHowOldItsNewsIs(member, before);
     watch.requestProgress();
     watch.await(
         "progress at its own revision",
@@ -129,8 +129,14 @@ class IsolatedMemberIT {
     long last = isolated.put("key", "after").answer().getHeader().getRevision();
     watch.awaitRevision(0, last);
     Replicas.State state = Replicas.agreed(cluster);
-    Judged.assertWatch(new EventLog(state.events()), EVERYTHING, 0, watch, last);
+    Judged.assertWatch(new EventLog(state.events()), everything, 0, watch, last);
     assertEquals("after", state.pairs().get(0).getValue().toStringUtf8());
+  }
+
+  private static long warnings(int member) {
+    return cluster.member(member).output().lines().stream()
+        .filter(line -> line.contains("no heartbeat from the leader"))
+        .count();
   }
 
   /** Side by side: each may wait for the whole request timeout. */
@@ -145,7 +151,7 @@ class IsolatedMemberIT {
   }
 
   /** In its metrics and to {@code tidemarkctl}: an age that grows, beside its own revisions. */
-  private static void showsHowOldItsNewsIs(ProcessCluster cluster, int member, long revision) {
+  private static void showsHowOldItsNewsIs(int member, long revision) {
     MemberMetrics first = cluster.metrics(member);
     long age = first.get("tidemark_leader_commit_age_milliseconds");
     assertTrue(age >= 1_000, () -> "age " + age);

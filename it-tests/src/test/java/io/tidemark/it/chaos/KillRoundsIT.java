@@ -20,9 +20,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /**
- * Every member in turn is killed under writes at full rate, just before its next snapshot is due,
- * when it has most to replay: it serves again soon, and in the end all that was acknowledged is on
- * every member, and nothing else.
+ * Every member in turn is killed under writes, just before its next snapshot is due, when it has
+ * most to replay: it serves again soon, and in the end all that was acknowledged is on every
+ * member, and nothing else. The long tier writes at full rate.
  */
 class KillRoundsIT {
   private static final Duration SERVES_AGAIN = Duration.ofSeconds(5);
@@ -35,10 +35,11 @@ class KillRoundsIT {
   @RegisterExtension final Clusters clusters = Clusters.perTest();
 
   @Tag("chaos")
-  @ParameterizedTest(name = "{0} rounds, {1} bytes, {2} clients, a snapshot each {3} entries")
-  @CsvSource({"3, 256, 8, 300", "3, 1048576, 2, 30"})
-  void everyMemberOnce(int rounds, int valueBytes, int writers, int snapshotCount) {
-    kill(rounds, valueBytes, writers, snapshotCount, SERVES_AGAIN_IN_THE_GATE);
+  @ParameterizedTest(name = "{0} bytes, {1} clients, {2} ms apart, a snapshot each {3} entries")
+  @CsvSource({"256, 8, 50, 150", "1048576, 2, 200, 10"})
+  void everyMemberOnce(int valueBytes, int writers, int thinkMillis, int snapshotCount) {
+    Duration think = Duration.ofMillis(thinkMillis);
+    kill(3, valueBytes, writers, think, snapshotCount, SERVES_AGAIN_IN_THE_GATE);
   }
 
   @Tag("long")
@@ -46,11 +47,16 @@ class KillRoundsIT {
   @ParameterizedTest(name = "{0} rounds, {1} bytes, {2} clients, a snapshot each {3} entries")
   @CsvSource({"20, 256, 16, 2000", "20, 1048576, 3, 100"})
   void twentyRounds(int rounds, int valueBytes, int writers, int snapshotCount) {
-    kill(rounds, valueBytes, writers, snapshotCount, SERVES_AGAIN);
+    kill(rounds, valueBytes, writers, Duration.ZERO, snapshotCount, SERVES_AGAIN);
   }
 
   private void kill(
-      int rounds, int valueBytes, int writers, int snapshotCount, Duration servesAgain) {
+      int rounds,
+      int valueBytes,
+      int writers,
+      Duration think,
+      int snapshotCount,
+      Duration servesAgain) {
     ProcessCluster cluster =
         clusters.start(
             ClusterPlan.of(3)
@@ -62,7 +68,7 @@ class KillRoundsIT {
     for (int round = 0; round < rounds; round++) {
       int victim = round % 3;
       try (FreshKeys load =
-          FreshKeys.start("r" + round + "-", cluster.clients(), writers, valueBytes)) {
+          FreshKeys.start("r" + round + "-", cluster.clients(), writers, valueBytes).think(think)) {
         awaitSnapshotDue(cluster, victim, snapshotCount);
         cluster.kill(victim);
         load.awaitAcknowledged(writers, FLOWS);

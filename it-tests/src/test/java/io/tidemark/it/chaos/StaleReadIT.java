@@ -4,7 +4,9 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.tidemark.it.client.MemberClient;
+import io.tidemark.it.history.Action;
 import io.tidemark.it.history.Operation;
+import io.tidemark.it.history.Recorder;
 import io.tidemark.it.history.Workload;
 import io.tidemark.it.history.Workload.Mix;
 import io.tidemark.it.process.Await;
@@ -20,8 +22,11 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestInfo;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /**
@@ -29,11 +34,40 @@ import org.junit.jupiter.api.extension.RegisterExtension;
  * it may refuse, but never answer from the past.
  */
 @Tag("chaos")
+@SuppressWarnings("NullAway.Init")
 class StaleReadIT {
   private static final Duration PATIENCE = Duration.ofSeconds(40);
   private static final int KEYS = 5;
+  private static final Duration READ_THINK = Duration.ofMillis(2);
+  private static final Duration WRITE_THINK = Duration.ofMillis(10);
 
-  @RegisterExtension final Clusters clusters = Clusters.perTest();
+  @RegisterExtension static final Clusters CLUSTERS = Clusters.perClass();
+
+  /** Of all tests so far: the checker needs the cause of every event in the shared cluster. */
+  private static final List<Operation> HISTORY = new ArrayList<>();
+
+  private static ProcessCluster cluster;
+
+  private final List<Operation> history = new ArrayList<>();
+
+  /** Makes the values of each test unique. */
+  private String name;
+
+  private int leader;
+
+  @BeforeAll
+  static void start() {
+    ClusterPlan plan = ClusterPlan.of(3);
+    cluster = CLUSTERS.start(plan.product() == Product.TIDEMARK ? plan.onLinks() : plan);
+  }
+
+  @BeforeEach
+  void writeThroughTheLeader(TestInfo test) {
+    name = test.getDisplayName();
+    leader = cluster.awaitLeader();
+    Recorder recorder = new Recorder(name, cluster.client(leader), HISTORY::add);
+    assertTrue(recorder.perform(new Action.Put("key0", name)).done().isPresent());
+  }
 
   /** Cuts the leader's network in some way. */
   private interface Cut {
@@ -52,16 +86,13 @@ class StaleReadIT {
 
   private void readsThroughACutLeader(Cut cut) {
     assumeTrue(Product.underTest() == Product.TIDEMARK, "etcd has no hook for links");
-    ProcessCluster cluster = clusters.start(ClusterPlan.of(3).onLinks());
-    int leader = cluster.awaitLeader();
-    cluster.client(leader).put("key0", "before the cut").answer();
-    List<Operation> history = new ArrayList<>();
     MemberClient brief = cluster.client(leader).patient(Duration.ofSeconds(2));
-    try (Workload reads = Workload.start("r", Mix.READS, List.of(brief), 8, KEYS, 1)) {
+    try (Workload reads =
+        Workload.start("r", Mix.READS, List.of(brief), 8, KEYS, 1).think(READ_THINK)) {
       reads.awaitAttempts(50, PATIENCE);
       cut.apply(cluster.links(), leader);
       cluster.awaitLeader(cluster.allBut(leader));
-      try (Workload writes = startWrites(cluster, leader)) {
+      try (Workload writes = startWrites()) {
         writes.awaitChanges(100, PATIENCE);
         reads.awaitAttempts(20, PATIENCE);
         writes.awaitChanges(100, PATIENCE);
@@ -71,23 +102,19 @@ class StaleReadIT {
     }
     cluster.links().heal();
     cluster.awaitServing(leader);
-    judge(cluster, history);
+    checkHistory();
   }
 
   /** etcd 20418. */
   @Test
   void leaderStoppedUnderReads() {
-    ProcessCluster cluster = clusters.start(ClusterPlan.of(3));
-    int leader = cluster.awaitLeader();
-    cluster.client(leader).put("key0", "before the pause").answer();
-    List<Operation> history = new ArrayList<>();
     List<MemberClient> paused = List.of(cluster.client(leader));
     try (Workload before = Workload.start("b", Mix.READS, paused, 16, KEYS, 1)) {
       before.awaitAttempts(100, PATIENCE);
       long pausedAt = System.nanoTime();
       cluster.member(leader).pause();
       cluster.awaitLeader(cluster.allBut(leader));
-      try (Workload writes = startWrites(cluster, leader);
+      try (Workload writes = startWrites();
           Workload during = Workload.start("d", Mix.READS, paused, 16, KEYS, 2)) {
         writes.awaitChanges(150, PATIENCE);
         Await.until(
@@ -103,21 +130,17 @@ class StaleReadIT {
         history.addAll(writes.stop());
       }
     }
-    judge(cluster, history);
+    checkHistory();
   }
 
-  private static Workload startWrites(ProcessCluster cluster, int cutOff) {
-    List<MemberClient> others = cluster.allBut(cutOff).stream().map(cluster::client).toList();
-    return Workload.start("w", Mix.PUTS, others, 4, KEYS, 3);
+  private Workload startWrites() {
+    List<MemberClient> others = cluster.allBut(leader).stream().map(cluster::client).toList();
+    return Workload.start(name, Mix.PUTS, others, 4, KEYS, 3).think(WRITE_THINK);
   }
 
-  private static void judge(ProcessCluster cluster, List<Operation> history) {
-    Replicas.State state = Replicas.agreed(cluster);
-    List<Operation> all = new ArrayList<>(history);
-    state.events().stream()
-        .filter(event -> event.getKv().getValue().toStringUtf8().startsWith("before the"))
-        .forEach(event -> all.add(FirstPut.of(event)));
-    Judged.assertHistory(new EventLog(state.events()), all);
+  private void checkHistory() {
+    HISTORY.addAll(history);
+    Judged.assertHistory(new EventLog(Replicas.agreed(cluster).events()), HISTORY);
     long reads = history.stream().filter(o -> o.outcome().done().isPresent()).count();
     assertTrue(reads >= 150, () -> "only " + reads + " answers");
   }
