@@ -13,7 +13,6 @@ import io.tidemark.it.process.Authority;
 import io.tidemark.it.process.Command;
 import io.tidemark.it.process.Command.Ended;
 import io.tidemark.it.process.EtcdBinaries;
-import io.tidemark.it.process.MemberSpec;
 import io.tidemark.it.process.Ports;
 import io.tidemark.it.rig.ClusterPlan;
 import io.tidemark.it.rig.ProcessCluster;
@@ -22,8 +21,6 @@ import io.tidemark.it.support.NodeScripts;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.ArrayList;
-import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
@@ -58,24 +55,23 @@ class TlsClientsIT {
     Authority.Identity server = authority.sign("server");
     known = authority.sign("alice");
     stranger = new Authority(directory.resolve("theirs"), "ours").sign("alice");
-    ProcessCluster cluster = CLUSTERS.start(ClusterPlan.of(1).flags("--bcrypt-cost=4"));
-    int port = Ports.free();
-    endpoint = "127.0.0.1:" + port;
-    MemberSpec spec = cluster.member(0).spec();
-    List<String> flags = new ArrayList<>(spec.flags());
-    flags.add("--listen-client-urls=" + spec.clientUrl() + ",https://" + endpoint);
-    flags.add("--cert-file=" + server.certificate());
-    flags.add("--key-file=" + server.key());
-    flags.add("--trusted-ca-file=" + authority.certificate());
-    flags.add("--client-cert-auth");
-    flags.add(
-        "--auth-token=jwt,sign-method=ES256,ttl=10m,priv-key="
-            + server.key()
-            + ",pub-key="
-            + server.certificate());
-    cluster.kill(0);
-    cluster.member(0).respec(spec.among(spec.initialCluster(), flags));
-    cluster.restart(0);
+    endpoint = "127.0.0.1:" + Ports.free();
+    ClusterPlan plan =
+        ClusterPlan.of(1)
+            .flags(
+                "--bcrypt-cost=4",
+                "--cert-file=" + server.certificate(),
+                "--key-file=" + server.key(),
+                "--trusted-ca-file=" + authority.certificate(),
+                "--client-cert-auth",
+                "--auth-token=jwt,sign-method=ES256,ttl=10m,priv-key=%s,pub-key=%s"
+                    .formatted(server.key(), server.certificate()));
+    ProcessCluster cluster =
+        CLUSTERS.closing(
+            plan.start(
+                spec ->
+                    spec.withFlags(
+                        "--listen-client-urls=" + spec.clientUrl() + ",https://" + endpoint)));
     MemberClient client = cluster.client(0);
     Accounts.user(client, "root", "root");
     Accounts.role(client, "as", "a", "b");

@@ -17,9 +17,11 @@ import io.tidemark.it.process.Product;
 import io.tidemark.it.rig.ClusterPlan;
 import io.tidemark.it.rig.ProcessCluster;
 import io.tidemark.it.support.Clusters;
+import io.tidemark.it.support.Tidemarkctl;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Set;
 import org.junit.jupiter.api.BeforeAll;
@@ -53,21 +55,17 @@ class TopOverTlsIT {
     authority = new Authority(directory.resolve("ours"), "ours");
     operator = authority.sign("operator");
     Authority.Identity server = authority.sign("server");
-    cluster = CLUSTERS.start(ClusterPlan.of(3).flags("--bcrypt-cost=4"));
     endpoints = Ports.free(3).stream().map(port -> "https://127.0.0.1:" + port).toList();
-    for (int i = 0; i < 3; i++) {
-      MemberSpec spec = cluster.member(i).spec();
-      List<String> flags = new ArrayList<>(spec.flags());
-      flags.add("--listen-client-urls=" + spec.clientUrl() + "," + endpoints.get(i));
-      flags.add("--advertise-client-urls=" + endpoints.get(i));
-      flags.add("--cert-file=" + server.certificate());
-      flags.add("--key-file=" + server.key());
-      flags.add("--trusted-ca-file=" + authority.certificate());
-      flags.add("--client-cert-auth");
-      cluster.kill(i);
-      cluster.member(i).respec(spec.among(spec.initialCluster(), flags));
-      cluster.restart(i);
-    }
+    Iterator<String> urls = endpoints.iterator();
+    ClusterPlan plan =
+        ClusterPlan.of(3)
+            .flags(
+                "--bcrypt-cost=4",
+                "--cert-file=" + server.certificate(),
+                "--key-file=" + server.key(),
+                "--trusted-ca-file=" + authority.certificate(),
+                "--client-cert-auth");
+    cluster = CLUSTERS.closing(plan.start(spec -> advertising(spec, urls.next())));
     MemberClient client = cluster.client(0);
     Accounts.user(client, "root", "root");
     Accounts.user(client, "viewer");
@@ -75,9 +73,13 @@ class TopOverTlsIT {
     Accounts.enable(client);
   }
 
-  private static Command top(String... words) {
-    return Command.of(Product.script("tidemarkctl").toString())
-        .with("--cert=" + operator.certificate(), "--key=" + operator.key())
+  private static MemberSpec advertising(MemberSpec spec, String url) {
+    return spec.withFlags(
+        "--listen-client-urls=" + spec.clientUrl() + "," + url, "--advertise-client-urls=" + url);
+  }
+
+  private static Tidemarkctl top(String... words) {
+    return Tidemarkctl.of("--cert=" + operator.certificate(), "--key=" + operator.key())
         .with("--command-timeout=30s")
         .with(words)
         .with("top", "--once", "--interval=200ms", "-w", "json");
@@ -91,8 +93,8 @@ class TopOverTlsIT {
     return "--cacert=" + authority.certificate();
   }
 
-  private static List<JsonObject> members(int code, Command command) {
-    Ended ended = command.run(LIMIT);
+  private static List<JsonObject> members(int code, Tidemarkctl command) {
+    Ended ended = command.run();
     assertEquals(code, ended.code(), ended::all);
     List<JsonObject> rows = new ArrayList<>();
     for (JsonElement row :
@@ -171,7 +173,7 @@ class TopOverTlsIT {
   @Test
   @Order(2)
   void aMemberThatIsDownIsARow() {
-    Command top = top(trusted(), "--user=viewer:viewer", everywhere());
+    Tidemarkctl top = top(trusted(), "--user=viewer:viewer", everywhere());
     int gone = told(members(0, top), "role").indexOf("follower");
     cluster.kill(gone);
     List<JsonObject> rows = members(0, top(trusted(), "--user=viewer:viewer", everywhere()));

@@ -110,13 +110,14 @@ class UsersSurviveIT {
   }
 
   @Test
-  void restartsAndLeaderChangesKeepThem() {
+  void usersAndTokensAreValidOnAllMembersAndUsersSurviveRestarts() {
     ProcessCluster cluster = clusters.start(ClusterPlan.of(3).flags("--bcrypt-cost=4"));
     // While anybody may ask.
     int leader = cluster.awaitLeader();
     setUp(cluster.client(0));
     String expected = told(cluster.client(0).login("root", "root"));
     assertToldByAll(cluster, expected);
+    assertATokenOfOneMemberIsValidOnAllAtOnce(cluster);
 
     cluster.kill(leader);
     assertEquals(expected, told(login(cluster.client(cluster.otherThan(leader)), "root")));
@@ -136,10 +137,7 @@ class UsersSurviveIT {
     assertToldByAll(cluster, expected);
   }
 
-  @Test
-  void aTokenOfOneMemberHoldsOnAllAtOnce() {
-    ProcessCluster cluster = clusters.start(ClusterPlan.of(3).flags("--bcrypt-cost=4"));
-    setUp(cluster.client(0));
+  private static void assertATokenOfOneMemberIsValidOnAllAtOnce(ProcessCluster cluster) {
     for (int round = 0; round < 20; round++) {
       for (int at = 0; at < 3; at++) {
         String token =
