@@ -7,6 +7,7 @@ import com.google.protobuf.ByteString;
 import io.tidemark.api.etcdserverpb.PutRequest;
 import io.tidemark.it.client.MemberClient;
 import io.tidemark.it.process.Await;
+import io.tidemark.it.process.Patience;
 import io.tidemark.it.rig.ClusterPlan;
 import io.tidemark.it.rig.ProcessCluster;
 import io.tidemark.it.support.Clusters;
@@ -18,12 +19,12 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Many requests of the largest size at once depose no leader and leave nothing blocked. */
-@Tag("kv")
 class SizeLimitIT {
   /**
    * What callers send at once, whatever the size of a request. 64 requests of 8 MiB are too much
@@ -32,6 +33,8 @@ class SizeLimitIT {
    * of.
    */
   private static final int BYTES_AT_ONCE = 96 << 20;
+
+  private static final int DEFAULT_LIMIT_BYTES = 1_572_864;
 
   /** Room for the request's other fields below the limit. */
   private static final int OVERHEAD_BYTES = 1024;
@@ -43,11 +46,23 @@ class SizeLimitIT {
 
   @RegisterExtension final Clusters clusters = Clusters.perTest();
 
+  /** Other tests share the cores, so the election timeout is stretched like other timeouts. */
+  @Tag("kv")
+  @Test
+  void largestPutsAtOnce() {
+    long electionMillis = Patience.stretch(Duration.ofSeconds(1)).toMillis();
+    check(ClusterPlan.of(3).flags("--election-timeout=" + electionMillis), DEFAULT_LIMIT_BYTES);
+  }
+
+  @Tag("long")
   @ParameterizedTest
-  @ValueSource(ints = {1572864, 8 << 20})
-  void largestPutsAtOnce(int requestBytesMax) {
-    ProcessCluster cluster =
-        clusters.start(ClusterPlan.of(3).flags("--max-request-bytes=" + requestBytesMax));
+  @ValueSource(ints = {DEFAULT_LIMIT_BYTES, 8 << 20})
+  void largestPutsAtOnceWithTheDefaultElectionTimeout(int requestBytesMax) {
+    check(ClusterPlan.of(3), requestBytesMax);
+  }
+
+  private void check(ClusterPlan plan, int requestBytesMax) {
+    ProcessCluster cluster = clusters.start(plan.flags("--max-request-bytes=" + requestBytesMax));
     cluster.awaitLeader();
     List<Long> terms = terms(cluster);
     for (String outcome : putAtOnce(cluster, requestBytesMax - OVERHEAD_BYTES)) {
