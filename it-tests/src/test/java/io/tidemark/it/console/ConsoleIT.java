@@ -20,6 +20,7 @@ import java.nio.file.Path;
 import java.util.Base64;
 import java.util.List;
 import java.util.Locale;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
@@ -31,9 +32,10 @@ import org.junit.jupiter.api.io.TempDir;
 /** Every view of the console, on a live cluster that changes its leader in the middle. */
 @Tag("console")
 class ConsoleIT {
-  /** Where pictures go; {@code -Dconsole.images=docs/images} renews those of the documents. */
-  private static final Path PICTURES =
-      Product.checkout().resolve(System.getProperty("console.images", "it-tests/target/console"));
+  /**
+   * Screenshots are taken only on request: {@code -Dconsole.images=docs/images} renews the docs'.
+   */
+  private static final @Nullable String PICTURES = System.getProperty("console.images");
 
   private static final String ROW = ".tree [role=treeitem]";
 
@@ -80,8 +82,11 @@ class ConsoleIT {
   }
 
   private void picture(String name) {
+    if (PICTURES == null) {
+      return;
+    }
     page.resize(1360, 860, 1.25);
-    page.picture(PICTURES.resolve(name + ".png"));
+    page.picture(Product.checkout().resolve(PICTURES).resolve(name + ".png"));
     page.resize(1360, 860, 1);
   }
 
