@@ -29,6 +29,8 @@ jobs:
           - mutants conformance
     steps:
       - uses: actions/checkout@v4
+        with:
+          fetch-depth: 0 # the number of commits selects the fault kinds of ChaosIT
       - uses: ./.github/actions/setup
       - run: scripts/test ${{ matrix.stages }}
       - if: failure()
