@@ -4,7 +4,7 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.tidemark.api.mvccpb.KeyValue;
 import io.tidemark.statemachine.backup.bbolt.DamagedFileException;
-import java.util.Set;
+import java.util.SortedSet;
 import java.util.TreeSet;
 
 /**
@@ -18,7 +18,7 @@ import java.util.TreeSet;
 final class LiveKeyCounter {
   private final long compactRevision;
   private final boolean compactionFinished;
-  private final Set<ByteString> partlyCompacted =
+  private final SortedSet<ByteString> partlyCompacted =
       new TreeSet<>(ByteString.unsignedLexicographicalComparator());
   private long count;
 
