@@ -135,6 +135,8 @@ async function main() {
     console.log(`${step.name} ok`);
   }
   client.close();
+  // The keep-alive timers of released leases would keep the process alive for their whole interval.
+  process.stdout.write('', () => process.exit(0));
 }
 
 main().catch((error) => {
