@@ -66,7 +66,7 @@ final class CompareCommand implements Callable<Integer> {
 
   @Option(
       names = "--jit-warmup",
-      defaultValue = "12s",
+      defaultValue = "36s",
       converter = BenchDuration.class,
       description =
           "Tidemark runs each row this long before anything is measured"
