@@ -49,8 +49,8 @@ record Probes(Replica replica, Gate gate, Reads reads, ReadLanes lanes) implemen
 
   @Override
   public CompletionStage<String> linearizableRead() {
-    // A leader serves reads without its disk. In etcd they wait for it, so a stalled disk fails
-    // probes.
+    // ReadIndex succeeds on a leader whose disk has stalled. In etcd it blocks and the probe fails,
+    // so also wait for the fsync of the Raft log that is in progress.
     return reads
         .barrier()
         .thenCombine(

@@ -277,7 +277,7 @@ class LauncherIT {
     }
   }
 
-  /** {@code java -jar}, with two flags that only save CPU time and a temporary file. */
+  /** Runs {@code java -jar}. Its two JVM flags only save CPU time and avoid a temporary file. */
   private static Command plainJar(String... jvmFlags) {
     return Command.of(Path.of(System.getProperty("java.home"), "bin", "java").toString())
         .with("-XX:TieredStopAtLevel=1", "-XX:-UsePerfData")

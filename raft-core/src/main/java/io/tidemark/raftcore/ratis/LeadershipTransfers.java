@@ -22,7 +22,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * How this member gives its leadership away: to a member that is named, to the most advanced one
- * when it stops or its disk stalls, and to nobody when no majority answers any more.
+ * when it stops or its disk stalls. A leader that has lost its quorum steps down.
  *
  * <p>Thread-safe but {@link #checkQuorum} and {@link #checkLog}. Nothing blocks but {@link
  * #handOver}.
