@@ -8,6 +8,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 
 /** Turns settings into records and has them checked. */
 final class ConfigAssembly {
@@ -46,12 +47,14 @@ final class ConfigAssembly {
             settings.urls("listen-peer-urls"),
             settings.urls("initial-advertise-peer-urls"),
             settings.urls("listen-metrics-urls"));
+    DiscoveryConfig discovery = DiscoveryConfig.read(settings);
     return new MemberConfig(
         name,
         dataDir(name),
         settings.path("wal-dir"),
         urls,
-        bootstrap(name, urls.advertisePeer()),
+        bootstrap(name, urls.advertisePeer(), discovery),
+        discovery,
         raft(),
         limits(),
         compaction(),
@@ -95,7 +98,8 @@ final class ConfigAssembly {
         LogRotation.read(settings, outputs));
   }
 
-  private Bootstrap bootstrap(String name, List<URI> advertisePeer) {
+  private Bootstrap bootstrap(
+      String name, List<URI> advertisePeer, @Nullable DiscoveryConfig discovery) {
     Map<String, List<URI>> cluster = new LinkedHashMap<>();
     String text = settings.text("initial-cluster");
     if (text.isEmpty()) {
@@ -106,7 +110,7 @@ final class ConfigAssembly {
     return new Bootstrap(
         cluster,
         settings.choice("initial-cluster-state", Bootstrap.ClusterState.class),
-        settings.text("initial-cluster-token"),
+        discovery == null ? settings.text("initial-cluster-token") : discovery.token(),
         settings.bool("strict-reconfig-check"),
         settings.bool("auto-promote-learners"),
         settings.bool("force-new-cluster"));

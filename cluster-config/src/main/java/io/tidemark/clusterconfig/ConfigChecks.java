@@ -183,6 +183,12 @@ final class ConfigChecks {
       settings.problem(
           "multiple discovery or bootstrap flags are set. Choose one of \"initial-cluster\","
               + " \"discovery-endpoints\" or \"discovery-srv\"");
+    } else if (config.discovery() != null
+        && config.bootstrap().state() == Bootstrap.ClusterState.EXISTING
+        && !config.isInitialized()) {
+      settings.problem(
+          "discovery URL should not be set when joining existing initial cluster; replace the"
+              + " --discovery-* flags with the --initial-cluster that `member add` printed");
     }
   }
 

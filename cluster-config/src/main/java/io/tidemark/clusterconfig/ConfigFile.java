@@ -7,6 +7,7 @@ import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
 import java.util.Collection;
 import java.util.Map;
+import java.util.Set;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.yaml.snakeyaml.LoaderOptions;
@@ -16,8 +17,8 @@ import org.yaml.snakeyaml.error.YAMLException;
 import org.yaml.snakeyaml.nodes.Tag;
 
 /**
- * The YAML file: keys are flag names, except in the two security blocks, whose keys get the side's
- * prefix. Whole numbers for durations are nanoseconds.
+ * The YAML file: keys are flag names, except in the two security blocks and the discovery block,
+ * whose keys get a prefix. Whole numbers for durations are nanoseconds.
  */
 final class ConfigFile {
   private static final String CLIENT_BLOCK = "client-transport-security";
@@ -40,6 +41,13 @@ final class ConfigFile {
           "allowed-cns", "peer-cert-allowed-cn",
           "allowed-hostnames", "peer-cert-allowed-hostname",
           "client-cert-auth", "peer-client-cert-auth");
+
+  private static final Set<String> DISCOVERY_SECTIONS =
+      Set.of(
+          "discovery-config",
+          "discovery-config.client",
+          "discovery-config.client.secure",
+          "discovery-config.client.auth");
 
   private final String file;
   private final Settings settings;
@@ -76,9 +84,23 @@ final class ConfigFile {
     } else if (key.equals(PEER_BLOCK)) {
       block(key, value, "peer-", PEER_KEYS);
     } else if (key.equals("discovery-config")) {
-      block(key, value, "", Map.of());
+      discovery(key, value);
     } else {
       assign(key, key, value);
+    }
+  }
+
+  /** Flattens etcd's nested sections. */
+  private void discovery(String path, @Nullable Object value) {
+    if (!DISCOVERY_SECTIONS.contains(path)) {
+      String key = path.substring(path.lastIndexOf('.') + 1).replace("username", "user");
+      // auth.token is not the discovery token, and has no flag.
+      String name = path.endsWith(".auth.token") ? path : "discovery-" + key;
+      assign(path, key.startsWith("discovery-") ? key : name, value);
+    } else if (value instanceof Map<?, ?> entries) {
+      entries.forEach((key, setting) -> discovery(path + "." + key, setting));
+    } else if (value != null) {
+      settings.problem(path + " in " + file + ": not a mapping");
     }
   }
 

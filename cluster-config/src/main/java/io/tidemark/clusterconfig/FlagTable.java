@@ -20,6 +20,7 @@ final class FlagTable {
     member();
     addresses();
     bootstrap();
+    discovery();
     log();
     limits();
     clientSecurity();
@@ -88,19 +89,54 @@ final class FlagTable {
         "force-new-cluster",
         false,
         "Make this member a cluster of one, with its data; the others count as removed.");
-    for (String name : List.of("discovery-srv", "discovery-srv-name", "discovery-token")) {
-      refused(name, Kind.TEXT, "", "Discovery of the founders.");
-    }
-    refused("discovery-endpoints", Kind.LIST, "", "Discovery of the founders.");
-    refused("discovery-dial-timeout", Kind.DURATION, "2s", "Discovery of the founders.");
-    refused("discovery-request-timeout", Kind.DURATION, "5s", "Discovery of the founders.");
-    refused("discovery-keepalive-time", Kind.DURATION, "2s", "Discovery of the founders.");
-    refused("discovery-keepalive-timeout", Kind.DURATION, "6s", "Discovery of the founders.");
-    refused("discovery-insecure-transport", Kind.BOOL, "true", "Discovery of the founders.");
-    refused("discovery-insecure-skip-tls-verify", Kind.BOOL, "false", "Discovery.");
-    for (String name : List.of("cert", "key", "cacert", "user", "password")) {
-      refused("discovery-" + name, Kind.TEXT, "", "Discovery of the founders.");
-    }
+  }
+
+  private void discovery() {
+    refused(
+        "discovery-srv", Kind.TEXT, "", "DNS domain whose SRV records list the initial cluster.");
+    refused("discovery-srv-name", Kind.TEXT, "", "Suffix of the SRV service name.");
+    text(
+        "discovery-token",
+        "",
+        "Name of the new cluster in the discovery service; replaces --initial-cluster-token.");
+    honoured(
+        "discovery-endpoints",
+        Kind.LIST,
+        "",
+        "Client endpoints of the discovery service; replaces --initial-cluster.");
+    honoured(
+        "discovery-dial-timeout",
+        Kind.DURATION,
+        "2s",
+        "Timeout for connecting to the discovery service.");
+    honoured(
+        "discovery-request-timeout",
+        Kind.DURATION,
+        "5s",
+        "Timeout of one request to the discovery service.");
+    honoured(
+        "discovery-keepalive-time",
+        Kind.DURATION,
+        "2s",
+        "Idle time before a ping to the discovery service; gRPC raises it to 10s, 0 is off.");
+    honoured(
+        "discovery-keepalive-timeout",
+        Kind.DURATION,
+        "6s",
+        "Timeout of a ping to the discovery service.");
+    bool(
+        "discovery-insecure-transport",
+        true,
+        "Use no TLS for discovery endpoints without a scheme, unless another TLS flag is set.");
+    bool(
+        "discovery-insecure-skip-tls-verify",
+        false,
+        "Accept any certificate from the discovery service; for tests only.");
+    text("discovery-cert", "", "Client certificate for the discovery service.");
+    text("discovery-key", "", "Private key of --discovery-cert.");
+    text("discovery-cacert", "", "CA bundle that verifies the discovery service's certificate.");
+    text("discovery-user", "", "User name for the discovery service.");
+    text("discovery-password", "", "Password of --discovery-user.");
     foreign("discovery-fallback", Kind.TEXT, "exit");
   }
 

@@ -1,7 +1,10 @@
 package io.tidemark.clusterconfig;
 
+import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -12,6 +15,7 @@ import org.jspecify.annotations.Nullable;
  * @param walDir directory for the Raft log; null for the data directory
  * @param urls addresses
  * @param bootstrap how the cluster comes into being
+ * @param discovery where to find the initial cluster; null if {@code bootstrap} lists it
  * @param raft pace of the replicated log
  * @param limits bounds on requests and storage
  * @param compaction automatic compaction
@@ -27,6 +31,7 @@ public record MemberConfig(
     @Nullable Path walDir,
     MemberUrls urls,
     Bootstrap bootstrap,
+    @Nullable DiscoveryConfig discovery,
     RaftTiming raft,
     MemberLimits limits,
     AutoCompaction compaction,
@@ -41,5 +46,32 @@ public record MemberConfig(
    */
   public boolean isInitialized() {
     return Files.exists(dataDir.resolve("member").resolve("owner"));
+  }
+
+  /** Returns a copy with another initial cluster, given as peer URLs by member name. */
+  public MemberConfig withInitialCluster(Map<String, List<URI>> cluster) {
+    Bootstrap changed =
+        new Bootstrap(
+            cluster,
+            bootstrap.state(),
+            bootstrap.token(),
+            bootstrap.strictReconfigCheck(),
+            bootstrap.autoPromoteLearners(),
+            bootstrap.forceNewCluster());
+    return new MemberConfig(
+        name,
+        dataDir,
+        walDir,
+        urls,
+        changed,
+        discovery,
+        raft,
+        limits,
+        compaction,
+        corruption,
+        keepalive,
+        security,
+        http,
+        logging);
   }
 }

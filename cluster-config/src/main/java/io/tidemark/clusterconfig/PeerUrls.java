@@ -4,6 +4,7 @@ import java.net.URI;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 
 /** Peer URLs that come with a request, under the rules of those on the command line. Pure. */
@@ -23,5 +24,12 @@ public final class PeerUrls {
     }
     urls.sort(Comparator.comparing(URI::toString));
     return urls.isEmpty() || !problems.isEmpty() ? Optional.empty() : Optional.of(urls);
+  }
+
+  /** Parses the syntax of {@code --initial-cluster}; empty if an entry is malformed. */
+  public static Optional<Map<String, List<URI>>> cluster(String text) {
+    List<String> problems = new ArrayList<>();
+    Map<String, List<URI>> cluster = UrlList.parseCluster(text, problems);
+    return problems.isEmpty() ? Optional.of(cluster) : Optional.empty();
   }
 }

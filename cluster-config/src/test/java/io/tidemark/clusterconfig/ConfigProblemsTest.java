@@ -150,8 +150,8 @@ class ConfigProblemsTest {
   void flagsThatAreUnsafeToPassOverAreRefused() {
     assertEquals(
         List.of(
-            "--discovery-token is not supported yet", "--discovery-endpoints is not supported yet"),
-        Reading.problems("--discovery-endpoints=http://localhost:1", "--discovery-token=t"));
+            "--discovery-srv is not supported yet", "--discovery-srv-name is not supported yet"),
+        Reading.problems("--discovery-srv=example.com", "--discovery-srv-name=n"));
   }
 
   @Test

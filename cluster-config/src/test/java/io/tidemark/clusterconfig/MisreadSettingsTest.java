@@ -65,10 +65,11 @@ final class MisreadSettingsTest {
   }
 
   @Test
-  void discoveryInTheFileIsRejected() throws IOException {
+  void aFlagNameInTheDiscoveryBlockIsNotIgnored() throws IOException {
     String file = file("discovery-config:\n  discovery-token: t\n");
     assertEquals(
-        List.of("--discovery-token is not supported yet"), Reading.problems("--config-file", file));
+        List.of("both --discovery-token and --discovery-endpoints must be set"),
+        Reading.problems("--config-file", file));
   }
 
   private String file(String text) throws IOException {

@@ -45,6 +45,16 @@ public final class Arrival {
 
   private static final Duration JOIN_BACKOFF = Duration.ofSeconds(1);
 
+  /** How the flags say that a member without state finds its cluster. */
+  public enum Mode {
+    /** A new cluster of the members in {@code --initial-cluster}. */
+    STATIC,
+    /** A new cluster from a discovery service, which is not contacted at a restart. */
+    DISCOVERY,
+    /** An existing cluster, through the members in {@code --initial-cluster}. */
+    JOIN
+  }
+
   private final RaftMemberSettings configured;
   private final PeerRoutes routes;
 
@@ -61,27 +71,26 @@ public final class Arrival {
    *
    * @param configured as the flags have them: founders are the initial cluster, this member
    *     included, and the ids are those of founders
-   * @param joins whether the cluster is there already, as the flags say
+   * @param mode how the member finds its cluster at its first start
    * @param routes where to dial the others
    * @throws IOException why the member can't start, in etcd's words where etcd has any
    */
   public static RaftMemberSettings settle(
-      RaftMemberSettings configured, boolean joins, PeerRoutes routes) throws IOException {
+      RaftMemberSettings configured, Mode mode, PeerRoutes routes) throws IOException {
     Path directory = configured.dataDirectory().resolve("member");
     Optional<DirectoryOwner.Ids> owner = DirectoryOwner.read(directory);
     Arrival arrival = new Arrival(configured, routes);
     if (owner.isEmpty()) {
-      return joins ? arrival.join() : arrival.found();
+      return mode == Mode.JOIN ? arrival.join() : arrival.found();
     }
     RaftMemberSettings stored = DirectoryOwner.settings(directory, owner.get(), configured);
     arrival.warnOfIgnoredFlags(
-        stored, MembersFile.open(directory, stored.founders()).members(), joins);
+        stored, MembersFile.open(directory, stored.founders()).members(), mode);
     return stored;
   }
 
   /** As in etcd, the data directory wins over the {@code --initial-*} flags. */
-  private void warnOfIgnoredFlags(
-      RaftMemberSettings stored, List<PeerMember> members, boolean joins) {
+  private void warnOfIgnoredFlags(RaftMemberSettings stored, List<PeerMember> members, Mode mode) {
     Set<URI> advertised = peerUrls(configured.founders(), configured.memberId());
     Set<URI> registered = peerUrls(members, stored.memberId());
     if (!registered.isEmpty() && !registered.equals(advertised)) {
@@ -95,8 +104,9 @@ public final class Arrival {
     }
     // The ids of a member that joined don't follow from its flags, so its URLs are compared.
     boolean agrees =
-        configured.clusterId() == stored.clusterId()
-            || (joins && peerUrls(configured.founders()).equals(peerUrls(members)));
+        mode == Mode.DISCOVERY
+            || configured.clusterId() == stored.clusterId()
+            || (mode == Mode.JOIN && peerUrls(configured.founders()).equals(peerUrls(members)));
     if (!agrees) {
       LOG.atWarn()
           .addKeyValue("cluster-id", Long.toHexString(stored.clusterId()))

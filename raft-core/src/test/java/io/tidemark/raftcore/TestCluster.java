@@ -187,7 +187,8 @@ final class TestCluster implements AutoCloseable {
     List<PeerMember> named = new ArrayList<>(others);
     named.add(newcomer);
     int i = founders.size() + newcomers.indexOf(newcomer);
-    return start(i, Arrival.settle(settings(newcomer, named), true, PeerRoutes.ofProperty()));
+    return start(
+        i, Arrival.settle(settings(newcomer, named), Arrival.Mode.JOIN, PeerRoutes.ofProperty()));
   }
 
   List<PeerMember> founders() {

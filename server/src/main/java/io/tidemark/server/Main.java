@@ -14,6 +14,8 @@ import io.tidemark.server.log.ProcessLog;
 import java.io.IOException;
 import java.lang.management.ManagementFactory;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.LinkOption;
 import java.security.Security;
 import java.util.List;
 import java.util.Optional;
@@ -211,6 +213,7 @@ public final class Main {
 
   private static int run(MemberConfig config, Logger log) {
     End end = new End(log);
+    boolean dataDirExisted = Files.exists(config.dataDir(), LinkOption.NOFOLLOW_LINKS);
     Member member;
     try {
       loadNativeLibraries(config);
@@ -219,6 +222,10 @@ public final class Main {
     } catch (IOException | RuntimeException e) {
       log.error("member {} can't start: {}", config.name(), e.getMessage(), e);
       System.err.println("tidemark: can't start: " + e.getMessage());
+      if (!dataDirExisted) {
+        // It was created for the native libraries. This deletes it only if it is empty.
+        var unused = config.dataDir().toFile().delete();
+      }
       return FAILED;
     }
     Runtime.getRuntime().addShutdownHook(new Thread(() -> stop(member, end, log), "tidemark-stop"));

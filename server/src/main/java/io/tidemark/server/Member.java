@@ -72,9 +72,10 @@ public final class Member implements AutoCloseable {
 
   /**
    * Opens the data, joins the cluster and binds the ports. Returns without waiting for a leader;
-   * see {@link #ready}. When it throws, nothing is left open.
+   * see {@link #ready}. With discovery, the first start blocks until all members have registered or
+   * the thread is interrupted. When it throws, nothing is left open.
    *
-   * @throws IOException when a port or the data can't be opened
+   * @throws IOException when a port or the data can't be opened, or discovery fails
    * @throws IllegalArgumentException when the configuration asks for what isn't there
    */
   public static Member start(MemberConfig config, Embedding embedding) throws IOException {

@@ -2,6 +2,7 @@ package io.tidemark.server;
 
 import com.codahale.metrics.MetricRegistry;
 import io.tidemark.clusterconfig.Bootstrap;
+import io.tidemark.clusterconfig.DiscoveryConfig;
 import io.tidemark.clusterconfig.HostPort;
 import io.tidemark.clusterconfig.Logging;
 import io.tidemark.clusterconfig.MemberConfig;
@@ -26,6 +27,7 @@ import io.tidemark.server.cluster.ClusterService;
 import io.tidemark.server.concurrency.ConcurrencyServices;
 import io.tidemark.server.console.ConsolePages;
 import io.tidemark.server.console.ConsoleService;
+import io.tidemark.server.discovery.Discovery;
 import io.tidemark.server.edge.Edge;
 import io.tidemark.server.edge.EdgeSettings;
 import io.tidemark.server.gateway.Gateway;
@@ -74,6 +76,9 @@ final class MemberWiring {
   private static final Logger LOG = LoggerFactory.getLogger(MemberWiring.class);
   private static final Duration STOP_BUDGET = Duration.ofSeconds(2);
 
+  /** Covers a restart of the discovery service. */
+  private static final Duration DISCOVERY_RETRY_TIMEOUT = Duration.ofMinutes(1);
+
   private final MemberConfig config;
   private final TidemarkVersion version;
   private final Surroundings surroundings;
@@ -87,19 +92,37 @@ final class MemberWiring {
   private volatile @Nullable Edge metricsEdge;
 
   /**
-   * Blocks on asking the other members: for seconds, or for a minute if none responds to a join.
+   * Blocks on asking the other members: for seconds, for a minute if none responds to a join, or
+   * until all have registered with the discovery service.
    */
-  MemberWiring(MemberConfig config, TidemarkVersion version, Surroundings surroundings)
+  MemberWiring(MemberConfig given, TidemarkVersion version, Surroundings surroundings)
       throws IOException {
-    this.config = config;
     this.version = version;
     this.surroundings = surroundings;
-    StartupLog.starting(config, version);
-    DataDirValidator.validate(config);
+    StartupLog.starting(given, version);
+    DataDirValidator.validate(given);
+    this.config = discover(given);
     signCertificates();
     this.settings = settle();
     StartupLog.identified(settings);
     this.edgeSettings = MemberSettings.edge(config);
+  }
+
+  /** Runs before anything is written, so that a failure leaves the data directory as it was. */
+  private static MemberConfig discover(MemberConfig config) throws IOException {
+    DiscoveryConfig discovery = config.discovery();
+    if (discovery == null) {
+      return config;
+    }
+    if (config.isInitialized()) {
+      LOG.atWarn()
+          .addKeyValue("data-dir", config.dataDir())
+          .log("discovery token is ignored since cluster already initialized");
+      return config;
+    }
+    return config.withInitialCluster(
+        Discovery.join(
+            discovery, config.name(), config.urls().advertisePeer(), DISCOVERY_RETRY_TIMEOUT));
   }
 
   private RaftMemberSettings settle() throws IOException {
@@ -113,8 +136,16 @@ final class MemberWiring {
           .addKeyValue("data-dir", configured.dataDirectory())
           .log("--force-new-cluster is ignored: the data directory holds no member");
     }
-    boolean joins = config.bootstrap().state() == Bootstrap.ClusterState.EXISTING;
-    return Arrival.settle(configured, joins, surroundings.routes());
+    return Arrival.settle(configured, bootstrapMode(), surroundings.routes());
+  }
+
+  private Arrival.Mode bootstrapMode() {
+    if (config.discovery() != null) {
+      return Arrival.Mode.DISCOVERY;
+    }
+    return config.bootstrap().state() == Bootstrap.ClusterState.EXISTING
+        ? Arrival.Mode.JOIN
+        : Arrival.Mode.STATIC;
   }
 
   private void signCertificates() throws IOException {

@@ -16,11 +16,11 @@ import java.util.HashSet;
 import java.util.Set;
 
 /** Reads certificates, and lists of revoked ones, from PEM or DER files. Blocks on them. */
-final class CertificateFile {
+public final class CertificateFile {
   private CertificateFile() {}
 
   /** All certificates of a file in their order; at least one. */
-  static X509Certificate[] read(Path file) throws IOException, CertificateException {
+  public static X509Certificate[] read(Path file) throws IOException, CertificateException {
     try (InputStream in = Files.newInputStream(file)) {
       X509Certificate[] chain =
           CertificateFactory.getInstance("X.509")

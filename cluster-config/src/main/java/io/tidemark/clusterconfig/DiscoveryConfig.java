@@ -1,0 +1,105 @@
+package io.tidemark.clusterconfig;
+
+import java.net.URI;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The {@code --discovery-*} flags of etcd's v3 discovery. Immutable.
+ *
+ * @param token names the cluster in the discovery service, and is its cluster token
+ * @param endpoints client URLs of the discovery service, {@code http} or {@code https}; not empty
+ * @param dialTimeout limit for establishing a connection; zero for none
+ * @param requestTimeout limit for one request; positive
+ * @param keepaliveTime idle time before an HTTP/2 ping; zero for no pings
+ * @param keepaliveTimeout limit for the response to a ping; zero for gRPC's default
+ * @param skipTlsVerify whether any server certificate is accepted
+ * @param certFile client certificate chain, PEM; null for none
+ * @param keyFile its private key; null if {@code certFile} is
+ * @param caFile CAs that may sign the server certificate; null for the JVM's
+ * @param user name to authenticate with; empty for none
+ * @param password that user's password
+ */
+public record DiscoveryConfig(
+    String token,
+    List<URI> endpoints,
+    Duration dialTimeout,
+    Duration requestTimeout,
+    Duration keepaliveTime,
+    Duration keepaliveTimeout,
+    boolean skipTlsVerify,
+    @Nullable Path certFile,
+    @Nullable Path keyFile,
+    @Nullable Path caFile,
+    String user,
+    String password) {
+  public DiscoveryConfig {
+    endpoints = List.copyOf(endpoints);
+  }
+
+  /** Returns null without {@code --discovery-endpoints}. Records problems in {@code settings}. */
+  static @Nullable DiscoveryConfig read(Settings settings) {
+    requireTogether(settings, "discovery-token", "discovery-endpoints");
+    if (settings.text("discovery-endpoints").isEmpty()) {
+      return null;
+    }
+    requireTogether(settings, "discovery-cert", "discovery-key");
+    requireTogether(settings, "discovery-user", "discovery-password");
+    Duration requestTimeout = settings.duration("discovery-request-timeout");
+    if (requestTimeout.isZero()) {
+      settings.invalid("discovery-request-timeout", "must be positive");
+    }
+    boolean skipTlsVerify = settings.bool("discovery-insecure-skip-tls-verify");
+    boolean tls =
+        !settings.bool("discovery-insecure-transport")
+            || skipTlsVerify
+            || Stream.of("discovery-cert", "discovery-cacert")
+                .anyMatch(flag -> !settings.text(flag).isEmpty());
+    return new DiscoveryConfig(
+        settings.text("discovery-token"),
+        endpoints(settings, tls ? "https://" : "http://"),
+        settings.duration("discovery-dial-timeout"),
+        requestTimeout,
+        settings.duration("discovery-keepalive-time"),
+        settings.duration("discovery-keepalive-timeout"),
+        skipTlsVerify,
+        settings.path("discovery-cert"),
+        settings.path("discovery-key"),
+        settings.path("discovery-cacert"),
+        settings.text("discovery-user"),
+        settings.text("discovery-password"));
+  }
+
+  private static void requireTogether(Settings settings, String first, String second) {
+    if (settings.text(first).isEmpty() != settings.text(second).isEmpty()) {
+      settings.problem("both --" + first + " and --" + second + " must be set");
+    }
+  }
+
+  /** As in etcd's client, the TLS flags choose the scheme only for an endpoint that has none. */
+  private static List<URI> endpoints(Settings settings, String defaultScheme) {
+    List<URI> endpoints = new ArrayList<>();
+    for (String item : settings.text("discovery-endpoints").split(",", -1)) {
+      String text = item.trim().replaceFirst("/$", "");
+      List<URI> url =
+          UrlList.parse(text.contains("://") ? text : defaultScheme + text, new ArrayList<>());
+      if (url.isEmpty() || UrlList.isUnix(url.get(0))) {
+        settings.invalid(
+            "discovery-endpoints",
+            "\"" + item + "\" is not HOST:PORT, http://HOST:PORT or https://HOST:PORT");
+      }
+      endpoints.addAll(url);
+    }
+    return endpoints;
+  }
+
+  /** Omits the password. */
+  @Override
+  public String toString() {
+    return "DiscoveryConfig[token=" + token + ", endpoints=" + endpoints + ", user=" + user + "]";
+  }
+}
