@@ -79,8 +79,6 @@ final class ConfigChecks {
     bindable("listen-metrics-urls", urls.listenMetrics());
     named("advertise-client-urls", urls.advertiseClient());
     named("initial-advertise-peer-urls", urls.advertisePeer());
-    requireTcp("listen-peer-urls", urls.listenPeer());
-    requireTcp("initial-advertise-peer-urls", urls.advertisePeer());
     List<String> grpcAddresses = urls.listenClient().stream().map(UrlList::address).toList();
     for (URI url : urls.listenClientHttp()) {
       if (HostPort.of(url).port() != 0 && grpcAddresses.contains(UrlList.address(url))) {
@@ -106,12 +104,6 @@ final class ConfigChecks {
       if (!UrlList.isBindable(url)) {
         settings.invalid(flag, "expected IP in URL for binding (" + url + ")");
       }
-    }
-  }
-
-  private void requireTcp(String flag, List<URI> urls) {
-    if (urls.stream().anyMatch(UrlList::isUnix)) {
-      settings.invalid(flag, "Unix domain sockets are not supported for peers; use http or https");
     }
   }
 

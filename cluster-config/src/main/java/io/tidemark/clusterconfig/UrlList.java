@@ -13,7 +13,7 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /** The rules for URLs on the command line, with etcd's wording for what is wrong. Pure. */
-final class UrlList {
+public final class UrlList {
   private static final Set<String> SCHEMES = Set.of("http", "https", "unix", "unixs");
   private static final Pattern IPV4 = Pattern.compile("\\d{1,3}(\\.\\d{1,3}){3}");
 
@@ -98,16 +98,27 @@ final class UrlList {
     return host.equals("localhost") || host.contains(":") || IPV4.matcher(host).matches();
   }
 
-  /** The URL without its scheme: host and port, or the path of a socket. */
-  static String address(URI url) {
+  /**
+   * The URL without its scheme: host and port, or the path of a socket. As in etcd, {@code
+   * unix:///a/b} is that path, and {@code unix://a:1} the relative path "a:1".
+   */
+  public static String address(URI url) {
     return Objects.toString(url.getRawAuthority(), "") + Objects.toString(url.getPath(), "");
   }
 
-  static boolean isUnix(URI url) {
+  /** The name that a server's certificate must have; "localhost" for {@code unixs:///a/b}. */
+  public static String serverName(URI url) {
+    String host = HostPort.of(url).host();
+    return isUnix(url) && host.isEmpty() ? "localhost" : host;
+  }
+
+  /** Whether the scheme is {@code unix} or {@code unixs}. */
+  public static boolean isUnix(URI url) {
     return "unix".equals(url.getScheme()) || "unixs".equals(url.getScheme());
   }
 
-  static boolean isTls(URI url) {
+  /** Whether the scheme is {@code https} or {@code unixs}. */
+  public static boolean isTls(URI url) {
     return "https".equals(url.getScheme()) || "unixs".equals(url.getScheme());
   }
 }

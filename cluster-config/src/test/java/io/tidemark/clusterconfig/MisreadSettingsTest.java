@@ -21,9 +21,6 @@ final class MisreadSettingsTest {
   @CsvSource({
     "name, n\uFFFDde, not valid UTF-8",
     "initial-cluster-token, \uFFFD, not valid UTF-8",
-    "listen-peer-urls, unix://localhost:2380, Unix domain sockets are not supported for peers",
-    "listen-peer-urls, unixs://localhost:2380, Unix domain sockets are not supported for peers",
-    "initial-advertise-peer-urls, unix:///a, Unix domain sockets are not supported for peers",
     "listen-metrics-urls, http://:2381, expected IP in URL for binding",
     "listen-metrics-urls, unix:socket, URL has no socket path",
     "listen-client-http-urls, https://localhost:2379, cannot bind both",

@@ -1,9 +1,11 @@
 package io.tidemark.raftcore;
 
 import io.tidemark.clusterconfig.HostPort;
+import io.tidemark.clusterconfig.UrlList;
 import io.tidemark.raftcore.apply.Replica;
 import io.tidemark.raftcore.metrics.SnapshotMetrics;
 import io.tidemark.raftcore.ratis.RatisNode;
+import io.tidemark.raftcore.ratis.UnixSocketProbe;
 import io.tidemark.raftcore.settings.RaftMemberSettings;
 import io.tidemark.raftcore.snapshot.CorruptDataException;
 import io.tidemark.raftcore.snapshot.DurableFile;
@@ -13,6 +15,7 @@ import java.io.IOException;
 import java.net.BindException;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
+import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -49,7 +52,7 @@ final class Opening {
       node.start();
     } catch (IOException | RuntimeException e) {
       if (isFailureToBind(e)) {
-        throw cannotListen(settings.peerAddresses(), e);
+        throw cannotListen(settings.listenPeerUrls(), e);
       }
       throw FaultAdvice.opening("the log", raft, e);
     }
@@ -70,13 +73,23 @@ final class Opening {
 
   /** Ratis would log a failure to bind at length, and name no cause. */
   static void probePeerPort(RaftMemberSettings settings) throws IOException {
-    for (HostPort address : settings.peerAddresses()) {
-      try (ServerSocket probe = new ServerSocket()) {
-        probe.setReuseAddress(true);
-        probe.bind(new InetSocketAddress(address.host(), address.port()));
+    for (URI url : settings.listenPeerUrls()) {
+      try {
+        if (UrlList.isUnix(url)) {
+          UnixSocketProbe.probe(Path.of(UrlList.address(url)));
+        } else {
+          probe(HostPort.of(url));
+        }
       } catch (IOException e) {
-        throw cannotListen(List.of(address), e);
+        throw cannotListen(List.of(url), e);
       }
+    }
+  }
+
+  private static void probe(HostPort address) throws IOException {
+    try (ServerSocket probe = new ServerSocket()) {
+      probe.setReuseAddress(true);
+      probe.bind(new InetSocketAddress(address.host(), address.port()));
     }
   }
 
@@ -93,11 +106,8 @@ final class Opening {
     return false;
   }
 
-  private static IOException cannotListen(List<HostPort> addresses, Exception cause) {
-    String named =
-        addresses.stream()
-            .map(address -> address.host() + ":" + address.port())
-            .collect(Collectors.joining(", "));
+  private static IOException cannotListen(List<URI> urls, Exception cause) {
+    String named = urls.stream().map(UrlList::address).collect(Collectors.joining(", "));
     return new IOException(
         "cannot listen for peers on " + named + ": " + cause.getMessage(), cause);
   }

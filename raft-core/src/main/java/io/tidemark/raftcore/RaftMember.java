@@ -293,7 +293,7 @@ public final class RaftMember implements AutoCloseable {
     return core.replica.downgrade();
   }
 
-  /** The bound peer port. */
+  /** The bound peer port; -1 for a Unix socket. */
   public int peerPort() {
     return core.node.peerPort();
   }

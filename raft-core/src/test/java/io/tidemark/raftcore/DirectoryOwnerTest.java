@@ -6,7 +6,6 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.codahale.metrics.MetricRegistry;
-import io.tidemark.clusterconfig.HostPort;
 import io.tidemark.mvcc.MvccLimits;
 import io.tidemark.raftcore.settings.PeerMember;
 import io.tidemark.raftcore.settings.RaftLimits;
@@ -44,7 +43,7 @@ class DirectoryOwnerTest {
         List.of("http://127.0.0.1:1"),
         directory,
         WalSettings.DEFAULTS,
-        List.of(new HostPort("127.0.0.1", port)),
+        self.peerUrls(),
         null,
         Duration.ofMillis(100),
         Duration.ofMillis(1500),

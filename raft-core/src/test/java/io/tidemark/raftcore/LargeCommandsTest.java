@@ -118,7 +118,7 @@ class LargeCommandsTest {
             EntryCodec.encode(id, List.of(put(RaftLimits.ENTRY_BYTES_MAX).encoded())));
     try (TestCluster cluster = new TestCluster(directory, 1).startAll()) {
       RaftMemberSettings settings = cluster.founderSettings(0);
-      int port = settings.peerAddresses().get(0).port();
+      int port = settings.listenPeerUrls().get(0).getPort();
       long timeout = TimeUnit.SECONDS.toNanos(30);
       long committed = cluster.committedIndex(0);
       try (PeerChannels peer =

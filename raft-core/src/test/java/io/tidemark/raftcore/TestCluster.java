@@ -10,7 +10,6 @@ import io.tidemark.api.etcdserverpb.Member;
 import io.tidemark.api.etcdserverpb.PutRequest;
 import io.tidemark.api.etcdserverpb.PutResponse;
 import io.tidemark.api.mvccpb.KeyValue;
-import io.tidemark.clusterconfig.HostPort;
 import io.tidemark.mvcc.MvccLimits;
 import io.tidemark.mvcc.ReadView;
 import io.tidemark.mvcc.StoreDigest;
@@ -151,7 +150,7 @@ final class TestCluster implements AutoCloseable {
         List.of("http://127.0.0.1:1"),
         directory.resolve(self.name()),
         WalSettings.DEFAULTS,
-        List.of(HostPort.of(self.peerUrls().get(0))),
+        List.of(self.peerUrls().get(0)),
         null,
         election.dividedBy(10),
         election,

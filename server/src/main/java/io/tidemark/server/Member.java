@@ -112,7 +112,7 @@ public final class Member implements AutoCloseable {
     return edge.ports();
   }
 
-  /** The bound peer port. */
+  /** The bound peer port; -1 for a Unix socket. */
   public int peerPort() {
     return raft.peerPort();
   }

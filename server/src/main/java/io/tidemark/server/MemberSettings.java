@@ -1,9 +1,9 @@
 package io.tidemark.server;
 
-import io.tidemark.clusterconfig.HostPort;
 import io.tidemark.clusterconfig.MemberConfig;
 import io.tidemark.clusterconfig.MemberIds;
 import io.tidemark.clusterconfig.TlsFiles;
+import io.tidemark.clusterconfig.UrlList;
 import io.tidemark.clusterconfig.tls.TlsSettings;
 import io.tidemark.mvcc.MvccLimits;
 import io.tidemark.raftcore.settings.DescriptorLimits;
@@ -72,7 +72,7 @@ final class MemberSettings {
         config.urls().advertiseClient().stream().map(URI::toString).toList(),
         config.dataDir(),
         new WalSettings(config.walDir(), !config.raft().unsafeNoFsync()),
-        config.urls().listenPeer().stream().map(HostPort::of).toList(),
+        config.urls().listenPeer(),
         peerTls,
         Duration.ofMillis(config.raft().heartbeatMillis()),
         Duration.ofMillis(config.raft().electionMillis()),
@@ -165,12 +165,12 @@ final class MemberSettings {
         .ifPresent(
             url -> {
               throw new IllegalArgumentException(
-                  "peer URLs must be all http or all https: "
+                  "peer URLs must all have the same scheme: "
                       + config.urls().listenPeer().get(0)
                       + ", "
                       + url);
             });
-    return "https".equals(scheme)
+    return UrlList.isTls(urls.get(0))
         ? tls(config.security().peer(), peerFixtures(config), config)
         : null;
   }

@@ -3,9 +3,9 @@ package io.tidemark.server;
 import com.codahale.metrics.MetricRegistry;
 import io.tidemark.clusterconfig.Bootstrap;
 import io.tidemark.clusterconfig.DiscoveryConfig;
-import io.tidemark.clusterconfig.HostPort;
 import io.tidemark.clusterconfig.Logging;
 import io.tidemark.clusterconfig.MemberConfig;
+import io.tidemark.clusterconfig.UrlList;
 import io.tidemark.raftcore.Arrival;
 import io.tidemark.raftcore.ForcedNewCluster;
 import io.tidemark.raftcore.RaftMember;
@@ -163,10 +163,7 @@ final class MemberWiring {
   }
 
   private static List<String> hosts(List<URI> urls, List<URI> more) {
-    return Stream.concat(urls.stream(), more.stream())
-        .map(url -> HostPort.of(url).host())
-        .distinct()
-        .toList();
+    return Stream.concat(urls.stream(), more.stream()).map(UrlList::serverName).distinct().toList();
   }
 
   /** Starts everything; on failure nothing is left open. */

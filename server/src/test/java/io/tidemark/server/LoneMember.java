@@ -44,6 +44,11 @@ final class LoneMember implements AutoCloseable {
     return new LoneMember(member);
   }
 
+  /** Doesn't wait until it is ready, which may need other members. */
+  static LoneMember launch(MemberConfig config) throws Exception {
+    return new LoneMember(Member.start(config, LoneMember::failOnFault));
+  }
+
   /** Makes root, with the password {@code r}, and asks everybody to sign in from now on. */
   void demandPasswords() {
     AuthGrpc.AuthBlockingStub auth = AuthGrpc.newBlockingStub(channel);
@@ -96,7 +101,7 @@ final class LoneMember implements AutoCloseable {
     return "http://127.0.0.1:" + FreePorts.take();
   }
 
-  private static MemberConfig config(
+  static MemberConfig config(
       String name, String peer, Path data, List<String> others, String... further) {
     List<String> cluster = new ArrayList<>(List.of(name + "=" + peer));
     cluster.addAll(others);

@@ -1,6 +1,7 @@
 package io.tidemark.raftcore.ratis;
 
 import io.tidemark.clusterconfig.HostPort;
+import io.tidemark.clusterconfig.UrlList;
 import io.tidemark.raftcore.settings.PeerRoutes;
 import java.net.URI;
 import java.net.URISyntaxException;
@@ -59,6 +60,12 @@ public final class AddressBook implements AutoCloseable {
         .toList();
   }
 
+  /** Whether a member has peer URLs, and all of them are Unix sockets. */
+  boolean isUnix(String memberId) {
+    List<URI> known = urls.getOrDefault(memberId, List.of());
+    return !known.isEmpty() && known.stream().allMatch(UrlList::isUnix);
+  }
+
   boolean knows(String memberId) {
     return urls.containsKey(memberId);
   }
@@ -67,8 +74,14 @@ public final class AddressBook implements AutoCloseable {
   public static List<URI> usable(List<String> peerUrls) {
     return peerUrls.stream()
         .map(AddressBook::parsed)
-        .filter(url -> !HostPort.of(url).host().isEmpty() && HostPort.of(url).port() >= 0)
+        .filter(AddressBook::isDialable)
         .collect(Collectors.toUnmodifiableList());
+  }
+
+  private static boolean isDialable(URI url) {
+    return UrlList.isUnix(url)
+        ? !UrlList.address(url).isEmpty()
+        : !HostPort.of(url).host().isEmpty() && HostPort.of(url).port() >= 0;
   }
 
   private static URI parsed(String text) {

@@ -31,7 +31,7 @@ final class LostConnections {
   }
 
   /** Ratis builds its channels itself, and gRPC has no way in for this; the version is pinned. */
-  private static NettyChannelBuilder netty(ManagedChannelBuilder<?> builder) {
+  static NettyChannelBuilder netty(ManagedChannelBuilder<?> builder) {
     Object transports = Unexported.read(builder, "clientTransportFactoryBuilder");
     return (NettyChannelBuilder) Unexported.read(transports, "this$0");
   }

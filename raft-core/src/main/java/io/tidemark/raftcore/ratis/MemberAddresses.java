@@ -93,7 +93,8 @@ final class MemberAddresses extends NameResolverProvider {
     }
     PeerNameResolver.Endpoint fixed = args.getArg(ENDPOINT);
     if (fixed != null) {
-      return new PeerNameResolver(target.getPath().substring(1), () -> List.of(fixed), args);
+      return new PeerNameResolver(
+          target.getPath().substring(1), () -> List.of(fixed), () -> fixed.socket() != null, args);
     }
     String dialer = target.getAuthority() == null ? "" : target.getAuthority();
     return new Resolver(dialer, target.getPath().substring(1), args);
@@ -112,13 +113,18 @@ final class MemberAddresses extends NameResolverProvider {
     return book == null ? List.of() : book.endpoints(memberId);
   }
 
+  private boolean isUnix(String dialer, String memberId) {
+    AddressBook book = book(dialer, memberId);
+    return book != null && book.isUnix(memberId);
+  }
+
   /** A resolver that is notified when its member's peer URLs change. */
   private final class Resolver extends PeerNameResolver {
     private final String dialer;
     private final String memberId;
 
     Resolver(String dialer, String memberId, Args args) {
-      super(memberId, () -> endpoints(dialer, memberId), args);
+      super(memberId, () -> endpoints(dialer, memberId), () -> isUnix(dialer, memberId), args);
       this.dialer = dialer;
       this.memberId = memberId;
     }

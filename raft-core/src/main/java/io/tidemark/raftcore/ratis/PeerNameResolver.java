@@ -1,6 +1,7 @@
 package io.tidemark.raftcore.ratis;
 
 import io.tidemark.clusterconfig.HostPort;
+import io.tidemark.clusterconfig.UrlList;
 import io.tidemark.raftcore.settings.PeerRoutes;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -13,12 +14,14 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.Executor;
+import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import org.apache.ratis.thirdparty.io.grpc.Attributes;
 import org.apache.ratis.thirdparty.io.grpc.EquivalentAddressGroup;
 import org.apache.ratis.thirdparty.io.grpc.NameResolver;
 import org.apache.ratis.thirdparty.io.grpc.Status;
 import org.apache.ratis.thirdparty.io.grpc.StatusOr;
+import org.apache.ratis.thirdparty.io.netty.channel.unix.DomainSocketAddress;
 import org.apache.ratis.thirdparty.io.netty.util.NetUtil;
 import org.jspecify.annotations.Nullable;
 
@@ -39,6 +42,7 @@ class PeerNameResolver extends NameResolver {
   private final String authority;
   private final Supplier<List<Endpoint>> endpoints;
   private final Executor context;
+  private final UnixSocketRedirect.@Nullable Target redirected;
   private final Map<String, List<InetAddress>> resolved = new HashMap<>();
   private final Set<String> inFlight = new HashSet<>();
   private @Nullable Listener2 listener;
@@ -47,16 +51,19 @@ class PeerNameResolver extends NameResolver {
   /**
    * Where to dial for a peer URL.
    *
-   * @param attributes the name that the peer's certificate must have, if the URL is https
+   * @param socket the Unix socket, if the URL names one; {@code dialed} is then not used
+   * @param attributes the name that the peer's certificate must have, if the URL has TLS
    */
-  record Endpoint(HostPort dialed, Attributes attributes) {
+  record Endpoint(HostPort dialed, @Nullable DomainSocketAddress socket, Attributes attributes) {
     static Endpoint of(URI url, PeerRoutes routes) {
       HostPort address = HostPort.of(url);
       Attributes.Builder attributes = Attributes.newBuilder();
-      if ("https".equals(url.getScheme())) {
-        attributes.set(EquivalentAddressGroup.ATTR_AUTHORITY_OVERRIDE, address.host());
+      if (UrlList.isTls(url)) {
+        attributes.set(EquivalentAddressGroup.ATTR_AUTHORITY_OVERRIDE, UrlList.serverName(url));
       }
-      return new Endpoint(routes.dialed(address), attributes.build());
+      return UrlList.isUnix(url)
+          ? new Endpoint(address, new DomainSocketAddress(UrlList.address(url)), attributes.build())
+          : new Endpoint(routes.dialed(address), null, attributes.build());
     }
   }
 
@@ -64,11 +71,14 @@ class PeerNameResolver extends NameResolver {
    * A resolver that isn't started.
    *
    * @param endpoints read at each refresh; must not block
+   * @param unix whether the endpoints are Unix sockets; read at each call, and must not block
    */
-  PeerNameResolver(String authority, Supplier<List<Endpoint>> endpoints, Args args) {
+  PeerNameResolver(
+      String authority, Supplier<List<Endpoint>> endpoints, BooleanSupplier unix, Args args) {
     this.authority = authority;
     this.endpoints = endpoints;
     this.context = args.getSynchronizationContext();
+    this.redirected = UnixSocketRedirect.attach(args, unix);
   }
 
   @Override
@@ -93,7 +103,11 @@ class PeerNameResolver extends NameResolver {
       return;
     }
     List<Endpoint> current = endpoints.get();
-    List<String> hosts = current.stream().map(endpoint -> endpoint.dialed().host()).toList();
+    List<String> hosts =
+        current.stream()
+            .filter(endpoint -> endpoint.socket() == null)
+            .map(endpoint -> endpoint.dialed().host())
+            .toList();
     resolved.keySet().retainAll(hosts);
     for (String host : hosts) {
       if (NetUtil.isValidIpV4Address(host) || NetUtil.isValidIpV6Address(host)) {
@@ -108,6 +122,9 @@ class PeerNameResolver extends NameResolver {
   @Override
   public void shutdown() {
     listener = null;
+    if (redirected != null) {
+      redirected.close();
+    }
   }
 
   private void lookUpAndPublish(String host) {
@@ -133,6 +150,10 @@ class PeerNameResolver extends NameResolver {
   private void publish(List<Endpoint> current) {
     List<EquivalentAddressGroup> groups = new ArrayList<>();
     for (Endpoint endpoint : current) {
+      if (endpoint.socket() != null) {
+        groups.add(new EquivalentAddressGroup(endpoint.socket(), endpoint.attributes()));
+        continue;
+      }
       for (InetAddress address : resolved.getOrDefault(endpoint.dialed().host(), List.of())) {
         groups.add(
             new EquivalentAddressGroup(

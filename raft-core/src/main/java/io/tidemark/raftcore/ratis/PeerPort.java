@@ -1,10 +1,13 @@
 package io.tidemark.raftcore.ratis;
 
 import io.tidemark.clusterconfig.HostPort;
+import io.tidemark.clusterconfig.UrlList;
 import io.tidemark.raftcore.metrics.PeerTraffic;
 import io.tidemark.raftcore.settings.RaftMemberSettings;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.net.SocketAddress;
+import java.net.URI;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.concurrent.Executor;
@@ -13,13 +16,17 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.LongPredicate;
 import org.apache.ratis.grpc.server.GrpcServices;
 import org.apache.ratis.server.RaftServer;
+import org.apache.ratis.thirdparty.io.grpc.Server;
 import org.apache.ratis.thirdparty.io.grpc.ServerServiceDefinition;
 import org.apache.ratis.thirdparty.io.grpc.netty.NettyServerBuilder;
+import org.apache.ratis.thirdparty.io.netty.channel.ChannelOption;
 import org.apache.ratis.thirdparty.io.netty.channel.EventLoopGroup;
 import org.apache.ratis.thirdparty.io.netty.channel.ServerChannel;
 import org.apache.ratis.thirdparty.io.netty.channel.epoll.EpollEventLoopGroup;
+import org.apache.ratis.thirdparty.io.netty.channel.epoll.EpollServerDomainSocketChannel;
 import org.apache.ratis.thirdparty.io.netty.channel.epoll.EpollServerSocketChannel;
 import org.apache.ratis.thirdparty.io.netty.channel.socket.nio.NioServerSocketChannel;
+import org.apache.ratis.thirdparty.io.netty.channel.unix.DomainSocketAddress;
 import org.apache.ratis.util.NettyUtils;
 
 /**
@@ -32,9 +39,8 @@ import org.apache.ratis.util.NettyUtils;
  */
 final class PeerPort implements GrpcServices.Customizer, AutoCloseable {
 
-  /** Beside the first one, which is Ratis's own setting. */
-  private final List<HostPort> furtherAddresses;
-
+  private final List<URI> urls;
+  private final boolean unix;
   private final PeerTransport transport;
   private final PeerTraffic traffic;
   private final RemovedSenders removed;
@@ -59,7 +65,8 @@ final class PeerPort implements GrpcServices.Customizer, AutoCloseable {
       PeerTransport transport,
       PeerTraffic traffic,
       LongPredicate removed) {
-    this.furtherAddresses = settings.peerAddresses().subList(1, settings.peerAddresses().size());
+    this.urls = settings.listenPeerUrls();
+    this.unix = settings.listensOnUnixSockets();
     this.transport = transport;
     this.traffic = traffic;
     this.removed = new RemovedSenders(id, removed);
@@ -75,6 +82,11 @@ final class PeerPort implements GrpcServices.Customizer, AutoCloseable {
   /** Adds our calls; set before the server is built. */
   void serve(ServerServiceDefinition... definitions) {
     this.services = List.of(definitions);
+  }
+
+  /** Whether it listens on Unix domain sockets. */
+  boolean isUnix() {
+    return unix;
   }
 
   /** The one thread that reads and writes all calls that come. */
@@ -95,18 +107,18 @@ final class PeerPort implements GrpcServices.Customizer, AutoCloseable {
   }
 
   @Override
-  public NettyServerBuilder customize(
-      NettyServerBuilder builder, EnumSet<GrpcServices.Type> types) {
+  public NettyServerBuilder customize(NettyServerBuilder ratis, EnumSet<GrpcServices.Type> types) {
     if (!types.contains(GrpcServices.Type.SERVER)) {
       return looped(
-          NettyServerBuilder.forAddress(
-              new InetSocketAddress(InetAddress.getLoopbackAddress(), 0)));
+          NettyServerBuilder.forAddress(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0)),
+          false);
     }
     if (types.size() > 1) {
       throw new IllegalStateException("client or admin services on the peer port: " + types);
     }
-    for (HostPort address : furtherAddresses) {
-      builder.addListenAddress(new InetSocketAddress(address.host(), address.port()));
+    NettyServerBuilder builder = unix ? onUnixSocket(ratis) : ratis;
+    for (URI url : urls.subList(1, urls.size())) { // the builder has the first one
+      builder.addListenAddress(address(url));
     }
     services.forEach(builder::addService);
     PromptCalls prompt = new PromptCalls(term -> follows.test(term), pool);
@@ -126,7 +138,8 @@ final class PeerPort implements GrpcServices.Customizer, AutoCloseable {
             .intercept(new SnapshotReceiveInterceptor(traffic))
             .intercept(removed)
             .intercept(recipient)
-            .intercept(new PeerTrafficInterceptor(traffic)));
+            .intercept(new PeerTrafficInterceptor(traffic)),
+        unix);
   }
 
   /** Ends the threads soon: Ratis has closed its servers, but late calls may still finish. */
@@ -137,18 +150,45 @@ final class PeerPort implements GrpcServices.Customizer, AutoCloseable {
     pool.shutdown();
   }
 
-  private ServerChannel listener() {
-    ServerChannel listener =
-        bosses instanceof EpollEventLoopGroup
-            ? new EpollServerSocketChannel()
-            : new NioServerSocketChannel();
+  /**
+   * A builder can't drop an address, and Ratis's has a TCP one. So its services move to a new
+   * builder, by way of a server that is never started.
+   */
+  private NettyServerBuilder onUnixSocket(NettyServerBuilder ratis) {
+    Server unstarted = looped(ratis, false).build();
+    NettyServerBuilder builder =
+        NettyServerBuilder.forAddress(address(urls.get(0)))
+            .addServices(unstarted.getServices())
+            .withChildOption(ChannelOption.SO_KEEPALIVE, null) // Netty would warn of a TCP option
+            .maxInboundMessageSize(RatisKeys.MESSAGE_BYTES_MAX)
+            .flowControlWindow(RatisKeys.FLOW_CONTROL_WINDOW_BYTES);
+    unstarted.shutdown();
+    return builder;
+  }
+
+  private SocketAddress address(URI url) {
+    if (unix) {
+      return new DomainSocketAddress(UrlList.address(url));
+    }
+    HostPort address = HostPort.of(url);
+    return new InetSocketAddress(address.host(), address.port());
+  }
+
+  private ServerChannel tcpListener() {
+    return bosses instanceof EpollEventLoopGroup
+        ? new EpollServerSocketChannel()
+        : new NioServerSocketChannel();
+  }
+
+  private ServerChannel listener(boolean unixSocket) {
+    ServerChannel listener = unixSocket ? new EpollServerDomainSocketChannel() : tcpListener();
     listener.pipeline().addFirst(new PeerConnectionLimiter(traffic.connections()));
     return listener;
   }
 
-  private NettyServerBuilder looped(NettyServerBuilder builder) {
+  private NettyServerBuilder looped(NettyServerBuilder builder, boolean unixSocket) {
     return builder
-        .channelFactory(this::listener)
+        .channelFactory(() -> listener(unixSocket))
         .bossEventLoopGroup(bosses)
         .workerEventLoopGroup(workers);
   }

@@ -1,6 +1,6 @@
 package io.tidemark.raftcore.ratis;
 
-import io.tidemark.clusterconfig.HostPort;
+import io.tidemark.clusterconfig.UrlList;
 import io.tidemark.clusterconfig.tls.LiveCertificates;
 import io.tidemark.clusterconfig.tls.LoggedRenewals;
 import io.tidemark.clusterconfig.tls.TlsSettings;
@@ -61,7 +61,7 @@ public final class PeerTransport implements AutoCloseable {
   /** Opens a channel to whoever listens on a peer URL. Doesn't block on DNS. */
   public ManagedChannel open(URI peerUrl, PeerRoutes routes) {
     return finish(
-        MemberAddresses.channelTo(peerUrl, routes).overrideAuthority(HostPort.of(peerUrl).host()));
+        MemberAddresses.channelTo(peerUrl, routes).overrideAuthority(UrlList.serverName(peerUrl)));
   }
 
   /** What Ratis's own channels need; null for plain text. */

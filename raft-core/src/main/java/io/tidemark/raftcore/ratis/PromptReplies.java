@@ -37,6 +37,7 @@ final class PromptReplies implements ClientInterceptor, Executor {
           public void configureChannelBuilder(ManagedChannelBuilder<?> builder) {
             builder.intercept(replies, new VoteLogInterceptor());
             LostConnections.endIn(builder);
+            UnixSocketRedirect.install(builder);
           }
         };
     try {

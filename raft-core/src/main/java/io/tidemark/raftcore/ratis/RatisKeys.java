@@ -30,6 +30,9 @@ final class RatisKeys {
   /** The largest gRPC message between members. Ratis requires 1 MiB more than a record. */
   static final int MESSAGE_BYTES_MAX = RECORD_BYTES_MAX + (2 << 20);
 
+  /** With a window below the size of an entry, each one would take round trips of its own. */
+  static final int FLOW_CONTROL_WINDOW_BYTES = 4 << 20;
+
   private RatisKeys() {}
 
   /**
@@ -112,7 +115,11 @@ final class RatisKeys {
 
   private static void transport(RaftProperties p, RaftMemberSettings settings) {
     RaftConfigKeys.Rpc.setType(p, new TidemarkRpcType());
-    HostPort peers = settings.peerAddresses().get(0);
+    // Ratis needs a TCP address. With Unix sockets PeerPort replaces it, so it is never bound.
+    HostPort peers =
+        settings.listensOnUnixSockets()
+            ? new HostPort("127.0.0.1", 4)
+            : HostPort.of(settings.listenPeerUrls().get(0));
     GrpcConfigKeys.Server.setHost(p, peers.host());
     GrpcConfigKeys.Server.setPort(p, peers.port());
     // Only "not the peer port" matters: PeerPort replaces what would listen there.
@@ -120,8 +127,7 @@ final class RatisKeys {
     GrpcConfigKeys.Admin.setPort(p, peers.port() == 1 ? 3 : 1);
     GrpcConfigKeys.Client.setHost(p, "127.0.0.1");
     GrpcConfigKeys.Client.setPort(p, peers.port() == 2 ? 3 : 2);
-    // With a window below the size of an entry, each one would take round trips of its own.
-    GrpcConfigKeys.setFlowControlWindow(p, size(4 * MIB));
+    GrpcConfigKeys.setFlowControlWindow(p, size(FLOW_CONTROL_WINDOW_BYTES));
     GrpcConfigKeys.setMessageSizeMax(p, size(MESSAGE_BYTES_MAX));
     // 0: PeerPort brings event loops of its own, and clients share gRPC's. Ratis would wait 2 s
     // for each of its own groups when it closes.

@@ -248,9 +248,9 @@ public final class RatisNode implements LeaderLog {
     return addresses;
   }
 
-  /** The bound peer port. */
+  /** The bound peer port; -1 for a Unix socket. */
   public int peerPort() {
-    return server.getServerRpc().getInetSocketAddress().getPort();
+    return port.isUnix() ? -1 : server.getServerRpc().getInetSocketAddress().getPort();
   }
 
   /** This member's peer id. */

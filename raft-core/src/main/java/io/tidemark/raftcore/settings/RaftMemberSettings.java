@@ -1,9 +1,10 @@
 package io.tidemark.raftcore.settings;
 
-import io.tidemark.clusterconfig.HostPort;
+import io.tidemark.clusterconfig.UrlList;
 import io.tidemark.clusterconfig.tls.TlsSettings;
 import io.tidemark.mvcc.MvccLimits;
 import io.tidemark.watch.WatchLimits;
+import java.net.URI;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -19,7 +20,8 @@ import org.jspecify.annotations.Nullable;
  * @param clientUrls URLs that this member announces to clients
  * @param dataDirectory directory of this member alone
  * @param wal where and how the Raft log is written
- * @param peerAddresses where other members may connect, at least one; port 0 = any free one
+ * @param listenPeerUrls where other members may connect: at least one, all of one scheme; port 0 =
+ *     any free one
  * @param peerTls TLS between members, all of them; null for plain text
  * @param heartbeatInterval how often a leader sends heartbeats and checks its quorum
  * @param electionTimeout how long a follower waits for the leader before it campaigns, at least
@@ -37,7 +39,7 @@ public record RaftMemberSettings(
     List<String> clientUrls,
     Path dataDirectory,
     WalSettings wal,
-    List<HostPort> peerAddresses,
+    List<URI> listenPeerUrls,
     @Nullable TlsSettings peerTls,
     Duration heartbeatInterval,
     Duration electionTimeout,
@@ -49,12 +51,17 @@ public record RaftMemberSettings(
   public RaftMemberSettings {
     founders = List.copyOf(founders);
     clientUrls = List.copyOf(clientUrls);
-    peerAddresses = List.copyOf(peerAddresses);
+    listenPeerUrls = List.copyOf(listenPeerUrls);
   }
 
   /** Whether this member is a founder; any other one joins. */
   public boolean founds() {
     return founders.stream().anyMatch(founder -> founder.id() == memberId);
+  }
+
+  /** Whether this member listens for peers on Unix domain sockets instead of TCP. */
+  public boolean listensOnUnixSockets() {
+    return UrlList.isUnix(listenPeerUrls.get(0));
   }
 
   /** The same as another member, in a cluster that was founded by others. */
@@ -67,7 +74,7 @@ public record RaftMemberSettings(
         clientUrls,
         dataDirectory,
         wal,
-        peerAddresses,
+        listenPeerUrls,
         peerTls,
         heartbeatInterval,
         electionTimeout,

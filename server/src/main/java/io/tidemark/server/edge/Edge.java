@@ -9,6 +9,7 @@ import io.netty.channel.group.DefaultChannelGroup;
 import io.netty.channel.unix.DomainSocketAddress;
 import io.netty.util.concurrent.GlobalEventExecutor;
 import io.netty.util.internal.PlatformDependent;
+import io.tidemark.clusterconfig.UrlList;
 import io.tidemark.clusterconfig.tls.TlsSettings;
 import io.tidemark.raftcore.metrics.ConnectionQuota;
 import io.tidemark.server.http.HttpEndpoint;
@@ -172,10 +173,11 @@ public final class Edge implements AutoCloseable {
 
   private void bind(URI url, EdgeNegotiator negotiator, EdgeSettings settings, Methods methods)
       throws IOException {
-    boolean unix = isUnix(url);
+    boolean unix = UrlList.isUnix(url);
     EdgeSettings.Keepalive keepalive = settings.keepalive();
     NettyServerBuilder builder =
-        NettyServerBuilder.forAddress(unix ? path(url) : address(url))
+        NettyServerBuilder.forAddress(
+                unix ? new DomainSocketAddress(UrlList.address(url)) : address(url))
             .directExecutor()
             .bossEventLoopGroup(loops.acceptors())
             .workerEventLoopGroup(loops.workers())
@@ -214,11 +216,13 @@ public final class Edge implements AutoCloseable {
     for (URI url : urls) {
       // Each URL with port 0 gets a port of its own.
       String address =
-          url.getPort() == 0 ? url.toString() : isUnix(url) + url.getRawSchemeSpecificPart();
+          url.getPort() == 0
+              ? url.toString()
+              : UrlList.isUnix(url) + url.getRawSchemeSpecificPart();
       byAddress.merge(
           address,
           new Listener(url, false),
-          (first, second) -> new Listener(needsTls(url) ? url : first.url(), true));
+          (first, second) -> new Listener(UrlList.isTls(url) ? url : first.url(), true));
     }
     return byAddress.values();
   }
@@ -246,29 +250,14 @@ public final class Edge implements AutoCloseable {
     return (int) Math.min(Integer.MAX_VALUE, (long) messageBytesMax * OVERSIZE_FACTOR);
   }
 
-  private static boolean needsTls(URI url) {
-    return "https".equals(url.getScheme()) || "unixs".equals(url.getScheme());
-  }
-
   private static @Nullable ServerTls tlsOf(URI url, @Nullable ServerTls tls) throws IOException {
-    if (!needsTls(url)) {
+    if (!UrlList.isTls(url)) {
       return null;
     }
     if (tls == null) {
       throw new IOException(url + " needs a certificate and a key file");
     }
     return tls;
-  }
-
-  private static boolean isUnix(URI url) {
-    return "unix".equals(url.getScheme()) || "unixs".equals(url.getScheme());
-  }
-
-  /** As in etcd: {@code unix:///a/b} is that path, {@code unix://a:1} the relative path "a:1". */
-  private static SocketAddress path(URI url) {
-    String authority = url.getRawAuthority();
-    String path = url.getPath() == null ? "" : url.getPath();
-    return new DomainSocketAddress(authority == null ? path : authority + path);
   }
 
   private static SocketAddress address(URI url) throws IOException {
