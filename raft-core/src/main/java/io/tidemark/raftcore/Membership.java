@@ -11,6 +11,7 @@ import io.tidemark.raftcore.membership.ChangesInForce;
 import io.tidemark.raftcore.membership.Departure;
 import io.tidemark.raftcore.membership.Group;
 import io.tidemark.raftcore.membership.MembershipLog;
+import io.tidemark.raftcore.membership.PeerHealth;
 import io.tidemark.raftcore.membership.Reconfiguration;
 import io.tidemark.raftcore.peer.ClusterAnswer;
 import io.tidemark.raftcore.peer.ClusterQuestion;
@@ -52,6 +53,7 @@ final class Membership {
   private final PeerChannels channels;
   private final MemberThreads threads;
   private final Group group;
+  private final PeerHealth health;
   private final Reconfiguration reconfiguration;
   private final Departure departure;
   private final ChangesInForce changes;
@@ -83,6 +85,7 @@ final class Membership {
     this.channels = channels;
     this.threads = threads;
     this.group = node.group();
+    this.health = new PeerHealth(group, settings.electionTimeout(), System::nanoTime);
     this.file = MembersFile.open(settings.dataDirectory().resolve("member"), settings.founders());
     long self = settings.memberId();
     this.reconfiguration = new Reconfiguration(self, group, () -> table, this::runs, threads.timer);
@@ -235,7 +238,7 @@ final class Membership {
   private CompletableFuture<Optional<EtcdError>> judge(MemberChange change) {
     return group.leads()
         ? CompletableFuture.completedFuture(
-            change.on(new ChangePermits(settings.memberId(), group, table)))
+            change.on(new ChangePermits(settings.memberId(), group, health::isStable, table)))
         : CompletableFuture.failedFuture(new NotLeadingException());
   }
 
@@ -283,6 +286,7 @@ final class Membership {
   }
 
   private void tick() {
+    health.sample(others(), node.leader() != null);
     reconfiguration.tick();
     departure.tick();
     changes.tick();

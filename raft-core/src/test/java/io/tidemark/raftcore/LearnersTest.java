@@ -1,6 +1,6 @@
 package io.tidemark.raftcore;
 
-import static io.tidemark.raftcore.MembershipTest.add;
+import static io.tidemark.raftcore.MembershipTest.addUnchecked;
 import static io.tidemark.raftcore.MembershipTest.change;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -25,7 +25,7 @@ final class LearnersTest {
   @TempDir Path directory;
 
   private static RaftMember learner(TestCluster cluster, PeerMember fresh) throws Exception {
-    change(cluster.member(0), add(fresh, true));
+    change(cluster.member(0), addUnchecked(fresh, true));
     RaftMember member = cluster.join(fresh, cluster.founders());
     assertTrue(member.awaitReady(READY));
     assertTrue(member.isLearner());
@@ -49,7 +49,7 @@ final class LearnersTest {
       RaftMember b = learner(cluster, cluster.newcomer(B));
       promote(cluster.member(0), B);
       long founder = cluster.founders().get(0).id();
-      change(cluster.member(0), new MemberChange.Remove(founder, true));
+      change(cluster.member(0), new MemberChange.Remove(founder, false));
       TestCluster.await("the founder's farewell", () -> cluster.removed.contains(founder));
       cluster.stop(0);
       assertEquals(3, cluster.putNow(1, "k", "2"));
@@ -63,10 +63,10 @@ final class LearnersTest {
     try (TestCluster cluster = new TestCluster(directory, 1).startAll()) {
       cluster.putNow(0, "k", "1");
       PeerMember second = cluster.newcomer(C);
-      change(cluster.member(0), add(second, false));
+      change(cluster.member(0), addUnchecked(second, false));
       assertTrue(cluster.join(second, cluster.founders()).awaitReady(READY));
       PeerMember third = cluster.newcomer(B);
-      change(cluster.member(0), add(third, true));
+      change(cluster.member(0), addUnchecked(third, true));
       List<PeerMember> others = List.of(cluster.founders().get(0), second);
       assertTrue(cluster.join(third, others).awaitReady(READY));
       promote(cluster.member(0), B);
@@ -86,7 +86,7 @@ final class LearnersTest {
       cluster.putNow(0, "k", "1");
       RaftMember b = learner(cluster, cluster.newcomer(B));
       PeerMember third = cluster.newcomer(C);
-      change(cluster.member(0), add(third, false));
+      change(cluster.member(0), addUnchecked(third, false));
       cluster.deafen(C);
       List<PeerMember> others = List.of(cluster.founders().get(0), cluster.newcomers().get(0));
       RaftMember c = cluster.join(third, others);

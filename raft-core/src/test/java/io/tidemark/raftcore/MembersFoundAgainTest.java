@@ -1,6 +1,6 @@
 package io.tidemark.raftcore;
 
-import static io.tidemark.raftcore.MembershipTest.add;
+import static io.tidemark.raftcore.MembershipTest.addUnchecked;
 import static io.tidemark.raftcore.MembershipTest.change;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -26,14 +26,14 @@ final class MembersFoundAgainTest {
     try (TestCluster cluster = new TestCluster(directory, 1).startAll()) {
       cluster.putNow(0, "k", "1");
       PeerMember second = cluster.newcomer(0xB0);
-      change(cluster.member(0), add(second, false));
+      change(cluster.member(0), addUnchecked(second, false));
       assertTrue(cluster.join(second, cluster.founders()).awaitReady(READY));
       PeerMember third = cluster.newcomer(0xC0);
-      change(cluster.member(0), add(third, false));
+      change(cluster.member(0), addUnchecked(third, false));
       PeerMember founder = cluster.founders().get(0);
       List<PeerMember> others = List.of(founder, second);
       assertTrue(cluster.join(third, others).awaitReady(READY));
-      change(cluster.member(1), new MemberChange.Remove(founder.id(), true));
+      change(cluster.member(1), new MemberChange.Remove(founder.id(), false));
       TestCluster.await("the founder's farewell", () -> cluster.removed.contains(founder.id()));
       cluster.stop(0);
       long revision = cluster.putNow(1, "k", "2");

@@ -35,6 +35,9 @@ final class MembershipTest {
   @TempDir Path directory;
 
   static void change(RaftMember through, MemberChange change) throws Exception {
+    TestCluster.await(
+        "a healthy cluster",
+        () -> !through.permit(change).join().equals(Optional.of(EtcdError.UNHEALTHY)));
     assertEquals(Optional.empty(), through.permit(change).get(20, TimeUnit.SECONDS));
     ProposalResult result =
         through.propose(new Command.ChangeMembers(change)).get(20, TimeUnit.SECONDS);
@@ -46,13 +49,22 @@ final class MembershipTest {
   }
 
   static MemberChange add(PeerMember member, boolean learner) {
+    return add(member, learner, true);
+  }
+
+  /** Skips the strict reconfiguration check, and so the wait for the health interval. */
+  static MemberChange addUnchecked(PeerMember member, boolean learner) {
+    return add(member, learner, false);
+  }
+
+  private static MemberChange add(PeerMember member, boolean learner, boolean strict) {
     return new MemberChange.Add(
         Member.newBuilder()
             .setID(member.id())
             .addPeerURLs(member.peerUrls().get(0).toString())
             .setIsLearner(learner)
             .build(),
-        true,
+        strict,
         1);
   }
 

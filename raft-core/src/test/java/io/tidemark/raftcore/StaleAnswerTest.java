@@ -1,6 +1,6 @@
 package io.tidemark.raftcore;
 
-import static io.tidemark.raftcore.MembershipTest.add;
+import static io.tidemark.raftcore.MembershipTest.addUnchecked;
 import static io.tidemark.raftcore.MembershipTest.change;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -28,7 +28,7 @@ final class StaleAnswerTest {
       cluster.awaitRevision(stale, revision);
       cluster.stop(stale);
       PeerMember fresh = cluster.newcomer(0xB0);
-      change(cluster.member(cluster.awaitLeader(stale)), add(fresh, false));
+      change(cluster.member(cluster.awaitLeader(stale)), addUnchecked(fresh, false));
       cluster.isolate(stale);
       cluster.start(stale);
       List<PeerMember> others = new ArrayList<>(cluster.founders());

@@ -3,8 +3,10 @@ package io.tidemark.ctl.bench;
 import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import com.google.protobuf.ByteString;
 import io.grpc.Channel;
+import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.grpc.stub.AbstractBlockingStub;
+import io.tidemark.api.errors.EtcdError;
 import io.tidemark.api.etcdserverpb.ClusterGrpc;
 import io.tidemark.api.etcdserverpb.CompactionRequest;
 import io.tidemark.api.etcdserverpb.KVGrpc;
@@ -16,6 +18,7 @@ import io.tidemark.api.etcdserverpb.RangeRequest;
 import io.tidemark.api.etcdserverpb.RangeResponse;
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.locks.LockSupport;
 import java.util.function.Function;
 
 /**
@@ -27,6 +30,7 @@ public final class MemberCalls {
   private static final ByteString ANY_KEY = ByteString.copyFromUtf8("k");
 
   private static final Duration OF_AN_OPERATOR = Duration.ofMinutes(2);
+  private static final Duration RETRY_PAUSE = Duration.ofMillis(500);
 
   private MemberCalls() {}
 
@@ -53,13 +57,31 @@ public final class MemberCalls {
 
   public static void removeMember(Endpoint endpoint, long memberId) {
     MemberRemoveRequest request = MemberRemoveRequest.newBuilder().setID(memberId).build();
-    ask(endpoint, OF_AN_OPERATOR, ClusterGrpc::newBlockingStub, stub -> stub.memberRemove(request));
+    reconfigure(endpoint, stub -> stub.memberRemove(request));
   }
 
   public static void addMember(Endpoint endpoint, String peerUrl) {
     MemberAddRequest request =
         MemberAddRequest.newBuilder().addAllPeerURLs(List.of(peerUrl)).build();
-    ask(endpoint, OF_AN_OPERATOR, ClusterGrpc::newBlockingStub, stub -> stub.memberAdd(request));
+    reconfigure(endpoint, stub -> stub.memberAdd(request));
+  }
+
+  /** Retries while the cluster is unhealthy, as it is for some seconds after a member's start. */
+  private static void reconfigure(
+      Endpoint endpoint, Function<ClusterGrpc.ClusterBlockingStub, ?> call) {
+    long deadline = System.nanoTime() + OF_AN_OPERATOR.toNanos();
+    while (true) {
+      try {
+        ask(endpoint, OF_AN_OPERATOR, ClusterGrpc::newBlockingStub, call);
+        return;
+      } catch (LoadFailure e) {
+        String error = Status.fromThrowable(e).getDescription();
+        if (!EtcdError.UNHEALTHY.message().equals(error) || System.nanoTime() - deadline > 0) {
+          throw e;
+        }
+        LockSupport.parkNanos(RETRY_PAUSE.toNanos());
+      }
+    }
   }
 
   @CanIgnoreReturnValue

@@ -49,7 +49,8 @@ class DirectionalPartitionIT {
   @BeforeAll
   static void start() {
     assumeTrue(Product.underTest() == Product.TIDEMARK, "etcd has no hook for links");
-    cluster = CLUSTERS.start(ClusterPlan.of(3).onLinks());
+    // Otherwise MemberAdd is rejected during the health interval after connections are reset.
+    cluster = CLUSTERS.start(ClusterPlan.of(3).onLinks().flags("--strict-reconfig-check=false"));
   }
 
   @BeforeEach

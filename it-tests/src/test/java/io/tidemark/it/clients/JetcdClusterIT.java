@@ -65,7 +65,9 @@ class JetcdClusterIT {
 
   @Test
   void aMembersLife() throws Exception {
-    ProcessCluster cluster = clusters.start(ClusterPlan.of(1));
+    // Otherwise the new voter cannot be removed during its health interval.
+    ProcessCluster cluster =
+        clusters.start(ClusterPlan.of(1).flags("--strict-reconfig-check=false"));
     Client client =
         clusters.closing(Client.builder().endpoints("http://" + cluster.endpoint(0)).build());
     ByteSequence key = ByteSequence.from("jetcd", StandardCharsets.UTF_8);

@@ -46,7 +46,8 @@ class TidemarkctlIT {
   @BeforeAll
   static void start() {
     assumeTrue(Product.underTest() == Product.TIDEMARK, "ours only");
-    cluster = CLUSTERS.start(ClusterPlan.of(3));
+    // Otherwise member add is rejected during the health interval after a start.
+    cluster = CLUSTERS.start(ClusterPlan.of(3).flags("--strict-reconfig-check=false"));
   }
 
   private static Tidemarkctl ctl(String... words) {

@@ -3,6 +3,7 @@ package io.tidemark.it.drills;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.tidemark.api.errors.EtcdError;
 import io.tidemark.api.etcdserverpb.Member;
 import io.tidemark.api.etcdserverpb.MemberListResponse;
 import io.tidemark.it.client.Attempt;
@@ -94,6 +95,7 @@ final class ChangingCluster {
 
   /** Adds a member and starts it; gives its number. */
   int add(boolean learner, int through, @Nullable Victim victim) {
+    awaitHealthy();
     int fresh = cluster.newcomer();
     Kind kind = learner ? Kind.ADD_LEARNER : Kind.ADD_VOTER;
     underWrites(
@@ -170,6 +172,7 @@ final class ChangingCluster {
 
   /** Removes a member, which says so and ends. */
   void remove(int member, int through, @Nullable Victim victim) {
+    awaitHealthy();
     long id = id(member);
     boolean leads = voters.contains(member) && leader() == member;
     underWrites(
@@ -186,6 +189,19 @@ final class ChangingCluster {
         },
         () -> awaitBack(victim));
     awaitFarewell(member);
+  }
+
+  /**
+   * Waits out the health interval, so that a kill hits a change in progress and not a rejection.
+   * The probe changes nothing: it passes the health check first, and then fails for its peer URL.
+   */
+  private void awaitHealthy() {
+    URI taken = URI.create(table().get(0).getPeerURLs(0));
+    Await.until(
+        "a healthy cluster",
+        LIMIT,
+        () ->
+            !anyClient().memberAdd(taken, true).outcome().endsWith(EtcdError.UNHEALTHY.message()));
   }
 
   private void awaitFarewell(int member) {

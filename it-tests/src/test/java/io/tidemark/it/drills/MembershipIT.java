@@ -3,6 +3,7 @@ package io.tidemark.it.drills;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.tidemark.api.errors.EtcdError;
 import io.tidemark.api.etcdserverpb.Member;
 import io.tidemark.api.etcdserverpb.PutResponse;
 import io.tidemark.it.client.MemberClient;
@@ -58,11 +59,19 @@ class MembershipIT {
   @SuppressWarnings("NullAway.Init")
   private ProcessCluster cluster;
 
+  /** Retries while a member that started recently is within its health interval. */
   private Ended etcdctl(int through, String... words) {
-    return EtcdBinaries.etcdctl("--endpoints=" + cluster.endpoint(through))
-        .with("--command-timeout=20s")
-        .with(words)
-        .run(Patience.stretch(LIMIT));
+    Command command =
+        EtcdBinaries.etcdctl("--endpoints=" + cluster.endpoint(through))
+            .with("--command-timeout=20s")
+            .with(words);
+    return Await.value(
+        "a healthy cluster",
+        LIMIT,
+        () -> {
+          Ended ended = command.run(Patience.stretch(LIMIT));
+          return ended.err().contains(EtcdError.UNHEALTHY.message()) ? null : ended;
+        });
   }
 
   private String done(int through, String... words) {

@@ -154,7 +154,8 @@ final class EveryRpcRightsIT {
         TidemarkCluster.builder()
             .withNodes(MEMBERS)
             .withPrefix("rights")
-            .withAdditionalArgs("--bcrypt-cost=4", tokens)
+            // Otherwise MemberAdd is rejected during the health interval after the start.
+            .withAdditionalArgs("--bcrypt-cost=4", "--strict-reconfig-check=false", tokens)
             .start();
     cluster.awaitLeader();
     cluster

@@ -82,7 +82,8 @@ public final class AutoPromotion {
 
   private void promote(long learner, List<Member> members) {
     MemberChange.Promote promote = new MemberChange.Promote(learner, true);
-    if (promote.on(new ChangePermits(self, group, members)).isPresent()) {
+    // As in etcd, the health interval does not apply to promotions.
+    if (promote.on(new ChangePermits(self, group, id -> true, members)).isPresent()) {
       return; // not now; it is looked at again
     }
     LOG.atInfo()

@@ -6,15 +6,18 @@ import io.tidemark.statemachine.member.MemberChange;
 import io.tidemark.statemachine.member.ReconfigurationRules;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.LongPredicate;
 
 /**
  * What the leader checks before a change of the members is proposed, in etcd's order (contract
- * section 2.12): whether enough voters have started, whether enough answer, whether a learner is in
- * sync. A member answers if it did so within an election timeout. Any thread.
+ * section 2.12): whether enough voters have started, whether enough are healthy, whether a learner
+ * is in sync. A peer is active if it is connected and has responded within an election timeout, and
+ * healthy if it is also stable. Any thread.
  *
+ * @param stable whether a peer has had no outage for the health interval; see {@link PeerHealth}
  * @param table the member table of the leader
  */
-public record ChangePermits(long self, Group group, List<Member> table)
+public record ChangePermits(long self, Group group, LongPredicate stable, List<Member> table)
     implements MemberChange.Cases<Optional<EtcdError>> {
   private static final Optional<EtcdError> UNHEALTHY = Optional.of(EtcdError.UNHEALTHY);
 
@@ -24,7 +27,7 @@ public record ChangePermits(long self, Group group, List<Member> table)
     if (risky.isPresent()) {
       return risky;
     }
-    boolean quorum = voters() == 1 || answering() >= (voters() + 1) / 2 + 1;
+    boolean quorum = voters() == 1 || healthyVoters() >= (voters() + 1) / 2 + 1;
     return add.strict() && !quorum ? UNHEALTHY : Optional.empty();
   }
 
@@ -35,10 +38,10 @@ public record ChangePermits(long self, Group group, List<Member> table)
       return risky;
     }
     boolean voter = table.stream().anyMatch(m -> m.getID() == remove.id() && !m.getIsLearner());
-    if (!voter || !answers(remove.id())) {
+    if (!voter || !isActive(remove.id())) {
       return Optional.empty(); // it takes no part in the quorum as it is
     }
-    return answering() - 1 < 1 + (voters() - 1) / 2 ? UNHEALTHY : Optional.empty();
+    return healthyVoters() - 1 < 1 + (voters() - 1) / 2 ? UNHEALTHY : Optional.empty();
   }
 
   @Override
@@ -62,13 +65,17 @@ public record ChangePermits(long self, Group group, List<Member> table)
     return table.stream().filter(member -> !member.getIsLearner()).count();
   }
 
-  private long answering() {
+  private long healthyVoters() {
     return table.stream()
-        .filter(member -> !member.getIsLearner() && answers(member.getID()))
+        .filter(member -> !member.getIsLearner() && isHealthy(member.getID()))
         .count();
   }
 
-  private boolean answers(long id) {
-    return id == self || group.answers(id);
+  private boolean isHealthy(long id) {
+    return id == self || (isActive(id) && stable.test(id));
+  }
+
+  private boolean isActive(long id) {
+    return id == self || (group.isConnected(id) && group.answers(id));
   }
 }

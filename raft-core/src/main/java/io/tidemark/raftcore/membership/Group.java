@@ -24,6 +24,12 @@ public interface Group {
   /** Whether a member answered this leader within an election timeout. */
   boolean answers(long id);
 
+  /**
+   * Whether this leader has a replication stream to a member that has not failed since the member's
+   * last response. Unlike {@link #answers}, it stays true for a member that is only slow.
+   */
+  boolean isConnected(long id);
+
   /** The newest index of this member's log. */
   long newest();
 

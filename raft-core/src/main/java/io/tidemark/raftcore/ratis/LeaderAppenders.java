@@ -119,6 +119,10 @@ final class LeaderAppenders {
       return Math.min(age, silent) <= silence.toMillis() + appender.patienceMillis();
     }
 
+    boolean isConnected() {
+      return appender.isConnected();
+    }
+
     @Override
     public String id() {
       return id;

@@ -51,6 +51,8 @@ final class PromptAppender extends GrpcLogAppender {
   /** What another thread met while it sent. The own one ends of it, and Ratis makes a successor. */
   private volatile @Nullable Throwable failure;
 
+  private volatile boolean disconnected;
+
   /** Own thread. */
   private final SnapshotRetries retries = new SnapshotRetries();
 
@@ -215,6 +217,7 @@ final class PromptAppender extends GrpcLogAppender {
   /** Thread: network, without a lock. */
   private void onChunkReply(InstallSnapshotReplyProto reply) {
     getFollower().updateLastRpcResponseTime();
+    disconnected = false;
     switch (reply.getResult()) {
       case SUCCESS, ALREADY_INSTALLED -> getFollower().setAttemptedToInstallSnapshot();
       case NOT_LEADER -> onFollowerTerm(reply.getTerm());
@@ -273,6 +276,7 @@ final class PromptAppender extends GrpcLogAppender {
   void onReply(AppendEntriesReplyProto reply) {
     FollowerInfo follower = getFollower();
     follower.updateLastRpcResponseTime();
+    disconnected = false;
     if (reply.getResult() == AppendEntriesReplyProto.AppendResult.SUCCESS) {
       backoff.succeeded();
       follower.updateCommitIndex(reply.getFollowerCommit());
@@ -304,6 +308,7 @@ final class PromptAppender extends GrpcLogAppender {
 
   /** The line has failed. Under its lock. */
   void onLost(Throwable cause) {
+    disconnected = true;
     if (backoff.failed() && isRunning()) {
       LOGGER
           .atWarn()
@@ -313,6 +318,11 @@ final class PromptAppender extends GrpcLogAppender {
           .log("lost TCP streaming connection with remote peer");
     }
     signal.signal();
+  }
+
+  /** False from a failure of the stream until the follower's next response. Any thread. */
+  boolean isConnected() {
+    return !disconnected;
   }
 
   /** See {@link EntriesUnderWay#patienceMillis}. */

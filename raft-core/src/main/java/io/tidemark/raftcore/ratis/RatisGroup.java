@@ -129,6 +129,13 @@ final class RatisGroup implements Group {
   }
 
   @Override
+  public boolean isConnected(long id) {
+    // Not line(id): a new member is connected while it catches up, before it is configured.
+    LeaderAppenders.TrackedAppender tracked = appenders.get(RatisNode.peerId(id));
+    return tracked != null && tracked.isConnected();
+  }
+
+  @Override
   public boolean inSync(long id) {
     return holds(id, (long) Math.ceil(READY_SHARE * newest()));
   }

@@ -56,7 +56,13 @@ final class ChangePermitsTest {
 
   private static Optional<EtcdError> permit(
       MemberChange change, Set<Long> answering, Member... table) {
-    return change.on(new ChangePermits(1, new Fixed(answering, Set.of(9L)), List.of(table)));
+    return permit(change, answering, answering, table);
+  }
+
+  private static Optional<EtcdError> permit(
+      MemberChange change, Set<Long> answering, Set<Long> stable, Member... table) {
+    return change.on(
+        new ChangePermits(1, new Fixed(answering, Set.of(9L)), stable::contains, List.of(table)));
   }
 
   private static Optional<EtcdError> error(EtcdError error) {
@@ -110,6 +116,19 @@ final class ChangePermitsTest {
         error(EtcdError.MEMBER_NOT_ENOUGH_STARTED),
         permit(remove(2), Set.of(2L), voter(1), voter(2), unstarted(3)));
     assertEquals(ALLOWED, permit(remove(3), Set.of(2L), voter(1), voter(2), unstarted(3)));
+  }
+
+  @Test
+  void onlyStablePeersCountTowardsTheQuorum() {
+    Member[] three = {voter(1), voter(2), voter(3)};
+    Set<Long> both = Set.of(2L, 3L);
+    for (MemberChange change : List.of(add(false, true), add(true, true), remove(2), remove(3))) {
+      assertEquals(error(EtcdError.UNHEALTHY), permit(change, both, Set.of(2L), three));
+      assertEquals(ALLOWED, permit(change, both, both, three));
+    }
+    assertEquals(error(EtcdError.UNHEALTHY), permit(add(true, true), Set.of(2L), both, three));
+    assertEquals(ALLOWED, permit(remove(3), Set.of(2L), Set.of(), three), "a dead one");
+    assertEquals(ALLOWED, permit(add(false, false), both, Set.of(), three));
   }
 
   @Test

@@ -7,6 +7,11 @@ import java.util.concurrent.CompletableFuture;
 /** A group that is asked how its members do, and never changed. */
 interface WatchedGroup extends Group {
   @Override
+  default boolean isConnected(long id) {
+    return true;
+  }
+
+  @Override
   default Composition composition() {
     throw new UnsupportedOperationException();
   }
