@@ -8,6 +8,7 @@ import io.tidemark.api.etcdserverpb.Member;
 import io.tidemark.api.tidemarkpb.MemberView;
 import io.tidemark.mvcc.ReadView;
 import io.tidemark.raftcore.concurrent.Futures;
+import io.tidemark.raftcore.faultpoint.FaultPoint;
 import io.tidemark.raftcore.lease.KeepAliveResult;
 import io.tidemark.raftcore.lease.LeaseClock;
 import io.tidemark.raftcore.lease.LeaseCounters;
@@ -271,6 +272,20 @@ public final class RaftMember implements AutoCloseable {
   /** Completes once what compaction up to {@code revision} made superfluous is gone here. */
   public CompletableFuture<Void> physicalCompaction(long revision) {
     return core.replica.store().physicalCompaction(revision);
+  }
+
+  /**
+   * Completes once the physical compaction of all compacted history has finished here, and fails if
+   * that does. Blocks neither the caller nor reads and writes.
+   */
+  public CompletableFuture<Void> defragment() {
+    return CompletableFuture.runAsync(
+            () -> {
+              FaultPoint.BEFORE_DEFRAG.hit();
+              FaultPoint.DEFRAG_FAIL.hitOrFail();
+            },
+            core.threads.background)
+        .thenCompose(unused -> physicalCompaction(core.replica.compactRevision()));
   }
 
   /**

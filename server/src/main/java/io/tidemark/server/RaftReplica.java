@@ -131,6 +131,11 @@ record RaftReplica(RaftMember member) implements Replica {
   }
 
   @Override
+  public CompletableFuture<Void> defragment() {
+    return member.defragment();
+  }
+
+  @Override
   public CompletableFuture<List<MemberView>> everyone() {
     return member.everyone();
   }

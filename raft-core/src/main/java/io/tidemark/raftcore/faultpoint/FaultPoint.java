@@ -1,5 +1,7 @@
 package io.tidemark.raftcore.faultpoint;
 
+import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -92,6 +94,12 @@ public final class FaultPoint {
   public static final FaultPoint AFTER_FINISH_COMPACT =
       new FaultPoint("compactAfterSetFinishedCompact");
 
+  /** Before Defragment waits for physical compaction. Thread: background. */
+  public static final FaultPoint BEFORE_DEFRAG = new FaultPoint("defragBeforeCopy");
+
+  /** At the same place; {@code return} fails the request with its text. Thread: background. */
+  public static final FaultPoint DEFRAG_FAIL = new FaultPoint("defragdbFail");
+
   private static volatile Consumer<String> ending =
       message -> {
         throw new IllegalStateException(message);
@@ -119,6 +127,20 @@ public final class FaultPoint {
     }
   }
 
+  /**
+   * Like {@link #hit}, at a place that can report an error.
+   *
+   * @throws UncheckedIOException with the text of a {@code return} term
+   */
+  public void hitOrFail() {
+    FaultTerms set = terms;
+    FaultTerms.Effect effect = set == null ? FaultTerms.Effect.NONE : set.next();
+    act(effect);
+    if (effect.kind() == FaultTerms.Kind.RETURN) {
+      throw new UncheckedIOException(new IOException(effect.value()));
+    }
+  }
+
   private void act(FaultTerms.Effect effect) {
     if (effect.kind() == FaultTerms.Kind.OFF) {
       return;
@@ -128,7 +150,7 @@ public final class FaultPoint {
     switch (effect.kind()) {
       case SLEEP -> pause(effect.time());
       case PANIC -> ending.accept("failpoint panic: " + name);
-      case PRINT, OFF -> {}
+      case PRINT, RETURN, OFF -> {}
     }
   }
 

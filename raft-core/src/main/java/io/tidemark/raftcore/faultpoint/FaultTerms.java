@@ -12,12 +12,12 @@ import java.util.regex.Pattern;
 /**
  * What a fault point does, as gofail writes it: {@code [CHANCE%][COUNT*]KIND[(VALUE)]}, several of
  * them joined by {@code ->}. The kinds are {@code off}, {@code sleep(MILLIS)}, {@code
- * sleep("DURATION")}, {@code panic} and {@code print}. A term with a count is passed over once it
- * is used up. Thread-safe.
+ * sleep("DURATION")}, {@code return("TEXT")}, {@code panic} and {@code print}. A term with a count
+ * is passed over once it is used up. Thread-safe.
  */
 final class FaultTerms {
   private static final Pattern TERM =
-      Pattern.compile("(?:([0-9.]+)%)?(?:(\\d+)\\*)?(off|sleep|panic|print)(?:\\((.*)\\))?");
+      Pattern.compile("(?:([0-9.]+)%)?(?:(\\d+)\\*)?(off|sleep|return|panic|print)(?:\\((.*)\\))?");
 
   private static final Pattern DURATION = Pattern.compile("([0-9.]+)(ms|s|us|m)");
 
@@ -25,13 +25,14 @@ final class FaultTerms {
   enum Kind {
     OFF,
     SLEEP,
+    RETURN,
     PANIC,
     PRINT
   }
 
-  /** What to do now; the time is for sleeping. */
-  record Effect(Kind kind, Duration time) {
-    static final Effect NONE = new Effect(Kind.OFF, Duration.ZERO);
+  /** What to do now; the value is the argument of the term, the time that of {@code sleep}. */
+  record Effect(Kind kind, Duration time, String value) {
+    static final Effect NONE = new Effect(Kind.OFF, Duration.ZERO, "");
   }
 
   private record Term(double chance, AtomicLong left, Effect effect) {}
@@ -66,7 +67,7 @@ final class FaultTerms {
 
   private static Effect effect(String kind, String value) {
     Kind known = Kind.valueOf(kind.toUpperCase(Locale.ROOT));
-    return new Effect(known, known == Kind.SLEEP ? duration(value) : Duration.ZERO);
+    return new Effect(known, known == Kind.SLEEP ? duration(value) : Duration.ZERO, value);
   }
 
   private static Duration duration(String value) {

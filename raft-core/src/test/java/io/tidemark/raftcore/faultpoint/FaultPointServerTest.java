@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -70,6 +71,8 @@ class FaultPointServerTest {
         compactAfterSetFinishedCompact=
         compactBeforeCommitBatch=
         compactBeforeSetFinishedCompact=
+        defragBeforeCopy=
+        defragdbFail=
         raftAfterApplySnap=
         raftAfterSave=
         raftAfterSaveSnap=
@@ -137,11 +140,21 @@ class FaultPointServerTest {
   }
 
   @Test
+  void returnFailsOnlyWhereAnErrorCanBeReported() {
+    FaultPoint point = FaultPoint.BEFORE_APPLY_SNAPSHOT;
+    point.set("2*return(\"no space\")");
+    point.hit();
+    UncheckedIOException error = assertThrows(UncheckedIOException.class, point::hitOrFail);
+    assertEquals("java.io.IOException: no space", error.getMessage());
+    point.hitOrFail();
+  }
+
+  @Test
   void termsFollowEachOther() {
     FaultTerms terms = FaultTerms.parse("1*print->2*sleep(\"1.5s\")->0%panic->off");
-    assertEquals(new FaultTerms.Effect(FaultTerms.Kind.PRINT, Duration.ZERO), terms.next());
+    assertEquals(new FaultTerms.Effect(FaultTerms.Kind.PRINT, Duration.ZERO, ""), terms.next());
     FaultTerms.Effect sleep =
-        new FaultTerms.Effect(FaultTerms.Kind.SLEEP, Duration.ofMillis(1_500));
+        new FaultTerms.Effect(FaultTerms.Kind.SLEEP, Duration.ofMillis(1_500), "1.5s");
     assertEquals(sleep, terms.next());
     assertEquals(sleep, terms.next());
     assertEquals(FaultTerms.Effect.NONE, terms.next());

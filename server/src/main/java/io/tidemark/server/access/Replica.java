@@ -96,6 +96,9 @@ public interface Replica {
   /** Completes when nothing that a compaction made superfluous is left on this member's disk. */
   CompletableFuture<Void> physicalCompaction(long revision);
 
+  /** As {@link #physicalCompaction}, up to the current compact revision. */
+  CompletableFuture<Void> defragment();
+
   /** Gives leadership away, if this member has it. Never completes exceptionally. */
   CompletableFuture<LeadershipMove> moveLeadership(long targetId);
 }

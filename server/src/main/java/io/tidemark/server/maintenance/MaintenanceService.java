@@ -178,7 +178,7 @@ public final class MaintenanceService {
     defragsInFlight.inc();
     reply.faultOn(
         replica
-            .physicalCompaction(replica.compactRevision())
+            .defragment()
             .whenComplete((done, failure) -> defragmented(System.nanoTime() - startNanos, failure))
             .thenRun(() -> send(reply, DefragmentResponse.getDefaultInstance())));
   }
