@@ -61,6 +61,27 @@ class CompactionTest {
     }
   }
 
+  /** etcd 3.7 keeps only the tombstone here, and crashes on the next read of the key. */
+  @Test
+  void aKeyDeletedAndPutAgainInTheCompactRevisionSurvives() throws Exception {
+    try (MvccStore store = open()) {
+      put(store, 1, "a", "1");
+      try (EntryBatch batch = store.begin(1, 2)) {
+        batch.deleteRange(KeyRange.ALL, pair -> {});
+        batch.put(utf8("a"), utf8("2"), 0);
+        assertEquals(3, batch.finishCommand());
+        batch.commit();
+      }
+      put(store, 3, "a", "3");
+      compact(store, 4, 3);
+      store.physicalCompaction(3).get(60, TimeUnit.SECONDS);
+      try (ReadView view = store.view()) {
+        assertEquals("2", valueAt(view, utf8("a"), 3));
+        assertEquals("3", valueAt(view, utf8("a"), 4));
+      }
+    }
+  }
+
   /**
    * The first slice writes a row for "a", the second one passes its last put and what replaced it.
    */

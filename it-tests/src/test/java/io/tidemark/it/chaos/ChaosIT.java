@@ -2,6 +2,7 @@ package io.tidemark.it.chaos;
 
 import io.tidemark.it.chaosrun.ChaosPlan;
 import io.tidemark.it.nemesis.FaultKind;
+import io.tidemark.it.support.CommitSeed;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -31,8 +32,7 @@ class ChaosIT {
   @Tag("chaos")
   @Timeout(value = 8, unit = TimeUnit.MINUTES)
   void faultsOfThisCommit() throws IOException {
-    long seed =
-        Long.getLong("it.seed", FaultRotation.seedOfCommit().orElseGet(CheckedChaosRun::freshSeed));
+    long seed = CommitSeed.get();
     FaultRotation turn = FaultRotation.of(seed);
     CheckedChaosRun.run(seed, turn.members(), turn.kinds(), LIGHT_LOAD, directory);
   }

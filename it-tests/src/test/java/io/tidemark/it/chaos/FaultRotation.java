@@ -25,12 +25,7 @@ import static io.tidemark.it.nemesis.FaultKind.SPLIT;
 import static io.tidemark.it.nemesis.FaultKind.TORN_TAIL;
 
 import io.tidemark.it.nemesis.FaultKind;
-import io.tidemark.it.process.Command;
-import io.tidemark.it.process.Product;
-import java.io.UncheckedIOException;
-import java.time.Duration;
 import java.util.List;
-import java.util.Optional;
 
 /**
  * The faults that the gate injects for one seed. Consecutive seeds take turns, and together cover
@@ -53,29 +48,7 @@ record FaultRotation(int members, List<FaultKind> kinds) {
               List.of(
                   INSTALL, ONE_WAY, ROLLING_RESTART, ISOLATE, FSYNC_ERROR, DISK_STALL, TORN_TAIL)));
 
-  private static final Duration GIT_TIMEOUT = Duration.ofSeconds(30);
-
   static FaultRotation of(long seed) {
     return TURNS.get(Math.floorMod(seed, TURNS.size()));
-  }
-
-  /**
-   * The number of commits up to the checkout's. A shallow clone can't count them and uses the
-   * commit's hash; outside a Git repository there is no such seed.
-   */
-  static Optional<Long> seedOfCommit() {
-    if (git("rev-parse", "--is-shallow-repository").equals(Optional.of("false"))) {
-      return git("rev-list", "--count", "HEAD").map(Long::parseLong);
-    }
-    return git("rev-parse", "HEAD").map(hash -> Long.parseLong(hash.substring(0, 8), 16));
-  }
-
-  private static Optional<String> git(String... arguments) {
-    try {
-      Command.Ended git = Command.of("git").with(arguments).in(Product.checkout()).run(GIT_TIMEOUT);
-      return git.code() == 0 ? Optional.of(git.out().strip()) : Optional.empty();
-    } catch (UncheckedIOException notInstalled) {
-      return Optional.empty();
-    }
   }
 }

@@ -1,7 +1,10 @@
 package io.tidemark.it.differential;
 
+import static java.util.stream.Collectors.groupingBy;
+import static java.util.stream.Collectors.toList;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import io.tidemark.api.errors.EtcdError;
 import io.tidemark.api.etcdserverpb.AlarmRequest;
 import io.tidemark.api.etcdserverpb.AlarmRequest.AlarmAction;
@@ -14,9 +17,12 @@ import io.tidemark.it.process.Product;
 import io.tidemark.it.rig.ClusterPlan;
 import io.tidemark.it.rig.ProcessCluster;
 import io.tidemark.it.support.Clusters;
+import io.tidemark.it.support.CommitSeed;
 import io.tidemark.it.support.RequiresEtcd37;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -55,22 +61,20 @@ class DifferentialIT {
   @Test
   @Tag("kv")
   void aFewThousandRequests() {
-    DifferentialRun run = run(1, 2500, 200);
-    assertEquals("", String.join("\n", run.differences()));
+    run(CommitSeed.get(), 1, 2500, 200);
   }
 
   @Test
   @Tag("long")
   @Timeout(value = 30, unit = TimeUnit.MINUTES)
   void everyFieldAndEveryError() {
-    DifferentialRun run = run(3, 30_000, 3000);
-    assertEquals("", String.join("\n", run.differences()));
+    DifferentialRun run = run(Long.getLong("it.seed", System.nanoTime()), 3, 30_000, 3000);
     assertEquals(List.of(), run.rareFields(FIELD_USES_MIN));
     assertEquals(List.of(), run.rareErrors(ERRORS, ERROR_HITS_MIN));
   }
 
-  private DifferentialRun run(int members, int requests, int readBack) {
-    long seed = Long.getLong("it.seed", System.nanoTime());
+  @CanIgnoreReturnValue
+  private DifferentialRun run(long seed, int members, int requests, int readBack) {
     System.out.println("seed: -Dit.seed=" + seed);
     String[] limits = {
       "--max-txn-ops=" + DifferentialRun.TXN_OPS_MAX,
@@ -96,7 +100,8 @@ class DifferentialIT {
     } finally {
       System.out.println(run.report());
     }
-    assertSameEvents(watches, run.revision());
+    assertEquals("", String.join("\n", run.differences()), "seed " + seed);
+    assertSameEvents(watches, run.revision(), seed);
     return run;
   }
 
@@ -110,24 +115,37 @@ class DifferentialIT {
 
   private WatchProbe watch(MemberClient client) {
     WatchProbe probe = clusters.closing(client.watch());
+    // A future start revision: etcd's watcher is synced at once, so no compaction can cancel it.
     probe.create(
         WatchCreateRequest.newBuilder()
             .setKey(World.OPEN_END)
             .setRangeEnd(World.OPEN_END)
-            .setStartRevision(1)
+            .setStartRevision(2)
             .build());
     probe.awaitCreated(0);
     return probe;
   }
 
-  /** What happened, the order inside each revision included, on every member. */
-  private static void assertSameEvents(List<WatchProbe> watches, long until) {
+  /**
+   * Every member delivered etcd's events, in etcd's order. Reports the first revision that differs.
+   */
+  private static void assertSameEvents(List<WatchProbe> watches, long until, long seed) {
     watches.forEach(watch -> watch.awaitRevision(0, until));
-    List<Event> expected = watches.get(0).events(0);
-    System.out.println(expected.size() + " events compared");
+    Map<Long, List<Event>> expected = byRevision(watches.get(0));
+    System.out.println(expected.size() + " revisions compared");
     for (WatchProbe watch : watches) {
-      assertEquals(expected, watch.events(0));
+      Map<Long, List<Event>> actual = byRevision(watch);
+      expected.forEach(
+          (revision, events) ->
+              assertEquals(
+                  events, actual.get(revision), "revision " + revision + ", seed " + seed));
+      assertEquals(watches.get(0).events(0), watch.events(0), "seed " + seed);
     }
+  }
+
+  private static Map<Long, List<Event>> byRevision(WatchProbe watch) {
+    return watch.events(0).stream()
+        .collect(groupingBy(event -> event.getKv().getModRevision(), TreeMap::new, toList()));
   }
 
   private static void alarm(ProcessCluster cluster, AlarmAction action, AlarmType type) {

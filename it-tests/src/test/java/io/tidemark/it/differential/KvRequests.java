@@ -95,7 +95,7 @@ final class KvRequests {
 
   CompactionRequest compact() {
     return CompactionRequest.newBuilder()
-        .setRevision(world.percent(30) ? world.revision() : world.readable())
+        .setRevision(world.safeToCompact(world.percent(30) ? world.revision() : world.readable()))
         .setPhysical(world.percent(30))
         .build();
   }

@@ -7,7 +7,7 @@ import io.tidemark.api.etcdserverpb.PutRequest;
 import io.tidemark.api.etcdserverpb.RangeRequest;
 import io.tidemark.api.etcdserverpb.RequestOp;
 import io.tidemark.api.etcdserverpb.TxnRequest;
-import java.util.List;
+import java.util.stream.Stream;
 
 /** Random transactions, up to three inside each other. */
 final class TxnRequests {
@@ -25,7 +25,7 @@ final class TxnRequests {
   TxnRequest txn() {
     boolean reading = world.percent(20);
     TxnRequest txn = txn(1, reading);
-    return endsWithoutKeeping(txn) ? txn : keepingNothing(txn);
+    return hasOpenEndedDelete(txn) ? keepingNothing(txn) : txn;
   }
 
   private TxnRequest txn(int depth, boolean reading) {
@@ -105,22 +105,19 @@ final class TxnRequests {
     return world.percent(25) ? 0 : world.revision();
   }
 
-  /**
-   * A put that keeps something of a key which an open-ended delete of the same transaction takes
-   * away stops a real etcd.
-   */
-  private static boolean endsWithoutKeeping(TxnRequest txn) {
-    return all(txn.getSuccessList()) && all(txn.getFailureList());
-  }
-
-  private static boolean all(List<RequestOp> operations) {
-    return operations.stream()
-        .noneMatch(
+  /** Whether any branch, at any depth, deletes all keys from some key onward. */
+  static boolean hasOpenEndedDelete(TxnRequest txn) {
+    return Stream.concat(txn.getSuccessList().stream(), txn.getFailureList().stream())
+        .anyMatch(
             op ->
                 op.getRequestDeleteRange().getRangeEnd().equals(World.OPEN_END)
-                    || (op.hasRequestTxn() && !endsWithoutKeeping(op.getRequestTxn())));
+                    || (op.hasRequestTxn() && hasOpenEndedDelete(op.getRequestTxn())));
   }
 
+  /**
+   * Clears ignore_value and ignore_lease: etcd crashes if an open-ended delete of the same
+   * transaction has removed the key.
+   */
   private static TxnRequest keepingNothing(TxnRequest txn) {
     TxnRequest.Builder changed = txn.toBuilder();
     changed.getSuccessBuilderList().forEach(TxnRequests::keepNothing);

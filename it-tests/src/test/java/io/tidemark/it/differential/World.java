@@ -4,8 +4,11 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.tidemark.api.etcdserverpb.CompactionRequest;
 import io.tidemark.api.etcdserverpb.ResponseHeader;
+import io.tidemark.api.etcdserverpb.TxnRequest;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Random;
+import java.util.Set;
 
 /** What requests are made of, chosen near the edges of what the clusters hold now. */
 final class World {
@@ -30,6 +33,7 @@ final class World {
   private static final long NO_LEASE = 99;
 
   private final Random random;
+  private final Set<Long> openEndedDeletes = new HashSet<>();
   private long current = 1;
   private long compacted = -1;
 
@@ -42,7 +46,13 @@ final class World {
     if (!reply.isOk() || reply.messages().isEmpty()) {
       return;
     }
-    current = Math.max(current, revision(reply.messages().get(0)));
+    long revision = revision(reply.messages().get(0));
+    if (revision > current
+        && ask.request() instanceof TxnRequest txn
+        && TxnRequests.hasOpenEndedDelete(txn)) {
+      openEndedDeletes.add(revision);
+    }
+    current = Math.max(current, revision);
     if (ask.request() instanceof CompactionRequest compaction) {
       compacted = compaction.getRevision();
     }
@@ -59,6 +69,19 @@ final class World {
     } catch (InvalidProtocolBufferException e) {
       throw new AssertionError("no header", e);
     }
+  }
+
+  /**
+   * Returns the highest revision up to the given one at which etcd 3.7 can be compacted safely. A
+   * transaction with an open-ended delete may put a deleted key again. If etcd is compacted at that
+   * revision, it drops the put and crashes on the next read of the key.
+   */
+  long safeToCompact(long revision) {
+    long safe = revision;
+    while (openEndedDeletes.contains(safe)) {
+      safe--;
+    }
+    return safe;
   }
 
   long current() {
