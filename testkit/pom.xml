@@ -13,7 +13,7 @@
   <description>Clusters inside one JVM, for tests.</description>
 
   <properties>
-    <test.forks>2</test.forks>
+    <test.forks>3</test.forks>
   </properties>
 
   <dependencies>

@@ -16,6 +16,7 @@ import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import net.jqwik.api.Provide;
 import net.jqwik.api.ShrinkingMode;
+import net.jqwik.api.Tag;
 import net.jqwik.api.Tuple;
 
 /** The store against the reference, over random entries, compactions, restarts and crashes. */
@@ -29,7 +30,7 @@ class MvccModelTest {
   // Slices of three rows and a memory of nothing: every path of compaction is walked.
   private static final MvccLimits LIMITS = MvccLimits.defaults().withSlices(3, 1);
 
-  @Property(tries = 60, shrinking = ShrinkingMode.BOUNDED)
+  @Property(tries = 30, shrinking = ShrinkingMode.BOUNDED)
   void equalsTheReference(
       @ForAll("steps") List<Step> steps, @ForAll("queryLists") List<RangeQuery> queries)
       throws IOException {
@@ -55,6 +56,14 @@ class MvccModelTest {
     } finally {
       deleteTree(directory);
     }
+  }
+
+  @Tag("long")
+  @Property(tries = 600, shrinking = ShrinkingMode.BOUNDED)
+  void manyMoreHistories(
+      @ForAll("steps") List<Step> steps, @ForAll("queryLists") List<RangeQuery> queries)
+      throws IOException {
+    equalsTheReference(steps, queries);
   }
 
   private static int digest(MvccStore store) {

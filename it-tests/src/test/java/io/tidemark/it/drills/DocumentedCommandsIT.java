@@ -13,6 +13,7 @@ import io.tidemark.it.process.Product;
 import io.tidemark.it.rig.ClusterPlan;
 import io.tidemark.it.rig.ProcessCluster;
 import io.tidemark.it.support.Clusters;
+import io.tidemark.it.support.CommitSeed;
 import io.tidemark.it.support.RequiresEtcd37;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -21,6 +22,7 @@ import java.time.Duration;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
+import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
 import java.util.regex.MatchResult;
 import java.util.regex.Matcher;
@@ -33,12 +35,14 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * The {@code sh} blocks of the README and of the pages, each page as one script, as they stand
- * there but for the ports: those of {@code scripts/cluster} are replaced by free ones. What a
- * {@code text} block behind one of them shows is printed, in this order, numbers aside. Those that
- * a newcomer reads run with the console, the others with the drills.
+ * Runs the {@code sh} blocks of a document as one script, unchanged except that free ports replace
+ * those of {@code scripts/cluster}. The lines of a {@code text} block that follows one must be
+ * printed in that order; numbers may differ. The gate runs the README and one other page, which
+ * rotates with the commit; the long tier runs every page.
  */
 @Timeout(value = 7, unit = TimeUnit.MINUTES)
 class DocumentedCommandsIT {
@@ -52,6 +56,17 @@ class DocumentedCommandsIT {
   private static final Pattern NUMBER = Pattern.compile("\\d[\\d.]*");
   private static final Pattern EITHER = Pattern.compile("\\b(true|false)\\b");
   private static final Pattern FILLING = Pattern.compile("[-\\s]+");
+
+  private static final String MIGRATION = "migrating-from-etcd.md";
+
+  /** The pages in {@code docs}, each with a text that its commands print. */
+  private static final Map<String, String> EXPECTED_OUTPUT =
+      Map.ofEntries(
+          Map.entry("tour.md", "holding the lock\n"),
+          Map.entry("operations.md", "Snapshot saved at backup.db\n"),
+          Map.entry("membership.md", ", started, n4, "),
+          Map.entry("disaster-recovery.md", "\ngreeting\nhello\n"),
+          Map.entry(MIGRATION, "\ngreeting\nhello\n"));
 
   @RegisterExtension final Clusters clusters = Clusters.perTest();
   @TempDir Path directory;
@@ -79,42 +94,37 @@ class DocumentedCommandsIT {
     run("../README.md", Map.of());
   }
 
-  @Tag("console")
-  @Test
-  void tour() throws IOException {
-    run("tour.md", Map.of());
-  }
-
   @Tag("drills")
   @Test
-  void operations() throws IOException {
-    Ended ended = run("operations.md", Map.of());
-    assertTrue(ended.out().contains("Snapshot saved at backup.db\n"), ended::all);
+  void pageOfThisCommit() throws IOException {
+    List<String> pages = pages();
+    runPage(pages.get(Math.floorMod(CommitSeed.get(), pages.size())));
   }
 
-  @Tag("drills")
-  @Test
-  void membership() throws IOException {
-    Ended ended = run("membership.md", Map.of());
-    assertTrue(ended.out().contains(", started, n4, "), ended::all);
+  @Tag("long")
+  @ParameterizedTest
+  @MethodSource("pages")
+  void everyPage(String page) throws IOException {
+    runPage(page);
   }
 
-  @Tag("drills")
-  @Test
-  void disasterRecovery() throws IOException {
-    Ended ended = run("disaster-recovery.md", Map.of());
-    assertTrue(ended.out().contains("\ngreeting\nhello\n"), ended::all);
+  static List<String> pages() {
+    return List.copyOf(new TreeSet<>(EXPECTED_OUTPUT.keySet()));
   }
 
-  @Tag("drills")
-  @Test
-  @RequiresEtcd37
-  void migratingFromEtcd() throws IOException {
+  private void runPage(String page) throws IOException {
+    System.out.println("running the commands of docs/" + page);
+    Ended ended = page.equals(MIGRATION) ? migrateFromEtcd() : run(page, Map.of());
+    assertTrue(ended.out().contains(EXPECTED_OUTPUT.getOrDefault(page, "")), ended::all);
+  }
+
+  private Ended migrateFromEtcd() throws IOException {
+    assumeTrue(EtcdBinaries.hasReference(), RequiresEtcd37.REASON);
     ProcessCluster etcd = clusters.start(ClusterPlan.of(1, Product.ETCD));
     etcd.client(0).put("greeting", "hello").answer();
-    Ended ended = run("migrating-from-etcd.md", Map.of("127.0.0.1:12379", etcd.endpoint(0)));
-    assertTrue(ended.out().contains("\ngreeting\nhello\n"), ended::all);
+    Ended ended = run(MIGRATION, Map.of("127.0.0.1:12379", etcd.endpoint(0)));
     assertTrue(Files.exists(directory.resolve("back.etcd/member/snap/db")));
+    return ended;
   }
 
   private Ended run(String page, Map<String, String> more) throws IOException {

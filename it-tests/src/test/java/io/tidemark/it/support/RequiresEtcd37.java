@@ -11,5 +11,8 @@ import org.junit.jupiter.api.condition.EnabledIf;
 @Retention(RetentionPolicy.RUNTIME)
 @EnabledIf(
     value = "io.tidemark.it.process.EtcdBinaries#hasReference",
-    disabledReason = "needs etcd 3.7: install Go and run scripts/tools etcd-3.7")
-public @interface RequiresEtcd37 {}
+    disabledReason = RequiresEtcd37.REASON)
+public @interface RequiresEtcd37 {
+  /** The message of a skipped test. */
+  String REASON = "needs etcd 3.7: install Go and run scripts/tools etcd-3.7";
+}
