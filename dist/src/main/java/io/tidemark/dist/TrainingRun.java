@@ -23,7 +23,8 @@ import java.util.concurrent.TimeUnit;
  * Uses the classes that a member and {@code tidemarkctl} load at their start, so that the JVM can
  * write them to one AOT cache or CDS archive when it exits. {@code bin/train} runs it.
  *
- * <p>Two members run in this JVM, on loopback ports; one restarts from its data directory.
+ * <p>Two members run in this JVM, on loopback ports; one restarts from its data directory. This is
+ * done once in plaintext and once with TLS for clients and peers.
  */
 public final class TrainingRun {
   private static final long READY_SECONDS = 120;
@@ -32,10 +33,12 @@ public final class TrainingRun {
   private final List<String> urls;
 
   private final Path directory;
+  private final boolean tls;
 
-  private TrainingRun(Path directory) throws IOException {
-    this.directory = directory;
-    this.urls = freeUrls(4);
+  private TrainingRun(Path directory, String scheme) throws IOException {
+    this.directory = directory.resolve(scheme);
+    this.tls = scheme.equals("https");
+    this.urls = freeUrls(scheme, 4);
   }
 
   /**
@@ -46,7 +49,8 @@ public final class TrainingRun {
   public static void main(String[] args) {
     Main.setDefaultProperties();
     try {
-      new TrainingRun(Path.of(args[0])).run();
+      new TrainingRun(Path.of(args[0]), "http").run();
+      new TrainingRun(Path.of(args[0]), "https").run();
     } catch (Exception e) {
       System.err.println("the training run failed: " + e);
       System.exit(1);
@@ -69,8 +73,10 @@ public final class TrainingRun {
         ctl("get key --prefix --write-out=json");
         ctl("member list --write-out=table");
         ctl("endpoint status");
-        URL health = URI.create(urls.get(0) + "/health").toURL();
-        ((HttpURLConnection) health.openConnection(Proxy.NO_PROXY)).getResponseCode();
+        if (!tls) {
+          URL health = URI.create(urls.get(0) + "/health").toURL();
+          ((HttpURLConnection) health.openConnection(Proxy.NO_PROXY)).getResponseCode();
+        }
       }
     }
   }
@@ -95,6 +101,8 @@ public final class TrainingRun {
     return new String[] {
       "--name=m" + member,
       "--data-dir=" + directory.resolve("m" + member),
+      "--auto-tls=" + tls,
+      "--peer-auto-tls=" + tls,
       "--listen-client-urls=" + client,
       "--advertise-client-urls=" + client,
       "--listen-peer-urls=" + peer,
@@ -106,17 +114,20 @@ public final class TrainingRun {
   /** A command that fails, during an election for example, costs the cache only a few classes. */
   private void ctl(String command) {
     String endpoints = "--endpoints=" + urls.get(0) + "," + urls.get(2);
-    String[] args = (endpoints + " " + command).split(" ", -1);
+    String[] args =
+        (endpoints + " --insecure-skip-tls-verify=" + tls + " " + command).split(" ", -1);
     io.tidemark.ctl.Main.run(args, Map.of(), System.in, System.out, System.err);
   }
 
-  private static List<String> freeUrls(int count) throws IOException {
+  private static List<String> freeUrls(String scheme, int count) throws IOException {
     List<ServerSocket> sockets = new ArrayList<>();
     try {
       while (sockets.size() < count) {
         sockets.add(new ServerSocket(0, 1, InetAddress.getByName("127.0.0.1")));
       }
-      return sockets.stream().map(socket -> "http://127.0.0.1:" + socket.getLocalPort()).toList();
+      return sockets.stream()
+          .map(socket -> scheme + "://127.0.0.1:" + socket.getLocalPort())
+          .toList();
     } finally {
       for (ServerSocket socket : sockets) {
         socket.close();
