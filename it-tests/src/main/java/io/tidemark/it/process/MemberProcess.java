@@ -120,9 +120,18 @@ public final class MemberProcess implements AutoCloseable {
     signal("TERM");
   }
 
-  /** SIGSTOP: the process keeps its sockets and does nothing. */
+  /**
+   * Sends SIGSTOP, and blocks until no thread can run. The signal stops the threads one by one, so
+   * the member may still serve a request after {@code kill} has returned. Sockets stay open.
+   */
   public void pause() {
     signal("STOP");
+    Duration timeout = Duration.ofSeconds(30);
+    Command threadStates = Command.of("ps", "-L", "-o", "state=", "-p", Long.toString(pid()));
+    Await.until(
+        "all threads of " + spec.name() + " to stop",
+        timeout,
+        () -> threadStates.run(timeout).out().chars().noneMatch(c -> c == 'R' || c == 'S'));
   }
 
   /** SIGCONT. */

@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.it.process.Command;
+import io.tidemark.it.process.EtcdBinaries;
 import io.tidemark.it.process.Ports;
 import io.tidemark.it.process.Product;
 import java.io.IOException;
@@ -29,7 +30,7 @@ final class NonAsciiSettingsIT {
     String client = "http://127.0.0.1:" + Ports.free();
     String peer = "http://127.0.0.1:" + Ports.free();
     String ctl = "env -i " + Product.script("tidemarkctl") + " --endpoints=" + client;
-    String etcdctl = "etcdctl --endpoints=" + client;
+    String etcdctl = EtcdBinaries.directory().resolve("etcdctl") + " --endpoints=" + client;
     String start =
         """
         exec env -i ETCD_WAL_DIR=wäl %s --name nöde --data-dir dätä \
