@@ -26,11 +26,9 @@ jobs:
           - simulation kv security
           - chaos
           - clients drills console
-          - mutants conformance
+          - budgets conformance
     steps:
       - uses: actions/checkout@v4
-        with:
-          fetch-depth: 0 # the number of commits selects the fault kinds of ChaosIT
       - uses: ./.github/actions/setup
       - run: scripts/test ${{ matrix.stages }}
       - if: failure()

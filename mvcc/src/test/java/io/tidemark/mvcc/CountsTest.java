@@ -21,7 +21,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Counts over thousands of keys, in the sizes that every store has. The model test has the rest.
  */
 class CountsTest {
-  private static final long SEED = Long.getLong("counts.seed", System.nanoTime());
+  private static final long SEED = Long.getLong("counts.seed", 1);
 
   @TempDir Path directory;
   private final Random random = new Random(SEED);

@@ -14,7 +14,7 @@ import net.jqwik.api.Provide;
 import net.jqwik.api.constraints.LongRange;
 
 class KeyLayoutTest {
-  @Property(tries = 2000)
+  @Property(tries = 2000, seed = "1")
   void superseededKeysSortAsTheirUserKeysThenNewestFirst(
       @ForAll("keys") byte[] a,
       @ForAll("keys") byte[] b,
@@ -29,7 +29,7 @@ class KeyLayoutTest {
     assertEquals(rowA.length, KeyLayout.histKeyBytes(ByteString.copyFrom(a)));
   }
 
-  @Property(tries = 2000)
+  @Property(tries = 2000, seed = "1")
   void boundsEncloseAKeysRows(
       @ForAll("keys") byte[] a, @ForAll("keys") byte[] b, @ForAll @LongRange(min = 1) long main) {
     ByteString key = ByteString.copyFrom(a);

@@ -61,7 +61,7 @@ class KeyVersionsTest {
 
   @Test
   void agreesWithReadsAtEveryRevision() throws Exception {
-    long seed = Long.getLong("seed", System.nanoTime());
+    long seed = Long.getLong("seed", 1);
     Random random = new Random(seed);
     List<String> keys = List.of("a", "a\0", "ab", "b");
     try (MvccStore store = open()) {

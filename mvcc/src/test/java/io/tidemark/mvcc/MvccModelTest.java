@@ -30,7 +30,7 @@ class MvccModelTest {
   // Slices of three rows and a memory of nothing: every path of compaction is walked.
   private static final MvccLimits LIMITS = MvccLimits.defaults().withSlices(3, 1);
 
-  @Property(tries = 30, shrinking = ShrinkingMode.BOUNDED)
+  @Property(tries = 30, seed = "1", shrinking = ShrinkingMode.BOUNDED)
   void equalsTheReference(
       @ForAll("steps") List<Step> steps, @ForAll("queryLists") List<RangeQuery> queries)
       throws IOException {

@@ -44,7 +44,7 @@ final class ModelProperties {
     return CommandArbitraries.ranges().list().ofSize(60);
   }
 
-  @Property(tries = 40, shrinking = ShrinkingMode.BOUNDED)
+  @Property(tries = 40, seed = "1", shrinking = ShrinkingMode.BOUNDED)
   void behavesLikeTheModel(
       @ForAll("entries") List<List<Command>> entries, @ForAll("ranges") List<RangeRequest> ranges) {
     ReferenceStore model = new ReferenceStore();

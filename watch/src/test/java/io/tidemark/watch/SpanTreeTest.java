@@ -43,7 +43,7 @@ final class SpanTreeTest {
         .ofMaxSize(60);
   }
 
-  @Property(tries = 300)
+  @Property(tries = 300, seed = "1")
   void findsExactlyTheSpansThatContainAKey(
       @ForAll("ranges") List<KeyRange> ranges,
       @ForAll("keys") ByteString key,

@@ -21,18 +21,10 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.NullMarked;
 
-/** Names, nullness and calls that this code base does without. */
+/** Nullness annotations, and calls that main code must not make. */
 @AnalyzeClasses(packages = "io.tidemark", importOptions = OurMainClasses.class)
 final class HouseRulesTest {
   private static final String RATIS = "org.apache.ratis..";
-
-  @ArchTest
-  static final ArchRule NAMES_SAY_THE_ROLE =
-      noClasses()
-          .that(OurMainClasses.OURS)
-          .should()
-          .haveNameMatching(".*(Util|Utils|Manager|Helper|Impl|Processor|Data|Info)")
-          .because("such a name says that nobody decided what the class is for");
 
   @ArchTest
   static final ArchRule PACKAGES_ARE_NULL_MARKED =

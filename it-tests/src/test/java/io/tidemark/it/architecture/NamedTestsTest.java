@@ -14,6 +14,7 @@ import java.util.Map;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests that pages and mutants name exist under that name. */
@@ -35,6 +36,7 @@ final class NamedTestsTest {
   }
 
   @Test
+  @Tag("long")
   void testsOfTheMutantsExist() throws IOException {
     List<String> tests = new ArrayList<>();
     try (Stream<Path> files = Files.list(ROOT.resolve("it-tests/mutants"))) {

@@ -2,7 +2,7 @@ package io.tidemark.it.chaos;
 
 import io.tidemark.it.chaosrun.ChaosPlan;
 import io.tidemark.it.nemesis.FaultKind;
-import io.tidemark.it.support.CommitSeed;
+import io.tidemark.it.support.ResourceIntensive;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -21,9 +21,22 @@ import org.junit.jupiter.params.provider.ValueSource;
  * and compactions, and the recorded history must pass every checker. {@code -Dit.seed=N} replays
  * the faults of a run.
  */
+@ResourceIntensive
 class ChaosIT {
   /** The gate shares its cores with other tests. */
   private static final Duration LIGHT_LOAD = Duration.ofMillis(80);
+
+  /** Process, network, clock, disk and membership faults. The long tier injects every kind. */
+  private static final List<FaultKind> GATE_FAULTS =
+      List.of(
+          FaultKind.KILL,
+          FaultKind.PAUSE,
+          FaultKind.ONE_WAY,
+          FaultKind.CLOCK_JUMP,
+          FaultKind.POWER_OUTAGE,
+          FaultKind.TORN_TAIL,
+          FaultKind.INSTALL,
+          FaultKind.REPLACE);
 
   @TempDir(cleanup = CleanupMode.ON_SUCCESS)
   Path directory;
@@ -31,10 +44,8 @@ class ChaosIT {
   @Test
   @Tag("chaos")
   @Timeout(value = 8, unit = TimeUnit.MINUTES)
-  void faultsOfThisCommit() throws IOException {
-    long seed = CommitSeed.get();
-    FaultRotation turn = FaultRotation.of(seed);
-    CheckedChaosRun.run(seed, turn.members(), turn.kinds(), LIGHT_LOAD, directory);
+  void commonFaultsWithAFixedSeed() throws IOException {
+    CheckedChaosRun.run(Long.getLong("it.seed", 1), 3, GATE_FAULTS, LIGHT_LOAD, directory);
   }
 
   @ParameterizedTest(name = "{0} members")

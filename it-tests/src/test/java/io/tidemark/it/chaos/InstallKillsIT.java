@@ -12,6 +12,7 @@ import io.tidemark.it.rig.ClusterPlan;
 import io.tidemark.it.rig.DataDirectory;
 import io.tidemark.it.rig.ProcessCluster;
 import io.tidemark.it.support.Clusters;
+import io.tidemark.it.support.ResourceIntensive;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -24,6 +25,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
  * A member that needs a snapshot is killed at each step of taking it in, as its files show the step
  * from outside: it starts again, catches up, and holds the same as the others.
  */
+@ResourceIntensive
 class InstallKillsIT {
   private static final Duration LIMIT = Duration.ofSeconds(60);
   private static final int VALUE_BYTES = 32 << 10;

@@ -8,6 +8,7 @@ import io.tidemark.it.process.Patience;
 import io.tidemark.it.rig.ClusterPlan;
 import io.tidemark.it.rig.ProcessCluster;
 import io.tidemark.it.support.Clusters;
+import io.tidemark.it.support.ResourceIntensive;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -24,6 +25,7 @@ import org.junit.jupiter.params.provider.CsvSource;
  * most to replay: it serves again soon, and in the end all that was acknowledged is on every
  * member, and nothing else. The long tier writes at full rate.
  */
+@ResourceIntensive
 class KillRoundsIT {
   private static final Duration SERVES_AGAIN = Duration.ofSeconds(5);
 

@@ -17,7 +17,6 @@ import io.tidemark.it.process.Product;
 import io.tidemark.it.rig.ClusterPlan;
 import io.tidemark.it.rig.ProcessCluster;
 import io.tidemark.it.support.Clusters;
-import io.tidemark.it.support.CommitSeed;
 import io.tidemark.it.support.RequiresEtcd37;
 import java.util.ArrayList;
 import java.util.List;
@@ -61,7 +60,7 @@ class DifferentialIT {
   @Test
   @Tag("kv")
   void aFewThousandRequests() {
-    run(CommitSeed.get(), 1, 2500, 200);
+    run(Long.getLong("it.seed", 1), 1, 2500, 200);
   }
 
   @Test

@@ -13,7 +13,6 @@ import io.tidemark.it.process.Product;
 import io.tidemark.it.rig.ClusterPlan;
 import io.tidemark.it.rig.ProcessCluster;
 import io.tidemark.it.support.Clusters;
-import io.tidemark.it.support.CommitSeed;
 import io.tidemark.it.support.RequiresEtcd37;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -41,8 +40,8 @@ import org.junit.jupiter.params.provider.MethodSource;
 /**
  * Runs the {@code sh} blocks of a document as one script, unchanged except that free ports replace
  * those of {@code scripts/cluster}. The lines of a {@code text} block that follows one must be
- * printed in that order; numbers may differ. The gate runs the README and one other page, which
- * rotates with the commit; the long tier runs every page.
+ * printed in that order; numbers may differ. The gate runs the README and the operations page; the
+ * long tier runs every page.
  */
 @Timeout(value = 7, unit = TimeUnit.MINUTES)
 class DocumentedCommandsIT {
@@ -96,9 +95,8 @@ class DocumentedCommandsIT {
 
   @Tag("drills")
   @Test
-  void pageOfThisCommit() throws IOException {
-    List<String> pages = pages();
-    runPage(pages.get(Math.floorMod(CommitSeed.get(), pages.size())));
+  void operationsPage() throws IOException {
+    runPage("operations.md");
   }
 
   @Tag("long")

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.tidemark.it.drills.ChangingCluster.Victim;
 import io.tidemark.it.rig.ClusterPlan;
 import io.tidemark.it.support.Clusters;
+import io.tidemark.it.support.ResourceIntensive;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
@@ -24,6 +25,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
  * {@code -Dit.changes=N} makes another number of changes.
  */
 @Timeout(value = 10, unit = TimeUnit.MINUTES)
+@ResourceIntensive
 class MemberChangesIT {
   private static final int MOST_VOTERS = 5;
 

@@ -11,6 +11,7 @@ import io.tidemark.it.process.Patience;
 import io.tidemark.it.rig.ClusterPlan;
 import io.tidemark.it.rig.ProcessCluster;
 import io.tidemark.it.support.Clusters;
+import io.tidemark.it.support.ResourceIntensive;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -25,6 +26,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Many requests of the largest size at once depose no leader and leave nothing blocked. */
+@ResourceIntensive
 class SizeLimitIT {
   /**
    * What callers send at once, whatever the size of a request. 64 requests of 8 MiB are too much

@@ -11,6 +11,7 @@ import ch.qos.logback.core.AppenderBase;
 import io.grpc.Status;
 import io.netty.util.ResourceLeakDetector;
 import io.netty.util.internal.PlatformDependent;
+import io.tidemark.it.support.ResourceIntensive;
 import io.tidemark.testkit.TidemarkCluster;
 import io.tidemark.watch.WatchLimits;
 import java.lang.management.ManagementFactory;
@@ -38,8 +39,8 @@ import org.slf4j.LoggerFactory;
  * run, {@code -Dmutated.seed=N} for the same requests again.
  */
 @Timeout(600)
+@ResourceIntensive
 final class MutatedRequestsIT {
-  private static final long SEED = Long.getLong("mutated.seed", System.nanoTime());
   private static final int IMPROPER_MAX = 20;
   private static final long MIB = 1 << 20;
 
@@ -71,7 +72,7 @@ final class MutatedRequestsIT {
           "v3electionpb.Election/Proclaim",
           "v3electionpb.Election/Resign");
 
-  private final Random random = new Random(SEED);
+  private final Random random = new Random();
   private final Mutations mutations = new Mutations(random);
   private final List<SampleCall> samples = SampleCall.all();
   private final List<SampleCall> waiting = samples.stream().filter(SampleCall::waits).toList();
@@ -86,7 +87,6 @@ final class MutatedRequestsIT {
 
   @BeforeEach
   void start() {
-    System.out.println("mutated.seed=" + SEED);
     ResourceLeakDetector.setLevel(ResourceLeakDetector.Level.ADVANCED);
     errors.start();
     root().addAppender(errors);
@@ -172,16 +172,19 @@ final class MutatedRequestsIT {
   @Tag("security")
   @Test
   void spoiltRequestsAreAnsweredAndChangeNothingThatTheyMayNot() throws Exception {
-    fuzz(Integer.getInteger("mutated.requests", 25_000));
+    fuzz(Integer.getInteger("mutated.requests", 25_000), 1);
   }
 
   @Tag("long")
   @Test
   void aHundredThousandMalformedRequests() throws Exception {
-    fuzz(100_000);
+    fuzz(100_000, System.nanoTime());
   }
 
-  private void fuzz(int requests) throws Exception {
+  private void fuzz(int requests, long defaultSeed) throws Exception {
+    long seed = Long.getLong("mutated.seed", defaultSeed);
+    System.out.println("mutated.seed=" + seed);
+    random.setSeed(seed);
     Everybody.setUp(barrage.channel());
     StoreAccount account = StoreAccount.begin(barrage.channel());
     List<String> nobodies = List.of("", "nonsense", "x.1", "Bearer ", "a.b.c");

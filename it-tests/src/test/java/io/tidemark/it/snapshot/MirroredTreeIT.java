@@ -14,6 +14,7 @@ import io.tidemark.it.rig.DataDirectory;
 import io.tidemark.it.rig.ProcessCluster;
 import io.tidemark.it.rig.Replicas;
 import io.tidemark.it.support.Clusters;
+import io.tidemark.it.support.ResourceIntensive;
 import io.tidemark.judge.EventLog;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -36,6 +37,7 @@ import org.junit.jupiter.api.io.TempDir;
  * A tree of real files is kept in the store and rebuilt from a watch on every member, while the
  * leader is killed and a member is cut off until it needs a snapshot. Every copy ends up the same.
  */
+@ResourceIntensive
 class MirroredTreeIT {
   private static final String PREFIX = "tree/";
   private static final Duration CATCH_UP = Duration.ofSeconds(30);

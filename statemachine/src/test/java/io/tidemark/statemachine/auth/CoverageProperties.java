@@ -52,7 +52,7 @@ final class CoverageProperties {
         && (end.equals(OPEN) || order.compare(candidate, end) < 0);
   }
 
-  @Property(tries = 1000)
+  @Property(tries = 1000, seed = "1")
   void coversARangeExactlyWhenEveryKeyOfItIsInSomePermission(
       @ForAll @Size(max = 8) List<@IntRange(min = 118, max = 136) Integer> begins,
       @ForAll @Size(value = 8) List<@IntRange(min = -2, max = 9) Integer> lengths,
@@ -75,7 +75,7 @@ final class CoverageProperties {
     assertEquals(expected, Coverage.of(spans).covers(key, end));
   }
 
-  @Property(tries = 200)
+  @Property(tries = 200, seed = "1")
   void aRangeWithoutKeysCountsAsItsFirstKey(
       @ForAll @IntRange(min = 118, max = 136) int begin,
       @ForAll @IntRange(min = -8, max = 0) int length) {

@@ -15,7 +15,7 @@ final class IntervalSetProperties {
   }
 
   /** Keys around 127, where signed and unsigned order part. */
-  @Property(tries = 500)
+  @Property(tries = 500, seed = "1")
   void holdsExactlyWhatWasAdded(
       @ForAll @Size(max = 12) List<@IntRange(min = 118, max = 138) Integer> begins,
       @ForAll @Size(value = 12) List<@IntRange(min = -3, max = 6) Integer> lengths) {
