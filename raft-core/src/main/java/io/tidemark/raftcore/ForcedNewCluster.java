@@ -49,8 +49,7 @@ public final class ForcedNewCluster {
     RaftMemberSettings settings = alone(configured, owner.get());
     WalDirectory.attach(settings);
     // The store may be older than the log's first entry, which founds the cluster.
-    Genesis genesis =
-        MemberCore.genesis(DirectoryOwner.settings(directory, owner.get(), configured));
+    Genesis genesis = DirectoryOwner.settings(directory, owner.get(), configured).genesis();
     Path raft = directory.resolve("raft");
     long cluster = settings.clusterId();
     try (LogAtRest log = LogAtRest.open(raft, cluster)) {

@@ -52,7 +52,7 @@ public final class FoundingStore {
     Path building = data.resolve(BUILDING);
     Path store = StoreHome.layOut(building.resolve("kv"));
     DirectoryOwner.mark(building, settings); // and closes it to others
-    T told = filler.fill(store, MemberCore.genesis(settings));
+    T told = filler.fill(store, settings.genesis());
     Files.move(building, member, StandardCopyOption.ATOMIC_MOVE);
     DurableFile.syncEntries(data);
     return told;

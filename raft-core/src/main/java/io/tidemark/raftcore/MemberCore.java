@@ -2,7 +2,6 @@ package io.tidemark.raftcore;
 
 import com.codahale.metrics.MetricRegistry;
 import com.google.protobuf.ByteString;
-import io.tidemark.api.etcdserverpb.Member;
 import io.tidemark.raftcore.apply.AppliedDump;
 import io.tidemark.raftcore.apply.ApplyListener;
 import io.tidemark.raftcore.apply.ApplyTimes;
@@ -26,7 +25,6 @@ import io.tidemark.raftcore.ratis.PeerTransport;
 import io.tidemark.raftcore.ratis.RatisNode;
 import io.tidemark.raftcore.read.AppliedIndex;
 import io.tidemark.raftcore.read.ReadBarriers;
-import io.tidemark.raftcore.settings.PeerMember;
 import io.tidemark.raftcore.settings.RaftLimits;
 import io.tidemark.raftcore.settings.RaftMemberSettings;
 import io.tidemark.raftcore.settings.Surroundings;
@@ -35,15 +33,12 @@ import io.tidemark.raftcore.snapshot.SnapshotStorage;
 import io.tidemark.raftcore.snapshot.StoreHome;
 import io.tidemark.statemachine.AppliedEntry;
 import io.tidemark.statemachine.BatchId;
-import io.tidemark.statemachine.Genesis;
 import io.tidemark.statemachine.lease.LeaseChanges;
 import io.tidemark.watch.WatchableStore;
 import java.io.IOException;
-import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
@@ -141,7 +136,7 @@ final class MemberCore implements ApplyListener, LogEvents {
                 member.resolve("kv"),
                 new StoreHome(
                     member.resolve("kv"), received, settings.mvccLimits(), settings.name()),
-                genesis(settings),
+                settings.genesis(),
                 metrics));
     this.watch =
         parts.opened(
@@ -427,23 +422,5 @@ final class MemberCore implements ApplyListener, LogEvents {
     barriers.onLeaderEvent();
     leaseKeeper.lookSoon();
     keepAlives.onLeaderEvent();
-  }
-
-  /** What the founders agree on. */
-  static Genesis genesis(RaftMemberSettings settings) {
-    return genesis(settings.clusterId(), settings.founders());
-  }
-
-  static Genesis genesis(long clusterId, List<PeerMember> founders) {
-    return new Genesis(
-        clusterId,
-        founders.stream()
-            .map(
-                founder ->
-                    Member.newBuilder()
-                        .setID(founder.id())
-                        .addAllPeerURLs(founder.peerUrls().stream().map(URI::toString).toList())
-                        .build())
-            .toList());
   }
 }

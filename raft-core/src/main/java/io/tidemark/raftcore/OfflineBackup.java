@@ -6,6 +6,7 @@ import io.tidemark.mvcc.ReadView;
 import io.tidemark.raftcore.apply.Replica;
 import io.tidemark.raftcore.ratis.LogAtRest;
 import io.tidemark.raftcore.ratis.RatisNode;
+import io.tidemark.raftcore.settings.RaftMemberSettings;
 import io.tidemark.raftcore.snapshot.SnapshotFiles;
 import io.tidemark.statemachine.Genesis;
 import io.tidemark.statemachine.backup.BackupFile;
@@ -55,7 +56,7 @@ public final class OfflineBackup {
         DirectoryOwner.read(member)
             .orElseThrow(() -> new IOException(dataDirectory + " is not a Tidemark data directory"))
             .clusterId();
-    Genesis genesis = MemberCore.genesis(clusterId, FoundersFile.read(member));
+    Genesis genesis = RaftMemberSettings.genesis(clusterId, FoundersFile.read(member));
     Opening.requireLog(member, clusterId);
     Path scratch = Files.createTempDirectory(scratchParent, "tidemark-backup");
     try {

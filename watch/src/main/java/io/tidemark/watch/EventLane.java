@@ -91,7 +91,7 @@ final class EventLane {
       // A list larger than every bound must pass some time: into a full server when it's read.
       // An owner takes a tiny one at once, but may have to leave any other here.
       return server.fits(more, moreEvents)
-          || (ownerWaits && (more <= WatchStream.TINY_BYTES || server.lends(onRoom)));
+          || (ownerWaits && (more <= WatchLimits.TINY_BYTES || server.lends(onRoom)));
     }
     if (bytes + more > bytesMax || !server.fits(more, moreEvents)) {
       return false;

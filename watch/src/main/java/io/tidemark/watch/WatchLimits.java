@@ -28,6 +28,11 @@ public record WatchLimits(
     int listRevisionsMax,
     long fragmentBytes,
     Duration progressInterval) {
+  /**
+   * A list of so many bytes is queued however full the member is, so whoever polls has to take it
+   * at once.
+   */
+  public static final int TINY_BYTES = 1024;
 
   private static final long MIB = 1L << 20;
 

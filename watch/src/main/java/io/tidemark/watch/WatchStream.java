@@ -21,12 +21,6 @@ import org.jspecify.annotations.Nullable;
  * #poll()}.
  */
 public final class WatchStream implements AutoCloseable {
-  /**
-   * A list of so many bytes is queued however full the member is, so whoever polls has to take it
-   * at once.
-   */
-  public static final int TINY_BYTES = 1024;
-
   private static final int REQUESTS_MAX = 1024;
 
   private final String owner;

@@ -1,8 +1,10 @@
 package io.tidemark.raftcore.settings;
 
+import io.tidemark.api.etcdserverpb.Member;
 import io.tidemark.clusterconfig.UrlList;
 import io.tidemark.clusterconfig.tls.TlsSettings;
 import io.tidemark.mvcc.MvccLimits;
+import io.tidemark.statemachine.Genesis;
 import io.tidemark.watch.WatchLimits;
 import java.net.URI;
 import java.nio.file.Path;
@@ -88,5 +90,24 @@ public record RaftMemberSettings(
   /** Longest wait of a request: 5 s and two election timeouts. */
   public Duration requestTimeout() {
     return Duration.ofSeconds(5).plus(electionTimeout.multipliedBy(2));
+  }
+
+  /** Returns the cluster ID and the initial members, as the state machine records them. */
+  public Genesis genesis() {
+    return genesis(clusterId, founders);
+  }
+
+  /** Returns the state machine's record of a cluster with these initial members. */
+  public static Genesis genesis(long clusterId, List<PeerMember> founders) {
+    return new Genesis(
+        clusterId,
+        founders.stream()
+            .map(
+                founder ->
+                    Member.newBuilder()
+                        .setID(founder.id())
+                        .addAllPeerURLs(founder.peerUrls().stream().map(URI::toString).toList())
+                        .build())
+            .toList());
   }
 }

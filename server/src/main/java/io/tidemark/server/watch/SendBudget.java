@@ -3,7 +3,7 @@ package io.tidemark.server.watch;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.grpc.Attributes;
 import io.tidemark.server.rpc.CallLoop;
-import io.tidemark.watch.WatchStream;
+import io.tidemark.watch.WatchLimits;
 import java.util.IdentityHashMap;
 import java.util.LinkedHashSet;
 import java.util.Map;
@@ -195,7 +195,7 @@ final class SendBudget {
     /** Takes room for a list; if there is none, the call is woken when there may be. */
     @Override
     public boolean test(long size) {
-      if (size <= WatchStream.TINY_BYTES || (size <= SMALL_BYTES && !smallOnesWait())) {
+      if (size <= WatchLimits.TINY_BYTES || (size <= SMALL_BYTES && !smallOnesWait())) {
         refused = false; // it may have asked for more just before
         return true;
       }
