@@ -6,8 +6,8 @@ import io.tidemark.api.tidemarkpb.MemberView;
 import io.tidemark.api.tidemarkpb.WatcherFigures;
 import io.tidemark.raftcore.ratis.LeaderCommit;
 import io.tidemark.raftcore.ratis.RatisNode;
-import io.tidemark.watch.SlowWatcher;
-import io.tidemark.watch.WatchGauges;
+import io.tidemark.watch.SlowWatcherInfo;
+import io.tidemark.watch.model.WatchStats;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -53,7 +53,7 @@ final class Figures {
         .thenApplyAsync(this::own, core.threads.complete);
   }
 
-  private MemberFigures own(List<SlowWatcher> slowest) {
+  private MemberFigures own(List<SlowWatcherInfo> slowest) {
     RaftStatus status = status();
     return MemberFigures.newBuilder()
         .setMemberId(status.memberId())
@@ -72,8 +72,8 @@ final class Figures {
         .build();
   }
 
-  private WatcherFigures watchers(RaftStatus status, List<SlowWatcher> slowest) {
-    WatchGauges gauges = core.watch.gauges();
+  private WatcherFigures watchers(RaftStatus status, List<SlowWatcherInfo> slowest) {
+    WatchStats gauges = core.watch.gauges();
     return WatcherFigures.newBuilder()
         .setStreams(gauges.streams())
         .setSynced(gauges.synced())
@@ -87,7 +87,7 @@ final class Figures {
         .build();
   }
 
-  private static io.tidemark.api.tidemarkpb.SlowWatcher named(SlowWatcher slow) {
+  private static io.tidemark.api.tidemarkpb.SlowWatcher named(SlowWatcherInfo slow) {
     return io.tidemark.api.tidemarkpb.SlowWatcher.newBuilder()
         .setWatchId(slow.watchId())
         .setOwner(slow.owner())

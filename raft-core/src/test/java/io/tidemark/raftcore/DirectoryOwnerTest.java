@@ -13,7 +13,7 @@ import io.tidemark.raftcore.settings.RaftMemberSettings;
 import io.tidemark.raftcore.settings.Surroundings;
 import io.tidemark.raftcore.settings.UpkeepSettings;
 import io.tidemark.raftcore.settings.WalSettings;
-import io.tidemark.watch.WatchLimits;
+import io.tidemark.watch.model.WatchLimits;
 import java.io.UncheckedIOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;

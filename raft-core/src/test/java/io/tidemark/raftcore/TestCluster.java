@@ -25,7 +25,7 @@ import io.tidemark.raftcore.settings.WalSettings;
 import io.tidemark.statemachine.Command;
 import io.tidemark.statemachine.Outcome;
 import io.tidemark.statemachine.read.MemberTable;
-import io.tidemark.watch.WatchLimits;
+import io.tidemark.watch.model.WatchLimits;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Path;

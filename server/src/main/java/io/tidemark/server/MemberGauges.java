@@ -5,7 +5,7 @@ import io.tidemark.raftcore.RaftStatus;
 import io.tidemark.raftcore.lease.LeaseCounters;
 import io.tidemark.server.access.Replica;
 import io.tidemark.server.metrics.Families;
-import io.tidemark.watch.WatchGauges;
+import io.tidemark.watch.model.WatchStats;
 import java.util.function.BooleanSupplier;
 
 /** The state of a member as metrics under etcd's names. Any thread. */
@@ -24,7 +24,7 @@ final class MemberGauges {
 
   void addTo(Families lines) {
     RaftStatus status = replica.status();
-    WatchGauges watch = replica.watch().gauges();
+    WatchStats watch = replica.watch().gauges();
     lines.gauge("etcd_server_has_leader", status.leaderId() == 0 ? 0 : 1);
     lines.gauge("etcd_server_is_leader", status.leaderId() == status.memberId() ? 1 : 0);
     lines.gauge("etcd_server_is_learner", status.isLearner() ? 1 : 0);

@@ -17,7 +17,7 @@ import io.tidemark.server.edge.EdgeLimits;
 import io.tidemark.server.edge.EdgeSettings;
 import io.tidemark.server.edge.HttpAccess;
 import io.tidemark.server.selfsigned.SelfSigned;
-import io.tidemark.watch.WatchLimits;
+import io.tidemark.watch.model.WatchLimits;
 import java.net.URI;
 import java.nio.file.Path;
 import java.time.Duration;

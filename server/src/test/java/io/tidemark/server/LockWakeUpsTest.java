@@ -7,7 +7,7 @@ import io.tidemark.api.v3lockpb.LockGrpc;
 import io.tidemark.api.v3lockpb.LockRequest;
 import io.tidemark.api.v3lockpb.LockResponse;
 import io.tidemark.api.v3lockpb.UnlockRequest;
-import io.tidemark.watch.WatchGauges;
+import io.tidemark.watch.model.WatchStats;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -42,7 +42,7 @@ class LockWakeUpsTest {
     }
   }
 
-  private static void await(LoneMember lone, Predicate<WatchGauges> state)
+  private static void await(LoneMember lone, Predicate<WatchStats> state)
       throws InterruptedException {
     while (!state.test(lone.member.raft().watch().gauges())) {
       if (Thread.interrupted()) {

@@ -6,6 +6,10 @@ import io.tidemark.mvcc.KeyRange;
 import io.tidemark.mvcc.MvccLimits;
 import io.tidemark.mvcc.MvccStore;
 import io.tidemark.mvcc.ReadView;
+import io.tidemark.watch.history.HistorySource;
+import io.tidemark.watch.model.WatchLimits;
+import io.tidemark.watch.model.WatchMessage;
+import io.tidemark.watch.model.WatchSpec;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
@@ -45,7 +49,7 @@ public class WatchBench {
 
   private final MvccStore store;
   private final WatchableStore watch;
-  private final CursorAgent cursor;
+  private final CatchUpWorker cursor;
   private final List<WatchStream> streams;
   private long index;
 

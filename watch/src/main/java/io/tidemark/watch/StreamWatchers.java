@@ -11,7 +11,7 @@ final class StreamWatchers {
   /** Never handed out: it is the id of failures and of progress for the whole stream. */
   private static final long RESERVED_ID = -1;
 
-  private final WatcherTable byId;
+  private final WatcherIdMap byId;
   private final Set<Watcher> notified = new LinkedHashSet<>(2);
   private final Set<Watcher> victims = new LinkedHashSet<>(2);
 
@@ -31,7 +31,7 @@ final class StreamWatchers {
 
   /** Without watchers; {@code secret} is the table's. */
   StreamWatchers(long secret) {
-    this.byId = new WatcherTable(secret);
+    this.byId = new WatcherIdMap(secret);
   }
 
   /** An unused id for a client that didn't choose one. */

@@ -1,10 +1,11 @@
 package io.tidemark.watch;
 
+import io.tidemark.watch.model.WatchStats;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.LongAdder;
 
 /**
- * Counts for {@link WatchGauges}. A watcher is counted under its state and nowhere else, so that no
+ * Counts for {@link WatchStats}. A watcher is counted under its state and nowhere else, so that no
  * gauge can drift.
  *
  * <p>Thread: any.

@@ -1,6 +1,11 @@
 package io.tidemark.watch;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.tidemark.watch.model.WatchAuthorizer;
+import io.tidemark.watch.model.WatchMessage;
+import io.tidemark.watch.model.WatchSpec;
+import io.tidemark.watch.model.WatchStreamRequest;
+import io.tidemark.watch.queue.WatchSendQueue;
 import java.util.ArrayDeque;
 import java.util.function.Consumer;
 import java.util.function.LongPredicate;
@@ -24,7 +29,7 @@ public final class WatchStream implements AutoCloseable {
   private static final int REQUESTS_MAX = 1024;
 
   private final String owner;
-  private final Outbox outbox;
+  private final WatchSendQueue outbox;
   private final WatchCounters counters;
   private final Consumer<WatchStream> dispatcher;
 
@@ -34,10 +39,10 @@ public final class WatchStream implements AutoCloseable {
   final WatchAuthorizer authorizer;
 
   /** The next progress tick, if one is planned. Thread: dispatcher. */
-  ProgressTicks.@Nullable Tick tick;
+  ProgressNotifier.@Nullable Tick tick;
 
   @GuardedBy("this")
-  private final ArrayDeque<StreamRequest> inbox = new ArrayDeque<>(2);
+  private final ArrayDeque<WatchStreamRequest> inbox = new ArrayDeque<>(2);
 
   /** The dispatcher was told to look at this stream and hasn't yet. */
   @GuardedBy("this")
@@ -52,7 +57,7 @@ public final class WatchStream implements AutoCloseable {
   WatchStream(
       String owner,
       WatchAuthorizer authorizer,
-      Outbox.Bounds bounds,
+      WatchSendQueue.Limits bounds,
       WatchCounters counters,
       long secret,
       Runnable onOutbound,
@@ -62,23 +67,23 @@ public final class WatchStream implements AutoCloseable {
     this.watchers = new StreamWatchers(secret);
     this.counters = counters;
     this.dispatcher = dispatcher;
-    this.outbox = new Outbox(bounds, onOutbound, this::announceDrained);
+    this.outbox = new WatchSendQueue(bounds, onOutbound, this::announceDrained);
     counters.streams.incrementAndGet();
   }
 
   /** Asks for a watcher. Answered by created, or refused; never ends the stream. */
   public void create(WatchSpec spec) {
-    request(new StreamRequest.Create(spec));
+    request(new WatchStreamRequest.Create(spec));
   }
 
   /** Answers a create request that was refused before it came here, for example by permissions. */
   public void reject(String cancelReason) {
-    request(new StreamRequest.Reject(cancelReason));
+    request(new WatchStreamRequest.Reject(cancelReason));
   }
 
   /** Ends a watcher. An unknown id gets no answer. */
   public void cancel(long watchId) {
-    request(new StreamRequest.Cancel(watchId));
+    request(new WatchStreamRequest.Cancel(watchId));
   }
 
   /**
@@ -86,7 +91,7 @@ public final class WatchStream implements AutoCloseable {
    * synced, else by those that are (at most every 100 ms) or not at all; never later.
    */
   public void requestProgress() {
-    request(new StreamRequest.Progress());
+    request(new WatchStreamRequest.Progress());
   }
 
   /** Whether the owner may pass on another request now. */
@@ -142,11 +147,11 @@ public final class WatchStream implements AutoCloseable {
     return owner;
   }
 
-  Outbox outbox() {
+  WatchSendQueue outbox() {
     return outbox;
   }
 
-  private void request(StreamRequest request) {
+  private void request(WatchStreamRequest request) {
     synchronized (this) {
       if (closed) {
         return;
@@ -178,7 +183,7 @@ public final class WatchStream implements AutoCloseable {
     announced = false;
   }
 
-  synchronized @Nullable StreamRequest nextRequest() {
+  synchronized @Nullable WatchStreamRequest nextRequest() {
     return inbox.poll();
   }
 

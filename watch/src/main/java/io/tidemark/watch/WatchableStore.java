@@ -1,6 +1,16 @@
 package io.tidemark.watch;
 
 import io.tidemark.mvcc.RevisionBatch;
+import io.tidemark.watch.history.HistorySource;
+import io.tidemark.watch.history.MvccWatchHistory;
+import io.tidemark.watch.history.RevisionRing;
+import io.tidemark.watch.history.WatchHistory;
+import io.tidemark.watch.model.WatchAuthorizer;
+import io.tidemark.watch.model.WatchLimits;
+import io.tidemark.watch.model.WatchStats;
+import io.tidemark.watch.queue.SendQueueBudget;
+import io.tidemark.watch.queue.WatchSendQueue;
+import io.tidemark.watch.runtime.WorkerLoop;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -20,15 +30,15 @@ public final class WatchableStore implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(WatchableStore.class);
   private static final int CURSOR_THREADS = 2;
 
-  private final History history;
+  private final WatchHistory history;
   private final WatchLimits limits;
   private final RevisionRing ring;
-  private final ByteBudget queues;
+  private final SendQueueBudget queues;
   private final WatchCounters counters = new WatchCounters();
-  private final Dispatcher dispatcher;
-  private final AgentLoop dispatcherLoop;
-  private final List<AgentLoop> cursorLoops = new ArrayList<>();
-  private final CursorHandoff handoff = new CursorHandoff(CURSOR_THREADS);
+  private final WatchDispatcher dispatcher;
+  private final WorkerLoop dispatcherLoop;
+  private final List<WorkerLoop> cursorLoops = new ArrayList<>();
+  private final CatchUpQueue handoff = new CatchUpQueue(CURSOR_THREADS);
 
   /** Of the tables of watch ids. From the clock, so that a simulation repeats itself. */
   private final long secret;
@@ -49,12 +59,12 @@ public final class WatchableStore implements AutoCloseable {
    */
   public WatchableStore(
       String member, HistorySource source, WatchLimits limits, Consumer<Throwable> onFault) {
-    this(member, new StoreHistory(source), limits, System::nanoTime, onFault);
+    this(member, new MvccWatchHistory(source), limits, System::nanoTime, onFault);
   }
 
   WatchableStore(
       String member,
-      History history,
+      WatchHistory history,
       WatchLimits limits,
       LongSupplier nanoClock,
       Consumer<Throwable> onFault) {
@@ -63,26 +73,27 @@ public final class WatchableStore implements AutoCloseable {
     this.secret = nanoClock.getAsLong();
     this.ring =
         new RevisionRing(limits.ringBytesMax(), limits.ringRevisionsMax(), history.revision());
-    this.queues = new ByteBudget(limits.serverQueueBytesMax());
-    CatchUps.Work work = new CatchUps.Work(ring, history, limits, counters);
-    this.dispatcher = new Dispatcher(work, nanoClock, handoff, this::signalCursors);
+    this.queues = new SendQueueBudget(limits.serverQueueBytesMax());
+    UnsyncedWatcherSyncer.Dependencies work =
+        new UnsyncedWatcherSyncer.Dependencies(ring, history, limits, counters);
+    this.dispatcher = new WatchDispatcher(work, nanoClock, handoff, this::signalCursors);
     Consumer<Throwable> logged =
         fault -> {
           LOG.error("watch dispatcher failed", fault);
           onFault.accept(fault);
         };
     String prefix = "tidemark-" + member + "-watch-";
-    this.dispatcherLoop = new AgentLoop(prefix + "dispatch", dispatcher, logged);
+    this.dispatcherLoop = new WorkerLoop(prefix + "dispatch", dispatcher, logged);
     for (int i = 0; i < CURSOR_THREADS; i++) {
-      CursorAgent cursor = new CursorAgent(handoff, dispatcherLoop::signal);
-      cursorLoops.add(new AgentLoop("tidemark-cursor-" + member + "-" + i, cursor, logged));
+      CatchUpWorker cursor = new CatchUpWorker(handoff, dispatcherLoop::signal);
+      cursorLoops.add(new WorkerLoop("tidemark-cursor-" + member + "-" + i, cursor, logged));
     }
   }
 
   /** Starts the threads; call once. */
   public void start() {
     dispatcherLoop.start();
-    cursorLoops.forEach(AgentLoop::start);
+    cursorLoops.forEach(WorkerLoop::start);
   }
 
   /** New revisions in order, readable already. Thread: apply; O(1) per revision. */
@@ -141,7 +152,7 @@ public final class WatchableStore implements AutoCloseable {
     return new WatchStream(
         owner,
         authorizer,
-        new Outbox.Bounds(
+        new WatchSendQueue.Limits(
             limits.streamQueueBytesMax(), limits.listBytesMax(), queues, history::compactRevision),
         counters,
         secret,
@@ -158,8 +169,8 @@ public final class WatchableStore implements AutoCloseable {
    * The watchers that are furthest behind, slowest first, twenty at most. Completes on the
    * dispatcher's thread, which must not be blocked; never once this is closed. Thread: any.
    */
-  public CompletableFuture<List<SlowWatcher>> slowest() {
-    CompletableFuture<List<SlowWatcher>> answer = dispatcher.slowest();
+  public CompletableFuture<List<SlowWatcherInfo>> slowest() {
+    CompletableFuture<List<SlowWatcherInfo>> answer = dispatcher.slowest();
     dispatcherLoop.signal();
     return answer;
   }
@@ -170,12 +181,12 @@ public final class WatchableStore implements AutoCloseable {
   }
 
   /** Counts of this moment. Thread: any. */
-  public WatchGauges gauges() {
+  public WatchStats gauges() {
     int synced = counters.synced();
     int unsynced = counters.unsynced();
     int victims = counters.victims();
     int swapped = dispatcher.restorePending() ? synced : 0;
-    return new WatchGauges(
+    return new WatchStats(
         counters.streams.get(),
         synced + unsynced + victims,
         synced - swapped,
@@ -197,16 +208,16 @@ public final class WatchableStore implements AutoCloseable {
   @Override
   public void close() {
     dispatcherLoop.close();
-    cursorLoops.forEach(AgentLoop::close);
+    cursorLoops.forEach(WorkerLoop::close);
   }
 
   /** For tests that step instead of starting the threads. */
-  Dispatcher dispatcher() {
+  WatchDispatcher dispatcher() {
     return dispatcher;
   }
 
-  CursorAgent newCursor() {
-    return new CursorAgent(handoff, () -> {});
+  CatchUpWorker newCursor() {
+    return new CatchUpWorker(handoff, () -> {});
   }
 
   private void announce(WatchStream stream) {
@@ -215,7 +226,7 @@ public final class WatchableStore implements AutoCloseable {
   }
 
   private void signalCursors() {
-    cursorLoops.forEach(AgentLoop::signal);
+    cursorLoops.forEach(WorkerLoop::signal);
   }
 
   private static void rethrow(Throwable fault) {

@@ -1,6 +1,10 @@
 package io.tidemark.watch;
 
 import io.tidemark.mvcc.KeyRange;
+import io.tidemark.watch.index.WatcherSet;
+import io.tidemark.watch.model.WatchSpec;
+import io.tidemark.watch.queue.WatcherQueue;
+import io.tidemark.watch.runtime.WatchInvariants;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -38,10 +42,10 @@ final class Watcher {
   private boolean placed;
 
   /** The job that reads for this watcher now. */
-  @Nullable CatchUp job;
+  @Nullable CatchUpTask job;
 
   /** Place in the index while synced. */
-  @Nullable InterestGroup<Watcher> group;
+  @Nullable WatcherSet<Watcher> group;
 
   int slot;
 
@@ -85,7 +89,7 @@ final class Watcher {
 
   /** Moves the cursor, which never goes back (I1). */
   void moveTo(long next) {
-    Invariants.atLeast(next, nextRevision, "I1: a cursor went back");
+    WatchInvariants.atLeast(next, nextRevision, "I1: a cursor went back");
     nextRevision = next;
   }
 
@@ -99,7 +103,7 @@ final class Watcher {
 
   /** Puts the watcher into a state; nothing leaves {@link WatcherState#ENDED} (I7). */
   void place(WatcherState to) {
-    Invariants.check(state != WatcherState.ENDED || !placed, "I7: watcher %s came back", id);
+    WatchInvariants.check(state != WatcherState.ENDED || !placed, "I7: watcher %s came back", id);
     placed = true;
     state = to;
   }

@@ -3,8 +3,8 @@
  * and progress notifications.
  *
  * <p>Must not know a transport, Raft, the state machine or the client API's messages: a stream's
- * owner pulls {@link io.tidemark.watch.WatchMessage}s and writes them where it likes. Depends on
- * {@code mvcc} only; {@code raft-core} feeds it, {@code server} reads from it.
+ * owner pulls {@link io.tidemark.watch.model.WatchMessage}s and writes them where it likes. Depends
+ * on {@code mvcc} only; {@code raft-core} feeds it, {@code server} reads from it.
  *
  * <p>Threads. The apply thread publishes in constant time and never touches a watcher. The
  * dispatcher thread owns every watcher, the index of live watchers and the set of lagging ones;

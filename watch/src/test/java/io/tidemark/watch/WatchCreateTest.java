@@ -5,16 +5,20 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.mvcc.KeyRange;
+import io.tidemark.watch.model.WatchLimits;
+import io.tidemark.watch.model.WatchMessage;
+import io.tidemark.watch.model.WatchSpec;
+import io.tidemark.watch.model.WatchStats;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
 /** Creating and cancelling watchers: ids, starts, refusals and the order of answers. */
 final class WatchCreateTest {
-  private static final KeyRange A = WatchRig.key("a");
-  private static final KeyRange ALL = KeyRange.from(WatchRig.bytes("\0"));
+  private static final KeyRange A = WatchTestHarness.key("a");
+  private static final KeyRange ALL = KeyRange.from(WatchTestHarness.bytes("\0"));
 
-  private final WatchRig rig = new WatchRig(WatchRig.SMALL);
-  private final StreamProbe stream = rig.open();
+  private final WatchTestHarness rig = new WatchTestHarness(WatchTestHarness.SMALL);
+  private final VerifyingWatchClient stream = rig.open();
 
   private List<String> answers() {
     rig.run();
@@ -23,11 +27,11 @@ final class WatchCreateTest {
 
   @Test
   void idsCountFromZeroAndSkipThoseInUse() {
-    stream.create(WatchRig.watch(A, 0));
-    stream.create(WatchRig.watch(A, 0, 1));
-    stream.create(WatchRig.watch(A, 0, 2));
-    stream.create(WatchRig.watch(A, 0));
-    stream.create(WatchRig.watch(A, 0));
+    stream.create(WatchTestHarness.watch(A, 0));
+    stream.create(WatchTestHarness.watch(A, 0, 1));
+    stream.create(WatchTestHarness.watch(A, 0, 2));
+    stream.create(WatchTestHarness.watch(A, 0));
+    stream.create(WatchTestHarness.watch(A, 0));
     assertEquals(
         List.of("created 0 @1", "created 1 @1", "created 2 @1", "created 3 @1", "created 4 @1"),
         answers());
@@ -35,9 +39,9 @@ final class WatchCreateTest {
 
   @Test
   void anIdThatWasFreedIsNotChosenAgainByTheCounter() {
-    stream.create(WatchRig.watch(A, 0));
+    stream.create(WatchTestHarness.watch(A, 0));
     stream.cancel(0);
-    stream.create(WatchRig.watch(A, 0));
+    stream.create(WatchTestHarness.watch(A, 0));
     rig.run();
     assertEquals(new WatchMessage.Created(0, 1), stream.stream().poll());
     assertEquals(new WatchMessage.Canceled(0, 1), stream.stream().poll());
@@ -47,13 +51,13 @@ final class WatchCreateTest {
 
   @Test
   void refusalsKeepTheirPlaceAndTheStreamLives() {
-    stream.create(WatchRig.watch(WatchRig.range("b", "a"), 0));
-    stream.create(WatchRig.watch(WatchRig.range("b", "b"), 0));
-    stream.create(WatchRig.watch(A, 0, 5));
-    stream.create(WatchRig.watch(A, 0, 5));
-    stream.create(WatchRig.watch(A, -1));
-    stream.create(WatchRig.watch(A, 0, -1));
-    stream.create(WatchRig.watch(A, 0));
+    stream.create(WatchTestHarness.watch(WatchTestHarness.range("b", "a"), 0));
+    stream.create(WatchTestHarness.watch(WatchTestHarness.range("b", "b"), 0));
+    stream.create(WatchTestHarness.watch(A, 0, 5));
+    stream.create(WatchTestHarness.watch(A, 0, 5));
+    stream.create(WatchTestHarness.watch(A, -1));
+    stream.create(WatchTestHarness.watch(A, 0, -1));
+    stream.create(WatchTestHarness.watch(A, 0));
     assertEquals(
         List.of(
             "refused @1 mvcc: watcher range is empty",
@@ -72,19 +76,19 @@ final class WatchCreateTest {
 
   @Test
   void aRejectionFromOutsideKeepsItsPlace() {
-    stream.stream().create(WatchRig.watch(A, 0));
+    stream.stream().create(WatchTestHarness.watch(A, 0));
     stream.stream().reject("no");
-    stream.stream().create(WatchRig.watch(A, 0));
+    stream.stream().create(WatchTestHarness.watch(A, 0));
     rig.run();
     assertEquals(new WatchMessage.Created(0, 1), stream.stream().poll());
-    assertEquals(new WatchMessage.Refused("no", 1), stream.stream().poll());
+    assertEquals(new WatchMessage.Rejected("no", 1), stream.stream().poll());
     assertEquals(new WatchMessage.Created(1, 1), stream.stream().poll());
   }
 
   @Test
   void startZeroCoversExactlyWhatComesAfterTheHeader() {
     rig.puts("a", 3); // not dispatched yet: registration counts, not dispatch
-    stream.create(WatchRig.watch(A, 0));
+    stream.create(WatchTestHarness.watch(A, 0));
     rig.put("a", "next");
     // The request is carried out when revision 5 is readable.
     assertEquals(List.of("created 0 @5"), answers());
@@ -96,7 +100,7 @@ final class WatchCreateTest {
   void aStartInThePastIsReplayedThenLive() {
     rig.puts("a", 3);
     rig.run();
-    stream.create(WatchRig.watch(A, 2));
+    stream.create(WatchTestHarness.watch(A, 2));
     assertEquals(List.of("created 0 @4", "events 0 @4 x3"), answers());
     rig.put("a", "5");
     assertEquals(List.of("events 0 @5 x1"), answers());
@@ -105,7 +109,7 @@ final class WatchCreateTest {
 
   @Test
   void aStartInTheFutureIsSilentTillThen() {
-    stream.create(WatchRig.watch(A, 5));
+    stream.create(WatchTestHarness.watch(A, 5));
     rig.puts("a", 3);
     assertEquals(List.of("created 0 @4"), answers());
     rig.puts("a", 2);
@@ -117,8 +121,8 @@ final class WatchCreateTest {
     rig.puts("a", 5);
     rig.run();
     rig.compact(4);
-    stream.create(WatchRig.watch(A, 4));
-    stream.create(WatchRig.watch(A, 3));
+    stream.create(WatchTestHarness.watch(A, 4));
+    stream.create(WatchTestHarness.watch(A, 3));
     assertEquals(
         List.of("created 0 @6", "created 1 @6", "compacted 1 4", "events 0 @6 x3"), answers());
     assertEquals(1, rig.store.gauges().watchers());
@@ -128,8 +132,8 @@ final class WatchCreateTest {
   void aCompactedWatcherKeepsItsIdUntilItIsCancelled() {
     rig.puts("a", 5);
     rig.compact(4);
-    stream.create(WatchRig.watch(A, 1, 9));
-    stream.create(WatchRig.watch(A, 0, 9));
+    stream.create(WatchTestHarness.watch(A, 1, 9));
+    stream.create(WatchTestHarness.watch(A, 0, 9));
     assertEquals(
         List.of(
             "created 9 @6",
@@ -137,38 +141,38 @@ final class WatchCreateTest {
             "compacted 9 4"),
         answers());
     stream.cancel(9);
-    stream.create(WatchRig.watch(A, 0, 9));
+    stream.create(WatchTestHarness.watch(A, 0, 9));
     assertEquals(List.of("canceled 9 @6", "created 9 @6"), answers());
   }
 
   @Test
   void watchersBeyondTheBudgetOfTheMemberAreRefused() {
     String refused = "refused @2 etcdserver: too many requests";
-    WatchRig full = new WatchRig(WatchLimits.ofHeap(6 * Watcher.bytes(A)));
+    WatchTestHarness full = new WatchTestHarness(WatchLimits.ofHeap(6 * Watcher.bytes(A)));
     full.put("a", "1");
-    StreamProbe first = full.open();
-    first.create(WatchRig.watch(A, 0));
-    first.create(WatchRig.watch(A, 0));
+    VerifyingWatchClient first = full.open();
+    first.create(WatchTestHarness.watch(A, 0));
+    first.create(WatchTestHarness.watch(A, 0));
     full.run();
-    StreamProbe second = full.open();
-    second.create(WatchRig.watch(A, 0));
-    second.create(WatchRig.watch(A, 0));
+    VerifyingWatchClient second = full.open();
+    second.create(WatchTestHarness.watch(A, 0));
+    second.create(WatchTestHarness.watch(A, 0));
     full.run();
     assertEquals(List.of("created 0 @2", refused), second.readAll());
     first.cancel(0);
     full.run();
-    second.create(WatchRig.watch(A, 0));
-    second.create(WatchRig.watch(A, 0));
+    second.create(WatchTestHarness.watch(A, 0));
+    second.create(WatchTestHarness.watch(A, 0));
     full.run();
     assertEquals(List.of("created 1 @2", refused), second.readAll());
-    for (StreamProbe stream : List.of(first, second)) {
+    for (VerifyingWatchClient stream : List.of(first, second)) {
       full.forget(stream);
       stream.stream().close();
       full.run();
     }
-    StreamProbe third = full.open();
+    VerifyingWatchClient third = full.open();
     for (int i = 0; i < 4; i++) {
-      third.create(WatchRig.watch(A, 0));
+      third.create(WatchTestHarness.watch(A, 0));
     }
     full.run();
     assertEquals(List.of("created 0 @2", "created 1 @2", "created 2 @2", refused), third.readAll());
@@ -180,7 +184,7 @@ final class WatchCreateTest {
   void aCancelOfAnUnknownIdGetsNoAnswer() {
     stream.stream().cancel(3);
     assertEquals(List.of(), answers());
-    stream.create(WatchRig.watch(A, 0));
+    stream.create(WatchTestHarness.watch(A, 0));
     stream.cancel(0);
     stream.stream().cancel(0);
     assertEquals(List.of("created 0 @1", "canceled 0 @1"), answers());
@@ -188,12 +192,12 @@ final class WatchCreateTest {
 
   @Test
   void cancelPurgesWhatIsQueuedSoThatAReusedIdStartsClean() {
-    stream.create(WatchRig.watch(A, 0, 7));
+    stream.create(WatchTestHarness.watch(A, 0, 7));
     assertEquals(List.of("created 7 @1"), answers());
     rig.puts("a", 3);
     rig.run();
     stream.cancel(7);
-    stream.create(WatchRig.watch(WatchRig.key("b"), 0, 7));
+    stream.create(WatchTestHarness.watch(WatchTestHarness.key("b"), 0, 7));
     assertEquals(List.of("canceled 7 @4", "created 7 @4"), answers());
     rig.put("a", "x");
     rig.put("b", "y");
@@ -203,15 +207,15 @@ final class WatchCreateTest {
 
   @Test
   void cancelFindsAWatcherInTheMiddleOfACatchUp() {
-    WatchRig disk = new WatchRig(WatchRig.SMALL);
-    StreamProbe reader = disk.open();
+    WatchTestHarness disk = new WatchTestHarness(WatchTestHarness.SMALL);
+    VerifyingWatchClient reader = disk.open();
     disk.puts("a", 60);
     disk.turn();
-    reader.create(WatchRig.watch(A, 1, 7));
+    reader.create(WatchTestHarness.watch(A, 1, 7));
     disk.turn(); // handed to a cursor thread
     disk.cursorTurn(); // read, not taken in yet
     reader.cancel(7);
-    reader.create(WatchRig.watch(WatchRig.key("b"), 0, 7));
+    reader.create(WatchTestHarness.watch(WatchTestHarness.key("b"), 0, 7));
     disk.runAndRead();
     assertEquals(List.of(), reader.seen(7).events);
     assertTrue(disk.store.gauges().diskRevisions() > 0);
@@ -219,11 +223,11 @@ final class WatchCreateTest {
 
   @Test
   void createdIsNotStuckBehindEvents() {
-    stream.create(WatchRig.watch(ALL, 0));
+    stream.create(WatchTestHarness.watch(ALL, 0));
     answers();
     rig.puts("a", 8);
     rig.run();
-    stream.create(WatchRig.watch(A, 0));
+    stream.create(WatchTestHarness.watch(A, 0));
     rig.run();
     assertEquals("created 1 @9", stream.read());
     assertEquals("events 0 @9 x8", stream.read());
@@ -268,7 +272,7 @@ final class WatchCreateTest {
     assertEquals(List.of(false, true), hasPrevious(stream.seen(1)));
   }
 
-  private static List<Boolean> hasPrevious(StreamProbe.Seen watcher) {
+  private static List<Boolean> hasPrevious(VerifyingWatchClient.ObservedWatcher watcher) {
     return watcher.hadPrevious;
   }
 
@@ -279,11 +283,11 @@ final class WatchCreateTest {
     answers();
     String big = "x".repeat(180);
     rig.write(
-        new ModelHistory.Op("a", big),
-        new ModelHistory.Op("b", big),
-        new ModelHistory.Op("c", big),
-        new ModelHistory.Op("d", big),
-        new ModelHistory.Op("e", big));
+        new InMemoryWatchHistory.Op("a", big),
+        new InMemoryWatchHistory.Op("b", big),
+        new InMemoryWatchHistory.Op("c", big),
+        new InMemoryWatchHistory.Op("d", big),
+        new InMemoryWatchHistory.Op("e", big));
     rig.run();
     // 5 events of 201 bytes against pieces below 600 bytes.
     assertEquals(
@@ -292,8 +296,8 @@ final class WatchCreateTest {
 
   @Test
   void closingFreesEverything() {
-    stream.create(WatchRig.watch(A, 0));
-    stream.create(WatchRig.watch(ALL, 0));
+    stream.create(WatchTestHarness.watch(A, 0));
+    stream.create(WatchTestHarness.watch(ALL, 0));
     answers();
     rig.puts("a", 3);
     rig.run();
@@ -303,7 +307,7 @@ final class WatchCreateTest {
     stream.stream().close();
     rig.puts("a", 3);
     rig.run();
-    WatchGauges end = rig.store.gauges();
+    WatchStats end = rig.store.gauges();
     assertEquals(0, end.watchers() + end.streams() + end.queuedBytes() + end.pendingEvents());
     assertNull(stream.stream().poll());
   }
@@ -311,10 +315,10 @@ final class WatchCreateTest {
   @Test
   void theOwnerIsAskedToWaitWithTooManyUnansweredRequests() {
     for (int i = 0; i < 1_023; i++) {
-      stream.create(WatchRig.watch(A, 0));
+      stream.create(WatchTestHarness.watch(A, 0));
       assertTrue(stream.stream().acceptsRequests());
     }
-    stream.create(WatchRig.watch(A, 0));
+    stream.create(WatchTestHarness.watch(A, 0));
     assertEquals(false, stream.stream().acceptsRequests());
     rig.run();
     assertEquals(false, stream.stream().acceptsRequests(), "answers are bounded as well");

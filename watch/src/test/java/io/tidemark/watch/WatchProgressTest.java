@@ -4,17 +4,18 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.mvcc.KeyRange;
+import io.tidemark.watch.model.WatchSpec;
 import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
 /** Progress, asked for and by time. */
 final class WatchProgressTest {
-  private static final KeyRange A = WatchRig.key("a");
-  private static final KeyRange B = WatchRig.key("b");
+  private static final KeyRange A = WatchTestHarness.key("a");
+  private static final KeyRange B = WatchTestHarness.key("b");
 
-  private final WatchRig rig = new WatchRig(WatchRig.SMALL);
-  private final StreamProbe stream = rig.open();
+  private final WatchTestHarness rig = new WatchTestHarness(WatchTestHarness.SMALL);
+  private final VerifyingWatchClient stream = rig.open();
 
   private List<String> answers() {
     rig.run();
@@ -33,8 +34,8 @@ final class WatchProgressTest {
 
   @Test
   void allSyncedIsOneAnswerForTheWholeStreamBehindTheEvents() {
-    stream.create(WatchRig.watch(A, 0));
-    stream.create(WatchRig.watch(B, 0));
+    stream.create(WatchTestHarness.watch(A, 0));
+    stream.create(WatchTestHarness.watch(B, 0));
     answers();
     rig.put("a", "1");
     rig.put("c", "1");
@@ -45,7 +46,7 @@ final class WatchProgressTest {
 
   @Test
   void theAnswerNamesTheDispatchedRevisionEvenWhileMoreIsWritten() {
-    stream.create(WatchRig.watch(A, 0));
+    stream.create(WatchTestHarness.watch(A, 0));
     answers();
     rig.put("b", "1");
     rig.turn();
@@ -57,16 +58,16 @@ final class WatchProgressTest {
 
   @Test
   void aNewWatcherHoldsTheAnswerUntilItsCreatedRevisionIsDispatched() {
-    rig.model.write(List.of(new ModelHistory.Op("a", "1"))); // readable, not published yet
-    stream.create(WatchRig.watch(A, 0));
+    rig.model.write(List.of(new InMemoryWatchHistory.Op("a", "1"))); // readable, not published yet
+    stream.create(WatchTestHarness.watch(A, 0));
     stream.progress();
     assertEquals(List.of("created 0 @2"), answers());
   }
 
   @Test
   void aFutureWatcherMutesTheStreamButNotItsSiblings() {
-    stream.create(WatchRig.watch(A, 0));
-    stream.create(WatchRig.watch(A, 4));
+    stream.create(WatchTestHarness.watch(A, 0));
+    stream.create(WatchTestHarness.watch(A, 4));
     answers();
     stream.progress();
     assertEquals(List.of("progress 0 @1"), answers());
@@ -84,8 +85,8 @@ final class WatchProgressTest {
 
   @Test
   void answersBySingleWatchersAreRateLimited() {
-    stream.create(WatchRig.watch(A, 0));
-    stream.create(WatchRig.watch(A, 100));
+    stream.create(WatchTestHarness.watch(A, 0));
+    stream.create(WatchTestHarness.watch(A, 100));
     answers();
     stream.progress();
     stream.progress();
@@ -100,8 +101,8 @@ final class WatchProgressTest {
 
   @Test
   void aCancelledFutureWatcherMutesNoLonger() {
-    stream.create(WatchRig.watch(A, 0));
-    stream.create(WatchRig.watch(A, 100));
+    stream.create(WatchTestHarness.watch(A, 0));
+    stream.create(WatchTestHarness.watch(A, 100));
     stream.cancel(1);
     answers();
     stream.progress();
@@ -112,11 +113,11 @@ final class WatchProgressTest {
   void aCompactedWatcherMutesNobodyAndAloneIsSilent() {
     rig.puts("b", 5);
     rig.compact(4);
-    stream.create(WatchRig.watch(A, 2));
+    stream.create(WatchTestHarness.watch(A, 2));
     answers();
     stream.progress();
     assertEquals(List.of(), answers());
-    stream.create(WatchRig.watch(A, 0));
+    stream.create(WatchTestHarness.watch(A, 0));
     answers();
     stream.progress();
     assertEquals(List.of("progress -1 @6"), answers());
@@ -124,7 +125,7 @@ final class WatchProgressTest {
 
   @Test
   void unreadAnswersDontPileUp() {
-    stream.create(WatchRig.watch(A, 0));
+    stream.create(WatchTestHarness.watch(A, 0));
     answers();
     for (int i = 0; i < 50; i++) {
       rig.put("b", "1");
@@ -137,7 +138,7 @@ final class WatchProgressTest {
 
   @Test
   void unreadAnswersBehindEventsDontPileUp() {
-    stream.create(WatchRig.watch(A, 0));
+    stream.create(WatchTestHarness.watch(A, 0));
     answers();
     rig.put("a", "1");
     for (int i = 0; i < 50; i++) {
@@ -153,28 +154,28 @@ final class WatchProgressTest {
   void anAnswerForAllIsNotTakenForAWatcherCreatedMeanwhile() {
     rig.put("b", "old");
     rig.run();
-    stream.create(WatchRig.watch(A, 0));
+    stream.create(WatchTestHarness.watch(A, 0));
     answers();
     rig.put("a", "1");
     rig.turn();
     stream.progress();
-    stream.create(WatchRig.watch(B, 1)); // its event 2 comes after its created message
+    stream.create(WatchTestHarness.watch(B, 1)); // its event 2 comes after its created message
     assertEquals(List.of("created 1 @3", "events 0 @3 x1", "events 1 @3 x1"), answers());
   }
 
   @Test
   void anAnswerWithNothingAheadGoesBeforeTheNextCreated() {
-    stream.create(WatchRig.watch(A, 0));
+    stream.create(WatchTestHarness.watch(A, 0));
     answers();
     stream.progress();
-    stream.create(WatchRig.watch(B, 1));
+    stream.create(WatchTestHarness.watch(B, 1));
     assertEquals(List.of("progress -1 @1", "created 1 @1"), answers());
   }
 
   @Test
   void timedProgressComesWithinTheIntervalPlusATenthToThoseWhoAskedForIt() {
     stream.create(notified(A, 0, 1));
-    stream.create(WatchRig.watch(A, 0, 2));
+    stream.create(WatchTestHarness.watch(A, 0, 2));
     answers();
     rig.put("b", "1");
     rig.advance(Duration.ofMillis(999));

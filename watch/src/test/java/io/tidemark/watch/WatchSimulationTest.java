@@ -4,6 +4,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.mvcc.RevisionBatch;
+import io.tidemark.watch.model.WatchSpec;
+import io.tidemark.watch.model.WatchStats;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -36,24 +38,24 @@ final class WatchSimulationTest {
     Long only = Long.getLong("watch.seed");
     for (long seed = only == null ? 1 : only; seed <= (only == null ? seeds : only); seed++) {
       try {
-        new Run(seed).play();
+        new Simulation(seed).play();
       } catch (AssertionError | RuntimeException broken) {
         throw new AssertionError("-Dwatch.seed=" + seed, broken);
       }
     }
   }
 
-  private static final class Run {
+  private static final class Simulation {
     private final Random random;
-    private final RandomWork work;
-    private final WatchRig rig;
-    private final List<StreamProbe> open = new ArrayList<>();
+    private final RandomWatchWorkload work;
+    private final WatchTestHarness rig;
+    private final List<VerifyingWatchClient> open = new ArrayList<>();
     private final int readPercent;
 
-    Run(long seed) {
+    Simulation(long seed) {
       this.random = new Random(seed);
-      this.work = new RandomWork(random);
-      this.rig = new WatchRig(work.limits());
+      this.work = new RandomWatchWorkload(random);
+      this.rig = new WatchTestHarness(work.limits());
       this.readPercent = 5 + random.nextInt(60);
     }
 
@@ -64,11 +66,11 @@ final class WatchSimulationTest {
       }
       rig.checkComplete();
       assertEquals(0, rig.store.gauges().queuedBytes(), "I8: bytes of empty queues");
-      WatchGauges quiet = rig.store.gauges();
+      WatchStats quiet = rig.store.gauges();
       assertEquals(quiet.watchers(), quiet.synced(), () -> "behind though quiet: " + quiet);
       open.forEach(probe -> probe.stream().close());
       rig.run();
-      WatchGauges end = rig.store.gauges();
+      WatchStats end = rig.store.gauges();
       assertEquals(
           List.of(0, 0, 0, 0, 0),
           List.of(end.streams(), end.watchers(), end.synced(), end.unsynced(), end.victims()),
@@ -79,7 +81,7 @@ final class WatchSimulationTest {
     }
 
     private void checkGauges() {
-      WatchGauges now = rig.store.gauges();
+      WatchStats now = rig.store.gauges();
       assertEquals(now.watchers(), now.synced() + now.unsynced() + now.victims());
       long queued = open.stream().mapToLong(probe -> probe.stream().outbox().bytes()).sum();
       assertEquals(queued, now.queuedBytes(), "I8: accounted bytes");
@@ -130,7 +132,7 @@ final class WatchSimulationTest {
     }
 
     private void readSome() {
-      for (StreamProbe probe : open) {
+      for (VerifyingWatchClient probe : open) {
         if (random.nextInt(100) < readPercent) {
           int count = random.nextInt(8);
           for (int i = 0; i < count; i++) {
@@ -145,14 +147,14 @@ final class WatchSimulationTest {
     }
 
     private void cancel() {
-      StreamProbe probe = any();
+      VerifyingWatchClient probe = any();
       List<Long> ids = new ArrayList<>(probe.all().keySet());
       if (!ids.isEmpty()) {
         long id = ids.get(random.nextInt(ids.size()));
         probe.cancel(id);
         if (random.nextBoolean()) {
           // The same id at once for something else: nothing of the old watcher may show up.
-          WatchSpec reuse = WatchRig.watch(WatchRig.key("kz"), 0, id == 0 ? 7 : id);
+          WatchSpec reuse = WatchTestHarness.watch(WatchTestHarness.key("kz"), 0, id == 0 ? 7 : id);
           probe.create(reuse);
         }
       }
@@ -187,14 +189,14 @@ final class WatchSimulationTest {
 
     private void close() {
       if (open.size() > 1) {
-        StreamProbe probe = open.remove(random.nextInt(open.size()));
+        VerifyingWatchClient probe = open.remove(random.nextInt(open.size()));
         rig.forget(probe);
         probe.stream().close();
         assertTrue(probe.readAll().isEmpty(), "a closed stream speaks");
       }
     }
 
-    private StreamProbe any() {
+    private VerifyingWatchClient any() {
       if (open.isEmpty()) {
         openStream();
       }

@@ -57,9 +57,9 @@ final class HashTablesTest {
           .that()
           .resideInAnyPackage(STORAGE)
           .and()
-          .doNotHaveSimpleName("CatchUp")
+          .doNotHaveSimpleName("CatchUpTask")
           .and()
-          .doNotHaveSimpleName("LaggingWatchers")
+          .doNotHaveSimpleName("UnsyncedWatcherGroup")
           .should()
           .callCodeUnitWhere(
               describe(

@@ -13,7 +13,7 @@ import io.netty.util.ResourceLeakDetector;
 import io.netty.util.internal.PlatformDependent;
 import io.tidemark.it.support.ResourceIntensive;
 import io.tidemark.testkit.TidemarkCluster;
-import io.tidemark.watch.WatchLimits;
+import io.tidemark.watch.model.WatchLimits;
 import java.lang.management.ManagementFactory;
 import java.util.List;
 import java.util.Queue;

@@ -27,7 +27,7 @@ import io.tidemark.statemachine.alarm.Alarms;
 import io.tidemark.statemachine.auth.Authority;
 import io.tidemark.statemachine.kv.KvCounters;
 import io.tidemark.statemachine.lease.LeaseTable;
-import io.tidemark.watch.HistorySource;
+import io.tidemark.watch.history.HistorySource;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;

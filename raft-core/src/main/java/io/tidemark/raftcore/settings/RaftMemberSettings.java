@@ -5,7 +5,7 @@ import io.tidemark.clusterconfig.UrlList;
 import io.tidemark.clusterconfig.tls.TlsSettings;
 import io.tidemark.mvcc.MvccLimits;
 import io.tidemark.statemachine.Genesis;
-import io.tidemark.watch.WatchLimits;
+import io.tidemark.watch.model.WatchLimits;
 import java.net.URI;
 import java.nio.file.Path;
 import java.time.Duration;

@@ -9,7 +9,7 @@ import io.tidemark.statemachine.auth.AttachedKeys;
 import io.tidemark.statemachine.auth.AuthState;
 import io.tidemark.statemachine.auth.Caller;
 import io.tidemark.statemachine.auth.Permissions;
-import io.tidemark.watch.WatchAuthorizer;
+import io.tidemark.watch.model.WatchAuthorizer;
 import org.jspecify.annotations.Nullable;
 
 /**

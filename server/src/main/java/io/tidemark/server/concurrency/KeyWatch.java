@@ -2,11 +2,11 @@ package io.tidemark.server.concurrency;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.tidemark.mvcc.KeyRange;
-import io.tidemark.watch.EncodedEvent;
-import io.tidemark.watch.WatchAuthorizer;
-import io.tidemark.watch.WatchMessage;
-import io.tidemark.watch.WatchSpec;
 import io.tidemark.watch.WatchStream;
+import io.tidemark.watch.model.EncodedEvent;
+import io.tidemark.watch.model.WatchAuthorizer;
+import io.tidemark.watch.model.WatchMessage;
+import io.tidemark.watch.model.WatchSpec;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BooleanSupplier;
@@ -105,7 +105,7 @@ final class KeyWatch implements AutoCloseable {
             || message instanceof WatchMessage.Failed) {
           stop();
           listener.lost();
-        } else if (message instanceof WatchMessage.Refused refusal) {
+        } else if (message instanceof WatchMessage.Rejected refusal) {
           stop();
           listener.refused(new RefusedException(refusal.reason()));
         }

@@ -12,7 +12,7 @@ import io.tidemark.server.access.Headers;
 import io.tidemark.server.access.LeaderLoss;
 import io.tidemark.server.rpc.Reply;
 import io.tidemark.server.rpc.Spliced;
-import io.tidemark.watch.EncodedEvent;
+import io.tidemark.watch.model.EncodedEvent;
 import java.util.List;
 
 /**

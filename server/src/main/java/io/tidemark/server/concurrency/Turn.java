@@ -3,8 +3,8 @@ package io.tidemark.server.concurrency;
 import com.google.protobuf.ByteString;
 import io.tidemark.api.etcdserverpb.RangeResponse;
 import io.tidemark.mvcc.KeyRange;
-import io.tidemark.watch.EncodedEvent;
-import io.tidemark.watch.WatchAuthorizer;
+import io.tidemark.watch.model.EncodedEvent;
+import io.tidemark.watch.model.WatchAuthorizer;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 

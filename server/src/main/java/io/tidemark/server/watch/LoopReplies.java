@@ -1,8 +1,8 @@
 package io.tidemark.server.watch;
 
 import io.tidemark.server.rpc.Spliced;
-import io.tidemark.watch.EncodedEvent;
-import io.tidemark.watch.WatchMessage;
+import io.tidemark.watch.model.EncodedEvent;
+import io.tidemark.watch.model.WatchMessage;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 

@@ -3,7 +3,7 @@ package io.tidemark.server.watch;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.grpc.Attributes;
 import io.tidemark.server.rpc.CallLoop;
-import io.tidemark.watch.WatchLimits;
+import io.tidemark.watch.model.WatchLimits;
 import java.util.IdentityHashMap;
 import java.util.LinkedHashSet;
 import java.util.Map;

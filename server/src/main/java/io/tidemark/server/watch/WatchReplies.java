@@ -7,8 +7,8 @@ import com.google.protobuf.WireFormat;
 import io.tidemark.api.etcdserverpb.WatchResponse;
 import io.tidemark.server.access.Headers;
 import io.tidemark.server.rpc.Spliced;
-import io.tidemark.watch.EncodedEvent;
-import io.tidemark.watch.WatchMessage;
+import io.tidemark.watch.model.EncodedEvent;
+import io.tidemark.watch.model.WatchMessage;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -17,7 +17,7 @@ import java.util.List;
  * Turns the messages of a watch stream into WatchResponses. Events were encoded once for all
  * watchers; here they only get a tag and a length in front.
  */
-final class WatchReplies implements WatchMessage.Cases<Spliced> {
+final class WatchReplies implements WatchMessage.Visitor<Spliced> {
   private static final long REFUSED = -1;
 
   private final Headers headers;
@@ -42,7 +42,7 @@ final class WatchReplies implements WatchMessage.Cases<Spliced> {
   }
 
   @Override
-  public Spliced refused(WatchMessage.Refused message) {
+  public Spliced refused(WatchMessage.Rejected message) {
     return plain(
         message,
         WatchResponse.newBuilder()

@@ -1,0 +1,68 @@
+package io.tidemark.watch.history;
+
+import io.tidemark.mvcc.HistoryCursor;
+import io.tidemark.mvcc.Interest;
+import io.tidemark.mvcc.ReadView;
+import io.tidemark.mvcc.RevisionBatch;
+import org.jspecify.annotations.Nullable;
+
+/** The past as the member's store has it. */
+public final class MvccWatchHistory implements WatchHistory {
+  /** Heap for one revision, read and encoded. */
+  private static final long REVISION_BYTES_MAX = Runtime.getRuntime().maxMemory() / 4;
+
+  private final HistorySource source;
+
+  public MvccWatchHistory(HistorySource source) {
+    this.source = source;
+  }
+
+  @Override
+  public long revision() {
+    return source.revision();
+  }
+
+  @Override
+  public long compactRevision() {
+    return source.compactRevision();
+  }
+
+  @Override
+  public Snapshot open() {
+    return new ViewSnapshot(source.view());
+  }
+
+  private record ViewSnapshot(ReadView view) implements Snapshot {
+    @Override
+    public long revision() {
+      return view.revision();
+    }
+
+    @Override
+    public long compactRevision() {
+      return view.compactRevision();
+    }
+
+    @Override
+    public BatchIterator from(long revision, Interest interest) {
+      return new CursorBatchIterator(view.history(revision, interest, REVISION_BYTES_MAX));
+    }
+
+    @Override
+    public void close() {
+      view.close();
+    }
+  }
+
+  private record CursorBatchIterator(HistoryCursor cursor) implements BatchIterator {
+    @Override
+    public @Nullable RevisionBatch next() {
+      return cursor.next() ? cursor.batch() : null;
+    }
+
+    @Override
+    public void close() {
+      cursor.close();
+    }
+  }
+}

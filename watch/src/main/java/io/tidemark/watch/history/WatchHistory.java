@@ -1,0 +1,49 @@
+package io.tidemark.watch.history;
+
+import io.tidemark.mvcc.Interest;
+import io.tidemark.mvcc.RevisionBatch;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What the watch machinery needs to know of the past; the port behind which {@link HistorySource}
+ * stands.
+ *
+ * <p>Thread: any; {@link #open()} and everything below it may block on the disk.
+ */
+public interface WatchHistory {
+  /** The newest readable revision. */
+  long revision();
+
+  long compactRevision();
+
+  Snapshot open();
+
+  /** One consistent state. Used by one thread. */
+  interface Snapshot extends AutoCloseable {
+    long revision();
+
+    long compactRevision();
+
+    /**
+     * The revisions from {@code revision} on, which is not below the compact revision, with their
+     * wanted changes.
+     */
+    BatchIterator from(long revision, Interest interest);
+
+    @Override
+    void close();
+  }
+
+  /**
+   * Ascending revisions, each with all that is wanted of it, be it nothing. One of which too much
+   * is wanted comes as {@link RevisionBatch#NOT_HELD}. Those that changed nothing in the interest's
+   * span may be missing.
+   */
+  interface BatchIterator extends AutoCloseable {
+    /** The next revision, or null after the snapshot's last. */
+    @Nullable RevisionBatch next();
+
+    @Override
+    void close();
+  }
+}

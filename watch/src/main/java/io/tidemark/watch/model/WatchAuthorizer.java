@@ -1,0 +1,24 @@
+package io.tidemark.watch.model;
+
+import io.tidemark.mvcc.KeyRange;
+import io.tidemark.watch.WatchableStore;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Decides whether the owner of a stream may still read a key range. It is called when a watcher is
+ * created, and for every watcher after {@link WatchableStore#permissionsChanged}.
+ *
+ * <p>Thread: dispatcher; must not block.
+ */
+@FunctionalInterface
+public interface WatchAuthorizer {
+  /** For streams whose events do not reach a client. */
+  WatchAuthorizer ALLOW_ALL = range -> null;
+
+  /**
+   * Checks a range against the newest users and roles.
+   *
+   * @return the cancel reason for the client, or null if the range may be read
+   */
+  @Nullable String denial(KeyRange range);
+}

@@ -1,0 +1,73 @@
+package io.tidemark.watch;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertInstanceOf;
+import static org.junit.jupiter.api.Assertions.assertNotNull;
+import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertSame;
+
+import io.tidemark.api.mvccpb.KeyValue;
+import io.tidemark.mvcc.Change;
+import io.tidemark.watch.index.EventBatch;
+import io.tidemark.watch.model.EncodedEvent;
+import io.tidemark.watch.model.WatchMessage;
+import io.tidemark.watch.model.WatchSpec;
+import java.lang.ref.WeakReference;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+/** What a queued list keeps in memory. */
+final class EventBatchTest {
+  private static EncodedEvent event(long revision) {
+    KeyValue pair = KeyValue.newBuilder().setModRevision(revision).build();
+    return EncodedEvent.plain(new Change(false, pair, null), revision);
+  }
+
+  private static void assertCollected(WeakReference<?> reference) {
+    for (int i = 0; i < 20 && reference.get() != null; i++) {
+      System.gc();
+    }
+    assertNull(reference.get());
+  }
+
+  @Test
+  void aPartOfARunKeepsNothingElseOfIt() {
+    List<WeakReference<EncodedEvent>> all = new ArrayList<>();
+    List<EncodedEvent> part = lastOfThree(all);
+    assertCollected(all.get(0));
+    assertCollected(all.get(1));
+    assertEquals(List.of(4L), part.stream().map(EncodedEvent::revision).toList());
+  }
+
+  private static List<EncodedEvent> lastOfThree(List<WeakReference<EncodedEvent>> all) {
+    EventBatch run = new EventBatch();
+    for (long revision = 2; revision <= 4; revision++) {
+      run.add(List.of(event(revision)), 10);
+    }
+    assertSame(run.from(1), run.from(2), "all of it is one list for everybody");
+    run.from(2).forEach(event -> all.add(new WeakReference<>(event)));
+    return run.from(4);
+  }
+
+  @Test
+  void aPieceOfAListKeepsNoneOfThoseBeforeIt() {
+    WatchTestHarness rig = new WatchTestHarness(WatchTestHarness.SMALL);
+    WatchStream stream = rig.store.open(() -> {});
+    stream.create(
+        new WatchSpec(WatchTestHarness.range("a", "c"), 0, 1, false, false, false, false, true));
+    rig.run();
+    assertNotNull(stream.poll());
+    rig.write(
+        new InMemoryWatchHistory.Op("a", "x".repeat(500)),
+        new InMemoryWatchHistory.Op("b", "x".repeat(500)));
+    rig.run();
+    assertCollected(firstEvent(stream));
+    assertEquals(1, rig.store.gauges().pendingEvents());
+  }
+
+  private static WeakReference<EncodedEvent> firstEvent(WatchStream stream) {
+    WatchMessage.Events piece = assertInstanceOf(WatchMessage.Events.class, stream.poll());
+    return new WeakReference<>(piece.events().get(0));
+  }
+}

@@ -1,0 +1,104 @@
+package io.tidemark.watch.index;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import com.google.protobuf.ByteString;
+import io.tidemark.mvcc.KeyRange;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.SplittableRandom;
+import java.util.stream.Stream;
+import net.jqwik.api.Arbitraries;
+import net.jqwik.api.Arbitrary;
+import net.jqwik.api.Combinators;
+import net.jqwik.api.Example;
+import net.jqwik.api.ForAll;
+import net.jqwik.api.Property;
+import net.jqwik.api.Provide;
+
+/** The tree of ranges against a list of ranges. */
+final class IntervalTreeTest {
+  @Provide
+  Arbitrary<ByteString> keys() {
+    return Arbitraries.bytes()
+        .array(byte[].class)
+        .ofMinSize(0)
+        .ofMaxSize(2)
+        .map(ByteString::copyFrom);
+  }
+
+  @Provide
+  Arbitrary<List<KeyRange>> ranges() {
+    Arbitrary<ByteString> open = Arbitraries.just(ByteString.copyFrom(new byte[1]));
+    Arbitrary<ByteString> ends = Arbitraries.oneOf(keys().filter(end -> !end.isEmpty()), open);
+    return Combinators.combine(keys(), ends)
+        .as(KeyRange::new)
+        .filter(range -> !range.isEmpty())
+        .list()
+        .ofMaxSize(60);
+  }
+
+  @Property(tries = 300, seed = "1")
+  void findsExactlyTheSpansThatContainAKey(
+      @ForAll("ranges") List<KeyRange> ranges,
+      @ForAll("keys") ByteString key,
+      @ForAll("keys") ByteString other) {
+    IntervalTree<String> tree = new IntervalTree<>();
+    Map<KeyRange, IntervalNode<String>> spans = new HashMap<>();
+    for (KeyRange range : ranges) {
+      spans.put(range, tree.getOrAdd(range));
+    }
+    check(tree, spans, key);
+    check(tree, spans, other);
+    for (int i = 0; i < ranges.size(); i += 2) {
+      IntervalNode<String> removed = spans.remove(ranges.get(i));
+      if (removed != null) {
+        tree.remove(removed);
+      }
+    }
+    check(tree, spans, key);
+    check(tree, spans, other);
+    for (IntervalNode<String> span : List.copyOf(spans.values())) {
+      tree.remove(span);
+    }
+    assertTrue(tree.isEmpty());
+  }
+
+  /** Ranges that come in an order that fits the numbers of a known seed. */
+  @Example
+  void noOrderOfRangesMakesAList() {
+    SplittableRandom random = new SplittableRandom(42);
+    List<Integer> priorities = Stream.generate(random::nextInt).limit(30_000).toList();
+    IntervalTree<String> tree = new IntervalTree<>();
+    for (int priority : priorities) {
+      tree.getOrAdd(KeyRange.from(key(priority)));
+    }
+    List<IntervalNode<String>> found = new ArrayList<>();
+    tree.find(key(Integer.MAX_VALUE), found);
+    assertEquals(new HashSet<>(priorities).size(), found.size());
+  }
+
+  /** Ordered as its number. */
+  private static ByteString key(int number) {
+    return ByteString.copyFrom(
+        ByteBuffer.allocate(Integer.BYTES).putInt(number ^ Integer.MIN_VALUE).flip());
+  }
+
+  private static void check(
+      IntervalTree<String> tree, Map<KeyRange, IntervalNode<String>> spans, ByteString key) {
+    List<IntervalNode<String>> found = new ArrayList<>();
+    tree.find(key, found);
+    List<IntervalNode<String>> expected =
+        spans.values().stream().filter(span -> span.range.contains(key)).toList();
+    assertEquals(new HashSet<>(expected), new HashSet<>(found));
+    assertEquals(expected.size(), found.size());
+    List<IntervalNode<String>> all = new ArrayList<>();
+    tree.all(all);
+    assertEquals(new HashSet<>(spans.values()), new HashSet<>(all));
+  }
+}
