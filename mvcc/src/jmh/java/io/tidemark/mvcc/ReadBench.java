@@ -2,6 +2,12 @@ package io.tidemark.mvcc;
 
 import com.google.protobuf.ByteString;
 import io.tidemark.api.mvccpb.KeyValue;
+import io.tidemark.mvcc.model.KeyRange;
+import io.tidemark.mvcc.model.RangeQuery;
+import io.tidemark.mvcc.model.RangeResult;
+import io.tidemark.mvcc.model.RevisionBounds;
+import io.tidemark.mvcc.model.SortOrder;
+import io.tidemark.mvcc.model.SortTarget;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.openjdk.jmh.annotations.Benchmark;
@@ -33,12 +39,12 @@ public class ReadBench {
   @Param({"256"})
   public int valueBytes;
 
-  private @Nullable FilledStore filled;
+  private @Nullable BenchmarkStore filled;
   private @Nullable ReadView view;
 
   @Setup
   public void open() throws Exception {
-    FilledStore opened = FilledStore.open(keys, valueBytes);
+    BenchmarkStore opened = BenchmarkStore.open(keys, valueBytes);
     filled = opened;
     view = opened.store.view();
   }
@@ -55,22 +61,22 @@ public class ReadBench {
   }
 
   @Benchmark
-  public RangePage pageOf500WithCountNow() {
+  public RangeResult pageOf500WithCountNow() {
     return page(0);
   }
 
   @Benchmark
-  public RangePage pageOf500WithCount10kBack() {
+  public RangeResult pageOf500WithCount10kBack() {
     return page(filled().past());
   }
 
   @Benchmark
-  public RangePage namespaceNow() {
+  public RangeResult namespaceNow() {
     return namespace(0);
   }
 
   @Benchmark
-  public RangePage namespace10kBack() {
+  public RangeResult namespace10kBack() {
     return namespace(filled().past());
   }
 
@@ -85,14 +91,14 @@ public class ReadBench {
   }
 
   /** As a client pages through everything: from some key to the end of the prefix. */
-  private RangePage page(long revision) {
+  private RangeResult page(long revision) {
     ByteString from = filled().anyKey();
     KeyRange range = new KeyRange(from, ByteString.copyFromUtf8("/registry/pods0"));
     return view().range(query(range, revision, PAGE));
   }
 
   /** A namespace holds a thousandth of the keys; its first page. */
-  private RangePage namespace(long revision) {
+  private RangeResult namespace(long revision) {
     ByteString key = filled().anyKey();
     ByteString prefix = key.substring(0, "/registry/pods/namespace-000/".length());
     return view().range(query(KeyRange.prefix(prefix), revision, PAGE));
@@ -107,7 +113,7 @@ public class ReadBench {
     return java.util.Objects.requireNonNull(view);
   }
 
-  private FilledStore filled() {
+  private BenchmarkStore filled() {
     return java.util.Objects.requireNonNull(filled);
   }
 }

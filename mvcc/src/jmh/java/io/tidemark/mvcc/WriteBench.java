@@ -27,7 +27,7 @@ import org.openjdk.jmh.annotations.Warmup;
 @State(Scope.Benchmark)
 @BenchmarkMode(Mode.AverageTime)
 @OutputTimeUnit(TimeUnit.MICROSECONDS)
-@OperationsPerInvocation(FilledStore.ENTRY_COMMANDS)
+@OperationsPerInvocation(BenchmarkStore.ENTRY_COMMANDS)
 @Warmup(iterations = 2, time = 5)
 @Measurement(iterations = 3, time = 5)
 @Fork(1)
@@ -39,13 +39,13 @@ public class WriteBench {
   public int valueBytes;
 
   private @Nullable Path directory;
-  private @Nullable FilledStore filled;
+  private @Nullable BenchmarkStore filled;
 
   @Setup(Level.Trial)
   public void open() throws Exception {
-    Path made = Files.createTempDirectory(FilledStore.home(), "tidemark-bench-write");
+    Path made = Files.createTempDirectory(BenchmarkStore.home(), "tidemark-bench-write");
     directory = made;
-    filled = FilledStore.fresh(made, keys, valueBytes);
+    filled = BenchmarkStore.fresh(made, keys, valueBytes);
   }
 
   @TearDown(Level.Trial)
@@ -79,7 +79,7 @@ public class WriteBench {
     }
   }
 
-  private FilledStore filled() {
+  private BenchmarkStore filled() {
     return Objects.requireNonNull(filled);
   }
 }

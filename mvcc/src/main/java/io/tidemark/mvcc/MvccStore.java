@@ -1,6 +1,26 @@
 package io.tidemark.mvcc;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.tidemark.mvcc.compaction.CompactionListener;
+import io.tidemark.mvcc.compaction.HistoryCompactor;
+import io.tidemark.mvcc.count.CountBucketWriter;
+import io.tidemark.mvcc.count.CountRollupBuilder;
+import io.tidemark.mvcc.model.AppliedPosition;
+import io.tidemark.mvcc.model.MvccLimits;
+import io.tidemark.mvcc.model.StorageException;
+import io.tidemark.mvcc.read.SharedSnapshot;
+import io.tidemark.mvcc.read.StoreReader;
+import io.tidemark.mvcc.rocksdb.CheckpointReader;
+import io.tidemark.mvcc.rocksdb.FlushScheduler;
+import io.tidemark.mvcc.rocksdb.RocksDbBackend;
+import io.tidemark.mvcc.rocksdb.SerializedWriteBatch;
+import io.tidemark.mvcc.schema.ColumnFamily;
+import io.tidemark.mvcc.schema.CompactionState;
+import io.tidemark.mvcc.schema.CountIndexConfig;
+import io.tidemark.mvcc.schema.StoreState;
+import io.tidemark.mvcc.txn.RecentWriteCache;
+import io.tidemark.mvcc.txn.TxnBatchWriter;
+import io.tidemark.mvcc.upgrade.StorageFormat;
 import java.nio.file.Path;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
@@ -13,12 +33,12 @@ import org.slf4j.LoggerFactory;
  * Revisions over RocksDB.
  *
  * <p>One thread writes, the apply thread: {@link #begin}, {@link #advance} and everything on {@link
- * EntryBatch}. Everything else may be called from any thread. There is no log of its own: what was
+ * WriteTxn}. Everything else may be called from any thread. There is no log of its own: what was
  * not flushed is lost with the process, always as whole entries, and the caller replays its log
  * from {@link #applied()} on.
  *
- * <p>Throws {@link StoreFault} when the storage engine fails; the store must not be used further
- * then.
+ * <p>Throws {@link StorageException} when the storage engine fails; the store must not be used
+ * further then.
  */
 public final class MvccStore implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(MvccStore.class);
@@ -26,12 +46,12 @@ public final class MvccStore implements AutoCloseable {
   private static final long EMPTY_BYTES = 16 * 1024;
 
   private final Path directory;
-  private final Engine engine;
+  private final RocksDbBackend engine;
   private final ReadOptions applyReads;
-  private final Sweeper sweeper;
+  private final HistoryCompactor sweeper;
   private final boolean resumedCompaction;
-  private final FlushLoop flushes;
-  private final RunBuilder runs;
+  private final FlushScheduler flushes;
+  private final CountRollupBuilder runs;
   private final AtomicLong openViews = new AtomicLong();
   private final Object lifecycle = new Object();
 
@@ -45,25 +65,26 @@ public final class MvccStore implements AutoCloseable {
   private volatile @Nullable Throwable fault;
 
   // Apply thread.
-  private final CountBuckets buckets;
-  private final LatestVersions latest = new LatestVersions();
-  private final RawBatch rows = new RawBatch(4096);
-  private @Nullable EntryBatch open;
+  private final CountBucketWriter buckets;
+  private final RecentWriteCache latest = new RecentWriteCache();
+  private final SerializedWriteBatch rows = new SerializedWriteBatch(4096);
+  private @Nullable WriteTxn open;
 
   private MvccStore(
       Path directory,
-      Engine engine,
+      RocksDbBackend engine,
       MvccLimits limits,
       String member,
       CompactionListener listener) {
     this.directory = directory;
     this.engine = engine;
     this.state = readState(engine);
-    this.runs = new RunBuilder(engine, () -> state, member, this::failed);
-    this.buckets = new CountBuckets(engine);
-    this.flushes = new FlushLoop(engine, limits, member, this::failed);
+    this.runs = new CountRollupBuilder(engine, () -> state, member, this::failed);
+    this.buckets = new CountBucketWriter(engine);
+    this.flushes = new FlushScheduler(engine, limits, member, this::failed);
     // Last what has native objects: a row that can't be read leaves none behind.
-    this.sweeper = new Sweeper(engine, limits, readSweep(engine), member, listener, this::failed);
+    this.sweeper =
+        new HistoryCompactor(engine, limits, readSweep(engine), member, listener, this::failed);
     this.resumedCompaction = sweeper.state().swept() < state.compactRevision();
     this.applyReads = new ReadOptions();
   }
@@ -87,7 +108,11 @@ public final class MvccStore implements AutoCloseable {
   public static MvccStore open(
       Path directory, MvccLimits limits, String member, CompactionListener listener) {
     return opened(
-        directory, Engine.open(directory, limits, CountShape.DEFAULT), limits, member, listener);
+        directory,
+        RocksDbBackend.open(directory, limits, CountIndexConfig.DEFAULT),
+        limits,
+        member,
+        listener);
   }
 
   /**
@@ -98,26 +123,30 @@ public final class MvccStore implements AutoCloseable {
       Path directory, MvccLimits limits, String member, CompactionListener listener) {
     return opened(
         directory,
-        Engine.open(directory, limits, CountShape.DEFAULT, false),
+        RocksDbBackend.open(directory, limits, CountIndexConfig.DEFAULT, false),
         limits,
         member,
         listener);
   }
 
   /** For tests, which want small shapes. */
-  static MvccStore open(Path directory, MvccLimits limits, String member, CountShape shape) {
+  static MvccStore open(Path directory, MvccLimits limits, String member, CountIndexConfig shape) {
     return opened(
-        directory, Engine.open(directory, limits, shape), limits, member, CompactionListener.NONE);
+        directory,
+        RocksDbBackend.open(directory, limits, shape),
+        limits,
+        member,
+        CompactionListener.NONE);
   }
 
   private static MvccStore opened(
       Path directory,
-      Engine engine,
+      RocksDbBackend engine,
       MvccLimits limits,
       String member,
       CompactionListener listener) {
     try {
-      StoreFormat.check(engine, directory);
+      StorageFormat.check(engine, directory);
       MvccStore store = new MvccStore(directory, engine, limits, member, listener);
       store.sweeper.start(store.state.compactRevision());
       store.flushes.start();
@@ -168,10 +197,10 @@ public final class MvccStore implements AutoCloseable {
   }
 
   /** Begins the entry at {@code index}, which must be newer than what is applied. Thread: apply. */
-  public EntryBatch begin(long term, long index) {
+  public WriteTxn begin(long term, long index) {
     checkNext(index);
-    EntryBatch batch =
-        new EntryBatch(this, new StoreReader(engine, null, applyReads, state), term, index);
+    WriteTxn batch =
+        new WriteTxn(this, new StoreReader(engine, null, applyReads, state), term, index);
     open = batch;
     return batch;
   }
@@ -207,7 +236,7 @@ public final class MvccStore implements AutoCloseable {
 
   /** The position inside a copy that {@link #checkpoint} made; leaves the copy as it is. */
   public static AppliedPosition positionOf(Path checkpointDirectory) {
-    return CheckpointPosition.read(checkpointDirectory);
+    return CheckpointReader.read(checkpointDirectory);
   }
 
   /**
@@ -281,7 +310,7 @@ public final class MvccStore implements AutoCloseable {
     if (engine.retain()) {
       try {
         engine.mergeFiles();
-      } catch (StoreFault e) {
+      } catch (StorageException e) {
         // They are merged all the same; if the store is broken, the next write will say so.
         LOG.atWarn()
             .addKeyValue("path", directory)
@@ -324,7 +353,7 @@ public final class MvccStore implements AutoCloseable {
     }
   }
 
-  void commit(EntryBatch batch, StoreState next, EntryRows rows, int commands) {
+  void commit(WriteTxn batch, StoreState next, TxnBatchWriter rows, int commands) {
     if (open != batch) {
       throw new IllegalStateException("another entry is under way");
     }
@@ -336,16 +365,16 @@ public final class MvccStore implements AutoCloseable {
     }
   }
 
-  void discard(EntryBatch batch) {
+  void discard(WriteTxn batch) {
     if (open == batch) {
       open = null;
     }
   }
 
-  private void write(StoreState next, EntryRows rows, int commands) {
+  private void write(StoreState next, TxnBatchWriter rows, int commands) {
     Throwable earlier = fault;
     if (earlier != null) {
-      throw new StoreFault("the store has failed before", earlier);
+      throw new StorageException("the store has failed before", earlier);
     }
     long bytes = rows.write(next);
     state = next;
@@ -389,43 +418,43 @@ public final class MvccStore implements AutoCloseable {
     fault = e;
   }
 
-  private static StoreState readState(Engine engine) {
-    byte[] row = engine.get(Family.META, StoreState.key());
+  private static StoreState readState(RocksDbBackend engine) {
+    byte[] row = engine.get(ColumnFamily.META, StoreState.key());
     return row == null ? StoreState.INITIAL : StoreState.decode(row);
   }
 
-  private static SweepState readSweep(Engine engine) {
-    byte[] row = engine.get(Family.META, SweepState.key());
-    return row == null ? SweepState.INITIAL : SweepState.decode(row);
+  private static CompactionState readSweep(RocksDbBackend engine) {
+    byte[] row = engine.get(ColumnFamily.META, CompactionState.key());
+    return row == null ? CompactionState.INITIAL : CompactionState.decode(row);
   }
 
   /** Thread: apply. */
-  CountBuckets buckets() {
+  CountBucketWriter buckets() {
     return buckets;
   }
 
   /** For what one entry writes, empty. Thread: apply. */
-  EntryRows rows() {
-    return new EntryRows(engine, rows);
+  TxnBatchWriter rows() {
+    return new TxnBatchWriter(engine, rows);
   }
 
   /** Thread: apply. */
-  LatestVersions latest() {
+  RecentWriteCache latest() {
     return latest;
   }
 
   /** For tests. */
-  RunBuilder runs() {
+  CountRollupBuilder runs() {
     return runs;
   }
 
   /** For tests. */
-  Engine engine() {
+  RocksDbBackend engine() {
     return engine;
   }
 
   /** For tests. */
-  FlushLoop flushes() {
+  FlushScheduler flushes() {
     return flushes;
   }
 }

@@ -2,6 +2,28 @@ package io.tidemark.mvcc;
 
 import com.google.protobuf.ByteString;
 import io.tidemark.api.mvccpb.KeyValue;
+import io.tidemark.mvcc.hash.KvHash;
+import io.tidemark.mvcc.hash.KvHashCursor;
+import io.tidemark.mvcc.hash.KvHasher;
+import io.tidemark.mvcc.history.BackupCursor;
+import io.tidemark.mvcc.history.EventFilter;
+import io.tidemark.mvcc.history.HistoryCursor;
+import io.tidemark.mvcc.history.KeyVersionScanner;
+import io.tidemark.mvcc.model.AppliedPosition;
+import io.tidemark.mvcc.model.CompactedException;
+import io.tidemark.mvcc.model.KeyRange;
+import io.tidemark.mvcc.model.KeyVersion;
+import io.tidemark.mvcc.model.RangeQuery;
+import io.tidemark.mvcc.model.RangeResult;
+import io.tidemark.mvcc.model.ResponseTooLargeException;
+import io.tidemark.mvcc.model.RevisionBatch;
+import io.tidemark.mvcc.model.RevisionException;
+import io.tidemark.mvcc.model.StorageException;
+import io.tidemark.mvcc.model.SystemTable;
+import io.tidemark.mvcc.read.RangeExecutor;
+import io.tidemark.mvcc.read.SharedSnapshot;
+import io.tidemark.mvcc.read.StoreReader;
+import io.tidemark.mvcc.schema.VersionedValue;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BiConsumer;
 import java.util.function.Predicate;
@@ -16,7 +38,7 @@ import org.jspecify.annotations.Nullable;
  * may outlive the store, whose files stay open until then.
  *
  * <p>Reads throw {@link RevisionException} for a revision outside {@code [compactRevision,
- * revision]} and {@link StoreFault} when the storage engine fails.
+ * revision]} and {@link StorageException} when the storage engine fails.
  */
 public final class ReadView implements AutoCloseable {
   private final SharedSnapshot snapshot;
@@ -55,10 +77,10 @@ public final class ReadView implements AutoCloseable {
   /**
    * Answers a range query.
    *
-   * @throws AnswerTooLargeException above the limit; a smaller query may still be answered
+   * @throws ResponseTooLargeException above the limit; a smaller query may still be answered
    */
-  public RangePage range(RangeQuery query) {
-    RangePage page = RangeAssembly.answer(open(), query, answerBytesLeft);
+  public RangeResult range(RangeQuery query) {
+    RangeResult page = RangeExecutor.answer(open(), query, answerBytesLeft);
     answerBytesLeft -= page.kvs().size();
     return page;
   }
@@ -66,7 +88,7 @@ public final class ReadView implements AutoCloseable {
   /** The pair at {@code revision}; null if the key didn't exist then. */
   public @Nullable KeyValue get(ByteString key, long revision) {
     StoreReader open = open();
-    Version found = open.find(key, open.resolve(revision));
+    VersionedValue found = open.find(key, open.resolve(revision));
     return found == null ? null : found.toKeyValue(key);
   }
 
@@ -82,7 +104,7 @@ public final class ReadView implements AutoCloseable {
    */
   public void forEachVersion(ByteString key, long before, Predicate<KeyVersion> visitor) {
     long bound = before <= 0 ? revision() + 1 : Math.min(before, revision() + 1);
-    KeyVersions.visit(open(), key, bound, visitor);
+    KeyVersionScanner.visit(open(), key, bound, visitor);
   }
 
   /** Number of keys that existed at {@code revision}. */
@@ -99,8 +121,8 @@ public final class ReadView implements AutoCloseable {
    * @throws CompactedException if {@code fromRevision} is below the compact revision
    */
   public HistoryCursor history(long fromRevision, boolean withPrevious) {
-    Interest all =
-        new Interest() {
+    EventFilter all =
+        new EventFilter() {
           @Override
           public boolean inChange(ByteString key, boolean deletion) {
             return true;
@@ -122,12 +144,12 @@ public final class ReadView implements AutoCloseable {
    * @param bytesMax heap for one revision, copies that are made to send it included; one that takes
    *     more comes without its changes, as {@link RevisionBatch#NOT_HELD}
    */
-  public HistoryCursor history(long fromRevision, Interest interest, long bytesMax) {
+  public HistoryCursor history(long fromRevision, EventFilter interest, long bytesMax) {
     StoreReader open = open();
     if (fromRevision < compactRevision()) {
       throw new CompactedException(fromRevision, compactRevision());
     }
-    HistoryCursor.Wish wish = new HistoryCursor.Wish(interest, bytesMax);
+    HistoryCursor.ScanOptions wish = new HistoryCursor.ScanOptions(interest, bytesMax);
     return HistoryCursor.open(snapshot, open, Math.max(fromRevision, 0), wish);
   }
 
@@ -138,31 +160,31 @@ public final class ReadView implements AutoCloseable {
    * @param pause called every few dozen rows while the cursor looks for what is older than the
    *     compact revision; may block, and throw to give up
    */
-  public RecordCursor records(Runnable pause) {
-    return RecordCursor.open(snapshot, open(), pause);
+  public BackupCursor records(Runnable pause) {
+    return BackupCursor.open(snapshot, open(), pause);
   }
 
-  public @Nullable ByteString tableGet(Table table, ByteString key) {
+  public @Nullable ByteString tableGet(SystemTable table, ByteString key) {
     return open().tableGet(table, key);
   }
 
   /** Visits a table's rows in ascending key order. */
-  public void tableScan(Table table, BiConsumer<ByteString, ByteString> visitor) {
+  public void tableScan(SystemTable table, BiConsumer<ByteString, ByteString> visitor) {
     tableScan(table, ByteString.EMPTY, visitor);
   }
 
   /** Visits the rows whose key begins with {@code prefix}, ascending. */
   public void tableScan(
-      Table table, ByteString prefix, BiConsumer<ByteString, ByteString> visitor) {
+      SystemTable table, ByteString prefix, BiConsumer<ByteString, ByteString> visitor) {
     open().tableScan(table, prefix, Long.MAX_VALUE, visitor);
   }
 
   /** Hashes what is logically there at {@code revision}. Reads the whole store: for tests. */
-  public StoreDigest digest(long revision) {
+  public KvHash digest(long revision) {
     StoreReader open = open();
     long resolved = open.resolve(revision);
-    int hash = ContentHash.of(open, resolved);
-    return new StoreDigest(resolved, compactRevision(), applied().index(), hash);
+    int hash = KvHasher.of(open, resolved);
+    return new KvHash(resolved, compactRevision(), applied().index(), hash);
   }
 
   /**
@@ -171,9 +193,9 @@ public final class ReadView implements AutoCloseable {
    *
    * @throws RevisionException for a revision outside the bounds
    */
-  public DigestCursor digestCursor(long revision) {
+  public KvHashCursor digestCursor(long revision) {
     StoreReader open = open();
-    return DigestCursor.open(snapshot, open, open.resolve(revision), true);
+    return KvHashCursor.open(snapshot, open, open.resolve(revision), true);
   }
 
   /**
@@ -182,9 +204,9 @@ public final class ReadView implements AutoCloseable {
    *
    * @throws RevisionException for a revision outside the bounds
    */
-  public DigestCursor visibleKeysDigestCursor(long revision) {
+  public KvHashCursor visibleKeysDigestCursor(long revision) {
     StoreReader open = open();
-    return DigestCursor.open(snapshot, open, open.resolve(revision), false);
+    return KvHashCursor.open(snapshot, open, open.resolve(revision), false);
   }
 
   @Override

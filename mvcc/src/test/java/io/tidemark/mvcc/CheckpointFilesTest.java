@@ -1,10 +1,13 @@
 package io.tidemark.mvcc;
 
-import static io.tidemark.mvcc.StoreContents.utf8;
+import static io.tidemark.mvcc.StoreInspector.utf8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.api.mvccpb.KeyValue;
+import io.tidemark.mvcc.model.AppliedPosition;
+import io.tidemark.mvcc.model.KeyRange;
+import io.tidemark.mvcc.model.MvccLimits;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -80,7 +83,7 @@ class CheckpointFilesTest {
         ReadView view = store.view()) {
       assertEquals(new AppliedPosition(1, index), view.applied());
       assertEquals(Math.min(KEYS, index), view.count(KeyRange.ALL, index + 1));
-      assertEquals(index, ModelRun.replay(view, 2, true).size());
+      assertEquals(index, ModelRunner.replay(view, 2, true).size());
       for (long at = Math.max(1, index - 2 * KEYS); at <= index; at++) {
         KeyValue pair = Objects.requireNonNull(view.get(utf8("k" + at % KEYS), at + 1));
         assertEquals(utf8("v" + at), pair.getValue());
@@ -89,7 +92,7 @@ class CheckpointFilesTest {
   }
 
   private static void put(MvccStore store, long index) {
-    try (EntryBatch batch = store.begin(1, index)) {
+    try (WriteTxn batch = store.begin(1, index)) {
       batch.put(utf8("k" + index % KEYS), utf8("v" + index), 0);
       batch.finishCommand();
       batch.commit();

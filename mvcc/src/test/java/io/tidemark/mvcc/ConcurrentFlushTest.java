@@ -2,6 +2,7 @@ package io.tidemark.mvcc;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import io.tidemark.mvcc.model.MvccLimits;
 import java.nio.file.Path;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -28,7 +29,7 @@ class ConcurrentFlushTest {
               });
       try {
         for (int round = 0; round < ROUNDS; round++) {
-          StoreSteps.put(store, store.applied().index() + 1, "k" + round, "v");
+          StoreTestUtils.put(store, store.applied().index() + 1, "k" + round, "v");
           for (int entry = 0; entry < 200; entry++) {
             store.advance(1, store.applied().index() + 1);
           }

@@ -1,10 +1,18 @@
 package io.tidemark.mvcc;
 
-import static io.tidemark.mvcc.StoreContents.utf8;
+import static io.tidemark.mvcc.StoreInspector.utf8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.tidemark.mvcc.count.CountKeyCodec;
+import io.tidemark.mvcc.model.KeyRange;
+import io.tidemark.mvcc.model.MvccLimits;
+import io.tidemark.mvcc.model.StorageException;
+import io.tidemark.mvcc.rocksdb.RocksDbBackend;
+import io.tidemark.mvcc.rocksdb.SerializedWriteBatch;
+import io.tidemark.mvcc.schema.ColumnFamily;
+import io.tidemark.mvcc.schema.CountIndexConfig;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -36,8 +44,8 @@ class FormatUpgradeTest {
         assertEquals(List.of(0L, 1L, 2L, 1L), counts(view));
         assertEquals(1, view.count(KeyRange.from(utf8("b")), 3));
       }
-      StoreSteps.put(store, 9, "b", "new");
-      CountRows.check(store);
+      StoreTestUtils.put(store, 9, "b", "new");
+      CountIndexChecker.check(store);
     }
     try (MvccStore store = MvccStore.open(directory, MvccLimits.defaults());
         ReadView view = store.view()) {
@@ -48,10 +56,11 @@ class FormatUpgradeTest {
   @Test
   void interruptedUpgradeBeginsAnew() throws Exception {
     writeFormat1("01");
-    Engine engine = Engine.open(directory, MvccLimits.defaults(), CountShape.DEFAULT);
-    RawBatch half = new RawBatch(64);
-    half.put(engine.familyId(Family.COUNT), new byte[] {1, 'x'}, new byte[8]);
-    half.put(engine.familyId(Family.COUNT), CountLayout.runKey(4, 0), new byte[9]);
+    RocksDbBackend engine =
+        RocksDbBackend.open(directory, MvccLimits.defaults(), CountIndexConfig.DEFAULT);
+    SerializedWriteBatch half = new SerializedWriteBatch(64);
+    half.put(engine.familyId(ColumnFamily.COUNT), new byte[] {1, 'x'}, new byte[8]);
+    half.put(engine.familyId(ColumnFamily.COUNT), CountKeyCodec.runKey(4, 0), new byte[9]);
     engine.write(half.toBytes());
     engine.flush();
     engine.release();
@@ -63,20 +72,21 @@ class FormatUpgradeTest {
   @Test
   void manyKeysGetBucketsOfTheUsualSize() throws Exception {
     try (MvccStore store = MvccStore.open(directory, MvccLimits.defaults())) {
-      try (EntryBatch batch = store.begin(1, 1)) {
+      try (WriteTxn batch = store.begin(1, 1)) {
         for (int i = 0; i < 40_000; i++) {
           batch.put(utf8("key " + i), utf8(""), 0);
         }
         batch.finishCommand();
         batch.commit();
       }
-      RawBatch older = new RawBatch(64);
-      older.put(store.engine().familyId(Family.META), utf8("format").toByteArray(), new byte[] {1});
+      SerializedWriteBatch older = new SerializedWriteBatch(64);
+      older.put(
+          store.engine().familyId(ColumnFamily.META), utf8("format").toByteArray(), new byte[] {1});
       store.engine().write(older.toBytes());
     }
     try (MvccStore store = MvccStore.open(directory, MvccLimits.defaults());
         ReadView view = store.view()) {
-      assertEquals(157, CountRows.check(store));
+      assertEquals(157, CountIndexChecker.check(store));
       assertEquals(40_000, view.count(KeyRange.ALL, 0));
       assertEquals(11_111, view.count(KeyRange.prefix(utf8("key 1")), 0));
       assertEquals(0, view.count(KeyRange.ALL, 1));
@@ -88,8 +98,8 @@ class FormatUpgradeTest {
     for (String format : List.of("04", "00", "0201")) {
       Path at = directory.resolve(format);
       writeFormat1(at, format);
-      StoreFault fault =
-          assertThrows(StoreFault.class, () -> MvccStore.open(at, MvccLimits.defaults()));
+      StorageException fault =
+          assertThrows(StorageException.class, () -> MvccStore.open(at, MvccLimits.defaults()));
       assertEquals(
           "the store in "
               + at
@@ -108,8 +118,8 @@ class FormatUpgradeTest {
             "100000000000000002610062=000000000000000001",
             "10000000000000000363=000000000000000001",
             "10000000000000000463=0000000000000000ff"),
-        StoreContents.hexRows(store, Family.COUNT));
-    assertTrue(StoreContents.hexRows(store, Family.META).contains("666f726d6174=03"));
+        StoreInspector.hexRows(store, ColumnFamily.COUNT));
+    assertTrue(StoreInspector.hexRows(store, ColumnFamily.META).contains("666f726d6174=03"));
   }
 
   private static List<Long> counts(ReadView view) {
@@ -124,7 +134,7 @@ class FormatUpgradeTest {
     writeFormat1(directory, format);
   }
 
-  /** What FormatTest wrote when there was format 1: two keys, one replaced, one deleted. */
+  /** What StorageFormatTest wrote when there was format 1: two keys, one replaced, one deleted. */
   private static void writeFormat1(Path at, String format) throws RocksDBException {
     RocksDB.loadLibrary();
     List<ColumnFamilyHandle> handles = new ArrayList<>();

@@ -1,6 +1,6 @@
 package io.tidemark.mvcc;
 
-import static io.tidemark.mvcc.StoreContents.utf8;
+import static io.tidemark.mvcc.StoreInspector.utf8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
@@ -11,6 +11,14 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.google.protobuf.ByteString;
 import io.tidemark.api.mvccpb.KeyValue;
+import io.tidemark.mvcc.compaction.CompactionListener;
+import io.tidemark.mvcc.history.BackupCursor;
+import io.tidemark.mvcc.history.HistoryCursor;
+import io.tidemark.mvcc.model.AppliedPosition;
+import io.tidemark.mvcc.model.KeyRange;
+import io.tidemark.mvcc.model.MvccLimits;
+import io.tidemark.mvcc.model.RangeQuery;
+import io.tidemark.mvcc.model.StorageException;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -172,7 +180,7 @@ class MvccLifecycleTest {
         store.checkpoint(directory.resolve("copy" + number));
       }
       try (ReadView view = store.view();
-          RecordCursor records = view.records(() -> {})) {
+          BackupCursor records = view.records(() -> {})) {
         assertEquals(1, view.count(KeyRange.ALL, 0));
         assertNotNull(records.next());
       }
@@ -255,7 +263,7 @@ class MvccLifecycleTest {
                 return views;
               });
       for (int i = 1; i <= 600; i++) {
-        try (EntryBatch batch = store.begin(1, i)) {
+        try (WriteTxn batch = store.begin(1, i)) {
           batch.prefetch(List.of(left, right));
           batch.put(left, utf8("v" + i), 0);
           batch.put(right, utf8("v" + i), 0);
@@ -283,7 +291,7 @@ class MvccLifecycleTest {
         assertEquals(one.getValue(), two.getValue());
         assertEquals(2, view.count(KeyRange.ALL, at));
       }
-      int revisions = ModelRun.replay(view, Math.max(2, view.compactRevision()), true).size();
+      int revisions = ModelRunner.replay(view, Math.max(2, view.compactRevision()), true).size();
       assertEquals(view.revision() - Math.max(2, view.compactRevision()) + 1, revisions);
     }
   }
@@ -323,13 +331,13 @@ class MvccLifecycleTest {
       store.advance(4, 9);
       assertEquals(new AppliedPosition(4, 9), store.checkpoint(target));
       put(store, 10, "b");
-      assertThrows(StoreFault.class, () -> store.checkpoint(target));
+      assertThrows(StorageException.class, () -> store.checkpoint(target));
     }
     List<String> before = names(target);
     assertEquals(new AppliedPosition(4, 9), MvccStore.positionOf(target));
     assertEquals(before, names(target));
     assertFalse(before.contains("LOG"));
-    assertThrows(StoreFault.class, () -> MvccStore.positionOf(directory.resolve("none")));
+    assertThrows(StorageException.class, () -> MvccStore.positionOf(directory.resolve("none")));
     try (MvccStore copy = MvccStore.open(target, MvccLimits.defaults())) {
       assertEquals(2, copy.revision());
     }
@@ -366,7 +374,7 @@ class MvccLifecycleTest {
   }
 
   private static void put(MvccStore store, long index, String key, ByteString value) {
-    try (EntryBatch batch = store.begin(1, index)) {
+    try (WriteTxn batch = store.begin(1, index)) {
       batch.put(utf8(key), value, 0);
       batch.finishCommand();
       batch.commit();

@@ -3,6 +3,12 @@ package io.tidemark.mvcc;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import com.google.protobuf.ByteString;
+import io.tidemark.mvcc.model.KeyRange;
+import io.tidemark.mvcc.model.MvccLimits;
+import io.tidemark.mvcc.model.RangeQuery;
+import io.tidemark.mvcc.model.RevisionBounds;
+import io.tidemark.mvcc.model.SortOrder;
+import io.tidemark.mvcc.model.SortTarget;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -32,15 +38,15 @@ class MvccModelTest {
 
   @Property(tries = 30, seed = "1", shrinking = ShrinkingMode.BOUNDED)
   void equalsTheReference(
-      @ForAll("steps") List<Step> steps, @ForAll("queryLists") List<RangeQuery> queries)
+      @ForAll("steps") List<ModelStep> steps, @ForAll("queryLists") List<RangeQuery> queries)
       throws IOException {
     Path directory = Files.createTempDirectory("mvcc-model");
-    try (ModelRun run = new ModelRun(directory, LIMITS)) {
-      for (Step step : steps) {
+    try (ModelRunner run = new ModelRunner(directory, LIMITS)) {
+      for (ModelStep step : steps) {
         step.on(run);
         run.checkCounts(queries.stream().map(RangeQuery::range).toList());
         try (ReadView view = run.store().view()) {
-          queries.forEach(query -> ModelRun.checkQuery(view, run.reference(), query));
+          queries.forEach(query -> ModelRunner.checkQuery(view, run.reference(), query));
         }
       }
       run.check();
@@ -61,7 +67,7 @@ class MvccModelTest {
   @Tag("long")
   @Property(tries = 600, shrinking = ShrinkingMode.BOUNDED)
   void manyMoreHistories(
-      @ForAll("steps") List<Step> steps, @ForAll("queryLists") List<RangeQuery> queries)
+      @ForAll("steps") List<ModelStep> steps, @ForAll("queryLists") List<RangeQuery> queries)
       throws IOException {
     equalsTheReference(steps, queries);
   }
@@ -73,23 +79,23 @@ class MvccModelTest {
   }
 
   @Provide
-  Arbitrary<List<Step>> steps() {
-    return Arbitraries.<Step>frequencyOf(
+  Arbitrary<List<ModelStep>> steps() {
+    return Arbitraries.<ModelStep>frequencyOf(
             Tuple.of(12, entries()),
             Tuple.of(
                 4,
                 Arbitraries.of(
-                    Step.Plain.ADVANCE,
-                    Step.Plain.FLUSH,
-                    Step.Plain.AWAIT_SWEEP,
-                    Step.Plain.AWAIT_RUNS)),
+                    ModelStep.Action.ADVANCE,
+                    ModelStep.Action.FLUSH,
+                    ModelStep.Action.AWAIT_SWEEP,
+                    ModelStep.Action.AWAIT_RUNS)),
             Tuple.of(
                 2,
                 Arbitraries.of(
-                    Step.Plain.CRASH,
-                    Step.Plain.REOPEN,
-                    Step.Plain.UPGRADE,
-                    Step.Plain.CHECKPOINT)))
+                    ModelStep.Action.CRASH,
+                    ModelStep.Action.REOPEN,
+                    ModelStep.Action.UPGRADE,
+                    ModelStep.Action.CHECKPOINT)))
         .list()
         .ofMinSize(1)
         .ofMaxSize(14);
@@ -100,26 +106,27 @@ class MvccModelTest {
     return queries().list().ofMinSize(8).ofMaxSize(16);
   }
 
-  private Arbitrary<Step> entries() {
-    Arbitrary<Step.Op> ops =
+  private Arbitrary<ModelStep> entries() {
+    Arbitrary<ModelStep.Op> ops =
         Arbitraries.frequencyOf(
             Tuple.of(6, puts()),
-            Tuple.of(2, ranges().map(Step.Delete::new)),
-            Tuple.of(3, queries().map(Step.Read::new)));
+            Tuple.of(2, ranges().map(ModelStep.Delete::new)),
+            Tuple.of(3, queries().map(ModelStep.Read::new)));
     Arbitrary<Integer> compactions =
         Arbitraries.frequency(
-            Tuple.of(8, Step.Command.NONE), Tuple.of(1, 0), Tuple.of(1, 1), Tuple.of(1, 3));
+            Tuple.of(8, ModelStep.Command.NONE), Tuple.of(1, 0), Tuple.of(1, 1), Tuple.of(1, 3));
     return Combinators.combine(ops.list().ofMaxSize(5), compactions)
-        .as(Step.Command::new)
+        .as(ModelStep.Command::new)
         .list()
         .ofMaxSize(4)
-        .map(Step.Entry::new);
+        .map(ModelStep.Entry::new);
   }
 
-  private Arbitrary<Step.Op> puts() {
+  private Arbitrary<ModelStep.Op> puts() {
     Arbitrary<ByteString> values =
         Arbitraries.of("", "x", "y", "long value").map(ByteString::copyFromUtf8);
-    return Combinators.combine(keys(), values, Arbitraries.longs().between(0, 2)).as(Step.Put::new);
+    return Combinators.combine(keys(), values, Arbitraries.longs().between(0, 2))
+        .as(ModelStep.Put::new);
   }
 
   private Arbitrary<RangeQuery> queries() {

@@ -1,9 +1,9 @@
 package io.tidemark.mvcc;
 
-import static io.tidemark.mvcc.StoreContents.utf8;
-import static io.tidemark.mvcc.StoreSteps.pair;
-import static io.tidemark.mvcc.StoreSteps.put;
-import static io.tidemark.mvcc.StoreSteps.valueAt;
+import static io.tidemark.mvcc.StoreInspector.utf8;
+import static io.tidemark.mvcc.StoreTestUtils.pair;
+import static io.tidemark.mvcc.StoreTestUtils.put;
+import static io.tidemark.mvcc.StoreTestUtils.valueAt;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNull;
@@ -12,6 +12,20 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
 import io.tidemark.api.mvccpb.KeyValue;
+import io.tidemark.mvcc.history.EventFilter;
+import io.tidemark.mvcc.history.HistoryCursor;
+import io.tidemark.mvcc.model.AppliedPosition;
+import io.tidemark.mvcc.model.Change;
+import io.tidemark.mvcc.model.FutureRevisionException;
+import io.tidemark.mvcc.model.KeyRange;
+import io.tidemark.mvcc.model.MvccLimits;
+import io.tidemark.mvcc.model.RangeQuery;
+import io.tidemark.mvcc.model.RangeResult;
+import io.tidemark.mvcc.model.RevisionBatch;
+import io.tidemark.mvcc.model.StorageException;
+import io.tidemark.mvcc.model.SystemTable;
+import io.tidemark.mvcc.rocksdb.SerializedWriteBatch;
+import io.tidemark.mvcc.schema.ColumnFamily;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -34,10 +48,10 @@ class MvccStoreTest {
       assertEquals(16 * 1024, store.logicalBytes());
       assertEquals(16 * 1024, store.logicalBytesInUse());
       try (ReadView view = store.view()) {
-        assertEquals(RangePage.EMPTY, view.range(RangeQuery.of(KeyRange.ALL, 0)));
+        assertEquals(RangeResult.EMPTY, view.range(RangeQuery.of(KeyRange.ALL, 0)));
         assertEquals(0, view.count(KeyRange.ALL, 1));
         assertThrows(FutureRevisionException.class, () -> view.count(KeyRange.ALL, 2));
-        assertEquals(List.of(), ModelRun.replay(view, 1, true));
+        assertEquals(List.of(), ModelRunner.replay(view, 1, true));
       }
     }
   }
@@ -67,7 +81,7 @@ class MvccStoreTest {
     try (MvccStore store = open()) {
       put(store, 1, "k", "one");
       List<RevisionBatch> live;
-      try (EntryBatch batch = store.begin(1, 2)) {
+      try (WriteTxn batch = store.begin(1, 2)) {
         assertEquals(1, batch.deleteRange(KeyRange.single(key), pair -> {}));
         assertNull(batch.get(key));
         assertNull(batch.put(key, utf8("two"), 0));
@@ -86,7 +100,7 @@ class MvccStoreTest {
       assertEquals(1, live.size());
       assertEquals(expected, live.get(0).changes());
       try (ReadView view = store.view()) {
-        assertEquals(live, ModelRun.replay(view, 3, true));
+        assertEquals(live, ModelRunner.replay(view, 3, true));
         assertEquals(pair("k", "three", 3, 3, 2, 5), view.get(key, 0));
         assertEquals(old, view.get(key, 2));
       }
@@ -98,7 +112,7 @@ class MvccStoreTest {
     ByteString key = utf8("k");
     try (MvccStore store = open()) {
       List<RevisionBatch> live;
-      try (EntryBatch batch = store.begin(1, 1)) {
+      try (WriteTxn batch = store.begin(1, 1)) {
         batch.put(key, utf8("short-lived"), 0);
         batch.deleteRange(KeyRange.from(key), pair -> {});
         batch.finishCommand();
@@ -111,11 +125,11 @@ class MvccStoreTest {
               new Change(true, deletion, null)),
           live.get(0).changes());
       try (ReadView view = store.view()) {
-        assertEquals(live, ModelRun.replay(view, 0, true));
+        assertEquals(live, ModelRunner.replay(view, 0, true));
         assertEquals(0, view.count(KeyRange.ALL, 0));
       }
-      assertEquals(0, StoreContents.rows(store, Family.CUR));
-      assertEquals(0, StoreContents.rows(store, Family.HIST));
+      assertEquals(0, StoreInspector.rows(store, ColumnFamily.CUR));
+      assertEquals(0, StoreInspector.rows(store, ColumnFamily.HIST));
     }
   }
 
@@ -155,7 +169,7 @@ class MvccStoreTest {
       put(store, 3, same, "3");
       put(store, 4, same + "b", "4".repeat(1_000));
       try (ReadView view = store.view()) {
-        Interest second = interest(utf8(same + "b")::equals, false);
+        EventFilter second = interest(utf8(same + "b")::equals, false);
         assertEquals(List.of(0, 1, 0, 1), changes(view, second));
         try (HistoryCursor cursor = view.history(5, second, 20_000)) {
           assertTrue(cursor.next());
@@ -166,8 +180,8 @@ class MvccStoreTest {
     }
   }
 
-  private static Interest interest(Predicate<ByteString> keys, boolean previous) {
-    return new Interest() {
+  private static EventFilter interest(Predicate<ByteString> keys, boolean previous) {
+    return new EventFilter() {
       @Override
       public boolean inChange(ByteString key, boolean deletion) {
         return keys.test(key);
@@ -186,7 +200,7 @@ class MvccStoreTest {
     try (MvccStore store = open()) {
       put(store, 1, "a", "x".repeat(6_000));
       put(store, 2, "b", "x".repeat(6_000));
-      try (EntryBatch batch = store.begin(1, 3)) {
+      try (WriteTxn batch = store.begin(1, 3)) {
         batch.deleteRange(KeyRange.ALL, pair -> {});
         batch.finishCommand();
         batch.commit();
@@ -201,7 +215,7 @@ class MvccStoreTest {
   }
 
   /** The number of changes by revision, -1 for one that isn't held. */
-  private static List<Integer> changes(ReadView view, Interest interest) {
+  private static List<Integer> changes(ReadView view, EventFilter interest) {
     List<Integer> changes = new ArrayList<>();
     try (HistoryCursor cursor = view.history(2, interest, 20_000)) {
       while (cursor.next()) {
@@ -216,28 +230,28 @@ class MvccStoreTest {
   void tablesTravelWithTheEntry() {
     ByteString key = utf8("id");
     try (MvccStore store = open()) {
-      try (EntryBatch batch = store.begin(1, 1)) {
-        batch.tablePut(Table.LEASE, key, utf8("lease"));
-        batch.tablePut(Table.LEASE, utf8("a"), utf8("first"));
-        batch.tablePut(Table.MEMBER, key, utf8("member"));
-        assertEquals(utf8("lease"), batch.tableGet(Table.LEASE, key));
+      try (WriteTxn batch = store.begin(1, 1)) {
+        batch.tablePut(SystemTable.LEASE, key, utf8("lease"));
+        batch.tablePut(SystemTable.LEASE, utf8("a"), utf8("first"));
+        batch.tablePut(SystemTable.MEMBER, key, utf8("member"));
+        assertEquals(utf8("lease"), batch.tableGet(SystemTable.LEASE, key));
         batch.commit();
       }
-      try (EntryBatch batch = store.begin(1, 2)) {
-        batch.tableDelete(Table.MEMBER, key);
-        batch.tablePut(Table.LEASE, utf8("z"), utf8("last"));
-        assertNull(batch.tableGet(Table.MEMBER, key));
+      try (WriteTxn batch = store.begin(1, 2)) {
+        batch.tableDelete(SystemTable.MEMBER, key);
+        batch.tablePut(SystemTable.LEASE, utf8("z"), utf8("last"));
+        assertNull(batch.tableGet(SystemTable.MEMBER, key));
         List<String> seen = new ArrayList<>();
-        batch.tableScan(Table.LEASE, (k, v) -> seen.add(v.toStringUtf8()));
+        batch.tableScan(SystemTable.LEASE, (k, v) -> seen.add(v.toStringUtf8()));
         assertEquals(List.of("first", "lease", "last"), seen);
         // Not committed.
       }
       try (ReadView view = store.view()) {
-        assertEquals(utf8("member"), view.tableGet(Table.MEMBER, key));
+        assertEquals(utf8("member"), view.tableGet(SystemTable.MEMBER, key));
         List<String> seen = new ArrayList<>();
-        view.tableScan(Table.LEASE, (k, v) -> seen.add(k.toStringUtf8()));
+        view.tableScan(SystemTable.LEASE, (k, v) -> seen.add(k.toStringUtf8()));
         assertEquals(List.of("a", "id"), seen);
-        assertNull(view.tableGet(Table.AUTH, key));
+        assertNull(view.tableGet(SystemTable.AUTH, key));
       }
       assertEquals(1, store.revision());
     }
@@ -249,7 +263,7 @@ class MvccStoreTest {
       put(store, 1, "a", "1");
       assertThrows(IllegalArgumentException.class, () -> store.begin(1, 1));
       assertThrows(IllegalArgumentException.class, () -> store.advance(1, 1));
-      EntryBatch batch = store.begin(1, 2);
+      WriteTxn batch = store.begin(1, 2);
       assertThrows(IllegalStateException.class, () -> store.begin(1, 3));
       batch.put(utf8("a"), utf8("2"), 0);
       assertThrows(IllegalStateException.class, batch::commit);
@@ -265,12 +279,14 @@ class MvccStoreTest {
   @Test
   void unknownFormatIsRefused() {
     try (MvccStore store = open()) {
-      RawBatch batch = new RawBatch(64);
+      SerializedWriteBatch batch = new SerializedWriteBatch(64);
       batch.put(
-          store.engine().familyId(Family.META), utf8("format").toByteArray(), new byte[] {99});
+          store.engine().familyId(ColumnFamily.META),
+          utf8("format").toByteArray(),
+          new byte[] {99});
       store.engine().write(batch.toBytes());
     }
-    StoreFault fault = assertThrows(StoreFault.class, this::open);
+    StorageException fault = assertThrows(StorageException.class, this::open);
     assertTrue(String.valueOf(fault.getMessage()).contains("format 63"), fault.getMessage());
   }
 

@@ -1,6 +1,6 @@
 package io.tidemark.raftcore;
 
-import io.tidemark.mvcc.StoreFault;
+import io.tidemark.mvcc.model.StorageException;
 import io.tidemark.raftcore.snapshot.CorruptDataException;
 import java.io.IOException;
 import java.nio.file.FileSystemException;
@@ -86,7 +86,7 @@ public final class FaultAdvice {
         cause ->
             cause instanceof CorruptDataException
                 || cause instanceof ChecksumException
-                || (cause instanceof StoreFault fault && fault.isCorruption()));
+                || (cause instanceof StorageException fault && fault.isCorruption()));
   }
 
   private static boolean anyCause(Throwable failure, Predicate<Throwable> test) {

@@ -2,7 +2,7 @@ package io.tidemark.raftcore;
 
 import com.codahale.metrics.MetricRegistry;
 import com.google.protobuf.ByteString;
-import io.tidemark.mvcc.MvccLimits;
+import io.tidemark.mvcc.model.MvccLimits;
 import io.tidemark.raftcore.apply.Replica;
 import io.tidemark.raftcore.metrics.SnapshotMetrics;
 import io.tidemark.raftcore.ratis.LogAtRest;

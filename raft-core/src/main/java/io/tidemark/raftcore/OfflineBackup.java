@@ -1,8 +1,8 @@
 package io.tidemark.raftcore;
 
-import io.tidemark.mvcc.AppliedPosition;
-import io.tidemark.mvcc.MvccLimits;
 import io.tidemark.mvcc.ReadView;
+import io.tidemark.mvcc.model.AppliedPosition;
+import io.tidemark.mvcc.model.MvccLimits;
 import io.tidemark.raftcore.apply.Replica;
 import io.tidemark.raftcore.ratis.LogAtRest;
 import io.tidemark.raftcore.ratis.RatisNode;

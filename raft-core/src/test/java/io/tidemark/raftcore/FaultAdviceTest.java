@@ -2,7 +2,7 @@ package io.tidemark.raftcore;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.tidemark.mvcc.StoreFault;
+import io.tidemark.mvcc.model.StorageException;
 import io.tidemark.raftcore.snapshot.CorruptDataException;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -69,6 +69,6 @@ class FaultAdviceTest {
         "can't open the store in d: "
             + reason
             + "; keep the data directory, fix the cause and start the member again",
-        FaultAdvice.opening("the store", Path.of("d"), new StoreFault(reason)).getMessage());
+        FaultAdvice.opening("the store", Path.of("d"), new StorageException(reason)).getMessage());
   }
 }

@@ -10,9 +10,9 @@ import io.tidemark.api.etcdserverpb.Member;
 import io.tidemark.api.etcdserverpb.PutRequest;
 import io.tidemark.api.etcdserverpb.PutResponse;
 import io.tidemark.api.mvccpb.KeyValue;
-import io.tidemark.mvcc.MvccLimits;
 import io.tidemark.mvcc.ReadView;
-import io.tidemark.mvcc.StoreDigest;
+import io.tidemark.mvcc.hash.KvHash;
+import io.tidemark.mvcc.model.MvccLimits;
 import io.tidemark.raftcore.propose.ProposalResult;
 import io.tidemark.raftcore.read.BarrierResult;
 import io.tidemark.raftcore.settings.PeerMember;
@@ -383,10 +383,10 @@ final class TestCluster implements AutoCloseable {
   }
 
   /** What a member's store holds, whatever of its history it still has on disk. */
-  StoreDigest digest(int i) {
+  KvHash digest(int i) {
     try (ReadView view = member(i).view()) {
-      StoreDigest digest = view.digest(0);
-      return new StoreDigest(digest.revision(), digest.compactRevision(), 0, digest.hash());
+      KvHash digest = view.digest(0);
+      return new KvHash(digest.revision(), digest.compactRevision(), 0, digest.hash());
     }
   }
 

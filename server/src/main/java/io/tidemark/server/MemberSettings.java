@@ -5,7 +5,7 @@ import io.tidemark.clusterconfig.MemberIds;
 import io.tidemark.clusterconfig.TlsFiles;
 import io.tidemark.clusterconfig.UrlList;
 import io.tidemark.clusterconfig.tls.TlsSettings;
-import io.tidemark.mvcc.MvccLimits;
+import io.tidemark.mvcc.model.MvccLimits;
 import io.tidemark.raftcore.settings.DescriptorLimits;
 import io.tidemark.raftcore.settings.PeerMember;
 import io.tidemark.raftcore.settings.RaftLimits;

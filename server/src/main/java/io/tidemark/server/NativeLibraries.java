@@ -1,6 +1,6 @@
 package io.tidemark.server;
 
-import io.tidemark.mvcc.RocksDbLibrary;
+import io.tidemark.mvcc.rocksdb.RocksDbLibrary;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

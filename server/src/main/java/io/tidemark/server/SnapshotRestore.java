@@ -3,7 +3,7 @@ package io.tidemark.server;
 import io.tidemark.clusterconfig.ConfigResult;
 import io.tidemark.clusterconfig.MemberConfig;
 import io.tidemark.clusterconfig.MemberConfigReader;
-import io.tidemark.mvcc.StoreFault;
+import io.tidemark.mvcc.model.StorageException;
 import io.tidemark.raftcore.FaultAdvice;
 import io.tidemark.raftcore.FoundingStore;
 import io.tidemark.raftcore.OfflineBackup;
@@ -108,7 +108,7 @@ public final class SnapshotRestore {
       OfflineBackup.Result saved = OfflineBackup.write(dataDirectory, scratchParent, out);
       return "revision %d, last log entry: term %d, index %d"
           .formatted(saved.revision(), saved.term(), saved.index());
-    } catch (UncheckedIOException | StoreFault e) {
+    } catch (UncheckedIOException | StorageException e) {
       throw new IOException("cannot read " + dataDirectory + ": " + FaultAdvice.of(e), e);
     }
   }

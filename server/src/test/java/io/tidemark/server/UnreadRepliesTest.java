@@ -10,7 +10,7 @@ import io.tidemark.api.etcdserverpb.KVGrpc;
 import io.tidemark.api.etcdserverpb.PutRequest;
 import io.tidemark.api.etcdserverpb.RangeRequest;
 import io.tidemark.mvcc.ReadView;
-import io.tidemark.mvcc.RevisionException;
+import io.tidemark.mvcc.model.RevisionException;
 import io.tidemark.server.access.Reads;
 import io.tidemark.server.access.Right;
 import io.tidemark.server.access.Writes;

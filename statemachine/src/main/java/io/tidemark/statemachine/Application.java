@@ -6,8 +6,8 @@ import io.tidemark.api.etcdserverpb.AlarmResponse;
 import io.tidemark.api.etcdserverpb.DowngradeInfo;
 import io.tidemark.api.etcdserverpb.PutRequest;
 import io.tidemark.api.mvccpb.KeyValue;
-import io.tidemark.mvcc.EntryBatch;
-import io.tidemark.mvcc.Table;
+import io.tidemark.mvcc.WriteTxn;
+import io.tidemark.mvcc.model.SystemTable;
 import io.tidemark.statemachine.alarm.AlarmSteps;
 import io.tidemark.statemachine.auth.AuthSteps;
 import io.tidemark.statemachine.auth.Caller;
@@ -33,7 +33,7 @@ import org.jspecify.annotations.Nullable;
  * Thread: apply.
  */
 final class Application implements Command.Cases<Outcome> {
-  private final EntryBatch batch;
+  private final WriteTxn batch;
   private final KeySpace keys;
 
   /** For checks: {@link #keys} never throw, since nothing may stop a command that has written. */
@@ -52,7 +52,7 @@ final class Application implements Command.Cases<Outcome> {
 
   Application(
       long term,
-      EntryBatch batch,
+      WriteTxn batch,
       EntryLeases leases,
       AuthSteps auth,
       AlarmSteps alarms,
@@ -221,7 +221,7 @@ final class Application implements Command.Cases<Outcome> {
 
   @Override
   public Outcome downgrade(Command.Downgrade command) {
-    batch.tablePut(Table.META, DowngradeRow.KEY, command.info().toByteString());
+    batch.tablePut(SystemTable.META, DowngradeRow.KEY, command.info().toByteString());
     downgrade = command.info();
     return done(ResponseBytes.headerOnly(keys.revision()));
   }

@@ -1,6 +1,6 @@
 package io.tidemark.statemachine;
 
-import io.tidemark.mvcc.RevisionBatch;
+import io.tidemark.mvcc.model.RevisionBatch;
 import io.tidemark.statemachine.lease.LeaseChanges;
 import java.util.List;
 

@@ -2,9 +2,9 @@ package io.tidemark.statemachine;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
-import io.tidemark.mvcc.EntryBatch;
 import io.tidemark.mvcc.ReadView;
-import io.tidemark.mvcc.Table;
+import io.tidemark.mvcc.WriteTxn;
+import io.tidemark.mvcc.model.SystemTable;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.HashMap;
@@ -53,10 +53,10 @@ public final class BatchWindow {
   static BatchWindow load(ReadView view) {
     BatchWindow window = new BatchWindow();
     view.tableScan(
-        Table.REMOVED_MEMBER,
+        SystemTable.REMOVED_MEMBER,
         (key, empty) -> window.removed.add(key.asReadOnlyByteBuffer().getLong()));
     view.tableScan(
-        Table.BATCH,
+        SystemTable.BATCH,
         (key, row) -> {
           ByteBuffer bytes = row.asReadOnlyByteBuffer();
           long member = key.asReadOnlyByteBuffer().getLong();
@@ -83,7 +83,7 @@ public final class BatchWindow {
   }
 
   /** Has the entry keep what became of its batch. */
-  static void keep(EntryBatch entry, BatchId id, List<Outcome> outcomes) {
+  static void keep(WriteTxn entry, BatchId id, List<Outcome> outcomes) {
     if (id.sequence() < 0) {
       return;
     }
@@ -94,13 +94,13 @@ public final class BatchWindow {
     if (kept) {
       OutcomeCodec.write(outcomes, row);
     }
-    entry.tablePut(Table.BATCH, key(id), UnsafeByteOperations.unsafeWrap(row.array()));
+    entry.tablePut(SystemTable.BATCH, key(id), UnsafeByteOperations.unsafeWrap(row.array()));
   }
 
   /** Has the entry drop what is kept of a member. */
-  static void forget(EntryBatch entry, long member) {
+  static void forget(WriteTxn entry, long member) {
     for (int place = 0; place < SIZE; place++) {
-      entry.tableDelete(Table.BATCH, key(member, place));
+      entry.tableDelete(SystemTable.BATCH, key(member, place));
     }
   }
 
@@ -131,7 +131,7 @@ public final class BatchWindow {
    * each command, or none at all if they were too large to keep. Blocks on the disk.
    */
   public static Optional<List<Outcome>> outcomes(ReadView view, BatchId id) {
-    return read(view.tableGet(Table.BATCH, key(id)), id);
+    return read(view.tableGet(SystemTable.BATCH, key(id)), id);
   }
 
   private static Optional<List<Outcome>> read(@Nullable ByteString row, BatchId id) {

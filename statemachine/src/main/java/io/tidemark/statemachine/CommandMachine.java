@@ -4,12 +4,12 @@ import com.google.protobuf.ByteString;
 import io.tidemark.api.etcdserverpb.DowngradeInfo;
 import io.tidemark.api.etcdserverpb.Member;
 import io.tidemark.api.etcdserverpb.MemberListResponse;
-import io.tidemark.mvcc.AppliedPosition;
-import io.tidemark.mvcc.EntryBatch;
 import io.tidemark.mvcc.MvccStore;
 import io.tidemark.mvcc.ReadView;
-import io.tidemark.mvcc.RevisionBatch;
-import io.tidemark.mvcc.Table;
+import io.tidemark.mvcc.WriteTxn;
+import io.tidemark.mvcc.model.AppliedPosition;
+import io.tidemark.mvcc.model.RevisionBatch;
+import io.tidemark.mvcc.model.SystemTable;
 import io.tidemark.statemachine.alarm.AlarmSteps;
 import io.tidemark.statemachine.alarm.Alarms;
 import io.tidemark.statemachine.auth.AuthSteps;
@@ -109,7 +109,7 @@ public final class CommandMachine {
       return verdict == BatchWindow.Verdict.APPLIED ? repeated(id) : AppliedEntry.skipped(id);
     }
     Entry decoded = EntryCodec.decode(entry);
-    try (EntryBatch batch = store.begin(term, index)) {
+    try (WriteTxn batch = store.begin(term, index)) {
       foundOnce(batch);
       batch.prefetch(PointKeys.of(decoded.commands(), leases));
       AuthSteps auth = new AuthSteps(batch, index, authority.state());
@@ -164,7 +164,7 @@ public final class CommandMachine {
       store.advance(term, index);
       return;
     }
-    try (EntryBatch batch = store.begin(term, index)) {
+    try (WriteTxn batch = store.begin(term, index)) {
       foundOnce(batch);
       batch.commit();
       founding = false;
@@ -188,9 +188,9 @@ public final class CommandMachine {
                 + " has been permanently removed from the cluster");
       }
     }
-    try (EntryBatch batch = store.begin(term, index)) {
+    try (WriteTxn batch = store.begin(term, index)) {
       foundOnce(batch);
-      batch.tableDelete(Table.META, MemberTable.FOUNDERS_KEY);
+      batch.tableDelete(SystemTable.META, MemberTable.FOUNDERS_KEY);
       MemberSteps members = new MemberSteps(batch);
       members.leaveOnly(self);
       members.removed().forEach(member -> BatchWindow.forget(batch, member));
@@ -206,23 +206,24 @@ public final class CommandMachine {
     }
   }
 
-  private void foundOnce(EntryBatch batch) {
+  private void foundOnce(WriteTxn batch) {
     if (!founding) {
       return;
     }
     batch.tablePut(
-        Table.META, MemberTable.CLUSTER_ID_KEY, MemberTable.idBytes(genesis.clusterId()));
+        SystemTable.META, MemberTable.CLUSTER_ID_KEY, MemberTable.idBytes(genesis.clusterId()));
     // Who joins later and begins with the first entry has to begin with the same founders.
     List<Member> founders =
         genesis.founders().stream()
             .sorted(Comparator.comparing(Member::getID, Long::compareUnsigned))
             .toList();
     batch.tablePut(
-        Table.META,
+        SystemTable.META,
         MemberTable.FOUNDERS_KEY,
         MemberListResponse.newBuilder().addAllMembers(founders).build().toByteString());
     for (Member founder : founders) {
-      batch.tablePut(Table.MEMBER, MemberTable.idBytes(founder.getID()), founder.toByteString());
+      batch.tablePut(
+          SystemTable.MEMBER, MemberTable.idBytes(founder.getID()), founder.toByteString());
     }
   }
 }

@@ -2,23 +2,23 @@ package io.tidemark.statemachine;
 
 import com.google.protobuf.ByteString;
 import io.tidemark.api.mvccpb.KeyValue;
-import io.tidemark.mvcc.EntryBatch;
-import io.tidemark.mvcc.KeyRange;
-import io.tidemark.mvcc.RangePage;
-import io.tidemark.mvcc.RangeQuery;
+import io.tidemark.mvcc.WriteTxn;
+import io.tidemark.mvcc.model.KeyRange;
+import io.tidemark.mvcc.model.RangeQuery;
+import io.tidemark.mvcc.model.RangeResult;
 import io.tidemark.statemachine.kv.KeySpace;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /** The keys as the running command of an entry sees them. Thread: apply. */
 final class EntryKeys implements KeySpace {
-  private final EntryBatch batch;
+  private final WriteTxn batch;
   private final long answerBytesMax;
 
   /**
    * @param answerBytesMax larger ranges throw
    */
-  EntryKeys(EntryBatch batch, long answerBytesMax) {
+  EntryKeys(WriteTxn batch, long answerBytesMax) {
     this.batch = batch;
     this.answerBytesMax = answerBytesMax;
   }
@@ -40,7 +40,7 @@ final class EntryKeys implements KeySpace {
   }
 
   @Override
-  public RangePage range(RangeQuery query) {
+  public RangeResult range(RangeQuery query) {
     return batch.range(query, answerBytesMax);
   }
 

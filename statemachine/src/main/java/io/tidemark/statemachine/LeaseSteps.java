@@ -7,8 +7,8 @@ import io.tidemark.api.etcdserverpb.LeaseGrantRequest;
 import io.tidemark.api.etcdserverpb.LeaseGrantResponse;
 import io.tidemark.api.etcdserverpb.LeaseRevokeResponse;
 import io.tidemark.api.etcdserverpb.ResponseHeader;
-import io.tidemark.mvcc.EntryBatch;
-import io.tidemark.mvcc.KeyRange;
+import io.tidemark.mvcc.WriteTxn;
+import io.tidemark.mvcc.model.KeyRange;
 import io.tidemark.statemachine.kv.EntryRoom;
 import io.tidemark.statemachine.kv.KeySpace;
 import io.tidemark.statemachine.kv.KvCounters;
@@ -31,7 +31,7 @@ final class LeaseSteps {
   private static final int PREFETCHED_KEYS = 1_000;
 
   private final long term;
-  private final EntryBatch batch;
+  private final WriteTxn batch;
   private final EntryLeases leases;
   private final KeySpace keys;
   private final EntryRoom room;
@@ -45,7 +45,7 @@ final class LeaseSteps {
    */
   LeaseSteps(
       long term,
-      EntryBatch batch,
+      WriteTxn batch,
       EntryLeases leases,
       KeySpace keys,
       EntryRoom room,

@@ -4,7 +4,7 @@ import com.google.protobuf.ByteString;
 import io.tidemark.api.etcdserverpb.Compare;
 import io.tidemark.api.etcdserverpb.RequestOp;
 import io.tidemark.api.etcdserverpb.TxnRequest;
-import io.tidemark.mvcc.KeyOrder;
+import io.tidemark.mvcc.model.KeyComparator;
 import io.tidemark.statemachine.lease.LeaseTable;
 import java.util.Collection;
 import java.util.List;
@@ -16,7 +16,7 @@ import java.util.TreeSet;
  * them all. Both branches of a transaction count: which one runs is not known yet.
  */
 final class PointKeys implements Command.Cases<PointKeys> {
-  private final NavigableSet<ByteString> keys = new TreeSet<>(KeyOrder::compare);
+  private final NavigableSet<ByteString> keys = new TreeSet<>(KeyComparator::compare);
 
   private final LeaseTable leases;
 

@@ -5,8 +5,8 @@ import io.tidemark.api.etcdserverpb.DeleteRangeRequest;
 import io.tidemark.api.etcdserverpb.PutRequest;
 import io.tidemark.api.etcdserverpb.RangeRequest;
 import io.tidemark.api.mvccpb.KeyValue;
-import io.tidemark.mvcc.EntryBatch;
-import io.tidemark.mvcc.KeyRange;
+import io.tidemark.mvcc.WriteTxn;
+import io.tidemark.mvcc.model.KeyRange;
 import io.tidemark.statemachine.kv.KeySpace;
 import io.tidemark.statemachine.kv.Ranges;
 import io.tidemark.statemachine.kv.ResponseBytes;
@@ -20,11 +20,11 @@ import java.util.List;
  * Thread: apply.
  */
 final class WriteSteps implements TxnPlan.Step.Cases<ByteString> {
-  private final EntryBatch batch;
+  private final WriteTxn batch;
   private final KeySpace keys;
   private final EntryLeases leases;
 
-  WriteSteps(EntryBatch batch, KeySpace keys, EntryLeases leases) {
+  WriteSteps(WriteTxn batch, KeySpace keys, EntryLeases leases) {
     this.batch = batch;
     this.keys = keys;
     this.leases = leases;

@@ -24,7 +24,7 @@ import io.tidemark.api.authpb.Permission;
 import io.tidemark.api.errors.EtcdError;
 import io.tidemark.api.etcdserverpb.AuthenticateResponse;
 import io.tidemark.mvcc.ReadView;
-import io.tidemark.mvcc.Table;
+import io.tidemark.mvcc.model.SystemTable;
 import io.tidemark.statemachine.auth.AuthState;
 import io.tidemark.statemachine.auth.Caller;
 import io.tidemark.statemachine.auth.TokenListener;
@@ -272,7 +272,7 @@ final class AuthTest {
     Map<String, String> rows = new TreeMap<>();
     try (ReadView view = machine.store().view()) {
       view.tableScan(
-          Table.AUTH,
+          SystemTable.AUTH,
           (key, value) ->
               rows.put(
                   HexFormat.of().formatHex(key.toByteArray()),

@@ -16,10 +16,10 @@ import io.tidemark.api.etcdserverpb.LeaseRevokeRequest;
 import io.tidemark.api.etcdserverpb.LeaseRevokeResponse;
 import io.tidemark.api.etcdserverpb.PutRequest;
 import io.tidemark.api.mvccpb.KeyValue;
-import io.tidemark.mvcc.Change;
 import io.tidemark.mvcc.ReadView;
-import io.tidemark.mvcc.RevisionBatch;
-import io.tidemark.mvcc.Table;
+import io.tidemark.mvcc.model.Change;
+import io.tidemark.mvcc.model.RevisionBatch;
+import io.tidemark.mvcc.model.SystemTable;
 import io.tidemark.statemachine.kv.EntryRoom;
 import io.tidemark.statemachine.lease.Lease;
 import io.tidemark.statemachine.lease.LeaseChanges;
@@ -95,8 +95,8 @@ final class LeaseTest {
         batch -> {
           batch.put(bytes("restored"), bytes("v"), 7);
           batch.tablePut(
-              Table.LEASE_KEY, LeaseRows.attachment(7, bytes("restored")), ByteString.EMPTY);
-          batch.tablePut(Table.META, LeaseRows.RESTORED_KEY, ByteString.EMPTY);
+              SystemTable.LEASE_KEY, LeaseRows.attachment(7, bytes("restored")), ByteString.EMPTY);
+          batch.tablePut(SystemTable.META, LeaseRows.RESTORED_KEY, ByteString.EMPTY);
         });
     machine.reopen();
     machine.apply(grant(7, 60));
@@ -256,15 +256,16 @@ final class LeaseTest {
     machine.apply(grant(-2, 60));
     machine.apply(renew(0x102, new Renewal(-2, 0x101)));
     machine.put(leased("k", -2));
-    assertEquals(List.of("fffffffffffffffe 000000000000003c0000000000000101"), rows(Table.LEASE));
-    assertEquals(List.of("fffffffffffffffe6b "), rows(Table.LEASE_KEY));
+    assertEquals(
+        List.of("fffffffffffffffe 000000000000003c0000000000000101"), rows(SystemTable.LEASE));
+    assertEquals(List.of("fffffffffffffffe6b "), rows(SystemTable.LEASE_KEY));
     String clock = HexFormat.of().formatHex("lease_clock".getBytes(StandardCharsets.US_ASCII));
     assertEquals(
         List.of(clock + " 0000000000000102"),
-        rows(Table.META).stream().filter(row -> row.startsWith(clock)).toList());
+        rows(SystemTable.META).stream().filter(row -> row.startsWith(clock)).toList());
   }
 
-  private List<String> rows(Table table) {
+  private List<String> rows(SystemTable table) {
     List<String> rows = new ArrayList<>();
     HexFormat hex = HexFormat.of();
     try (ReadView view = machine.store().view()) {

@@ -13,10 +13,10 @@ import io.tidemark.api.etcdserverpb.PutRequest;
 import io.tidemark.api.etcdserverpb.PutResponse;
 import io.tidemark.api.etcdserverpb.TxnRequest;
 import io.tidemark.api.etcdserverpb.TxnResponse;
-import io.tidemark.mvcc.EntryBatch;
-import io.tidemark.mvcc.MvccLimits;
 import io.tidemark.mvcc.MvccStore;
-import io.tidemark.mvcc.RevisionBatch;
+import io.tidemark.mvcc.WriteTxn;
+import io.tidemark.mvcc.model.MvccLimits;
+import io.tidemark.mvcc.model.RevisionBatch;
 import io.tidemark.statemachine.auth.Authority;
 import io.tidemark.statemachine.testing.Requests;
 import java.io.IOException;
@@ -108,9 +108,9 @@ final class Machine implements AutoCloseable {
   }
 
   /** Writes an entry past the commands, as restoring a backup may leave it. */
-  void write(Consumer<EntryBatch> rows) {
+  void write(Consumer<WriteTxn> rows) {
     index++;
-    try (EntryBatch batch = store.begin(1, index)) {
+    try (WriteTxn batch = store.begin(1, index)) {
       rows.accept(batch);
       batch.finishCommand();
       batch.commit();

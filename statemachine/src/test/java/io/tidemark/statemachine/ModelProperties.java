@@ -4,12 +4,12 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import com.google.protobuf.ByteString;
 import io.tidemark.api.etcdserverpb.RangeRequest;
-import io.tidemark.mvcc.Change;
 import io.tidemark.mvcc.ReadView;
-import io.tidemark.mvcc.RevisionBatch;
-import io.tidemark.mvcc.RevisionException;
-import io.tidemark.mvcc.StoreDigest;
-import io.tidemark.mvcc.Table;
+import io.tidemark.mvcc.hash.KvHash;
+import io.tidemark.mvcc.model.Change;
+import io.tidemark.mvcc.model.RevisionBatch;
+import io.tidemark.mvcc.model.RevisionException;
+import io.tidemark.mvcc.model.SystemTable;
 import io.tidemark.statemachine.lease.Lease;
 import io.tidemark.statemachine.lease.LeaseReads;
 import io.tidemark.statemachine.read.KvReads;
@@ -101,7 +101,8 @@ final class ModelProperties {
   private static List<ByteString> leaseRows(Machine machine) {
     List<ByteString> rows = new ArrayList<>();
     try (ReadView view = machine.store().view()) {
-      for (Table table : List.of(Table.LEASE, Table.LEASE_KEY, Table.META)) {
+      for (SystemTable table :
+          List.of(SystemTable.LEASE, SystemTable.LEASE_KEY, SystemTable.META)) {
         view.tableScan(table, (key, row) -> rows.add(key.concat(row)));
       }
     }
@@ -140,10 +141,10 @@ final class ModelProperties {
     return events;
   }
 
-  private static StoreDigest digest(Machine machine) {
+  private static KvHash digest(Machine machine) {
     try (ReadView view = machine.store().view()) {
-      StoreDigest digest = view.digest(view.revision());
-      return new StoreDigest(digest.revision(), digest.compactRevision(), 0, digest.hash());
+      KvHash digest = view.digest(view.revision());
+      return new KvHash(digest.revision(), digest.compactRevision(), 0, digest.hash());
     }
   }
 }

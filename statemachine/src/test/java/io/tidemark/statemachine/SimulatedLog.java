@@ -3,8 +3,8 @@ package io.tidemark.statemachine;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import com.google.protobuf.ByteString;
-import io.tidemark.mvcc.Change;
-import io.tidemark.mvcc.RevisionBatch;
+import io.tidemark.mvcc.model.Change;
+import io.tidemark.mvcc.model.RevisionBatch;
 import io.tidemark.statemachine.testing.RandomCommands;
 import io.tidemark.statemachine.testing.ReferenceStore;
 import java.util.ArrayList;

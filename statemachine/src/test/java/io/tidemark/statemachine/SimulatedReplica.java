@@ -3,11 +3,11 @@ package io.tidemark.statemachine;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import com.google.protobuf.ByteString;
-import io.tidemark.mvcc.MvccLimits;
 import io.tidemark.mvcc.MvccStore;
 import io.tidemark.mvcc.ReadView;
-import io.tidemark.mvcc.StoreDigest;
-import io.tidemark.mvcc.Table;
+import io.tidemark.mvcc.hash.KvHash;
+import io.tidemark.mvcc.model.MvccLimits;
+import io.tidemark.mvcc.model.SystemTable;
 import io.tidemark.statemachine.auth.Authority;
 import io.tidemark.statemachine.lease.Lease;
 import java.nio.file.Path;
@@ -133,9 +133,9 @@ final class SimulatedReplica implements AutoCloseable {
   private List<Object> state() {
     List<Object> state = new ArrayList<>();
     try (ReadView view = store.view()) {
-      StoreDigest digest = view.digest(view.revision());
+      KvHash digest = view.digest(view.revision());
       state.addAll(List.of(digest.revision(), digest.compactRevision(), digest.hash()));
-      for (Table table : Table.values()) {
+      for (SystemTable table : SystemTable.values()) {
         view.tableScan(table, (key, row) -> state.add(key.concat(row)));
       }
     }

@@ -23,9 +23,9 @@ import io.tidemark.api.etcdserverpb.ResponseOp;
 import io.tidemark.api.etcdserverpb.TxnRequest;
 import io.tidemark.api.etcdserverpb.TxnResponse;
 import io.tidemark.api.mvccpb.KeyValue;
-import io.tidemark.mvcc.Change;
-import io.tidemark.mvcc.RevisionBatch;
-import io.tidemark.mvcc.StoreDigest;
+import io.tidemark.mvcc.hash.KvHash;
+import io.tidemark.mvcc.model.Change;
+import io.tidemark.mvcc.model.RevisionBatch;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -354,7 +354,7 @@ final class TxnTest {
     }
   }
 
-  private static StoreDigest digest(Machine machine) {
+  private static KvHash digest(Machine machine) {
     try (var view = machine.store().view()) {
       return view.digest(view.revision());
     }

@@ -1,11 +1,11 @@
 package io.tidemark.watch;
 
 import com.google.protobuf.ByteString;
-import io.tidemark.mvcc.EntryBatch;
-import io.tidemark.mvcc.KeyRange;
-import io.tidemark.mvcc.MvccLimits;
 import io.tidemark.mvcc.MvccStore;
 import io.tidemark.mvcc.ReadView;
+import io.tidemark.mvcc.WriteTxn;
+import io.tidemark.mvcc.model.KeyRange;
+import io.tidemark.mvcc.model.MvccLimits;
 import io.tidemark.watch.history.HistorySource;
 import io.tidemark.watch.model.WatchLimits;
 import io.tidemark.watch.model.WatchMessage;
@@ -106,7 +106,7 @@ public class WatchBench {
   }
 
   private void write(ByteString key, int revisions) {
-    try (EntryBatch batch = store.begin(1, ++index)) {
+    try (WriteTxn batch = store.begin(1, ++index)) {
       for (int i = 0; i < revisions; i++) {
         batch.put(key, VALUE, 0);
         batch.finishCommand();

@@ -1,6 +1,6 @@
 package io.tidemark.watch;
 
-import io.tidemark.mvcc.RevisionBatch;
+import io.tidemark.mvcc.model.RevisionBatch;
 import io.tidemark.watch.history.RevisionRing;
 import io.tidemark.watch.history.WatchHistory;
 import io.tidemark.watch.index.EventBatch;

@@ -1,6 +1,6 @@
 package io.tidemark.watch;
 
-import io.tidemark.mvcc.KeyRange;
+import io.tidemark.mvcc.model.KeyRange;
 
 /**
  * A watcher that is behind, as it was at one moment.

@@ -1,7 +1,7 @@
 package io.tidemark.watch;
 
-import io.tidemark.mvcc.KeyRange;
-import io.tidemark.mvcc.RevisionBatch;
+import io.tidemark.mvcc.model.KeyRange;
+import io.tidemark.mvcc.model.RevisionBatch;
 import io.tidemark.watch.history.RevisionRing;
 import io.tidemark.watch.index.EventBatch;
 import io.tidemark.watch.index.RevisionEvents;

@@ -1,6 +1,6 @@
 package io.tidemark.watch;
 
-import io.tidemark.mvcc.KeyRange;
+import io.tidemark.mvcc.model.KeyRange;
 import io.tidemark.watch.history.WatchHistory;
 import io.tidemark.watch.model.WatchMessage;
 import io.tidemark.watch.model.WatchSpec;

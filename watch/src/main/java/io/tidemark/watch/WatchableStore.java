@@ -1,6 +1,6 @@
 package io.tidemark.watch;
 
-import io.tidemark.mvcc.RevisionBatch;
+import io.tidemark.mvcc.model.RevisionBatch;
 import io.tidemark.watch.history.HistorySource;
 import io.tidemark.watch.history.MvccWatchHistory;
 import io.tidemark.watch.history.RevisionRing;

@@ -1,6 +1,6 @@
 package io.tidemark.watch;
 
-import io.tidemark.mvcc.KeyRange;
+import io.tidemark.mvcc.model.KeyRange;
 import io.tidemark.watch.index.WatcherSet;
 import io.tidemark.watch.model.WatchSpec;
 import io.tidemark.watch.queue.WatcherQueue;

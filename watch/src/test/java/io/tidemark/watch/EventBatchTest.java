@@ -7,7 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertSame;
 
 import io.tidemark.api.mvccpb.KeyValue;
-import io.tidemark.mvcc.Change;
+import io.tidemark.mvcc.model.Change;
 import io.tidemark.watch.index.EventBatch;
 import io.tidemark.watch.model.EncodedEvent;
 import io.tidemark.watch.model.WatchMessage;

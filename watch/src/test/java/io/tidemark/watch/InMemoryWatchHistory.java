@@ -4,11 +4,11 @@ import com.google.protobuf.ByteString;
 import io.tidemark.api.mvccpb.Event;
 import io.tidemark.api.mvccpb.KeyValue;
 import io.tidemark.judge.EventLog;
-import io.tidemark.mvcc.Change;
-import io.tidemark.mvcc.Interest;
-import io.tidemark.mvcc.KeyOrder;
-import io.tidemark.mvcc.KeyRange;
-import io.tidemark.mvcc.RevisionBatch;
+import io.tidemark.mvcc.history.EventFilter;
+import io.tidemark.mvcc.model.Change;
+import io.tidemark.mvcc.model.KeyComparator;
+import io.tidemark.mvcc.model.KeyRange;
+import io.tidemark.mvcc.model.RevisionBatch;
 import io.tidemark.watch.history.WatchHistory;
 import io.tidemark.watch.model.WatchSpec;
 import java.util.ArrayList;
@@ -35,7 +35,7 @@ final class InMemoryWatchHistory implements WatchHistory {
   private static final int NEVER_LEFT_OUT = 5;
 
   private final List<RevisionBatch> batches = Collections.synchronizedList(new ArrayList<>());
-  private final Map<ByteString, KeyValue> current = new TreeMap<>(KeyOrder::compare);
+  private final Map<ByteString, KeyValue> current = new TreeMap<>(KeyComparator::compare);
   private volatile long revision = 1;
   private volatile long compactRevision = -1;
   private int openSnapshots;
@@ -143,7 +143,7 @@ final class InMemoryWatchHistory implements WatchHistory {
       }
 
       @Override
-      public BatchIterator from(long first, Interest interest) {
+      public BatchIterator from(long first, EventFilter interest) {
         if (first < compactedAt || first > at) {
           throw new IllegalStateException(
               "history from " + first + " of " + compactedAt + ".." + at);
@@ -158,7 +158,7 @@ final class InMemoryWatchHistory implements WatchHistory {
     };
   }
 
-  private RevisionBatch wanted(RevisionBatch batch, Interest interest) {
+  private RevisionBatch wanted(RevisionBatch batch, EventFilter interest) {
     List<Change> changes = new ArrayList<>();
     long valueBytes = 0;
     for (Change change : batch.changes()) {
@@ -181,7 +181,7 @@ final class InMemoryWatchHistory implements WatchHistory {
     return batch.changes().stream().anyMatch(change -> span.contains(change.current().getKey()));
   }
 
-  private BatchIterator read(long first, long last, Interest interest) {
+  private BatchIterator read(long first, long last, EventFilter interest) {
     int from = (int) Math.max(0, first - 2);
     List<RevisionBatch> stretch;
     // The list's own lock: a writer that adds meanwhile would break the copy off.

@@ -4,7 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.judge.EventLog;
-import io.tidemark.mvcc.RevisionBatch;
+import io.tidemark.mvcc.model.RevisionBatch;
 import io.tidemark.watch.model.WatchStats;
 import java.io.IOException;
 import java.io.UncheckedIOException;

@@ -4,7 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.sun.management.ThreadMXBean;
-import io.tidemark.mvcc.RevisionBatch;
+import io.tidemark.mvcc.model.RevisionBatch;
 import io.tidemark.watch.model.WatchLimits;
 import java.lang.management.ManagementFactory;
 import java.util.ArrayList;

@@ -3,12 +3,12 @@ package io.tidemark.watch;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.tidemark.mvcc.EntryBatch;
-import io.tidemark.mvcc.KeyRange;
-import io.tidemark.mvcc.MvccLimits;
 import io.tidemark.mvcc.MvccStore;
 import io.tidemark.mvcc.ReadView;
-import io.tidemark.mvcc.RevisionBatch;
+import io.tidemark.mvcc.WriteTxn;
+import io.tidemark.mvcc.model.KeyRange;
+import io.tidemark.mvcc.model.MvccLimits;
+import io.tidemark.mvcc.model.RevisionBatch;
 import io.tidemark.watch.history.HistorySource;
 import io.tidemark.watch.history.MvccWatchHistory;
 import io.tidemark.watch.history.WatchHistory;
@@ -116,7 +116,7 @@ final class SimulatedWatchMember implements HistorySource, AutoCloseable {
       return;
     }
     Entry entry = log.get(index);
-    try (EntryBatch batch = store.begin(1, index)) {
+    try (WriteTxn batch = store.begin(1, index)) {
       entry.commands().forEach(ops -> run(batch, ops));
       if (entry.compact() > 0) {
         batch.compact(entry.compact());
@@ -131,7 +131,7 @@ final class SimulatedWatchMember implements HistorySource, AutoCloseable {
     }
   }
 
-  private static void run(EntryBatch batch, List<InMemoryWatchHistory.Op> ops) {
+  private static void run(WriteTxn batch, List<InMemoryWatchHistory.Op> ops) {
     for (InMemoryWatchHistory.Op op : ops) {
       if (op.value() == null) {
         batch.deleteRange(KeyRange.single(WatchTestHarness.bytes(op.key())), pair -> {});

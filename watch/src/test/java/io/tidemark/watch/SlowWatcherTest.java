@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertSame;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.tidemark.mvcc.KeyRange;
+import io.tidemark.mvcc.model.KeyRange;
 import io.tidemark.watch.model.WatchLimits;
 import io.tidemark.watch.model.WatchSpec;
 import io.tidemark.watch.model.WatchStats;

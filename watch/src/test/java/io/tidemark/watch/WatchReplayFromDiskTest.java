@@ -6,12 +6,12 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.tidemark.api.mvccpb.Event;
-import io.tidemark.mvcc.EntryBatch;
-import io.tidemark.mvcc.KeyRange;
-import io.tidemark.mvcc.MvccLimits;
 import io.tidemark.mvcc.MvccStore;
 import io.tidemark.mvcc.ReadView;
-import io.tidemark.mvcc.RevisionBatch;
+import io.tidemark.mvcc.WriteTxn;
+import io.tidemark.mvcc.model.KeyRange;
+import io.tidemark.mvcc.model.MvccLimits;
+import io.tidemark.mvcc.model.RevisionBatch;
 import io.tidemark.watch.history.HistorySource;
 import io.tidemark.watch.history.MvccWatchHistory;
 import io.tidemark.watch.model.EncodedEvent;
@@ -80,8 +80,8 @@ final class WatchReplayFromDiskTest {
     open();
   }
 
-  private List<RevisionBatch> apply(Consumer<EntryBatch> commands) {
-    try (EntryBatch entry = store.begin(1, ++index)) {
+  private List<RevisionBatch> apply(Consumer<WriteTxn> commands) {
+    try (WriteTxn entry = store.begin(1, ++index)) {
       commands.accept(entry);
       List<RevisionBatch> batches = entry.commit();
       watch.publish(batches);
@@ -108,7 +108,7 @@ final class WatchReplayFromDiskTest {
     }
   }
 
-  private static void command(Random random, EntryBatch entry) {
+  private static void command(Random random, WriteTxn entry) {
     int first = random.nextInt(8);
     for (int k = first; k < first + 1 + random.nextInt(3); k++) {
       ByteString key = WatchTestHarness.bytes("key" + k);

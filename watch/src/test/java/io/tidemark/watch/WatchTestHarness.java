@@ -2,8 +2,8 @@ package io.tidemark.watch;
 
 import com.google.protobuf.ByteString;
 import io.tidemark.judge.EventLog;
-import io.tidemark.mvcc.KeyRange;
-import io.tidemark.mvcc.RevisionBatch;
+import io.tidemark.mvcc.model.KeyRange;
+import io.tidemark.mvcc.model.RevisionBatch;
 import io.tidemark.watch.model.WatchLimits;
 import io.tidemark.watch.model.WatchSpec;
 import java.time.Duration;

@@ -3,6 +3,7 @@ package io.tidemark.it.architecture;
 import static com.tngtech.archunit.base.DescribedPredicate.not;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAPackage;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAnyPackage;
+import static com.tngtech.archunit.core.domain.JavaClass.Predicates.simpleName;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
 
@@ -70,6 +71,16 @@ final class ArrowsTest {
           .dependOnClassesThat(resideInAPackage("com.codahale.."))
           .because("lower modules count with plain counters or tell a listener")
           .allowEmptyShould(true);
+
+  /** These packages are public only so that the module's other packages can use them. */
+  @ArchTest
+  static final ArchRule MVCC_INTERNALS_STAY_IN_MVCC =
+      noClasses()
+          .that(not(resideInAPackage("io.tidemark.mvcc..")))
+          .should()
+          .dependOnClassesThat(
+              resideInAPackage("io.tidemark.mvcc.[schema|rocksdb|count|read|txn|upgrade]")
+                  .and(not(simpleName("RocksDbLibrary"))));
 
   @ArchTest
   static final ArchRule NO_CYCLES =

@@ -48,7 +48,7 @@ final class HashTablesTest {
               ArchConditions.be(
                   describe(
                       "unsorted and keyed by bytes", HashTablesTest::isUnsortedAndKeyedByBytes)))
-          .because("colliding keys make each lookup linear; use a TreeMap with KeyOrder");
+          .because("colliding keys make each lookup linear; use a TreeMap with KeyComparator");
 
   /** Bytecode has no key type for a local variable. The two exceptions hash by identity. */
   @ArchTest

@@ -2,8 +2,8 @@ package io.tidemark.raftcore.apply;
 
 import com.google.protobuf.ByteString;
 import io.tidemark.api.mvccpb.KeyValue;
-import io.tidemark.mvcc.Change;
-import io.tidemark.mvcc.RevisionBatch;
+import io.tidemark.mvcc.model.Change;
+import io.tidemark.mvcc.model.RevisionBatch;
 import io.tidemark.statemachine.AppliedEntry;
 import io.tidemark.statemachine.BatchId;
 import io.tidemark.statemachine.Outcome;

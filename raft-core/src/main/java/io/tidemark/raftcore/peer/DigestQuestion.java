@@ -1,6 +1,6 @@
 package io.tidemark.raftcore.peer;
 
-import io.tidemark.mvcc.StoreDigest;
+import io.tidemark.mvcc.hash.KvHash;
 import java.util.Optional;
 
 /**
@@ -12,7 +12,7 @@ import java.util.Optional;
  */
 public record DigestQuestion(long revision, long compactRevision) {
   byte[] encode() {
-    return Longs.toBytes(new long[] {StoreDigest.VERSION, revision, compactRevision});
+    return Longs.toBytes(new long[] {KvHash.VERSION, revision, compactRevision});
   }
 
   /**
@@ -21,7 +21,7 @@ public record DigestQuestion(long revision, long compactRevision) {
    */
   static Optional<DigestQuestion> decode(byte[] bytes) {
     long[] numbers = Longs.fromBytes(bytes);
-    return numbers.length == 3 && numbers[0] == StoreDigest.VERSION
+    return numbers.length == 3 && numbers[0] == KvHash.VERSION
         ? Optional.of(new DigestQuestion(numbers[1], numbers[2]))
         : Optional.empty();
   }

@@ -1,7 +1,7 @@
 package io.tidemark.raftcore.ratis;
 
 import com.google.protobuf.ByteString;
-import io.tidemark.mvcc.AppliedPosition;
+import io.tidemark.mvcc.model.AppliedPosition;
 import io.tidemark.raftcore.snapshot.DurableFile;
 import java.io.IOException;
 import java.nio.file.Files;

@@ -1,7 +1,7 @@
 package io.tidemark.raftcore.ratis;
 
 import com.google.protobuf.ByteString;
-import io.tidemark.mvcc.AppliedPosition;
+import io.tidemark.mvcc.model.AppliedPosition;
 import io.tidemark.raftcore.apply.ApplyListener;
 import io.tidemark.raftcore.apply.Replica;
 import io.tidemark.raftcore.faultpoint.FaultPoint;

@@ -3,7 +3,7 @@ package io.tidemark.raftcore.settings;
 import io.tidemark.api.etcdserverpb.Member;
 import io.tidemark.clusterconfig.UrlList;
 import io.tidemark.clusterconfig.tls.TlsSettings;
-import io.tidemark.mvcc.MvccLimits;
+import io.tidemark.mvcc.model.MvccLimits;
 import io.tidemark.statemachine.Genesis;
 import io.tidemark.watch.model.WatchLimits;
 import java.net.URI;

@@ -1,6 +1,6 @@
 package io.tidemark.raftcore.snapshot;
 
-import io.tidemark.mvcc.AppliedPosition;
+import io.tidemark.mvcc.model.AppliedPosition;
 import java.nio.file.Path;
 
 /** The store that checkpoints are made of. Any thread. */

@@ -1,7 +1,7 @@
 package io.tidemark.raftcore.snapshot;
 
 import io.tidemark.clusterconfig.GoDuration;
-import io.tidemark.mvcc.AppliedPosition;
+import io.tidemark.mvcc.model.AppliedPosition;
 import io.tidemark.raftcore.faultpoint.FaultPoint;
 import io.tidemark.raftcore.metrics.SnapshotMetrics;
 import io.tidemark.raftcore.settings.RaftLimits;

@@ -1,6 +1,6 @@
 package io.tidemark.raftcore.snapshot;
 
-import io.tidemark.mvcc.CompactionListener;
+import io.tidemark.mvcc.compaction.CompactionListener;
 import io.tidemark.raftcore.faultpoint.FaultPoint;
 
 /** The failpoints of physical compaction, at the places where etcd has them. Stateless. */

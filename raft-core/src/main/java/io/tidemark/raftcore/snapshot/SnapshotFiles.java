@@ -1,6 +1,6 @@
 package io.tidemark.raftcore.snapshot;
 
-import io.tidemark.mvcc.AppliedPosition;
+import io.tidemark.mvcc.model.AppliedPosition;
 import java.io.IOException;
 import java.nio.file.FileVisitResult;
 import java.nio.file.Files;

@@ -1,7 +1,7 @@
 package io.tidemark.raftcore.snapshot;
 
-import io.tidemark.mvcc.MvccLimits;
 import io.tidemark.mvcc.MvccStore;
+import io.tidemark.mvcc.model.MvccLimits;
 import io.tidemark.raftcore.faultpoint.FaultPoint;
 import java.io.IOException;
 import java.io.UncheckedIOException;

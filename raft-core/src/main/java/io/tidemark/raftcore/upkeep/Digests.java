@@ -1,8 +1,8 @@
 package io.tidemark.raftcore.upkeep;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
-import io.tidemark.mvcc.DigestCursor;
 import io.tidemark.mvcc.ReadView;
+import io.tidemark.mvcc.hash.KvHashCursor;
 import io.tidemark.raftcore.peer.DigestAnswer;
 import io.tidemark.raftcore.peer.DigestQuestion;
 import java.util.LinkedHashMap;
@@ -84,13 +84,13 @@ public final class Digests implements AutoCloseable {
           || view.compactRevision() < question.compactRevision()) {
         return new DigestAnswer.Later(false);
       }
-      DigestCursor cursor = view.digestCursor(question.revision());
+      KvHashCursor cursor = view.digestCursor(question.revision());
       thread.execute(() -> slice(question, cursor));
       return new DigestAnswer.Later(true);
     }
   }
 
-  private void slice(DigestQuestion question, DigestCursor cursor) {
+  private void slice(DigestQuestion question, KvHashCursor cursor) {
     try {
       long began = System.nanoTime();
       boolean done = false;
@@ -120,7 +120,7 @@ public final class Digests implements AutoCloseable {
     }
   }
 
-  private boolean goesOn(DigestQuestion question, DigestCursor cursor, long pauseNanos) {
+  private boolean goesOn(DigestQuestion question, KvHashCursor cursor, long pauseNanos) {
     synchronized (lock) {
       if (!closed) {
         var unused =

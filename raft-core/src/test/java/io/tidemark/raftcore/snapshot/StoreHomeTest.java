@@ -2,9 +2,9 @@ package io.tidemark.raftcore.snapshot;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.tidemark.mvcc.AppliedPosition;
-import io.tidemark.mvcc.MvccLimits;
 import io.tidemark.mvcc.MvccStore;
+import io.tidemark.mvcc.model.AppliedPosition;
+import io.tidemark.mvcc.model.MvccLimits;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

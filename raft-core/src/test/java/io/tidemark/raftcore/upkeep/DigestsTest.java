@@ -4,10 +4,10 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
-import io.tidemark.mvcc.EntryBatch;
-import io.tidemark.mvcc.MvccLimits;
 import io.tidemark.mvcc.MvccStore;
 import io.tidemark.mvcc.ReadView;
+import io.tidemark.mvcc.WriteTxn;
+import io.tidemark.mvcc.model.MvccLimits;
 import io.tidemark.raftcore.peer.DigestAnswer;
 import io.tidemark.raftcore.peer.DigestQuestion;
 import java.nio.file.Path;
@@ -52,7 +52,7 @@ class DigestsTest {
   }
 
   private void put(String key) {
-    try (EntryBatch batch = store.begin(1, ++index)) {
+    try (WriteTxn batch = store.begin(1, ++index)) {
       batch.put(ByteString.copyFromUtf8(key), ByteString.copyFrom(new byte[1000]), 0);
       batch.finishCommand();
       batch.commit();
@@ -60,7 +60,7 @@ class DigestsTest {
   }
 
   private void compact(long revision) {
-    try (EntryBatch batch = store.begin(1, ++index)) {
+    try (WriteTxn batch = store.begin(1, ++index)) {
       batch.compact(revision);
       batch.finishCommand();
       batch.commit();

@@ -4,9 +4,9 @@ import com.codahale.metrics.MetricRegistry;
 import io.grpc.Attributes;
 import io.grpc.Metadata;
 import io.tidemark.api.errors.EtcdError;
-import io.tidemark.mvcc.AnswerTooLargeException;
 import io.tidemark.mvcc.ReadView;
-import io.tidemark.mvcc.RevisionException;
+import io.tidemark.mvcc.model.ResponseTooLargeException;
+import io.tidemark.mvcc.model.RevisionException;
 import io.tidemark.server.rpc.Reply;
 import io.tidemark.server.rpc.RpcStatus;
 import io.tidemark.server.rpc.Spliced;
@@ -138,7 +138,7 @@ public final class Reads {
     Spliced answer;
     try {
       answer = answer(right, reply, read, bytesMax);
-    } catch (AnswerTooLargeException large) {
+    } catch (ResponseTooLargeException large) {
       if (bytesMax == ALONE_BYTES_MAX) {
         throw large;
       }
@@ -167,7 +167,7 @@ public final class Reads {
       view.limitAnswers(bytesMax);
       answer = read.apply(view);
     } catch (RuntimeException | Error e) {
-      if (!(e instanceof AnswerTooLargeException) || bytesMax == ALONE_BYTES_MAX) {
+      if (!(e instanceof ResponseTooLargeException) || bytesMax == ALONE_BYTES_MAX) {
         times.failed(System.nanoTime() - began); // else it is read again
       }
       throw e;
@@ -188,7 +188,7 @@ public final class Reads {
       action.run();
     } catch (RevisionException e) {
       reply.fail(KvReads.error(e));
-    } catch (OutOfMemoryError | AnswerTooLargeException e) {
+    } catch (OutOfMemoryError | ResponseTooLargeException e) {
       // Network buffers are bounded apart from the heap; one reply too many is no reason to stop.
       reply.fail(RpcStatus.RESPONSE_TOO_LARGE);
     } catch (RuntimeException e) {

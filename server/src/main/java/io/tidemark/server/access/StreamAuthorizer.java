@@ -3,7 +3,7 @@ package io.tidemark.server.access;
 import io.grpc.Attributes;
 import io.grpc.Metadata;
 import io.tidemark.api.errors.EtcdError;
-import io.tidemark.mvcc.KeyRange;
+import io.tidemark.mvcc.model.KeyRange;
 import io.tidemark.server.rpc.RpcStatus;
 import io.tidemark.statemachine.auth.AttachedKeys;
 import io.tidemark.statemachine.auth.AuthState;

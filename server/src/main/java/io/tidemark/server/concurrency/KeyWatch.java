@@ -1,7 +1,7 @@
 package io.tidemark.server.concurrency;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
-import io.tidemark.mvcc.KeyRange;
+import io.tidemark.mvcc.model.KeyRange;
 import io.tidemark.watch.WatchStream;
 import io.tidemark.watch.model.EncodedEvent;
 import io.tidemark.watch.model.WatchAuthorizer;

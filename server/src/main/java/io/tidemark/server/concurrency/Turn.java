@@ -2,7 +2,7 @@ package io.tidemark.server.concurrency;
 
 import com.google.protobuf.ByteString;
 import io.tidemark.api.etcdserverpb.RangeResponse;
-import io.tidemark.mvcc.KeyRange;
+import io.tidemark.mvcc.model.KeyRange;
 import io.tidemark.watch.model.EncodedEvent;
 import io.tidemark.watch.model.WatchAuthorizer;
 import java.util.List;

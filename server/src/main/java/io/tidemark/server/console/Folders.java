@@ -5,8 +5,8 @@ import io.tidemark.api.mvccpb.KeyValue;
 import io.tidemark.api.tidemarkpb.Child;
 import io.tidemark.api.tidemarkpb.ChildrenRequest;
 import io.tidemark.api.tidemarkpb.ChildrenResponse;
-import io.tidemark.mvcc.KeyRange;
 import io.tidemark.mvcc.ReadView;
+import io.tidemark.mvcc.model.KeyRange;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -41,7 +41,7 @@ final class Folders {
    * What the request asks for, without a header. Its {@code after} must be below its prefix, if
    * there is one: reading goes on behind it.
    *
-   * @throws io.tidemark.mvcc.RevisionException if its revision is compacted or in the future
+   * @throws io.tidemark.mvcc.model.RevisionException if its revision is compacted or in the future
    */
   static ChildrenResponse.Builder read(ReadView view, ChildrenRequest request) {
     Folders folders = new Folders(view, request);

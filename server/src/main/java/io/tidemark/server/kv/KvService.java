@@ -8,8 +8,8 @@ import io.tidemark.api.etcdserverpb.KVGrpc;
 import io.tidemark.api.etcdserverpb.PutRequest;
 import io.tidemark.api.etcdserverpb.RangeRequest;
 import io.tidemark.api.etcdserverpb.TxnRequest;
-import io.tidemark.mvcc.RangePage;
 import io.tidemark.mvcc.ReadView;
+import io.tidemark.mvcc.model.RangeResult;
 import io.tidemark.server.access.Guard;
 import io.tidemark.server.access.Headers;
 import io.tidemark.server.access.Quota;
@@ -89,7 +89,7 @@ public final class KvService {
   }
 
   private Spliced rangeResponse(ReadView view, RangeRequest request) {
-    RangePage page = KvReads.range(view, request);
+    RangeResult page = KvReads.range(view, request);
     counters.countRange();
     return Spliced.of(
         headers.field(view.revision()), page.kvs(), RangeTail.of(page.more(), page.count()));

@@ -9,9 +9,9 @@ import io.tidemark.api.etcdserverpb.HashRequest;
 import io.tidemark.api.etcdserverpb.HashResponse;
 import io.tidemark.api.etcdserverpb.MaintenanceGrpc;
 import io.tidemark.api.etcdserverpb.ResponseHeader;
-import io.tidemark.mvcc.DigestCursor;
 import io.tidemark.mvcc.ReadView;
-import io.tidemark.mvcc.StoreDigest;
+import io.tidemark.mvcc.hash.KvHash;
+import io.tidemark.mvcc.hash.KvHashCursor;
 import io.tidemark.raftcore.metrics.Buckets;
 import io.tidemark.server.access.Guard;
 import io.tidemark.server.access.Headers;
@@ -91,9 +91,9 @@ public final class Hashes implements AutoCloseable {
 
   private void answer(
       Reply reply,
-      Function<ReadView, DigestCursor> scope,
+      Function<ReadView, KvHashCursor> scope,
       Buckets seconds,
-      BiFunction<ResponseHeader, StoreDigest, MessageLite> response) {
+      BiFunction<ResponseHeader, KvHash, MessageLite> response) {
     EtcdError gated = guard.gate().refusal(reply.headers());
     if (gated != null) {
       reply.fail(gated);
@@ -110,14 +110,14 @@ public final class Hashes implements AutoCloseable {
   /** Thread: the one that hashes. */
   private void read(
       Reply reply,
-      Function<ReadView, DigestCursor> scope,
-      BiFunction<ResponseHeader, StoreDigest, MessageLite> response) {
+      Function<ReadView, KvHashCursor> scope,
+      BiFunction<ResponseHeader, KvHash, MessageLite> response) {
     ReadView view = reads.view(Right.ADMIN, reply);
     if (view == null) {
       return;
     }
     try (view;
-        DigestCursor cursor = scope.apply(view)) {
+        KvHashCursor cursor = scope.apply(view)) {
       while (!cursor.advance(ROWS_AT_ONCE)) {
         if (thread.isShutdown() || reply.isOver()) {
           // Says nothing to a call that is over.
@@ -130,11 +130,11 @@ public final class Hashes implements AutoCloseable {
     }
   }
 
-  private static MessageLite hash(ResponseHeader header, StoreDigest digest) {
+  private static MessageLite hash(ResponseHeader header, KvHash digest) {
     return HashResponse.newBuilder().setHeader(header).setHash(digest.hash()).build();
   }
 
-  private static MessageLite hashKv(ResponseHeader header, StoreDigest digest) {
+  private static MessageLite hashKv(ResponseHeader header, KvHash digest) {
     return HashKVResponse.newBuilder()
         .setHeader(header)
         .setHash(digest.hash())

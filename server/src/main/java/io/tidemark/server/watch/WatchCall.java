@@ -7,7 +7,7 @@ import io.grpc.Status;
 import io.tidemark.api.errors.EtcdError;
 import io.tidemark.api.etcdserverpb.WatchCreateRequest;
 import io.tidemark.api.etcdserverpb.WatchRequest;
-import io.tidemark.mvcc.KeyRange;
+import io.tidemark.mvcc.model.KeyRange;
 import io.tidemark.server.access.LeaderLoss;
 import io.tidemark.server.access.StreamAuthorizer;
 import io.tidemark.server.rpc.Methods;

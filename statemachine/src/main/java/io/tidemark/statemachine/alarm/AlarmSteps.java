@@ -4,8 +4,8 @@ import com.google.protobuf.ByteString;
 import io.tidemark.api.etcdserverpb.AlarmMember;
 import io.tidemark.api.etcdserverpb.AlarmRequest;
 import io.tidemark.api.etcdserverpb.AlarmType;
-import io.tidemark.mvcc.EntryBatch;
-import io.tidemark.mvcc.Table;
+import io.tidemark.mvcc.WriteTxn;
+import io.tidemark.mvcc.model.SystemTable;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -16,10 +16,10 @@ public final class AlarmSteps {
       Comparator.comparing(AlarmMember::getMemberID, Long::compareUnsigned)
           .thenComparingInt(AlarmMember::getAlarmValue);
 
-  private final EntryBatch batch;
+  private final WriteTxn batch;
   private Alarms alarms;
 
-  public AlarmSteps(EntryBatch batch, Alarms alarms) {
+  public AlarmSteps(WriteTxn batch, Alarms alarms) {
     this.batch = batch;
     this.alarms = alarms;
   }
@@ -48,7 +48,7 @@ public final class AlarmSteps {
       return List.of();
     }
     if (!alarms.all().contains(alarm)) {
-      batch.tablePut(Table.ALARM, Alarms.key(alarm), ByteString.EMPTY);
+      batch.tablePut(SystemTable.ALARM, Alarms.key(alarm), ByteString.EMPTY);
       List<AlarmMember> more = new ArrayList<>(alarms.all());
       more.add(alarm);
       more.sort(ORDER);
@@ -61,7 +61,7 @@ public final class AlarmSteps {
     if (!alarms.all().contains(alarm)) {
       return List.of();
     }
-    batch.tableDelete(Table.ALARM, Alarms.key(alarm));
+    batch.tableDelete(SystemTable.ALARM, Alarms.key(alarm));
     alarms = new Alarms(alarms.all().stream().filter(raised -> !raised.equals(alarm)).toList());
     return List.of(alarm);
   }

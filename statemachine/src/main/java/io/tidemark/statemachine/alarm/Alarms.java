@@ -5,7 +5,7 @@ import com.google.protobuf.UnsafeByteOperations;
 import io.tidemark.api.etcdserverpb.AlarmMember;
 import io.tidemark.api.etcdserverpb.AlarmType;
 import io.tidemark.mvcc.ReadView;
-import io.tidemark.mvcc.Table;
+import io.tidemark.mvcc.model.SystemTable;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
@@ -26,7 +26,7 @@ public record Alarms(List<AlarmMember> all) {
   /** Those of a view. */
   public static Alarms in(ReadView view) {
     List<AlarmMember> found = new ArrayList<>();
-    view.tableScan(Table.ALARM, (key, empty) -> found.add(alarm(key)));
+    view.tableScan(SystemTable.ALARM, (key, empty) -> found.add(alarm(key)));
     return new Alarms(found);
   }
 

@@ -6,9 +6,9 @@ import com.google.protobuf.UnsafeByteOperations;
 import io.tidemark.api.authpb.Permission;
 import io.tidemark.api.authpb.Role;
 import io.tidemark.api.authpb.User;
-import io.tidemark.mvcc.EntryBatch;
 import io.tidemark.mvcc.ReadView;
-import io.tidemark.mvcc.Table;
+import io.tidemark.mvcc.WriteTxn;
+import io.tidemark.mvcc.model.SystemTable;
 import java.nio.ByteBuffer;
 import java.util.Comparator;
 import java.util.Map;
@@ -35,12 +35,12 @@ public final class AuthRows {
   /** All rows of a view. Blocks on the disk. */
   public static AuthState load(ReadView view) {
     Loader loader = new Loader();
-    view.tableScan(Table.AUTH, loader::row);
+    view.tableScan(SystemTable.AUTH, loader::row);
     return loader.state().at(view.applied().index());
   }
 
-  static void putStatus(EntryBatch batch, AuthState state) {
-    batch.tablePut(Table.AUTH, STATUS_KEY, statusRow(state.enabled(), state.revision()));
+  static void putStatus(WriteTxn batch, AuthState state) {
+    batch.tablePut(SystemTable.AUTH, STATUS_KEY, statusRow(state.enabled(), state.revision()));
   }
 
   /** Whether rights count, and how often they were changed. */
@@ -60,20 +60,20 @@ public final class AuthRows {
     return key(ROLE, name);
   }
 
-  static void putUser(EntryBatch batch, User user) {
-    batch.tablePut(Table.AUTH, key(USER, user.getName()), user.toByteString());
+  static void putUser(WriteTxn batch, User user) {
+    batch.tablePut(SystemTable.AUTH, key(USER, user.getName()), user.toByteString());
   }
 
-  static void deleteUser(EntryBatch batch, String name) {
-    batch.tableDelete(Table.AUTH, key(USER, ByteString.copyFromUtf8(name)));
+  static void deleteUser(WriteTxn batch, String name) {
+    batch.tableDelete(SystemTable.AUTH, key(USER, ByteString.copyFromUtf8(name)));
   }
 
-  static void putRole(EntryBatch batch, Role role) {
-    batch.tablePut(Table.AUTH, key(ROLE, role.getName()), role.toByteString());
+  static void putRole(WriteTxn batch, Role role) {
+    batch.tablePut(SystemTable.AUTH, key(ROLE, role.getName()), role.toByteString());
   }
 
-  static void deleteRole(EntryBatch batch, String name) {
-    batch.tableDelete(Table.AUTH, key(ROLE, ByteString.copyFromUtf8(name)));
+  static void deleteRole(WriteTxn batch, String name) {
+    batch.tableDelete(SystemTable.AUTH, key(ROLE, ByteString.copyFromUtf8(name)));
   }
 
   private static ByteString key(byte kind, ByteString name) {

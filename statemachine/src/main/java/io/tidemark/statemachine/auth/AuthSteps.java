@@ -10,7 +10,7 @@ import io.tidemark.api.etcdserverpb.AuthRoleGrantPermissionRequest;
 import io.tidemark.api.etcdserverpb.AuthRoleRevokePermissionRequest;
 import io.tidemark.api.etcdserverpb.AuthUserAddRequest;
 import io.tidemark.api.etcdserverpb.AuthUserChangePasswordRequest;
-import io.tidemark.mvcc.EntryBatch;
+import io.tidemark.mvcc.WriteTxn;
 import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class AuthSteps implements AuthChange.Cases<Optional<EtcdError>> {
 
-  private final EntryBatch batch;
+  private final WriteTxn batch;
   private final long index;
   private final AuthState before;
   private final List<Consumer<TokenListener>> tokens = new ArrayList<>();
@@ -38,7 +38,7 @@ public final class AuthSteps implements AuthChange.Cases<Optional<EtcdError>> {
    * @param index of the entry, for the tokens
    * @param state before the entry
    */
-  public AuthSteps(EntryBatch batch, long index, AuthState state) {
+  public AuthSteps(WriteTxn batch, long index, AuthState state) {
     this.batch = batch;
     this.index = index;
     this.before = state;

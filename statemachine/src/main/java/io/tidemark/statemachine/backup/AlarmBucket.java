@@ -2,8 +2,8 @@ package io.tidemark.statemachine.backup;
 
 import com.google.protobuf.ByteString;
 import io.tidemark.api.etcdserverpb.AlarmMember;
+import io.tidemark.mvcc.BulkLoader;
 import io.tidemark.mvcc.ReadView;
-import io.tidemark.mvcc.StoreLoad;
 import io.tidemark.statemachine.alarm.Alarms;
 import java.io.IOException;
 import java.util.List;
@@ -31,7 +31,7 @@ final class AlarmBucket implements BucketRows {
   }
 
   @Override
-  public void read(ByteString key, ByteString value, StoreLoad into) {
+  public void read(ByteString key, ByteString value, BulkLoader into) {
     // the old cluster's
   }
 }

@@ -6,9 +6,9 @@ import com.google.protobuf.UnsafeByteOperations;
 import io.tidemark.api.authpb.Permission;
 import io.tidemark.api.authpb.Role;
 import io.tidemark.api.authpb.User;
+import io.tidemark.mvcc.BulkLoader;
 import io.tidemark.mvcc.ReadView;
-import io.tidemark.mvcc.StoreLoad;
-import io.tidemark.mvcc.Table;
+import io.tidemark.mvcc.model.SystemTable;
 import io.tidemark.statemachine.auth.AuthRows;
 import io.tidemark.statemachine.auth.AuthState;
 import io.tidemark.statemachine.backup.bbolt.DamagedFileException;
@@ -44,7 +44,8 @@ final class AuthBuckets {
     }
 
     @Override
-    public void read(ByteString key, ByteString value, StoreLoad into) throws DamagedFileException {
+    public void read(ByteString key, ByteString value, BulkLoader into)
+        throws DamagedFileException {
       if (key.equals(ENABLED) && value.size() == 1) {
         enabled = value.byteAt(0) == 1;
       } else if (key.equals(REVISION) && value.size() == Long.BYTES) {
@@ -52,7 +53,7 @@ final class AuthBuckets {
       } else {
         throw new DamagedFileException("an entry of bucket auth can't be read");
       }
-      into.table(Table.AUTH, AuthRows.STATUS_KEY, AuthRows.statusRow(enabled, revision));
+      into.table(SystemTable.AUTH, AuthRows.STATUS_KEY, AuthRows.statusRow(enabled, revision));
     }
   }
 
@@ -73,9 +74,10 @@ final class AuthBuckets {
     }
 
     @Override
-    public void read(ByteString key, ByteString value, StoreLoad into) throws DamagedFileException {
+    public void read(ByteString key, ByteString value, BulkLoader into)
+        throws DamagedFileException {
       try {
-        into.table(Table.AUTH, AuthRows.userKey(key), User.parseFrom(value).toByteString());
+        into.table(SystemTable.AUTH, AuthRows.userKey(key), User.parseFrom(value).toByteString());
       } catch (InvalidProtocolBufferException e) {
         throw new DamagedFileException("a user can't be read");
       }
@@ -99,13 +101,14 @@ final class AuthBuckets {
     }
 
     @Override
-    public void read(ByteString key, ByteString value, StoreLoad into) throws DamagedFileException {
+    public void read(ByteString key, ByteString value, BulkLoader into)
+        throws DamagedFileException {
       try {
         Role role = Role.parseFrom(value);
         List<Permission> sorted = new ArrayList<>(role.getKeyPermissionList());
         sorted.sort(AuthRows.PERMISSION_ORDER);
         Role row = role.toBuilder().clearKeyPermission().addAllKeyPermission(sorted).build();
-        into.table(Table.AUTH, AuthRows.roleKey(key), row.toByteString());
+        into.table(SystemTable.AUTH, AuthRows.roleKey(key), row.toByteString());
       } catch (InvalidProtocolBufferException e) {
         throw new DamagedFileException("a role can't be read");
       }

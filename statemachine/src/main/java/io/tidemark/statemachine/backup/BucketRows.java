@@ -1,8 +1,8 @@
 package io.tidemark.statemachine.backup;
 
 import com.google.protobuf.ByteString;
+import io.tidemark.mvcc.BulkLoader;
 import io.tidemark.mvcc.ReadView;
-import io.tidemark.mvcc.StoreLoad;
 import io.tidemark.statemachine.backup.bbolt.DamagedFileException;
 import java.io.IOException;
 
@@ -21,5 +21,5 @@ interface BucketRows {
   void write(ReadView view, Out out) throws IOException;
 
   /** Takes over an entry of a file; what a new cluster decides for itself is left out. */
-  void read(ByteString key, ByteString value, StoreLoad into) throws DamagedFileException;
+  void read(ByteString key, ByteString value, BulkLoader into) throws DamagedFileException;
 }

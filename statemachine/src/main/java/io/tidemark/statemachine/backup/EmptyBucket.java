@@ -1,8 +1,8 @@
 package io.tidemark.statemachine.backup;
 
 import com.google.protobuf.ByteString;
+import io.tidemark.mvcc.BulkLoader;
 import io.tidemark.mvcc.ReadView;
-import io.tidemark.mvcc.StoreLoad;
 
 /** A bucket that etcd has and whose content belongs to a running cluster, not to its data. */
 record EmptyBucket(String name) implements BucketRows {
@@ -12,7 +12,7 @@ record EmptyBucket(String name) implements BucketRows {
   }
 
   @Override
-  public void read(ByteString key, ByteString value, StoreLoad into) {
+  public void read(ByteString key, ByteString value, BulkLoader into) {
     // nothing of it outlives the cluster
   }
 }

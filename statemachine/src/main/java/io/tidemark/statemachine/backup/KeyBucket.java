@@ -4,10 +4,10 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.UnsafeByteOperations;
 import io.tidemark.api.mvccpb.KeyValue;
+import io.tidemark.mvcc.BulkLoader;
 import io.tidemark.mvcc.ReadView;
-import io.tidemark.mvcc.RecordCursor;
-import io.tidemark.mvcc.StoreLoad;
-import io.tidemark.mvcc.StoredRecord;
+import io.tidemark.mvcc.history.BackupCursor;
+import io.tidemark.mvcc.model.StoredRecord;
 import io.tidemark.statemachine.backup.bbolt.DamagedFileException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -33,7 +33,7 @@ record KeyBucket(Runnable pause) implements BucketRows {
   @Override
   public void write(ReadView view, Out out) throws IOException {
     long newest = 0;
-    try (RecordCursor records = view.records(pause)) {
+    try (BackupCursor records = view.records(pause)) {
       for (StoredRecord next = records.next(); next != null; next = records.next()) {
         newest = next.main();
         out.put(revisionKey(next.main(), next.sub(), next.tombstone()), value(next));
@@ -52,7 +52,7 @@ record KeyBucket(Runnable pause) implements BucketRows {
   }
 
   @Override
-  public void read(ByteString key, ByteString value, StoreLoad into) throws DamagedFileException {
+  public void read(ByteString key, ByteString value, BulkLoader into) throws DamagedFileException {
     long main = main(key);
     long sub = key.substring(9, KEY_BYTES).asReadOnlyByteBuffer().getLong();
     if (sub < 0 || sub > Integer.MAX_VALUE) {

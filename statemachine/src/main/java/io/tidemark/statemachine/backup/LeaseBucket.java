@@ -6,9 +6,9 @@ import com.google.protobuf.CodedOutputStream;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.UnsafeByteOperations;
 import com.google.protobuf.WireFormat;
+import io.tidemark.mvcc.BulkLoader;
 import io.tidemark.mvcc.ReadView;
-import io.tidemark.mvcc.StoreLoad;
-import io.tidemark.mvcc.Table;
+import io.tidemark.mvcc.model.SystemTable;
 import io.tidemark.statemachine.backup.bbolt.DamagedFileException;
 import io.tidemark.statemachine.lease.Lease;
 import io.tidemark.statemachine.lease.LeaseReads;
@@ -54,13 +54,13 @@ final class LeaseBucket implements BucketRows {
   }
 
   @Override
-  public void read(ByteString key, ByteString value, StoreLoad into) throws DamagedFileException {
+  public void read(ByteString key, ByteString value, BulkLoader into) throws DamagedFileException {
     Granted granted = parse(value);
     if (!key.equals(LeaseRows.idBytes(granted.id())) || granted.ttlSeconds() <= 0) {
       throw new DamagedFileException("a lease can't be read");
     }
     Lease lease = new Lease(granted.ttlSeconds(), Lease.NOT_LOGGED);
-    into.table(Table.LEASE, key, LeaseRows.row(lease));
+    into.table(SystemTable.LEASE, key, LeaseRows.row(lease));
   }
 
   private static Granted parse(ByteString value) throws DamagedFileException {
@@ -84,12 +84,12 @@ final class LeaseBucket implements BucketRows {
   }
 
   /** Keeps the rows of the keys that leases hold. */
-  static void moved(StoreLoad into, ByteString key, long from, long to) {
+  static void moved(BulkLoader into, ByteString key, long from, long to) {
     if (from != 0) {
-      into.tableDelete(Table.LEASE_KEY, LeaseRows.attachment(from, key));
+      into.tableDelete(SystemTable.LEASE_KEY, LeaseRows.attachment(from, key));
     }
     if (to != 0) {
-      into.table(Table.LEASE_KEY, LeaseRows.attachment(to, key), ByteString.EMPTY);
+      into.table(SystemTable.LEASE_KEY, LeaseRows.attachment(to, key), ByteString.EMPTY);
     }
   }
 }

@@ -2,8 +2,8 @@ package io.tidemark.statemachine.backup;
 
 import com.google.protobuf.ByteString;
 import io.tidemark.api.etcdserverpb.Member;
+import io.tidemark.mvcc.BulkLoader;
 import io.tidemark.mvcc.ReadView;
-import io.tidemark.mvcc.StoreLoad;
 import io.tidemark.statemachine.read.MemberTable;
 import java.io.IOException;
 import java.util.List;
@@ -33,7 +33,7 @@ final class MembersBucket implements BucketRows {
   }
 
   @Override
-  public void read(ByteString key, ByteString value, StoreLoad into) {
+  public void read(ByteString key, ByteString value, BulkLoader into) {
     // the old cluster's
   }
 

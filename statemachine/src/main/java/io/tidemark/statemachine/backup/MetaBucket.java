@@ -3,8 +3,8 @@ package io.tidemark.statemachine.backup;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
 import io.tidemark.api.etcdserverpb.Member;
+import io.tidemark.mvcc.BulkLoader;
 import io.tidemark.mvcc.ReadView;
-import io.tidemark.mvcc.StoreLoad;
 import io.tidemark.statemachine.backup.bbolt.BboltFile;
 import io.tidemark.statemachine.backup.bbolt.DamagedFileException;
 import io.tidemark.statemachine.read.MemberTable;
@@ -40,7 +40,7 @@ final class MetaBucket implements BucketRows {
   }
 
   @Override
-  public void read(ByteString key, ByteString value, StoreLoad into) {
+  public void read(ByteString key, ByteString value, BulkLoader into) {
     // Positions and voters are the old cluster's; compaction is asked for beforehand.
   }
 

@@ -2,11 +2,11 @@ package io.tidemark.statemachine.backup;
 
 import com.google.protobuf.ByteString;
 import io.tidemark.api.etcdserverpb.Member;
-import io.tidemark.mvcc.AppliedPosition;
-import io.tidemark.mvcc.KeyOrder;
-import io.tidemark.mvcc.MvccLimits;
-import io.tidemark.mvcc.StoreLoad;
-import io.tidemark.mvcc.Table;
+import io.tidemark.mvcc.BulkLoader;
+import io.tidemark.mvcc.model.AppliedPosition;
+import io.tidemark.mvcc.model.KeyComparator;
+import io.tidemark.mvcc.model.MvccLimits;
+import io.tidemark.mvcc.model.SystemTable;
 import io.tidemark.statemachine.Genesis;
 import io.tidemark.statemachine.backup.bbolt.BboltFile;
 import io.tidemark.statemachine.backup.bbolt.DamagedFileException;
@@ -65,11 +65,11 @@ public final class StoreImport {
     long compacted = MetaBucket.compactRevision(pages);
     long revision = Math.addExact(revisionOf(pages, compacted), changes.bumpRevision());
     long compactRevision = changes.markCompacted() ? revision : compacted;
-    Map<ByteString, BucketRows> known = new TreeMap<>(KeyOrder::compare);
+    Map<ByteString, BucketRows> known = new TreeMap<>(KeyComparator::compare);
     for (BucketRows bucket : Buckets.all(() -> {})) {
       known.put(ByteString.copyFromUtf8(bucket.name()), bucket);
     }
-    try (StoreLoad load = StoreLoad.into(store, limits, compactRevision, LeaseBucket::moved)) {
+    try (BulkLoader load = BulkLoader.into(store, limits, compactRevision, LeaseBucket::moved)) {
       pages.buckets(
           (name, bucket) -> {
             BucketRows rows = known.get(name);
@@ -89,11 +89,12 @@ public final class StoreImport {
     return Math.max(newest, compacted);
   }
 
-  private static void found(StoreLoad load, Genesis genesis) {
-    load.table(Table.META, MemberTable.CLUSTER_ID_KEY, MemberTable.idBytes(genesis.clusterId()));
-    load.table(Table.META, LeaseRows.RESTORED_KEY, ByteString.EMPTY);
+  private static void found(BulkLoader load, Genesis genesis) {
+    load.table(
+        SystemTable.META, MemberTable.CLUSTER_ID_KEY, MemberTable.idBytes(genesis.clusterId()));
+    load.table(SystemTable.META, LeaseRows.RESTORED_KEY, ByteString.EMPTY);
     for (Member founder : genesis.founders()) {
-      load.table(Table.MEMBER, MemberTable.idBytes(founder.getID()), founder.toByteString());
+      load.table(SystemTable.MEMBER, MemberTable.idBytes(founder.getID()), founder.toByteString());
     }
   }
 }

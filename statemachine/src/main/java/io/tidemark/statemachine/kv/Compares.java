@@ -3,7 +3,7 @@ package io.tidemark.statemachine.kv;
 import com.google.protobuf.ByteString;
 import io.tidemark.api.etcdserverpb.Compare;
 import io.tidemark.api.mvccpb.KeyValue;
-import io.tidemark.mvcc.KeyRange;
+import io.tidemark.mvcc.model.KeyRange;
 import java.util.Comparator;
 import java.util.List;
 

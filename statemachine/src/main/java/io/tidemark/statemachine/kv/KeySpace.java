@@ -2,9 +2,9 @@ package io.tidemark.statemachine.kv;
 
 import com.google.protobuf.ByteString;
 import io.tidemark.api.mvccpb.KeyValue;
-import io.tidemark.mvcc.KeyRange;
-import io.tidemark.mvcc.RangePage;
-import io.tidemark.mvcc.RangeQuery;
+import io.tidemark.mvcc.model.KeyRange;
+import io.tidemark.mvcc.model.RangeQuery;
+import io.tidemark.mvcc.model.RangeResult;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -27,9 +27,9 @@ public interface KeySpace {
   /**
    * Runs a query.
    *
-   * @throws io.tidemark.mvcc.RevisionException if its revision is out of bounds
+   * @throws io.tidemark.mvcc.model.RevisionException if its revision is out of bounds
    */
-  RangePage range(RangeQuery query);
+  RangeResult range(RangeQuery query);
 
   /** Visits the newest pairs of a range, ascending, until {@code visitor} returns false. */
   void forEach(KeyRange range, Predicate<KeyValue> visitor);

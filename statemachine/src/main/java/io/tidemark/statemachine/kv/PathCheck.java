@@ -5,11 +5,11 @@ import io.tidemark.api.errors.EtcdError;
 import io.tidemark.api.etcdserverpb.DeleteRangeRequest;
 import io.tidemark.api.etcdserverpb.PutRequest;
 import io.tidemark.api.etcdserverpb.RangeRequest;
-import io.tidemark.mvcc.AnswerTooLargeException;
-import io.tidemark.mvcc.KeyOrder;
-import io.tidemark.mvcc.KeyRange;
-import io.tidemark.mvcc.RangeQuery;
-import io.tidemark.mvcc.RevisionException;
+import io.tidemark.mvcc.model.KeyComparator;
+import io.tidemark.mvcc.model.KeyRange;
+import io.tidemark.mvcc.model.RangeQuery;
+import io.tidemark.mvcc.model.ResponseTooLargeException;
+import io.tidemark.mvcc.model.RevisionException;
 import java.util.NavigableMap;
 import java.util.TreeMap;
 import java.util.function.LongPredicate;
@@ -42,7 +42,8 @@ public final class PathCheck implements TxnPlan.Step.Cases<Boolean> {
   private long deletedKeys;
   private long answerBytes;
   private long putBytes;
-  private final NavigableMap<ByteString, Long> putBytesByKey = new TreeMap<>(KeyOrder::compare);
+  private final NavigableMap<ByteString, Long> putBytesByKey =
+      new TreeMap<>(KeyComparator::compare);
 
   /** Ranges that may show all that was put. */
   private int reads;
@@ -136,7 +137,7 @@ public final class PathCheck implements TxnPlan.Step.Cases<Boolean> {
     }
     try {
       answerBytes += before.range(query).kvs().size();
-    } catch (AnswerTooLargeException e) {
+    } catch (ResponseTooLargeException e) {
       answerBytes = Long.MAX_VALUE / 2;
     }
     refusal =

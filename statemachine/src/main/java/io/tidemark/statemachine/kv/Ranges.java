@@ -3,14 +3,14 @@ package io.tidemark.statemachine.kv;
 import com.google.protobuf.ByteString;
 import io.tidemark.api.errors.EtcdError;
 import io.tidemark.api.etcdserverpb.RangeRequest;
-import io.tidemark.mvcc.CompactedException;
-import io.tidemark.mvcc.FutureRevisionException;
-import io.tidemark.mvcc.KeyRange;
-import io.tidemark.mvcc.RangeQuery;
-import io.tidemark.mvcc.RevisionBounds;
-import io.tidemark.mvcc.RevisionException;
-import io.tidemark.mvcc.SortOrder;
-import io.tidemark.mvcc.SortTarget;
+import io.tidemark.mvcc.model.CompactedException;
+import io.tidemark.mvcc.model.FutureRevisionException;
+import io.tidemark.mvcc.model.KeyRange;
+import io.tidemark.mvcc.model.RangeQuery;
+import io.tidemark.mvcc.model.RevisionBounds;
+import io.tidemark.mvcc.model.RevisionException;
+import io.tidemark.mvcc.model.SortOrder;
+import io.tidemark.mvcc.model.SortTarget;
 import org.jspecify.annotations.Nullable;
 
 /** What a range request means, and its answer. */
@@ -69,7 +69,7 @@ public final class Ranges {
   /**
    * The serialized RangeResponse.
    *
-   * @throws io.tidemark.mvcc.RevisionException if the revision asked for is out of bounds
+   * @throws io.tidemark.mvcc.model.RevisionException if the revision asked for is out of bounds
    */
   public static ByteString answer(RangeRequest request, KeySpace keys) {
     return ResponseBytes.range(keys.revision(), keys.range(query(request)));

@@ -4,7 +4,7 @@ import com.google.protobuf.ByteString;
 import io.tidemark.api.etcdserverpb.DeleteRangeRequest;
 import io.tidemark.api.etcdserverpb.PutRequest;
 import io.tidemark.api.etcdserverpb.RangeRequest;
-import io.tidemark.mvcc.RevisionException;
+import io.tidemark.mvcc.model.RevisionException;
 
 /**
  * Runs the steps of a plan that only reads; each gives its serialized ResponseOp. A range at a

@@ -10,7 +10,7 @@ import io.tidemark.api.etcdserverpb.ResponseHeader;
 import io.tidemark.api.etcdserverpb.ResponseOp;
 import io.tidemark.api.etcdserverpb.TxnResponse;
 import io.tidemark.api.mvccpb.KeyValue;
-import io.tidemark.mvcc.RangePage;
+import io.tidemark.mvcc.model.RangeResult;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.ArrayList;
@@ -52,7 +52,7 @@ public final class ResponseBytes {
   }
 
   /** A serialized RangeResponse. */
-  public static ByteString range(long revision, RangePage page) {
+  public static ByteString range(long revision, RangeResult page) {
     return header(revision).concat(page.kvs()).concat(rangeTail(page.more(), page.count()));
   }
 

@@ -1,8 +1,8 @@
 package io.tidemark.statemachine.lease;
 
 import com.google.protobuf.ByteString;
-import io.tidemark.mvcc.EntryBatch;
-import io.tidemark.mvcc.Table;
+import io.tidemark.mvcc.WriteTxn;
+import io.tidemark.mvcc.model.SystemTable;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  * into the entry's batch, the table changes with {@link #publish}. Thread: apply.
  */
 public final class EntryLeases {
-  private final EntryBatch batch;
+  private final WriteTxn batch;
   private final LeaseTable table;
   private final LoneKeys loneKeys;
   private final Map<Long, Optional<Lease>> edits = new LinkedHashMap<>();
@@ -24,7 +24,7 @@ public final class EntryLeases {
   private int revoked;
   private int expired;
 
-  public EntryLeases(EntryBatch batch, LeaseTable table) {
+  public EntryLeases(WriteTxn batch, LeaseTable table) {
     this.batch = batch;
     this.table = table;
     this.loneKeys = table.loneKeys();
@@ -77,7 +77,7 @@ public final class EntryLeases {
   public void advanceClock(long to) {
     if (to > clock) {
       clock = to;
-      batch.tablePut(Table.META, LeaseRows.CLOCK_KEY, LeaseRows.clockRow(to));
+      batch.tablePut(SystemTable.META, LeaseRows.CLOCK_KEY, LeaseRows.clockRow(to));
     }
   }
 
@@ -94,7 +94,7 @@ public final class EntryLeases {
     }
     List<ByteString> keys = new ArrayList<>();
     batch.tableScan(
-        Table.LEASE_KEY,
+        SystemTable.LEASE_KEY,
         LeaseRows.idBytes(id),
         max,
         (attachment, nothing) -> keys.add(LeaseRows.attachedKey(attachment)));
@@ -104,7 +104,7 @@ public final class EntryLeases {
   /** Ends a lease that holds no keys any more. */
   public void end(long id, boolean byExpiry) {
     edits.put(id, Optional.empty());
-    batch.tableDelete(Table.LEASE, LeaseRows.idBytes(id));
+    batch.tableDelete(SystemTable.LEASE, LeaseRows.idBytes(id));
     loneKeys.ended(id);
     revoked++;
     expired += byExpiry ? 1 : 0;
@@ -116,11 +116,11 @@ public final class EntryLeases {
       return;
     }
     if (from != 0) {
-      batch.tableDelete(Table.LEASE_KEY, LeaseRows.attachment(from, key));
+      batch.tableDelete(SystemTable.LEASE_KEY, LeaseRows.attachment(from, key));
       loneKeys.detached(from, key);
     }
     if (to != 0) {
-      batch.tablePut(Table.LEASE_KEY, LeaseRows.attachment(to, key), ByteString.EMPTY);
+      batch.tablePut(SystemTable.LEASE_KEY, LeaseRows.attachment(to, key), ByteString.EMPTY);
       loneKeys.attached(to, key);
     }
   }
@@ -138,6 +138,6 @@ public final class EntryLeases {
 
   private void set(long id, Lease lease) {
     edits.put(id, Optional.of(lease));
-    batch.tablePut(Table.LEASE, LeaseRows.idBytes(id), LeaseRows.row(lease));
+    batch.tablePut(SystemTable.LEASE, LeaseRows.idBytes(id), LeaseRows.row(lease));
   }
 }

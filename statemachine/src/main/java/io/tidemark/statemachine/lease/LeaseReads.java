@@ -2,7 +2,7 @@ package io.tidemark.statemachine.lease;
 
 import com.google.protobuf.ByteString;
 import io.tidemark.mvcc.ReadView;
-import io.tidemark.mvcc.Table;
+import io.tidemark.mvcc.model.SystemTable;
 import io.tidemark.statemachine.auth.AttachedKeys;
 import java.util.ArrayList;
 import java.util.List;
@@ -15,7 +15,7 @@ public final class LeaseReads {
 
   /** The lease, or null if there is none. */
   public static @Nullable Lease find(ReadView view, long id) {
-    ByteString row = view.tableGet(Table.LEASE, LeaseRows.idBytes(id));
+    ByteString row = view.tableGet(SystemTable.LEASE, LeaseRows.idBytes(id));
     return row == null ? null : LeaseRows.lease(row);
   }
 
@@ -23,7 +23,7 @@ public final class LeaseReads {
   public static List<ByteString> keys(ReadView view, long id) {
     List<ByteString> keys = new ArrayList<>();
     view.tableScan(
-        Table.LEASE_KEY,
+        SystemTable.LEASE_KEY,
         LeaseRows.idBytes(id),
         (attachment, nothing) -> keys.add(LeaseRows.attachedKey(attachment)));
     return keys;
@@ -41,7 +41,8 @@ public final class LeaseReads {
       public List<ByteString> all() {
         List<ByteString> keys = new ArrayList<>();
         view.tableScan(
-            Table.LEASE_KEY, (attachment, nothing) -> keys.add(LeaseRows.attachedKey(attachment)));
+            SystemTable.LEASE_KEY,
+            (attachment, nothing) -> keys.add(LeaseRows.attachedKey(attachment)));
         return keys;
       }
     };
@@ -50,12 +51,12 @@ public final class LeaseReads {
   /** Visits every lease, ascending by unsigned id. */
   public static void forEach(ReadView view, BiConsumer<Long, Lease> visitor) {
     view.tableScan(
-        Table.LEASE, (key, row) -> visitor.accept(LeaseRows.id(key), LeaseRows.lease(row)));
+        SystemTable.LEASE, (key, row) -> visitor.accept(LeaseRows.id(key), LeaseRows.lease(row)));
   }
 
   /** The newest clock that the log holds, in milliseconds; 0 before the first. */
   public static long clock(ReadView view) {
-    ByteString row = view.tableGet(Table.META, LeaseRows.CLOCK_KEY);
+    ByteString row = view.tableGet(SystemTable.META, LeaseRows.CLOCK_KEY);
     return row == null ? 0 : LeaseRows.clock(row);
   }
 }

@@ -3,7 +3,7 @@ package io.tidemark.statemachine.lease;
 import com.google.protobuf.ByteString;
 import io.tidemark.mvcc.MvccStore;
 import io.tidemark.mvcc.ReadView;
-import io.tidemark.mvcc.Table;
+import io.tidemark.mvcc.model.SystemTable;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -31,7 +31,7 @@ public final class LeaseTable {
     try (ReadView view = store.view()) {
       LeaseReads.forEach(view, table.leases::put);
       table.clock = LeaseReads.clock(view);
-      table.restored = view.tableGet(Table.META, LeaseRows.RESTORED_KEY) != null;
+      table.restored = view.tableGet(SystemTable.META, LeaseRows.RESTORED_KEY) != null;
     }
     return table;
   }

@@ -3,8 +3,8 @@ package io.tidemark.statemachine.member;
 import com.google.protobuf.ByteString;
 import io.tidemark.api.errors.EtcdError;
 import io.tidemark.api.etcdserverpb.Member;
-import io.tidemark.mvcc.EntryBatch;
-import io.tidemark.mvcc.Table;
+import io.tidemark.mvcc.WriteTxn;
+import io.tidemark.mvcc.model.SystemTable;
 import io.tidemark.statemachine.read.MemberTable;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
@@ -21,18 +21,18 @@ import org.jspecify.annotations.Nullable;
  * was proposed. Thread: apply.
  */
 public final class MemberSteps implements MemberChange.Cases<Optional<EtcdError>> {
-  private final EntryBatch batch;
+  private final WriteTxn batch;
   private final Set<Long> removed = new LinkedHashSet<>();
   private boolean changed;
 
-  public MemberSteps(EntryBatch batch) {
+  public MemberSteps(WriteTxn batch) {
     this.batch = batch;
   }
 
   /** The members after the changes so far, ascending by unsigned id. */
   public List<Member> members() {
     List<Member> members = new ArrayList<>();
-    batch.tableScan(Table.MEMBER, (id, row) -> members.add(MemberTable.member(row)));
+    batch.tableScan(SystemTable.MEMBER, (id, row) -> members.add(MemberTable.member(row)));
     return members;
   }
 
@@ -120,8 +120,8 @@ public final class MemberSteps implements MemberChange.Cases<Optional<EtcdError>
 
   private void drop(long id) {
     ByteString key = MemberTable.idBytes(id);
-    batch.tableDelete(Table.MEMBER, key);
-    batch.tablePut(Table.REMOVED_MEMBER, key, ByteString.EMPTY);
+    batch.tableDelete(SystemTable.MEMBER, key);
+    batch.tablePut(SystemTable.REMOVED_MEMBER, key, ByteString.EMPTY);
     removed.add(id);
     changed = true;
   }
@@ -163,16 +163,16 @@ public final class MemberSteps implements MemberChange.Cases<Optional<EtcdError>
   }
 
   private boolean wasRemoved(long id) {
-    return batch.tableGet(Table.REMOVED_MEMBER, MemberTable.idBytes(id)) != null;
+    return batch.tableGet(SystemTable.REMOVED_MEMBER, MemberTable.idBytes(id)) != null;
   }
 
   private @Nullable Member find(long id) {
-    ByteString row = batch.tableGet(Table.MEMBER, MemberTable.idBytes(id));
+    ByteString row = batch.tableGet(SystemTable.MEMBER, MemberTable.idBytes(id));
     return row == null ? null : MemberTable.member(row);
   }
 
   private void write(Member member) {
-    batch.tablePut(Table.MEMBER, MemberTable.idBytes(member.getID()), member.toByteString());
+    batch.tablePut(SystemTable.MEMBER, MemberTable.idBytes(member.getID()), member.toByteString());
     changed = true;
   }
 }

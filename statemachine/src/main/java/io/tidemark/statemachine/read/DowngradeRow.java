@@ -4,7 +4,7 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.tidemark.api.etcdserverpb.DowngradeInfo;
 import io.tidemark.mvcc.ReadView;
-import io.tidemark.mvcc.Table;
+import io.tidemark.mvcc.model.SystemTable;
 
 /** Whether the cluster is to go back to an older version: a row of the META table. */
 public final class DowngradeRow {
@@ -19,7 +19,7 @@ public final class DowngradeRow {
    * @throws IllegalStateException if the store is damaged
    */
   public static DowngradeInfo in(ReadView view) {
-    ByteString row = view.tableGet(Table.META, KEY);
+    ByteString row = view.tableGet(SystemTable.META, KEY);
     if (row == null) {
       return DowngradeInfo.getDefaultInstance();
     }

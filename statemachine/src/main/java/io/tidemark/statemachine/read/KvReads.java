@@ -6,10 +6,10 @@ import io.tidemark.api.errors.EtcdError;
 import io.tidemark.api.etcdserverpb.RangeRequest;
 import io.tidemark.api.etcdserverpb.TxnRequest;
 import io.tidemark.api.etcdserverpb.TxnResponse;
-import io.tidemark.mvcc.RangePage;
-import io.tidemark.mvcc.RangeQuery;
 import io.tidemark.mvcc.ReadView;
-import io.tidemark.mvcc.RevisionException;
+import io.tidemark.mvcc.model.RangeQuery;
+import io.tidemark.mvcc.model.RangeResult;
+import io.tidemark.mvcc.model.RevisionException;
 import io.tidemark.statemachine.kv.KeySpace;
 import io.tidemark.statemachine.kv.KvCounters;
 import io.tidemark.statemachine.kv.Ranges;
@@ -36,7 +36,7 @@ public final class KvReads {
    *
    * @throws RevisionException if its revision is compacted or in the future
    */
-  public static RangePage range(ReadView view, RangeRequest request) {
+  public static RangeResult range(ReadView view, RangeRequest request) {
     return view.range(Ranges.query(request));
   }
 

@@ -6,7 +6,7 @@ import com.google.protobuf.UnsafeByteOperations;
 import io.tidemark.api.etcdserverpb.Member;
 import io.tidemark.api.etcdserverpb.MemberListResponse;
 import io.tidemark.mvcc.ReadView;
-import io.tidemark.mvcc.Table;
+import io.tidemark.mvcc.model.SystemTable;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
@@ -29,13 +29,13 @@ public final class MemberTable {
   /** All members, ascending by unsigned id. */
   public static List<Member> members(ReadView view) {
     List<Member> members = new ArrayList<>();
-    view.tableScan(Table.MEMBER, (id, row) -> members.add(member(row)));
+    view.tableScan(SystemTable.MEMBER, (id, row) -> members.add(member(row)));
     return members;
   }
 
   /** Whether a member was removed; its id never comes back. */
   public static boolean removed(ReadView view, long id) {
-    return view.tableGet(Table.REMOVED_MEMBER, idBytes(id)) != null;
+    return view.tableGet(SystemTable.REMOVED_MEMBER, idBytes(id)) != null;
   }
 
   /**
@@ -43,7 +43,7 @@ public final class MemberTable {
    * store was restored from a backup or has no position yet.
    */
   public static List<Member> founders(ReadView view) {
-    ByteString row = view.tableGet(Table.META, FOUNDERS_KEY);
+    ByteString row = view.tableGet(SystemTable.META, FOUNDERS_KEY);
     try {
       return row == null ? List.of() : MemberListResponse.parseFrom(row).getMembersList();
     } catch (InvalidProtocolBufferException e) {
@@ -53,7 +53,7 @@ public final class MemberTable {
 
   /** The cluster id, once the store has its first position. */
   public static OptionalLong clusterId(ReadView view) {
-    ByteString row = view.tableGet(Table.META, CLUSTER_ID_KEY);
+    ByteString row = view.tableGet(SystemTable.META, CLUSTER_ID_KEY);
     return row == null
         ? OptionalLong.empty()
         : OptionalLong.of(row.asReadOnlyByteBuffer().getLong());

@@ -6,12 +6,12 @@ import com.google.protobuf.WireFormat;
 import io.tidemark.api.etcdserverpb.RangeRequest;
 import io.tidemark.api.etcdserverpb.RangeResponse;
 import io.tidemark.api.mvccpb.KeyValue;
-import io.tidemark.mvcc.AnswerTooLargeException;
-import io.tidemark.mvcc.KeyRange;
-import io.tidemark.mvcc.RangePage;
-import io.tidemark.mvcc.RangeQuery;
 import io.tidemark.mvcc.ReadView;
-import io.tidemark.mvcc.SortTarget;
+import io.tidemark.mvcc.model.KeyRange;
+import io.tidemark.mvcc.model.RangeQuery;
+import io.tidemark.mvcc.model.RangeResult;
+import io.tidemark.mvcc.model.ResponseTooLargeException;
+import io.tidemark.mvcc.model.SortTarget;
 import io.tidemark.statemachine.kv.Ranges;
 import io.tidemark.statemachine.kv.ResponseBytes;
 import java.io.IOException;
@@ -76,8 +76,8 @@ public final class RangeStream implements Iterator<ByteString> {
   /**
    * The next chunk.
    *
-   * @throws io.tidemark.mvcc.RevisionException if the revision asked for cannot be read; then the
-   *     first call throws it
+   * @throws io.tidemark.mvcc.model.RevisionException if the revision asked for cannot be read; then
+   *     the first call throws it
    */
   @Override
   public ByteString next() {
@@ -88,7 +88,7 @@ public final class RangeStream implements Iterator<ByteString> {
       finished = true;
       return ResponseBytes.range(view.revision(), view.range(whole));
     }
-    RangePage page = page();
+    RangeResult page = page();
     if (count < 0) {
       count = page.count(); // the first chunk's range is the whole one
     }
@@ -96,7 +96,7 @@ public final class RangeStream implements Iterator<ByteString> {
     finished = whole.countOnly() || !page.more() || remaining == 0;
     if (finished) {
       return ResponseBytes.range(
-          view.revision(), new RangePage(page.kvs(), page.size(), count, page.more()));
+          view.revision(), new RangeResult(page.kvs(), page.size(), count, page.more()));
     }
     nextKey = lastKey(page.kvs()).concat(ZERO);
     resize(page.kvs().size());
@@ -104,13 +104,13 @@ public final class RangeStream implements Iterator<ByteString> {
   }
 
   /** Values may be much larger than those before, by which the number of rows was chosen. */
-  private RangePage page() {
+  private RangeResult page() {
     while (true) {
       // One pair has to fit, whatever it takes.
       view.limitAnswers(chunkLimit == 1 ? Long.MAX_VALUE : SIZES_MAX * Math.max(MIB, chunkBytes));
       try {
         return view.range(chunk());
-      } catch (AnswerTooLargeException e) {
+      } catch (ResponseTooLargeException e) {
         chunkLimit = Math.max(1, Math.min(chunkLimit, remaining) / 16);
       }
     }

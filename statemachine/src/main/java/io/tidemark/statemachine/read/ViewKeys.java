@@ -2,10 +2,10 @@ package io.tidemark.statemachine.read;
 
 import com.google.protobuf.ByteString;
 import io.tidemark.api.mvccpb.KeyValue;
-import io.tidemark.mvcc.KeyRange;
-import io.tidemark.mvcc.RangePage;
-import io.tidemark.mvcc.RangeQuery;
 import io.tidemark.mvcc.ReadView;
+import io.tidemark.mvcc.model.KeyRange;
+import io.tidemark.mvcc.model.RangeQuery;
+import io.tidemark.mvcc.model.RangeResult;
 import io.tidemark.statemachine.kv.KeySpace;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
@@ -34,7 +34,7 @@ final class ViewKeys implements KeySpace {
   }
 
   @Override
-  public RangePage range(RangeQuery query) {
+  public RangeResult range(RangeQuery query) {
     return view.range(query);
   }
 

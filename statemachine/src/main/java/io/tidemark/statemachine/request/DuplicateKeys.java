@@ -4,7 +4,7 @@ import com.google.protobuf.ByteString;
 import io.tidemark.api.etcdserverpb.DeleteRangeRequest;
 import io.tidemark.api.etcdserverpb.RequestOp;
 import io.tidemark.api.etcdserverpb.TxnRequest;
-import io.tidemark.mvcc.KeyOrder;
+import io.tidemark.mvcc.model.KeyComparator;
 import java.util.List;
 import java.util.TreeSet;
 
@@ -28,7 +28,7 @@ final class DuplicateKeys {
 
   /** What the operations of one branch write, nested ones included. */
   private static final class Branch {
-    private final TreeSet<ByteString> puts = new TreeSet<>(KeyOrder::compare);
+    private final TreeSet<ByteString> puts = new TreeSet<>(KeyComparator::compare);
     private final IntervalSet deletes = new IntervalSet();
 
     /** Reads a list of operations into this branch; true if a key is written twice. */

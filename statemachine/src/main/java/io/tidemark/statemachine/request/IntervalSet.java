@@ -1,7 +1,7 @@
 package io.tidemark.statemachine.request;
 
 import com.google.protobuf.ByteString;
-import io.tidemark.mvcc.KeyOrder;
+import io.tidemark.mvcc.model.KeyComparator;
 import java.util.Map;
 import java.util.TreeMap;
 
@@ -13,7 +13,7 @@ final class IntervalSet {
   private static final ByteString ZERO = ByteString.copyFrom(new byte[1]);
 
   /** Begin to end, both by unsigned order; intervals neither overlap nor touch. */
-  private final TreeMap<ByteString, ByteString> ends = new TreeMap<>(KeyOrder::compare);
+  private final TreeMap<ByteString, ByteString> ends = new TreeMap<>(KeyComparator::compare);
 
   void addSingle(ByteString key) {
     add(key, key.concat(ZERO)); // nothing sorts between a key and itself with a zero appended
@@ -21,19 +21,19 @@ final class IntervalSet {
 
   /** Adds [begin, end); nothing if that is empty. */
   void add(ByteString begin, ByteString end) {
-    if (KeyOrder.compare(begin, end) >= 0) {
+    if (KeyComparator.compare(begin, end) >= 0) {
       return;
     }
     ByteString first = begin;
     ByteString last = end;
     Map.Entry<ByteString, ByteString> left = ends.floorEntry(begin);
-    if (left != null && KeyOrder.compare(left.getValue(), begin) >= 0) {
+    if (left != null && KeyComparator.compare(left.getValue(), begin) >= 0) {
       first = left.getKey();
       last = max(last, left.getValue());
       ends.remove(first);
     }
     Map.Entry<ByteString, ByteString> right = ends.ceilingEntry(first);
-    while (right != null && KeyOrder.compare(right.getKey(), last) <= 0) {
+    while (right != null && KeyComparator.compare(right.getKey(), last) <= 0) {
       last = max(last, right.getValue());
       ends.remove(right.getKey());
       right = ends.ceilingEntry(first);
@@ -47,10 +47,10 @@ final class IntervalSet {
 
   boolean contains(ByteString key) {
     Map.Entry<ByteString, ByteString> interval = ends.floorEntry(key);
-    return interval != null && KeyOrder.compare(key, interval.getValue()) < 0;
+    return interval != null && KeyComparator.compare(key, interval.getValue()) < 0;
   }
 
   private static ByteString max(ByteString left, ByteString right) {
-    return KeyOrder.compare(left, right) >= 0 ? left : right;
+    return KeyComparator.compare(left, right) >= 0 ? left : right;
   }
 }

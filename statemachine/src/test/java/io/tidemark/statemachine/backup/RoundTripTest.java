@@ -18,12 +18,12 @@ import io.tidemark.api.authpb.Permission;
 import io.tidemark.api.authpb.Role;
 import io.tidemark.api.authpb.User;
 import io.tidemark.api.mvccpb.KeyValue;
-import io.tidemark.mvcc.AppliedPosition;
-import io.tidemark.mvcc.CompactedException;
-import io.tidemark.mvcc.KeyRange;
 import io.tidemark.mvcc.MvccStore;
 import io.tidemark.mvcc.ReadView;
-import io.tidemark.mvcc.Table;
+import io.tidemark.mvcc.model.AppliedPosition;
+import io.tidemark.mvcc.model.CompactedException;
+import io.tidemark.mvcc.model.KeyRange;
+import io.tidemark.mvcc.model.SystemTable;
 import io.tidemark.statemachine.auth.AuthRows;
 import io.tidemark.statemachine.auth.AuthState;
 import io.tidemark.statemachine.lease.Lease;
@@ -152,11 +152,11 @@ class RoundTripTest {
           batch -> {
             for (long id : new long[] {5, 9, -3}) {
               batch.tablePut(
-                  Table.LEASE, LeaseRows.idBytes(id), LeaseRows.row(new Lease(60 + id, 12)));
+                  SystemTable.LEASE, LeaseRows.idBytes(id), LeaseRows.row(new Lease(60 + id, 12)));
             }
-            batch.tablePut(Table.AUTH, AuthRows.STATUS_KEY, AuthRows.statusRow(true, 8));
-            batch.tablePut(Table.AUTH, AuthRows.userKey(user.getName()), user.toByteString());
-            batch.tablePut(Table.AUTH, AuthRows.roleKey(role.getName()), role.toByteString());
+            batch.tablePut(SystemTable.AUTH, AuthRows.STATUS_KEY, AuthRows.statusRow(true, 8));
+            batch.tablePut(SystemTable.AUTH, AuthRows.userKey(user.getName()), user.toByteString());
+            batch.tablePut(SystemTable.AUTH, AuthRows.roleKey(role.getName()), role.toByteString());
             batch.put(utf8("k1"), utf8("v"), 5);
             batch.put(utf8("k2"), utf8("v"), 5);
           });

@@ -2,12 +2,12 @@ package io.tidemark.statemachine.backup;
 
 import com.google.protobuf.ByteString;
 import io.tidemark.api.etcdserverpb.Member;
-import io.tidemark.mvcc.EntryBatch;
-import io.tidemark.mvcc.HistoryCursor;
-import io.tidemark.mvcc.MvccLimits;
 import io.tidemark.mvcc.MvccStore;
 import io.tidemark.mvcc.ReadView;
-import io.tidemark.mvcc.RevisionBatch;
+import io.tidemark.mvcc.WriteTxn;
+import io.tidemark.mvcc.history.HistoryCursor;
+import io.tidemark.mvcc.model.MvccLimits;
+import io.tidemark.mvcc.model.RevisionBatch;
 import io.tidemark.statemachine.Genesis;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -33,8 +33,8 @@ final class Stores {
   }
 
   /** Does one command in an entry of its own. */
-  static void command(MvccStore store, Consumer<EntryBatch> command) {
-    try (EntryBatch batch = store.begin(3, store.applied().index() + 1)) {
+  static void command(MvccStore store, Consumer<WriteTxn> command) {
+    try (WriteTxn batch = store.begin(3, store.applied().index() + 1)) {
       command.accept(batch);
       batch.finishCommand();
       batch.commit();

@@ -2,9 +2,9 @@ package io.tidemark.statemachine.kv;
 
 import com.google.protobuf.ByteString;
 import io.tidemark.api.mvccpb.KeyValue;
-import io.tidemark.mvcc.KeyRange;
-import io.tidemark.mvcc.RangePage;
-import io.tidemark.mvcc.RangeQuery;
+import io.tidemark.mvcc.model.KeyRange;
+import io.tidemark.mvcc.model.RangeQuery;
+import io.tidemark.mvcc.model.RangeResult;
 import java.util.TreeMap;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
@@ -35,8 +35,8 @@ final class MapKeys implements KeySpace {
   }
 
   @Override
-  public RangePage range(RangeQuery query) {
-    return new RangePage(ByteString.EMPTY, 0, 0, false);
+  public RangeResult range(RangeQuery query) {
+    return new RangeResult(ByteString.EMPTY, 0, 0, false);
   }
 
   @Override

@@ -7,9 +7,9 @@ import com.google.protobuf.ByteString;
 import io.tidemark.api.errors.EtcdError;
 import io.tidemark.api.etcdserverpb.RangeRequest;
 import io.tidemark.api.mvccpb.KeyValue;
-import io.tidemark.mvcc.KeyRange;
-import io.tidemark.mvcc.RangePage;
-import io.tidemark.mvcc.RangeQuery;
+import io.tidemark.mvcc.model.KeyRange;
+import io.tidemark.mvcc.model.RangeQuery;
+import io.tidemark.mvcc.model.RangeResult;
 import io.tidemark.statemachine.testing.Requests;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -39,8 +39,8 @@ final class PathCheckTest {
     }
 
     @Override
-    public RangePage range(RangeQuery query) {
-      return new RangePage(ByteString.EMPTY, 0, keys, false);
+    public RangeResult range(RangeQuery query) {
+      return new RangeResult(ByteString.EMPTY, 0, keys, false);
     }
 
     @Override

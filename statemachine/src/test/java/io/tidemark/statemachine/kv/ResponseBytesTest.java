@@ -12,7 +12,7 @@ import io.tidemark.api.etcdserverpb.ResponseHeader;
 import io.tidemark.api.etcdserverpb.ResponseOp;
 import io.tidemark.api.etcdserverpb.TxnResponse;
 import io.tidemark.api.mvccpb.KeyValue;
-import io.tidemark.mvcc.RangePage;
+import io.tidemark.mvcc.model.RangeResult;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
@@ -53,14 +53,15 @@ final class ResponseBytesTest {
     RangeResponse.Builder expected = RangeResponse.newBuilder().setHeader(header(300));
     assertEquals(
         expected.build().toByteString(),
-        ResponseBytes.range(300, new RangePage(ByteString.EMPTY, 0, 0, false)));
+        ResponseBytes.range(300, new RangeResult(ByteString.EMPTY, 0, 0, false)));
     expected.addKvs(PAIR).addKvs(PAIR).setCount(2);
     assertEquals(
-        expected.build().toByteString(), ResponseBytes.range(300, new RangePage(kvs, 2, 2, false)));
+        expected.build().toByteString(),
+        ResponseBytes.range(300, new RangeResult(kvs, 2, 2, false)));
     expected.setMore(true).setCount(1000);
     assertEquals(
         expected.build().toByteString(),
-        ResponseBytes.range(300, new RangePage(kvs, 2, 1000, true)));
+        ResponseBytes.range(300, new RangeResult(kvs, 2, 1000, true)));
   }
 
   @Test

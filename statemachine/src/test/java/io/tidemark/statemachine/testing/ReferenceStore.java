@@ -14,7 +14,7 @@ import io.tidemark.api.etcdserverpb.RangeResponse;
 import io.tidemark.api.etcdserverpb.ResponseHeader;
 import io.tidemark.api.etcdserverpb.TxnRequest;
 import io.tidemark.api.mvccpb.KeyValue;
-import io.tidemark.mvcc.Change;
+import io.tidemark.mvcc.model.Change;
 import io.tidemark.statemachine.Command;
 import io.tidemark.statemachine.Outcome;
 import io.tidemark.statemachine.lease.LeaseExpiry;

@@ -15,7 +15,7 @@ import io.tidemark.api.etcdserverpb.ResponseOp;
 import io.tidemark.api.etcdserverpb.TxnRequest;
 import io.tidemark.api.etcdserverpb.TxnResponse;
 import io.tidemark.api.mvccpb.KeyValue;
-import io.tidemark.mvcc.Change;
+import io.tidemark.mvcc.model.Change;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.NavigableMap;

@@ -1,9 +1,9 @@
 package io.tidemark.watch.history;
 
-import io.tidemark.mvcc.HistoryCursor;
-import io.tidemark.mvcc.Interest;
 import io.tidemark.mvcc.ReadView;
-import io.tidemark.mvcc.RevisionBatch;
+import io.tidemark.mvcc.history.EventFilter;
+import io.tidemark.mvcc.history.HistoryCursor;
+import io.tidemark.mvcc.model.RevisionBatch;
 import org.jspecify.annotations.Nullable;
 
 /** The past as the member's store has it. */
@@ -44,7 +44,7 @@ public final class MvccWatchHistory implements WatchHistory {
     }
 
     @Override
-    public BatchIterator from(long revision, Interest interest) {
+    public BatchIterator from(long revision, EventFilter interest) {
       return new CursorBatchIterator(view.history(revision, interest, REVISION_BYTES_MAX));
     }
 

@@ -1,7 +1,7 @@
 package io.tidemark.watch.history;
 
-import io.tidemark.mvcc.KeyRange;
-import io.tidemark.mvcc.RevisionBatch;
+import io.tidemark.mvcc.model.KeyRange;
+import io.tidemark.mvcc.model.RevisionBatch;
 import io.tidemark.watch.runtime.WatchInvariants;
 import java.util.concurrent.atomic.AtomicReferenceArray;
 import org.jspecify.annotations.Nullable;

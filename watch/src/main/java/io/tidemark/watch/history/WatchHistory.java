@@ -1,7 +1,7 @@
 package io.tidemark.watch.history;
 
-import io.tidemark.mvcc.Interest;
-import io.tidemark.mvcc.RevisionBatch;
+import io.tidemark.mvcc.history.EventFilter;
+import io.tidemark.mvcc.model.RevisionBatch;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -28,7 +28,7 @@ public interface WatchHistory {
      * The revisions from {@code revision} on, which is not below the compact revision, with their
      * wanted changes.
      */
-    BatchIterator from(long revision, Interest interest);
+    BatchIterator from(long revision, EventFilter interest);
 
     @Override
     void close();

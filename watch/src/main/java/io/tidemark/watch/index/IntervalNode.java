@@ -1,7 +1,7 @@
 package io.tidemark.watch.index;
 
 import com.google.protobuf.ByteString;
-import io.tidemark.mvcc.KeyRange;
+import io.tidemark.mvcc.model.KeyRange;
 import org.jspecify.annotations.Nullable;
 
 /**

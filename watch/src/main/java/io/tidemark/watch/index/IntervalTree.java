@@ -1,8 +1,8 @@
 package io.tidemark.watch.index;
 
 import com.google.protobuf.ByteString;
-import io.tidemark.mvcc.KeyOrder;
-import io.tidemark.mvcc.KeyRange;
+import io.tidemark.mvcc.model.KeyComparator;
+import io.tidemark.mvcc.model.KeyRange;
 import java.util.List;
 import java.util.SplittableRandom;
 import org.jspecify.annotations.Nullable;
@@ -65,7 +65,7 @@ final class IntervalTree<M> {
     IntervalNode<M> at = node;
     while (at != null && reaches(at.furthestEnd, key)) {
       find(at.left, key, found);
-      if (KeyOrder.compare(at.range.key(), key) > 0) {
+      if (KeyComparator.compare(at.range.key(), key) > 0) {
         return;
       }
       if (reaches(at.end, key)) {
@@ -145,15 +145,15 @@ final class IntervalTree<M> {
       return end;
     }
     ByteString other = child.furthestEnd;
-    return other == null || KeyOrder.compare(other, end) > 0 ? other : end;
+    return other == null || KeyComparator.compare(other, end) > 0 ? other : end;
   }
 
   private static boolean reaches(@Nullable ByteString end, ByteString key) {
-    return end == null || KeyOrder.compare(key, end) < 0;
+    return end == null || KeyComparator.compare(key, end) < 0;
   }
 
   private static <M> int compare(KeyRange range, IntervalNode<M> node) {
-    int order = KeyOrder.compare(range.key(), node.range.key());
-    return order != 0 ? order : KeyOrder.compare(range.rangeEnd(), node.range.rangeEnd());
+    int order = KeyComparator.compare(range.key(), node.range.key());
+    return order != 0 ? order : KeyComparator.compare(range.rangeEnd(), node.range.rangeEnd());
   }
 }

@@ -1,8 +1,8 @@
 package io.tidemark.watch.index;
 
 import com.google.protobuf.ByteString;
-import io.tidemark.mvcc.Change;
-import io.tidemark.mvcc.RevisionBatch;
+import io.tidemark.mvcc.model.Change;
+import io.tidemark.mvcc.model.RevisionBatch;
 import io.tidemark.watch.model.EncodedEvent;
 import java.util.List;
 import org.jspecify.annotations.Nullable;

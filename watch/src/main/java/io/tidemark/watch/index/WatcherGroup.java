@@ -1,9 +1,9 @@
 package io.tidemark.watch.index;
 
 import com.google.protobuf.ByteString;
-import io.tidemark.mvcc.Interest;
-import io.tidemark.mvcc.KeyOrder;
-import io.tidemark.mvcc.KeyRange;
+import io.tidemark.mvcc.history.EventFilter;
+import io.tidemark.mvcc.model.KeyComparator;
+import io.tidemark.mvcc.model.KeyRange;
 import io.tidemark.watch.model.WatchSpec;
 import java.util.ArrayList;
 import java.util.List;
@@ -20,8 +20,9 @@ import org.jspecify.annotations.Nullable;
  *
  * @param <M> who is interested
  */
-public final class WatcherGroup<M> implements Interest {
-  private final NavigableMap<ByteString, WatcherSet<M>> keys = new TreeMap<>(KeyOrder::compare);
+public final class WatcherGroup<M> implements EventFilter {
+  private final NavigableMap<ByteString, WatcherSet<M>> keys =
+      new TreeMap<>(KeyComparator::compare);
   private final IntervalTree<M> ranges = new IntervalTree<>();
   private final List<IntervalNode<M>> found = new ArrayList<>();
   private long matches;

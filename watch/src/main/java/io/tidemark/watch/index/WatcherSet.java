@@ -1,6 +1,6 @@
 package io.tidemark.watch.index;
 
-import io.tidemark.mvcc.KeyRange;
+import io.tidemark.mvcc.model.KeyRange;
 import io.tidemark.watch.model.EncodedEvent;
 import io.tidemark.watch.model.WatchSpec;
 import java.util.ArrayList;

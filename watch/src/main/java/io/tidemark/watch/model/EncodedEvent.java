@@ -3,7 +3,7 @@ package io.tidemark.watch.model;
 import com.google.protobuf.ByteString;
 import io.tidemark.api.mvccpb.Event;
 import io.tidemark.api.mvccpb.KeyValue;
-import io.tidemark.mvcc.Change;
+import io.tidemark.mvcc.model.Change;
 import org.jspecify.annotations.Nullable;
 
 /**

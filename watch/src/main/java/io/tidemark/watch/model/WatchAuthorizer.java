@@ -1,6 +1,6 @@
 package io.tidemark.watch.model;
 
-import io.tidemark.mvcc.KeyRange;
+import io.tidemark.mvcc.model.KeyRange;
 import io.tidemark.watch.WatchableStore;
 import org.jspecify.annotations.Nullable;
 

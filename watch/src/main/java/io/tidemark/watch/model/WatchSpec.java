@@ -1,6 +1,6 @@
 package io.tidemark.watch.model;
 
-import io.tidemark.mvcc.KeyRange;
+import io.tidemark.mvcc.model.KeyRange;
 
 /**
  * What a client asked to watch.

@@ -5,8 +5,8 @@ import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
-import io.tidemark.mvcc.KeyRange;
-import io.tidemark.mvcc.RevisionBatch;
+import io.tidemark.mvcc.model.KeyRange;
+import io.tidemark.mvcc.model.RevisionBatch;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 

@@ -1,0 +1,76 @@
+package io.tidemark.mvcc.history;
+
+import com.google.protobuf.ByteString;
+import io.tidemark.mvcc.model.KeyVersion;
+import io.tidemark.mvcc.read.StoreReader;
+import io.tidemark.mvcc.rocksdb.RowIterator;
+import io.tidemark.mvcc.schema.ColumnFamily;
+import io.tidemark.mvcc.schema.KeyCodec;
+import io.tidemark.mvcc.schema.VersionedValue;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Walks one key's kept versions, newest first.
+ *
+ * <p>Rows of {@code hist} say when they were superseded; where no newer version begins there, the
+ * key was deleted there.
+ */
+public final class KeyVersionScanner {
+  private final StoreReader reader;
+  private final ByteString key;
+  private final Predicate<KeyVersion> visitor;
+
+  /** Where what was shown last begins: versions shown from now on end there, or are deleted. */
+  private long newer;
+
+  private KeyVersionScanner(
+      StoreReader reader, ByteString key, long before, Predicate<KeyVersion> visitor) {
+    this.reader = reader;
+    this.key = key;
+    this.newer = before;
+    this.visitor = visitor;
+  }
+
+  /**
+   * Visits those that were made below {@code before}, deletions included, until the visitor says
+   * false. What nobody can read at the compact revision or later is left out.
+   */
+  public static void visit(
+      StoreReader reader, ByteString key, long before, Predicate<KeyVersion> visitor) {
+    new KeyVersionScanner(reader, key, before, visitor).walk();
+  }
+
+  private void walk() {
+    byte[] row = reader.engine().get(ColumnFamily.CUR, key.toByteArray(), reader.options());
+    VersionedValue newest = row == null ? null : VersionedValue.fromCur(row);
+    if (newest != null && newest.mod() < newer && !show(newest.mod(), newest)) {
+      return;
+    }
+    byte[] from = KeyCodec.histKey(key, newer - 1);
+    byte[] end = KeyCodec.afterHistKey(from);
+    try (RowIterator scan =
+        reader.engine().scan(ColumnFamily.HIST, reader.snapshot(), from, end, true)) {
+      while (scan.valid() && past(KeyCodec.histMain(scan.key()), scan.value())) {
+        scan.next();
+      }
+    }
+  }
+
+  private boolean past(long main, byte[] row) {
+    long superseded = VersionedValue.supersededAt(row);
+    if (superseded <= reader.state().compactRevision()) {
+      return false;
+    }
+    if (superseded < newer && !show(superseded, null)) {
+      return false;
+    }
+    // One that was deleted in the revision that made it was never there.
+    return main == superseded || show(main, VersionedValue.fromHist(main, row));
+  }
+
+  private boolean show(long revision, @Nullable VersionedValue version) {
+    newer = revision;
+    return visitor.test(new KeyVersion(revision, version == null ? null : version.toKeyValue(key)));
+  }
+}

@@ -1,0 +1,10 @@
+package io.tidemark.mvcc.model;
+
+/** An answer would take more memory than one may. Nothing was changed. */
+public final class ResponseTooLargeException extends RuntimeException {
+  private static final long serialVersionUID = 1;
+
+  public ResponseTooLargeException(long bytesMax) {
+    super("an answer may have " + bytesMax + " bytes");
+  }
+}

@@ -1,0 +1,81 @@
+package io.tidemark.mvcc.read;
+
+import io.tidemark.mvcc.count.CountKeyCodec;
+import io.tidemark.mvcc.count.CountSpan;
+import io.tidemark.mvcc.rocksdb.RowIterator;
+import io.tidemark.mvcc.schema.ColumnFamily;
+import java.util.Arrays;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Counts the keys of a range that are there now: whole groups by their rows, whole buckets at both
+ * edges by theirs, what is left of two buckets key by key.
+ */
+final class CurrentKeyCounter {
+  private enum Level {
+    GROUPS,
+    BUCKETS,
+    KEYS
+  }
+
+  private final StoreReader reader;
+
+  private CurrentKeyCounter(StoreReader reader) {
+    this.reader = reader;
+  }
+
+  /** Keys in {@code [from, end)}; null for no end. */
+  static long of(StoreReader reader, byte[] from, byte @Nullable [] end) {
+    return new CurrentKeyCounter(reader).count(Level.GROUPS, from, end, end == null);
+  }
+
+  /**
+   * @param aligned whether no span of this level goes on behind {@code end}
+   */
+  private long count(Level level, byte[] from, byte @Nullable [] end, boolean aligned) {
+    return switch (level) {
+      case GROUPS -> spans(CountKeyCodec.GROUP, Level.BUCKETS, from, end, aligned);
+      case BUCKETS -> spans(CountKeyCodec.BUCKET, Level.KEYS, from, end, aligned);
+      case KEYS -> keys(from, end);
+    };
+  }
+
+  private long spans(byte code, Level below, byte[] from, byte @Nullable [] end, boolean aligned) {
+    byte[] first = null;
+    byte[] last = null;
+    long keys = 0;
+    long lastKeys = 0;
+    byte[] bound = end == null ? CountKeyCodec.afterSpans(code) : CountKeyCodec.spanKey(code, end);
+    byte[] start = CountKeyCodec.spanKey(code, from);
+    try (RowIterator scan =
+        reader.engine().scan(ColumnFamily.COUNT, reader.snapshot(), start, bound, true)) {
+      for (; scan.valid(); scan.next()) {
+        last = scan.key();
+        first = first == null ? last : first;
+        keys += lastKeys;
+        lastKeys = CountSpan.keys(scan.value());
+      }
+    }
+    if (first == null || last == null) {
+      return count(below, from, end, aligned);
+    }
+    byte[] firstStart = CountKeyCodec.spanStart(first);
+    if (!Arrays.equals(from, firstStart)) {
+      keys += count(below, from, firstStart, true);
+    }
+    return aligned
+        ? keys + lastKeys
+        : keys + count(below, CountKeyCodec.spanStart(last), end, false);
+  }
+
+  private long keys(byte[] from, byte @Nullable [] end) {
+    long keys = 0;
+    try (RowIterator live =
+        reader.engine().scan(ColumnFamily.LIVE, reader.snapshot(), from, end, true)) {
+      for (; live.valid(); live.next()) {
+        keys++;
+      }
+    }
+    return keys;
+  }
+}

@@ -1,0 +1,112 @@
+package io.tidemark.mvcc.read;
+
+import io.tidemark.mvcc.model.RangeQuery;
+import io.tidemark.mvcc.model.SortOrder;
+import io.tidemark.mvcc.model.SortTarget;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Comparator;
+import java.util.List;
+import java.util.PriorityQueue;
+
+/**
+ * Sorts the rows of a range answer and keeps only as many as the limit allows. Rows that are equal
+ * in the target come in ascending key order, so that every member gives the same answer.
+ */
+final class RangeSorter {
+  private final Comparator<KeyValueCursor> order;
+  private final long limit;
+  private final PriorityQueue<BufferedRow> worstFirst;
+  private final RangeKvsEncoder out;
+  private final boolean withValues;
+  private final boolean keepsValues;
+  private long keptBytes;
+
+  /**
+   * @param out takes the rows when all are here
+   */
+  RangeSorter(RangeQuery query, RangeKvsEncoder out) {
+    Comparator<KeyValueCursor> byTarget = by(query.target());
+    Comparator<KeyValueCursor> directed =
+        query.order() == SortOrder.DESCEND ? byTarget.reversed() : byTarget;
+    this.order = directed.thenComparing(RangeSorter::compareKeys);
+    this.limit = query.limit() > 0 ? query.limit() : Long.MAX_VALUE;
+    this.worstFirst = new PriorityQueue<>(order.reversed());
+    this.out = out;
+    this.withValues = !query.keysOnly();
+    this.keepsValues = withValues || query.target() == SortTarget.VALUE;
+  }
+
+  void add(KeyValueCursor row) {
+    if (worstFirst.size() >= limit) {
+      if (order.compare(row, worstFirst.element()) >= 0) {
+        return;
+      }
+      keptBytes -= worstFirst.remove().bytes();
+    }
+    BufferedRow kept = new BufferedRow(row, keepsValues);
+    keptBytes += kept.bytes();
+    out.requireRoom(keptBytes);
+    worstFirst.add(kept);
+  }
+
+  /** Appends the rows in order and returns their number. */
+  int drain() {
+    List<KeyValueCursor> rows = new ArrayList<>(worstFirst);
+    rows.sort(order);
+    for (KeyValueCursor row : rows) {
+      out.append(row, withValues);
+    }
+    return rows.size();
+  }
+
+  private static Comparator<KeyValueCursor> by(SortTarget target) {
+    return switch (target) {
+      case KEY -> RangeSorter::compareKeys;
+      case VERSION -> Comparator.comparingLong(row -> row.version);
+      case CREATE -> Comparator.comparingLong(row -> row.create);
+      case MOD -> Comparator.comparingLong(row -> row.mod);
+      case VALUE -> RangeSorter::compareValues;
+    };
+  }
+
+  private static int compareKeys(KeyValueCursor a, KeyValueCursor b) {
+    return Arrays.compareUnsigned(a.key, b.key);
+  }
+
+  private static int compareValues(KeyValueCursor a, KeyValueCursor b) {
+    return Arrays.compareUnsigned(
+        a.buffer,
+        a.valueOffset,
+        a.valueOffset + a.valueLength,
+        b.buffer,
+        b.valueOffset,
+        b.valueOffset + b.valueLength);
+  }
+
+  /** A row that stays while the cursor moves on. */
+  private static final class BufferedRow extends KeyValueCursor {
+    private static final int OBJECT_BYTES = 128;
+
+    BufferedRow(KeyValueCursor row, boolean withValue) {
+      showSameAs(row);
+      if (!withValue) {
+        buffer = new byte[0];
+        valueOffset = 0;
+        valueLength = 0;
+      }
+    }
+
+    long bytes() {
+      return OBJECT_BYTES + key.length + (long) buffer.length;
+    }
+
+    @Override
+    public boolean next() {
+      return false;
+    }
+
+    @Override
+    public void close() {}
+  }
+}

@@ -1,0 +1,81 @@
+package io.tidemark.mvcc.rocksdb;
+
+import static java.nio.file.StandardOpenOption.READ;
+
+import java.io.EOFException;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.nio.channels.FileChannel;
+import java.nio.file.FileSystemException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import org.rocksdb.RocksDB;
+import org.rocksdb.RocksDBException;
+
+/**
+ * Copies what an engine has flushed. The engine's own checkpoint always flushes once more, and only
+ * when that would hold no write up: under heavy writes it takes as long as two full sets of
+ * memtables, while the log that it should replace grows. Any thread; blocks on the disk.
+ */
+final class CheckpointFiles {
+  private static final String CURRENT = "CURRENT";
+  private static final int PIECE_BYTES = 64 << 10;
+
+  private CheckpointFiles() {}
+
+  /** Makes {@code target}, which is durable afterwards, and of no use after a failure. */
+  static void copy(RocksDB db, Path target) throws RocksDBException, IOException {
+    Files.createDirectory(target);
+    db.disableFileDeletions();
+    try {
+      RocksDB.LiveFiles live = db.getLiveFiles(false);
+      for (String listed : live.files) {
+        String name = listed.substring(listed.lastIndexOf('/') + 1);
+        Path file = Path.of(db.getName(), name);
+        if (name.endsWith(".sst")) {
+          link(file, target.resolve(name));
+        } else if (name.startsWith("MANIFEST-")) {
+          // It grows, and the engine may have gone on to another one by now.
+          copyBeginning(file, live.manifestFileSize, target.resolve(name));
+          Files.writeString(target.resolve(CURRENT), name + "\n");
+        } else if (!name.equals(CURRENT)) {
+          copyBeginning(file, Files.size(file), target.resolve(name));
+        }
+      }
+    } finally {
+      db.enableFileDeletions();
+    }
+    sync(target.resolve(CURRENT));
+    sync(target);
+  }
+
+  private static void link(Path table, Path copy) throws IOException {
+    try {
+      Files.createLink(copy, table);
+    } catch (UnsupportedOperationException | FileSystemException noLinksHere) {
+      copyBeginning(table, Files.size(table), copy);
+    }
+  }
+
+  private static void copyBeginning(Path file, long bytes, Path copy) throws IOException {
+    try (InputStream from = Files.newInputStream(file);
+        OutputStream to = Files.newOutputStream(copy)) {
+      for (long left = bytes; left > 0; ) {
+        byte[] piece = from.readNBytes((int) Math.min(left, PIECE_BYTES));
+        if (piece.length == 0) {
+          throw new EOFException(file + " has less than " + bytes + " bytes");
+        }
+        to.write(piece);
+        left -= piece.length;
+      }
+    }
+    sync(copy);
+  }
+
+  private static void sync(Path path) throws IOException {
+    try (FileChannel channel = FileChannel.open(path, READ)) {
+      channel.force(true);
+    }
+  }
+}

@@ -1,0 +1,35 @@
+package io.tidemark.mvcc.rocksdb;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import org.rocksdb.NativeLibraryLoader;
+import org.rocksdb.util.Environment;
+
+/**
+ * Loads RocksDB's native library. Left to itself, RocksDB extracts it into the temporary directory
+ * and deletes it only when the JVM exits normally. Thread-safe; blocks on the disk.
+ */
+public final class RocksDbLibrary {
+  private static final String NAME = "rocksdb";
+
+  private RocksDbLibrary() {}
+
+  /**
+   * Loads the library from {@code java.library.path}, or else through a file that is deleted as
+   * soon as it is mapped. The file has a fixed name, so the next call removes one that a kill left.
+   *
+   * @param directory exists, and no other user can write to it
+   * @throws IOException if the directory is read-only, full or mounted {@code noexec}; another one
+   *     may be tried
+   */
+  public static synchronized void load(Path directory) throws IOException {
+    try {
+      NativeLibraryLoader.getInstance().loadLibrary(directory.toAbsolutePath().toString());
+    } catch (RuntimeException | UnsatisfiedLinkError e) {
+      throw new IOException(e.getMessage(), e);
+    } finally {
+      Files.deleteIfExists(directory.resolve(Environment.getJniLibraryFileName(NAME)));
+    }
+  }
+}

@@ -1,0 +1,78 @@
+package io.tidemark.mvcc.rocksdb;
+
+import io.tidemark.mvcc.model.StorageException;
+import org.jspecify.annotations.Nullable;
+import org.rocksdb.ReadOptions;
+import org.rocksdb.RocksDBException;
+import org.rocksdb.RocksIterator;
+import org.rocksdb.Slice;
+
+/** A scan of one family, with the native objects that belong to it. One thread. */
+public final class RowIterator implements AutoCloseable {
+  private final RocksIterator iterator;
+  private final ReadOptions options;
+  private final @Nullable Slice bound;
+
+  RowIterator(RocksIterator iterator, ReadOptions options, @Nullable Slice bound) {
+    this.iterator = iterator;
+    this.options = options;
+    this.bound = bound;
+  }
+
+  /** Whether the scan stands on a row; an engine error is never taken for the end. */
+  public boolean valid() {
+    if (iterator.isValid()) {
+      return true;
+    }
+    try {
+      iterator.status();
+    } catch (RocksDBException e) {
+      throw new StorageException("storage engine: scan failed: " + e.getMessage(), e);
+    }
+    return false;
+  }
+
+  public byte[] key() {
+    return iterator.key();
+  }
+
+  /** Reads the key into an array of its length. */
+  public void key(byte[] into) {
+    iterator.key(into);
+  }
+
+  public byte[] value() {
+    return iterator.value();
+  }
+
+  /** Reads as much of the value as fits into {@code start}; says how long it is in all. */
+  public int value(byte[] start) {
+    return iterator.value(start);
+  }
+
+  public void next() {
+    iterator.next();
+  }
+
+  public void seek(byte[] key) {
+    iterator.seek(key);
+  }
+
+  public void previous() {
+    iterator.prev();
+  }
+
+  /** Moves to the last row at or before {@code key}. */
+  public void seekForPrev(byte[] key) {
+    iterator.seekForPrev(key);
+  }
+
+  @Override
+  public void close() {
+    iterator.close();
+    options.close();
+    if (bound != null) {
+      bound.close();
+    }
+  }
+}

@@ -1,0 +1,8 @@
+/**
+ * The on-disk schema described in docs/format.md: column families, key and row encodings, and the
+ * key versions that rows decode to.
+ */
+@NullMarked
+package io.tidemark.mvcc.schema;
+
+import org.jspecify.annotations.NullMarked;

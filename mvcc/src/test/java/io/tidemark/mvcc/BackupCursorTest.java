@@ -1,0 +1,84 @@
+package io.tidemark.mvcc;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNotNull;
+import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.tidemark.mvcc.history.BackupCursor;
+import io.tidemark.mvcc.model.MvccLimits;
+import io.tidemark.mvcc.model.StorageException;
+import io.tidemark.mvcc.rocksdb.SerializedWriteBatch;
+import io.tidemark.mvcc.schema.ColumnFamily;
+import io.tidemark.mvcc.schema.CompactionState;
+import java.nio.file.Path;
+import java.util.concurrent.CancellationException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Looking for the records of a compacted store may take long: who waits can rest or give up. */
+final class BackupCursorTest {
+  private static final int KEYS = 640;
+
+  @TempDir Path directory;
+  private MvccStore store;
+
+  @BeforeEach
+  void fill() throws Exception {
+    store = MvccStore.open(directory.resolve("db"), MvccLimits.defaults());
+    for (int i = 1; i <= KEYS; i++) {
+      StoreTestUtils.put(store, i, "k" + i, "v");
+    }
+    StoreTestUtils.compact(store, KEYS + 1, store.revision());
+    store.physicalCompaction(store.revision()).get(60, TimeUnit.SECONDS);
+  }
+
+  @AfterEach
+  void close() {
+    store.close();
+  }
+
+  @Test
+  void thereIsAPauseEveryFewKeys() {
+    AtomicInteger pauses = new AtomicInteger();
+    try (ReadView view = store.view();
+        BackupCursor records = view.records(pauses::incrementAndGet)) {
+      for (int i = 0; i < KEYS; i++) {
+        assertNotNull(records.next());
+      }
+      assertNull(records.next());
+      assertEquals(KEYS / 8, pauses.get());
+    }
+  }
+
+  @Test
+  void whatCannotBeReadKeepsNoFilesOpen() {
+    SerializedWriteBatch batch = new SerializedWriteBatch(64);
+    batch.put(store.engine().familyId(ColumnFamily.META), CompactionState.key(), new byte[3]);
+    store.engine().write(batch.toBytes());
+    try (ReadView view = store.view()) {
+      assertThrows(StorageException.class, () -> view.records(() -> {}));
+    }
+    store.close();
+    assertTrue(store.released().isDone());
+  }
+
+  @Test
+  void whoNeedsNoMoreCanGiveUpInAPause() {
+    Runnable givesUp =
+        () -> {
+          throw new CancellationException();
+        };
+    try (ReadView view = store.view();
+        BackupCursor records = view.records(givesUp)) {
+      assertThrows(CancellationException.class, records::next);
+    }
+    store.close();
+    assertTrue(store.released().isDone());
+  }
+}

@@ -1,0 +1,60 @@
+package io.tidemark.mvcc;
+
+import static io.tidemark.mvcc.StoreInspector.utf8;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+
+import com.google.protobuf.ByteString;
+import io.tidemark.mvcc.model.MvccLimits;
+import io.tidemark.mvcc.model.StorageException;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Locale;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** What can't be read isn't taken for absent: members would differ from then on. */
+final class CorruptBlockTest {
+  private static final String VALUE = "0kF9sLq3ZxT7";
+
+  @TempDir Path directory;
+
+  @Test
+  void aStoreThatCannotReadAKeySaysSo() throws IOException {
+    try (MvccStore store = MvccStore.open(directory, MvccLimits.defaults());
+        WriteTxn batch = store.begin(1, 1)) {
+      batch.put(utf8("a"), utf8(VALUE), 0);
+      batch.put(utf8("b"), utf8(VALUE), 0);
+      batch.finishCommand();
+      batch.commit();
+    }
+    assertEquals(2, damaged());
+    List<ByteString> keys = List.of(utf8("a"), utf8("b"));
+    try (MvccStore store = MvccStore.open(directory, MvccLimits.defaults());
+        WriteTxn batch = store.begin(1, 2)) {
+      assertThrows(StorageException.class, () -> batch.prefetch(keys));
+    }
+  }
+
+  /** Changes each file that holds values, those of the newest records and of what happened. */
+  private int damaged() throws IOException {
+    int files = 0;
+    try (Stream<Path> all = Files.list(directory)) {
+      for (Path file : all.filter(each -> each.toString().endsWith(".sst")).toList()) {
+        String text = Files.readString(file, StandardCharsets.ISO_8859_1);
+        if (text.contains(VALUE)) {
+          Files.writeString(
+              file,
+              text.replace(VALUE, VALUE.toLowerCase(Locale.ROOT)),
+              StandardCharsets.ISO_8859_1);
+          files++;
+        }
+      }
+    }
+    return files;
+  }
+}

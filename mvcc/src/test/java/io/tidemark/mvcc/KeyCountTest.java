@@ -1,0 +1,270 @@
+package io.tidemark.mvcc;
+
+import static io.tidemark.mvcc.StoreInspector.utf8;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import com.google.protobuf.ByteString;
+import io.tidemark.mvcc.count.CountKeyCodec;
+import io.tidemark.mvcc.count.CountRollupRowWriter;
+import io.tidemark.mvcc.model.KeyRange;
+import io.tidemark.mvcc.model.MvccLimits;
+import io.tidemark.mvcc.rocksdb.RowIterator;
+import io.tidemark.mvcc.rocksdb.SerializedWriteBatch;
+import io.tidemark.mvcc.schema.ColumnFamily;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.NavigableMap;
+import java.util.NavigableSet;
+import java.util.Random;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * Counts over thousands of keys, in the sizes that every store has. The model test has the rest.
+ */
+class KeyCountTest {
+  private static final long SEED = Long.getLong("counts.seed", 1);
+
+  @TempDir Path directory;
+  private final Random random = new Random(SEED);
+  private final NavigableSet<ByteString> keys = sortedSet();
+  private final NavigableMap<Long, NavigableSet<ByteString>> past = new TreeMap<>();
+
+  @SuppressWarnings("NullAway.Init") // opened, and opened again, by the test itself
+  private MvccStore store;
+
+  private long index;
+
+  @Test
+  void agreeWithASortedSet() throws Exception {
+    open();
+    for (int round = 0; round < 6; round++) {
+      for (int i = 0; i < 40; i++) {
+        entry(round);
+        if (i % 8 == 0) {
+          past.put(store.revision(), copy());
+        }
+      }
+      check();
+      store.runs().awaitBuilt(store.revision());
+      check();
+      assertTrue(CountIndexChecker.check(store) > 1);
+      if (round == 1) {
+        reopen();
+      } else if (round == 3) {
+        compact();
+      } else if (round == 4) {
+        store.flush();
+        store.closeWithoutFlush();
+        open();
+      }
+    }
+    check();
+    deleteAll();
+    past.put(store.revision(), copy());
+    check();
+    assertEquals(1, CountIndexChecker.check(store));
+    store.close();
+  }
+
+  /** More keys in one revision than the builder keeps in memory, made and removed again. */
+  @Test
+  void aRevisionMayHoldVeryManyKeys() throws Exception {
+    open();
+    try (WriteTxn batch = store.begin(1, ++index)) {
+      for (int i = 0; i < 70_000; i++) {
+        ByteString key = key(i);
+        batch.put(key, ByteString.EMPTY, 0);
+        keys.add(key);
+      }
+      batch.finishCommand();
+      batch.commit();
+    }
+    past.put(store.revision(), copy());
+    put("b".repeat(20_000), "c");
+    for (int i = 0; i < 130; i++) {
+      put("single " + i % 10);
+    }
+    past.put(store.revision(), copy());
+    store.runs().awaitBuilt(store.revision());
+    check();
+    deleteAll();
+    for (int i = 0; i < 130; i++) {
+      put("later " + i);
+    }
+    store.runs().awaitBuilt(store.revision());
+    check();
+    CountIndexChecker.check(store);
+    store.close();
+  }
+
+  /** Closing doesn't wait for the run that is being built, and no half of it may be seen. */
+  @Test
+  void aStoreMayCloseWhileRunsAreBuilt() throws Exception {
+    open();
+    for (int round = 0; round < 6; round++) {
+      for (int i = 0; i < 12; i++) {
+        entry(round);
+      }
+      past.put(store.revision(), copy());
+      reopen();
+    }
+    store.runs().awaitBuilt(store.revision());
+    check();
+    store.close();
+  }
+
+  /** Such as an earlier version left when it closed. */
+  @Test
+  void rowsOfAnUnfinishedRunAreRemoved() throws Exception {
+    open();
+    for (int i = 0; i < 62; i++) {
+      put("k" + i);
+    }
+    past.put(store.revision(), copy());
+    SerializedWriteBatch batch = new SerializedWriteBatch(64);
+    int counts = store.engine().familyId(ColumnFamily.COUNT);
+    CountRollupRowWriter rows =
+        new CountRollupRowWriter(1, (key, value) -> batch.put(counts, key, value));
+    rows.add(64, utf8("m").toByteArray(), 1);
+    rows.finish();
+    store.engine().write(batch.toBytes());
+    reopen();
+    for (int i = 0; i < 70; i++) {
+      put("a" + i);
+    }
+    store.runs().awaitBuilt(store.revision());
+    check();
+    store.close();
+  }
+
+  private void open() {
+    store = MvccStore.open(directory.resolve("db"), MvccLimits.defaults());
+  }
+
+  private void reopen() {
+    store.close();
+    open();
+  }
+
+  /** Random places, then ascending ones; some are removed again, one by one and by range. */
+  private void entry(int round) {
+    try (WriteTxn batch = store.begin(1, ++index)) {
+      for (int i = 0; i < 64; i++) {
+        int number =
+            round % 2 == 0 ? random.nextInt(40_000) : 100_000 * round + (int) index * 64 + i;
+        ByteString key = key(number);
+        int dice = random.nextInt(10);
+        if (dice == 0) {
+          KeyRange range = new KeyRange(key, key(number + random.nextInt(200)));
+          batch.deleteRange(range, pair -> {});
+          keys.subSet(range.key(), range.rangeEnd()).clear();
+        } else if (dice < 3 && !keys.isEmpty()) {
+          ByteString gone = keys.ceiling(key) == null ? keys.first() : keys.ceiling(key);
+          batch.deleteRange(KeyRange.single(gone), pair -> {});
+          keys.remove(gone);
+        } else {
+          batch.put(key, ByteString.EMPTY, 0);
+          keys.add(key);
+        }
+        if (i % 3 != 0) {
+          batch.finishCommand();
+        }
+      }
+      batch.finishCommand();
+      batch.commit();
+    }
+  }
+
+  private void put(String... names) {
+    try (WriteTxn batch = store.begin(1, ++index)) {
+      for (String name : names) {
+        batch.put(utf8(name), ByteString.EMPTY, 0);
+        keys.add(utf8(name));
+      }
+      batch.finishCommand();
+      batch.commit();
+    }
+  }
+
+  private void deleteAll() {
+    try (WriteTxn batch = store.begin(1, ++index)) {
+      batch.deleteRange(KeyRange.ALL, pair -> {});
+      batch.finishCommand();
+      batch.commit();
+    }
+    keys.clear();
+  }
+
+  private void compact() throws Exception {
+    long at = new ArrayList<>(past.keySet()).get(past.size() / 2);
+    StoreTestUtils.compact(store, ++index, at);
+    store.physicalCompaction(at).get(60, TimeUnit.SECONDS);
+    past.headMap(at, false).clear();
+    try (RowIterator runs =
+        store
+            .engine()
+            .scan(
+                ColumnFamily.COUNT,
+                null,
+                CountKeyCodec.runKey(0, 0),
+                CountKeyCodec.runKey(0, at + 1),
+                false)) {
+      assertEquals(false, runs.valid());
+    }
+  }
+
+  private void check() {
+    past.put(store.revision(), copy());
+    try (ReadView view = store.view()) {
+      past.forEach(
+          (at, then) -> {
+            assertEquals(then.size(), view.count(KeyRange.ALL, at), () -> "seed " + SEED);
+            for (int i = 0; i < 30; i++) {
+              check(view, at, then);
+            }
+          });
+    }
+  }
+
+  private void check(ReadView view, long at, NavigableSet<ByteString> then) {
+    List<ByteString> bounds = new ArrayList<>(List.of(anyKey(), anyKey()));
+    bounds.sort(ByteString.unsignedLexicographicalComparator());
+    KeyRange range =
+        random.nextInt(5) == 0
+            ? KeyRange.from(bounds.get(0))
+            : new KeyRange(bounds.get(0), bounds.get(1));
+    int expected =
+        range.isUnbounded()
+            ? then.tailSet(range.key(), true).size()
+            : then.subSet(range.key(), true, range.rangeEnd(), false).size();
+    if (!range.isSingle()) {
+      assertEquals(expected, view.count(range, at), () -> range + " at " + at + ", seed " + SEED);
+    }
+  }
+
+  private ByteString anyKey() {
+    ByteString key = key(random.nextInt(700_000));
+    ByteString present = keys.floor(key);
+    return present == null || random.nextBoolean() ? key : present;
+  }
+
+  private static ByteString key(int number) {
+    return utf8("/registry/pods/%07d".formatted(number));
+  }
+
+  private NavigableSet<ByteString> copy() {
+    NavigableSet<ByteString> copy = sortedSet();
+    copy.addAll(keys);
+    return copy;
+  }
+
+  private static NavigableSet<ByteString> sortedSet() {
+    return new TreeSet<>(ByteString.unsignedLexicographicalComparator());
+  }
+}

@@ -1,0 +1,117 @@
+package io.tidemark.mvcc;
+
+import static io.tidemark.mvcc.StoreInspector.utf8;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNull;
+
+import com.google.protobuf.ByteString;
+import io.tidemark.api.mvccpb.KeyValue;
+import io.tidemark.mvcc.model.KeyRange;
+import io.tidemark.mvcc.model.MvccLimits;
+import io.tidemark.mvcc.model.RevisionBatch;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Random;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** An entry that replaces more than it keeps at hand reads the same as any other. */
+class LargeWriteTxnTest {
+  private static final int KEYS = 40;
+  private static final int VALUE_BYTES = 1 << 20;
+
+  @TempDir Path directory;
+  private MvccStore store;
+  private List<KeyValue> before;
+
+  @BeforeEach
+  void fill() {
+    store = MvccStore.open(directory, MvccLimits.defaults());
+    for (int i = 0; i < KEYS; i++) {
+      byte[] value = new byte[VALUE_BYTES];
+      new Random(i).nextBytes(value);
+      try (WriteTxn batch = store.begin(1, i + 1)) {
+        batch.put(key(i), ByteString.copyFrom(value), i % 2);
+        batch.finishCommand();
+        batch.commit();
+      }
+    }
+    before = pairsAt(0);
+  }
+
+  @AfterEach
+  void close() {
+    store.close();
+  }
+
+  private static ByteString key(int number) {
+    return utf8("k%02d".formatted(number));
+  }
+
+  private List<KeyValue> pairsAt(long revision) {
+    List<KeyValue> pairs = new ArrayList<>();
+    try (ReadView view = store.view()) {
+      view.forEach(KeyRange.ALL, revision, pairs::add);
+    }
+    return pairs;
+  }
+
+  @Test
+  void deletionsAndPutsOfOneEntry() {
+    long last = store.revision();
+    List<RevisionBatch> happened;
+    try (WriteTxn batch = store.begin(1, KEYS + 1)) {
+      assertEquals(before.get(0), batch.put(key(0), utf8("new"), 0));
+      batch.finishCommand();
+      List<ByteString> deleted = new ArrayList<>();
+      assertEquals(KEYS, batch.deleteRange(KeyRange.ALL, pair -> deleted.add(pair.getKey())));
+      assertEquals(before.stream().map(KeyValue::getKey).toList(), deleted);
+      assertNull(batch.get(key(KEYS - 1)));
+      batch.finishCommand();
+      assertNull(batch.put(key(1), utf8("again"), 0));
+      batch.finishCommand();
+      List<KeyValue> between = new ArrayList<>();
+      batch.forEach(KeyRange.ALL, last + 1, between::add);
+      assertEquals(before.subList(1, KEYS), between.subList(1, KEYS));
+      assertEquals("new", between.get(0).getValue().toStringUtf8());
+      List<KeyValue> single = new ArrayList<>();
+      batch.forEach(KeyRange.single(key(KEYS - 1)), last + 1, single::add);
+      assertEquals(before.subList(KEYS - 1, KEYS), single);
+      happened = batch.commit();
+    }
+    assertEquals(List.of(1, 0, 1), happened.stream().map(batch -> batch.changes().size()).toList());
+    KeyRange deleted = new KeyRange(key(0), key(KEYS - 1).concat(utf8("\0")));
+    assertEquals(RevisionBatch.notHeld(last + 2, deleted), happened.get(1));
+    assertEquals(before, pairsAt(last));
+    assertEquals(List.of(), pairsAt(last + 2));
+    assertEquals(List.of(key(1)), pairsAt(0).stream().map(KeyValue::getKey).toList());
+    try (ReadView view = store.view()) {
+      List<RevisionBatch> replayed = ModelRunner.replay(view, last + 1, true);
+      assertEquals(happened.get(0).changes(), replayed.get(0).changes());
+      assertEquals(KEYS, replayed.get(1).changes().size());
+      assertEquals(before.get(KEYS - 1), replayed.get(1).changes().get(KEYS - 1).previous());
+      assertEquals(happened.get(2).changes(), replayed.get(2).changes());
+    }
+    assertEquals(StoreInspector.accountedBytes(store), store.logicalBytes() - 16 * 1024);
+  }
+
+  /** Whoever overwrites gets what was there, whether it's still at hand or not. */
+  @Test
+  void overwrites() {
+    long last = store.revision();
+    try (WriteTxn batch = store.begin(1, KEYS + 1)) {
+      batch.prefetch(before.stream().map(KeyValue::getKey).toList());
+      for (int i = 0; i < KEYS; i++) {
+        assertEquals(before.get(i), batch.get(key(i)));
+        assertEquals(before.get(i), batch.put(key(i), utf8("v" + i), 0));
+        batch.finishCommand();
+      }
+      batch.commit();
+    }
+    assertEquals(before, pairsAt(last));
+    assertEquals("v39", pairsAt(0).get(39).getValue().toStringUtf8());
+  }
+}

@@ -1,0 +1,197 @@
+package io.tidemark.mvcc;
+
+import static io.tidemark.mvcc.StoreInspector.utf8;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.InvalidProtocolBufferException;
+import io.tidemark.api.etcdserverpb.RangeResponse;
+import io.tidemark.api.mvccpb.KeyValue;
+import io.tidemark.mvcc.model.KeyRange;
+import io.tidemark.mvcc.model.MvccLimits;
+import io.tidemark.mvcc.model.RangeQuery;
+import io.tidemark.mvcc.model.RangeResult;
+import io.tidemark.mvcc.model.ResponseTooLargeException;
+import io.tidemark.mvcc.model.RevisionBounds;
+import io.tidemark.mvcc.model.SortOrder;
+import io.tidemark.mvcc.model.SortTarget;
+import io.tidemark.mvcc.read.RangeExecutor;
+import io.tidemark.mvcc.read.StoreReader;
+import java.nio.file.Path;
+import java.util.Collections;
+import java.util.List;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Order, limit, filters and count, each in the plainest case. The model test has the rest. */
+class RangeExecutorTest {
+  @TempDir Path directory;
+  private MvccStore store;
+  private ReadView view;
+
+  /** Versions: a 1, b 3, c 2; mod revisions: a 2, b 7, c 6; create: a 2, b 3, c 5. */
+  @BeforeEach
+  void fill() {
+    store = MvccStore.open(directory, MvccLimits.defaults());
+    long index = 1;
+    for (String key : List.of("a", "b", "b", "c", "c", "b")) {
+      try (WriteTxn batch = store.begin(1, index)) {
+        batch.put(utf8(key), utf8("v" + index), index);
+        batch.finishCommand();
+        batch.commit();
+        index++;
+      }
+    }
+    view = store.view();
+  }
+
+  @AfterEach
+  void close() {
+    view.close();
+    store.close();
+  }
+
+  @Test
+  void limitCutsAndCountGoesOn() {
+    RangeResult page = range(2, SortOrder.NONE, SortTarget.KEY, RevisionBounds.NONE);
+    assertEquals(List.of("a", "b"), keys(page));
+    assertEquals(3, page.count());
+    assertEquals(true, page.more());
+    RangeResult whole = range(3, SortOrder.NONE, SortTarget.KEY, RevisionBounds.NONE);
+    assertEquals(false, whole.more());
+    assertEquals(3, whole.count());
+  }
+
+  /** In whatever order; keys alone take no more than they are. */
+  @Test
+  void anAnswerHasNoMoreBytesThanItMay() {
+    ByteString value = ByteString.copyFromUtf8("x".repeat(700_000));
+    for (int i = 0; i < 5; i++) {
+      StoreTestUtils.put(store, 10 + i, "large" + i, value.toStringUtf8());
+    }
+    KeyRange large = KeyRange.prefix(utf8("large"));
+    try (ReadView now = store.view()) {
+      StoreReader reader = now.snapshot().reader();
+      for (SortOrder order : List.of(SortOrder.NONE, SortOrder.DESCEND)) {
+        RangeQuery all = query(large, order, false);
+        assertThrows(
+            ResponseTooLargeException.class, () -> RangeExecutor.answer(reader, all, 2_000_000));
+        RangeResult whole = RangeExecutor.answer(reader, all, 4_000_000);
+        assertEquals(Collections.nCopies(5, value), values(whole));
+        RangeResult names = RangeExecutor.answer(reader, query(large, order, true), 2_000);
+        assertEquals(5, names.size());
+      }
+    }
+  }
+
+  private static RangeQuery query(KeyRange range, SortOrder order, boolean keysOnly) {
+    return new RangeQuery(range, 0, 0, order, SortTarget.KEY, keysOnly, false, RevisionBounds.NONE);
+  }
+
+  private static List<ByteString> values(RangeResult page) {
+    try {
+      return RangeResponse.parseFrom(page.kvs()).getKvsList().stream()
+          .map(KeyValue::getValue)
+          .toList();
+    } catch (InvalidProtocolBufferException e) {
+      throw new AssertionError(e);
+    }
+  }
+
+  @Test
+  void explicitOrderSortsEverythingBeforeTheLimit() {
+    RangeResult page = range(1, SortOrder.DESCEND, SortTarget.KEY, RevisionBounds.NONE);
+    assertEquals(List.of("c"), keys(page));
+    page = range(1, SortOrder.ASCEND, SortTarget.VERSION, RevisionBounds.NONE);
+    assertEquals(List.of("a"), keys(page));
+    page = range(2, SortOrder.DESCEND, SortTarget.VERSION, RevisionBounds.NONE);
+    assertEquals(List.of("b", "c"), keys(page));
+    assertEquals(true, page.more());
+    assertEquals(3, page.count());
+  }
+
+  @Test
+  void noOrderWithAnotherTargetCutsByKeyFirst() {
+    RangeResult page = range(1, SortOrder.NONE, SortTarget.VERSION, RevisionBounds.NONE);
+    // Of a and b, which is limit + 1, the one with the smaller version.
+    assertEquals(List.of("a"), keys(page));
+    RangeResult two =
+        view.range(
+            new RangeQuery(
+                new KeyRange(utf8("b"), utf8("z")),
+                0,
+                1,
+                SortOrder.NONE,
+                SortTarget.VERSION,
+                false,
+                false,
+                RevisionBounds.NONE));
+    assertEquals(List.of("c"), keys(two));
+    assertEquals(false, page.count() == 2);
+    assertEquals(2, two.count());
+    assertEquals(true, two.more());
+  }
+
+  @Test
+  void filtersCountAgainstTheLimitButNotTheCount() {
+    RangeResult page = range(1, SortOrder.NONE, SortTarget.KEY, new RevisionBounds(6, 0, 0, 0));
+    assertEquals(List.of("b"), keys(page));
+    assertEquals(true, page.more());
+    assertEquals(3, page.count());
+    page = range(1, SortOrder.NONE, SortTarget.KEY, new RevisionBounds(7, 7, 3, 3));
+    assertEquals(List.of("b"), keys(page));
+    assertEquals(false, page.more());
+    assertEquals(3, page.count());
+  }
+
+  @Test
+  void keysOnlyKeepsAllButTheValue() {
+    RangeResult page =
+        view.range(
+            new RangeQuery(
+                KeyRange.single(utf8("c")),
+                0,
+                0,
+                SortOrder.NONE,
+                SortTarget.VALUE,
+                true,
+                false,
+                RevisionBounds.NONE));
+    KeyValue expected =
+        KeyValue.newBuilder()
+            .setKey(utf8("c"))
+            .setCreateRevision(5)
+            .setModRevision(6)
+            .setVersion(2)
+            .setLease(5)
+            .build();
+    assertEquals(List.of(expected), ReferenceMvccStore.pairs(page));
+  }
+
+  @Test
+  void countOnlyHasNothingElse() {
+    RangeResult page =
+        view.range(
+            new RangeQuery(
+                KeyRange.ALL,
+                5,
+                1,
+                SortOrder.NONE,
+                SortTarget.KEY,
+                false,
+                true,
+                new RevisionBounds(100, 0, 0, 0)));
+    assertEquals(new RangeResult(ByteString.EMPTY, 0, 3, false), page);
+  }
+
+  private RangeResult range(long limit, SortOrder order, SortTarget target, RevisionBounds bounds) {
+    return view.range(new RangeQuery(KeyRange.ALL, 0, limit, order, target, false, false, bounds));
+  }
+
+  private static List<String> keys(RangeResult page) {
+    return ReferenceMvccStore.pairs(page).stream().map(kv -> kv.getKey().toStringUtf8()).toList();
+  }
+}

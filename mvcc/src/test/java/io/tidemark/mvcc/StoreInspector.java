@@ -1,0 +1,53 @@
+package io.tidemark.mvcc;
+
+import com.google.protobuf.ByteString;
+import io.tidemark.mvcc.rocksdb.RowIterator;
+import io.tidemark.mvcc.schema.ColumnFamily;
+import io.tidemark.mvcc.schema.RevisionRow;
+import java.util.ArrayList;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.function.BiConsumer;
+
+/** Looks at the stored rows themselves. */
+public final class StoreInspector {
+  private StoreInspector() {}
+
+  static void forEachRow(MvccStore store, ColumnFamily family, BiConsumer<byte[], byte[]> visitor) {
+    try (RowIterator scan = store.engine().scan(family, null, new byte[0], null, false)) {
+      for (; scan.valid(); scan.next()) {
+        visitor.accept(scan.key(), scan.value());
+      }
+    }
+  }
+
+  /** Each row as {@code key=value} in hex. */
+  public static List<String> hexRows(MvccStore store, ColumnFamily family) {
+    HexFormat hex = HexFormat.of();
+    List<String> rows = new ArrayList<>();
+    forEachRow(store, family, (k, v) -> rows.add(hex.formatHex(k) + "=" + hex.formatHex(v)));
+    return rows;
+  }
+
+  /** Size of the rows that the store accounts for. */
+  public static long accountedBytes(MvccStore store) {
+    long[] sum = {0};
+    for (ColumnFamily family :
+        List.of(ColumnFamily.CUR, ColumnFamily.LIVE, ColumnFamily.HIST, ColumnFamily.REV)) {
+      forEachRow(store, family, (key, value) -> sum[0] += key.length + value.length);
+    }
+    forEachRow(
+        store,
+        ColumnFamily.REV,
+        (key, value) -> sum[0] -= RevisionRow.decode(key, value).version().value().size());
+    return sum[0];
+  }
+
+  public static int rows(MvccStore store, ColumnFamily family) {
+    return hexRows(store, family).size();
+  }
+
+  public static ByteString utf8(String text) {
+    return ByteString.copyFromUtf8(text);
+  }
+}

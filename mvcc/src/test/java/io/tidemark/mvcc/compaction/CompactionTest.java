@@ -1,0 +1,340 @@
+package io.tidemark.mvcc.compaction;
+
+import static io.tidemark.mvcc.StoreInspector.utf8;
+import static io.tidemark.mvcc.StoreTestUtils.compact;
+import static io.tidemark.mvcc.StoreTestUtils.put;
+import static io.tidemark.mvcc.StoreTestUtils.valueAt;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import com.google.protobuf.ByteString;
+import io.tidemark.api.mvccpb.KeyValue;
+import io.tidemark.mvcc.ModelRunner;
+import io.tidemark.mvcc.MvccStore;
+import io.tidemark.mvcc.ReadView;
+import io.tidemark.mvcc.StoreInspector;
+import io.tidemark.mvcc.WriteTxn;
+import io.tidemark.mvcc.model.Change;
+import io.tidemark.mvcc.model.CompactedException;
+import io.tidemark.mvcc.model.FutureRevisionException;
+import io.tidemark.mvcc.model.KeyRange;
+import io.tidemark.mvcc.model.MvccLimits;
+import io.tidemark.mvcc.model.RangeQuery;
+import io.tidemark.mvcc.model.RevisionBatch;
+import io.tidemark.mvcc.schema.ColumnFamily;
+import java.io.IOException;
+import java.nio.file.DirectoryStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Random;
+import java.util.concurrent.ArrayBlockingQueue;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** What compaction removes and what it leaves, also across restarts. */
+class CompactionTest {
+  @TempDir Path directory;
+
+  /** The revision must survive when its newest rows are compacted deletions. */
+  @Test
+  void etcd17780RevisionNeverFalls() throws Exception {
+    try (MvccStore store = open()) {
+      put(store, 1, "a", "1");
+      put(store, 2, "b", "1");
+      try (WriteTxn batch = store.begin(1, 3)) {
+        batch.deleteRange(KeyRange.ALL, pair -> {});
+        assertEquals(4, batch.finishCommand());
+        batch.compact(4);
+        batch.finishCommand();
+        batch.commit();
+      }
+      store.physicalCompaction(4).get(60, TimeUnit.SECONDS);
+      store.flush();
+      store.closeWithoutFlush();
+    }
+    try (MvccStore store = open()) {
+      assertEquals(4, store.revision());
+      assertEquals(4, store.compactRevision());
+      put(store, 4, "c", "1");
+      assertEquals(5, store.revision());
+      compact(store, 5, 5);
+      store.physicalCompaction(5).get(60, TimeUnit.SECONDS);
+      assertEquals(1, StoreInspector.rows(store, ColumnFamily.REV));
+    }
+    try (MvccStore store = open()) {
+      assertEquals(5, store.revision());
+      assertEquals(5, store.compactRevision());
+    }
+  }
+
+  /** etcd 3.7 keeps only the tombstone here, and crashes on the next read of the key. */
+  @Test
+  void aKeyDeletedAndPutAgainInTheCompactRevisionSurvives() throws Exception {
+    try (MvccStore store = open()) {
+      put(store, 1, "a", "1");
+      try (WriteTxn batch = store.begin(1, 2)) {
+        batch.deleteRange(KeyRange.ALL, pair -> {});
+        batch.put(utf8("a"), utf8("2"), 0);
+        assertEquals(3, batch.finishCommand());
+        batch.commit();
+      }
+      put(store, 3, "a", "3");
+      compact(store, 4, 3);
+      store.physicalCompaction(3).get(60, TimeUnit.SECONDS);
+      try (ReadView view = store.view()) {
+        assertEquals("2", valueAt(view, utf8("a"), 3));
+        assertEquals("3", valueAt(view, utf8("a"), 4));
+      }
+    }
+  }
+
+  /**
+   * The first slice writes a row for "a", the second one passes its last put and what replaced it.
+   */
+  @Test
+  void aRevisionInTwoSlicesLeavesNothingBehind() throws Exception {
+    try (MvccStore store = MvccStore.open(directory, MvccLimits.defaults().withSlices(3, 1))) {
+      try (WriteTxn batch = store.begin(1, 1)) {
+        for (String key : List.of("a", "b", "c", "a")) {
+          batch.put(utf8(key), utf8(""), 0);
+        }
+        batch.finishCommand();
+        batch.commit();
+      }
+      put(store, 2, "a", "1");
+      compact(store, 3, 3);
+      store.physicalCompaction(3).get(60, TimeUnit.SECONDS);
+      assertEquals(
+          List.of("000000000000000262=", "000000000000000263=", "000000000000000361="),
+          StoreInspector.hexRows(store, ColumnFamily.SETTLED));
+    }
+  }
+
+  @Test
+  void closingInterruptsThePauseBetweenBatchesAndOpeningResumes() throws Exception {
+    MvccLimits slow = MvccLimits.defaults().withCompactionBatches(1, Duration.ofHours(1));
+    BlockingQueue<Boolean> batches = new ArrayBlockingQueue<>(10);
+    CompactionListener listener =
+        new CompactionListener() {
+          @Override
+          public void afterBatch(boolean last) {
+            batches.add(last);
+          }
+        };
+    try (MvccStore store = MvccStore.open(directory, slow, "test", listener)) {
+      assertFalse(store.resumedCompaction());
+      for (int index = 1; index <= 3; index++) {
+        put(store, index, "k", "v");
+      }
+      compact(store, 4, 4);
+      assertEquals(false, batches.poll(60, TimeUnit.SECONDS));
+    }
+    assertEquals(List.of(), List.copyOf(batches));
+
+    try (MvccStore store = MvccStore.open(directory, MvccLimits.defaults(), "test", listener)) {
+      assertTrue(store.resumedCompaction());
+      store.physicalCompaction(4).get(60, TimeUnit.SECONDS);
+      assertEquals(List.of(true), List.copyOf(batches));
+      assertEquals(1, StoreInspector.rows(store, ColumnFamily.REV));
+    }
+  }
+
+  /** The deletion at the compact revision stays, also after physical removal and a restart. */
+  @Test
+  void etcd18089And19179DeletionAtTheCompactRevisionStays() throws Exception {
+    List<RevisionBatch> expected;
+    try (MvccStore store = open()) {
+      put(store, 1, "k", "1");
+      try (WriteTxn batch = store.begin(1, 2)) {
+        batch.deleteRange(KeyRange.ALL, pair -> {});
+        batch.finishCommand();
+        batch.commit();
+      }
+      put(store, 3, "other", "1");
+      compact(store, 4, 3);
+      store.physicalCompaction(3).get(60, TimeUnit.SECONDS);
+      try (ReadView view = store.view()) {
+        expected = ModelRunner.replay(view, 3, true);
+        assertThrows(CompactedException.class, () -> view.history(2, false));
+      }
+    }
+    KeyValue deletion = KeyValue.newBuilder().setKey(utf8("k")).setModRevision(3).build();
+    assertEquals(List.of(new Change(true, deletion, null)), expected.get(0).changes());
+    try (MvccStore store = open();
+        ReadView view = store.view()) {
+      assertEquals(expected, ModelRunner.replay(view, 3, true));
+    }
+  }
+
+  @Test
+  void etcd18667CompactedAndFutureReadsInsideAnEntry() {
+    try (MvccStore store = open()) {
+      put(store, 1, "a", "1");
+      put(store, 2, "a", "2");
+      try (WriteTxn batch = store.begin(1, 3)) {
+        batch.compact(3);
+        CompactedException compacted =
+            assertThrows(
+                CompactedException.class,
+                () -> batch.range(RangeQuery.of(KeyRange.ALL, 2), Long.MAX_VALUE));
+        assertEquals(2, compacted.asked());
+        assertEquals(3, compacted.bound());
+        batch.put(utf8("a"), utf8("3"), 0);
+        FutureRevisionException future =
+            assertThrows(
+                FutureRevisionException.class,
+                () -> batch.range(RangeQuery.of(KeyRange.ALL, 4), Long.MAX_VALUE));
+        assertEquals(3, future.bound());
+        batch.finishCommand();
+        assertEquals(1, batch.range(RangeQuery.of(KeyRange.ALL, 4), Long.MAX_VALUE).count());
+      }
+      assertEquals(3, store.revision());
+      assertEquals(-1, store.compactRevision());
+    }
+  }
+
+  @Test
+  void manyVersionsOfOneKeyAreRemoved() throws Exception {
+    ByteString hot = utf8("hot");
+    try (MvccStore store = open()) {
+      put(store, 1, "ho", "kept");
+      put(store, 2, "hot\0", "kept");
+      try (WriteTxn batch = store.begin(1, 3)) {
+        for (int i = 0; i < 500; i++) {
+          batch.put(hot, utf8("v" + i), 0);
+          batch.finishCommand();
+        }
+        batch.commit();
+      }
+      assertEquals(499, StoreInspector.rows(store, ColumnFamily.HIST));
+      try (ReadView view = store.view()) {
+        assertEquals("v250", valueAt(view, hot, 254));
+        assertEquals(3, view.count(KeyRange.ALL, 254));
+      }
+      compact(store, 4, 400);
+      store.physicalCompaction(400).get(60, TimeUnit.SECONDS);
+      assertEquals(103, StoreInspector.rows(store, ColumnFamily.HIST));
+      assertEquals(104, StoreInspector.rows(store, ColumnFamily.REV));
+      assertEquals(StoreInspector.accountedBytes(store), store.logicalBytes() - 16 * 1024);
+      try (ReadView view = store.view()) {
+        assertEquals("v396", valueAt(view, hot, 400));
+        assertEquals("v499", valueAt(view, hot, 0));
+      }
+    }
+  }
+
+  @Test
+  void olderViewKeepsItsHistoryAcrossCompaction() throws Exception {
+    MvccLimits limits = MvccLimits.defaults().withSlices(10, 1);
+    try (MvccStore store = MvccStore.open(directory.resolve("db"), limits)) {
+      for (int i = 1; i <= 100; i++) {
+        put(store, i, "k" + i % 3, "value " + i);
+      }
+      try (ReadView older = store.view()) {
+        List<RevisionBatch> expected = ModelRunner.replay(older, 2, true);
+        assertEquals(100, expected.size());
+        compact(store, 101, 101);
+        store.physicalCompaction(101).get(60, TimeUnit.SECONDS);
+        store.flush();
+        assertEquals(expected, ModelRunner.replay(older, 2, true));
+        assertEquals("value 3", valueAt(older, utf8("k0"), 5));
+        try (ReadView newer = store.view()) {
+          assertEquals(1, ModelRunner.replay(newer, 101, true).size());
+        }
+      }
+    }
+  }
+
+  /**
+   * A few copies of them are more than this process has heap: who removes them may hold on to few.
+   */
+  @Test
+  void muchIsDeletedAtOnceAndCompacted() throws Exception {
+    ByteString value = ByteString.copyFrom(new byte[3 * 512 * 1024]);
+    try (MvccStore store = open()) {
+      for (int i = 1; i <= 200; i++) {
+        try (WriteTxn batch = store.begin(1, i)) {
+          batch.put(utf8("k" + i), value, 0);
+          batch.finishCommand();
+          batch.commit();
+        }
+      }
+      compact(store, 201, 201);
+      store.physicalCompaction(201).get(60, TimeUnit.SECONDS);
+      assertEquals(200, StoreInspector.rows(store, ColumnFamily.SETTLED));
+      try (WriteTxn batch = store.begin(1, 202)) {
+        assertEquals(200, batch.deleteRange(KeyRange.ALL, pair -> {}));
+        batch.finishCommand();
+        batch.commit();
+      }
+      compact(store, 203, 202);
+      store.physicalCompaction(202).get(60, TimeUnit.SECONDS);
+      assertEquals(0, StoreInspector.rows(store, ColumnFamily.SETTLED));
+      assertEquals(0, StoreInspector.rows(store, ColumnFamily.HIST));
+    }
+  }
+
+  /** Creations supersede nothing, but their rows of {@code rev} hold their values. */
+  @Test
+  @Timeout(30)
+  void spaceOfLargeValuesIsHandedBack() throws Exception {
+    MvccLimits limits = MvccLimits.defaults().withSlices(1000, 1 << 20);
+    Path db = directory.resolve("db");
+    byte[] value = new byte[100_000];
+    try (MvccStore store = MvccStore.open(db, limits)) {
+      for (int i = 1; i <= 40; i++) {
+        new Random(i).nextBytes(value);
+        try (WriteTxn batch = store.begin(1, i)) {
+          batch.put(utf8("k" + i), ByteString.copyFrom(value), 0);
+          batch.finishCommand();
+          batch.commit();
+        }
+      }
+      store.flush();
+      assertTrue(tableBytes(db) > 7_500_000, "each value is there twice");
+      compact(store, 41, 41);
+      while (tableBytes(db) > 5_000_000) {
+        Thread.sleep(10);
+      }
+    }
+  }
+
+  private static long tableBytes(Path directory) throws IOException {
+    try (DirectoryStream<Path> tables = Files.newDirectoryStream(directory, "*.sst")) {
+      long bytes = 0;
+      for (Path table : tables) {
+        bytes += table.toFile().length(); // 0 if it was deleted just now
+      }
+      return bytes;
+    }
+  }
+
+  @Test
+  void sizeFollowsWhatIsStored() throws Exception {
+    try (MvccStore store = open()) {
+      long last = store.logicalBytes();
+      for (int i = 1; i <= 20; i++) {
+        put(store, i, "k" + i % 5, "value " + i);
+        assertTrue(store.logicalBytes() > last);
+        last = store.logicalBytes();
+        assertEquals(StoreInspector.accountedBytes(store), last - 16 * 1024);
+      }
+      compact(store, 21, 21);
+      store.physicalCompaction(21).get(60, TimeUnit.SECONDS);
+      assertTrue(store.logicalBytes() < last);
+      assertEquals(StoreInspector.accountedBytes(store), store.logicalBytes() - 16 * 1024);
+      assertEquals(store.logicalBytes(), store.logicalBytesInUse());
+    }
+  }
+
+  private MvccStore open() {
+    return MvccStore.open(directory.resolve("db"), MvccLimits.defaults());
+  }
+}

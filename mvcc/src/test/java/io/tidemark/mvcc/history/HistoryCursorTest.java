@@ -1,0 +1,128 @@
+package io.tidemark.mvcc.history;
+
+import static io.tidemark.mvcc.StoreInspector.utf8;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import com.google.protobuf.ByteString;
+import io.tidemark.mvcc.ModelRunner;
+import io.tidemark.mvcc.MvccStore;
+import io.tidemark.mvcc.ReadView;
+import io.tidemark.mvcc.StoreTestUtils;
+import io.tidemark.mvcc.WriteTxn;
+import io.tidemark.mvcc.model.Change;
+import io.tidemark.mvcc.model.KeyRange;
+import io.tidemark.mvcc.model.MvccLimits;
+import io.tidemark.mvcc.model.RevisionBatch;
+import io.tidemark.mvcc.schema.RevisionRow;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Random;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** A replay passes over what is outside the span of its interest. */
+class HistoryCursorTest {
+  /** Neighbours, bytes with a sign, and keys that differ behind what is read of a row at first. */
+  private static final List<ByteString> KEYS =
+      List.of(
+          utf8("\0"),
+          utf8("a"),
+          utf8("a\0"),
+          utf8("b"),
+          utf8("k".repeat(214) + "a"),
+          utf8("k".repeat(215) + "a"),
+          utf8("k".repeat(215) + "b"),
+          utf8("z"),
+          ByteString.copyFrom(new byte[] {(byte) 0xff}));
+
+  @TempDir Path directory;
+
+  /** Values are so long that passing over ends inside many revisions. */
+  @Test
+  void everyRangeShowsWhatAWholeReplayHasOfIt() {
+    try (MvccStore store = MvccStore.open(directory, MvccLimits.defaults())) {
+      Random random = new Random(1);
+      for (int index = 1; index <= 200; index++) {
+        write(store, index, random);
+      }
+      try (ReadView view = store.view()) {
+        List<RevisionBatch> whole = ModelRunner.replay(view, 2, true);
+        for (KeyRange range : ranges()) {
+          assertEquals(changes(whole, range), changes(replay(view, range), KeyRange.ALL));
+        }
+      }
+    }
+  }
+
+  @Test
+  void whoWantsNothingMayStopNowAndThenAndIsToldWhatWasRead() {
+    int rowBytes = HistoryCursor.PASSED_BYTES_MAX / 4;
+    try (MvccStore store = MvccStore.open(directory, MvccLimits.defaults())) {
+      for (int index = 1; index <= 12; index++) {
+        StoreTestUtils.put(store, index, "a", "v".repeat(rowBytes - RevisionRow.HEADER_BYTES - 1));
+      }
+      try (ReadView view = store.view()) {
+        assertEquals(
+            List.of(
+                new RevisionBatch(6, List.of(), 5L * rowBytes),
+                new RevisionBatch(11, List.of(), 5L * rowBytes)),
+            replay(view, KeyRange.single(utf8("b"))));
+      }
+    }
+  }
+
+  private static void write(MvccStore store, long index, Random random) {
+    try (WriteTxn batch = store.begin(1, index)) {
+      for (int left = 1 + random.nextInt(4); left > 0; left--) {
+        ByteString key = KEYS.get(random.nextInt(KEYS.size()));
+        if (random.nextInt(3) == 0) {
+          batch.delete(key);
+        } else {
+          batch.put(key, utf8("v".repeat(random.nextInt(HistoryCursor.PASSED_BYTES_MAX))), 0);
+        }
+      }
+      batch.finishCommand();
+      batch.commit();
+    }
+  }
+
+  private static List<KeyRange> ranges() {
+    List<KeyRange> ranges = new ArrayList<>();
+    for (ByteString key : KEYS) {
+      ranges.add(KeyRange.single(key));
+      KEYS.forEach(end -> ranges.add(new KeyRange(key, end)));
+    }
+    return ranges;
+  }
+
+  private static List<Change> changes(List<RevisionBatch> batches, KeyRange range) {
+    return batches.stream()
+        .flatMap(batch -> batch.changes().stream())
+        .filter(change -> range.contains(change.current().getKey()))
+        .toList();
+  }
+
+  private static List<RevisionBatch> replay(ReadView view, KeyRange range) {
+    List<RevisionBatch> batches = new ArrayList<>();
+    try (HistoryCursor cursor = view.history(2, new RangeFilter(range), Long.MAX_VALUE)) {
+      while (cursor.next()) {
+        batches.add(cursor.batch());
+      }
+      assertEquals(view.revision() + 1, cursor.position());
+    }
+    return batches;
+  }
+
+  private record RangeFilter(KeyRange span) implements EventFilter {
+    @Override
+    public boolean inChange(ByteString key, boolean deletion) {
+      return span.contains(key);
+    }
+
+    @Override
+    public boolean inPrevious(ByteString key, boolean deletion) {
+      return true;
+    }
+  }
+}

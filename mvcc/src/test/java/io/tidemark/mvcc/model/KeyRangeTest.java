@@ -1,0 +1,115 @@
+package io.tidemark.mvcc.model;
+
+import static io.tidemark.mvcc.StoreInspector.utf8;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import com.google.protobuf.ByteString;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+class KeyRangeTest {
+  @Test
+  void single() {
+    KeyRange range = KeyRange.single(utf8("a"));
+    assertTrue(range.isSingle());
+    assertFalse(range.isEmpty());
+    assertTrue(range.contains(utf8("a")));
+    assertFalse(range.contains(utf8("a\0")));
+  }
+
+  @Test
+  void halfOpen() {
+    KeyRange range = new KeyRange(utf8("a"), utf8("c"));
+    assertTrue(range.contains(utf8("a")));
+    assertTrue(range.contains(utf8("b\u007f")));
+    assertFalse(range.contains(utf8("c")));
+    assertFalse(range.contains(utf8("A")));
+  }
+
+  @Test
+  void bytesAreUnsigned() {
+    KeyRange range = new KeyRange(utf8("a"), bytes(0x80));
+    assertFalse(range.isEmpty());
+    assertTrue(range.contains(bytes(0x7f, 0xff)));
+    assertFalse(range.contains(bytes(0xff)));
+  }
+
+  @Test
+  void unbounded() {
+    assertTrue(KeyRange.from(utf8("b")).contains(bytes(0xff, 0xff)));
+    assertFalse(KeyRange.from(utf8("b")).contains(utf8("a")));
+    assertTrue(KeyRange.ALL.contains(ByteString.EMPTY));
+    assertFalse(KeyRange.ALL.isEmpty());
+  }
+
+  @Test
+  void emptyWhenTheEndIsNotAboveTheKey() {
+    assertTrue(new KeyRange(utf8("b"), utf8("b")).isEmpty());
+    assertTrue(new KeyRange(utf8("b"), utf8("a")).isEmpty());
+    assertFalse(new KeyRange(utf8("b"), utf8("b\0")).isEmpty());
+    assertFalse(new KeyRange(utf8("b"), bytes(0)).isEmpty());
+  }
+
+  @Test
+  void prefix() {
+    assertEquals(new KeyRange(utf8("ab"), utf8("ac")), KeyRange.prefix(utf8("ab")));
+    assertEquals(new KeyRange(bytes('a', 0xff), utf8("b")), KeyRange.prefix(bytes('a', 0xff)));
+    assertEquals(KeyRange.from(bytes(0xff)), KeyRange.prefix(bytes(0xff)));
+    assertEquals(KeyRange.ALL, KeyRange.prefix(ByteString.EMPTY));
+  }
+
+  @Test
+  void aroundKeys() {
+    List<ByteString> keys = List.of(utf8("c"), utf8("a"), utf8("b"));
+    assertEquals(new KeyRange(utf8("a"), utf8("c\0")), KeyRange.around(keys, key -> key));
+    assertEquals(KeyRange.ALL, KeyRange.around(List.<ByteString>of(), key -> key));
+  }
+
+  @Test
+  void oneIncludingAnother() {
+    KeyRange middle = new KeyRange(utf8("b"), utf8("d"));
+    assertIncluding(middle, middle, KeyRange.single(utf8("c")));
+    assertIncluding(new KeyRange(utf8("a"), utf8("d")), middle, KeyRange.single(utf8("a")));
+    assertIncluding(new KeyRange(utf8("b"), utf8("d\0")), middle, KeyRange.single(utf8("d")));
+    assertIncluding(new KeyRange(utf8("b"), utf8("z")), middle, new KeyRange(utf8("x"), utf8("z")));
+    assertIncluding(KeyRange.from(utf8("b")), middle, KeyRange.from(utf8("c")));
+    assertIncluding(KeyRange.ALL, middle, KeyRange.ALL);
+  }
+
+  private static void assertIncluding(KeyRange expected, KeyRange one, KeyRange other) {
+    assertEquals(expected, one.including(other));
+    assertEquals(expected, other.including(one));
+  }
+
+  @Test
+  void rangesMeetInAKey() {
+    KeyRange middle = new KeyRange(utf8("b"), utf8("d"));
+    for (KeyRange other :
+        List.of(
+            KeyRange.ALL,
+            KeyRange.from(utf8("c")),
+            KeyRange.single(utf8("b")),
+            new KeyRange(utf8("a"), utf8("b\0")),
+            new KeyRange(utf8("c"), utf8("z")))) {
+      assertTrue(middle.meets(other) && other.meets(middle), other::toString);
+    }
+    for (KeyRange other :
+        List.of(
+            KeyRange.from(utf8("d")),
+            KeyRange.single(utf8("a")),
+            KeyRange.single(utf8("d")),
+            new KeyRange(utf8("a"), utf8("b")))) {
+      assertFalse(middle.meets(other) || other.meets(middle), other::toString);
+    }
+  }
+
+  private static ByteString bytes(int... values) {
+    byte[] out = new byte[values.length];
+    for (int i = 0; i < values.length; i++) {
+      out[i] = (byte) values[i];
+    }
+    return ByteString.copyFrom(out);
+  }
+}
