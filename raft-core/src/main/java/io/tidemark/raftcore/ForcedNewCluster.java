@@ -7,8 +7,8 @@ import io.tidemark.raftcore.apply.Replica;
 import io.tidemark.raftcore.ratis.LogAtRest;
 import io.tidemark.raftcore.settings.PeerMember;
 import io.tidemark.raftcore.settings.RaftMemberSettings;
-import io.tidemark.statemachine.Genesis;
-import io.tidemark.statemachine.read.MemberTable;
+import io.tidemark.statemachine.member.InitialCluster;
+import io.tidemark.statemachine.member.MemberTable;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Path;
@@ -49,7 +49,7 @@ public final class ForcedNewCluster {
     RaftMemberSettings settings = alone(configured, owner.get());
     WalDirectory.attach(settings);
     // The store may be older than the log's first entry, which founds the cluster.
-    Genesis genesis = DirectoryOwner.settings(directory, owner.get(), configured).genesis();
+    InitialCluster genesis = DirectoryOwner.settings(directory, owner.get(), configured).genesis();
     Path raft = directory.resolve("raft");
     long cluster = settings.clusterId();
     try (LogAtRest log = LogAtRest.open(raft, cluster)) {

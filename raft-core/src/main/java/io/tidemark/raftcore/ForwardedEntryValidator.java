@@ -2,10 +2,10 @@ package io.tidemark.raftcore;
 
 import com.google.protobuf.UnsafeByteOperations;
 import io.tidemark.raftcore.settings.RaftLimits;
-import io.tidemark.statemachine.Command;
-import io.tidemark.statemachine.Entry;
-import io.tidemark.statemachine.EntryCodec;
-import io.tidemark.statemachine.EntryFormatException;
+import io.tidemark.statemachine.command.Command;
+import io.tidemark.statemachine.command.CommandBatch;
+import io.tidemark.statemachine.command.EntryCodec;
+import io.tidemark.statemachine.command.EntryFormatException;
 
 /**
  * Checks an entry that a peer forwarded before the leader appends it. A committed entry that cannot
@@ -26,7 +26,7 @@ final class ForwardedEntryValidator {
     if (bytes.length > RaftLimits.ENTRY_BYTES_MAX) {
       throw new EntryFormatException("entry exceeds " + RaftLimits.ENTRY_BYTES_MAX + " bytes");
     }
-    Entry entry = EntryCodec.decode(UnsafeByteOperations.unsafeWrap(bytes));
+    CommandBatch entry = EntryCodec.decode(UnsafeByteOperations.unsafeWrap(bytes));
     if (entry.id().sequence() < 0) {
       throw new EntryFormatException("negative sequence numbers are reserved for the leader");
     }
@@ -34,7 +34,7 @@ final class ForwardedEntryValidator {
   }
 
   private static void validate(Command command) {
-    if (command instanceof Command.OnBehalf wrapper) {
+    if (command instanceof Command.Authenticated wrapper) {
       validate(wrapper.command());
     } else if (command instanceof Command.RenewLeases || command instanceof Command.ExpireLease) {
       throw new EntryFormatException("only the leader renews and expires leases");

@@ -3,7 +3,7 @@ package io.tidemark.raftcore;
 import io.tidemark.raftcore.settings.RaftMemberSettings;
 import io.tidemark.raftcore.snapshot.DurableFile;
 import io.tidemark.raftcore.snapshot.StoreHome;
-import io.tidemark.statemachine.Genesis;
+import io.tidemark.statemachine.member.InitialCluster;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -33,7 +33,7 @@ public final class FoundingStore {
      *
      * @throws IOException if there is no store to be had
      */
-    T fill(Path store, Genesis genesis) throws IOException;
+    T fill(Path store, InitialCluster genesis) throws IOException;
   }
 
   /**

@@ -8,7 +8,7 @@ import io.tidemark.raftcore.metrics.SnapshotMetrics;
 import io.tidemark.raftcore.ratis.LogAtRest;
 import io.tidemark.raftcore.ratis.RatisNode;
 import io.tidemark.raftcore.snapshot.StoreHome;
-import io.tidemark.statemachine.Genesis;
+import io.tidemark.statemachine.member.InitialCluster;
 import java.io.IOException;
 import java.nio.file.Path;
 
@@ -26,7 +26,7 @@ final class LogReplay implements LogAtRest.Reader {
   }
 
   /** Opens the store in a {@code member} directory. The caller closes it. */
-  static Replica openStore(Path member, Genesis genesis, MvccLimits limits, String name) {
+  static Replica openStore(Path member, InitialCluster genesis, MvccLimits limits, String name) {
     Path received =
         member
             .resolve("raft")

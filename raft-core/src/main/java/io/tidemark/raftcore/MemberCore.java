@@ -32,7 +32,7 @@ import io.tidemark.raftcore.snapshot.Checkpoints;
 import io.tidemark.raftcore.snapshot.SnapshotStorage;
 import io.tidemark.raftcore.snapshot.StoreHome;
 import io.tidemark.statemachine.AppliedEntry;
-import io.tidemark.statemachine.BatchId;
+import io.tidemark.statemachine.command.BatchId;
 import io.tidemark.statemachine.lease.LeaseChanges;
 import io.tidemark.watch.WatchableStore;
 import java.io.IOException;

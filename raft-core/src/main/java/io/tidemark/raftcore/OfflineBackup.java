@@ -8,8 +8,8 @@ import io.tidemark.raftcore.ratis.LogAtRest;
 import io.tidemark.raftcore.ratis.RatisNode;
 import io.tidemark.raftcore.settings.RaftMemberSettings;
 import io.tidemark.raftcore.snapshot.SnapshotFiles;
-import io.tidemark.statemachine.Genesis;
-import io.tidemark.statemachine.backup.BackupFile;
+import io.tidemark.statemachine.backup.SnapshotFileWriter;
+import io.tidemark.statemachine.member.InitialCluster;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.channels.FileChannel;
@@ -56,7 +56,7 @@ public final class OfflineBackup {
         DirectoryOwner.read(member)
             .orElseThrow(() -> new IOException(dataDirectory + " is not a Tidemark data directory"))
             .clusterId();
-    Genesis genesis = RaftMemberSettings.genesis(clusterId, FoundersFile.read(member));
+    InitialCluster genesis = RaftMemberSettings.genesis(clusterId, FoundersFile.read(member));
     Opening.requireLog(member, clusterId);
     Path scratch = Files.createTempDirectory(scratchParent, "tidemark-backup");
     try {
@@ -70,13 +70,13 @@ public final class OfflineBackup {
     }
   }
 
-  private static Result replayAndWrite(Path member, Genesis genesis, OutputStream out)
+  private static Result replayAndWrite(Path member, InitialCluster genesis, OutputStream out)
       throws IOException {
     try (LogAtRest log = LogAtRest.open(member.resolve("raft"), genesis.clusterId());
         Replica replica = LogReplay.openStore(member, genesis, MvccLimits.defaults(), "backup")) {
       LogReplay.run(log, replica);
       try (ReadView view = replica.view()) {
-        BackupFile file = BackupFile.measure(view, () -> {});
+        SnapshotFileWriter file = SnapshotFileWriter.measure(view, () -> {});
         out.write(file.writeTo((bytes, length) -> out.write(bytes, 0, length)));
         AppliedPosition last = view.applied();
         return new Result(view.revision(), last.term(), last.index());

@@ -10,7 +10,7 @@ import io.tidemark.raftcore.settings.RaftMemberSettings;
 import io.tidemark.raftcore.snapshot.CorruptDataException;
 import io.tidemark.raftcore.snapshot.DurableFile;
 import io.tidemark.raftcore.snapshot.StoreHome;
-import io.tidemark.statemachine.Genesis;
+import io.tidemark.statemachine.member.InitialCluster;
 import java.io.IOException;
 import java.net.BindException;
 import java.net.InetSocketAddress;
@@ -32,7 +32,7 @@ final class Opening {
 
   private Opening() {}
 
-  static Replica store(Path where, StoreHome home, Genesis genesis, SnapshotMetrics metrics)
+  static Replica store(Path where, StoreHome home, InitialCluster genesis, SnapshotMetrics metrics)
       throws IOException {
     try {
       return new Replica(home, genesis, metrics);

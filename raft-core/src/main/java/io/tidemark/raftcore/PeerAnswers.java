@@ -9,7 +9,7 @@ import io.tidemark.raftcore.peer.DigestAnswer;
 import io.tidemark.raftcore.peer.DigestQuestion;
 import io.tidemark.raftcore.peer.PeerHandler;
 import io.tidemark.raftcore.peer.SendResult;
-import io.tidemark.statemachine.EntryFormatException;
+import io.tidemark.statemachine.command.EntryFormatException;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;

@@ -24,9 +24,9 @@ import io.tidemark.raftcore.read.BarrierResult;
 import io.tidemark.raftcore.read.ReadBarriers;
 import io.tidemark.raftcore.settings.RaftMemberSettings;
 import io.tidemark.raftcore.settings.Surroundings;
-import io.tidemark.statemachine.Command;
-import io.tidemark.statemachine.alarm.Alarms;
-import io.tidemark.statemachine.auth.Authority;
+import io.tidemark.statemachine.alarm.ActiveAlarms;
+import io.tidemark.statemachine.auth.AuthStore;
+import io.tidemark.statemachine.command.Command;
 import io.tidemark.statemachine.kv.KvCounters;
 import io.tidemark.statemachine.member.MemberChange;
 import io.tidemark.watch.WatchableStore;
@@ -240,7 +240,7 @@ public final class RaftMember implements AutoCloseable {
   }
 
   /** What this member knows of users and roles. */
-  public Authority authority() {
+  public AuthStore authority() {
     return core.replica.authority();
   }
 
@@ -299,7 +299,7 @@ public final class RaftMember implements AutoCloseable {
   }
 
   /** The alarms that are raised, as this member knows them. */
-  public Alarms alarms() {
+  public ActiveAlarms alarms() {
     return core.replica.alarms();
   }
 

@@ -13,7 +13,7 @@ import io.tidemark.raftcore.upkeep.CompactionSchedule;
 import io.tidemark.raftcore.upkeep.DigestWays;
 import io.tidemark.raftcore.upkeep.Digests;
 import io.tidemark.raftcore.upkeep.MemberComparison;
-import io.tidemark.statemachine.Command;
+import io.tidemark.statemachine.command.Command;
 import io.tidemark.statemachine.member.MemberChange;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;

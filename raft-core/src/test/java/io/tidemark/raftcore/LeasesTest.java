@@ -15,8 +15,8 @@ import io.tidemark.mvcc.ReadView;
 import io.tidemark.raftcore.lease.KeepAliveResult;
 import io.tidemark.raftcore.propose.ProposalResult;
 import io.tidemark.raftcore.settings.RaftLimits;
-import io.tidemark.statemachine.Command;
-import io.tidemark.statemachine.lease.LeaseReads;
+import io.tidemark.statemachine.command.Command;
+import io.tidemark.statemachine.lease.LeaseReader;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -51,7 +51,7 @@ class LeasesTest {
 
   private static boolean lives(TestCluster cluster, int i, long id) {
     try (ReadView view = cluster.member(i).view()) {
-      return LeaseReads.find(view, id) != null;
+      return LeaseReader.find(view, id) != null;
     }
   }
 
@@ -169,7 +169,7 @@ class LeasesTest {
 
   private static long millisLeft(TestCluster cluster, int i, long id, long clock) {
     try (ReadView view = cluster.member(i).view()) {
-      return Objects.requireNonNull(LeaseReads.find(view, id)).remainingMillis(clock);
+      return Objects.requireNonNull(LeaseReader.find(view, id)).remainingMillis(clock);
     }
   }
 
@@ -208,7 +208,7 @@ class LeasesTest {
 
   private static long clock(TestCluster cluster, int i) {
     try (ReadView view = cluster.member(i).view()) {
-      return LeaseReads.clock(view);
+      return LeaseReader.clock(view);
     }
   }
 

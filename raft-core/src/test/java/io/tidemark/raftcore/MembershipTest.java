@@ -11,8 +11,8 @@ import io.tidemark.raftcore.faultpoint.LateApply;
 import io.tidemark.raftcore.propose.ProposalResult;
 import io.tidemark.raftcore.settings.PeerMember;
 import io.tidemark.raftcore.settings.UpkeepSettings;
-import io.tidemark.statemachine.Command;
-import io.tidemark.statemachine.Outcome;
+import io.tidemark.statemachine.command.Command;
+import io.tidemark.statemachine.command.CommandResult;
 import io.tidemark.statemachine.member.MemberChange;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -43,7 +43,7 @@ final class MembershipTest {
         through.propose(new Command.ChangeMembers(change)).get(20, TimeUnit.SECONDS);
     assertTrue(
         result instanceof ProposalResult.Applied applied
-            && applied.outcome() instanceof Outcome.Done,
+            && applied.outcome() instanceof CommandResult.Success,
         () -> change + ": " + result);
     assertTrue(through.inForce(change).get(20, TimeUnit.SECONDS));
   }

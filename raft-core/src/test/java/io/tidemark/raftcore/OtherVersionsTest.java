@@ -6,8 +6,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
 import io.tidemark.raftcore.propose.ProposalResult;
-import io.tidemark.statemachine.BatchId;
-import io.tidemark.statemachine.EntryCodec;
+import io.tidemark.statemachine.command.BatchId;
+import io.tidemark.statemachine.command.EntryCodec;
 import java.lang.reflect.Field;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;

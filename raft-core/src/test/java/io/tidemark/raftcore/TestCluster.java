@@ -22,9 +22,9 @@ import io.tidemark.raftcore.settings.RaftMemberSettings;
 import io.tidemark.raftcore.settings.Surroundings;
 import io.tidemark.raftcore.settings.UpkeepSettings;
 import io.tidemark.raftcore.settings.WalSettings;
-import io.tidemark.statemachine.Command;
-import io.tidemark.statemachine.Outcome;
-import io.tidemark.statemachine.read.MemberTable;
+import io.tidemark.statemachine.command.Command;
+import io.tidemark.statemachine.command.CommandResult;
+import io.tidemark.statemachine.member.MemberTable;
 import io.tidemark.watch.model.WatchLimits;
 import java.io.IOException;
 import java.net.URI;
@@ -347,7 +347,7 @@ final class TestCluster implements AutoCloseable {
 
   static long revision(ProposalResult result) {
     if (result instanceof ProposalResult.Applied applied
-        && applied.outcome() instanceof Outcome.Done done) {
+        && applied.outcome() instanceof CommandResult.Success done) {
       try {
         return PutResponse.parseFrom(done.response()).getHeader().getRevision();
       } catch (InvalidProtocolBufferException e) {

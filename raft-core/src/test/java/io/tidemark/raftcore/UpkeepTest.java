@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.raftcore.ratis.LeadershipMove;
 import io.tidemark.raftcore.settings.UpkeepSettings;
-import io.tidemark.statemachine.alarm.Alarms;
+import io.tidemark.statemachine.alarm.ActiveAlarms;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -47,7 +47,7 @@ class UpkeepTest {
         assertEquals(List.of(), cluster.member(i % 3).differingMembers().get());
       }
       for (int i = 0; i < 3; i++) {
-        assertEquals(Alarms.NONE, cluster.member(i).alarms());
+        assertEquals(ActiveAlarms.NONE, cluster.member(i).alarms());
       }
       assertEquals(List.of(), List.copyOf(cluster.faults));
     }

@@ -55,7 +55,7 @@ import io.tidemark.server.rpc.ReadinessGate;
 import io.tidemark.server.rpc.SlowCalls;
 import io.tidemark.server.selfsigned.SelfSigned;
 import io.tidemark.server.watch.WatchService;
-import io.tidemark.statemachine.request.RequestChecks;
+import io.tidemark.statemachine.request.AdmissionValidator;
 import io.tidemark.statemachine.request.RequestLimits;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -254,8 +254,8 @@ final class MemberWiring {
             slow,
             readiness);
     int requestBytesMax = config.limits().maxRequestBytes();
-    RequestChecks checks =
-        new RequestChecks(new RequestLimits(config.limits().maxTxnOps(), requestBytesMax));
+    AdmissionValidator checks =
+        new AdmissionValidator(new RequestLimits(config.limits().maxTxnOps(), requestBytesMax));
     Quota quota = new Quota(replica, config.limits().quotaBackendBytes(), settings.memberId());
     new KvService(
             guard,

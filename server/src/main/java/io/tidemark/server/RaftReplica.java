@@ -12,9 +12,9 @@ import io.tidemark.raftcore.propose.ProposalResult;
 import io.tidemark.raftcore.ratis.LeadershipMove;
 import io.tidemark.raftcore.read.BarrierResult;
 import io.tidemark.server.access.Replica;
-import io.tidemark.statemachine.Command;
-import io.tidemark.statemachine.alarm.Alarms;
-import io.tidemark.statemachine.auth.Authority;
+import io.tidemark.statemachine.alarm.ActiveAlarms;
+import io.tidemark.statemachine.auth.AuthStore;
+import io.tidemark.statemachine.command.Command;
 import io.tidemark.statemachine.kv.KvCounters;
 import io.tidemark.statemachine.member.MemberChange;
 import io.tidemark.watch.WatchableStore;
@@ -96,7 +96,7 @@ record RaftReplica(RaftMember member) implements Replica {
   }
 
   @Override
-  public Authority authority() {
+  public AuthStore authority() {
     return member.authority();
   }
 
@@ -111,7 +111,7 @@ record RaftReplica(RaftMember member) implements Replica {
   }
 
   @Override
-  public Alarms alarms() {
+  public ActiveAlarms alarms() {
     return member.alarms();
   }
 

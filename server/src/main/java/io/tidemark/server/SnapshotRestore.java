@@ -8,8 +8,8 @@ import io.tidemark.raftcore.FaultAdvice;
 import io.tidemark.raftcore.FoundingStore;
 import io.tidemark.raftcore.OfflineBackup;
 import io.tidemark.raftcore.settings.RaftMemberSettings;
-import io.tidemark.statemachine.backup.SnapshotFile;
-import io.tidemark.statemachine.backup.StoreImport;
+import io.tidemark.statemachine.backup.SnapshotFileReader;
+import io.tidemark.statemachine.backup.SnapshotRestorer;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.io.UncheckedIOException;
@@ -69,8 +69,9 @@ public final class SnapshotRestore {
    * @throws IOException if it can't be read or is no good; the message is for the user
    */
   public static FileStatus status(Path file) throws IOException {
-    try (SnapshotFile snapshot = SnapshotFile.open(file, SnapshotFile.Digest.IF_PRESENT)) {
-      SnapshotFile.Status status = snapshot.status();
+    try (SnapshotFileReader snapshot =
+        SnapshotFileReader.open(file, SnapshotFileReader.HashCheck.IF_PRESENT)) {
+      SnapshotFileReader.Status status = snapshot.status();
       return new FileStatus(
           status.hash(),
           status.revision(),
@@ -86,7 +87,7 @@ public final class SnapshotRestore {
    * @throws IOException as above
    */
   public static void verify(Path file) throws IOException {
-    SnapshotFile.open(file, SnapshotFile.Digest.REQUIRED).close();
+    SnapshotFileReader.open(file, SnapshotFileReader.HashCheck.REQUIRED).close();
   }
 
   /**
@@ -124,17 +125,19 @@ public final class SnapshotRestore {
     RaftMemberSettings settings = MemberSettings.offline(config(wish.flags()));
     Path data = settings.dataDirectory();
     requireEmpty(data);
-    SnapshotFile.Digest digest =
-        wish.checkDigest() ? SnapshotFile.Digest.REQUIRED : SnapshotFile.Digest.IGNORED;
-    try (SnapshotFile file = SnapshotFile.open(wish.file(), digest)) {
+    SnapshotFileReader.HashCheck digest =
+        wish.checkDigest()
+            ? SnapshotFileReader.HashCheck.REQUIRED
+            : SnapshotFileReader.HashCheck.IGNORED;
+    try (SnapshotFileReader file = SnapshotFileReader.open(wish.file(), digest)) {
       NativeLibraries.load(data);
-      StoreImport.Changes changes =
-          new StoreImport.Changes(wish.bumpRevision(), wish.markCompacted());
-      StoreImport.Loaded loaded =
+      SnapshotRestorer.Options changes =
+          new SnapshotRestorer.Options(wish.bumpRevision(), wish.markCompacted());
+      SnapshotRestorer.Result loaded =
           FoundingStore.layOut(
               settings,
               (store, genesis) ->
-                  StoreImport.load(file, store, settings.mvccLimits(), genesis, changes));
+                  SnapshotRestorer.load(file, store, settings.mvccLimits(), genesis, changes));
       return new Restored(
           data,
           settings.memberId(),

@@ -20,9 +20,9 @@ import io.tidemark.server.concurrency.ConcurrencyServices;
 import io.tidemark.server.lease.LeaseGrants;
 import io.tidemark.server.rpc.ByteSemaphore;
 import io.tidemark.server.rpc.Methods;
+import io.tidemark.statemachine.auth.AuthInfo;
 import io.tidemark.statemachine.auth.AuthState;
-import io.tidemark.statemachine.auth.Caller;
-import io.tidemark.statemachine.request.RequestChecks;
+import io.tidemark.statemachine.request.AdmissionValidator;
 import io.tidemark.statemachine.request.RequestLimits;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Proxy;
@@ -45,7 +45,7 @@ final class DirectServices implements AutoCloseable {
   final ReadLanes lanes = new ReadLanes("direct");
   final Methods methods = new Methods(BYTES_MAX);
   final Headers headers = new Headers(1, 2, () -> 3);
-  final RequestChecks checks = new RequestChecks(new RequestLimits(128, BYTES_MAX));
+  final AdmissionValidator checks = new AdmissionValidator(new RequestLimits(128, BYTES_MAX));
 
   /** Every view that was opened. */
   final BlockingQueue<ReadView> views = new LinkedBlockingQueue<>();
@@ -132,7 +132,7 @@ final class DirectServices implements AutoCloseable {
   private static final class Nobody implements Identities {
     @Override
     public Identity of(Metadata headers, Attributes attributes, AuthState state) {
-      return new Identity(Caller.ANONYMOUS, null);
+      return new Identity(AuthInfo.ANONYMOUS, null);
     }
 
     @Override

@@ -17,7 +17,7 @@ import io.tidemark.server.access.Writes;
 import io.tidemark.server.kv.KvService;
 import io.tidemark.server.rpc.ByteSemaphore;
 import io.tidemark.server.rpc.Spliced;
-import io.tidemark.statemachine.read.KvReads;
+import io.tidemark.statemachine.read.KvReader;
 import java.nio.file.Path;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
@@ -171,7 +171,7 @@ final class UnreadRepliesTest {
     }
     BlockingQueue<Runnable> waiting = new LinkedBlockingQueue<>();
     Reads reads = services.reads(waiting::add);
-    serve(reads, (view, request) -> KvReads.range(view, request).kvs());
+    serve(reads, (view, request) -> KvReader.range(view, request).kvs());
     RangeRequest all =
         RangeRequest.newBuilder()
             .setKey(ByteString.copyFromUtf8("k"))

@@ -9,9 +9,14 @@ import io.tidemark.api.etcdserverpb.RequestOp;
 import io.tidemark.api.etcdserverpb.TxnRequest;
 import io.tidemark.mvcc.MvccStore;
 import io.tidemark.mvcc.model.MvccLimits;
-import io.tidemark.statemachine.auth.Authority;
+import io.tidemark.statemachine.auth.AuthStore;
+import io.tidemark.statemachine.command.BatchId;
+import io.tidemark.statemachine.command.Command;
+import io.tidemark.statemachine.command.CommandResult;
+import io.tidemark.statemachine.command.EntryCodec;
 import io.tidemark.statemachine.lease.LeaseExpiry;
 import io.tidemark.statemachine.lease.LeaseRenewals;
+import io.tidemark.statemachine.member.InitialCluster;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.util.List;
@@ -55,7 +60,7 @@ public class ApplyBench {
   private final List<List<ByteString>> leaseEntries = leaseEntries();
 
   private @Nullable MvccStore store;
-  private @Nullable CommandMachine machine;
+  private @Nullable KvStateMachine machine;
   private long index;
 
   @Setup
@@ -63,7 +68,7 @@ public class ApplyBench {
     MvccStore opened = MvccStore.open(Files.createTempDirectory("apply"), MvccLimits.defaults());
     store = opened;
     Member founder = Member.newBuilder().setID(1).build();
-    machine = new CommandMachine(opened, new Genesis(1, List.of(founder)), new Authority());
+    machine = new KvStateMachine(opened, new InitialCluster(1, List.of(founder)), new AuthStore());
   }
 
   @TearDown
@@ -89,9 +94,10 @@ public class ApplyBench {
 
   private void apply(List<ByteString> commands) {
     ByteString entry = EntryCodec.encode(new BatchId(1, 1, ++index), commands);
-    List<Outcome> outcomes = Objects.requireNonNull(machine).apply(TERM, index, entry).outcomes();
+    List<CommandResult> outcomes =
+        Objects.requireNonNull(machine).apply(TERM, index, entry).outcomes();
     if (outcomes.size() != commands.size()
-        || !outcomes.stream().allMatch(Outcome.Done.class::isInstance)) {
+        || !outcomes.stream().allMatch(CommandResult.Success.class::isInstance)) {
       throw new IllegalStateException("not carried out: " + outcomes);
     }
   }

@@ -1,6 +1,8 @@
 package io.tidemark.statemachine;
 
 import io.tidemark.mvcc.model.RevisionBatch;
+import io.tidemark.statemachine.command.BatchId;
+import io.tidemark.statemachine.command.CommandResult;
 import io.tidemark.statemachine.lease.LeaseChanges;
 import java.util.List;
 
@@ -17,7 +19,7 @@ import java.util.List;
  */
 public record AppliedEntry(
     BatchId id,
-    List<Outcome> outcomes,
+    List<CommandResult> outcomes,
     List<RevisionBatch> batches,
     long compactRevision,
     LeaseChanges leases,
@@ -28,7 +30,7 @@ public record AppliedEntry(
   }
 
   /** Another copy of a batch that was applied before, and what became of that one. */
-  static AppliedEntry repeated(BatchId id, List<Outcome> outcomes) {
+  static AppliedEntry repeated(BatchId id, List<CommandResult> outcomes) {
     return new AppliedEntry(id, outcomes, List.of(), 0, LeaseChanges.NONE, false);
   }
 

@@ -1,5 +1,8 @@
 package io.tidemark.statemachine;
 
+import io.tidemark.statemachine.command.Command;
+import io.tidemark.statemachine.command.CommandResult;
+
 /**
  * Observes commands as they are applied, for metrics and logging. It cannot affect their outcome.
  * Thread: apply; must not block.
@@ -12,5 +15,5 @@ public interface CommandObserver {
   default void entryStarted() {}
 
   /** Called after each command, before its entry is committed to the store. */
-  default void commandApplied(Command command, Outcome outcome) {}
+  default void commandApplied(Command command, CommandResult outcome) {}
 }

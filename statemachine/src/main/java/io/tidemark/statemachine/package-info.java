@@ -1,12 +1,7 @@
 /**
- * Commands to outcomes, deterministically: the log entry's bytes, the machine that applies them and
- * what applying gives.
- *
- * <p>Must not know Raft, gRPC or watchers, and must not ask a clock, a random source, the locale or
- * the environment: the same entries on the same state give the same bytes on every member, also
- * after a restart. What a client asks wrongly is an {@link io.tidemark.statemachine.Outcome}; an
- * exception is a fault of this member. {@code raft-core} depends on this package and owns its one
- * thread, the apply thread.
+ * The replicated state machine: applies committed Raft log entries to the MVCC store,
+ * deterministically and at most once per proposal. It runs on the apply thread and must not depend
+ * on Raft, gRPC, watchers, a clock, a random source, the locale or the environment.
  */
 @NullMarked
 package io.tidemark.statemachine;

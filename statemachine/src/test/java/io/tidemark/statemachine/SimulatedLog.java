@@ -5,8 +5,12 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import com.google.protobuf.ByteString;
 import io.tidemark.mvcc.model.Change;
 import io.tidemark.mvcc.model.RevisionBatch;
+import io.tidemark.statemachine.command.BatchId;
+import io.tidemark.statemachine.command.Command;
+import io.tidemark.statemachine.command.CommandResult;
+import io.tidemark.statemachine.command.EntryCodec;
 import io.tidemark.statemachine.testing.RandomCommands;
-import io.tidemark.statemachine.testing.ReferenceStore;
+import io.tidemark.statemachine.testing.ReferenceStateMachine;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -27,15 +31,15 @@ final class SimulatedLog {
    * @param outcomes as the model has them; null for a command that it doesn't know
    * @param changes of each revision that the entry makes; null without a model
    */
-  private record Entry(
+  private record ExpectedEntry(
       @Nullable ByteString bytes,
-      List<@Nullable Outcome> outcomes,
+      List<@Nullable CommandResult> outcomes,
       @Nullable List<List<Change>> changes) {}
 
   private final Random random;
   private final RandomCommands commands;
-  private final @Nullable ReferenceStore model;
-  private final List<Entry> entries = new ArrayList<>();
+  private final @Nullable ReferenceStateMachine model;
+  private final List<ExpectedEntry> entries = new ArrayList<>();
   private final Map<Long, AppliedEntry> applied = new HashMap<>();
   private final Map<Long, List<Object>> states = new HashMap<>();
   private long repeats;
@@ -47,7 +51,7 @@ final class SimulatedLog {
   SimulatedLog(Random random, boolean forbidding) {
     this.random = random;
     this.commands = new RandomCommands(random);
-    this.model = forbidding ? null : new ReferenceStore();
+    this.model = forbidding ? null : new ReferenceStateMachine();
   }
 
   long size() {
@@ -67,7 +71,7 @@ final class SimulatedLog {
   void append() {
     int dice = random.nextInt(100);
     if (dice < 5) {
-      entries.add(new Entry(null, List.of(), List.of()));
+      entries.add(new ExpectedEntry(null, List.of(), List.of()));
     } else if (dice < 12 && !entries.isEmpty()) {
       appendAgain();
     } else {
@@ -78,13 +82,13 @@ final class SimulatedLog {
   private void appendAgain() {
     int back = 1 + random.nextInt(Math.min(AGAIN_WITHIN, entries.size()));
     ByteString bytes = entries.get(entries.size() - back).bytes();
-    entries.add(new Entry(bytes, List.of(), List.of()));
+    entries.add(new ExpectedEntry(bytes, List.of(), List.of()));
     repeats++;
   }
 
   private void appendNew() {
     List<ByteString> encoded = new ArrayList<>();
-    List<@Nullable Outcome> outcomes = new ArrayList<>();
+    List<@Nullable CommandResult> outcomes = new ArrayList<>();
     long before = model == null ? 0 : model.revision();
     for (int i = 1 + random.nextInt(4); i > 0; i--) {
       int dice = random.nextInt(10);
@@ -101,7 +105,7 @@ final class SimulatedLog {
     }
     BatchId id = new BatchId(1, 1, entries.size());
     entries.add(
-        new Entry(
+        new ExpectedEntry(
             EntryCodec.encode(id, encoded),
             outcomes,
             model == null ? null : List.copyOf(model.eventsAfter(before).values())));
@@ -109,12 +113,12 @@ final class SimulatedLog {
 
   /** Compares what an entry did with what it has to do, and did elsewhere. */
   void check(long index, AppliedEntry done) {
-    Entry entry = entries.get((int) index);
+    ExpectedEntry entry = entries.get((int) index);
     if (entry.changes() != null) {
       assertEquals(entry.changes(), done.batches().stream().map(RevisionBatch::changes).toList());
     }
     for (int i = 0; i < entry.outcomes().size(); i++) {
-      Outcome expected = entry.outcomes().get(i);
+      CommandResult expected = entry.outcomes().get(i);
       if (expected != null) {
         assertEquals(expected, done.outcomes().get(i));
       }

@@ -8,7 +8,7 @@ import io.tidemark.mvcc.ReadView;
 import io.tidemark.mvcc.hash.KvHash;
 import io.tidemark.mvcc.model.MvccLimits;
 import io.tidemark.mvcc.model.SystemTable;
-import io.tidemark.statemachine.auth.Authority;
+import io.tidemark.statemachine.auth.AuthStore;
 import io.tidemark.statemachine.lease.Lease;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -23,9 +23,9 @@ import java.util.TreeMap;
 final class SimulatedReplica implements AutoCloseable {
   private final Path directory;
   private final SimulatedLog log;
-  private Authority authority = new Authority();
+  private AuthStore authority = new AuthStore();
   private MvccStore store;
-  private CommandMachine machine;
+  private KvStateMachine machine;
   private int copies;
   private long replayed;
 
@@ -33,7 +33,7 @@ final class SimulatedReplica implements AutoCloseable {
     this.directory = directory;
     this.log = log;
     this.store = newestCopy();
-    this.machine = new CommandMachine(store, Machine.GENESIS, authority);
+    this.machine = new KvStateMachine(store, StateMachineFixture.GENESIS, authority);
   }
 
   private Path place() {
@@ -96,8 +96,8 @@ final class SimulatedReplica implements AutoCloseable {
 
   private void open() {
     store = newestCopy();
-    authority = new Authority();
-    machine = new CommandMachine(store, Machine.GENESIS, authority);
+    authority = new AuthStore();
+    machine = new KvStateMachine(store, StateMachineFixture.GENESIS, authority);
   }
 
   /** Goes on with a copy of another one's data, if that one is ahead. */
@@ -109,7 +109,7 @@ final class SimulatedReplica implements AutoCloseable {
     other.store.checkpoint(place());
     MvccStore old = store;
     store = newestCopy();
-    machine = new CommandMachine(store, Machine.GENESIS, authority);
+    machine = new KvStateMachine(store, StateMachineFixture.GENESIS, authority);
     old.close();
     look();
   }

@@ -6,8 +6,8 @@ import io.tidemark.api.etcdserverpb.SnapshotRequest;
 import io.tidemark.api.etcdserverpb.SnapshotResponse;
 import io.tidemark.it.client.MemberClient;
 import io.tidemark.it.rig.Replicas;
-import io.tidemark.statemachine.backup.SnapshotFile;
-import io.tidemark.statemachine.backup.bbolt.DamagedFileException;
+import io.tidemark.statemachine.backup.SnapshotFileReader;
+import io.tidemark.statemachine.backup.bbolt.CorruptFileException;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.io.UncheckedIOException;
@@ -58,7 +58,7 @@ public final class BackupClient implements AutoCloseable {
       revision = revisionOf(file);
     } catch (StatusRuntimeException refused) {
       outcome = refused.getStatus().getCode() + " " + refused.getStatus().getDescription();
-    } catch (DamagedFileException damaged) {
+    } catch (CorruptFileException damaged) {
       outcome = BackupTry.DAMAGED + ": " + damaged.getMessage();
     } catch (IOException failed) {
       throw new UncheckedIOException(failed);
@@ -81,7 +81,8 @@ public final class BackupClient implements AutoCloseable {
   }
 
   private static long revisionOf(Path file) throws IOException {
-    try (SnapshotFile snapshot = SnapshotFile.open(file, SnapshotFile.Digest.REQUIRED)) {
+    try (SnapshotFileReader snapshot =
+        SnapshotFileReader.open(file, SnapshotFileReader.HashCheck.REQUIRED)) {
       return snapshot.status().revision();
     }
   }

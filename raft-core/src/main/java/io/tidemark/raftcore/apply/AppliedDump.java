@@ -5,8 +5,8 @@ import io.tidemark.api.mvccpb.KeyValue;
 import io.tidemark.mvcc.model.Change;
 import io.tidemark.mvcc.model.RevisionBatch;
 import io.tidemark.statemachine.AppliedEntry;
-import io.tidemark.statemachine.BatchId;
-import io.tidemark.statemachine.Outcome;
+import io.tidemark.statemachine.command.BatchId;
+import io.tidemark.statemachine.command.CommandResult;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -75,7 +75,7 @@ public final class AppliedDump implements ApplyListener {
   private static String line(AppliedEntry entry) {
     BatchId id = entry.id();
     StringJoiner outcomes = new StringJoiner(",", ",\"outcomes\":[", "]");
-    for (Outcome outcome : entry.outcomes()) {
+    for (CommandResult outcome : entry.outcomes()) {
       outcomes.add(outcome.on(new Words()));
     }
     StringJoiner revisions = new StringJoiner(",", ",\"revisions\":[", "]");
@@ -121,14 +121,14 @@ public final class AppliedDump implements ApplyListener {
     return "\"" + text + "\"";
   }
 
-  private static final class Words implements Outcome.Cases<String> {
+  private static final class Words implements CommandResult.Visitor<String> {
     @Override
-    public String done(Outcome.Done done) {
+    public String done(CommandResult.Success done) {
       return quoted("OK");
     }
 
     @Override
-    public String rejected(Outcome.Rejected rejected) {
+    public String rejected(CommandResult.Rejected rejected) {
       return quoted(rejected.error().message());
     }
   }

@@ -3,7 +3,7 @@ package io.tidemark.raftcore.apply;
 import com.google.protobuf.ByteString;
 import io.tidemark.clusterconfig.GoDuration;
 import io.tidemark.raftcore.metrics.WriteMetrics;
-import io.tidemark.statemachine.EntrySummary;
+import io.tidemark.statemachine.command.EntrySummary;
 import java.time.Duration;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;

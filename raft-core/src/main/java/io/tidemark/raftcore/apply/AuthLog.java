@@ -8,7 +8,7 @@ import org.slf4j.LoggerFactory;
  * Logs changes of users and roles with etcd's messages and field names. Never logs passwords,
  * hashes or tokens. Stateless.
  */
-final class AuthLog implements AuthChange.Cases<Void> {
+final class AuthLog implements AuthChange.Visitor<Void> {
   private static final Logger LOG = LoggerFactory.getLogger(AuthLog.class);
 
   private AuthLog() {}

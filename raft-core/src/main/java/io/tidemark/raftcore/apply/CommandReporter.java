@@ -1,10 +1,10 @@
 package io.tidemark.raftcore.apply;
 
 import io.tidemark.raftcore.metrics.Durations;
-import io.tidemark.statemachine.Command;
 import io.tidemark.statemachine.CommandObserver;
-import io.tidemark.statemachine.Outcome;
 import io.tidemark.statemachine.auth.AuthChange;
+import io.tidemark.statemachine.command.Command;
+import io.tidemark.statemachine.command.CommandResult;
 import java.util.Map;
 
 /**
@@ -54,11 +54,12 @@ final class CommandReporter implements CommandObserver {
   }
 
   @Override
-  public void commandApplied(Command applied, Outcome outcome) {
-    Command command = applied instanceof Command.OnBehalf wrapper ? wrapper.command() : applied;
+  public void commandApplied(Command applied, CommandResult outcome) {
+    Command command =
+        applied instanceof Command.Authenticated wrapper ? wrapper.command() : applied;
     Class<?> type =
         command instanceof Command.Auth auth ? auth.change().getClass() : command.getClass();
-    boolean success = outcome instanceof Outcome.Done;
+    boolean success = outcome instanceof CommandResult.Success;
     long now = System.nanoTime();
     durations.observe(OPERATIONS.getOrDefault(type, "unknown"), success, now - startNanos);
     startNanos = now;

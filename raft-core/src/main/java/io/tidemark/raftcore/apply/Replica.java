@@ -18,15 +18,15 @@ import io.tidemark.raftcore.snapshot.CheckpointSource;
 import io.tidemark.raftcore.snapshot.SnapshotStorage;
 import io.tidemark.raftcore.snapshot.StoreHome;
 import io.tidemark.statemachine.AppliedEntry;
-import io.tidemark.statemachine.BatchId;
-import io.tidemark.statemachine.BatchWindow;
-import io.tidemark.statemachine.CommandMachine;
-import io.tidemark.statemachine.Genesis;
-import io.tidemark.statemachine.Outcome;
-import io.tidemark.statemachine.alarm.Alarms;
-import io.tidemark.statemachine.auth.Authority;
+import io.tidemark.statemachine.KvStateMachine;
+import io.tidemark.statemachine.ProposalDeduplicator;
+import io.tidemark.statemachine.alarm.ActiveAlarms;
+import io.tidemark.statemachine.auth.AuthStore;
+import io.tidemark.statemachine.command.BatchId;
+import io.tidemark.statemachine.command.CommandResult;
 import io.tidemark.statemachine.kv.KvCounters;
 import io.tidemark.statemachine.lease.LeaseTable;
+import io.tidemark.statemachine.member.InitialCluster;
 import io.tidemark.watch.history.HistorySource;
 import java.nio.file.Path;
 import java.util.List;
@@ -44,23 +44,23 @@ public final class Replica implements HistorySource, CheckpointSource, LeaseStat
   private static final Logger LOG = LoggerFactory.getLogger(Replica.class);
 
   private final StoreHome home;
-  private final Genesis genesis;
-  private final Authority authority = new Authority();
+  private final InitialCluster genesis;
+  private final AuthStore authority = new AuthStore();
   private final SnapshotMetrics metrics;
   private final KvCounters counters = new KvCounters();
   private final Durations applyDurations = new Durations(() -> Buckets.exponential(0.0001, 2, 20));
   private final CommandReporter reporter = new CommandReporter(applyDurations);
   private volatile MvccStore store;
-  private volatile CommandMachine machine;
+  private volatile KvStateMachine machine;
 
   /** Opens the store, or restores it from a newer snapshot that a crash left half installed. */
-  public Replica(StoreHome home, Genesis genesis, SnapshotMetrics metrics) {
+  public Replica(StoreHome home, InitialCluster genesis, SnapshotMetrics metrics) {
     this.home = home;
     this.genesis = genesis;
     this.metrics = metrics;
     this.store = home.open();
     try {
-      this.machine = new CommandMachine(store, genesis, authority, counters, reporter);
+      this.machine = new KvStateMachine(store, genesis, authority, counters, reporter);
     } catch (RuntimeException | Error e) {
       store.close(); // or nobody could open it again
       throw e;
@@ -69,14 +69,14 @@ public final class Replica implements HistorySource, CheckpointSource, LeaseStat
 
   /** Applies an entry; it is readable when this returns. Thread: apply. A throw is a fault. */
   public AppliedEntry apply(long term, long index, ByteString entry) {
-    Alarms before = alarms();
+    ActiveAlarms before = alarms();
     AppliedEntry applied = machine.apply(term, index, entry);
     logAlarmChanges(before);
     return applied;
   }
 
-  private void logAlarmChanges(Alarms before) {
-    Alarms after = alarms();
+  private void logAlarmChanges(ActiveAlarms before) {
+    ActiveAlarms after = alarms();
     if (after.equals(before)) {
       return;
     }
@@ -111,7 +111,7 @@ public final class Replica implements HistorySource, CheckpointSource, LeaseStat
   }
 
   /**
-   * Makes a member the only one, at a position of its own; see {@link CommandMachine#standAlone}.
+   * Makes a member the only one, at a position of its own; see {@link KvStateMachine#standAlone}.
    * Before Ratis runs.
    */
   public void standAlone(long term, long index, Member self) {
@@ -123,13 +123,13 @@ public final class Replica implements HistorySource, CheckpointSource, LeaseStat
     long began = System.nanoTime();
     metrics.installing();
     MvccStore old = store;
-    Alarms alarmsBefore = alarms();
+    ActiveAlarms alarmsBefore = alarms();
     LOG.atInfo()
         .addKeyValue("current-applied-index", old.applied().index())
         .log("applying snapshot");
     long retired = home.live();
     MvccStore fresh = home.replaceBy(snapshot);
-    machine = new CommandMachine(fresh, genesis, authority, counters, reporter);
+    machine = new KvStateMachine(fresh, genesis, authority, counters, reporter);
     store = fresh;
     old.close();
     Futures.logFailure(old.released().thenRun(() -> home.deleteRetired(retired)));
@@ -146,19 +146,22 @@ public final class Replica implements HistorySource, CheckpointSource, LeaseStat
   }
 
   /** Users and roles; follows every store that a snapshot brings. */
-  public Authority authority() {
+  public AuthStore authority() {
     return authority;
   }
 
-  /** What the store remembers of a batch; see {@link BatchWindow#outcomes}. Blocks on the disk. */
-  public Optional<List<Outcome>> outcomes(BatchId id) {
+  /**
+   * What the store remembers of a batch; see {@link ProposalDeduplicator#outcomes}. Blocks on the
+   * disk.
+   */
+  public Optional<List<CommandResult>> outcomes(BatchId id) {
     try (ReadView view = view()) {
-      return BatchWindow.outcomes(view, id);
+      return ProposalDeduplicator.outcomes(view, id);
     }
   }
 
   /** The alarms after the last applied entry. */
-  public Alarms alarms() {
+  public ActiveAlarms alarms() {
     return machine.alarms();
   }
 

@@ -6,10 +6,10 @@ import io.tidemark.raftcore.concurrent.Futures;
 import io.tidemark.raftcore.faultpoint.FaultPoint;
 import io.tidemark.raftcore.peer.SendResult;
 import io.tidemark.statemachine.AppliedEntry;
-import io.tidemark.statemachine.BatchId;
-import io.tidemark.statemachine.Command;
-import io.tidemark.statemachine.EntryCodec;
-import io.tidemark.statemachine.Outcome;
+import io.tidemark.statemachine.command.BatchId;
+import io.tidemark.statemachine.command.Command;
+import io.tidemark.statemachine.command.CommandResult;
+import io.tidemark.statemachine.command.EntryCodec;
 import io.tidemark.statemachine.lease.Lease;
 import io.tidemark.statemachine.lease.LeaseExpiry;
 import io.tidemark.statemachine.lease.LeaseRenewals;
@@ -354,10 +354,10 @@ public final class LeaseKeeper {
       return; // given up when the term changed
     }
     flight = null;
-    List<Outcome> outcomes = landed.outcomes;
+    List<CommandResult> outcomes = landed.outcomes;
     if (result == SendResult.DONE
         && outcomes != null
-        && outcomes.get(0) instanceof Outcome.Done done) {
+        && outcomes.get(0) instanceof CommandResult.Success done) {
       ByteBuffer ttls = done.response().asReadOnlyByteBuffer();
       landed.groups.forEach(group -> counters.countRenewed(group.complete(ttls)));
       putBack(landed.expiries, outcomes.subList(1, outcomes.size()));
@@ -369,9 +369,9 @@ public final class LeaseKeeper {
   }
 
   /** Those for which there was no room in the entry come first in the next. */
-  private void putBack(List<LeaseExpiry> expiries, List<Outcome> outcomes) {
+  private void putBack(List<LeaseExpiry> expiries, List<CommandResult> outcomes) {
     for (int i = 0; i < expiries.size(); i++) {
-      if (outcomes.get(i) instanceof Outcome.Rejected rejected
+      if (outcomes.get(i) instanceof CommandResult.Rejected rejected
           && rejected.error() == EtcdError.TOO_MANY_REQUESTS) {
         moreExpired = true;
         due.add(expiries.get(i).clock(), expiries.get(i).id());
@@ -385,7 +385,7 @@ public final class LeaseKeeper {
     final List<Renewals.Group> groups;
     final List<Renewal> grants;
     final List<LeaseExpiry> expiries;
-    @Nullable List<Outcome> outcomes;
+    @Nullable List<CommandResult> outcomes;
 
     Flight(
         long sequence,

@@ -3,7 +3,7 @@ package io.tidemark.raftcore.membership;
 import io.tidemark.api.errors.EtcdError;
 import io.tidemark.api.etcdserverpb.Member;
 import io.tidemark.statemachine.member.MemberChange;
-import io.tidemark.statemachine.member.ReconfigurationRules;
+import io.tidemark.statemachine.member.StrictReconfigCheck;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.LongPredicate;
@@ -18,12 +18,12 @@ import java.util.function.LongPredicate;
  * @param table the member table of the leader
  */
 public record ChangePermits(long self, Group group, LongPredicate stable, List<Member> table)
-    implements MemberChange.Cases<Optional<EtcdError>> {
+    implements MemberChange.Visitor<Optional<EtcdError>> {
   private static final Optional<EtcdError> UNHEALTHY = Optional.of(EtcdError.UNHEALTHY);
 
   @Override
   public Optional<EtcdError> add(MemberChange.Add add) {
-    Optional<EtcdError> risky = new ReconfigurationRules(table).add(add);
+    Optional<EtcdError> risky = new StrictReconfigCheck(table).add(add);
     if (risky.isPresent()) {
       return risky;
     }
@@ -33,7 +33,7 @@ public record ChangePermits(long self, Group group, LongPredicate stable, List<M
 
   @Override
   public Optional<EtcdError> remove(MemberChange.Remove remove) {
-    Optional<EtcdError> risky = new ReconfigurationRules(table).remove(remove);
+    Optional<EtcdError> risky = new StrictReconfigCheck(table).remove(remove);
     if (risky.isPresent() || !remove.strict()) {
       return risky;
     }
@@ -58,7 +58,7 @@ public record ChangePermits(long self, Group group, LongPredicate stable, List<M
     if (member.get().getIsLearner() && !group.inSync(promote.id())) {
       return Optional.of(EtcdError.LEARNER_NOT_READY);
     }
-    return new ReconfigurationRules(table).promote(promote);
+    return new StrictReconfigCheck(table).promote(promote);
   }
 
   private long voters() {

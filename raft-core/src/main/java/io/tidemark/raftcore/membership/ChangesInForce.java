@@ -99,7 +99,7 @@ public final class ChangesInForce {
 
   private boolean inForce(MemberChange change) {
     return change.on(
-        new MemberChange.Cases<>() {
+        new MemberChange.Visitor<>() {
           @Override
           public Boolean add(MemberChange.Add add) {
             return true; // it may start whenever it likes

@@ -3,8 +3,8 @@ package io.tidemark.raftcore.propose;
 import com.google.protobuf.ByteString;
 import io.tidemark.api.errors.EtcdError;
 import io.tidemark.raftcore.peer.SendResult;
-import io.tidemark.statemachine.EntryCodec;
-import io.tidemark.statemachine.Outcome;
+import io.tidemark.statemachine.command.CommandResult;
+import io.tidemark.statemachine.command.EntryCodec;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -24,7 +24,7 @@ final class Batch {
   }
 
   /** The outcome of a command for which its entry had no apply budget left. */
-  static final Outcome DISPLACED = new Outcome.Rejected(EtcdError.TOO_MANY_REQUESTS);
+  static final CommandResult DISPLACED = new CommandResult.Rejected(EtcdError.TOO_MANY_REQUESTS);
 
   final long sequence;
 
@@ -72,14 +72,14 @@ final class Batch {
 
   /**
    * Takes back the commands that were rejected only because those before them had used up the
-   * entry's apply budget ({@code EntryRoom}). They changed nothing, so they can be proposed again.
-   * The first command of an entry has the whole budget, so each round makes progress; and each
-   * round halves the entries, so that few commands are evaluated in vain.
+   * entry's apply budget ({@code ApplyBudget}). They changed nothing, so they can be proposed
+   * again. The first command of an entry has the whole budget, so each round makes progress; and
+   * each round halves the entries, so that few commands are evaluated in vain.
    *
    * @param outcomes one for each command, or none if they are unknown
    * @return the commands, in order and with their bytes, that are no longer part of this batch
    */
-  List<Pending> takeDisplaced(List<Outcome> outcomes) {
+  List<Pending> takeDisplaced(List<CommandResult> outcomes) {
     ByteString whole = entry;
     if (whole == null || !outcomes.contains(DISPLACED)) {
       return List.of();

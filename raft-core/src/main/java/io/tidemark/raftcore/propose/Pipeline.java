@@ -1,7 +1,7 @@
 package io.tidemark.raftcore.propose;
 
 import io.tidemark.raftcore.settings.RaftLimits;
-import io.tidemark.statemachine.BatchWindow;
+import io.tidemark.statemachine.ProposalDeduplicator;
 
 /**
  * When the next entry may be formed.
@@ -60,7 +60,7 @@ final class Pipeline {
   }
 
   private boolean mayJoin(Batch oldest, Pending head, long sequence, boolean deep) {
-    if (sequence - oldest.sequence >= BatchWindow.SIZE) {
+    if (sequence - oldest.sequence >= ProposalDeduplicator.SIZE) {
       return false; // the oldest may have to be sent again, and be told apart
     }
     if (inFlight.bytes() + head.size > limits.inFlightBytes()) {

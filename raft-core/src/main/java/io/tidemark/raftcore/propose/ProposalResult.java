@@ -1,7 +1,7 @@
 package io.tidemark.raftcore.propose;
 
 import io.tidemark.api.errors.EtcdError;
-import io.tidemark.statemachine.Outcome;
+import io.tidemark.statemachine.command.CommandResult;
 
 /** What became of a proposed command. */
 public sealed interface ProposalResult {
@@ -23,7 +23,7 @@ public sealed interface ProposalResult {
    * @param outcome possibly a rejection
    * @param times when its entry got from stage to stage
    */
-  record Applied(Outcome outcome, WriteTimes times) implements ProposalResult {
+  record Applied(CommandResult outcome, WriteTimes times) implements ProposalResult {
     @Override
     public <R> R on(Cases<R> cases) {
       return cases.applied(this);

@@ -8,10 +8,10 @@ import io.tidemark.raftcore.metrics.WriteMetrics;
 import io.tidemark.raftcore.peer.SendResult;
 import io.tidemark.raftcore.settings.RaftLimits;
 import io.tidemark.statemachine.AppliedEntry;
-import io.tidemark.statemachine.BatchId;
-import io.tidemark.statemachine.BatchWindow;
-import io.tidemark.statemachine.EntryCodec;
-import io.tidemark.statemachine.Outcome;
+import io.tidemark.statemachine.ProposalDeduplicator;
+import io.tidemark.statemachine.command.BatchId;
+import io.tidemark.statemachine.command.CommandResult;
+import io.tidemark.statemachine.command.EntryCodec;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Deque;
@@ -33,9 +33,10 @@ import org.slf4j.LoggerFactory;
  *
  * <p>An idle proposer sends at once; while entries are in flight, the next one fills ({@link
  * Pipeline}). An entry whose attempt failed, or whose leader was lost, is sent again when there is
- * a leader: the state machine tells a second copy by its {@link BatchWindow}, which this proposer
- * never outruns. Every command ends at its deadline: "not started" if it can't be in any log, else
- * "unknown". A command that was rejected only because of the others in its entry is proposed again.
+ * a leader: the state machine tells a second copy by its {@link ProposalDeduplicator}, which this
+ * proposer never outruns. Every command ends at its deadline: "not started" if it can't be in any
+ * log, else "unknown". A command that was rejected only because of the others in its entry is
+ * proposed again.
  *
  * <p>Queue bound: bytes; policy: refuse with "too many requests". Thread-safe; {@link #propose}
  * doesn't block. Callers' futures complete in apply order on each executor: the one that they name,
@@ -194,7 +195,7 @@ public final class Proposer {
    *
    * @param remembered what the restored store knows of a batch
    */
-  public void onRestored(Function<BatchId, Optional<List<Outcome>>> remembered) {
+  public void onRestored(Function<BatchId, Optional<List<CommandResult>>> remembered) {
     List<Batch> all;
     lock.lock();
     try {

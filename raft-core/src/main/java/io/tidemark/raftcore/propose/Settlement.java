@@ -2,7 +2,7 @@ package io.tidemark.raftcore.propose;
 
 import io.tidemark.api.errors.EtcdError;
 import io.tidemark.raftcore.metrics.WriteMetrics;
-import io.tidemark.statemachine.Outcome;
+import io.tidemark.statemachine.command.CommandResult;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
@@ -24,7 +24,7 @@ final class Settlement {
    *
    * @param outcomes one a command; without them, what became of the commands is unknown
    */
-  void settle(Batch batch, List<Outcome> outcomes, WriteTimes times) {
+  void settle(Batch batch, List<CommandResult> outcomes, WriteTimes times) {
 
     metrics.committed(times.applyNanos() - times.sentNanos());
     Set<Executor> callers = new HashSet<>();
@@ -42,7 +42,7 @@ final class Settlement {
 
   /** All callers of one thread in one go: their answers leave by one write to the network. */
   private void tell(
-      Executor caller, List<Pending> commands, List<Outcome> outcomes, WriteTimes times) {
+      Executor caller, List<Pending> commands, List<CommandResult> outcomes, WriteTimes times) {
     for (int i = 0; i < commands.size(); i++) {
       Pending pending = commands.get(i);
       boolean known = outcomes.size() == commands.size();

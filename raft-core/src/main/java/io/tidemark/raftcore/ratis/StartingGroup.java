@@ -5,7 +5,7 @@ import io.tidemark.mvcc.ReadView;
 import io.tidemark.raftcore.apply.Replica;
 import io.tidemark.raftcore.settings.PeerMember;
 import io.tidemark.raftcore.settings.RaftMemberSettings;
-import io.tidemark.statemachine.read.MemberTable;
+import io.tidemark.statemachine.member.MemberTable;
 import java.util.ArrayList;
 import java.util.List;
 import org.apache.ratis.protocol.RaftPeer;

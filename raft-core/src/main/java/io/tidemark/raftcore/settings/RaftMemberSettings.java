@@ -4,7 +4,7 @@ import io.tidemark.api.etcdserverpb.Member;
 import io.tidemark.clusterconfig.UrlList;
 import io.tidemark.clusterconfig.tls.TlsSettings;
 import io.tidemark.mvcc.model.MvccLimits;
-import io.tidemark.statemachine.Genesis;
+import io.tidemark.statemachine.member.InitialCluster;
 import io.tidemark.watch.model.WatchLimits;
 import java.net.URI;
 import java.nio.file.Path;
@@ -93,13 +93,13 @@ public record RaftMemberSettings(
   }
 
   /** Returns the cluster ID and the initial members, as the state machine records them. */
-  public Genesis genesis() {
+  public InitialCluster genesis() {
     return genesis(clusterId, founders);
   }
 
   /** Returns the state machine's record of a cluster with these initial members. */
-  public static Genesis genesis(long clusterId, List<PeerMember> founders) {
-    return new Genesis(
+  public static InitialCluster genesis(long clusterId, List<PeerMember> founders) {
+    return new InitialCluster(
         clusterId,
         founders.stream()
             .map(

@@ -5,8 +5,8 @@ import io.tidemark.api.errors.EtcdError;
 import io.tidemark.api.etcdserverpb.CompactionRequest;
 import io.tidemark.raftcore.concurrent.Futures;
 import io.tidemark.raftcore.propose.ProposalResult;
-import io.tidemark.statemachine.Command;
-import io.tidemark.statemachine.Outcome;
+import io.tidemark.statemachine.command.Command;
+import io.tidemark.statemachine.command.CommandResult;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.BooleanSupplier;
@@ -94,7 +94,7 @@ public final class AutoCompactor {
     if (!(result instanceof ProposalResult.Applied applied)) {
       return false;
     }
-    return applied.outcome() instanceof Outcome.Done
-        || applied.outcome().equals(new Outcome.Rejected(EtcdError.COMPACTED));
+    return applied.outcome() instanceof CommandResult.Success
+        || applied.outcome().equals(new CommandResult.Rejected(EtcdError.COMPACTED));
   }
 }

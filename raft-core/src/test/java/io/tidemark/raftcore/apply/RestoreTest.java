@@ -13,10 +13,10 @@ import io.tidemark.mvcc.model.MvccLimits;
 import io.tidemark.raftcore.metrics.SnapshotMetrics;
 import io.tidemark.raftcore.snapshot.StoreHome;
 import io.tidemark.statemachine.AppliedEntry;
-import io.tidemark.statemachine.BatchId;
-import io.tidemark.statemachine.Command;
-import io.tidemark.statemachine.EntryCodec;
-import io.tidemark.statemachine.Genesis;
+import io.tidemark.statemachine.command.BatchId;
+import io.tidemark.statemachine.command.Command;
+import io.tidemark.statemachine.command.EntryCodec;
+import io.tidemark.statemachine.member.InitialCluster;
 import io.tidemark.watch.WatchStream;
 import io.tidemark.watch.WatchableStore;
 import io.tidemark.watch.model.EncodedEvent;
@@ -187,7 +187,7 @@ class RestoreTest {
       replica =
           new Replica(
               new StoreHome(home, home.resolve("none"), MvccLimits.defaults(), "restore"),
-              new Genesis(1, List.of()),
+              new InitialCluster(1, List.of()),
               new SnapshotMetrics(registry));
     }
 

@@ -11,15 +11,15 @@ import io.tidemark.mvcc.MvccStore;
 import io.tidemark.mvcc.model.MvccLimits;
 import io.tidemark.raftcore.peer.SendResult;
 import io.tidemark.statemachine.AppliedEntry;
-import io.tidemark.statemachine.BatchId;
-import io.tidemark.statemachine.Command;
-import io.tidemark.statemachine.CommandMachine;
-import io.tidemark.statemachine.EntryCodec;
-import io.tidemark.statemachine.Genesis;
-import io.tidemark.statemachine.Outcome;
-import io.tidemark.statemachine.auth.Authority;
+import io.tidemark.statemachine.KvStateMachine;
+import io.tidemark.statemachine.auth.AuthStore;
+import io.tidemark.statemachine.command.BatchId;
+import io.tidemark.statemachine.command.Command;
+import io.tidemark.statemachine.command.CommandResult;
+import io.tidemark.statemachine.command.EntryCodec;
 import io.tidemark.statemachine.lease.LeaseExpiry;
 import io.tidemark.statemachine.lease.LeaseTable;
+import io.tidemark.statemachine.member.InitialCluster;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayDeque;
@@ -37,7 +37,7 @@ final class KeeperRig implements LeaderLog, LeaseThread, LeaseState, AutoCloseab
   final LeaseClock clock;
   final LeaseCounters counters = new LeaseCounters(new MetricRegistry());
   final LeaseKeeper keeper;
-  final CommandMachine machine;
+  final KvStateMachine machine;
   private final MvccStore store;
   private final Deque<Runnable> tasks = new ArrayDeque<>();
   private final List<Delayed> delayed = new ArrayList<>();
@@ -51,7 +51,7 @@ final class KeeperRig implements LeaderLog, LeaseThread, LeaseState, AutoCloseab
 
   KeeperRig(Path directory, Duration election) {
     store = MvccStore.open(directory, MvccLimits.defaults());
-    machine = new CommandMachine(store, new Genesis(1, List.of()), new Authority());
+    machine = new KvStateMachine(store, new InitialCluster(1, List.of()), new AuthStore());
     clock = new LeaseClock(() -> nanos, machine.leases().clock());
     keeper = new LeaseKeeper(this, this, clock, election, new BatchId(7, 8, 0), this, counters);
   }
@@ -123,15 +123,15 @@ final class KeeperRig implements LeaderLog, LeaseThread, LeaseState, AutoCloseab
   }
 
   /** The entry is committed and applied here. */
-  List<Outcome> land(Sent entry) {
-    List<Outcome> outcomes = apply(entry.entry);
+  List<CommandResult> land(Sent entry) {
+    List<CommandResult> outcomes = apply(entry.entry);
     entry.answer.complete(SendResult.DONE);
     run();
     return outcomes;
   }
 
   /** An entry that came from somewhere, perhaps of another leader's term. */
-  List<Outcome> apply(ByteString entry) {
+  List<CommandResult> apply(ByteString entry) {
     AppliedEntry applied = machine.apply(Math.max(term, 0), ++index, entry);
     if (applied.leases().clock() >= 0) {
       clock.heard(applied.leases().clock());
@@ -142,7 +142,7 @@ final class KeeperRig implements LeaderLog, LeaseThread, LeaseState, AutoCloseab
     return applied.outcomes();
   }
 
-  List<Outcome> apply(Command... commands) {
+  List<CommandResult> apply(Command... commands) {
     return apply(
         EntryCodec.encode(
             new BatchId(1, 1, index + 1),

@@ -12,8 +12,8 @@ import io.tidemark.api.etcdserverpb.AlarmRequest.AlarmAction;
 import io.tidemark.api.etcdserverpb.AlarmType;
 import io.tidemark.api.etcdserverpb.LeaseRevokeRequest;
 import io.tidemark.raftcore.peer.SendResult;
-import io.tidemark.statemachine.Command;
-import io.tidemark.statemachine.Outcome;
+import io.tidemark.statemachine.command.Command;
+import io.tidemark.statemachine.command.CommandResult;
 import io.tidemark.statemachine.lease.LeaseExpiry;
 import io.tidemark.statemachine.lease.LeaseRenewals;
 import io.tidemark.statemachine.lease.LeaseRenewals.Renewal;
@@ -183,9 +183,9 @@ class LeaseKeeperTest {
         .apply(
             new Command.RenewLeases(new LeaseRenewals(0, now, List.of(new Renewal(5, now - 100)))));
     rig().lead(4);
-    List<Outcome> outcomes = rig().apply(held.entry());
-    for (Outcome outcome : outcomes) {
-      assertEquals(new Outcome.Rejected(EtcdError.LEADER_CHANGED), outcome);
+    List<CommandResult> outcomes = rig().apply(held.entry());
+    for (CommandResult outcome : outcomes) {
+      assertEquals(new CommandResult.Rejected(EtcdError.LEADER_CHANGED), outcome);
     }
     assertTrue(rig().lives(5));
   }
@@ -203,7 +203,7 @@ class LeaseKeeperTest {
     rig().settle();
     assertArrayEquals(new long[] {2}, answer.get());
     assertEquals(
-        List.of(new Outcome.Rejected(EtcdError.LEASE_NOT_FOUND)),
+        List.of(new CommandResult.Rejected(EtcdError.LEASE_NOT_FOUND)),
         rig()
             .apply(
                 new Command.ExpireLease(
@@ -387,7 +387,7 @@ class LeaseKeeperTest {
     KeeperRig.Sent onItsWay = rig().sent.remove();
     assertEquals(1, onItsWay.expiries().size());
     rig().alarm(AlarmType.CORRUPT, AlarmAction.ACTIVATE);
-    assertEquals(new Outcome.Rejected(EtcdError.CORRUPT), rig().land(onItsWay).get(1));
+    assertEquals(new CommandResult.Rejected(EtcdError.CORRUPT), rig().land(onItsWay).get(1));
     rig().live(3000);
     rig().alarm(AlarmType.CORRUPT, AlarmAction.DEACTIVATE);
     rig().live(1000);

@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.api.etcdserverpb.LeaseRevokeRequest;
 import io.tidemark.raftcore.peer.SendResult;
-import io.tidemark.statemachine.Command;
+import io.tidemark.statemachine.command.Command;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashMap;

@@ -14,12 +14,12 @@ import io.tidemark.raftcore.metrics.WriteMetrics;
 import io.tidemark.raftcore.peer.SendResult;
 import io.tidemark.raftcore.settings.RaftLimits;
 import io.tidemark.statemachine.AppliedEntry;
-import io.tidemark.statemachine.BatchId;
-import io.tidemark.statemachine.BatchWindow;
-import io.tidemark.statemachine.Command;
-import io.tidemark.statemachine.Entry;
-import io.tidemark.statemachine.EntryCodec;
-import io.tidemark.statemachine.Outcome;
+import io.tidemark.statemachine.ProposalDeduplicator;
+import io.tidemark.statemachine.command.BatchId;
+import io.tidemark.statemachine.command.Command;
+import io.tidemark.statemachine.command.CommandBatch;
+import io.tidemark.statemachine.command.CommandResult;
+import io.tidemark.statemachine.command.EntryCodec;
 import io.tidemark.statemachine.lease.LeaseChanges;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -180,7 +180,7 @@ class ProposerTest {
     Proposer proposer = start(Duration.ofSeconds(30));
     var oldest = proposer.propose(put("oldest"));
     Sent stuck = leader.next();
-    for (int n = 1; n < BatchWindow.SIZE; n++) {
+    for (int n = 1; n < ProposalDeduplicator.SIZE; n++) {
       var unused = proposer.propose(put("k" + n));
       Sent next = leader.nextOf(proposer);
       assertEquals(n + 1, next.entry.id().sequence());
@@ -333,11 +333,11 @@ class ProposerTest {
     return PutRequest.newBuilder().setKey(ByteString.copyFromUtf8(key)).build();
   }
 
-  private record Sent(Entry entry, CompletableFuture<SendResult> answer) {
-    static final Outcome DONE = new Outcome.Done(ByteString.EMPTY, 1);
+  private record Sent(CommandBatch entry, CompletableFuture<SendResult> answer) {
+    static final CommandResult DONE = new CommandResult.Success(ByteString.EMPTY, 1);
 
     AppliedEntry applied() {
-      List<Outcome> outcomes = entry.commands().stream().map(c -> DONE).toList();
+      List<CommandResult> outcomes = entry.commands().stream().map(c -> DONE).toList();
       return new AppliedEntry(entry.id(), outcomes, List.of(), 0, LeaseChanges.NONE, false);
     }
 

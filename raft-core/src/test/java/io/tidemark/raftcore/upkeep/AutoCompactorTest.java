@@ -8,8 +8,8 @@ import io.tidemark.api.etcdserverpb.CompactionRequest;
 import io.tidemark.raftcore.propose.ProposalResult;
 import io.tidemark.raftcore.propose.WriteTimes;
 import io.tidemark.raftcore.settings.UpkeepSettings;
-import io.tidemark.statemachine.Command;
-import io.tidemark.statemachine.Outcome;
+import io.tidemark.statemachine.command.Command;
+import io.tidemark.statemachine.command.CommandResult;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -39,7 +39,7 @@ class AutoCompactorTest {
         .encoded();
   }
 
-  private static ProposalResult applied(Outcome outcome) {
+  private static ProposalResult applied(CommandResult outcome) {
     return new ProposalResult.Applied(outcome, new WriteTimes(0, 0, 0));
   }
 
@@ -48,7 +48,7 @@ class AutoCompactorTest {
     compactor.tick();
     compactor.tick();
     assertEquals(List.of(compaction(10)), proposed);
-    answer.complete(applied(new Outcome.Done(ByteString.EMPTY, revision)));
+    answer.complete(applied(new CommandResult.Success(ByteString.EMPTY, revision)));
     compactor.tick();
     assertEquals(List.of(compaction(10)), proposed);
     revision = 120;
@@ -63,9 +63,9 @@ class AutoCompactorTest {
     compactor.tick();
     answer.complete(new ProposalResult.NotStarted(EtcdError.TOO_MANY_REQUESTS));
     compactor.tick();
-    answer.complete(applied(new Outcome.Rejected(EtcdError.CORRUPT)));
+    answer.complete(applied(new CommandResult.Rejected(EtcdError.CORRUPT)));
     compactor.tick();
-    answer.complete(applied(new Outcome.Rejected(EtcdError.COMPACTED)));
+    answer.complete(applied(new CommandResult.Rejected(EtcdError.COMPACTED)));
     compactor.tick();
     ByteString ten = compaction(10);
     assertEquals(List.of(ten, ten, ten, ten), proposed, "compacted already is as good as done");

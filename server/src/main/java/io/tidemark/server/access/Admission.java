@@ -1,9 +1,9 @@
 package io.tidemark.server.access;
 
 import io.tidemark.api.errors.EtcdError;
-import io.tidemark.statemachine.Command;
+import io.tidemark.statemachine.auth.AuthInfo;
 import io.tidemark.statemachine.auth.AuthState;
-import io.tidemark.statemachine.auth.Caller;
+import io.tidemark.statemachine.command.Command;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -12,10 +12,10 @@ import org.jspecify.annotations.Nullable;
  * @param state the users and roles it looked at
  * @param refusal why the call may not go on, or null
  */
-public record Admission(AuthState state, Caller caller, @Nullable EtcdError refusal) {
+public record Admission(AuthState state, AuthInfo caller, @Nullable EtcdError refusal) {
 
   /** The command as the caller's, whose rights the log looks at again. */
   public Command onBehalf(Command command) {
-    return caller.isAnonymous() ? command : new Command.OnBehalf(caller, command);
+    return caller.isAnonymous() ? command : new Command.Authenticated(caller, command);
   }
 }

@@ -5,11 +5,11 @@ import io.grpc.Metadata;
 import io.tidemark.api.errors.EtcdError;
 import io.tidemark.raftcore.read.BarrierResult;
 import io.tidemark.server.rpc.Reply;
-import io.tidemark.statemachine.auth.AttachedKeys;
+import io.tidemark.statemachine.auth.AuthInfo;
 import io.tidemark.statemachine.auth.AuthState;
-import io.tidemark.statemachine.auth.Authority;
-import io.tidemark.statemachine.auth.Caller;
-import io.tidemark.statemachine.auth.Permissions;
+import io.tidemark.statemachine.auth.AuthStore;
+import io.tidemark.statemachine.auth.LeaseKeyLookup;
+import io.tidemark.statemachine.auth.PermissionChecker;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
@@ -22,7 +22,7 @@ import java.util.function.Consumer;
  */
 public final class Guard {
   private final Gate gate;
-  private final Authority authority;
+  private final AuthStore authority;
   private final Identities identities;
   private final Replica replica;
 
@@ -64,20 +64,20 @@ public final class Guard {
 
   /** Decides under the newest state. */
   public Admission admit(Metadata headers, Attributes attributes, Right right) {
-    return admit(headers, attributes, right, AttachedKeys.NONE);
+    return admit(headers, attributes, right, LeaseKeyLookup.NONE);
   }
 
   /** As above, for a right that is a question of leases. */
   public Admission admit(
-      Metadata headers, Attributes attributes, Right right, AttachedKeys attached) {
+      Metadata headers, Attributes attributes, Right right, LeaseKeyLookup attached) {
     AuthState state = authority.state();
     if (!state.enabled()) {
-      return new Admission(state, Caller.ANONYMOUS, null);
+      return new Admission(state, AuthInfo.ANONYMOUS, null);
     }
     Identity identity = identities.of(headers, attributes, state);
     EtcdError refusal = identity.refusal();
     if (refusal == null) {
-      refusal = right.missing(new Permissions(state, identity.caller(), attached));
+      refusal = right.missing(new PermissionChecker(state, identity.caller(), attached));
     }
     return new Admission(state, identity.caller(), refusal);
   }

@@ -1,7 +1,7 @@
 package io.tidemark.server.access;
 
 import io.tidemark.api.errors.EtcdError;
-import io.tidemark.statemachine.auth.Caller;
+import io.tidemark.statemachine.auth.AuthInfo;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -10,14 +10,14 @@ import org.jspecify.annotations.Nullable;
  * @param caller nobody in particular without credentials
  * @param refusal what is wrong with the credentials, or null
  */
-public record Identity(Caller caller, @Nullable EtcdError refusal) {
-  public static final Identity ANONYMOUS = new Identity(Caller.ANONYMOUS, null);
+public record Identity(AuthInfo caller, @Nullable EtcdError refusal) {
+  public static final Identity ANONYMOUS = new Identity(AuthInfo.ANONYMOUS, null);
 
-  public static Identity of(Caller caller) {
+  public static Identity of(AuthInfo caller) {
     return new Identity(caller, null);
   }
 
   public static Identity refused(EtcdError refusal) {
-    return new Identity(Caller.ANONYMOUS, refusal);
+    return new Identity(AuthInfo.ANONYMOUS, refusal);
   }
 }

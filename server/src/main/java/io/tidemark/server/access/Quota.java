@@ -7,7 +7,7 @@ import io.tidemark.api.etcdserverpb.PutRequest;
 import io.tidemark.api.etcdserverpb.RequestOp;
 import io.tidemark.api.etcdserverpb.TxnRequest;
 import io.tidemark.raftcore.concurrent.Futures;
-import io.tidemark.statemachine.Command;
+import io.tidemark.statemachine.command.Command;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;

@@ -12,8 +12,8 @@ import io.tidemark.server.rpc.RpcStatus;
 import io.tidemark.server.rpc.Spliced;
 import io.tidemark.server.rpc.Stage;
 import io.tidemark.statemachine.auth.AuthState;
-import io.tidemark.statemachine.lease.LeaseReads;
-import io.tidemark.statemachine.read.KvReads;
+import io.tidemark.statemachine.lease.LeaseReader;
+import io.tidemark.statemachine.read.KvReader;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
@@ -108,7 +108,7 @@ public final class Reads {
     do {
       AuthState before = guard.state();
       ReadView view = replica.view();
-      Admission admission = guard.admit(callHeaders, attributes, right, LeaseReads.attached(view));
+      Admission admission = guard.admit(callHeaders, attributes, right, LeaseReader.attached(view));
       // Only then the caller's rights and the data are of one moment.
       boolean together = admission.state() == before && view.applied().index() >= before.index();
       EtcdError refusal = admission.refusal();
@@ -187,7 +187,7 @@ public final class Reads {
     try {
       action.run();
     } catch (RevisionException e) {
-      reply.fail(KvReads.error(e));
+      reply.fail(KvReader.error(e));
     } catch (OutOfMemoryError | ResponseTooLargeException e) {
       // Network buffers are bounded apart from the heap; one reply too many is no reason to stop.
       reply.fail(RpcStatus.RESPONSE_TOO_LARGE);

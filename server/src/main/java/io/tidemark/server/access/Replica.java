@@ -10,9 +10,9 @@ import io.tidemark.raftcore.lease.LeaseCounters;
 import io.tidemark.raftcore.propose.ProposalResult;
 import io.tidemark.raftcore.ratis.LeadershipMove;
 import io.tidemark.raftcore.read.BarrierResult;
-import io.tidemark.statemachine.Command;
-import io.tidemark.statemachine.alarm.Alarms;
-import io.tidemark.statemachine.auth.Authority;
+import io.tidemark.statemachine.alarm.ActiveAlarms;
+import io.tidemark.statemachine.auth.AuthStore;
+import io.tidemark.statemachine.command.Command;
 import io.tidemark.statemachine.kv.KvCounters;
 import io.tidemark.statemachine.member.MemberChange;
 import io.tidemark.watch.WatchableStore;
@@ -71,7 +71,7 @@ public interface Replica {
   WatchableStore watch();
 
   /** What this member knows of users and roles. */
-  Authority authority();
+  AuthStore authority();
 
   RaftStatus status();
 
@@ -85,7 +85,7 @@ public interface Replica {
   long dbSize();
 
   /** The alarms that are raised. */
-  Alarms alarms();
+  ActiveAlarms alarms();
 
   /** Whether the cluster is to go back to an older version, and to which. */
   DowngradeInfo downgrade();

@@ -1,9 +1,9 @@
 package io.tidemark.server.access;
 
 import io.tidemark.api.errors.EtcdError;
-import io.tidemark.statemachine.Command;
-import io.tidemark.statemachine.CommandRights;
-import io.tidemark.statemachine.auth.Permissions;
+import io.tidemark.statemachine.apply.CommandAuthorizer;
+import io.tidemark.statemachine.auth.PermissionChecker;
+import io.tidemark.statemachine.command.Command;
 import org.jspecify.annotations.Nullable;
 
 /** What a call needs. */
@@ -13,16 +13,16 @@ public interface Right {
   Right NONE = permissions -> null;
 
   /** To be some user. */
-  Right KNOWN = Permissions::known;
+  Right KNOWN = PermissionChecker::known;
 
   /** The root role. */
-  Right ADMIN = Permissions::admin;
+  Right ADMIN = PermissionChecker::admin;
 
   /** To have this done. The log asks for the same again. */
   static Right to(Command command) {
-    return permissions -> command.on(new CommandRights(permissions)).orElse(null);
+    return permissions -> command.on(new CommandAuthorizer(permissions)).orElse(null);
   }
 
   /** Why the caller doesn't have it, or null. */
-  @Nullable EtcdError missing(Permissions permissions);
+  @Nullable EtcdError missing(PermissionChecker permissions);
 }

@@ -5,10 +5,10 @@ import io.grpc.Metadata;
 import io.tidemark.api.errors.EtcdError;
 import io.tidemark.mvcc.model.KeyRange;
 import io.tidemark.server.rpc.RpcStatus;
-import io.tidemark.statemachine.auth.AttachedKeys;
+import io.tidemark.statemachine.auth.AuthInfo;
 import io.tidemark.statemachine.auth.AuthState;
-import io.tidemark.statemachine.auth.Caller;
-import io.tidemark.statemachine.auth.Permissions;
+import io.tidemark.statemachine.auth.LeaseKeyLookup;
+import io.tidemark.statemachine.auth.PermissionChecker;
 import io.tidemark.watch.model.WatchAuthorizer;
 import org.jspecify.annotations.Nullable;
 
@@ -61,8 +61,8 @@ public final class StreamAuthorizer implements WatchAuthorizer {
       return admit(range) == null ? null : DENIED;
     }
     AuthState state = guard.state();
-    Permissions permissions =
-        new Permissions(state, new Caller(known, state.revision()), AttachedKeys.NONE);
+    PermissionChecker permissions =
+        new PermissionChecker(state, new AuthInfo(known, state.revision()), LeaseKeyLookup.NONE);
     return read(range).missing(permissions) == null ? null : DENIED;
   }
 

@@ -7,8 +7,8 @@ import io.tidemark.raftcore.propose.ProposalResult;
 import io.tidemark.server.rpc.CallLoop;
 import io.tidemark.server.rpc.Reply;
 import io.tidemark.server.rpc.Stage;
-import io.tidemark.statemachine.Command;
-import io.tidemark.statemachine.Outcome;
+import io.tidemark.statemachine.command.Command;
+import io.tidemark.statemachine.command.CommandResult;
 import io.tidemark.statemachine.member.MemberChange;
 import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
@@ -123,7 +123,7 @@ public final class Writes {
   }
 
   private record Answer(Reply reply, Consumer<ByteString> onDone, Consumer<EtcdError> onRejected)
-      implements ProposalResult.Cases<Void>, Outcome.Cases<Void> {
+      implements ProposalResult.Cases<Void>, CommandResult.Visitor<Void> {
     @Override
     public Void applied(ProposalResult.Applied applied) {
       reply.applied(applied.times());
@@ -141,13 +141,13 @@ public final class Writes {
     }
 
     @Override
-    public Void done(Outcome.Done done) {
+    public Void done(CommandResult.Success done) {
       onDone.accept(done.response());
       return null;
     }
 
     @Override
-    public Void rejected(Outcome.Rejected rejected) {
+    public Void rejected(CommandResult.Rejected rejected) {
       onRejected.accept(rejected.error());
       return null;
     }

@@ -6,8 +6,8 @@ import io.grpc.Metadata;
 import io.tidemark.clusterconfig.tls.SubjectNames;
 import io.tidemark.server.access.Identities;
 import io.tidemark.server.access.Identity;
+import io.tidemark.statemachine.auth.AuthInfo;
 import io.tidemark.statemachine.auth.AuthState;
-import io.tidemark.statemachine.auth.Caller;
 import java.security.cert.Certificate;
 import java.security.cert.X509Certificate;
 import java.util.Iterator;
@@ -50,7 +50,7 @@ final class Credentials implements Identities {
       return tokens.of(token, state);
     }
     String name = certificates && !headers.containsKey(GATEWAY) ? commonName(attributes) : null;
-    return name == null ? Identity.ANONYMOUS : Identity.of(new Caller(name, state.revision()));
+    return name == null ? Identity.ANONYMOUS : Identity.of(new AuthInfo(name, state.revision()));
   }
 
   @Override

@@ -13,8 +13,8 @@ import io.tidemark.api.etcdserverpb.AuthenticateResponse;
 import io.tidemark.api.etcdserverpb.ResponseHeader;
 import io.tidemark.server.access.Identity;
 import io.tidemark.server.rpc.Spliced;
+import io.tidemark.statemachine.auth.AuthInfo;
 import io.tidemark.statemachine.auth.AuthState;
-import io.tidemark.statemachine.auth.Caller;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
@@ -53,7 +53,7 @@ final class JwtTokens implements Tokens {
    * @param begins null for long ago
    * @param expires null for never
    */
-  private record Checked(Caller caller, @Nullable Instant begins, @Nullable Instant expires) {
+  private record Checked(AuthInfo caller, @Nullable Instant begins, @Nullable Instant expires) {
     boolean isOver(Instant now) {
       return expires != null && !now.isBefore(expires);
     }
@@ -163,7 +163,7 @@ final class JwtTokens implements Tokens {
         return null;
       }
       return new Checked(
-          new Caller(user, revision.longValue()),
+          new AuthInfo(user, revision.longValue()),
           instant(claims.getNotBeforeTime()),
           instant(claims.getExpirationTime()));
     } catch (ParseException | JOSEException | ClassCastException noToken) {

@@ -4,8 +4,8 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
 import io.tidemark.api.errors.EtcdError;
 import io.tidemark.server.access.Identity;
+import io.tidemark.statemachine.auth.AuthInfo;
 import io.tidemark.statemachine.auth.AuthState;
-import io.tidemark.statemachine.auth.Caller;
 import io.tidemark.statemachine.auth.TokenListener;
 import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
@@ -68,7 +68,7 @@ final class SimpleTokens implements Tokens, TokenListener {
       return Identity.refused(EtcdError.INVALID_AUTH_TOKEN);
     }
     session.usedNanos = now;
-    return Identity.of(new Caller(session.user, state.revision()));
+    return Identity.of(new AuthInfo(session.user, state.revision()));
   }
 
   @Override

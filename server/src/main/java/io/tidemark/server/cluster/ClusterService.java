@@ -22,7 +22,7 @@ import io.tidemark.server.rpc.Methods;
 import io.tidemark.server.rpc.Reply;
 import io.tidemark.server.rpc.Spliced;
 import io.tidemark.statemachine.member.MemberChange;
-import io.tidemark.statemachine.read.MemberTable;
+import io.tidemark.statemachine.member.MemberTable;
 import java.net.URI;
 import java.util.List;
 import java.util.Optional;

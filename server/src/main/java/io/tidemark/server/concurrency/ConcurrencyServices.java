@@ -10,7 +10,7 @@ import io.tidemark.server.access.Reads;
 import io.tidemark.server.access.Replica;
 import io.tidemark.server.lease.LeaseGrants;
 import io.tidemark.server.rpc.Methods;
-import io.tidemark.statemachine.request.RequestChecks;
+import io.tidemark.statemachine.request.AdmissionValidator;
 
 /** Builds the lock and the election service of a member. */
 public final class ConcurrencyServices implements AutoCloseable {
@@ -22,7 +22,7 @@ public final class ConcurrencyServices implements AutoCloseable {
   public record Access(
       Guard guard,
       Quota quota,
-      RequestChecks checks,
+      AdmissionValidator checks,
       Replica replica,
       Reads reads,
       ReadLanes lanes,

@@ -19,10 +19,10 @@ import io.tidemark.server.access.Replica;
 import io.tidemark.server.access.Right;
 import io.tidemark.server.access.StreamAuthorizer;
 import io.tidemark.server.rpc.Reply;
-import io.tidemark.statemachine.Command;
-import io.tidemark.statemachine.Outcome;
-import io.tidemark.statemachine.auth.Caller;
-import io.tidemark.statemachine.read.KvReads;
+import io.tidemark.statemachine.auth.AuthInfo;
+import io.tidemark.statemachine.command.Command;
+import io.tidemark.statemachine.command.CommandResult;
+import io.tidemark.statemachine.read.KvReader;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
@@ -43,7 +43,7 @@ final class Steps {
   private final @Nullable Reply call;
 
   /** Who was last let through; null before the first step that writes. */
-  private volatile @Nullable Caller admitted;
+  private volatile @Nullable AuthInfo admitted;
 
   /**
    * @param lane where queues are read; refuses nothing
@@ -88,7 +88,7 @@ final class Steps {
   CompletableFuture<Long> delete(ByteString key) {
     DeleteRangeRequest request = Keys.delete(key);
     return result(new Command.DeleteRange(request), 0, access.checks().deleteRange(request))
-        .thenApply(Outcome.Done::revision);
+        .thenApply(CommandResult.Success::revision);
   }
 
   /**
@@ -104,11 +104,11 @@ final class Steps {
 
   /** Under the users and roles of now, which the log looks at. */
   private Command asAdmitted(Command command) {
-    Caller caller = admitted;
+    AuthInfo caller = admitted;
     return caller == null || caller.isAnonymous()
         ? command
-        : new Command.OnBehalf(
-            new Caller(caller.user(), access.guard().state().revision()), command);
+        : new Command.Authenticated(
+            new AuthInfo(caller.user(), access.guard().state().revision()), command);
   }
 
   /** A linearizable range. */
@@ -145,7 +145,7 @@ final class Steps {
       throw refused(permitted.reason());
     }
     try (ReadView view = allowed) {
-      return RangeResponse.parseFrom(KvReads.rangeResponse(view, request));
+      return RangeResponse.parseFrom(KvReader.rangeResponse(view, request));
     } catch (InvalidProtocolBufferException e) {
       throw new IllegalStateException("a response of our own making is unreadable", e);
     }
@@ -171,9 +171,9 @@ final class Steps {
    * @param cost what it may add to the store
    * @param wrong what is wrong with the request, or null
    */
-  private CompletableFuture<Outcome.Done> result(
+  private CompletableFuture<CommandResult.Success> result(
       Command command, long cost, @Nullable EtcdError wrong) {
-    CompletableFuture<Outcome.Done> full = new CompletableFuture<>();
+    CompletableFuture<CommandResult.Success> full = new CompletableFuture<>();
     if (!access.quota().admits(cost, error -> full.completeExceptionally(refused(error)))) {
       return full;
     }
@@ -181,7 +181,7 @@ final class Steps {
   }
 
   /** Only behind a barrier is a right known to be missing. */
-  private CompletableFuture<Outcome.Done> permitted(Command command) {
+  private CompletableFuture<CommandResult.Success> permitted(Command command) {
     Right right = Right.to(command);
     Admission admission = access.guard().admit(caller(), right);
     if (admission.refusal() == null) {
@@ -199,7 +199,7 @@ final class Steps {
             });
   }
 
-  private CompletableFuture<Outcome.Done> propose(Command command, Admission admission) {
+  private CompletableFuture<CommandResult.Success> propose(Command command, Admission admission) {
     if (admission.refusal() != null) {
       return CompletableFuture.failedFuture(refused(admission.refusal()));
     }
@@ -215,7 +215,7 @@ final class Steps {
 
   private boolean wasOutdated(Admission admission, ProposalResult result) {
     return result instanceof ProposalResult.Applied applied
-        && applied.outcome() instanceof Outcome.Rejected rejected
+        && applied.outcome() instanceof CommandResult.Rejected rejected
         && access.guard().wasOutdated(admission, rejected.error());
   }
 
@@ -234,29 +234,30 @@ final class Steps {
 
   /** Gives what was done, or throws what keeps it from being done. */
   private static final class Done
-      implements ProposalResult.Cases<Outcome.Done>, Outcome.Cases<Outcome.Done> {
+      implements ProposalResult.Cases<CommandResult.Success>,
+          CommandResult.Visitor<CommandResult.Success> {
     @Override
-    public Outcome.Done applied(ProposalResult.Applied applied) {
+    public CommandResult.Success applied(ProposalResult.Applied applied) {
       return applied.outcome().on(this);
     }
 
     @Override
-    public Outcome.Done notStarted(ProposalResult.NotStarted notStarted) {
+    public CommandResult.Success notStarted(ProposalResult.NotStarted notStarted) {
       throw refused(notStarted.error());
     }
 
     @Override
-    public Outcome.Done unknown(ProposalResult.Unknown unknown) {
+    public CommandResult.Success unknown(ProposalResult.Unknown unknown) {
       throw refused(unknown.error());
     }
 
     @Override
-    public Outcome.Done done(Outcome.Done done) {
+    public CommandResult.Success done(CommandResult.Success done) {
       return done;
     }
 
     @Override
-    public Outcome.Done rejected(Outcome.Rejected rejected) {
+    public CommandResult.Success rejected(CommandResult.Rejected rejected) {
       throw refused(rejected.error());
     }
   }

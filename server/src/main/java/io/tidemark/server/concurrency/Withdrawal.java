@@ -2,8 +2,8 @@ package io.tidemark.server.concurrency;
 
 import io.tidemark.api.errors.EtcdError;
 import io.tidemark.raftcore.propose.ProposalResult;
-import io.tidemark.statemachine.Command;
-import io.tidemark.statemachine.Outcome;
+import io.tidemark.statemachine.command.Command;
+import io.tidemark.statemachine.command.CommandResult;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.Function;
@@ -23,7 +23,7 @@ record Withdrawal(
     Function<Command, CompletableFuture<ProposalResult>> log,
     Executor later,
     Supplier<Command> command)
-    implements ProposalResult.Cases<Withdrawal.Next>, Outcome.Cases<Withdrawal.Next> {
+    implements ProposalResult.Cases<Withdrawal.Next>, CommandResult.Visitor<Withdrawal.Next> {
 
   enum Next {
     ENOUGH,
@@ -69,13 +69,13 @@ record Withdrawal(
   }
 
   @Override
-  public Next done(Outcome.Done done) {
+  public Next done(CommandResult.Success done) {
     return Next.ENOUGH;
   }
 
   /** Users and roles may have changed on the way, and the entry may have been too full. */
   @Override
-  public Next rejected(Outcome.Rejected rejected) {
+  public Next rejected(CommandResult.Rejected rejected) {
     EtcdError error = rejected.error();
     return error == EtcdError.AUTH_OLD_REVISION || error == EtcdError.TOO_MANY_REQUESTS
         ? Next.AT_ONCE

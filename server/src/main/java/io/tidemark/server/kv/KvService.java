@@ -20,10 +20,10 @@ import io.tidemark.server.access.Writes;
 import io.tidemark.server.rpc.Methods;
 import io.tidemark.server.rpc.Reply;
 import io.tidemark.server.rpc.Spliced;
-import io.tidemark.statemachine.Command;
+import io.tidemark.statemachine.command.Command;
 import io.tidemark.statemachine.kv.KvCounters;
-import io.tidemark.statemachine.read.KvReads;
-import io.tidemark.statemachine.request.RequestChecks;
+import io.tidemark.statemachine.read.KvReader;
+import io.tidemark.statemachine.request.AdmissionValidator;
 import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
@@ -34,7 +34,7 @@ public final class KvService {
 
   private final Guard guard;
   private final Quota quota;
-  private final RequestChecks checks;
+  private final AdmissionValidator checks;
   private final Reads reads;
   private final Writes writes;
   private final ReadLanes lanes;
@@ -48,7 +48,7 @@ public final class KvService {
   public KvService(
       Guard guard,
       Quota quota,
-      RequestChecks checks,
+      AdmissionValidator checks,
       Reads reads,
       Writes writes,
       ReadLanes lanes,
@@ -89,7 +89,7 @@ public final class KvService {
   }
 
   private Spliced rangeResponse(ReadView view, RangeRequest request) {
-    RangeResult page = KvReads.range(view, request);
+    RangeResult page = KvReader.range(view, request);
     counters.countRange();
     return Spliced.of(
         headers.field(view.revision()), page.kvs(), RangeTail.of(page.more(), page.count()));
@@ -136,7 +136,7 @@ public final class KvService {
         lanes.scans(),
         permissions -> permissions.txn(request),
         reply,
-        view -> headers.complete(KvReads.readOnlyTxnResponse(view, request, counters)));
+        view -> headers.complete(KvReader.readOnlyTxnResponse(view, request, counters)));
   }
 
   private void compact(CompactionRequest request, Reply reply) {

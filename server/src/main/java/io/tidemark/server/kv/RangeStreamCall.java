@@ -15,7 +15,7 @@ import io.tidemark.server.access.Reads;
 import io.tidemark.server.rpc.CallLoop;
 import io.tidemark.server.rpc.Reply;
 import io.tidemark.server.rpc.Spliced;
-import io.tidemark.statemachine.read.RangeStream;
+import io.tidemark.statemachine.read.RangeChunkIterator;
 import java.io.IOException;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
@@ -45,7 +45,7 @@ final class RangeStreamCall {
   private @Nullable ReadView view;
 
   @GuardedBy("this")
-  private @Nullable RangeStream chunks;
+  private @Nullable RangeChunkIterator chunks;
 
   /** Lets the client go; null while it takes what comes. */
   @GuardedBy("this")
@@ -82,14 +82,14 @@ final class RangeStreamCall {
         return;
       }
       view = pinned;
-      chunks = new RangeStream(pinned, request, chunkBytes);
+      chunks = new RangeChunkIterator(pinned, request, chunkBytes);
     }
     turn();
   }
 
   /** Sends one chunk and comes back for the next one, so that scans share their threads. */
   private synchronized void turn() {
-    RangeStream source = chunks;
+    RangeChunkIterator source = chunks;
     ReadView pinned = view;
     if (over || source == null || pinned == null) {
       return;

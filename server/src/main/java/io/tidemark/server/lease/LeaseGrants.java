@@ -1,7 +1,7 @@
 package io.tidemark.server.lease;
 
 import io.tidemark.api.etcdserverpb.LeaseGrantRequest;
-import io.tidemark.statemachine.Command;
+import io.tidemark.statemachine.command.Command;
 import java.time.Duration;
 import java.util.concurrent.ThreadLocalRandom;
 

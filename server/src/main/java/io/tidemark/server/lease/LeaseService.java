@@ -30,10 +30,10 @@ import io.tidemark.server.rpc.Reply;
 import io.tidemark.server.rpc.Request;
 import io.tidemark.server.rpc.RpcStatus;
 import io.tidemark.server.rpc.Spliced;
-import io.tidemark.statemachine.Command;
-import io.tidemark.statemachine.auth.Permissions;
+import io.tidemark.statemachine.auth.PermissionChecker;
+import io.tidemark.statemachine.command.Command;
 import io.tidemark.statemachine.lease.Lease;
-import io.tidemark.statemachine.lease.LeaseReads;
+import io.tidemark.statemachine.lease.LeaseReader;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -127,7 +127,7 @@ public final class LeaseService implements AutoCloseable {
         LeaseTimeToLiveResponse.newBuilder()
             .setHeader(headers.message(view.revision()))
             .setID(request.getID());
-    Lease lease = LeaseReads.find(view, request.getID());
+    Lease lease = LeaseReader.find(view, request.getID());
     if (lease == null) {
       return bytes(response.setTTL(NO_LEASE).build());
     }
@@ -135,21 +135,21 @@ public final class LeaseService implements AutoCloseable {
         .setTTL(Math.max(0, lease.remainingMillis(replica.leaseClock()) / 1000))
         .setGrantedTTL(lease.ttlSeconds());
     if (request.getKeys()) {
-      response.addAllKeys(LeaseReads.keys(view, request.getID()));
+      response.addAllKeys(LeaseReader.keys(view, request.getID()));
     }
     return bytes(response.build());
   }
 
   private void leases(LeaseLeasesRequest request, Reply reply) {
     if (!refused(reply)) {
-      reads.answer(false, lanes.scans(), Permissions::allLeases, reply, this::leases);
+      reads.answer(false, lanes.scans(), PermissionChecker::allLeases, reply, this::leases);
     }
   }
 
   private Spliced leases(ReadView view) {
     long clock = replica.leaseClock();
     List<Waiting> waiting = new ArrayList<>();
-    LeaseReads.forEach(
+    LeaseReader.forEach(
         view, (id, lease) -> waiting.add(new Waiting(id, lease.remainingMillis(clock))));
     waiting.sort(Comparator.comparingLong(Waiting::millis).thenComparingLong(Waiting::id));
     LeaseLeasesResponse.Builder response =

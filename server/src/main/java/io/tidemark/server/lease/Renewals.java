@@ -9,7 +9,7 @@ import io.tidemark.server.access.Guard;
 import io.tidemark.server.access.ReadLanes;
 import io.tidemark.server.access.Replica;
 import io.tidemark.server.access.Right;
-import io.tidemark.statemachine.lease.LeaseReads;
+import io.tidemark.statemachine.lease.LeaseReader;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.RejectedExecutionException;
@@ -77,7 +77,7 @@ final class Renewals {
   private @Nullable EtcdError refusal(long id) {
     Right right = permissions -> permissions.leaseChange(id);
     try (ReadView view = replica.view()) {
-      return guard.admit(credentials, attributes, right, LeaseReads.attached(view)).refusal();
+      return guard.admit(credentials, attributes, right, LeaseReader.attached(view)).refusal();
     }
   }
 

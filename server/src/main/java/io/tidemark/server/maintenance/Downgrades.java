@@ -15,7 +15,7 @@ import io.tidemark.server.access.Writes;
 import io.tidemark.server.rpc.Methods;
 import io.tidemark.server.rpc.Reply;
 import io.tidemark.server.rpc.Spliced;
-import io.tidemark.statemachine.Command;
+import io.tidemark.statemachine.command.Command;
 import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;

@@ -31,8 +31,8 @@ import io.tidemark.server.access.Writes;
 import io.tidemark.server.rpc.Methods;
 import io.tidemark.server.rpc.Reply;
 import io.tidemark.server.rpc.Spliced;
-import io.tidemark.statemachine.Command;
-import io.tidemark.statemachine.alarm.Alarms;
+import io.tidemark.statemachine.alarm.ActiveAlarms;
+import io.tidemark.statemachine.command.Command;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -163,7 +163,7 @@ public final class MaintenanceService {
     return Spliced.of(
         AlarmResponse.newBuilder()
             .setHeader(headers.message(view.revision()))
-            .addAllAlarms(Alarms.in(view).of(type))
+            .addAllAlarms(ActiveAlarms.in(view).of(type))
             .build()
             .toByteString());
   }

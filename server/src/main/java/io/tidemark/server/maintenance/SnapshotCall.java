@@ -11,7 +11,7 @@ import io.tidemark.mvcc.ReadView;
 import io.tidemark.server.access.Replica;
 import io.tidemark.server.rpc.Reply;
 import io.tidemark.server.rpc.Spliced;
-import io.tidemark.statemachine.backup.BackupFile;
+import io.tidemark.statemachine.backup.SnapshotFileWriter;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;
@@ -54,7 +54,7 @@ final class SnapshotCall {
     try (ReadView view = replica.view()) {
       BackupPace pace = new BackupPace(System.nanoTime(), replica.revision());
       rests = () -> rest(pace.restAt(System.nanoTime(), replica.revision()));
-      BackupFile backup = BackupFile.measure(view, rests);
+      SnapshotFileWriter backup = SnapshotFileWriter.measure(view, rests);
       remaining = backup.bytes();
       long startNanos = System.nanoTime();
       LOG.atInfo()

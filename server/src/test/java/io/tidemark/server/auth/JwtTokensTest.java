@@ -12,8 +12,8 @@ import com.nimbusds.jwt.PlainJWT;
 import com.nimbusds.jwt.SignedJWT;
 import io.tidemark.api.errors.EtcdError;
 import io.tidemark.server.access.Identity;
-import io.tidemark.statemachine.auth.Authority;
-import io.tidemark.statemachine.auth.Caller;
+import io.tidemark.statemachine.auth.AuthInfo;
+import io.tidemark.statemachine.auth.AuthStore;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -44,7 +44,7 @@ final class JwtTokensTest {
   }
 
   private static Identity of(JwtTokens tokens, String token) {
-    return tokens.of(token, new Authority().state());
+    return tokens.of(token, new AuthStore().state());
   }
 
   private static String sign(JwtTokens tokens, JwtOptions options, long revision)
@@ -96,7 +96,7 @@ final class JwtTokensTest {
     JwtOptions options = options(method, kind, curve);
     JwtTokens tokens = at(NOW, options);
     String token = sign(tokens, options, 42);
-    Identity ann = Identity.of(new Caller("ann", 42));
+    Identity ann = Identity.of(new AuthInfo("ann", 42));
     assertEquals(ann, of(tokens, token));
     assertEquals(ann, of(tokens, token), "remembered");
     assertEquals(ann, of(at(NOW.plus(options.ttl()).minusMillis(1), options), token));
@@ -176,7 +176,7 @@ final class JwtTokensTest {
                 .expirationTime(Date.from(ends))
                 .build());
     token.sign(new MACSigner(new byte[64]));
-    Identity ann = Identity.of(new Caller("ann", 42));
+    Identity ann = Identity.of(new AuthInfo("ann", 42));
     assertEquals(INVALID, of(at(begins.minusMillis(1), options), token.serialize()));
     assertEquals(ann, of(at(begins, options), token.serialize()));
     assertEquals(ann, of(at(ends.minusMillis(1), options), token.serialize()));
@@ -190,7 +190,7 @@ final class JwtTokensTest {
         new JwtOptions(both.algorithm(), both.publicKey(), null, Duration.ofMinutes(1));
     assertNull(JwtKeys.read(verifying).signer());
     String token = sign(at(NOW, both), both, 9);
-    assertEquals(Identity.of(new Caller("ann", 9)), of(at(NOW, verifying), token));
+    assertEquals(Identity.of(new AuthInfo("ann", 9)), of(at(NOW, verifying), token));
   }
 
   @Test

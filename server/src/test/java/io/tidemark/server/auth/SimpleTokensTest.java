@@ -6,15 +6,15 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.api.errors.EtcdError;
 import io.tidemark.server.access.Identity;
-import io.tidemark.statemachine.auth.Authority;
-import io.tidemark.statemachine.auth.Caller;
+import io.tidemark.statemachine.auth.AuthInfo;
+import io.tidemark.statemachine.auth.AuthStore;
 import java.time.Duration;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
 
 final class SimpleTokensTest {
   private static final Identity INVALID = Identity.refused(EtcdError.INVALID_AUTH_TOKEN);
-  private static final Identity ANN = Identity.of(new Caller("ann", 1));
+  private static final Identity ANN = Identity.of(new AuthInfo("ann", 1));
 
   private final AtomicLong nanos = new AtomicLong(Long.MAX_VALUE - 5_000_000_000L);
   private final AtomicLong applied = new AtomicLong(7);
@@ -22,7 +22,7 @@ final class SimpleTokensTest {
       new SimpleTokens(Duration.ofSeconds(300), nanos::get, applied::get);
 
   private Identity of(String token) {
-    return tokens.of(token, new Authority().state());
+    return tokens.of(token, new AuthStore().state());
   }
 
   private void pass(long seconds) {
@@ -59,7 +59,7 @@ final class SimpleTokensTest {
     tokens.dropped("ann");
     assertEquals(INVALID, of("a.1"));
     assertEquals(INVALID, of("b.2"));
-    assertEquals(Identity.of(new Caller("bob", 1)), of("c.3"));
+    assertEquals(Identity.of(new AuthInfo("bob", 1)), of("c.3"));
     tokens.droppedAll();
     assertEquals(INVALID, of("c.3"));
   }

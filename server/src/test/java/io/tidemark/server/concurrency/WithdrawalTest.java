@@ -7,8 +7,8 @@ import io.tidemark.api.errors.EtcdError;
 import io.tidemark.api.etcdserverpb.TxnRequest;
 import io.tidemark.raftcore.propose.ProposalResult;
 import io.tidemark.raftcore.propose.WriteTimes;
-import io.tidemark.statemachine.Command;
-import io.tidemark.statemachine.Outcome;
+import io.tidemark.statemachine.command.Command;
+import io.tidemark.statemachine.command.CommandResult;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
@@ -40,15 +40,16 @@ final class WithdrawalTest {
     return proposed.size();
   }
 
-  private static ProposalResult applied(Outcome outcome) {
+  private static ProposalResult applied(CommandResult outcome) {
     return new ProposalResult.Applied(outcome, new WriteTimes(0, 0, 0));
   }
 
   private static ProposalResult rejected(EtcdError error) {
-    return applied(new Outcome.Rejected(error));
+    return applied(new CommandResult.Rejected(error));
   }
 
-  private static final ProposalResult DONE = applied(new Outcome.Done(ByteString.EMPTY, 1));
+  private static final ProposalResult DONE =
+      applied(new CommandResult.Success(ByteString.EMPTY, 1));
 
   @Test
   void endsWithTheLogsDecision() {

@@ -31,7 +31,7 @@ import io.tidemark.server.rpc.Methods;
 import io.tidemark.server.rpc.Request;
 import io.tidemark.server.rpc.Spliced;
 import io.tidemark.statemachine.auth.AuthState;
-import io.tidemark.statemachine.auth.Authority;
+import io.tidemark.statemachine.auth.AuthStore;
 import io.tidemark.watch.WatchableStore;
 import io.tidemark.watch.history.HistorySource;
 import io.tidemark.watch.model.WatchLimits;
@@ -113,7 +113,7 @@ final class WatchCallTest {
 
   @BeforeEach
   void start() {
-    Authority authority = new Authority();
+    AuthStore authority = new AuthStore();
     Replica replica =
         (Replica)
             Proxy.newProxyInstance(

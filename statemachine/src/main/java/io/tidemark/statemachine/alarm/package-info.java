@@ -3,8 +3,8 @@
  *
  * <p>Rows of the ALARM table, changed by commands only. Nothing here decides when to raise one: the
  * member that finds a reason proposes it. May be used by the rest of the state machine and, to look
- * at {@link io.tidemark.statemachine.alarm.Alarms}, by any module above. Threads: {@code
- * AlarmSteps} belongs to the apply thread; {@code Alarms} is immutable.
+ * at {@link io.tidemark.statemachine.alarm.ActiveAlarms}, by any module above. Threads: {@code
+ * AlarmApplier} belongs to the apply thread; {@code ActiveAlarms} is immutable.
  */
 @NullMarked
 package io.tidemark.statemachine.alarm;

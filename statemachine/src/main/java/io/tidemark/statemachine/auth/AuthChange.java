@@ -17,10 +17,10 @@ import io.tidemark.api.etcdserverpb.AuthUserRevokeRoleRequest;
 public sealed interface AuthChange {
 
   /** Calls the one method of {@code cases} that belongs to this change. */
-  <R> R on(Cases<R> cases);
+  <R> R on(Visitor<R> cases);
 
   /** One method for each kind of change. */
-  interface Cases<R> {
+  interface Visitor<R> {
     R enable(Enable change);
 
     R disable(Disable change);
@@ -49,7 +49,7 @@ public sealed interface AuthChange {
   /** From now on rights are asked for. */
   record Enable() implements AuthChange {
     @Override
-    public <R> R on(Cases<R> cases) {
+    public <R> R on(Visitor<R> cases) {
       return cases.enable(this);
     }
   }
@@ -57,70 +57,70 @@ public sealed interface AuthChange {
   /** From now on everybody may do everything. */
   record Disable() implements AuthChange {
     @Override
-    public <R> R on(Cases<R> cases) {
+    public <R> R on(Visitor<R> cases) {
       return cases.disable(this);
     }
   }
 
   record UserAdd(AuthUserAddRequest request) implements AuthChange {
     @Override
-    public <R> R on(Cases<R> cases) {
+    public <R> R on(Visitor<R> cases) {
       return cases.userAdd(this);
     }
   }
 
   record UserDelete(AuthUserDeleteRequest request) implements AuthChange {
     @Override
-    public <R> R on(Cases<R> cases) {
+    public <R> R on(Visitor<R> cases) {
       return cases.userDelete(this);
     }
   }
 
   record UserChangePassword(AuthUserChangePasswordRequest request) implements AuthChange {
     @Override
-    public <R> R on(Cases<R> cases) {
+    public <R> R on(Visitor<R> cases) {
       return cases.userChangePassword(this);
     }
   }
 
   record UserGrantRole(AuthUserGrantRoleRequest request) implements AuthChange {
     @Override
-    public <R> R on(Cases<R> cases) {
+    public <R> R on(Visitor<R> cases) {
       return cases.userGrantRole(this);
     }
   }
 
   record UserRevokeRole(AuthUserRevokeRoleRequest request) implements AuthChange {
     @Override
-    public <R> R on(Cases<R> cases) {
+    public <R> R on(Visitor<R> cases) {
       return cases.userRevokeRole(this);
     }
   }
 
   record RoleAdd(AuthRoleAddRequest request) implements AuthChange {
     @Override
-    public <R> R on(Cases<R> cases) {
+    public <R> R on(Visitor<R> cases) {
       return cases.roleAdd(this);
     }
   }
 
   record RoleDelete(AuthRoleDeleteRequest request) implements AuthChange {
     @Override
-    public <R> R on(Cases<R> cases) {
+    public <R> R on(Visitor<R> cases) {
       return cases.roleDelete(this);
     }
   }
 
   record RoleGrantPermission(AuthRoleGrantPermissionRequest request) implements AuthChange {
     @Override
-    public <R> R on(Cases<R> cases) {
+    public <R> R on(Visitor<R> cases) {
       return cases.roleGrantPermission(this);
     }
   }
 
   record RoleRevokePermission(AuthRoleRevokePermissionRequest request) implements AuthChange {
     @Override
-    public <R> R on(Cases<R> cases) {
+    public <R> R on(Visitor<R> cases) {
       return cases.roleRevokePermission(this);
     }
   }
@@ -136,7 +136,7 @@ public sealed interface AuthChange {
    */
   record IssueToken(String user, String letters, long authRevision) implements AuthChange {
     @Override
-    public <R> R on(Cases<R> cases) {
+    public <R> R on(Visitor<R> cases) {
       return cases.issueToken(this);
     }
   }

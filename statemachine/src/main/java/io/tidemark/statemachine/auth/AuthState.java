@@ -35,7 +35,7 @@ public final class AuthState {
   private final long revision;
   private final Map<String, User> users;
   private final Map<String, Role> roles;
-  private final ConcurrentHashMap<String, Rights> rights = new ConcurrentHashMap<>();
+  private final ConcurrentHashMap<String, UserPermissions> rights = new ConcurrentHashMap<>();
 
   private AuthState(
       long index,
@@ -103,11 +103,11 @@ public final class AuthState {
   }
 
   /** What the roles of a user allow together; the root role allows no more here than it says. */
-  Rights rights(User user) {
+  UserPermissions rights(User user) {
     return rights.computeIfAbsent(
         user.getName().toStringUtf8(),
         name ->
-            Rights.of(
+            UserPermissions.of(
                 user.getRolesList().stream().map(roles::get).filter(Objects::nonNull).toList()));
   }
 

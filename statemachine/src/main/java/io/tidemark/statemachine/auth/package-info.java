@@ -4,7 +4,7 @@
  *
  * <p>Knows rows and requests, not commands, tokens' life times or passwords: those are checked at
  * the edge, and only a hash comes this far. The apply thread owns the changes; the state itself is
- * immutable and {@link io.tidemark.statemachine.auth.Authority} shows the newest one to any thread.
+ * immutable and {@link io.tidemark.statemachine.auth.AuthStore} shows the newest one to any thread.
  * Used by {@code statemachine}, {@code raft-core} (hands the authority on) and {@code server}.
  */
 @NullMarked

@@ -4,7 +4,7 @@ import com.google.protobuf.ByteString;
 import io.tidemark.api.etcdserverpb.AlarmMember;
 import io.tidemark.mvcc.BulkLoader;
 import io.tidemark.mvcc.ReadView;
-import io.tidemark.statemachine.alarm.Alarms;
+import io.tidemark.statemachine.alarm.ActiveAlarms;
 import java.io.IOException;
 import java.util.List;
 
@@ -12,16 +12,16 @@ import java.util.List;
  * Bucket {@code alarm}: a serialized {@link AlarmMember} to nothing. An alarm speaks of a member of
  * the old cluster, so a new one doesn't take it over.
  */
-final class AlarmBucket implements BucketRows {
+final class AlarmBucket implements BucketCodec {
   @Override
   public String name() {
     return "alarm";
   }
 
   @Override
-  public void write(ReadView view, Out out) throws IOException {
+  public void write(ReadView view, EntrySink out) throws IOException {
     List<ByteString> raised =
-        Alarms.in(view).all().stream()
+        ActiveAlarms.in(view).all().stream()
             .map(AlarmMember::toByteString)
             .sorted(ByteString.unsignedLexicographicalComparator())
             .toList();

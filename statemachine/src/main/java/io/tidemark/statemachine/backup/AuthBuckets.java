@@ -9,9 +9,9 @@ import io.tidemark.api.authpb.User;
 import io.tidemark.mvcc.BulkLoader;
 import io.tidemark.mvcc.ReadView;
 import io.tidemark.mvcc.model.SystemTable;
-import io.tidemark.statemachine.auth.AuthRows;
+import io.tidemark.statemachine.auth.AuthSchema;
 import io.tidemark.statemachine.auth.AuthState;
-import io.tidemark.statemachine.backup.bbolt.DamagedFileException;
+import io.tidemark.statemachine.backup.bbolt.CorruptFileException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -23,7 +23,7 @@ final class AuthBuckets {
   private AuthBuckets() {}
 
   /** Bucket {@code auth}: {@code authEnabled} (1), {@code authRevision} (8). */
-  static final class Status implements BucketRows {
+  static final class Status implements BucketCodec {
     private static final ByteString ENABLED = ByteString.copyFromUtf8("authEnabled");
     private static final ByteString REVISION = ByteString.copyFromUtf8("authRevision");
     private boolean enabled;
@@ -35,8 +35,8 @@ final class AuthBuckets {
     }
 
     @Override
-    public void write(ReadView view, Out out) throws IOException {
-      AuthState state = AuthRows.load(view);
+    public void write(ReadView view, EntrySink out) throws IOException {
+      AuthState state = AuthSchema.load(view);
       out.put(ENABLED, ByteString.copyFrom(new byte[] {(byte) (state.enabled() ? 1 : 0)}));
       byte[] number = new byte[Long.BYTES];
       ByteBuffer.wrap(number).putLong(state.revision());
@@ -45,28 +45,28 @@ final class AuthBuckets {
 
     @Override
     public void read(ByteString key, ByteString value, BulkLoader into)
-        throws DamagedFileException {
+        throws CorruptFileException {
       if (key.equals(ENABLED) && value.size() == 1) {
         enabled = value.byteAt(0) == 1;
       } else if (key.equals(REVISION) && value.size() == Long.BYTES) {
         revision = Math.max(1, value.asReadOnlyByteBuffer().getLong());
       } else {
-        throw new DamagedFileException("an entry of bucket auth can't be read");
+        throw new CorruptFileException("an entry of bucket auth can't be read");
       }
-      into.table(SystemTable.AUTH, AuthRows.STATUS_KEY, AuthRows.statusRow(enabled, revision));
+      into.table(SystemTable.AUTH, AuthSchema.STATUS_KEY, AuthSchema.statusRow(enabled, revision));
     }
   }
 
   /** Bucket {@code authUsers}: name to {@link User}. */
-  static final class Users implements BucketRows {
+  static final class Users implements BucketCodec {
     @Override
     public String name() {
       return "authUsers";
     }
 
     @Override
-    public void write(ReadView view, Out out) throws IOException {
-      AuthState state = AuthRows.load(view);
+    public void write(ReadView view, EntrySink out) throws IOException {
+      AuthState state = AuthSchema.load(view);
       for (String name : state.userNames()) {
         User user = Objects.requireNonNull(state.user(name));
         out.put(user.getName(), user.toByteString());
@@ -75,25 +75,25 @@ final class AuthBuckets {
 
     @Override
     public void read(ByteString key, ByteString value, BulkLoader into)
-        throws DamagedFileException {
+        throws CorruptFileException {
       try {
-        into.table(SystemTable.AUTH, AuthRows.userKey(key), User.parseFrom(value).toByteString());
+        into.table(SystemTable.AUTH, AuthSchema.userKey(key), User.parseFrom(value).toByteString());
       } catch (InvalidProtocolBufferException e) {
-        throw new DamagedFileException("a user can't be read");
+        throw new CorruptFileException("a user can't be read");
       }
     }
   }
 
   /** Bucket {@code authRoles}: name to {@link Role}. */
-  static final class Roles implements BucketRows {
+  static final class Roles implements BucketCodec {
     @Override
     public String name() {
       return "authRoles";
     }
 
     @Override
-    public void write(ReadView view, Out out) throws IOException {
-      AuthState state = AuthRows.load(view);
+    public void write(ReadView view, EntrySink out) throws IOException {
+      AuthState state = AuthSchema.load(view);
       for (String name : state.roleNames()) {
         Role role = Objects.requireNonNull(state.role(name));
         out.put(role.getName(), role.toByteString());
@@ -102,15 +102,15 @@ final class AuthBuckets {
 
     @Override
     public void read(ByteString key, ByteString value, BulkLoader into)
-        throws DamagedFileException {
+        throws CorruptFileException {
       try {
         Role role = Role.parseFrom(value);
         List<Permission> sorted = new ArrayList<>(role.getKeyPermissionList());
-        sorted.sort(AuthRows.PERMISSION_ORDER);
+        sorted.sort(AuthSchema.PERMISSION_ORDER);
         Role row = role.toBuilder().clearKeyPermission().addAllKeyPermission(sorted).build();
-        into.table(SystemTable.AUTH, AuthRows.roleKey(key), row.toByteString());
+        into.table(SystemTable.AUTH, AuthSchema.roleKey(key), row.toByteString());
       } catch (InvalidProtocolBufferException e) {
-        throw new DamagedFileException("a role can't be read");
+        throw new CorruptFileException("a role can't be read");
       }
     }
   }

@@ -5,9 +5,9 @@ import io.tidemark.mvcc.BulkLoader;
 import io.tidemark.mvcc.ReadView;
 
 /** A bucket that etcd has and whose content belongs to a running cluster, not to its data. */
-record EmptyBucket(String name) implements BucketRows {
+record EmptyBucket(String name) implements BucketCodec {
   @Override
-  public void write(ReadView view, Out out) {
+  public void write(ReadView view, EntrySink out) {
     // nothing of it outlives the cluster
   }
 

@@ -8,7 +8,7 @@ import io.tidemark.mvcc.BulkLoader;
 import io.tidemark.mvcc.ReadView;
 import io.tidemark.mvcc.history.BackupCursor;
 import io.tidemark.mvcc.model.StoredRecord;
-import io.tidemark.statemachine.backup.bbolt.DamagedFileException;
+import io.tidemark.statemachine.backup.bbolt.CorruptFileException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 
@@ -19,7 +19,7 @@ import java.nio.ByteBuffer;
  *
  * @param pause called while it looks for rows
  */
-record KeyBucket(Runnable pause) implements BucketRows {
+record KeyBucket(Runnable pause) implements BucketCodec {
   static final String NAME = "key";
   private static final int KEY_BYTES = 17;
   private static final byte SEPARATOR = '_';
@@ -31,7 +31,7 @@ record KeyBucket(Runnable pause) implements BucketRows {
   }
 
   @Override
-  public void write(ReadView view, Out out) throws IOException {
+  public void write(ReadView view, EntrySink out) throws IOException {
     long newest = 0;
     try (BackupCursor records = view.records(pause)) {
       for (StoredRecord next = records.next(); next != null; next = records.next()) {
@@ -52,11 +52,11 @@ record KeyBucket(Runnable pause) implements BucketRows {
   }
 
   @Override
-  public void read(ByteString key, ByteString value, BulkLoader into) throws DamagedFileException {
+  public void read(ByteString key, ByteString value, BulkLoader into) throws CorruptFileException {
     long main = main(key);
     long sub = key.substring(9, KEY_BYTES).asReadOnlyByteBuffer().getLong();
     if (sub < 0 || sub > Integer.MAX_VALUE) {
-      throw new DamagedFileException("revision " + main + " has no part " + sub);
+      throw new CorruptFileException("revision " + main + " has no part " + sub);
     }
     boolean tombstone = isTombstone(key);
     if (value.isEmpty() && !tombstone) {
@@ -66,10 +66,10 @@ record KeyBucket(Runnable pause) implements BucketRows {
     try {
       pair = KeyValue.parseFrom(value);
     } catch (InvalidProtocolBufferException e) {
-      throw new DamagedFileException("revision " + main + " can't be read");
+      throw new CorruptFileException("revision " + main + " can't be read");
     }
     if (!tombstone && pair.getModRevision() != main) {
-      throw new DamagedFileException(
+      throw new CorruptFileException(
           "revision " + main + " holds a key of revision " + pair.getModRevision());
     }
     into.add(new StoredRecord(main, (int) sub, tombstone, pair));
@@ -80,14 +80,14 @@ record KeyBucket(Runnable pause) implements BucketRows {
   }
 
   /** The main revision of an entry. */
-  static long main(ByteString key) throws DamagedFileException {
+  static long main(ByteString key) throws CorruptFileException {
     boolean tombstone = key.size() == KEY_BYTES + 1 && key.byteAt(KEY_BYTES) == TOMBSTONE;
     if ((key.size() != KEY_BYTES && !tombstone) || key.byteAt(8) != SEPARATOR) {
-      throw new DamagedFileException("an entry of bucket key has no revision");
+      throw new CorruptFileException("an entry of bucket key has no revision");
     }
     long main = key.asReadOnlyByteBuffer().getLong();
     if (main <= 0) {
-      throw new DamagedFileException("there is no revision " + main);
+      throw new CorruptFileException("there is no revision " + main);
     }
     return main;
   }

@@ -9,10 +9,10 @@ import com.google.protobuf.WireFormat;
 import io.tidemark.mvcc.BulkLoader;
 import io.tidemark.mvcc.ReadView;
 import io.tidemark.mvcc.model.SystemTable;
-import io.tidemark.statemachine.backup.bbolt.DamagedFileException;
+import io.tidemark.statemachine.backup.bbolt.CorruptFileException;
 import io.tidemark.statemachine.lease.Lease;
-import io.tidemark.statemachine.lease.LeaseReads;
-import io.tidemark.statemachine.lease.LeaseRows;
+import io.tidemark.statemachine.lease.LeaseReader;
+import io.tidemark.statemachine.lease.LeaseSchema;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -21,11 +21,11 @@ import java.util.List;
  * Bucket {@code lease}: lease id (8) to etcd's message, id as field 1 and granted TTL in seconds as
  * field 2. The time that is left isn't told: a restored lease begins anew, as in etcd.
  */
-final class LeaseBucket implements BucketRows {
+final class LeaseBucket implements BucketCodec {
   private static final int ID = 1;
   private static final int TTL = 2;
 
-  private record Granted(long id, long ttlSeconds) {}
+  private record LeaseRecord(long id, long ttlSeconds) {}
 
   @Override
   public String name() {
@@ -33,15 +33,15 @@ final class LeaseBucket implements BucketRows {
   }
 
   @Override
-  public void write(ReadView view, Out out) throws IOException {
-    List<Granted> leases = new ArrayList<>();
-    LeaseReads.forEach(view, (id, lease) -> leases.add(new Granted(id, lease.ttlSeconds())));
-    for (Granted lease : leases) {
-      out.put(LeaseRows.idBytes(lease.id()), message(lease));
+  public void write(ReadView view, EntrySink out) throws IOException {
+    List<LeaseRecord> leases = new ArrayList<>();
+    LeaseReader.forEach(view, (id, lease) -> leases.add(new LeaseRecord(id, lease.ttlSeconds())));
+    for (LeaseRecord lease : leases) {
+      out.put(LeaseSchema.idBytes(lease.id()), message(lease));
     }
   }
 
-  private static ByteString message(Granted lease) throws IOException {
+  private static ByteString message(LeaseRecord lease) throws IOException {
     int size =
         CodedOutputStream.computeInt64Size(ID, lease.id())
             + CodedOutputStream.computeInt64Size(TTL, lease.ttlSeconds());
@@ -54,16 +54,16 @@ final class LeaseBucket implements BucketRows {
   }
 
   @Override
-  public void read(ByteString key, ByteString value, BulkLoader into) throws DamagedFileException {
-    Granted granted = parse(value);
-    if (!key.equals(LeaseRows.idBytes(granted.id())) || granted.ttlSeconds() <= 0) {
-      throw new DamagedFileException("a lease can't be read");
+  public void read(ByteString key, ByteString value, BulkLoader into) throws CorruptFileException {
+    LeaseRecord granted = parse(value);
+    if (!key.equals(LeaseSchema.idBytes(granted.id())) || granted.ttlSeconds() <= 0) {
+      throw new CorruptFileException("a lease can't be read");
     }
     Lease lease = new Lease(granted.ttlSeconds(), Lease.NOT_LOGGED);
-    into.table(SystemTable.LEASE, key, LeaseRows.row(lease));
+    into.table(SystemTable.LEASE, key, LeaseSchema.row(lease));
   }
 
-  private static Granted parse(ByteString value) throws DamagedFileException {
+  private static LeaseRecord parse(ByteString value) throws CorruptFileException {
     long id = 0;
     long ttl = 0;
     try {
@@ -76,20 +76,20 @@ final class LeaseBucket implements BucketRows {
         }
       }
     } catch (InvalidProtocolBufferException e) {
-      throw new DamagedFileException("a lease can't be read");
+      throw new CorruptFileException("a lease can't be read");
     } catch (IOException e) {
       throw new IllegalStateException("reading from memory failed", e);
     }
-    return new Granted(id, ttl);
+    return new LeaseRecord(id, ttl);
   }
 
   /** Keeps the rows of the keys that leases hold. */
   static void moved(BulkLoader into, ByteString key, long from, long to) {
     if (from != 0) {
-      into.tableDelete(SystemTable.LEASE_KEY, LeaseRows.attachment(from, key));
+      into.tableDelete(SystemTable.LEASE_KEY, LeaseSchema.attachment(from, key));
     }
     if (to != 0) {
-      into.table(SystemTable.LEASE_KEY, LeaseRows.attachment(to, key), ByteString.EMPTY);
+      into.table(SystemTable.LEASE_KEY, LeaseSchema.attachment(to, key), ByteString.EMPTY);
     }
   }
 }

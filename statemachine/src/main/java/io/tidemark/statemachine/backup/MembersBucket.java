@@ -4,7 +4,7 @@ import com.google.protobuf.ByteString;
 import io.tidemark.api.etcdserverpb.Member;
 import io.tidemark.mvcc.BulkLoader;
 import io.tidemark.mvcc.ReadView;
-import io.tidemark.statemachine.read.MemberTable;
+import io.tidemark.statemachine.member.MemberTable;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;
@@ -15,14 +15,14 @@ import java.util.stream.Collectors;
  * Bucket {@code members}: id in hexadecimal to JSON. It tells where a backup came from; a restored
  * cluster has the members that it is restored for.
  */
-final class MembersBucket implements BucketRows {
+final class MembersBucket implements BucketCodec {
   @Override
   public String name() {
     return "members";
   }
 
   @Override
-  public void write(ReadView view, Out out) throws IOException {
+  public void write(ReadView view, EntrySink out) throws IOException {
     Map<String, String> rows = new TreeMap<>();
     for (Member member : MemberTable.members(view)) {
       rows.put(Long.toHexString(member.getID()), json(member));

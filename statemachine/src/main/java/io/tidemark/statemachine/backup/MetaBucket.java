@@ -5,9 +5,9 @@ import com.google.protobuf.UnsafeByteOperations;
 import io.tidemark.api.etcdserverpb.Member;
 import io.tidemark.mvcc.BulkLoader;
 import io.tidemark.mvcc.ReadView;
-import io.tidemark.statemachine.backup.bbolt.BboltFile;
-import io.tidemark.statemachine.backup.bbolt.DamagedFileException;
-import io.tidemark.statemachine.read.MemberTable;
+import io.tidemark.statemachine.backup.bbolt.BboltReader;
+import io.tidemark.statemachine.backup.bbolt.CorruptFileException;
+import io.tidemark.statemachine.member.MemberTable;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -16,7 +16,7 @@ import java.util.Optional;
 import java.util.stream.Collectors;
 
 /** Bucket {@code meta}: position in the log, members that vote, how far history is compacted. */
-final class MetaBucket implements BucketRows {
+final class MetaBucket implements BucketCodec {
   static final String NAME = "meta";
   private static final String FINISHED_COMPACTION = "finishedCompactRev";
   private static final String SCHEDULED_COMPACTION = "scheduledCompactRev";
@@ -28,7 +28,7 @@ final class MetaBucket implements BucketRows {
   }
 
   @Override
-  public void write(ReadView view, Out out) throws IOException {
+  public void write(ReadView view, EntrySink out) throws IOException {
     put(out, "confState", ByteString.copyFromUtf8(voters(MemberTable.members(view))));
     put(out, "consistent_index", number(Math.max(0, view.applied().index())));
     if (view.compactRevision() > 0) {
@@ -47,29 +47,29 @@ final class MetaBucket implements BucketRows {
   /**
    * The oldest revision that a file wants readable; -1 for all. An unfinished compaction counts.
    */
-  static long compactRevision(BboltFile file) throws IOException {
+  static long compactRevision(BboltReader file) throws IOException {
     return Math.max(revision(file, FINISHED_COMPACTION), revision(file, SCHEDULED_COMPACTION));
   }
 
   /** Whether the entries that the last compaction made obsolete are gone. */
-  static boolean isCompactionFinished(BboltFile file) throws IOException {
+  static boolean isCompactionFinished(BboltReader file) throws IOException {
     return revision(file, FINISHED_COMPACTION) >= revision(file, SCHEDULED_COMPACTION);
   }
 
   /** The version of etcd's storage schema; empty before etcd 3.6, and in Tidemark's backups. */
-  static String storageVersion(BboltFile file) throws IOException {
+  static String storageVersion(BboltReader file) throws IOException {
     return value(file, STORAGE_VERSION).map(ByteString::toStringUtf8).orElse("");
   }
 
-  private static long revision(BboltFile file, String name) throws IOException {
+  private static long revision(BboltReader file, String name) throws IOException {
     Optional<ByteString> value = value(file, name);
     if (value.isPresent() && value.get().size() < Long.BYTES) {
-      throw new DamagedFileException(name + " is no revision");
+      throw new CorruptFileException(name + " is no revision");
     }
     return value.map(bytes -> bytes.asReadOnlyByteBuffer().getLong()).orElse(-1L);
   }
 
-  private static Optional<ByteString> value(BboltFile file, String name) throws IOException {
+  private static Optional<ByteString> value(BboltReader file, String name) throws IOException {
     List<ByteString> found = new ArrayList<>();
     file.entries(
         NAME,
@@ -90,7 +90,7 @@ final class MetaBucket implements BucketRows {
     return "{\"voters\":[" + ids + "],\"auto_leave\":false}";
   }
 
-  private static void put(Out out, String name, ByteString value) throws IOException {
+  private static void put(EntrySink out, String name, ByteString value) throws IOException {
     out.put(ByteString.copyFromUtf8(name), value);
   }
 

@@ -19,7 +19,7 @@ public final class KvCounters {
   private final LongAdder deletes = new LongAdder();
   private final LongAdder txns = new LongAdder();
   private final LongAdder putBytes = new LongAdder();
-  private final Operations operations = new Operations();
+  private final OperationCounter operations = new OperationCounter();
 
   public void countRange() {
     ranges.increment();
@@ -91,7 +91,7 @@ public final class KvCounters {
   }
 
   /** Counts a step, and returns the number of operations in it. */
-  private final class Operations implements TxnPlan.Step.Cases<Integer> {
+  private final class OperationCounter implements TxnPlan.Step.Visitor<Integer> {
     @Override
     public Integer range(RangeRequest request) {
       ranges.increment();

@@ -28,8 +28,8 @@ public record TxnPlan(boolean succeeded, List<Step> steps) {
    * @param request a request that has passed the request checks: it has no unset operation
    * @param before the state before the transaction
    */
-  public static TxnPlan of(TxnRequest request, KeySpace before) {
-    boolean succeeded = Compares.allHold(before, request.getCompareList());
+  public static TxnPlan of(TxnRequest request, KvView before) {
+    boolean succeeded = CompareEvaluator.allHold(before, request.getCompareList());
     List<RequestOp> branch = succeeded ? request.getSuccessList() : request.getFailureList();
     List<Step> steps = new ArrayList<>(branch.size());
     for (RequestOp operation : branch) {
@@ -39,7 +39,7 @@ public record TxnPlan(boolean succeeded, List<Step> steps) {
   }
 
   /** Runs the steps in order and gives what each of them gave. */
-  public <R> List<R> run(Step.Cases<R> execution) {
+  public <R> List<R> run(Step.Visitor<R> execution) {
     List<R> results = new ArrayList<>(steps.size());
     for (Step step : steps) {
       results.add(step.on(execution));
@@ -47,7 +47,7 @@ public record TxnPlan(boolean succeeded, List<Step> steps) {
     return results;
   }
 
-  private static Step step(RequestOp operation, KeySpace before) {
+  private static Step step(RequestOp operation, KvView before) {
     return switch (operation.getRequestCase()) {
       case REQUEST_RANGE -> new Step.Range(operation.getRequestRange());
       case REQUEST_PUT -> new Step.Put(operation.getRequestPut());
@@ -61,10 +61,10 @@ public record TxnPlan(boolean succeeded, List<Step> steps) {
   /** One operation of a chosen branch. */
   public sealed interface Step {
     /** Calls the one method of {@code cases} that belongs to this step. */
-    <R> R on(Cases<R> cases);
+    <R> R on(Visitor<R> cases);
 
     /** One method for each kind of step. */
-    interface Cases<R> {
+    interface Visitor<R> {
       R range(RangeRequest request);
 
       R put(PutRequest request);
@@ -77,7 +77,7 @@ public record TxnPlan(boolean succeeded, List<Step> steps) {
     /** Reads. */
     record Range(RangeRequest request) implements Step {
       @Override
-      public <R> R on(Cases<R> cases) {
+      public <R> R on(Visitor<R> cases) {
         return cases.range(request);
       }
     }
@@ -85,7 +85,7 @@ public record TxnPlan(boolean succeeded, List<Step> steps) {
     /** Sets a key. */
     record Put(PutRequest request) implements Step {
       @Override
-      public <R> R on(Cases<R> cases) {
+      public <R> R on(Visitor<R> cases) {
         return cases.put(request);
       }
     }
@@ -93,7 +93,7 @@ public record TxnPlan(boolean succeeded, List<Step> steps) {
     /** Deletes a range. */
     record DeleteRange(DeleteRangeRequest request) implements Step {
       @Override
-      public <R> R on(Cases<R> cases) {
+      public <R> R on(Visitor<R> cases) {
         return cases.deleteRange(request);
       }
     }
@@ -101,7 +101,7 @@ public record TxnPlan(boolean succeeded, List<Step> steps) {
     /** Runs the chosen branch of a transaction inside the transaction. */
     record Nested(TxnPlan plan) implements Step {
       @Override
-      public <R> R on(Cases<R> cases) {
+      public <R> R on(Visitor<R> cases) {
         return cases.nested(plan);
       }
     }

@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class LeaseTable {
   private final Map<Long, Lease> leases = new ConcurrentHashMap<>();
-  private final LoneKeys loneKeys = new LoneKeys();
+  private final SingleKeyLeaseCache loneKeys = new SingleKeyLeaseCache();
   private volatile long clock;
   private boolean restored;
 
@@ -29,9 +29,9 @@ public final class LeaseTable {
   public static LeaseTable load(MvccStore store) {
     LeaseTable table = new LeaseTable();
     try (ReadView view = store.view()) {
-      LeaseReads.forEach(view, table.leases::put);
-      table.clock = LeaseReads.clock(view);
-      table.restored = view.tableGet(SystemTable.META, LeaseRows.RESTORED_KEY) != null;
+      LeaseReader.forEach(view, table.leases::put);
+      table.clock = LeaseReader.clock(view);
+      table.restored = view.tableGet(SystemTable.META, LeaseSchema.RESTORED_KEY) != null;
     }
     return table;
   }
@@ -57,7 +57,7 @@ public final class LeaseTable {
   }
 
   /** Thread: apply. */
-  LoneKeys loneKeys() {
+  SingleKeyLeaseCache loneKeys() {
     return loneKeys;
   }
 

@@ -5,8 +5,8 @@
  * writes into it; nothing here asks a clock. The rows of the store are the truth, {@link
  * io.tidemark.statemachine.lease.LeaseTable} a copy of the short ones in memory, with the key of
  * most leases that hold one. Knows the store and neither commands nor their outcomes. {@code
- * io.tidemark.statemachine} applies with it on the apply thread; {@code raft-core} and the edge
- * read from it.
+ * io.tidemark.statemachine.apply} applies with it on the apply thread; {@code raft-core} and the
+ * edge read from it.
  */
 @NullMarked
 package io.tidemark.statemachine.lease;

@@ -9,10 +9,10 @@ import java.util.List;
  */
 public sealed interface MemberChange {
   /** Calls the one method of {@code cases} that belongs to this change. */
-  <R> R on(Cases<R> cases);
+  <R> R on(Visitor<R> cases);
 
   /** One method for each kind of change. */
-  interface Cases<R> {
+  interface Visitor<R> {
     R add(Add add);
 
     R remove(Remove remove);
@@ -31,7 +31,7 @@ public sealed interface MemberChange {
    */
   record Add(Member member, boolean strict, int learnersMax) implements MemberChange {
     @Override
-    public <R> R on(Cases<R> cases) {
+    public <R> R on(Visitor<R> cases) {
       return cases.add(this);
     }
   }
@@ -43,7 +43,7 @@ public sealed interface MemberChange {
    */
   record Remove(long id, boolean strict) implements MemberChange {
     @Override
-    public <R> R on(Cases<R> cases) {
+    public <R> R on(Visitor<R> cases) {
       return cases.remove(this);
     }
   }
@@ -59,7 +59,7 @@ public sealed interface MemberChange {
     }
 
     @Override
-    public <R> R on(Cases<R> cases) {
+    public <R> R on(Visitor<R> cases) {
       return cases.update(this);
     }
   }
@@ -71,7 +71,7 @@ public sealed interface MemberChange {
    */
   record Promote(long id, boolean strict) implements MemberChange {
     @Override
-    public <R> R on(Cases<R> cases) {
+    public <R> R on(Visitor<R> cases) {
       return cases.promote(this);
     }
   }

@@ -1,16 +1,16 @@
 package io.tidemark.statemachine.kv;
 
-import static io.tidemark.statemachine.testing.Requests.absent;
-import static io.tidemark.statemachine.testing.Requests.bytes;
-import static io.tidemark.statemachine.testing.Requests.delete;
-import static io.tidemark.statemachine.testing.Requests.exists;
-import static io.tidemark.statemachine.testing.Requests.op;
-import static io.tidemark.statemachine.testing.Requests.put;
-import static io.tidemark.statemachine.testing.Requests.range;
-import static io.tidemark.statemachine.testing.Requests.rangeAt;
-import static io.tidemark.statemachine.testing.Requests.txn;
-import static io.tidemark.statemachine.testing.Requests.value;
-import static io.tidemark.statemachine.testing.Requests.version;
+import static io.tidemark.statemachine.testing.TestRequests.absent;
+import static io.tidemark.statemachine.testing.TestRequests.bytes;
+import static io.tidemark.statemachine.testing.TestRequests.delete;
+import static io.tidemark.statemachine.testing.TestRequests.exists;
+import static io.tidemark.statemachine.testing.TestRequests.op;
+import static io.tidemark.statemachine.testing.TestRequests.put;
+import static io.tidemark.statemachine.testing.TestRequests.range;
+import static io.tidemark.statemachine.testing.TestRequests.rangeAt;
+import static io.tidemark.statemachine.testing.TestRequests.txn;
+import static io.tidemark.statemachine.testing.TestRequests.value;
+import static io.tidemark.statemachine.testing.TestRequests.version;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNull;
@@ -28,8 +28,8 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
 final class TxnPlanTest {
-  private final MapKeys keys =
-      new MapKeys().with(pair("a", "1", 3, 5, 2, 7)).with(pair("b", "2", 6, 6, 1, 0));
+  private final InMemoryKvView keys =
+      new InMemoryKvView().with(pair("a", "1", 3, 5, 2, 7)).with(pair("b", "2", 6, 6, 1, 0));
 
   private static KeyValue pair(
       String key, String value, long create, long mod, long version, long lease) {
@@ -158,8 +158,8 @@ final class TxnPlanTest {
   }
 
   private @Nullable EtcdError refusal(RequestOp... operations) {
-    return PathCheck.refusal(
-        TxnPlan.of(txn(operations), keys), keys, id -> id == 7, new EntryRoom());
+    return TxnValidator.refusal(
+        TxnPlan.of(txn(operations), keys), keys, id -> id == 7, new ApplyBudget());
   }
 
   @Test
@@ -213,6 +213,6 @@ final class TxnPlanTest {
         TxnPlan.of(
             txn(List.of(absent("a")), List.of(op(rangeAt("a", 99))), List.of(op(range("a")))),
             keys);
-    assertNull(PathCheck.refusal(plan, keys, id -> false, new EntryRoom()));
+    assertNull(TxnValidator.refusal(plan, keys, id -> false, new ApplyBudget()));
   }
 }

@@ -11,10 +11,10 @@ import io.tidemark.api.etcdserverpb.PutRequest;
 import io.tidemark.api.etcdserverpb.RangeRequest;
 import io.tidemark.api.etcdserverpb.RequestOp;
 import io.tidemark.api.etcdserverpb.TxnRequest;
-import io.tidemark.statemachine.BatchId;
-import io.tidemark.statemachine.Command;
-import io.tidemark.statemachine.EntryCodec;
-import io.tidemark.statemachine.EntrySummary;
+import io.tidemark.statemachine.command.BatchId;
+import io.tidemark.statemachine.command.Command;
+import io.tidemark.statemachine.command.EntryCodec;
+import io.tidemark.statemachine.command.EntrySummary;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 

@@ -13,7 +13,7 @@ import io.tidemark.api.etcdserverpb.RangeRequest.SortOrder;
 import io.tidemark.api.etcdserverpb.RangeRequest.SortTarget;
 import io.tidemark.api.etcdserverpb.RequestOp;
 import io.tidemark.api.etcdserverpb.TxnRequest;
-import io.tidemark.statemachine.Command;
+import io.tidemark.statemachine.command.Command;
 import io.tidemark.statemachine.lease.LeaseExpiry;
 import io.tidemark.statemachine.lease.LeaseRenewals;
 import net.jqwik.api.Arbitraries;
@@ -35,7 +35,7 @@ public final class CommandArbitraries {
             1,
             Arbitraries.longs()
                 .between(-2, 20)
-                .map(revision -> new Command.Compact(Requests.compact(revision)))),
+                .map(revision -> new Command.Compact(TestRequests.compact(revision)))),
         tuple(2, grants()),
         tuple(1, revokes()),
         tuple(2, renewals()),
@@ -67,7 +67,7 @@ public final class CommandArbitraries {
   }
 
   private static Arbitrary<Long> terms() {
-    return Arbitraries.frequency(Tuple.of(9, ReferenceStore.TERM), Tuple.of(1, 2L));
+    return Arbitraries.frequency(Tuple.of(9, ReferenceStateMachine.TERM), Tuple.of(1, 2L));
   }
 
   private static Arbitrary<Command> renewals() {
@@ -90,18 +90,18 @@ public final class CommandArbitraries {
   }
 
   static Arbitrary<ByteString> keys() {
-    return Arbitraries.of("a", "b", "b\0", "c", "d", "e", "\u00ff").map(Requests::bytes);
+    return Arbitraries.of("a", "b", "b\0", "c", "d", "e", "\u00ff").map(TestRequests::bytes);
   }
 
   static Arbitrary<ByteString> ends() {
     return Arbitraries.frequencyOf(
         Tuple.of(4, Arbitraries.just(ByteString.EMPTY)),
         Tuple.of(2, keys()),
-        Tuple.of(2, Arbitraries.just(Requests.bytes(Requests.OPEN))));
+        Tuple.of(2, Arbitraries.just(TestRequests.bytes(TestRequests.OPEN))));
   }
 
   static Arbitrary<ByteString> values() {
-    return Arbitraries.of("", "1", "2", "\u00e9").map(Requests::bytes);
+    return Arbitraries.of("", "1", "2", "\u00e9").map(TestRequests::bytes);
   }
 
   static Arbitrary<Boolean> rarely(int oneIn) {
@@ -225,13 +225,13 @@ public final class CommandArbitraries {
             compares().list().ofMaxSize(2),
             operations(depth).list().ofMaxSize(3),
             operations(depth).list().ofMaxSize(3))
-        .as(Requests::txn);
+        .as(TestRequests::txn);
   }
 
   private static Arbitrary<RequestOp> operations(int depth) {
-    Arbitrary<RequestOp> puts = puts().map(Requests::op);
-    Arbitrary<RequestOp> deletes = deletes().map(Requests::op);
-    Arbitrary<RequestOp> ranges = ranges().map(Requests::op);
+    Arbitrary<RequestOp> puts = puts().map(TestRequests::op);
+    Arbitrary<RequestOp> deletes = deletes().map(TestRequests::op);
+    Arbitrary<RequestOp> ranges = ranges().map(TestRequests::op);
     if (depth == 0) {
       return Arbitraries.oneOf(puts, deletes, ranges);
     }
@@ -239,6 +239,6 @@ public final class CommandArbitraries {
         Tuple.of(4, puts),
         Tuple.of(2, deletes),
         Tuple.of(2, ranges),
-        Tuple.of(2, txns(depth - 1).map(Requests::op)));
+        Tuple.of(2, txns(depth - 1).map(TestRequests::op)));
   }
 }

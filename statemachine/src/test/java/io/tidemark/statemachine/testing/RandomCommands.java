@@ -7,8 +7,8 @@ import io.tidemark.api.etcdserverpb.AlarmRequest.AlarmAction;
 import io.tidemark.api.etcdserverpb.AlarmType;
 import io.tidemark.api.etcdserverpb.DowngradeInfo;
 import io.tidemark.api.etcdserverpb.Member;
-import io.tidemark.statemachine.Command;
-import io.tidemark.statemachine.auth.Caller;
+import io.tidemark.statemachine.auth.AuthInfo;
+import io.tidemark.statemachine.command.Command;
 import io.tidemark.statemachine.member.MemberChange;
 import java.util.List;
 import java.util.Random;
@@ -32,7 +32,7 @@ public final class RandomCommands {
     this.random = random;
   }
 
-  /** A command on keys and leases, which {@link ReferenceStore} knows. */
+  /** A command on keys and leases, which {@link ReferenceStateMachine} knows. */
   public Command plain() {
     return clients.next(random).value();
   }
@@ -50,8 +50,8 @@ public final class RandomCommands {
   /** A command that others are refused for, or that is refused itself. */
   public Command forbidding() {
     return switch (random.nextInt(8)) {
-      case 0 -> AuthChanges.enable();
-      case 1 -> AuthChanges.disable();
+      case 0 -> TestAuthCommands.enable();
+      case 1 -> TestAuthCommands.disable();
       case 2 ->
           new Command.RaiseAlarm(
               AlarmMember.newBuilder().setMemberID(of(MEMBERS)).setAlarm(of(ALARMS)).build());
@@ -62,7 +62,7 @@ public final class RandomCommands {
                   .setMemberID(of(MEMBERS))
                   .setAlarm(of(ALARMS))
                   .build());
-      default -> new Command.OnBehalf(new Caller(of(USERS), random.nextInt(30)), plain());
+      default -> new Command.Authenticated(new AuthInfo(of(USERS), random.nextInt(30)), plain());
     };
   }
 
@@ -88,15 +88,15 @@ public final class RandomCommands {
     String key = of(KEYS);
     String end = flip() ? "" : of(KEYS);
     return switch (random.nextInt(12)) {
-      case 0, 1 -> AuthChanges.userAdd(user, "h" + random.nextInt(3));
-      case 2 -> AuthChanges.userDelete(user);
-      case 3 -> AuthChanges.passwd(user, "h" + random.nextInt(3));
-      case 4, 5 -> AuthChanges.roleAdd(role);
-      case 6 -> AuthChanges.roleDelete(role);
-      case 7, 8 -> AuthChanges.grantRole(user, role);
-      case 9 -> AuthChanges.revokeRole(user, role);
-      case 10 -> AuthChanges.revoke(role, key, end);
-      default -> AuthChanges.grant(role, Permission.Type.READWRITE, key, end);
+      case 0, 1 -> TestAuthCommands.userAdd(user, "h" + random.nextInt(3));
+      case 2 -> TestAuthCommands.userDelete(user);
+      case 3 -> TestAuthCommands.passwd(user, "h" + random.nextInt(3));
+      case 4, 5 -> TestAuthCommands.roleAdd(role);
+      case 6 -> TestAuthCommands.roleDelete(role);
+      case 7, 8 -> TestAuthCommands.grantRole(user, role);
+      case 9 -> TestAuthCommands.revokeRole(user, role);
+      case 10 -> TestAuthCommands.revoke(role, key, end);
+      default -> TestAuthCommands.grant(role, Permission.Type.READWRITE, key, end);
     };
   }
 

@@ -43,7 +43,7 @@ final class ReferenceRange {
     List<KeyValue> all = select(pairs, request.getKey(), request.getRangeEnd());
     RangeResponse.Builder response =
         RangeResponse.newBuilder()
-            .setHeader(ReferenceStore.header(headerRevision))
+            .setHeader(ReferenceStateMachine.header(headerRevision))
             .setCount(all.size());
     if (request.getCountOnly()) {
       return response.build();

@@ -24,12 +24,12 @@ import org.jspecify.annotations.Nullable;
 
 /** One command of the reference: works on a copy of the newest map, which is kept or dropped. */
 final class ReferenceTxn {
-  private final ReferenceStore store;
+  private final ReferenceStateMachine store;
   private final NavigableMap<ByteString, KeyValue> before;
   private final NavigableMap<ByteString, KeyValue> pairs;
   private final List<Change> changes = new ArrayList<>();
 
-  ReferenceTxn(ReferenceStore store) {
+  ReferenceTxn(ReferenceStateMachine store) {
     this.store = store;
     this.before = store.state(store.revision());
     this.pairs = new TreeMap<>(before);
@@ -60,7 +60,7 @@ final class ReferenceTxn {
   }
 
   private ResponseHeader header() {
-    return ReferenceStore.header(store.revision() + (changes.isEmpty() ? 0 : 1));
+    return ReferenceStateMachine.header(store.revision() + (changes.isEmpty() ? 0 : 1));
   }
 
   PutResponse put(PutRequest request) {
@@ -178,8 +178,8 @@ final class ReferenceTxn {
     if (shape != null) {
       return shape;
     }
-    if (ReferenceDuplicates.clash(request.getSuccessList())
-        || ReferenceDuplicates.clash(request.getFailureList())) {
+    if (ReferenceDuplicateKeyDetector.clash(request.getSuccessList())
+        || ReferenceDuplicateKeyDetector.clash(request.getFailureList())) {
       return EtcdError.DUPLICATE_KEY;
     }
     return pathRefusal(request, new TreeMap<>(before));

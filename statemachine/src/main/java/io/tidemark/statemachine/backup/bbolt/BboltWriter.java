@@ -15,11 +15,11 @@ public final class BboltWriter {
   private static final int META_PAGES = 2;
   private static final long FREELIST_PAGE = 2;
 
-  private final PageRun pages;
+  private final PageWriter pages;
   private final TreeWriter root;
   private @Nullable TreeWriter bucket;
 
-  private BboltWriter(PageRun pages) {
+  private BboltWriter(PageWriter pages) {
     this.pages = pages;
     this.root = new TreeWriter(pages);
   }
@@ -40,7 +40,7 @@ public final class BboltWriter {
   public record Layout(long root, long pages) {
     /** Size of the file. */
     public long bytes() {
-      return pages * Format.PAGE_BYTES;
+      return pages * BboltFormat.PAGE_BYTES;
     }
   }
 
@@ -66,7 +66,7 @@ public final class BboltWriter {
   }
 
   private static Layout run(Source source, Layout layout, PageSink sink) throws IOException {
-    PageRun pages = new PageRun(sink);
+    PageWriter pages = new PageWriter(sink);
     BboltWriter writer = new BboltWriter(pages);
     for (int i = 0; i < META_PAGES; i++) {
       writer.meta(i, layout);
@@ -97,7 +97,7 @@ public final class BboltWriter {
   public void endBucket(String name) throws IOException {
     ByteString element = open().finish();
     bucket = null;
-    root.add(Format.BUCKET_ELEMENT, ByteString.copyFromUtf8(name), element);
+    root.add(BboltFormat.BUCKET_ELEMENT, ByteString.copyFromUtf8(name), element);
   }
 
   private TreeWriter open() {
@@ -110,23 +110,24 @@ public final class BboltWriter {
 
   /** Both metas are good; the one with the higher transaction counts. */
   private void meta(int number, Layout layout) throws IOException {
-    byte[] page = pages.blank(Format.PAGE_BYTES);
-    int at = Format.PAGE_HEADER_BYTES;
-    Format.putHeader(page, number, Format.META_PAGE, 0, 0);
-    Format.putInt(page, at, Format.MAGIC);
-    Format.putInt(page, at + 4, Format.VERSION);
-    Format.putInt(page, at + 8, Format.PAGE_BYTES);
-    Format.putLong(page, at + 16, layout.root());
-    Format.putLong(page, at + 32, FREELIST_PAGE);
-    Format.putLong(page, at + 40, layout.pages());
-    Format.putLong(page, at + 48, number);
-    Format.putLong(page, at + Format.META_BYTES, Format.checksum(page, at, Format.META_BYTES));
-    pages.write(page, Format.PAGE_BYTES);
+    byte[] page = pages.blank(BboltFormat.PAGE_BYTES);
+    int at = BboltFormat.PAGE_HEADER_BYTES;
+    BboltFormat.putHeader(page, number, BboltFormat.META_PAGE, 0, 0);
+    BboltFormat.putInt(page, at, BboltFormat.MAGIC);
+    BboltFormat.putInt(page, at + 4, BboltFormat.VERSION);
+    BboltFormat.putInt(page, at + 8, BboltFormat.PAGE_BYTES);
+    BboltFormat.putLong(page, at + 16, layout.root());
+    BboltFormat.putLong(page, at + 32, FREELIST_PAGE);
+    BboltFormat.putLong(page, at + 40, layout.pages());
+    BboltFormat.putLong(page, at + 48, number);
+    BboltFormat.putLong(
+        page, at + BboltFormat.META_BYTES, BboltFormat.checksum(page, at, BboltFormat.META_BYTES));
+    pages.write(page, BboltFormat.PAGE_BYTES);
   }
 
   private void emptyFreelist() throws IOException {
-    byte[] page = pages.blank(Format.PAGE_BYTES);
-    Format.putHeader(page, FREELIST_PAGE, Format.FREELIST_PAGE, 0, 0);
-    pages.write(page, Format.PAGE_BYTES);
+    byte[] page = pages.blank(BboltFormat.PAGE_BYTES);
+    BboltFormat.putHeader(page, FREELIST_PAGE, BboltFormat.FREELIST_PAGE, 0, 0);
+    pages.write(page, BboltFormat.PAGE_BYTES);
   }
 }

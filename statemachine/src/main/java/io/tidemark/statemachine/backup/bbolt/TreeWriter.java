@@ -12,7 +12,7 @@ import java.util.List;
  */
 final class TreeWriter {
   /** Buckets up to this size lie inside their parent's element. */
-  private static final int INLINE_BYTES = Format.PAGE_BYTES / 4;
+  private static final int INLINE_BYTES = BboltFormat.PAGE_BYTES / 4;
 
   private record Leaf(int flags, ByteString key, ByteString value) {}
 
@@ -20,17 +20,17 @@ final class TreeWriter {
 
   private static final class Branch {
     final List<Child> children = new ArrayList<>();
-    int bytes = Format.PAGE_HEADER_BYTES;
+    int bytes = BboltFormat.PAGE_HEADER_BYTES;
     boolean written;
   }
 
-  private final PageRun pages;
+  private final PageWriter pages;
   private final List<Leaf> leaf = new ArrayList<>();
   private final List<Branch> branches = new ArrayList<>();
-  private int leafBytes = Format.PAGE_HEADER_BYTES;
+  private int leafBytes = BboltFormat.PAGE_HEADER_BYTES;
   private ByteString last = ByteString.EMPTY;
 
-  TreeWriter(PageRun pages) {
+  TreeWriter(PageWriter pages) {
     this.pages = pages;
   }
 
@@ -39,8 +39,8 @@ final class TreeWriter {
       throw new IllegalArgumentException("keys don't ascend");
     }
     last = key;
-    int bytes = Math.addExact(Format.ELEMENT_BYTES + key.size(), value.size());
-    if (!leaf.isEmpty() && (long) leafBytes + bytes > Format.PAGE_BYTES) {
+    int bytes = Math.addExact(BboltFormat.ELEMENT_BYTES + key.size(), value.size());
+    if (!leaf.isEmpty() && (long) leafBytes + bytes > BboltFormat.PAGE_BYTES) {
       flushLeaf();
     }
     leaf.add(new Leaf(flags, key, value));
@@ -50,14 +50,14 @@ final class TreeWriter {
   /** Ends the tree and returns the value of the bucket's element in its parent. */
   ByteString finish() throws IOException {
     if (branches.isEmpty() && leafBytes <= INLINE_BYTES) {
-      byte[] element = new byte[Format.BUCKET_HEADER_BYTES + leafBytes];
+      byte[] element = new byte[BboltFormat.BUCKET_HEADER_BYTES + leafBytes];
       byte[] page = new byte[leafBytes];
       fillLeaf(page, 0, 0);
-      System.arraycopy(page, 0, element, Format.BUCKET_HEADER_BYTES, leafBytes);
+      System.arraycopy(page, 0, element, BboltFormat.BUCKET_HEADER_BYTES, leafBytes);
       return ByteString.copyFrom(element);
     }
-    byte[] element = new byte[Format.BUCKET_HEADER_BYTES];
-    Format.putLong(element, 0, finishPages());
+    byte[] element = new byte[BboltFormat.BUCKET_HEADER_BYTES];
+    BboltFormat.putLong(element, 0, finishPages());
     return ByteString.copyFrom(element);
   }
 
@@ -76,27 +76,27 @@ final class TreeWriter {
   private void flushLeaf() throws IOException {
     ByteString first = leaf.isEmpty() ? ByteString.EMPTY : leaf.get(0).key();
     byte[] page = pages.blank(leafBytes);
-    fillLeaf(page, pages.next(), PageRun.pages(leafBytes) - 1);
+    fillLeaf(page, pages.next(), PageWriter.pages(leafBytes) - 1);
     Child child = new Child(first, pages.write(page, leafBytes));
     leaf.clear();
-    leafBytes = Format.PAGE_HEADER_BYTES;
+    leafBytes = BboltFormat.PAGE_HEADER_BYTES;
     addChild(0, child);
   }
 
   private void fillLeaf(byte[] page, long id, int overflow) {
-    Format.putHeader(page, id, Format.LEAF_PAGE, leaf.size(), overflow);
-    int element = Format.PAGE_HEADER_BYTES;
-    int content = element + leaf.size() * Format.ELEMENT_BYTES;
+    BboltFormat.putHeader(page, id, BboltFormat.LEAF_PAGE, leaf.size(), overflow);
+    int element = BboltFormat.PAGE_HEADER_BYTES;
+    int content = element + leaf.size() * BboltFormat.ELEMENT_BYTES;
     for (Leaf entry : leaf) {
-      Format.putInt(page, element, entry.flags());
-      Format.putInt(page, element + 4, content - element);
-      Format.putInt(page, element + 8, entry.key().size());
-      Format.putInt(page, element + 12, entry.value().size());
+      BboltFormat.putInt(page, element, entry.flags());
+      BboltFormat.putInt(page, element + 4, content - element);
+      BboltFormat.putInt(page, element + 8, entry.key().size());
+      BboltFormat.putInt(page, element + 12, entry.value().size());
       entry.key().copyTo(page, content);
       content += entry.key().size();
       entry.value().copyTo(page, content);
       content += entry.value().size();
-      element += Format.ELEMENT_BYTES;
+      element += BboltFormat.ELEMENT_BYTES;
     }
   }
 
@@ -105,9 +105,9 @@ final class TreeWriter {
       branches.add(new Branch());
     }
     Branch branch = branches.get(level);
-    int bytes = Format.ELEMENT_BYTES + child.firstKey().size();
+    int bytes = BboltFormat.ELEMENT_BYTES + child.firstKey().size();
     // Two at least: a parent of one child would make a chain without end of long keys.
-    if (branch.children.size() > 1 && branch.bytes + bytes > Format.PAGE_BYTES) {
+    if (branch.children.size() > 1 && branch.bytes + bytes > BboltFormat.PAGE_BYTES) {
       flushBranch(level);
     }
     branch.children.add(child);
@@ -117,25 +117,25 @@ final class TreeWriter {
   private void flushBranch(int level) throws IOException {
     Branch branch = branches.get(level);
     byte[] page = pages.blank(branch.bytes);
-    Format.putHeader(
+    BboltFormat.putHeader(
         page,
         pages.next(),
-        Format.BRANCH_PAGE,
+        BboltFormat.BRANCH_PAGE,
         branch.children.size(),
-        PageRun.pages(branch.bytes) - 1);
-    int element = Format.PAGE_HEADER_BYTES;
-    int content = element + branch.children.size() * Format.ELEMENT_BYTES;
+        PageWriter.pages(branch.bytes) - 1);
+    int element = BboltFormat.PAGE_HEADER_BYTES;
+    int content = element + branch.children.size() * BboltFormat.ELEMENT_BYTES;
     for (Child child : branch.children) {
-      Format.putInt(page, element, content - element);
-      Format.putInt(page, element + 4, child.firstKey().size());
-      Format.putLong(page, element + 8, child.page());
+      BboltFormat.putInt(page, element, content - element);
+      BboltFormat.putInt(page, element + 4, child.firstKey().size());
+      BboltFormat.putLong(page, element + 8, child.page());
       child.firstKey().copyTo(page, content);
       content += child.firstKey().size();
-      element += Format.ELEMENT_BYTES;
+      element += BboltFormat.ELEMENT_BYTES;
     }
     Child written = new Child(branch.children.get(0).firstKey(), pages.write(page, branch.bytes));
     branch.children.clear();
-    branch.bytes = Format.PAGE_HEADER_BYTES;
+    branch.bytes = BboltFormat.PAGE_HEADER_BYTES;
     branch.written = true;
     addChild(level + 1, written);
   }

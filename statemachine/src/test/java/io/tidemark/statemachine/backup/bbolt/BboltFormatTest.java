@@ -23,7 +23,7 @@ class BboltFormatTest {
   @Test
   void checksumIsFnv1a() {
     byte[] text = "foobar".getBytes(StandardCharsets.US_ASCII);
-    assertEquals(0x85944171f73967e8L, Format.checksum(text, 0, text.length));
+    assertEquals(0x85944171f73967e8L, BboltFormat.checksum(text, 0, text.length));
   }
 
   @Test
@@ -112,7 +112,7 @@ class BboltFormatTest {
     assertEquals(Map.of("k", "v"), read(file, "also"));
     assertEquals(Map.of(), read(file, "absent"));
     Path path = Files.write(directory.resolve("last"), file);
-    try (BboltFile open = BboltFile.open(path, file.length)) {
+    try (BboltReader open = BboltReader.open(path, file.length)) {
       assertEquals(ByteString.copyFromUtf8("%0200d".formatted(2_999)), open.lastKey("deep"));
       assertNull(open.lastKey("absent"));
     }
@@ -168,7 +168,7 @@ class BboltFormatTest {
   private Map<String, String> read(byte[] file, String bucket) throws IOException {
     Path path = Files.write(directory.resolve("file"), file);
     Map<String, String> found = new LinkedHashMap<>();
-    try (BboltFile open = BboltFile.open(path, file.length)) {
+    try (BboltReader open = BboltReader.open(path, file.length)) {
       open.entries(bucket, (key, value) -> found.put(utf8(key), utf8(value)));
     }
     return found;

@@ -1,0 +1,88 @@
+package io.tidemark.statemachine;
+
+import com.google.protobuf.ByteString;
+import io.tidemark.api.errors.EtcdError;
+import io.tidemark.statemachine.command.CommandResult;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * The bytes of the outcomes of one batch, big-endian: count 4, then for each either 01, revision 8,
+ * length 4, response; or 02, the error's number 1.
+ */
+final class CommandResultCodec {
+  private static final byte DONE = 1;
+  private static final byte REJECTED = 2;
+
+  private CommandResultCodec() {}
+
+  /** Bytes that {@link #write} takes. */
+  static int size(List<CommandResult> outcomes) {
+    long size = Integer.BYTES;
+    for (CommandResult outcome : outcomes) {
+      size += outcome.on(SizeVisitor.CASES);
+    }
+    return (int) Math.min(Integer.MAX_VALUE, size);
+  }
+
+  static void write(List<CommandResult> outcomes, ByteBuffer out) {
+    out.putInt(outcomes.size());
+    WriteVisitor write = new WriteVisitor(out);
+    outcomes.forEach(outcome -> outcome.on(write));
+  }
+
+  /**
+   * Reads what {@link #write} has written.
+   *
+   * @throws IllegalStateException if the store is damaged
+   */
+  static List<CommandResult> read(ByteBuffer in) {
+    int count = in.getInt();
+    List<CommandResult> outcomes = new ArrayList<>();
+    for (int i = 0; i < count; i++) {
+      byte kind = in.get();
+      switch (kind) {
+        case DONE -> outcomes.add(done(in));
+        case REJECTED -> outcomes.add(new CommandResult.Rejected(EtcdError.byId(in.get())));
+        default -> throw new IllegalStateException("unknown kind of outcome: " + kind);
+      }
+    }
+    return outcomes;
+  }
+
+  private static CommandResult done(ByteBuffer in) {
+    long revision = in.getLong();
+    int length = in.getInt();
+    ByteBuffer response = in.slice(in.position(), length);
+    in.position(in.position() + length);
+    return new CommandResult.Success(ByteString.copyFrom(response), revision);
+  }
+
+  private enum SizeVisitor implements CommandResult.Visitor<Integer> {
+    CASES;
+
+    @Override
+    public Integer done(CommandResult.Success done) {
+      return 1 + Long.BYTES + Integer.BYTES + done.response().size();
+    }
+
+    @Override
+    public Integer rejected(CommandResult.Rejected rejected) {
+      return 2;
+    }
+  }
+
+  private record WriteVisitor(ByteBuffer out) implements CommandResult.Visitor<ByteBuffer> {
+    @Override
+    public ByteBuffer done(CommandResult.Success done) {
+      out.put(DONE).putLong(done.revision()).putInt(done.response().size());
+      return out.put(done.response().asReadOnlyByteBuffer());
+    }
+
+    @Override
+    public ByteBuffer rejected(CommandResult.Rejected rejected) {
+      return out.put(REJECTED).put((byte) rejected.error().id());
+    }
+  }
+}

@@ -1,0 +1,23 @@
+package io.tidemark.statemachine.apply;
+
+import com.google.protobuf.ByteString;
+import io.tidemark.api.etcdserverpb.AuthenticateResponse;
+import io.tidemark.api.etcdserverpb.ResponseHeader;
+import io.tidemark.statemachine.auth.AuthChange;
+import io.tidemark.statemachine.kv.ResponseEncoder;
+
+/** Serialized responses to changes of users and roles: a header, and for a login its token. */
+final class AuthResponseEncoder {
+  private AuthResponseEncoder() {}
+
+  static ByteString of(AuthChange change, long revision, String token) {
+    if (!(change instanceof AuthChange.IssueToken)) {
+      return ResponseEncoder.headerOnly(revision);
+    }
+    return AuthenticateResponse.newBuilder()
+        .setHeader(ResponseHeader.newBuilder().setRevision(revision))
+        .setToken(token)
+        .build()
+        .toByteString();
+  }
+}

@@ -1,0 +1,151 @@
+package io.tidemark.statemachine.apply;
+
+import com.google.protobuf.ByteString;
+import io.tidemark.api.etcdserverpb.Compare;
+import io.tidemark.api.etcdserverpb.RequestOp;
+import io.tidemark.api.etcdserverpb.TxnRequest;
+import io.tidemark.mvcc.model.KeyComparator;
+import io.tidemark.statemachine.command.Command;
+import io.tidemark.statemachine.lease.LeaseTable;
+import java.util.Collection;
+import java.util.List;
+import java.util.NavigableSet;
+import java.util.TreeSet;
+
+/**
+ * Gathers the single keys that the commands of an entry may look at, so that one multi-get fetches
+ * them all. Both branches of a transaction count: which one runs is not known yet.
+ */
+public final class PrefetchKeyCollector implements Command.Visitor<PrefetchKeyCollector> {
+  private final NavigableSet<ByteString> keys = new TreeSet<>(KeyComparator::compare);
+
+  private final LeaseTable leases;
+
+  private PrefetchKeyCollector(LeaseTable leases) {
+    this.leases = leases;
+  }
+
+  /** The keys that {@code commands} name, and those of leases that they may end. */
+  public static Collection<ByteString> of(List<Command> commands, LeaseTable leases) {
+    PrefetchKeyCollector gathered = new PrefetchKeyCollector(leases);
+    for (Command command : commands) {
+      command.on(gathered);
+    }
+    return gathered.keys;
+  }
+
+  @Override
+  public PrefetchKeyCollector put(Command.Put put) {
+    return single(put.request().getKey(), ByteString.EMPTY);
+  }
+
+  @Override
+  public PrefetchKeyCollector deleteRange(Command.DeleteRange deleteRange) {
+    return single(deleteRange.request().getKey(), deleteRange.request().getRangeEnd());
+  }
+
+  @Override
+  public PrefetchKeyCollector txn(Command.Txn txn) {
+    return txn(txn.request());
+  }
+
+  @Override
+  public PrefetchKeyCollector compact(Command.Compact compact) {
+    return this;
+  }
+
+  @Override
+  public PrefetchKeyCollector autoCompact(Command.AutoCompact compact) {
+    return this;
+  }
+
+  @Override
+  public PrefetchKeyCollector changeMembers(Command.ChangeMembers change) {
+    return this;
+  }
+
+  @Override
+  public PrefetchKeyCollector publishMember(Command.PublishMember publish) {
+    return this;
+  }
+
+  @Override
+  public PrefetchKeyCollector auth(Command.Auth auth) {
+    return this;
+  }
+
+  @Override
+  public PrefetchKeyCollector onBehalf(Command.Authenticated onBehalf) {
+    return onBehalf.command().on(this);
+  }
+
+  @Override
+  public PrefetchKeyCollector alarm(Command.Alarm alarm) {
+    return this;
+  }
+
+  @Override
+  public PrefetchKeyCollector leaseGrant(Command.LeaseGrant grant) {
+    return this;
+  }
+
+  @Override
+  public PrefetchKeyCollector raiseAlarm(Command.RaiseAlarm alarm) {
+    return this;
+  }
+
+  @Override
+  public PrefetchKeyCollector leaseRevoke(Command.LeaseRevoke revoke) {
+    return held(revoke.request().getID());
+  }
+
+  @Override
+  public PrefetchKeyCollector downgrade(Command.Downgrade downgrade) {
+    return this;
+  }
+
+  @Override
+  public PrefetchKeyCollector renewLeases(Command.RenewLeases renew) {
+    return this;
+  }
+
+  @Override
+  public PrefetchKeyCollector expireLease(Command.ExpireLease expire) {
+    return held(expire.expiry().id());
+  }
+
+  private PrefetchKeyCollector held(long lease) {
+    keys.addAll(leases.knownKeys(lease));
+    return this;
+  }
+
+  private PrefetchKeyCollector txn(TxnRequest request) {
+    for (Compare compare : request.getCompareList()) {
+      single(compare.getKey(), compare.getRangeEnd());
+    }
+    request.getSuccessList().forEach(this::operation);
+    request.getFailureList().forEach(this::operation);
+    return this;
+  }
+
+  private PrefetchKeyCollector operation(RequestOp operation) {
+    return switch (operation.getRequestCase()) {
+      case REQUEST_RANGE ->
+          single(operation.getRequestRange().getKey(), operation.getRequestRange().getRangeEnd());
+      case REQUEST_PUT -> single(operation.getRequestPut().getKey(), ByteString.EMPTY);
+      case REQUEST_DELETE_RANGE ->
+          single(
+              operation.getRequestDeleteRange().getKey(),
+              operation.getRequestDeleteRange().getRangeEnd());
+      case REQUEST_TXN -> txn(operation.getRequestTxn());
+      case REQUEST_NOT_SET -> this;
+    };
+  }
+
+  private PrefetchKeyCollector single(ByteString key, ByteString rangeEnd) {
+    if (rangeEnd.isEmpty() && !key.isEmpty()) {
+      keys.add(key);
+    }
+    return this;
+  }
+}

@@ -1,0 +1,53 @@
+package io.tidemark.statemachine.backup;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.InvalidProtocolBufferException;
+import io.tidemark.api.mvccpb.KeyValue;
+import io.tidemark.statemachine.backup.bbolt.CorruptFileException;
+import java.util.SortedSet;
+import java.util.TreeSet;
+
+/**
+ * Counts the keys that exist at a snapshot's last revision, as {@code etcdutl snapshot status}
+ * does. It takes the entries of bucket {@code key} in revision order. Not thread-safe.
+ *
+ * <p>Memory is constant, because up to the compact revision a key has one entry, and above it each
+ * creation has version 1 and each deletion a tombstone. Only an unfinished compaction leaves
+ * several entries of a key below the compact revision; those keys are kept in a set.
+ */
+final class SnapshotKeyCounter {
+  private final long compactRevision;
+  private final boolean compactionFinished;
+  private final SortedSet<ByteString> partlyCompacted =
+      new TreeSet<>(ByteString.unsignedLexicographicalComparator());
+  private long count;
+
+  SnapshotKeyCounter(long compactRevision, boolean compactionFinished) {
+    this.compactRevision = compactRevision;
+    this.compactionFinished = compactionFinished;
+  }
+
+  void add(ByteString revisionKey, ByteString value) throws CorruptFileException {
+    long revision = KeyBucket.main(revisionKey);
+    boolean tombstone = KeyBucket.isTombstone(revisionKey);
+    KeyValue pair;
+    try {
+      pair = KeyValue.parseFrom(value);
+    } catch (InvalidProtocolBufferException e) {
+      throw new CorruptFileException("revision " + revision + " can't be read");
+    }
+    if (revision > compactRevision) {
+      count += tombstone ? -1 : pair.getVersion() <= 1 ? 1 : 0;
+    } else if (compactionFinished) {
+      count += tombstone ? 0 : 1;
+    } else if (tombstone) {
+      partlyCompacted.remove(pair.getKey());
+    } else {
+      partlyCompacted.add(pair.getKey());
+    }
+  }
+
+  long count() {
+    return count + partlyCompacted.size();
+  }
+}

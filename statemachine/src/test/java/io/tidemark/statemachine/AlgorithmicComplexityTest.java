@@ -1,0 +1,204 @@
+package io.tidemark.statemachine;
+
+import static io.tidemark.statemachine.testing.TestRequests.OPEN;
+import static io.tidemark.statemachine.testing.TestRequests.delete;
+import static io.tidemark.statemachine.testing.TestRequests.op;
+import static io.tidemark.statemachine.testing.TestRequests.put;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.tidemark.api.authpb.Permission;
+import io.tidemark.api.etcdserverpb.LeaseGrantRequest;
+import io.tidemark.api.etcdserverpb.RequestOp;
+import io.tidemark.api.etcdserverpb.TxnRequest;
+import io.tidemark.statemachine.auth.AuthInfo;
+import io.tidemark.statemachine.auth.PermissionChecker;
+import io.tidemark.statemachine.command.Command;
+import io.tidemark.statemachine.testing.TestAuthCommands;
+import io.tidemark.statemachine.testing.TestRequests;
+import java.lang.management.ManagementFactory;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Random;
+import java.util.function.Consumer;
+import java.util.function.IntFunction;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+
+/**
+ * The cost of a request must not depend on the keys, ids or names that the client chose. Cost is
+ * the CPU time of the applying thread, so other load on the machine does not count.
+ */
+final class AlgorithmicComplexityTest {
+  /** The goal is 2; the rest is margin for the JIT compiler. Quadratic work exceeds 10. */
+  private static final int MAX_RATIO = 4;
+
+  private static final int ATTEMPTS = 3;
+  private static final int COUNT = 4000;
+
+  @Test
+  void keysWithEqualHashCodes() {
+    assertEquals(
+        TestRequests.bytes(colliding(1)).hashCode(),
+        TestRequests.bytes(colliding(COUNT)).hashCode());
+    assertSimilarCost(
+        machine -> putReadAndDelete(machine, AlgorithmicComplexityTest::random),
+        machine -> putReadAndDelete(machine, AlgorithmicComplexityTest::colliding));
+  }
+
+  /** The worst case of a sorted map: every comparison reads the whole prefix. */
+  @Test
+  void keysWithALongCommonPrefix() {
+    String padding = "x".repeat(40);
+    assertSimilarCost(
+        machine -> putReadAndDelete(machine, i -> random(i) + padding),
+        machine -> putReadAndDelete(machine, i -> padding + random(i)));
+  }
+
+  @Test
+  void putsThatKeepTheValueAfterManyDeletes() {
+    assertSimilarCost(
+        machine -> deleteThenPut(machine, false), machine -> deleteThenPut(machine, true));
+  }
+
+  @Test
+  void repeatedDeletesOfKeysThatTheTxnCreated() {
+    assertSimilarCost(
+        machine -> putThenDelete(machine, "l"), machine -> putThenDelete(machine, "k"));
+  }
+
+  @Test
+  void leaseIdsWithEqualHashCodes() {
+    assertSimilarCost(
+        machine -> grant(machine, i -> new Random(i).nextLong() >>> 1),
+        machine -> grant(machine, i -> (i + 1L) << 32 | (i + 1L)));
+  }
+
+  @Test
+  void userNamesWithEqualHashCodes() {
+    assertSimilarCost(
+        machine -> addUsers(machine, AlgorithmicComplexityTest::random),
+        machine -> addUsers(machine, AlgorithmicComplexityTest::colliding));
+  }
+
+  @Test
+  void theKeysOfALeaseAreAuthorizedOncePerTxn() {
+    try (StateMachineFixture machine = new StateMachineFixture()) {
+      machine.apply(
+          TestAuthCommands.userWithoutPassword("root"),
+          TestAuthCommands.grantRole("root", "root"),
+          TestAuthCommands.userWithoutPassword("alice"),
+          TestAuthCommands.roleAdd("writer"),
+          TestAuthCommands.grant("writer", Permission.Type.WRITE, "k", "l"),
+          TestAuthCommands.grantRole("alice", "writer"),
+          TestAuthCommands.enable());
+      var state = machine.authority().state();
+      List<Long> scanned = new ArrayList<>();
+      PermissionChecker permissions =
+          new PermissionChecker(
+              state,
+              new AuthInfo("alice", state.revision()),
+              lease -> {
+                scanned.add(lease);
+                return List.of(TestRequests.bytes("k"));
+              });
+      TxnRequest txn =
+          nested(100, i -> op(put("k" + i, "").toBuilder().setLease(7 + i % 2).build()));
+      assertNull(permissions.txn(txn));
+      assertEquals(List.of(7L, 8L), scanned);
+    }
+  }
+
+  private static void putReadAndDelete(StateMachineFixture machine, IntFunction<String> key) {
+    machine.txn(nested(COUNT, i -> op(put(key.apply(i), ""))));
+    machine.txn(nested(COUNT, i -> op(TestRequests.range(key.apply(i)))));
+    assertEquals(COUNT, machine.delete(delete(OPEN, OPEN)).getDeleted());
+  }
+
+  private static void deleteThenPut(StateMachineFixture machine, boolean ignoreValue) {
+    machine.txn(nested(COUNT, i -> op(put("k" + random(i), ""))));
+    machine.txn(
+        TestRequests.txn(
+            op(nested(3 * COUNT, i -> op(delete("d" + i)))),
+            op(
+                nested(
+                    COUNT,
+                    i ->
+                        op(
+                            put("k" + random(i), "").toBuilder()
+                                .setIgnoreValue(ignoreValue)
+                                .build())))));
+  }
+
+  private static void putThenDelete(StateMachineFixture machine, String from) {
+    machine.txn(
+        TestRequests.txn(
+            op(nested(COUNT, i -> op(put("k" + random(i), "")))),
+            op(nested(COUNT, i -> op(delete(from, OPEN))))));
+  }
+
+  private static void grant(StateMachineFixture machine, IntFunction<Long> id) {
+    machine.apply(
+        IntStream.range(0, COUNT)
+            .mapToObj(i -> LeaseGrantRequest.newBuilder().setID(id.apply(i)).setTTL(60).build())
+            .<Command>map(Command.LeaseGrant::new)
+            .toList());
+  }
+
+  private static void addUsers(StateMachineFixture machine, IntFunction<String> name) {
+    machine.apply(
+        IntStream.range(0, 1500)
+            .mapToObj(i -> TestAuthCommands.userWithoutPassword(name.apply(i)))
+            .toList());
+  }
+
+  /** Three levels, so that the default limit of 128 operations allows it. */
+  private static TxnRequest nested(int count, IntFunction<RequestOp> operation) {
+    List<RequestOp> level = IntStream.range(0, count).mapToObj(operation).toList();
+    while (level.size() > 33) {
+      List<RequestOp> parents = new ArrayList<>();
+      for (int from = 0; from < level.size(); from += 33) {
+        List<RequestOp> children = level.subList(from, Math.min(from + 33, level.size()));
+        parents.add(op(TxnRequest.newBuilder().addAllSuccess(children).build()));
+      }
+      level = parents;
+    }
+    return TxnRequest.newBuilder().addAllSuccess(level).build();
+  }
+
+  /** "Aa" and "BB" have the same hash code, so all strings of 16 such blocks do. */
+  private static String colliding(int index) {
+    StringBuilder text = new StringBuilder();
+    for (int bit = 0; bit < 16; bit++) {
+      text.append((index >> bit & 1) == 0 ? "Aa" : "BB");
+    }
+    return text.toString();
+  }
+
+  private static String random(int index) {
+    Random random = new Random(index);
+    StringBuilder text = new StringBuilder();
+    random.ints(32, 'A', 'z').forEach(text::appendCodePoint);
+    return text.toString();
+  }
+
+  /** The first attempt may include class loading and interpretation, so it is repeated. */
+  private static void assertSimilarCost(
+      Consumer<StateMachineFixture> ordinary, Consumer<StateMachineFixture> hostile) {
+    double ratio = Double.MAX_VALUE;
+    cpuNanos(ordinary);
+    for (int i = 0; i < ATTEMPTS && ratio > MAX_RATIO; i++) {
+      ratio = (double) cpuNanos(hostile) / cpuNanos(ordinary);
+    }
+    assertTrue(ratio <= MAX_RATIO, "hostile input costs " + ratio + " times the CPU time");
+  }
+
+  private static long cpuNanos(Consumer<StateMachineFixture> work) {
+    try (StateMachineFixture machine = new StateMachineFixture()) {
+      long before = ManagementFactory.getThreadMXBean().getCurrentThreadCpuTime();
+      work.accept(machine);
+      return ManagementFactory.getThreadMXBean().getCurrentThreadCpuTime() - before;
+    }
+  }
+}

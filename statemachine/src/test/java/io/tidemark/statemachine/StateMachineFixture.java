@@ -1,0 +1,209 @@
+package io.tidemark.statemachine;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.InvalidProtocolBufferException;
+import io.tidemark.api.errors.EtcdError;
+import io.tidemark.api.etcdserverpb.CompactionResponse;
+import io.tidemark.api.etcdserverpb.DeleteRangeRequest;
+import io.tidemark.api.etcdserverpb.DeleteRangeResponse;
+import io.tidemark.api.etcdserverpb.Member;
+import io.tidemark.api.etcdserverpb.PutRequest;
+import io.tidemark.api.etcdserverpb.PutResponse;
+import io.tidemark.api.etcdserverpb.TxnRequest;
+import io.tidemark.api.etcdserverpb.TxnResponse;
+import io.tidemark.mvcc.MvccStore;
+import io.tidemark.mvcc.WriteTxn;
+import io.tidemark.mvcc.model.MvccLimits;
+import io.tidemark.mvcc.model.RevisionBatch;
+import io.tidemark.statemachine.auth.AuthStore;
+import io.tidemark.statemachine.command.BatchId;
+import io.tidemark.statemachine.command.Command;
+import io.tidemark.statemachine.command.CommandResult;
+import io.tidemark.statemachine.command.EntryCodec;
+import io.tidemark.statemachine.member.InitialCluster;
+import io.tidemark.statemachine.testing.TestRequests;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
+
+/** A machine over a real store in a directory of its own, fed one entry after the other. */
+final class StateMachineFixture implements AutoCloseable {
+  static final InitialCluster GENESIS =
+      new InitialCluster(
+          0xc1L,
+          List.of(
+              Member.newBuilder().setID(-5).addPeerURLs("http://b:2380").build(),
+              Member.newBuilder().setID(5).setName("a").addPeerURLs("http://a:2380").build()));
+
+  private final Path directory;
+  private final List<RevisionBatch> published = new ArrayList<>();
+  private final AuthStore authority = new AuthStore();
+  private MvccStore store;
+  private KvStateMachine machine;
+  private long index = -1;
+
+  StateMachineFixture() {
+    try {
+      directory = Files.createTempDirectory("machine");
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+    store = MvccStore.open(directory, MvccLimits.defaults());
+    machine = new KvStateMachine(store, GENESIS, authority);
+  }
+
+  MvccStore store() {
+    return store;
+  }
+
+  AuthStore authority() {
+    return authority;
+  }
+
+  KvStateMachine commands() {
+    return machine;
+  }
+
+  long index() {
+    return index;
+  }
+
+  /** Every revision batch so far, in the order of publication. */
+  List<RevisionBatch> published() {
+    return published;
+  }
+
+  /** Closes the store cleanly and opens it again. */
+  void reopen() {
+    store.close();
+    store = MvccStore.open(directory, MvccLimits.defaults());
+    machine = new KvStateMachine(store, GENESIS, authority);
+  }
+
+  AppliedEntry apply(Command... commands) {
+    return apply(List.of(commands));
+  }
+
+  AppliedEntry apply(List<Command> commands) {
+    AppliedEntry applied = applyAs(new BatchId(1, 2, index + 1), commands);
+    assertEquals(commands.size(), applied.outcomes().size());
+    return applied;
+  }
+
+  AppliedEntry applyAs(BatchId id, List<Command> commands) {
+    index++;
+    AppliedEntry applied =
+        machine.apply(
+            1, index, EntryCodec.encode(id, commands.stream().map(Command::encoded).toList()));
+    published.addAll(applied.batches());
+    return applied;
+  }
+
+  void advance() {
+    index++;
+    machine.advance(1, index);
+  }
+
+  /** Writes an entry past the commands, as restoring a backup may leave it. */
+  void write(Consumer<WriteTxn> rows) {
+    index++;
+    try (WriteTxn batch = store.begin(1, index)) {
+      rows.accept(batch);
+      batch.finishCommand();
+      batch.commit();
+    }
+  }
+
+  private CommandResult one(Command command) {
+    return apply(command).outcomes().get(0);
+  }
+
+  PutResponse put(String key, String value) {
+    return put(TestRequests.put(key, value));
+  }
+
+  PutResponse put(PutRequest request) {
+    return parse(one(new Command.Put(request)), PutResponse::parseFrom);
+  }
+
+  DeleteRangeResponse delete(DeleteRangeRequest request) {
+    return parse(one(new Command.DeleteRange(request)), DeleteRangeResponse::parseFrom);
+  }
+
+  TxnResponse txn(TxnRequest request) {
+    return parse(one(new Command.Txn(request)), TxnResponse::parseFrom);
+  }
+
+  CompactionResponse compact(long revision) {
+    return parse(
+        one(new Command.Compact(TestRequests.compact(revision))), CompactionResponse::parseFrom);
+  }
+
+  /** The error of a command that must be refused without a trace. */
+  EtcdError refused(Command command) {
+    long before = store.revision();
+    AppliedEntry applied = apply(command);
+    assertEquals(List.of(), applied.batches());
+    assertEquals(before, store.revision());
+    return error(applied.outcomes().get(0));
+  }
+
+  static EtcdError error(CommandResult outcome) {
+    return outcome.on(
+        new CommandResult.Visitor<>() {
+          @Override
+          public EtcdError done(CommandResult.Success done) {
+            throw new AssertionError("not refused: " + done);
+          }
+
+          @Override
+          public EtcdError rejected(CommandResult.Rejected rejected) {
+            return rejected.error();
+          }
+        });
+  }
+
+  static <T> T parse(CommandResult outcome, Parser<T> parser) {
+    return outcome.on(
+        new CommandResult.Visitor<>() {
+          @Override
+          public T done(CommandResult.Success done) {
+            try {
+              return parser.parse(done.response());
+            } catch (InvalidProtocolBufferException e) {
+              throw new AssertionError("unreadable response", e);
+            }
+          }
+
+          @Override
+          public T rejected(CommandResult.Rejected rejected) {
+            throw new AssertionError("refused: " + rejected.error());
+          }
+        });
+  }
+
+  @Override
+  public void close() {
+    store.close();
+    try (Stream<Path> files = Files.walk(directory)) {
+      for (Path file : files.sorted(Comparator.reverseOrder()).toList()) {
+        Files.delete(file);
+      }
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
+  /** Reads one kind of response. */
+  interface Parser<T> {
+    T parse(ByteString bytes) throws InvalidProtocolBufferException;
+  }
+}

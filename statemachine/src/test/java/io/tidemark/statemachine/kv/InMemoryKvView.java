@@ -1,0 +1,50 @@
+package io.tidemark.statemachine.kv;
+
+import com.google.protobuf.ByteString;
+import io.tidemark.api.mvccpb.KeyValue;
+import io.tidemark.mvcc.model.KeyRange;
+import io.tidemark.mvcc.model.RangeQuery;
+import io.tidemark.mvcc.model.RangeResult;
+import java.util.TreeMap;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/** A few pairs in a map, at revision 9, compacted at 4. Queries find nothing. */
+final class InMemoryKvView implements KvView {
+  private final TreeMap<ByteString, KeyValue> pairs =
+      new TreeMap<>(ByteString.unsignedLexicographicalComparator());
+
+  InMemoryKvView with(KeyValue pair) {
+    pairs.put(pair.getKey(), pair);
+    return this;
+  }
+
+  @Override
+  public long revision() {
+    return 9;
+  }
+
+  @Override
+  public long compactRevision() {
+    return 4;
+  }
+
+  @Override
+  public @Nullable KeyValue get(ByteString key) {
+    return pairs.get(key);
+  }
+
+  @Override
+  public RangeResult range(RangeQuery query) {
+    return new RangeResult(ByteString.EMPTY, 0, 0, false);
+  }
+
+  @Override
+  public void forEach(KeyRange range, Predicate<KeyValue> visitor) {
+    for (KeyValue pair : pairs.values()) {
+      if (range.contains(pair.getKey()) && !visitor.test(pair)) {
+        return;
+      }
+    }
+  }
+}
