@@ -1,7 +1,7 @@
 package io.tidemark.raftcore;
 
 import com.google.protobuf.UnsafeByteOperations;
-import io.tidemark.raftcore.settings.RaftLimits;
+import io.tidemark.raftcore.config.RaftLimits;
 import io.tidemark.statemachine.command.Command;
 import io.tidemark.statemachine.command.CommandBatch;
 import io.tidemark.statemachine.command.EntryCodec;

@@ -2,35 +2,42 @@ package io.tidemark.raftcore;
 
 import com.codahale.metrics.MetricRegistry;
 import com.google.protobuf.ByteString;
-import io.tidemark.raftcore.apply.AppliedDump;
+import io.tidemark.raftcore.apply.AppliedEntryDumper;
+import io.tidemark.raftcore.apply.ApplyLatencyRecorder;
 import io.tidemark.raftcore.apply.ApplyListener;
-import io.tidemark.raftcore.apply.ApplyTimes;
-import io.tidemark.raftcore.apply.Replica;
+import io.tidemark.raftcore.apply.LocalReplica;
 import io.tidemark.raftcore.concurrent.Futures;
-import io.tidemark.raftcore.faultpoint.FaultPoint;
-import io.tidemark.raftcore.lease.KeepAlives;
+import io.tidemark.raftcore.config.MemberEnvironment;
+import io.tidemark.raftcore.config.RaftLimits;
+import io.tidemark.raftcore.config.RaftMemberConfig;
+import io.tidemark.raftcore.datadir.IncarnationFile;
+import io.tidemark.raftcore.datadir.MemberIdentityFile;
+import io.tidemark.raftcore.datadir.StorageOpener;
+import io.tidemark.raftcore.datadir.WalDirectory;
+import io.tidemark.raftcore.failpoint.Failpoint;
+import io.tidemark.raftcore.lease.KeepAliveBatcher;
 import io.tidemark.raftcore.lease.LeaseClock;
-import io.tidemark.raftcore.lease.LeaseCounters;
-import io.tidemark.raftcore.lease.LeaseKeeper;
+import io.tidemark.raftcore.lease.LeaseMetrics;
+import io.tidemark.raftcore.lease.Lessor;
 import io.tidemark.raftcore.metrics.CompactionMetrics;
-import io.tidemark.raftcore.metrics.PeerTraffic;
+import io.tidemark.raftcore.metrics.PeerMetrics;
 import io.tidemark.raftcore.metrics.SnapshotMetrics;
 import io.tidemark.raftcore.metrics.WriteMetrics;
-import io.tidemark.raftcore.peer.PeerChannels;
+import io.tidemark.raftcore.monitor.ElectionLogger;
+import io.tidemark.raftcore.monitor.LeaderContactMonitor;
+import io.tidemark.raftcore.monitor.PeerProber;
+import io.tidemark.raftcore.peer.PeerClient;
 import io.tidemark.raftcore.peer.ReverseStreamDialer;
-import io.tidemark.raftcore.peer.ReverseStreams;
+import io.tidemark.raftcore.peer.ReverseStreamRegistry;
 import io.tidemark.raftcore.propose.Proposer;
-import io.tidemark.raftcore.ratis.LogEvents;
-import io.tidemark.raftcore.ratis.PeerTransport;
 import io.tidemark.raftcore.ratis.RatisNode;
-import io.tidemark.raftcore.read.AppliedIndex;
-import io.tidemark.raftcore.read.ReadBarriers;
-import io.tidemark.raftcore.settings.RaftLimits;
-import io.tidemark.raftcore.settings.RaftMemberSettings;
-import io.tidemark.raftcore.settings.Surroundings;
-import io.tidemark.raftcore.snapshot.Checkpoints;
+import io.tidemark.raftcore.ratis.log.RaftEventListener;
+import io.tidemark.raftcore.ratis.transport.PeerTransport;
+import io.tidemark.raftcore.readindex.AppliedIndexTracker;
+import io.tidemark.raftcore.readindex.ReadIndexBatcher;
 import io.tidemark.raftcore.snapshot.SnapshotStorage;
-import io.tidemark.raftcore.snapshot.StoreHome;
+import io.tidemark.raftcore.snapshot.Snapshotter;
+import io.tidemark.raftcore.snapshot.StoreDirectory;
 import io.tidemark.statemachine.AppliedEntry;
 import io.tidemark.statemachine.command.BatchId;
 import io.tidemark.statemachine.lease.LeaseChanges;
@@ -51,52 +58,52 @@ import org.slf4j.LoggerFactory;
  * <p>Built whole before Ratis starts, so that Ratis's threads see every field. The order of what
  * happens to an applied entry stands in {@link #applied}.
  */
-final class MemberCore implements ApplyListener, LogEvents {
+final class MemberCore implements ApplyListener, RaftEventListener {
   private static final Logger LOG = LoggerFactory.getLogger(MemberCore.class);
 
   /** A member that still has much to catch up with by then needs a store in good order. */
   private static final Duration SETTLES_AFTER = Duration.ofSeconds(15);
 
-  final RaftMemberSettings settings;
-  final MemberThreads threads;
-  final Replica replica;
+  final RaftMemberConfig settings;
+  final MemberExecutors threads;
+  final LocalReplica replica;
   final WatchableStore watch;
-  final AppliedIndex appliedIndex;
+  final AppliedIndexTracker appliedIndex;
   final RatisNode node;
-  final PeerChannels channels;
+  final PeerClient channels;
   final Proposer proposer;
-  final ReadBarriers barriers;
-  final Membership membership;
-  final Upkeep upkeep;
+  final ReadIndexBatcher barriers;
+  final MembershipManager membership;
+  final BackgroundTasks upkeep;
   final LeaseClock leaseClock;
-  final LeaseKeeper leaseKeeper;
-  final KeepAlives keepAlives;
-  final LeaseCounters leaseCounters;
+  final Lessor leaseKeeper;
+  final KeepAliveBatcher keepAlives;
+  final LeaseMetrics leaseCounters;
   final WriteMetrics writeMetrics;
-  final PeerTraffic traffic = new PeerTraffic();
-  final ElectionLog elections;
-  final Figures figures = new Figures(this);
+  final PeerMetrics traffic = new PeerMetrics();
+  final ElectionLogger elections;
+  final StatusReporter figures = new StatusReporter(this);
 
   private final PeerTransport transport;
   private final ReverseStreamDialer reverseDialer;
-  private final FaultHandler faults;
+  private final FatalErrorHandler faults;
   private final SnapshotStorage snapshots = new SnapshotStorage();
-  private final Checkpoints checkpoints;
-  private final LeaderSilence silence;
+  private final Snapshotter checkpoints;
+  private final LeaderContactMonitor silence;
   private final CompactionMetrics compactions;
-  final ApplyTimes applyTimes;
+  final ApplyLatencyRecorder applyTimes;
   private final AtomicBoolean closed = new AtomicBoolean();
   private final AtomicBoolean ended = new AtomicBoolean();
   private final AtomicBoolean settled = new AtomicBoolean();
 
   /** Builds a member; nothing stays open when that fails. {@link #start} follows. */
   static MemberCore open(
-      RaftMemberSettings settings,
-      Surroundings surroundings,
-      FaultHandler faults,
+      RaftMemberConfig settings,
+      MemberEnvironment surroundings,
+      FatalErrorHandler faults,
       MetricRegistry registry)
       throws IOException {
-    HalfOpen parts = new HalfOpen();
+    CloseOnFailure parts = new CloseOnFailure();
     try {
       return new MemberCore(settings, surroundings, faults, registry, parts);
     } catch (IOException | RuntimeException | Error e) {
@@ -106,35 +113,35 @@ final class MemberCore implements ApplyListener, LogEvents {
   }
 
   private MemberCore(
-      RaftMemberSettings settings,
-      Surroundings surroundings,
-      FaultHandler faults,
+      RaftMemberConfig settings,
+      MemberEnvironment surroundings,
+      FatalErrorHandler faults,
       MetricRegistry registry,
-      HalfOpen parts)
+      CloseOnFailure parts)
       throws IOException {
     this.settings = settings;
     this.faults = faults;
-    this.elections = new ElectionLog(RatisNode.peerId(settings.memberId()));
+    this.elections = new ElectionLogger(RatisNode.peerId(settings.memberId()));
     this.compactions = new CompactionMetrics(registry);
     SnapshotMetrics metrics = new SnapshotMetrics(registry);
     Path member = settings.dataDirectory().resolve("member");
     Path raft = member.resolve("raft");
     Path building = member.resolve("checkpoint");
     // Both before anything else is touched: what is made here stays usable under other flags.
-    Opening.probePeerPort(settings);
+    StorageOpener.probePeerPort(settings);
     Files.createDirectories(raft);
-    DirectoryOwner.claim(member, settings);
+    MemberIdentityFile.claim(member, settings);
     WalDirectory.attach(settings);
     Path received = raft.resolve(RatisNode.group(settings.clusterId()).toString()).resolve("sm");
     this.transport = parts.opened(new PeerTransport(settings));
     this.threads =
         parts.opened(
-            new MemberThreads(settings.name(), e -> fault("working in the background", e)));
+            new MemberExecutors(settings.name(), e -> fault("working in the background", e)));
     this.replica =
         parts.opened(
-            Opening.store(
+            StorageOpener.store(
                 member.resolve("kv"),
-                new StoreHome(
+                new StoreDirectory(
                     member.resolve("kv"), received, settings.mvccLimits(), settings.name()),
                 settings.genesis(),
                 metrics));
@@ -146,11 +153,12 @@ final class MemberCore implements ApplyListener, LogEvents {
                 settings.watchLimits(),
                 e -> fault("serving watchers", e)));
     replica.authority().onChange(watch::permissionsChanged);
-    this.appliedIndex = new AppliedIndex(replica.applied().index(), threads.complete);
+    this.appliedIndex = new AppliedIndexTracker(replica.applied().index(), threads.complete);
     UUID group = RatisNode.group(settings.clusterId());
     String self = RatisNode.peerId(settings.memberId());
-    PeerAnswers peerHandler = new PeerAnswers(this);
-    ReverseStreams reverse = new ReverseStreams(group, self, settings.electionTimeout());
+    PeerRpcHandler peerHandler = new PeerRpcHandler(this);
+    ReverseStreamRegistry reverse =
+        new ReverseStreamRegistry(group, self, settings.electionTimeout());
     this.node =
         new RatisNode(
             settings,
@@ -159,7 +167,7 @@ final class MemberCore implements ApplyListener, LogEvents {
             building,
             replica,
             snapshots,
-            AppliedDump.before(this, settings.name()),
+            AppliedEntryDumper.before(this, settings.name()),
             this,
             peerHandler,
             reverse,
@@ -168,10 +176,10 @@ final class MemberCore implements ApplyListener, LogEvents {
     parts.opened(node::close);
     metrics.watchLog(node.log());
     metrics.watchStore(replica::memoryBytes);
-    this.channels = new PeerChannels(group, node::openChannel, reverse, traffic);
+    this.channels = new PeerClient(group, node::openChannel, reverse, traffic);
     this.reverseDialer = new ReverseStreamDialer(group, self, channels, peerHandler);
     this.checkpoints =
-        new Checkpoints(
+        new Snapshotter(
             replica,
             snapshots,
             building,
@@ -179,11 +187,11 @@ final class MemberCore implements ApplyListener, LogEvents {
             threads.background,
             node::purge,
             metrics);
-    BatchId run = new BatchId(settings.memberId(), Incarnation.begin(member), 0);
+    BatchId run = new BatchId(settings.memberId(), IncarnationFile.begin(member), 0);
     this.leaseClock = new LeaseClock(surroundings.leaseNanos(), replica.leases().clock());
-    this.leaseCounters = new LeaseCounters(registry);
+    this.leaseCounters = new LeaseMetrics(registry);
     this.leaseKeeper =
-        new LeaseKeeper(
+        new Lessor(
             node,
             replica,
             leaseClock,
@@ -191,11 +199,12 @@ final class MemberCore implements ApplyListener, LogEvents {
             run,
             threads.leaseThread(),
             leaseCounters);
-    LeaderLine line = new LeaderLine(node, channels, leaseKeeper, settings.requestTimeout());
+    LeaderClient line = new LeaderClient(node, channels, leaseKeeper, settings.requestTimeout());
     this.keepAlives =
-        new KeepAlives(
+        new KeepAliveBatcher(
             line, () -> node.leader() != null, settings.requestTimeout(), threads.complete);
-    this.silence = new LeaderSilence(settings.name(), settings.electionTimeout().multipliedBy(3));
+    this.silence =
+        new LeaderContactMonitor(settings.name(), settings.electionTimeout().multipliedBy(3));
     this.writeMetrics = new WriteMetrics(registry);
     this.proposer =
         new Proposer(
@@ -209,11 +218,12 @@ final class MemberCore implements ApplyListener, LogEvents {
             writeMetrics,
             e -> fault("proposing", e));
     this.barriers =
-        new ReadBarriers(line, appliedIndex, settings.requestTimeout(), threads.complete);
+        new ReadIndexBatcher(line, appliedIndex, settings.requestTimeout(), threads.complete);
     this.membership =
-        new Membership(settings, replica, appliedIndex, node, channels, threads, this::leave);
-    this.applyTimes = new ApplyTimes(writeMetrics, settings.slowApply());
-    this.upkeep = new Upkeep(this, e -> fault("hashing the store", e));
+        new MembershipManager(
+            settings, replica, appliedIndex, node, channels, threads, this::leave);
+    this.applyTimes = new ApplyLatencyRecorder(writeMetrics, settings.slowApply());
+    this.upkeep = new BackgroundTasks(this, e -> fault("hashing the store", e));
   }
 
   void start() throws IOException {
@@ -222,12 +232,12 @@ final class MemberCore implements ApplyListener, LogEvents {
     }
     watch.start();
     proposer.start();
-    Opening.log(settings, node);
+    StorageOpener.log(settings, node);
     long tick = Math.max(20, Math.min(100, settings.electionTimeout().toMillis() / 10));
     threads.every(tick, this::tick);
     membership.start();
     upkeep.start();
-    threads.everyForLeases(LeaseKeeper.TICK_MILLIS, leaseKeeper::tick);
+    threads.everyForLeases(Lessor.TICK_MILLIS, leaseKeeper::tick);
     threads.every(settings.heartbeatInterval().toMillis(), node.transfers()::checkQuorum);
     threads.every(settings.heartbeatInterval().toMillis(), node.transfers()::checkLog);
     threads.every(settings.electionTimeout().toMillis() / 2, node::lookForVoters);
@@ -258,12 +268,12 @@ final class MemberCore implements ApplyListener, LogEvents {
       watch.publish(entry.batches());
     }
     if (entry.compactRevision() != 0) {
-      FaultPoint.AFTER_COMPACT.hit();
+      Failpoint.AFTER_COMPACT.hit();
       watch.compacted(entry.compactRevision());
       compactions.scheduled(replica.store(), entry.compactRevision());
     }
     if (entry.membersChanged()) {
-      FaultPoint.BEFORE_CONF_CHANGE.hit();
+      Failpoint.BEFORE_CONF_CHANGE.hit();
     }
     boolean firstTable = !membership.known();
     if (entry.membersChanged() || firstTable) {
@@ -372,15 +382,15 @@ final class MemberCore implements ApplyListener, LogEvents {
 
   /** Ends everything, Ratis first; the store is flushed. */
   void close() {
-    close(Replica::close);
+    close(LocalReplica::close);
   }
 
   /** As above, but what the store hasn't flushed is lost. */
   void abandon() {
-    close(Replica::abandon);
+    close(LocalReplica::abandon);
   }
 
-  private void close(Consumer<Replica> last) {
+  private void close(Consumer<LocalReplica> last) {
     proposer.close();
     boolean quiet = node.close();
     barriers.close();

@@ -8,22 +8,22 @@ import io.tidemark.api.etcdserverpb.Member;
 import io.tidemark.api.tidemarkpb.MemberView;
 import io.tidemark.mvcc.ReadView;
 import io.tidemark.raftcore.concurrent.Futures;
-import io.tidemark.raftcore.faultpoint.FaultPoint;
+import io.tidemark.raftcore.config.MemberEnvironment;
+import io.tidemark.raftcore.config.RaftMemberConfig;
+import io.tidemark.raftcore.failpoint.Failpoint;
 import io.tidemark.raftcore.lease.KeepAliveResult;
 import io.tidemark.raftcore.lease.LeaseClock;
-import io.tidemark.raftcore.lease.LeaseCounters;
-import io.tidemark.raftcore.metrics.Durations;
-import io.tidemark.raftcore.metrics.PeerTraffic;
+import io.tidemark.raftcore.lease.LeaseMetrics;
+import io.tidemark.raftcore.metrics.OperationHistograms;
+import io.tidemark.raftcore.metrics.PeerMetrics;
 import io.tidemark.raftcore.metrics.TidemarkMetricRegistries;
 import io.tidemark.raftcore.metrics.WriteMetrics;
 import io.tidemark.raftcore.propose.ProposalResult;
-import io.tidemark.raftcore.propose.Waiting;
-import io.tidemark.raftcore.ratis.LeadershipMove;
+import io.tidemark.raftcore.propose.ProposerStats;
 import io.tidemark.raftcore.ratis.RatisNode;
-import io.tidemark.raftcore.read.BarrierResult;
-import io.tidemark.raftcore.read.ReadBarriers;
-import io.tidemark.raftcore.settings.RaftMemberSettings;
-import io.tidemark.raftcore.settings.Surroundings;
+import io.tidemark.raftcore.ratis.election.LeadershipTransferResult;
+import io.tidemark.raftcore.readindex.ReadBarrierResult;
+import io.tidemark.raftcore.readindex.ReadIndexBatcher;
 import io.tidemark.statemachine.alarm.ActiveAlarms;
 import io.tidemark.statemachine.auth.AuthStore;
 import io.tidemark.statemachine.command.Command;
@@ -75,9 +75,9 @@ public final class RaftMember implements AutoCloseable {
    * @throws UncheckedIOException if the directory or the peer port can't be used
    */
   public static RaftMember start(
-      RaftMemberSettings settings,
-      Surroundings surroundings,
-      FaultHandler faults,
+      RaftMemberConfig settings,
+      MemberEnvironment surroundings,
+      FatalErrorHandler faults,
       MetricRegistry metrics) {
     String peerId = RatisNode.peerId(settings.memberId());
     TidemarkMetricRegistries.claim(peerId, metrics);
@@ -143,7 +143,7 @@ public final class RaftMember implements AutoCloseable {
    * Asks for a read barrier: once passed, {@link #view()} shows everything that was committed
    * anywhere when this was called. The future never completes exceptionally; threads as above.
    */
-  public CompletableFuture<BarrierResult> readBarrier() {
+  public CompletableFuture<ReadBarrierResult> readBarrier() {
     return core.barriers.request();
   }
 
@@ -173,7 +173,7 @@ public final class RaftMember implements AutoCloseable {
   }
 
   /** What this member has applied of leases. */
-  public LeaseCounters leaseCounters() {
+  public LeaseMetrics leaseCounters() {
     return core.leaseCounters;
   }
 
@@ -183,12 +183,12 @@ public final class RaftMember implements AutoCloseable {
   }
 
   /** The commands that this member has taken and that aren't over. */
-  public Waiting waiting() {
+  public ProposerStats waiting() {
     return core.proposer.waiting();
   }
 
   /** What went to the other members and came from them. */
-  public PeerTraffic traffic() {
+  public PeerMetrics traffic() {
     return core.traffic;
   }
 
@@ -220,7 +220,7 @@ public final class RaftMember implements AutoCloseable {
   }
 
   /** How long commands took to apply, by etcd's operation names. */
-  public Durations applyDurations() {
+  public OperationHistograms applyDurations() {
     return core.replica.applyDurations();
   }
 
@@ -230,7 +230,7 @@ public final class RaftMember implements AutoCloseable {
   }
 
   /** The barriers of this member's reads. */
-  public ReadBarriers barriers() {
+  public ReadIndexBatcher barriers() {
     return core.barriers;
   }
 
@@ -281,8 +281,8 @@ public final class RaftMember implements AutoCloseable {
   public CompletableFuture<Void> defragment() {
     return CompletableFuture.runAsync(
             () -> {
-              FaultPoint.BEFORE_DEFRAG.hit();
-              FaultPoint.DEFRAG_FAIL.hitOrFail();
+              Failpoint.BEFORE_DEFRAG.hit();
+              Failpoint.DEFRAG_FAIL.hitOrFail();
             },
             core.threads.background)
         .thenCompose(unused -> physicalCompaction(core.replica.compactRevision()));
@@ -341,12 +341,12 @@ public final class RaftMember implements AutoCloseable {
    * it completes on a thread of the member that must not be blocked, after the request timeout at
    * the latest.
    */
-  public CompletableFuture<LeadershipMove> moveLeadership(long targetId) {
+  public CompletableFuture<LeadershipTransferResult> moveLeadership(long targetId) {
     return moveLeadership(targetId, core.settings.requestTimeout());
   }
 
   /** As above, but the other one has only so long to take over. */
-  CompletableFuture<LeadershipMove> moveLeadership(long targetId, Duration timeout) {
+  CompletableFuture<LeadershipTransferResult> moveLeadership(long targetId, Duration timeout) {
     return core.node.transfers().move(RatisNode.peerId(targetId), timeout);
   }
 

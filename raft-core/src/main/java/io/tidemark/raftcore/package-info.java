@@ -1,10 +1,7 @@
 /**
- * Consensus: the adapter to Apache Ratis, the proposer, forwarding, the read barrier, membership
- * change, snapshot install and leadership.
- *
- * <p>The only module that may import {@code org.apache.ratis}. Must not know gRPC services of the
- * client edge. Ratis calls into the state machine on its own updater thread, which is our apply
- * thread; each other mutable object names its owner thread or lock.
+ * One member of a Raft cluster: the {@code RaftMember} facade and the wiring of the components in
+ * the subpackages. This is the only module that may import {@code org.apache.ratis}, whose state
+ * machine updater thread is the apply thread.
  */
 @NullMarked
 package io.tidemark.raftcore;

@@ -1,7 +1,7 @@
 package io.tidemark.server;
 
 import io.tidemark.clusterconfig.MemberConfig;
-import io.tidemark.raftcore.FoundingStore;
+import io.tidemark.raftcore.bootstrap.RestoredDataDir;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Files;
@@ -68,10 +68,10 @@ final class DataDirValidator {
       throw rejected(
           data, "is the member directory of a Tidemark member", "Set --data-dir to its parent.");
     }
-    if (Files.exists(data.resolve(FoundingStore.BUILDING))) {
+    if (Files.exists(data.resolve(RestoredDataDir.BUILDING))) {
       throw rejected(
           data,
-          "holds an unfinished restore (" + FoundingStore.BUILDING + ")",
+          "holds an unfinished restore (" + RestoredDataDir.BUILDING + ")",
           "Run the restore or import command again.");
     }
     List<String> unknown = new ArrayList<>();

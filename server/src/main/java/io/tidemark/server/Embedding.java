@@ -1,9 +1,9 @@
 package io.tidemark.server;
 
 import io.tidemark.clusterconfig.HostPort;
-import io.tidemark.raftcore.FaultHandler;
-import io.tidemark.raftcore.settings.PeerRoutes;
-import io.tidemark.raftcore.settings.Surroundings;
+import io.tidemark.raftcore.FatalErrorHandler;
+import io.tidemark.raftcore.config.MemberEnvironment;
+import io.tidemark.raftcore.config.PeerAddressMapper;
 import java.util.function.LongSupplier;
 import java.util.function.UnaryOperator;
 import org.slf4j.Logger;
@@ -17,12 +17,12 @@ import org.slf4j.LoggerFactory;
  * @param peerRoutes where to dial when a peer URL has that address; must not block
  */
 public record Embedding(
-    FaultHandler faults, LongSupplier leaseNanos, UnaryOperator<HostPort> peerRoutes) {
+    FatalErrorHandler faults, LongSupplier leaseNanos, UnaryOperator<HostPort> peerRoutes) {
   private static final Logger LOG = LoggerFactory.getLogger(Embedding.class);
 
   /** Real time, real addresses, and faults in the log. */
   public static Embedding plain() {
-    PeerRoutes routes = PeerRoutes.ofProperty();
+    PeerAddressMapper routes = PeerAddressMapper.ofProperty();
     return new Embedding(
         (member, what, cause) -> LOG.error("member {} can't go on: {}", member, what, cause),
         System::nanoTime,
@@ -30,7 +30,7 @@ public record Embedding(
   }
 
   /** The same with somebody else to tell of faults. */
-  public Embedding withFaults(FaultHandler handler) {
+  public Embedding withFaults(FatalErrorHandler handler) {
     return new Embedding(handler, leaseNanos, peerRoutes);
   }
 
@@ -44,7 +44,7 @@ public record Embedding(
     return new Embedding(faults, leaseNanos, routes);
   }
 
-  Surroundings surroundings() {
-    return new Surroundings(leaseNanos, peerRoutes::apply);
+  MemberEnvironment surroundings() {
+    return new MemberEnvironment(leaseNanos, peerRoutes::apply);
   }
 }

@@ -1,14 +1,14 @@
 package io.tidemark.server;
 
-import io.tidemark.raftcore.FaultHandler;
+import io.tidemark.raftcore.FatalErrorHandler;
 import java.util.concurrent.CompletableFuture;
 
 /** How a member's life ends, for whoever waits for it; passes on what it hears. Thread-safe. */
-final class Ending implements FaultHandler {
-  private final FaultHandler next;
+final class Ending implements FatalErrorHandler {
+  private final FatalErrorHandler next;
   private final CompletableFuture<Void> ended = new CompletableFuture<>();
 
-  Ending(FaultHandler next) {
+  Ending(FatalErrorHandler next) {
     this.next = next;
   }
 

@@ -4,11 +4,11 @@ import io.tidemark.clusterconfig.ConfigResult;
 import io.tidemark.clusterconfig.MemberConfig;
 import io.tidemark.clusterconfig.MemberConfigReader;
 import io.tidemark.clusterconfig.MemberLimits;
-import io.tidemark.raftcore.FaultAdvice;
-import io.tidemark.raftcore.FaultHandler;
+import io.tidemark.raftcore.FatalErrorHandler;
 import io.tidemark.raftcore.concurrent.Futures;
-import io.tidemark.raftcore.faultpoint.FaultPoint;
-import io.tidemark.raftcore.faultpoint.FaultPointServer;
+import io.tidemark.raftcore.datadir.RecoveryAdvice;
+import io.tidemark.raftcore.failpoint.Failpoint;
+import io.tidemark.raftcore.failpoint.FailpointServer;
 import io.tidemark.server.edge.Edge;
 import io.tidemark.server.log.ProcessLog;
 import java.io.IOException;
@@ -178,13 +178,13 @@ public final class Main {
     if (address.isEmpty() && assignments.isEmpty()) {
       return;
     }
-    FaultPoint.endBy(
+    Failpoint.endBy(
         message -> {
           System.err.println("tidemark: " + message);
           Runtime.getRuntime().halt(PANICKED);
         });
     try {
-      for (String unknown : FaultPoint.setAll(assignments)) {
+      for (String unknown : Failpoint.setAll(assignments)) {
         log.atWarn()
             .addKeyValue("name", unknown)
             .log("ignored an unknown failpoint in GOFAIL_FAILPOINTS");
@@ -194,7 +194,7 @@ public final class Main {
           "GOFAIL_FAILPOINTS must be NAME=TERMS[;NAME=TERMS]...: " + e.getMessage(), e);
     }
     if (!address.isEmpty()) {
-      var unused = FaultPointServer.listen(address);
+      var unused = FailpointServer.listen(address);
       log.atWarn()
           .addKeyValue("address", address)
           .log("fault points are enabled; any client of this address can crash the member");
@@ -257,7 +257,7 @@ public final class Main {
   }
 
   /** Waits for the member's own reason to end. */
-  private static final class End implements FaultHandler {
+  private static final class End implements FatalErrorHandler {
     private final Logger log;
     private final CompletableFuture<Integer> status = new CompletableFuture<>();
 
@@ -274,7 +274,7 @@ public final class Main {
         return;
       }
       log.error("member {} can't go on: {}", member, what, cause);
-      System.err.println("tidemark: can't go on: " + what + ": " + FaultAdvice.of(cause));
+      System.err.println("tidemark: can't go on: " + what + ": " + RecoveryAdvice.of(cause));
       status.complete(FAILED);
     }
 

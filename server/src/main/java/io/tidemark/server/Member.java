@@ -3,7 +3,7 @@ package io.tidemark.server;
 import com.codahale.metrics.MetricRegistry;
 import io.tidemark.api.errors.EtcdError;
 import io.tidemark.clusterconfig.MemberConfig;
-import io.tidemark.raftcore.FaultHandler;
+import io.tidemark.raftcore.FatalErrorHandler;
 import io.tidemark.raftcore.RaftMember;
 import io.tidemark.raftcore.RaftStatus;
 import io.tidemark.server.access.Reads;
@@ -66,7 +66,7 @@ public final class Member implements AutoCloseable {
   }
 
   /** The same with somebody to tell of faults. */
-  public static Member start(MemberConfig config, FaultHandler faults) throws IOException {
+  public static Member start(MemberConfig config, FatalErrorHandler faults) throws IOException {
     return start(config, Embedding.plain().withFaults(faults));
   }
 

@@ -2,7 +2,7 @@ package io.tidemark.server;
 
 import io.tidemark.clusterconfig.MemberIds;
 import io.tidemark.raftcore.RaftStatus;
-import io.tidemark.raftcore.lease.LeaseCounters;
+import io.tidemark.raftcore.lease.LeaseMetrics;
 import io.tidemark.server.access.Replica;
 import io.tidemark.server.metrics.Families;
 import io.tidemark.watch.model.WatchStats;
@@ -45,7 +45,7 @@ final class MemberGauges {
     lines.gauge("etcd_debugging_mvcc_slow_watcher_total", watch.unsynced() + watch.victims());
     lines.gauge("etcd_debugging_mvcc_pending_events_total", watch.pendingEvents());
     lines.counter("etcd_debugging_mvcc_events_total", watch.events());
-    LeaseCounters leases = replica.leaseCounters();
+    LeaseMetrics leases = replica.leaseCounters();
     lines.counter("etcd_debugging_lease_granted_total", leases.granted());
     lines.counter("etcd_debugging_lease_revoked_total", leases.revoked());
     lines.counter("etcd_debugging_lease_renewed_total", leases.renewed());

@@ -6,12 +6,12 @@ import io.tidemark.clusterconfig.TlsFiles;
 import io.tidemark.clusterconfig.UrlList;
 import io.tidemark.clusterconfig.tls.TlsSettings;
 import io.tidemark.mvcc.model.MvccLimits;
-import io.tidemark.raftcore.settings.DescriptorLimits;
-import io.tidemark.raftcore.settings.PeerMember;
-import io.tidemark.raftcore.settings.RaftLimits;
-import io.tidemark.raftcore.settings.RaftMemberSettings;
-import io.tidemark.raftcore.settings.UpkeepSettings;
-import io.tidemark.raftcore.settings.WalSettings;
+import io.tidemark.raftcore.config.BackgroundTasksConfig;
+import io.tidemark.raftcore.config.FileDescriptorLimits;
+import io.tidemark.raftcore.config.PeerInfo;
+import io.tidemark.raftcore.config.RaftLimits;
+import io.tidemark.raftcore.config.RaftMemberConfig;
+import io.tidemark.raftcore.config.WalConfig;
 import io.tidemark.server.auth.Login;
 import io.tidemark.server.edge.EdgeLimits;
 import io.tidemark.server.edge.EdgeSettings;
@@ -36,16 +36,16 @@ final class MemberSettings {
 
   private MemberSettings() {}
 
-  static RaftMemberSettings raft(MemberConfig config) {
+  static RaftMemberConfig raft(MemberConfig config) {
     return raft(config, peerTls(config));
   }
 
   /** For work on a data directory without a peer port, which needs no certificates. */
-  static RaftMemberSettings offline(MemberConfig config) {
+  static RaftMemberConfig offline(MemberConfig config) {
     return raft(config, null);
   }
 
-  private static RaftMemberSettings raft(MemberConfig config, @Nullable TlsSettings peerTls) {
+  private static RaftMemberConfig raft(MemberConfig config, @Nullable TlsSettings peerTls) {
     Map<String, List<URI>> cluster = new LinkedHashMap<>(config.bootstrap().initialCluster());
     List<URI> advertised = config.urls().advertisePeer();
     // After the first start, --initial-cluster may omit this member or list an old address.
@@ -54,24 +54,24 @@ final class MemberSettings {
       cluster.put(config.name(), advertised);
     }
     String token = config.bootstrap().token();
-    List<PeerMember> founders = new ArrayList<>();
+    List<PeerInfo> founders = new ArrayList<>();
     cluster.forEach(
         (name, urls) ->
             founders.add(
-                new PeerMember(MemberIds.memberId(urls, token, OptionalLong.empty()), name, urls)));
-    PeerMember self =
+                new PeerInfo(MemberIds.memberId(urls, token, OptionalLong.empty()), name, urls)));
+    PeerInfo self =
         founders.stream()
             .filter(founder -> founder.name().equals(config.name()))
             .findFirst()
             .orElseThrow();
-    return new RaftMemberSettings(
-        MemberIds.clusterId(founders.stream().map(PeerMember::id).toList()),
+    return new RaftMemberConfig(
+        MemberIds.clusterId(founders.stream().map(PeerInfo::id).toList()),
         self.id(),
         config.name(),
         founders,
         config.urls().advertiseClient().stream().map(URI::toString).toList(),
         config.dataDir(),
-        new WalSettings(config.walDir(), !config.raft().unsafeNoFsync()),
+        new WalConfig(config.walDir(), !config.raft().unsafeNoFsync()),
         config.urls().listenPeer(),
         peerTls,
         Duration.ofMillis(config.raft().heartbeatMillis()),
@@ -83,11 +83,11 @@ final class MemberSettings {
             .withMemoryBytes(config.limits().storeMemoryBytes())
             .withCompactionBatches(
                 config.limits().compactionBatchLimit(), config.limits().compactionSleepInterval())
-            .withOpenFiles(DescriptorLimits.ofProcess().storeFiles()),
+            .withOpenFiles(FileDescriptorLimits.ofProcess().storeFiles()),
         WatchLimits.defaults()
             .withFragmentBytes(messageBytesMax(config))
             .withProgressInterval(config.limits().watchProgressInterval()),
-        new UpkeepSettings(
+        new BackgroundTasksConfig(
             config.compaction().retentionPeriod(),
             config.compaction().retentionRevisions(),
             config.corruption().afterCompaction(),

@@ -6,11 +6,11 @@ import io.tidemark.clusterconfig.DiscoveryConfig;
 import io.tidemark.clusterconfig.Logging;
 import io.tidemark.clusterconfig.MemberConfig;
 import io.tidemark.clusterconfig.UrlList;
-import io.tidemark.raftcore.Arrival;
-import io.tidemark.raftcore.ForcedNewCluster;
 import io.tidemark.raftcore.RaftMember;
-import io.tidemark.raftcore.settings.RaftMemberSettings;
-import io.tidemark.raftcore.settings.Surroundings;
+import io.tidemark.raftcore.bootstrap.ClusterBootstrap;
+import io.tidemark.raftcore.bootstrap.ForceNewCluster;
+import io.tidemark.raftcore.config.MemberEnvironment;
+import io.tidemark.raftcore.config.RaftMemberConfig;
 import io.tidemark.server.access.Gate;
 import io.tidemark.server.access.Guard;
 import io.tidemark.server.access.Headers;
@@ -81,8 +81,8 @@ final class MemberWiring {
 
   private final MemberConfig config;
   private final TidemarkVersion version;
-  private final Surroundings surroundings;
-  private final RaftMemberSettings settings;
+  private final MemberEnvironment surroundings;
+  private final RaftMemberConfig settings;
   private final EdgeSettings edgeSettings;
   private final Closing closing = new Closing();
   private final ReadinessGate readiness = new ReadinessGate();
@@ -95,7 +95,7 @@ final class MemberWiring {
    * Blocks on asking the other members: for seconds, for a minute if none responds to a join, or
    * until all have registered with the discovery service.
    */
-  MemberWiring(MemberConfig given, TidemarkVersion version, Surroundings surroundings)
+  MemberWiring(MemberConfig given, TidemarkVersion version, MemberEnvironment surroundings)
       throws IOException {
     this.version = version;
     this.surroundings = surroundings;
@@ -125,10 +125,10 @@ final class MemberWiring {
             discovery, config.name(), config.urls().advertisePeer(), DISCOVERY_RETRY_TIMEOUT));
   }
 
-  private RaftMemberSettings settle() throws IOException {
-    RaftMemberSettings configured = MemberSettings.raft(config);
+  private RaftMemberConfig settle() throws IOException {
+    RaftMemberConfig configured = MemberSettings.raft(config);
     if (config.bootstrap().forceNewCluster()) {
-      Optional<RaftMemberSettings> alone = ForcedNewCluster.settle(configured);
+      Optional<RaftMemberConfig> alone = ForceNewCluster.settle(configured);
       if (alone.isPresent()) {
         return alone.get();
       }
@@ -136,16 +136,16 @@ final class MemberWiring {
           .addKeyValue("data-dir", configured.dataDirectory())
           .log("--force-new-cluster is ignored: the data directory holds no member");
     }
-    return Arrival.settle(configured, bootstrapMode(), surroundings.routes());
+    return ClusterBootstrap.settle(configured, bootstrapMode(), surroundings.routes());
   }
 
-  private Arrival.Mode bootstrapMode() {
+  private ClusterBootstrap.Mode bootstrapMode() {
     if (config.discovery() != null) {
-      return Arrival.Mode.DISCOVERY;
+      return ClusterBootstrap.Mode.DISCOVERY;
     }
     return config.bootstrap().state() == Bootstrap.ClusterState.EXISTING
-        ? Arrival.Mode.JOIN
-        : Arrival.Mode.STATIC;
+        ? ClusterBootstrap.Mode.JOIN
+        : ClusterBootstrap.Mode.STATIC;
   }
 
   private void signCertificates() throws IOException {

@@ -6,11 +6,11 @@ import io.tidemark.clusterconfig.MemberIds;
 import io.tidemark.mvcc.ReadView;
 import io.tidemark.mvcc.model.KeyRange;
 import io.tidemark.raftcore.RaftMember;
-import io.tidemark.raftcore.metrics.PeerTraffic;
-import io.tidemark.raftcore.metrics.SnapshotTransfers;
+import io.tidemark.raftcore.metrics.PeerMetrics;
+import io.tidemark.raftcore.metrics.SnapshotTransferMetrics;
 import io.tidemark.raftcore.metrics.WriteMetrics;
-import io.tidemark.raftcore.propose.Waiting;
-import io.tidemark.raftcore.read.ReadBarriers;
+import io.tidemark.raftcore.propose.ProposerStats;
+import io.tidemark.raftcore.readindex.ReadIndexBatcher;
 import io.tidemark.server.metrics.Families;
 import io.tidemark.server.rpc.SlowCalls;
 import io.tidemark.statemachine.kv.KvCounters;
@@ -34,12 +34,12 @@ final class RaftGauges {
   void addTo(Families lines) {
     WriteMetrics writes = raft.writeMetrics();
     lines.counter("etcd_server_leader_changes_seen_total", (double) raft.leaderChanges());
-    Waiting waiting = raft.waiting();
+    ProposerStats waiting = raft.waiting();
     lines.gauge("etcd_server_proposals_pending", waiting.commands());
     lines.counter("etcd_server_proposals_failed_total", (double) writes.failed());
     lines.counter(
         "etcd_server_slow_apply_total", (double) (writes.slowApplies() + slow.slowReads()));
-    ReadBarriers barriers = raft.barriers();
+    ReadIndexBatcher barriers = raft.barriers();
     lines.counter("etcd_server_slow_read_indexes_total", (double) barriers.slow());
     lines.counter("etcd_server_read_indexes_failed_total", (double) barriers.failed());
     lines.gauge("tidemark_write_queued_bytes", (double) waiting.queuedBytes());
@@ -66,7 +66,7 @@ final class RaftGauges {
   }
 
   private static void addSnapshots(
-      Families lines, String direction, String labels, SnapshotTransfers transfers) {
+      Families lines, String direction, String labels, SnapshotTransferMetrics transfers) {
     String prefix = "etcd_network_snapshot_" + direction;
     lines.counter(prefix + "_success" + labels, (double) transfers.successes());
     lines.counter(prefix + "_failures" + labels, (double) transfers.failures());
@@ -75,7 +75,7 @@ final class RaftGauges {
   }
 
   private void addPeers(Families lines) {
-    PeerTraffic traffic = raft.traffic();
+    PeerMetrics traffic = raft.traffic();
     lines.counter(
         "tidemark_connections_rejected_total{listener=\"peer\"}",
         (double) traffic.connections().rejections());
@@ -90,7 +90,7 @@ final class RaftGauges {
     known.forEach((id, value) -> lines.gauge("etcd_network_known_peers" + pair.apply(id), value));
 
     for (String id : traffic.ids()) {
-      PeerTraffic.Peer peer = traffic.peer(id);
+      PeerMetrics.Peer peer = traffic.peer(id);
       String to = "{To=\"" + id + "\"}";
       lines.counter("etcd_network_peer_sent_bytes_total" + to, (double) peer.sentBytes());
       lines.counter("etcd_network_peer_sent_failures_total" + to, (double) peer.failures());

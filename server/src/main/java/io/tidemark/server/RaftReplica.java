@@ -7,10 +7,10 @@ import io.tidemark.mvcc.ReadView;
 import io.tidemark.raftcore.RaftMember;
 import io.tidemark.raftcore.RaftStatus;
 import io.tidemark.raftcore.lease.KeepAliveResult;
-import io.tidemark.raftcore.lease.LeaseCounters;
+import io.tidemark.raftcore.lease.LeaseMetrics;
 import io.tidemark.raftcore.propose.ProposalResult;
-import io.tidemark.raftcore.ratis.LeadershipMove;
-import io.tidemark.raftcore.read.BarrierResult;
+import io.tidemark.raftcore.ratis.election.LeadershipTransferResult;
+import io.tidemark.raftcore.readindex.ReadBarrierResult;
 import io.tidemark.server.access.Replica;
 import io.tidemark.statemachine.alarm.ActiveAlarms;
 import io.tidemark.statemachine.auth.AuthStore;
@@ -51,7 +51,7 @@ record RaftReplica(RaftMember member) implements Replica {
   }
 
   @Override
-  public CompletableFuture<BarrierResult> readBarrier() {
+  public CompletableFuture<ReadBarrierResult> readBarrier() {
     return member.readBarrier();
   }
 
@@ -76,7 +76,7 @@ record RaftReplica(RaftMember member) implements Replica {
   }
 
   @Override
-  public LeaseCounters leaseCounters() {
+  public LeaseMetrics leaseCounters() {
     return member.leaseCounters();
   }
 
@@ -141,7 +141,7 @@ record RaftReplica(RaftMember member) implements Replica {
   }
 
   @Override
-  public CompletableFuture<LeadershipMove> moveLeadership(long targetId) {
+  public CompletableFuture<LeadershipTransferResult> moveLeadership(long targetId) {
     return member.moveLeadership(targetId);
   }
 }

@@ -4,10 +4,10 @@ import io.tidemark.clusterconfig.ConfigResult;
 import io.tidemark.clusterconfig.MemberConfig;
 import io.tidemark.clusterconfig.MemberConfigReader;
 import io.tidemark.mvcc.model.StorageException;
-import io.tidemark.raftcore.FaultAdvice;
-import io.tidemark.raftcore.FoundingStore;
-import io.tidemark.raftcore.OfflineBackup;
-import io.tidemark.raftcore.settings.RaftMemberSettings;
+import io.tidemark.raftcore.bootstrap.OfflineBackup;
+import io.tidemark.raftcore.bootstrap.RestoredDataDir;
+import io.tidemark.raftcore.config.RaftMemberConfig;
+import io.tidemark.raftcore.datadir.RecoveryAdvice;
 import io.tidemark.statemachine.backup.SnapshotFileReader;
 import io.tidemark.statemachine.backup.SnapshotRestorer;
 import java.io.IOException;
@@ -110,7 +110,7 @@ public final class SnapshotRestore {
       return "revision %d, last log entry: term %d, index %d"
           .formatted(saved.revision(), saved.term(), saved.index());
     } catch (UncheckedIOException | StorageException e) {
-      throw new IOException("cannot read " + dataDirectory + ": " + FaultAdvice.of(e), e);
+      throw new IOException("cannot read " + dataDirectory + ": " + RecoveryAdvice.of(e), e);
     }
   }
 
@@ -122,7 +122,7 @@ public final class SnapshotRestore {
    * @throws IllegalArgumentException if the flags are wrong; one problem a line
    */
   public static Restored restore(Wish wish) throws IOException {
-    RaftMemberSettings settings = MemberSettings.offline(config(wish.flags()));
+    RaftMemberConfig settings = MemberSettings.offline(config(wish.flags()));
     Path data = settings.dataDirectory();
     requireEmpty(data);
     SnapshotFileReader.HashCheck digest =
@@ -134,7 +134,7 @@ public final class SnapshotRestore {
       SnapshotRestorer.Options changes =
           new SnapshotRestorer.Options(wish.bumpRevision(), wish.markCompacted());
       SnapshotRestorer.Result loaded =
-          FoundingStore.layOut(
+          RestoredDataDir.layOut(
               settings,
               (store, genesis) ->
                   SnapshotRestorer.load(file, store, settings.mvccLimits(), genesis, changes));
@@ -156,7 +156,7 @@ public final class SnapshotRestore {
       return;
     }
     try (Stream<Path> children = Files.list(data)) {
-      if (children.anyMatch(child -> !child.endsWith(FoundingStore.BUILDING))) {
+      if (children.anyMatch(child -> !child.endsWith(RestoredDataDir.BUILDING))) {
         throw new IOException("data-dir \"" + data + "\" not empty or could not be read");
       }
     }

@@ -5,7 +5,7 @@ import io.tidemark.clusterconfig.MemberConfig;
 import io.tidemark.clusterconfig.MemberUrls;
 import io.tidemark.clusterconfig.Security;
 import io.tidemark.clusterconfig.TlsFiles;
-import io.tidemark.raftcore.settings.RaftMemberSettings;
+import io.tidemark.raftcore.config.RaftMemberConfig;
 import java.net.URI;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -77,7 +77,7 @@ final class StartupLog {
   }
 
   /** Once the member knows its identity. */
-  static void identified(RaftMemberSettings settings) {
+  static void identified(RaftMemberConfig settings) {
     LOG.atInfo()
         .addKeyValue("local-member-id", Long.toHexString(settings.memberId()))
         .addKeyValue("cluster-id", Long.toHexString(settings.clusterId()))

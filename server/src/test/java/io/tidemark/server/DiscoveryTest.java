@@ -18,7 +18,7 @@ import io.tidemark.api.etcdserverpb.RangeResponse;
 import io.tidemark.clusterconfig.ConfigResult;
 import io.tidemark.clusterconfig.MemberConfig;
 import io.tidemark.clusterconfig.MemberConfigReader;
-import io.tidemark.raftcore.Arrival;
+import io.tidemark.raftcore.bootstrap.ClusterBootstrap;
 import io.tidemark.server.discovery.Discovery;
 import java.io.IOException;
 import java.io.InterruptedIOException;
@@ -62,7 +62,7 @@ final class DiscoveryTest {
   private String token = "";
   private final ExecutorService threads = Executors.newCachedThreadPool();
   private final List<Logger> loggers =
-      Stream.of(Discovery.class, MemberWiring.class, Arrival.class)
+      Stream.of(Discovery.class, MemberWiring.class, ClusterBootstrap.class)
           .map(type -> (Logger) LoggerFactory.getLogger(type))
           .toList();
   private final BlockingQueue<String> log = new LinkedBlockingQueue<>();

@@ -14,7 +14,7 @@ import io.tidemark.api.etcdserverpb.MemberAddRequest;
 import io.tidemark.api.etcdserverpb.PutRequest;
 import io.tidemark.api.etcdserverpb.ResponseHeader;
 import io.tidemark.clusterconfig.MemberConfig;
-import io.tidemark.raftcore.Arrival;
+import io.tidemark.raftcore.bootstrap.ClusterBootstrap;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -36,7 +36,7 @@ final class InitialFlagsTest {
 
   @TempDir Path data;
 
-  private final Logger logger = (Logger) LoggerFactory.getLogger(Arrival.class);
+  private final Logger logger = (Logger) LoggerFactory.getLogger(ClusterBootstrap.class);
   private final BlockingQueue<String> warnings = new LinkedBlockingQueue<>();
   private final AppenderBase<ILoggingEvent> appender =
       new AppenderBase<>() {

@@ -15,7 +15,7 @@ import io.tidemark.api.etcdserverpb.KVGrpc;
 import io.tidemark.api.etcdserverpb.PutRequest;
 import io.tidemark.api.v3lockpb.LockGrpc;
 import io.tidemark.api.v3lockpb.LockRequest;
-import io.tidemark.raftcore.faultpoint.FaultPointServer;
+import io.tidemark.raftcore.failpoint.FailpointServer;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -40,7 +40,7 @@ final class LateToAuthenticationTest {
   @TempDir Path data;
   private final HttpClient http = HttpClient.newHttpClient();
 
-  private String ask(FaultPointServer faults, String method, String path, String body)
+  private String ask(FailpointServer faults, String method, String path, String body)
       throws Exception {
     URI uri = URI.create("http://127.0.0.1:" + faults.port() + path);
     return http.send(
@@ -58,7 +58,7 @@ final class LateToAuthenticationTest {
   @Test
   void whoeverBringsATokenHearsThatItIsBad() throws Exception {
     try (LoneMember lone = LoneMember.start(data, "--bcrypt-cost=4");
-        FaultPointServer faults = FaultPointServer.listen("127.0.0.1:0")) {
+        FailpointServer faults = FailpointServer.listen("127.0.0.1:0")) {
       lone.demandPasswords();
       Channel root = lone.asRoot("r");
       var disabled =

@@ -42,6 +42,6 @@ final class DiscardedFuturesTest {
       }
     }
     // Its callback is empty and never runs.
-    assertEquals(List.of("PromptAnswers.java"), found);
+    assertEquals(List.of("AppendReplyExecutor.java"), found);
   }
 }

@@ -1,6 +1,6 @@
 package io.tidemark.raftcore.apply;
 
-import io.tidemark.raftcore.metrics.Durations;
+import io.tidemark.raftcore.metrics.OperationHistograms;
 import io.tidemark.statemachine.CommandObserver;
 import io.tidemark.statemachine.auth.AuthChange;
 import io.tidemark.statemachine.command.Command;
@@ -41,10 +41,10 @@ final class CommandReporter implements CommandObserver {
           Map.entry(AuthChange.RoleGrantPermission.class, "AuthRoleGrantPermission"),
           Map.entry(AuthChange.RoleRevokePermission.class, "AuthRoleRevokePermission"));
 
-  private final Durations durations;
+  private final OperationHistograms durations;
   private long startNanos;
 
-  CommandReporter(Durations durations) {
+  CommandReporter(OperationHistograms durations) {
     this.durations = durations;
   }
 
@@ -64,7 +64,7 @@ final class CommandReporter implements CommandObserver {
     durations.observe(OPERATIONS.getOrDefault(type, "unknown"), success, now - startNanos);
     startNanos = now;
     if (success && command instanceof Command.Auth auth) {
-      AuthLog.log(auth.change());
+      AuthChangeLogger.log(auth.change());
     }
   }
 }

@@ -5,14 +5,14 @@ import io.tidemark.api.errors.EtcdError;
 /** What became of a request to renew a lease. */
 public sealed interface KeepAliveResult {
   /** One method per kind. */
-  interface Cases<R> {
+  interface Visitor<R> {
     R renewed(Renewed renewed);
 
     R failed(Failed failed);
   }
 
   /** Calls the method for this kind. */
-  <R> R on(Cases<R> cases);
+  <R> R on(Visitor<R> cases);
 
   /**
    * The log holds the renewal.
@@ -22,7 +22,7 @@ public sealed interface KeepAliveResult {
    */
   record Renewed(long ttlSeconds) implements KeepAliveResult {
     @Override
-    public <R> R on(Cases<R> cases) {
+    public <R> R on(Visitor<R> cases) {
       return cases.renewed(this);
     }
   }
@@ -30,7 +30,7 @@ public sealed interface KeepAliveResult {
   /** It isn't known to be renewed. */
   record Failed(EtcdError error) implements KeepAliveResult {
     @Override
-    public <R> R on(Cases<R> cases) {
+    public <R> R on(Visitor<R> cases) {
       return cases.failed(this);
     }
   }

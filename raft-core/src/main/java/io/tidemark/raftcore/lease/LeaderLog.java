@@ -1,7 +1,7 @@
 package io.tidemark.raftcore.lease;
 
 import com.google.protobuf.ByteString;
-import io.tidemark.raftcore.peer.SendResult;
+import io.tidemark.raftcore.peer.SubmitResult;
 import java.util.concurrent.CompletableFuture;
 
 /** The log of a member that may lead. Calls don't block. */
@@ -13,5 +13,5 @@ public interface LeaderLog {
   long leadingTerm();
 
   /** Tries once to append an entry here; done when it is applied here. Never exceptional. */
-  CompletableFuture<SendResult> submit(ByteString entry);
+  CompletableFuture<SubmitResult> submit(ByteString entry);
 }

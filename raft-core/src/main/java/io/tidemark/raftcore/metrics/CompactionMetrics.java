@@ -14,7 +14,7 @@ import org.slf4j.LoggerFactory;
 public final class CompactionMetrics {
   private static final Logger LOG = LoggerFactory.getLogger(CompactionMetrics.class);
 
-  private final Buckets millis = Buckets.exponential(100, 2, 14);
+  private final BucketHistogram millis = BucketHistogram.exponential(100, 2, 14);
   private final Meter keys;
   private volatile long lastEpochSeconds;
 

@@ -17,7 +17,7 @@ public final class SnapshotMetrics {
   private final Meter failures;
   private final Meter installs;
   private final AtomicInteger installing = new AtomicInteger();
-  private final Buckets seconds = Buckets.exponential(0.001, 2, 14);
+  private final BucketHistogram seconds = BucketHistogram.exponential(0.001, 2, 14);
 
   /** Metrics of one member. */
   public SnapshotMetrics(MetricRegistry registry) {
@@ -30,7 +30,7 @@ public final class SnapshotMetrics {
   }
 
   /** Adds what the log says of itself; each is asked for whenever somebody looks. */
-  public void watchLog(Log log) {
+  public void watchLog(LogStats log) {
     gauge("tidemark_raft_log_bytes", log::bytes);
     gauge("etcd_disk_wal_write_bytes_total", log::writtenBytes);
     gauge("tidemark_raft_log_start_index", log::startIndex);
@@ -71,7 +71,7 @@ public final class SnapshotMetrics {
   }
 
   /** The log of a member. Any thread. */
-  public interface Log {
+  public interface LogStats {
     /** Bytes that its files take on disk. */
     long bytes();
 

@@ -36,7 +36,7 @@ public final class TidemarkMetricRegistries extends MetricRegistries {
 
   /** From now on Ratis's metrics of that peer go to that registry. */
   public static void claim(String peerId, MetricRegistry registry) {
-    PrefixedRegistry.prepare(registry);
+    PrefixedMetricRegistry.prepare(registry);
     MEMBERS.put(peerId, registry);
   }
 
@@ -54,7 +54,7 @@ public final class TidemarkMetricRegistries extends MetricRegistries {
   public synchronized RatisMetricRegistry create(MetricRegistryInfo info) {
     Entry entry =
         entries.computeIfAbsent(
-            info, i -> new Entry(new PrefixedRegistry(i, registryOf(i.getPrefix()))));
+            info, i -> new Entry(new PrefixedMetricRegistry(i, registryOf(i.getPrefix()))));
     entry.references++;
     return entry.registry;
   }
@@ -112,10 +112,10 @@ public final class TidemarkMetricRegistries extends MetricRegistries {
   }
 
   private static final class Entry {
-    final PrefixedRegistry registry;
+    final PrefixedMetricRegistry registry;
     int references;
 
-    Entry(PrefixedRegistry registry) {
+    Entry(PrefixedMetricRegistry registry) {
       this.registry = registry;
     }
   }

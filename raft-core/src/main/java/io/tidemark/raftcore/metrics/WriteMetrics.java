@@ -10,15 +10,15 @@ import java.util.concurrent.atomic.LongAdder;
 public final class WriteMetrics {
   private static final double NANOS = 1e9;
 
-  private final Buckets queue = seconds();
-  private final Buckets commit = seconds();
-  private final Buckets apply = seconds();
+  private final BucketHistogram queue = seconds();
+  private final BucketHistogram commit = seconds();
+  private final BucketHistogram apply = seconds();
 
   /** The same with etcd's bounds, under the name that its alert for slow disks reads. */
-  private final Buckets stored = Buckets.exponential(0.001, 2, 14);
+  private final BucketHistogram stored = BucketHistogram.exponential(0.001, 2, 14);
 
-  private final Buckets reply = seconds();
-  private final Buckets commands = Buckets.exponential(1, 2, 14);
+  private final BucketHistogram reply = seconds();
+  private final BucketHistogram commands = BucketHistogram.exponential(1, 2, 14);
   private final LongAdder failed = new LongAdder();
   private final LongAdder slowApplies = new LongAdder();
 
@@ -33,8 +33,8 @@ public final class WriteMetrics {
   }
 
   /** From 100 microseconds to 52 seconds, as etcd's histogram of applying. */
-  private static Buckets seconds() {
-    return Buckets.exponential(0.0001, 2, 20);
+  private static BucketHistogram seconds() {
+    return BucketHistogram.exponential(0.0001, 2, 20);
   }
 
   /**

@@ -16,10 +16,11 @@ import org.apache.ratis.thirdparty.io.grpc.stub.ServerCalls;
 import org.apache.ratis.thirdparty.io.grpc.stub.StreamObserver;
 import org.jspecify.annotations.Nullable;
 
-/** The server side of {@link PeerCalls}. */
+/** The server side of {@link PeerRpcMethods}. */
 public final class PeerService {
   /** The calls that writes and reads wait for, by bare names. Their handlers never wait. */
-  public static final Set<String> PROMPT = Set.of(PeerCalls.FORWARD, PeerCalls.READ_INDEX);
+  public static final Set<String> PROMPT =
+      Set.of(PeerRpcMethods.FORWARD, PeerRpcMethods.READ_INDEX);
 
   static final byte[] NO_RESULT = new byte[0];
 
@@ -27,7 +28,7 @@ public final class PeerService {
 
   /** The service for the given group, to be added to the peer port. */
   public static ServerServiceDefinition define(UUID group, PeerHandler handler) {
-    PeerCalls calls = new PeerCalls(group);
+    PeerRpcMethods calls = new PeerRpcMethods(group);
     ServerServiceDefinition.Builder service = ServerServiceDefinition.builder(calls.service());
     leaderHandlers(handler)
         .forEach(
@@ -41,7 +42,8 @@ public final class PeerService {
             calls.digest(),
             ServerCalls.asyncUnaryCall(
                 (question, observer) ->
-                    answer(observer, digest(handler, question).thenApply(DigestAnswer::encode))))
+                    answer(
+                        observer, digest(handler, question).thenApply(PeerHashKvResponse::encode))))
         .addMethod(
             calls.figures(),
             ServerCalls.asyncUnaryCall(
@@ -50,41 +52,44 @@ public final class PeerService {
         .build();
   }
 
-  /** The methods of {@link PeerCalls#TO_LEADER} by name, for unary calls and reverse streams. */
+  /**
+   * The methods of {@link PeerRpcMethods#TO_LEADER} by name, for unary calls and reverse streams.
+   */
   static Map<String, Function<byte[], CompletableFuture<byte[]>>> leaderHandlers(
       PeerHandler handler) {
     return Map.of(
-        PeerCalls.FORWARD,
+        PeerRpcMethods.FORWARD,
         entry -> handler.forward(entry).thenApply(result -> new byte[] {(byte) result.code()}),
-        PeerCalls.READ_INDEX,
+        PeerRpcMethods.READ_INDEX,
         nothing -> handler.readIndex().handle((index, failure) -> encode(index, failure)),
-        PeerCalls.KEEP_ALIVE,
+        PeerRpcMethods.KEEP_ALIVE,
         ids ->
             handler
-                .keepAlive(Longs.fromBytes(ids))
+                .keepAlive(LongArrayCodec.fromBytes(ids))
                 .handle((ttls, failure) -> encode(ttls, failure)),
-        PeerCalls.PERMIT,
+        PeerRpcMethods.PERMIT,
         entry -> handler.permit(entry).handle((error, failure) -> encode(error, failure)));
   }
 
-  private static CompletableFuture<DigestAnswer> digest(PeerHandler handler, byte[] question) {
-    return DigestQuestion.decode(question)
+  private static CompletableFuture<PeerHashKvResponse> digest(
+      PeerHandler handler, byte[] question) {
+    return PeerHashKvRequest.decode(question)
         .map(handler::digest)
-        .orElseGet(() -> CompletableFuture.completedFuture(new DigestAnswer.Never()));
+        .orElseGet(() -> CompletableFuture.completedFuture(new PeerHashKvResponse.Unavailable()));
   }
 
   /** The service that answers whoever asks, member of the group or not. */
   public static ServerServiceDefinition defineForAll(PeerHandler handler) {
-    return ServerServiceDefinition.builder(ClusterQuestion.SERVICE)
+    return ServerServiceDefinition.builder(DescribeClusterRequest.SERVICE)
         .addMethod(
-            ClusterQuestion.METHOD,
+            DescribeClusterRequest.METHOD,
             ServerCalls.asyncUnaryCall(
                 (question, observer) ->
                     answer(
                         observer,
                         handler
-                            .describe(ClusterQuestion.decode(question))
-                            .thenApply(ClusterAnswer::encode))))
+                            .describe(DescribeClusterRequest.decode(question))
+                            .thenApply(DescribeClusterResponse::encode))))
         .build();
   }
 
@@ -96,7 +101,7 @@ public final class PeerService {
   }
 
   private static byte[] encode(long @Nullable [] ttls, @Nullable Throwable failure) {
-    return ttls == null || failure != null ? NO_RESULT : Longs.toBytes(ttls);
+    return ttls == null || failure != null ? NO_RESULT : LongArrayCodec.toBytes(ttls);
   }
 
   private static byte[] encode(@Nullable Long index, @Nullable Throwable failure) {

@@ -16,16 +16,16 @@ import org.apache.ratis.thirdparty.io.grpc.Metadata;
 import org.apache.ratis.thirdparty.io.grpc.Status;
 
 /**
- * Opens the streams of {@link ReverseStreams} to every other member and serves the requests that
- * arrive on them. Followers open them too, so that they exist when a follower is elected.
+ * Opens the streams of {@link ReverseStreamRegistry} to every other member and serves the requests
+ * that arrive on them. Followers open them too, so that they exist when a follower is elected.
  *
  * <p>{@link #maintain} belongs to the timer thread; requests are served on gRPC's threads. Nothing
  * blocks. The streams end with the channels.
  */
 public final class ReverseStreamDialer {
-  private final PeerCalls calls;
+  private final PeerRpcMethods calls;
   private final String self;
-  private final PeerChannels channels;
+  private final PeerClient channels;
   private final Map<String, Function<byte[], CompletableFuture<byte[]>>> handlers;
   private final Map<Key, Stream> streams = new HashMap<>();
 
@@ -36,8 +36,8 @@ public final class ReverseStreamDialer {
    *
    * @param self this member's peer id
    */
-  public ReverseStreamDialer(UUID group, String self, PeerChannels channels, PeerHandler handler) {
-    this.calls = new PeerCalls(group);
+  public ReverseStreamDialer(UUID group, String self, PeerClient channels, PeerHandler handler) {
+    this.calls = new PeerRpcMethods(group);
     this.self = self;
     this.channels = channels;
     this.handlers = PeerService.leaderHandlers(handler);
@@ -61,10 +61,10 @@ public final class ReverseStreamDialer {
     for (String peerId : peerIds) {
       ManagedChannel channel = channels.channel(peerId);
       boolean reopened = false;
-      for (String method : PeerCalls.TO_LEADER) {
+      for (String method : PeerRpcMethods.TO_LEADER) {
         Key key = new Key(peerId, method);
         Stream stream = streams.get(key);
-        byte[] ping = ReverseFrame.ping(self, peerId);
+        byte[] ping = ReverseFrameCodec.ping(self, peerId);
         if (stream == null) {
           stream = new Stream(channel.newCall(calls.reverse(method), CallOptions.DEFAULT), method);
           streams.put(key, stream);
@@ -118,12 +118,12 @@ public final class ReverseStreamDialer {
     @Override
     public void onMessage(byte[] frame) {
       call.request(1);
-      long callId = ReverseFrame.callId(frame);
+      long callId = ReverseFrameCodec.callId(frame);
       Futures.logFailure(
           Objects.requireNonNull(handlers.get(method))
-              .apply(ReverseFrame.payload(frame))
+              .apply(ReverseFrameCodec.payload(frame))
               .exceptionally(failure -> PeerService.NO_RESULT)
-              .thenAccept(response -> send(ReverseFrame.of(callId, response))));
+              .thenAccept(response -> send(ReverseFrameCodec.of(callId, response))));
     }
 
     @Override

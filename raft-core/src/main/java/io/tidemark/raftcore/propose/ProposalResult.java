@@ -6,7 +6,7 @@ import io.tidemark.statemachine.command.CommandResult;
 /** What became of a proposed command. */
 public sealed interface ProposalResult {
   /** One method per kind. */
-  interface Cases<R> {
+  interface Visitor<R> {
     R applied(Applied applied);
 
     R notStarted(NotStarted notStarted);
@@ -15,7 +15,7 @@ public sealed interface ProposalResult {
   }
 
   /** Calls the method for this kind. */
-  <R> R on(Cases<R> cases);
+  <R> R on(Visitor<R> cases);
 
   /**
    * The command was applied on this member.
@@ -23,9 +23,9 @@ public sealed interface ProposalResult {
    * @param outcome possibly a rejection
    * @param times when its entry got from stage to stage
    */
-  record Applied(CommandResult outcome, WriteTimes times) implements ProposalResult {
+  record Applied(CommandResult outcome, ProposalTimestamps times) implements ProposalResult {
     @Override
-    public <R> R on(Cases<R> cases) {
+    public <R> R on(Visitor<R> cases) {
       return cases.applied(this);
     }
   }
@@ -33,7 +33,7 @@ public sealed interface ProposalResult {
   /** The command never reached a log and never will; it may be sent again freely. */
   record NotStarted(EtcdError error) implements ProposalResult {
     @Override
-    public <R> R on(Cases<R> cases) {
+    public <R> R on(Visitor<R> cases) {
       return cases.notStarted(this);
     }
   }
@@ -41,7 +41,7 @@ public sealed interface ProposalResult {
   /** The command may or may not have been applied, or may be applied later. */
   record Unknown(EtcdError error) implements ProposalResult {
     @Override
-    public <R> R on(Cases<R> cases) {
+    public <R> R on(Visitor<R> cases) {
       return cases.unknown(this);
     }
   }

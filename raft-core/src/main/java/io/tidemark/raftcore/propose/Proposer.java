@@ -4,9 +4,9 @@ import com.google.errorprone.annotations.concurrent.GuardedBy;
 import com.google.protobuf.ByteString;
 import io.tidemark.api.errors.EtcdError;
 import io.tidemark.raftcore.concurrent.Futures;
+import io.tidemark.raftcore.config.RaftLimits;
 import io.tidemark.raftcore.metrics.WriteMetrics;
-import io.tidemark.raftcore.peer.SendResult;
-import io.tidemark.raftcore.settings.RaftLimits;
+import io.tidemark.raftcore.peer.SubmitResult;
 import io.tidemark.statemachine.AppliedEntry;
 import io.tidemark.statemachine.ProposalDeduplicator;
 import io.tidemark.statemachine.command.BatchId;
@@ -32,11 +32,11 @@ import org.slf4j.LoggerFactory;
  * this member's own apply.
  *
  * <p>An idle proposer sends at once; while entries are in flight, the next one fills ({@link
- * Pipeline}). An entry whose attempt failed, or whose leader was lost, is sent again when there is
- * a leader: the state machine tells a second copy by its {@link ProposalDeduplicator}, which this
- * proposer never outruns. Every command ends at its deadline: "not started" if it can't be in any
- * log, else "unknown". A command that was rejected only because of the others in its entry is
- * proposed again.
+ * BatchingPolicy}). An entry whose attempt failed, or whose leader was lost, is sent again when
+ * there is a leader: the state machine tells a second copy by its {@link ProposalDeduplicator},
+ * which this proposer never outruns. Every command ends at its deadline: "not started" if it can't
+ * be in any log, else "unknown". A command that was rejected only because of the others in its
+ * entry is proposed again.
  *
  * <p>Queue bound: bytes; policy: refuse with "too many requests". Thread-safe; {@link #propose}
  * doesn't block. Callers' futures complete in apply order on each executor: the one that they name,
@@ -49,29 +49,29 @@ public final class Proposer {
   private final long incarnation;
   private final RaftLimits limits;
   private final long entryBytes;
-  private final Route route;
+  private final ProposalTransport route;
   private final Executor completions;
   private final WriteMetrics metrics;
-  private final Settlement settlement;
+  private final ProposalCompleter settlement;
   private final Consumer<Throwable> fault;
   private final Thread thread;
   private final ReentrantLock lock = new ReentrantLock();
   private final Condition work = lock.newCondition();
 
   @GuardedBy("lock")
-  private final Backlog backlog = new Backlog();
+  private final ProposalQueue backlog = new ProposalQueue();
 
   @GuardedBy("lock")
-  private final Deadlines deadlines;
+  private final ProposalDeadlines deadlines;
 
   @GuardedBy("lock")
-  private final Deque<Batch> sendable = new ArrayDeque<>();
+  private final Deque<ProposalBatch> sendable = new ArrayDeque<>();
 
   @GuardedBy("lock")
-  private final InFlight inFlight = new InFlight();
+  private final InFlightBatches inFlight = new InFlightBatches();
 
   @GuardedBy("lock")
-  private final Pipeline pipeline;
+  private final BatchingPolicy pipeline;
 
   /** Whether the thread will look again by itself. */
   @GuardedBy("lock")
@@ -100,7 +100,7 @@ public final class Proposer {
       RaftLimits limits,
       long entryBytes,
       Duration timeout,
-      Route route,
+      ProposalTransport route,
       Executor completions,
       WriteMetrics metrics,
       Consumer<Throwable> fault) {
@@ -108,12 +108,12 @@ public final class Proposer {
     this.incarnation = run.incarnation();
     this.limits = limits;
     this.entryBytes = entryBytes;
-    this.deadlines = new Deadlines(timeout);
-    this.pipeline = new Pipeline(limits, backlog, inFlight);
+    this.deadlines = new ProposalDeadlines(timeout);
+    this.pipeline = new BatchingPolicy(limits, backlog, inFlight);
     this.route = route;
     this.completions = completions;
     this.metrics = metrics;
-    this.settlement = new Settlement(completions, metrics);
+    this.settlement = new ProposalCompleter(completions, metrics);
     this.fault = fault;
     this.thread = new Thread(this::run, "tidemark-" + name + "-propose");
     this.thread.setDaemon(true);
@@ -142,7 +142,7 @@ public final class Proposer {
       if (backlog.bytes() + encoded.size() > limits.queueBytes()) {
         return refused(EtcdError.TOO_MANY_REQUESTS);
       }
-      Pending pending = deadlines.begin(encoded, caller);
+      PendingProposal pending = deadlines.begin(encoded, caller);
       backlog.add(pending);
       wake();
       return pending.future;
@@ -152,10 +152,10 @@ public final class Proposer {
   }
 
   /** What it has now. */
-  public Waiting waiting() {
+  public ProposerStats waiting() {
     lock.lock();
     try {
-      return new Waiting(backlog.size() + inFlight.commands(), backlog.bytes());
+      return new ProposerStats(backlog.size() + inFlight.commands(), backlog.bytes());
     } finally {
       lock.unlock();
     }
@@ -172,7 +172,7 @@ public final class Proposer {
     if (id.memberId() != memberId || id.incarnation() != incarnation) {
       return;
     }
-    Batch batch;
+    ProposalBatch batch;
     lock.lock();
     try {
       batch = inFlight.get(id.sequence());
@@ -186,7 +186,7 @@ public final class Proposer {
       lock.unlock();
     }
     settlement.settle(
-        batch, entry.outcomes(), new WriteTimes(batch.sentNanos, beganNanos, endedNanos));
+        batch, entry.outcomes(), new ProposalTimestamps(batch.sentNanos, beganNanos, endedNanos));
   }
 
   /**
@@ -196,14 +196,14 @@ public final class Proposer {
    * @param remembered what the restored store knows of a batch
    */
   public void onRestored(Function<BatchId, Optional<List<CommandResult>>> remembered) {
-    List<Batch> all;
+    List<ProposalBatch> all;
     lock.lock();
     try {
       all = List.copyOf(inFlight.all());
     } finally {
       lock.unlock();
     }
-    for (Batch batch : all) {
+    for (ProposalBatch batch : all) {
       remembered
           .apply(new BatchId(memberId, incarnation, batch.sequence))
           .ifPresent(
@@ -216,7 +216,8 @@ public final class Proposer {
                   lock.unlock();
                 }
                 long now = System.nanoTime();
-                settlement.settle(batch, outcomes, new WriteTimes(batch.sentNanos, now, now));
+                settlement.settle(
+                    batch, outcomes, new ProposalTimestamps(batch.sentNanos, now, now));
               });
     }
   }
@@ -226,12 +227,12 @@ public final class Proposer {
     String leader = route.leader();
     lock.lock();
     try {
-      for (Batch batch : inFlight.all()) {
-        if (batch.state == Batch.State.PARKED) {
+      for (ProposalBatch batch : inFlight.all()) {
+        if (batch.state == ProposalBatch.State.PARKED) {
           if (leader != null && !sendable.contains(batch)) {
             sendable.add(batch);
           }
-        } else if (batch.state == Batch.State.SENDING
+        } else if (batch.state == ProposalBatch.State.SENDING
             && leader != null
             && !leader.equals(batch.target)) {
           // The old leader may never answer.
@@ -247,11 +248,11 @@ public final class Proposer {
 
   /** Called several times a second: ends what is overdue and tries again what was refused. */
   public void tick() {
-    Completions ended = new Completions();
+    DeferredCompletions ended = new DeferredCompletions();
     long now = System.nanoTime();
     lock.lock();
     try {
-      for (Pending overdue : deadlines.takeOverdue(now)) {
+      for (PendingProposal overdue : deadlines.takeOverdue(now)) {
         expire(overdue, ended, EtcdError.TIMEOUT);
       }
     } finally {
@@ -273,12 +274,12 @@ public final class Proposer {
 
   /** Ends everything that still waits, and the thread. */
   public void stop() {
-    Completions ended = new Completions();
+    DeferredCompletions ended = new DeferredCompletions();
     lock.lock();
     try {
       closed = true;
       stopped = true;
-      for (Pending pending : deadlines.takeAll()) {
+      for (PendingProposal pending : deadlines.takeAll()) {
         expire(pending, ended, EtcdError.STOPPED);
       }
       work.signalAll();
@@ -291,7 +292,7 @@ public final class Proposer {
   private void run() {
     try {
       while (true) {
-        Batch batch;
+        ProposalBatch batch;
         lock.lock();
         try {
           for (batch = next(); batch == null; batch = next()) {
@@ -313,9 +314,9 @@ public final class Proposer {
   }
 
   @GuardedBy("lock")
-  private @Nullable Batch next() {
-    for (Batch batch = sendable.poll(); batch != null; batch = sendable.poll()) {
-      if (batch.state == Batch.State.PARKED) {
+  private @Nullable ProposalBatch next() {
+    for (ProposalBatch batch = sendable.poll(); batch != null; batch = sendable.poll()) {
+      if (batch.state == ProposalBatch.State.PARKED) {
         return batch;
       }
     }
@@ -326,7 +327,7 @@ public final class Proposer {
   @GuardedBy("lock")
   private void rest() throws InterruptedException {
     long nanos = pipeline.untilNext(nextSequence);
-    if (nanos == Pipeline.LATER) {
+    if (nanos == BatchingPolicy.LATER) {
       work.await();
       return;
     }
@@ -342,23 +343,23 @@ public final class Proposer {
   @GuardedBy("lock")
   private void wake() {
     long nanos = pipeline.untilNext(nextSequence);
-    if (nanos == 0 || (nanos != Pipeline.LATER && !gathering)) {
+    if (nanos == 0 || (nanos != BatchingPolicy.LATER && !gathering)) {
       work.signal();
     }
   }
 
   @GuardedBy("lock")
-  private Batch form() {
+  private ProposalBatch form() {
     long overhead = EntryCodec.overheadBytes();
-    List<Pending> commands = backlog.take(limits.batchBytes() - overhead);
+    List<PendingProposal> commands = backlog.take(limits.batchBytes() - overhead);
     long bytes = overhead + commands.stream().mapToLong(c -> c.size).sum();
-    Batch batch = new Batch(nextSequence++, commands, bytes);
+    ProposalBatch batch = new ProposalBatch(nextSequence++, commands, bytes);
     commands.forEach(c -> c.batch = batch);
     inFlight.add(batch);
     return batch;
   }
 
-  private void send(Batch batch) {
+  private void send(ProposalBatch batch) {
     String leader = route.leader();
     if (leader == null) {
       return; // parked until a leader event
@@ -368,14 +369,14 @@ public final class Proposer {
     int attempt;
     lock.lock();
     try {
-      if (batch.state != Batch.State.PARKED) {
+      if (batch.state != ProposalBatch.State.PARKED) {
         return;
       }
       if (batch.sentNanos == 0) {
         batch.sentNanos = now;
         metrics.sent(batch.commands.size(), now - deadlines.begun(batch.commands.get(0)));
       }
-      batch.state = Batch.State.SENDING;
+      batch.state = ProposalBatch.State.SENDING;
       batch.target = leader;
       batch.entry = entry;
       attempt = ++batch.attempt;
@@ -388,7 +389,7 @@ public final class Proposer {
   }
 
   /** What is thrown on the way, for want of memory say, may come before or after the sending. */
-  private CompletableFuture<SendResult> send(String leader, ByteString entry, long timeoutNanos) {
+  private CompletableFuture<SubmitResult> send(String leader, ByteString entry, long timeoutNanos) {
     try {
       return route.send(leader, entry, timeoutNanos);
     } catch (RuntimeException | Error e) {
@@ -396,12 +397,12 @@ public final class Proposer {
           .addKeyValue("leader-member-id", leader)
           .setCause(e)
           .log("failed to send a proposal to the leader");
-      return CompletableFuture.completedFuture(SendResult.UNKNOWN);
+      return CompletableFuture.completedFuture(SubmitResult.UNKNOWN);
     }
   }
 
   /** Only the proposer thread encodes, so the commands' bytes are still there or the entry is. */
-  private ByteString encode(Batch batch) {
+  private ByteString encode(ProposalBatch batch) {
     List<ByteString> encoded;
     lock.lock();
     try {
@@ -415,7 +416,7 @@ public final class Proposer {
     return EntryCodec.encode(new BatchId(memberId, incarnation, batch.sequence), encoded);
   }
 
-  private void onAnswer(Batch batch, int attempt, SendResult result) {
+  private void onAnswer(ProposalBatch batch, int attempt, SubmitResult result) {
     lock.lock();
     try {
       batch.answered(attempt, result);
@@ -425,21 +426,21 @@ public final class Proposer {
   }
 
   @GuardedBy("lock")
-  private void end(Batch batch) {
+  private void end(ProposalBatch batch) {
     inFlight.remove(batch);
-    batch.state = Batch.State.OVER;
+    batch.state = ProposalBatch.State.OVER;
     batch.entry = null;
-    for (Pending pending : batch.commands) {
+    for (PendingProposal pending : batch.commands) {
       pending.settled |= pending.batch == batch; // unless it was requeued
     }
     wake();
   }
 
   @GuardedBy("lock")
-  private void expire(Pending pending, Completions ended, EtcdError error) {
+  private void expire(PendingProposal pending, DeferredCompletions ended, EtcdError error) {
     metrics.commandFailed();
     pending.settled = true;
-    Batch batch = pending.batch;
+    ProposalBatch batch = pending.batch;
     if (batch == null) {
       backlog.remove(pending);
       ended.add(pending, new ProposalResult.NotStarted(error));

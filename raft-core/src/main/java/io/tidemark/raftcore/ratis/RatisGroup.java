@@ -1,7 +1,10 @@
 package io.tidemark.raftcore.ratis;
 
-import io.tidemark.raftcore.membership.Composition;
-import io.tidemark.raftcore.membership.Group;
+import io.tidemark.raftcore.membership.ConfState;
+import io.tidemark.raftcore.membership.ReplicationGroup;
+import io.tidemark.raftcore.ratis.election.LeadershipTransferResult;
+import io.tidemark.raftcore.ratis.replication.LogAppenderRegistry;
+import io.tidemark.raftcore.ratis.transport.PeerNameResolverProvider;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -23,7 +26,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** A Ratis division's configuration, and what its leader knows of the others. Thread-safe. */
-final class RatisGroup implements Group {
+final class RatisGroup implements ReplicationGroup {
   private static final Logger LOG = LoggerFactory.getLogger(RatisGroup.class);
 
   /** Longer than any staging: Ratis gives up by itself when a new peer makes no progress. */
@@ -34,11 +37,14 @@ final class RatisGroup implements Group {
 
   private final RatisNode node;
   private final RaftServer.Division division;
-  private final LeaderAppenders appenders;
+  private final LogAppenderRegistry appenders;
   private final Duration election;
 
   RatisGroup(
-      RatisNode node, RaftServer.Division division, LeaderAppenders appenders, Duration election) {
+      RatisNode node,
+      RaftServer.Division division,
+      LogAppenderRegistry appenders,
+      Duration election) {
     this.node = node;
     this.division = division;
     this.appenders = appenders;
@@ -51,9 +57,9 @@ final class RatisGroup implements Group {
   }
 
   @Override
-  public Composition composition() {
+  public ConfState composition() {
     RaftConfiguration now = division.getRaftConf();
-    return new Composition(
+    return new ConfState(
         ids(now.getCurrentPeers(RaftPeerRole.FOLLOWER).stream()),
         ids(now.getCurrentPeers(RaftPeerRole.LISTENER).stream()),
         ids(
@@ -99,7 +105,7 @@ final class RatisGroup implements Group {
       peers.add(
           RaftPeer.newBuilder()
               .setId(peerId)
-              .setAddress(MemberAddresses.anyones(peerId))
+              .setAddress(PeerNameResolverProvider.anyones(peerId))
               .setStartupRole(role)
               .build());
     }
@@ -113,25 +119,25 @@ final class RatisGroup implements Group {
             .filter(this::answers)
             .map(id -> appenders.get(RatisNode.peerId(id)))
             .max(Comparator.comparingLong(line -> line.appender().getFollower().getMatchIndex()))
-            .map(LeaderAppenders.TrackedAppender::id);
+            .map(LogAppenderRegistry.TrackedAppender::id);
     if (heir.isEmpty()) {
       return CompletableFuture.completedFuture(false);
     }
     return node.transfers()
         .move(heir.get(), HAND_OVER)
-        .thenApply(move -> move == LeadershipMove.DONE);
+        .thenApply(move -> move == LeadershipTransferResult.DONE);
   }
 
   @Override
   public boolean answers(long id) {
-    LeaderAppenders.TrackedAppender line = line(id);
+    LogAppenderRegistry.TrackedAppender line = line(id);
     return line != null && line.heardWithin(election, System.nanoTime());
   }
 
   @Override
   public boolean isConnected(long id) {
     // Not line(id): a new member is connected while it catches up, before it is configured.
-    LeaderAppenders.TrackedAppender tracked = appenders.get(RatisNode.peerId(id));
+    LogAppenderRegistry.TrackedAppender tracked = appenders.get(RatisNode.peerId(id));
     return tracked != null && tracked.isConnected();
   }
 
@@ -147,12 +153,12 @@ final class RatisGroup implements Group {
 
   @Override
   public boolean holds(long id, long index) {
-    LeaderAppenders.TrackedAppender line = line(id);
+    LogAppenderRegistry.TrackedAppender line = line(id);
     return line != null && line.appender().getFollower().getMatchIndex() >= index;
   }
 
   /** Nothing if the member isn't in the configuration: its last line may still stand there. */
-  private LeaderAppenders.@Nullable TrackedAppender line(long id) {
+  private LogAppenderRegistry.@Nullable TrackedAppender line(long id) {
     return composition().contains(id) ? appenders.get(RatisNode.peerId(id)) : null;
   }
 }

@@ -2,20 +2,44 @@ package io.tidemark.raftcore.ratis;
 
 import com.google.protobuf.ByteString;
 import io.tidemark.raftcore.apply.ApplyListener;
-import io.tidemark.raftcore.apply.Replica;
+import io.tidemark.raftcore.apply.LocalReplica;
+import io.tidemark.raftcore.config.PeerAddressMapper;
+import io.tidemark.raftcore.config.PeerInfo;
+import io.tidemark.raftcore.config.RaftMemberConfig;
 import io.tidemark.raftcore.lease.LeaderLog;
-import io.tidemark.raftcore.membership.Group;
-import io.tidemark.raftcore.metrics.PeerTraffic;
+import io.tidemark.raftcore.membership.ReplicationGroup;
+import io.tidemark.raftcore.metrics.PeerMetrics;
 import io.tidemark.raftcore.metrics.SnapshotMetrics;
 import io.tidemark.raftcore.peer.PeerHandler;
 import io.tidemark.raftcore.peer.PeerService;
-import io.tidemark.raftcore.peer.ReverseStreams;
-import io.tidemark.raftcore.peer.SendResult;
-import io.tidemark.raftcore.read.ReadIndexRounds;
-import io.tidemark.raftcore.settings.PeerMember;
-import io.tidemark.raftcore.settings.PeerRoutes;
-import io.tidemark.raftcore.settings.RaftMemberSettings;
-import io.tidemark.raftcore.snapshot.Deliveries;
+import io.tidemark.raftcore.peer.ReverseStreamRegistry;
+import io.tidemark.raftcore.peer.SubmitResult;
+import io.tidemark.raftcore.ratis.config.RatisProperties;
+import io.tidemark.raftcore.ratis.config.TidemarkRpcFactory;
+import io.tidemark.raftcore.ratis.election.LeadershipTransferManager;
+import io.tidemark.raftcore.ratis.election.VoteFsyncInterceptor;
+import io.tidemark.raftcore.ratis.log.DivisionLog;
+import io.tidemark.raftcore.ratis.log.DurableIndexFile;
+import io.tidemark.raftcore.ratis.log.LogFlushTracker;
+import io.tidemark.raftcore.ratis.log.LogPurger;
+import io.tidemark.raftcore.ratis.log.RaftEventListener;
+import io.tidemark.raftcore.ratis.replication.DivisionLeadership;
+import io.tidemark.raftcore.ratis.replication.LeaderCommitTracker;
+import io.tidemark.raftcore.ratis.replication.LogAppenderRegistry;
+import io.tidemark.raftcore.ratis.replication.PeerReconnector;
+import io.tidemark.raftcore.ratis.rpc.LocalRequestFactory;
+import io.tidemark.raftcore.ratis.rpc.ShadedByteStrings;
+import io.tidemark.raftcore.ratis.snapshot.SnapshotReceiver;
+import io.tidemark.raftcore.ratis.transport.InlineCallExecutorSupplier;
+import io.tidemark.raftcore.ratis.transport.PeerAddressBook;
+import io.tidemark.raftcore.ratis.transport.PeerTransport;
+import io.tidemark.raftcore.ratis.workaround.AppendReplyExecutor;
+import io.tidemark.raftcore.ratis.workaround.ApplySignalFix;
+import io.tidemark.raftcore.ratis.workaround.RatisServerCloser;
+import io.tidemark.raftcore.ratis.workaround.SegmentFileChannel;
+import io.tidemark.raftcore.ratis.workaround.TruncationFlushIndexGuard;
+import io.tidemark.raftcore.readindex.ReadIndexCoordinator;
+import io.tidemark.raftcore.snapshot.SnapshotPins;
 import io.tidemark.raftcore.snapshot.SnapshotStorage;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -59,20 +83,20 @@ public final class RatisNode implements LeaderLog {
   private final RaftServer.Division division;
   private final TidemarkStateMachine stateMachine;
   private final PeerTransport transport;
-  private final PeerPort port;
-  private final AddressBook addresses;
-  private final LeaderAppenders appenders;
+  private final PeerServer port;
+  private final PeerAddressBook addresses;
+  private final LogAppenderRegistry appenders;
   private final DivisionLeadership leadership;
-  private final ReadIndexRounds rounds;
+  private final ReadIndexCoordinator rounds;
   private final RatisGroup ratisGroup;
   private final DivisionLog log;
-  private final LogCuts cuts;
-  private final LogFlush flush = new LogFlush();
-  private final DurableIndex durableIndex;
-  private final OwnRequests requests;
-  private final LeadershipTransfers transfers;
-  private final LeaderCommit leaderCommit;
-  private final VoterLines voterLines;
+  private final TruncationFlushIndexGuard cuts;
+  private final LogFlushTracker flush = new LogFlushTracker();
+  private final DurableIndexFile durableIndex;
+  private final LocalRequestFactory requests;
+  private final LeadershipTransferManager transfers;
+  private final LeaderCommitTracker leaderCommit;
+  private final PeerReconnector voterLines;
   private final ExecutorService snapshotSyncs;
   private final boolean fsync;
 
@@ -86,18 +110,18 @@ public final class RatisNode implements LeaderLog {
    * @throws IOException if the directory can't be used
    */
   public RatisNode(
-      RaftMemberSettings settings,
-      PeerRoutes routes,
+      RaftMemberConfig settings,
+      PeerAddressMapper routes,
       Path storage,
       Path building,
-      Replica replica,
+      LocalReplica replica,
       SnapshotStorage snapshots,
       ApplyListener listener,
-      LogEvents events,
+      RaftEventListener events,
       PeerHandler peers,
-      ReverseStreams reverse,
+      ReverseStreamRegistry reverse,
       PeerTransport transport,
-      PeerTraffic traffic)
+      PeerMetrics traffic)
       throws IOException {
     ExitUtils.disableSystemExit(); // an embedded member never ends the JVM
     this.id = peerId(settings.memberId());
@@ -110,29 +134,30 @@ public final class RatisNode implements LeaderLog {
             replica, snapshots, building, listener, events, settings.limits().keptAtStartBytes());
     this.transport = transport;
     this.fsync = settings.wal().fsync();
-    this.appenders = new LeaderAppenders(traffic);
-    this.snapshotSyncs = PromptCalls.pool("tidemark-" + id + "-snapshot-sync");
-    ArrivingSnapshot arriving =
-        new ArrivingSnapshot(
+    this.appenders = new LogAppenderRegistry(traffic);
+    this.snapshotSyncs = InlineCallExecutorSupplier.pool("tidemark-" + id + "-snapshot-sync");
+    SnapshotReceiver arriving =
+        new SnapshotReceiver(
             groupDirectory,
             this::makeWayFor,
             stateMachine::pauses,
             e -> events.fault("bringing in a snapshot", e),
             settings.electionTimeout().dividedBy(2),
             fsync -> snapshotSyncs.execute(() -> traffic.snapshotFsyncSeconds().time(fsync)));
-    LastingVotes votes =
-        new LastingVotes(groupDirectory.resolve(RaftStorageDirectory.CURRENT_DIR_NAME), events);
+    VoteFsyncInterceptor votes =
+        new VoteFsyncInterceptor(
+            groupDirectory.resolve(RaftStorageDirectory.CURRENT_DIR_NAME), events);
     stateMachine.beforeEachLeader(votes::sync);
-    this.port = new PeerPort(id, settings, arriving, votes, transport, traffic, peers::refuses);
+    this.port = new PeerServer(id, settings, arriving, votes, transport, traffic, peers::refuses);
     port.serve(
         PeerService.define(group, peers), PeerService.defineForAll(peers), reverse.service());
-    this.addresses = new AddressBook(id, routes);
-    for (PeerMember founder : settings.founders()) {
+    this.addresses = new PeerAddressBook(id, routes);
+    for (PeerInfo founder : settings.founders()) {
       addresses.put(peerId(founder.id()), founder.peerUrls());
     }
     Parameters parameters = new Parameters();
-    parameters.put(TidemarkRpcFactory.APPENDERS, appenders, LeaderAppenders.class);
-    parameters.put(TidemarkRpcFactory.DELIVERIES, snapshots.deliveries(), Deliveries.class);
+    parameters.put(TidemarkRpcFactory.APPENDERS, appenders, LogAppenderRegistry.class);
+    parameters.put(TidemarkRpcFactory.DELIVERIES, snapshots.deliveries(), SnapshotPins.class);
     parameters.put(TidemarkRpcFactory.HEARTBEAT, settings.heartbeatInterval(), Duration.class);
     GrpcConfigKeys.Server.setServicesCustomizer(parameters, port);
     GrpcTlsConfig tls = transport.ratis();
@@ -142,22 +167,23 @@ public final class RatisNode implements LeaderLog {
     RaftServer.Builder builder =
         RaftServer.newBuilder()
             .setServerId(peerId)
-            .setGroup(RaftGroup.valueOf(groupId, StartingGroup.peers(settings, addresses)))
+            .setGroup(RaftGroup.valueOf(groupId, InitialRaftGroup.peers(settings, addresses)))
             .setStateMachine(stateMachine)
-            .setProperties(RatisKeys.of(settings, storage, StartingGroup.alone(settings, replica)))
+            .setProperties(
+                RatisProperties.of(settings, storage, InitialRaftGroup.alone(settings, replica)))
             .setParameters(parameters)
             .setOption(RaftStorage.StartupOption.RECOVER);
     this.server = built(builder);
     this.division = division(groupId);
     this.durableIndex =
-        new DurableIndex(groupDirectory.resolve(RaftStorageDirectory.CURRENT_DIR_NAME));
-    this.cuts = new LogCuts(division, events, durableIndex, flush);
+        new DurableIndexFile(groupDirectory.resolve(RaftStorageDirectory.CURRENT_DIR_NAME));
+    this.cuts = new TruncationFlushIndexGuard(division, events, durableIndex, flush);
     stateMachine.beforeEachCut(cuts::onQueued);
     this.leadership = new DivisionLeadership(division, appenders);
     port.following(leadership::follows);
-    this.requests = new OwnRequests(peerId, groupId);
+    this.requests = new LocalRequestFactory(peerId, groupId);
     this.transfers =
-        new LeadershipTransfers(
+        new LeadershipTransferManager(
             server,
             division,
             requests,
@@ -165,9 +191,9 @@ public final class RatisNode implements LeaderLog {
             appenders,
             settings.heartbeatInterval(),
             settings.electionTimeout());
-    this.leaderCommit = new LeaderCommit(division, leadership);
-    this.voterLines = new VoterLines(server, leadership);
-    this.rounds = new ReadIndexRounds(leadership);
+    this.leaderCommit = new LeaderCommitTracker(division, leadership);
+    this.voterLines = new PeerReconnector(server, leadership);
+    this.rounds = new ReadIndexCoordinator(leadership);
     this.ratisGroup = new RatisGroup(this, division, appenders, settings.electionTimeout());
     appenders.attach(rounds);
     this.log = new DivisionLog(division, snapshots, groupDirectory);
@@ -220,12 +246,13 @@ public final class RatisNode implements LeaderLog {
   /** Binds the peer port, opens the log and joins the group. */
   public void start() throws IOException {
     addresses.open();
-    PromptAnswers.arrange(division, port.loop());
+    AppendReplyExecutor.arrange(division, port.loop());
     log.open(server::start);
     cuts.guard();
     port.started(division);
-    ApplySignal.mend(division);
-    Runnable insertChannel = SegmentChannel.insertion(division.getRaftLog(), fsync, log::written);
+    ApplySignalFix.mend(division);
+    Runnable insertChannel =
+        SegmentFileChannel.insertion(division.getRaftLog(), fsync, log::written);
     stateMachine.beforeEachFlush(
         () -> {
           insertChannel.run();
@@ -239,12 +266,12 @@ public final class RatisNode implements LeaderLog {
   }
 
   /** The configuration. */
-  public Group group() {
+  public ReplicationGroup group() {
     return ratisGroup;
   }
 
   /** Where this member finds the others. */
-  public AddressBook addresses() {
+  public PeerAddressBook addresses() {
     return addresses;
   }
 
@@ -259,7 +286,7 @@ public final class RatisNode implements LeaderLog {
   }
 
   /** The index rounds of this member's leadership. */
-  public ReadIndexRounds rounds() {
+  public ReadIndexCoordinator rounds() {
     return rounds;
   }
 
@@ -309,12 +336,12 @@ public final class RatisNode implements LeaderLog {
   }
 
   /** What was heard of the leader's commit index. */
-  public LeaderCommit leaderCommit() {
+  public LeaderCommitTracker leaderCommit() {
     return leaderCommit;
   }
 
   /** Giving leadership away. */
-  public LeadershipTransfers transfers() {
+  public LeadershipTransferManager transfers() {
     return transfers;
   }
 
@@ -333,19 +360,19 @@ public final class RatisNode implements LeaderLog {
 
   /** Tries once to append an entry here. Never completes exceptionally. */
   @Override
-  public CompletableFuture<SendResult> submit(ByteString entry) {
-    return submit(SharedBytes.toRatis(entry));
+  public CompletableFuture<SubmitResult> submit(ByteString entry) {
+    return submit(ShadedByteStrings.toRatis(entry));
   }
 
   /** As the other, for bytes that are never written again. */
-  public CompletableFuture<SendResult> submit(byte[] entry) {
-    return submit(SharedBytes.toRatis(entry));
+  public CompletableFuture<SubmitResult> submit(byte[] entry) {
+    return submit(ShadedByteStrings.toRatis(entry));
   }
 
-  private CompletableFuture<SendResult> submit(
+  private CompletableFuture<SubmitResult> submit(
       org.apache.ratis.thirdparty.com.google.protobuf.ByteString entry) {
     long callId = requests.nextCallId();
-    Submission submission = stateMachine.announce(callId);
+    AppendAttempt submission = stateMachine.announce(callId);
     RaftClientRequest request = requests.write(callId, entry);
     try {
       // On the division: the server's own method would hop to a pool and wait there.
@@ -357,16 +384,16 @@ public final class RatisNode implements LeaderLog {
     }
   }
 
-  private SendResult conclude(
+  private SubmitResult conclude(
       long callId,
-      Submission submission,
+      AppendAttempt submission,
       @Nullable RaftClientReply reply,
       @Nullable Throwable failure) {
     stateMachine.forget(callId);
     if (reply != null && failure == null && reply.isSuccess()) {
-      return SendResult.DONE;
+      return SubmitResult.DONE;
     }
-    return submission.appended() ? SendResult.UNKNOWN : SendResult.REFUSED;
+    return submission.appended() ? SubmitResult.UNKNOWN : SubmitResult.REFUSED;
   }
 
   /**
@@ -376,12 +403,12 @@ public final class RatisNode implements LeaderLog {
    */
   public void purge(long index) {
     if (index >= 0) {
-      LogPurge.upTo(division, index);
+      LogPurger.upTo(division, index);
     }
   }
 
   /** What the log looks like. */
-  public SnapshotMetrics.Log log() {
+  public SnapshotMetrics.LogStats log() {
     return log;
   }
 
@@ -397,7 +424,8 @@ public final class RatisNode implements LeaderLog {
    */
   public boolean close() {
     expectClose();
-    boolean quiet = new RatisClosing(division, server, stateMachine::logWorker, port::close).run();
+    boolean quiet =
+        new RatisServerCloser(division, server, stateMachine::logWorker, port::close).run();
     addresses.close();
     snapshotSyncs.shutdown();
     durableIndex.close();

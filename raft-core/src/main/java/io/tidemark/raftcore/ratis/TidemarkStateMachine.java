@@ -3,8 +3,12 @@ package io.tidemark.raftcore.ratis;
 import com.google.protobuf.ByteString;
 import io.tidemark.mvcc.model.AppliedPosition;
 import io.tidemark.raftcore.apply.ApplyListener;
-import io.tidemark.raftcore.apply.Replica;
-import io.tidemark.raftcore.faultpoint.FaultPoint;
+import io.tidemark.raftcore.apply.LocalReplica;
+import io.tidemark.raftcore.failpoint.Failpoint;
+import io.tidemark.raftcore.ratis.log.LogRecovery;
+import io.tidemark.raftcore.ratis.log.RaftEventListener;
+import io.tidemark.raftcore.ratis.log.TornWriteRepair;
+import io.tidemark.raftcore.ratis.rpc.ShadedByteStrings;
 import io.tidemark.raftcore.snapshot.SnapshotStorage;
 import io.tidemark.statemachine.AppliedEntry;
 import java.io.IOException;
@@ -38,7 +42,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Ratis's state machine over a {@link Replica}.
+ * Ratis's state machine over a {@link LocalReplica}.
  *
  * <p>The rules of Ratis that it keeps: it drives its own life cycle (the base class doesn't, and
  * installing a snapshot fails without); between {@code pause} and {@code reinitialize} entries are
@@ -51,13 +55,13 @@ final class TidemarkStateMachine extends BaseStateMachine {
   private static final CompletableFuture<Message> APPLIED =
       CompletableFuture.completedFuture(Message.EMPTY);
 
-  private final Replica replica;
+  private final LocalReplica replica;
   private final SnapshotStorage storage;
   private final Path building;
   private final ApplyListener listener;
-  private final LogEvents events;
+  private final RaftEventListener events;
   private final long keptLogBytes;
-  private final Map<Long, Submission> submissions = new ConcurrentHashMap<>();
+  private final Map<Long, AppendAttempt> submissions = new ConcurrentHashMap<>();
   private final AtomicInteger pauses = new AtomicInteger();
   private volatile boolean stopping;
   private final AtomicReference<String> loggedConfiguration = new AtomicReference<>("");
@@ -73,11 +77,11 @@ final class TidemarkStateMachine extends BaseStateMachine {
   private boolean threadNamed;
 
   TidemarkStateMachine(
-      Replica replica,
+      LocalReplica replica,
       SnapshotStorage storage,
       Path building,
       ApplyListener listener,
-      LogEvents events,
+      RaftEventListener events,
       long keptLogBytes) {
     this.replica = replica;
     this.storage = storage;
@@ -88,8 +92,8 @@ final class TidemarkStateMachine extends BaseStateMachine {
   }
 
   /** Announces an entry that will be submitted under this call id. */
-  Submission announce(long callId) {
-    Submission submission = new Submission();
+  AppendAttempt announce(long callId) {
+    AppendAttempt submission = new AppendAttempt();
     submissions.put(callId, submission);
     return submission;
   }
@@ -127,10 +131,10 @@ final class TidemarkStateMachine extends BaseStateMachine {
     storage.init(raftStorage);
     storage.publishAtStart(replica, building);
     AppliedPosition position = replica.applied();
-    LogRemains.refuseGap(raftStorage, position.index());
-    LogTail.cutIncomplete(raftStorage, position.index());
-    LogRemains.dropIfBehind(raftStorage, position.index());
-    LogRemains.dropOld(raftStorage, position.index(), keptLogBytes);
+    LogRecovery.refuseGap(raftStorage, position.index());
+    TornWriteRepair.cutIncomplete(raftStorage, position.index());
+    LogRecovery.dropIfBehind(raftStorage, position.index());
+    LogRecovery.dropOld(raftStorage, position.index(), keptLogBytes);
     setLastAppliedTermIndex(TermIndex.valueOf(position.term(), position.index()));
     running();
   }
@@ -155,9 +159,9 @@ final class TidemarkStateMachine extends BaseStateMachine {
    */
   @Override
   public TransactionContext preAppendTransaction(TransactionContext transaction) {
-    if (transaction.getStateMachineContext() instanceof Submission submission) {
+    if (transaction.getStateMachineContext() instanceof AppendAttempt submission) {
       submission.markAppended();
-      FaultPoint.BEFORE_LEADER_APPEND.hit();
+      Failpoint.BEFORE_LEADER_APPEND.hit();
     }
     return transaction;
   }
@@ -172,11 +176,11 @@ final class TidemarkStateMachine extends BaseStateMachine {
       return APPLIED;
     }
     try {
-      ByteString bytes = SharedBytes.fromRatis(entry.getStateMachineLogEntry().getLogData());
-      FaultPoint.BEFORE_APPLY_ENTRY.hit();
+      ByteString bytes = ShadedByteStrings.fromRatis(entry.getStateMachineLogEntry().getLogData());
+      Failpoint.BEFORE_APPLY_ENTRY.hit();
       long began = System.nanoTime();
       AppliedEntry applied = replica.apply(entry.getTerm(), index, bytes);
-      FaultPoint.AFTER_APPLY_ENTRY.hit();
+      Failpoint.AFTER_APPLY_ENTRY.hit();
       setLastAppliedTermIndex(TermIndex.valueOf(entry.getTerm(), index));
       listener.applied(applied, index, bytes, began);
     } catch (RuntimeException | Error e) {
@@ -224,8 +228,8 @@ final class TidemarkStateMachine extends BaseStateMachine {
   @Override
   public void reinitialize() throws IOException {
     try {
-      FaultPoint.BEFORE_OPEN_SNAPSHOT.hit();
-      SnapshotStorage.Installed snapshot = storage.installed();
+      Failpoint.BEFORE_OPEN_SNAPSHOT.hit();
+      SnapshotStorage.InstalledSnapshot snapshot = storage.installed();
       replica.restore(snapshot.directory());
       AppliedPosition position = replica.applied();
       if (position.index() < snapshot.index()) {
@@ -233,7 +237,7 @@ final class TidemarkStateMachine extends BaseStateMachine {
             "snapshot " + snapshot + " holds only " + position + ": refusing it");
       }
       setLastAppliedTermIndex(TermIndex.valueOf(position.term(), position.index()));
-      FaultPoint.AFTER_APPLY_SNAPSHOT.hit();
+      Failpoint.AFTER_APPLY_SNAPSHOT.hit();
       listener.restored(position.index());
       running();
     } catch (IOException | RuntimeException | Error e) {

@@ -1,10 +1,6 @@
 /**
- * The adapter to Apache Ratis: its settings, its factory hook, its state machine, its server.
- *
- * <p>Everything that depends on how Ratis behaves inside lives here. Must not know client callers
- * or their deadlines. Used by the member and by the proposer and the read barrier through small
- * interfaces. Ratis calls the state machine on its updater thread (the apply thread) and the
- * appender hook on gRPC threads.
+ * The adapter to Apache Ratis: one member's Ratis server, its state machine and its peer listener.
+ * Everything that depends on Ratis's internal behavior lives in this package or below it.
  */
 @NullMarked
 package io.tidemark.raftcore.ratis;

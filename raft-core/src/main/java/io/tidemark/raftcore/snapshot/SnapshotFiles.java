@@ -30,33 +30,33 @@ public final class SnapshotFiles {
   private SnapshotFiles() {}
 
   /** A snapshot on disk. */
-  record Found(Path directory, AppliedPosition position) {}
+  record SnapshotDir(Path directory, AppliedPosition position) {}
 
   static String name(AppliedPosition position) {
     return "cp-" + position.term() + "_" + position.index();
   }
 
   /** The snapshots below a directory, newest first. */
-  static List<Found> list(Path directory) throws IOException {
+  static List<SnapshotDir> list(Path directory) throws IOException {
     if (!Files.isDirectory(directory)) {
       return List.of();
     }
-    List<Found> found = new ArrayList<>();
+    List<SnapshotDir> found = new ArrayList<>();
     try (Stream<Path> children = Files.list(directory)) {
       children.forEach(child -> parse(child).ifPresent(found::add));
     }
-    found.sort(Comparator.comparingLong((Found f) -> f.position().index()).reversed());
+    found.sort(Comparator.comparingLong((SnapshotDir f) -> f.position().index()).reversed());
     return found;
   }
 
-  private static Optional<Found> parse(Path child) {
+  private static Optional<SnapshotDir> parse(Path child) {
     Matcher matcher = NAME.matcher(child.getFileName().toString());
     if (!matcher.matches() || !Files.isDirectory(child)) {
       return Optional.empty();
     }
     AppliedPosition position =
         new AppliedPosition(Long.parseLong(matcher.group(1)), Long.parseLong(matcher.group(2)));
-    return Optional.of(new Found(child, position));
+    return Optional.of(new SnapshotDir(child, position));
   }
 
   /** The files that make up a snapshot. */
@@ -83,9 +83,9 @@ public final class SnapshotFiles {
       } else {
         Files.copy(file, copy, StandardCopyOption.REPLACE_EXISTING);
       }
-      DurableFile.syncContent(copy); // received files were never synced
+      DurableFiles.syncContent(copy); // received files were never synced
     }
-    DurableFile.syncEntries(target);
+    DurableFiles.syncEntries(target);
   }
 
   private static void link(Path file, Path copy) throws IOException {

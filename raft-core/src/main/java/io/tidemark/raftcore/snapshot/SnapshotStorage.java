@@ -28,7 +28,7 @@ import org.slf4j.LoggerFactory;
  * directory when it installs a snapshot; a checkpoint that is published just then fails to move, or
  * lands in a directory that is about to go, and is made again later. The newest two stay: the
  * newest is what followers get, and the log is kept from the one before it. So does what is being
- * sent, and the log from there, as {@link Deliveries} has it.
+ * sent, and the log from there, as {@link SnapshotPins} has it.
  *
  * <p>Threads: start-up and apply, but {@link #publish} and {@link #prune} background and {@link
  * #getLatestSnapshot} any (it is asked for on every turn of every appender). What is the latest
@@ -37,7 +37,7 @@ import org.slf4j.LoggerFactory;
 public final class SnapshotStorage implements StateMachineStorage {
   private static final Logger LOG = LoggerFactory.getLogger(SnapshotStorage.class);
 
-  private final Deliveries deliveries = new Deliveries();
+  private final SnapshotPins deliveries = new SnapshotPins();
   private volatile @Nullable SnapshotInfo latest;
   private @Nullable Path directory;
 
@@ -71,7 +71,7 @@ public final class SnapshotStorage implements StateMachineStorage {
       Files.move(building, target);
       position = made;
     }
-    latest = info(new SnapshotFiles.Found(target, position));
+    latest = info(new SnapshotFiles.SnapshotDir(target, position));
   }
 
   /**
@@ -88,7 +88,7 @@ public final class SnapshotStorage implements StateMachineStorage {
     }
     Path target = directory().resolve(SnapshotFiles.name(position));
     Files.move(checkpoint, target);
-    latest = info(new SnapshotFiles.Found(target, position));
+    latest = info(new SnapshotFiles.SnapshotDir(target, position));
     if (previous == null) {
       return RaftLog.INVALID_LOG_INDEX;
     }
@@ -97,18 +97,18 @@ public final class SnapshotStorage implements StateMachineStorage {
   }
 
   /** What is being sent to followers. */
-  public Deliveries deliveries() {
+  public SnapshotPins deliveries() {
     return deliveries;
   }
 
   /** A snapshot's files, and the index in its name. */
-  public record Installed(Path directory, long index) {}
+  public record InstalledSnapshot(Path directory, long index) {}
 
   /** The snapshot that Ratis has just put here. */
-  public synchronized Installed installed() throws IOException {
-    SnapshotFiles.Found newest = SnapshotFiles.list(directory()).get(0);
+  public synchronized InstalledSnapshot installed() throws IOException {
+    SnapshotFiles.SnapshotDir newest = SnapshotFiles.list(directory()).get(0);
     latest = info(newest);
-    return new Installed(newest.directory(), newest.position().index());
+    return new InstalledSnapshot(newest.directory(), newest.position().index());
   }
 
   /** Bytes of all files below a directory; those that go or are renamed meanwhile may be missed. */
@@ -124,7 +124,8 @@ public final class SnapshotStorage implements StateMachineStorage {
   /** Deletes all but the newest two and what is being sent. Any thread. */
   public void prune() {
     try {
-      for (SnapshotFiles.Found old : SnapshotFiles.list(directory()).stream().skip(2).toList()) {
+      for (SnapshotFiles.SnapshotDir old :
+          SnapshotFiles.list(directory()).stream().skip(2).toList()) {
         if (!deliveries.needs(old.position().index())) {
           SnapshotFiles.delete(old.directory());
         }
@@ -153,7 +154,7 @@ public final class SnapshotStorage implements StateMachineStorage {
     return Objects.requireNonNull(directory, "not initialized");
   }
 
-  private static SnapshotInfo info(SnapshotFiles.Found found) throws IOException {
+  private static SnapshotInfo info(SnapshotFiles.SnapshotDir found) throws IOException {
     List<FileInfo> files =
         SnapshotFiles.filesOf(found.directory()).stream().map(f -> new FileInfo(f, null)).toList();
     return new FileListSnapshotInfo(

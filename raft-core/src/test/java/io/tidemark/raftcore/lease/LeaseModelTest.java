@@ -4,7 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.api.etcdserverpb.LeaseRevokeRequest;
-import io.tidemark.raftcore.peer.SendResult;
+import io.tidemark.raftcore.peer.SubmitResult;
 import io.tidemark.statemachine.command.Command;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -35,7 +35,7 @@ class LeaseModelTest {
   void noLeaseEndsEarlyAndEachEnds() {
     int expired = 0;
     for (long seed = FIRST_SEED; seed < FIRST_SEED + SEEDS; seed++) {
-      try (KeeperRig rig = new KeeperRig(directory.resolve("seed" + seed))) {
+      try (LessorHarness rig = new LessorHarness(directory.resolve("seed" + seed))) {
         expired += new Run(rig, seed).run();
       }
     }
@@ -43,7 +43,7 @@ class LeaseModelTest {
   }
 
   /** What a client knows of its lease, in milliseconds of the test's time. */
-  private static final class Known {
+  private static final class ExpectedLease {
     final long ttl;
 
     /** It must live until then. */
@@ -54,7 +54,7 @@ class LeaseModelTest {
 
     long allowance = LATE_MILLIS;
 
-    Known(long ttl, long now) {
+    ExpectedLease(long ttl, long now) {
       this.ttl = ttl;
       this.heldUntil = now + ttl;
     }
@@ -65,20 +65,20 @@ class LeaseModelTest {
     }
   }
 
-  private record Asked(long id, long sentAt, CompletableFuture<long[]> answer) {}
+  private record PendingRenewal(long id, long sentAt, CompletableFuture<long[]> answer) {}
 
   private static final class Run {
-    private final KeeperRig rig;
+    private final LessorHarness rig;
     private final Random random;
     private final String name;
-    private final Map<Long, Known> leases = new HashMap<>();
-    private final List<Asked> asked = new ArrayList<>();
+    private final Map<Long, ExpectedLease> leases = new HashMap<>();
+    private final List<PendingRenewal> asked = new ArrayList<>();
     private long term;
     private long nextId = 1;
     private boolean leading;
     private int expired;
 
-    Run(KeeperRig rig, long seed) {
+    Run(LessorHarness rig, long seed) {
       this.rig = rig;
       this.random = new Random(seed);
       this.name = "-Dlease.seed=" + seed + " -Dlease.seeds=1";
@@ -112,15 +112,15 @@ class LeaseModelTest {
     private void grant() {
       long seconds = 2 + random.nextInt(5);
       rig.grant(nextId, seconds);
-      leases.put(nextId, new Known(seconds * 1_000, rig.millis()));
+      leases.put(nextId, new ExpectedLease(seconds * 1_000, rig.millis()));
       nextId++;
     }
 
     private void renew() {
       for (int i = 0; i < 1 + random.nextInt(3) && nextId > 1; i++) {
         long id = 1 + random.nextLong(nextId - 1);
-        asked.add(new Asked(id, rig.millis(), rig.keeper.renew(new long[] {id})));
-        Known known = leases.get(id);
+        asked.add(new PendingRenewal(id, rig.millis(), rig.keeper.renew(new long[] {id})));
+        ExpectedLease known = leases.get(id);
         if (known != null) {
           known.touched();
         }
@@ -137,7 +137,7 @@ class LeaseModelTest {
 
     /** What the old leader has on its way is lost, or comes too late, or just in time. */
     private void changeLeader() {
-      List<KeeperRig.Sent> onTheirWay = List.copyOf(rig.sent);
+      List<LessorHarness.SubmittedEntry> onTheirWay = List.copyOf(rig.sent);
       rig.sent.clear();
       if (random.nextBoolean()) {
         onTheirWay.forEach(rig::land);
@@ -175,7 +175,7 @@ class LeaseModelTest {
         rig.sent
             .remove()
             .answer()
-            .complete(random.nextBoolean() ? SendResult.REFUSED : SendResult.UNKNOWN);
+            .complete(random.nextBoolean() ? SubmitResult.REFUSED : SubmitResult.UNKNOWN);
         rig.run();
         leases.values().forEach(known -> known.allowance += 1_000);
       }
@@ -195,7 +195,7 @@ class LeaseModelTest {
           .entrySet()
           .removeIf(
               entry -> {
-                Known known = entry.getValue();
+                ExpectedLease known = entry.getValue();
                 String what = name + ": lease " + entry.getKey() + " at " + rig.millis();
                 if (rig.lives(entry.getKey())) {
                   assertTrue(
@@ -210,11 +210,11 @@ class LeaseModelTest {
               });
     }
 
-    private boolean answered(Asked question) {
+    private boolean answered(PendingRenewal question) {
       if (!question.answer.isDone()) {
         return false;
       }
-      Known known = leases.get(question.id);
+      ExpectedLease known = leases.get(question.id);
       if (!question.answer.isCompletedExceptionally() && known != null) {
         long ttl = question.answer.join()[0] * 1_000;
         if (ttl > 0) {

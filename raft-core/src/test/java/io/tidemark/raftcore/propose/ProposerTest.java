@@ -10,9 +10,9 @@ import com.codahale.metrics.MetricRegistry;
 import com.google.protobuf.ByteString;
 import io.tidemark.api.errors.EtcdError;
 import io.tidemark.api.etcdserverpb.PutRequest;
+import io.tidemark.raftcore.config.RaftLimits;
 import io.tidemark.raftcore.metrics.WriteMetrics;
-import io.tidemark.raftcore.peer.SendResult;
-import io.tidemark.raftcore.settings.RaftLimits;
+import io.tidemark.raftcore.peer.SubmitResult;
 import io.tidemark.statemachine.AppliedEntry;
 import io.tidemark.statemachine.ProposalDeduplicator;
 import io.tidemark.statemachine.command.BatchId;
@@ -39,7 +39,7 @@ import org.junit.jupiter.api.Test;
 class ProposerTest {
   private static final int ENTRY_BYTES = 20_000;
 
-  private final Leader leader = new Leader();
+  private final FakeLeader leader = new FakeLeader();
   private final BlockingQueue<Throwable> faults = new LinkedBlockingQueue<>();
   private @Nullable Proposer proposer;
 
@@ -55,16 +55,16 @@ class ProposerTest {
     Proposer proposer = start(Duration.ofSeconds(30));
     List<CompletableFuture<ProposalResult>> results = new ArrayList<>();
     results.add(proposer.propose(put("first")));
-    Sent first = leader.next();
+    SentEntry first = leader.next();
 
     results.add(proposer.propose(put("second")));
-    Sent second = leader.next();
+    SentEntry second = leader.next();
     for (int n = 0; n < 10; n++) {
       results.add(proposer.propose(put("more" + n)));
     }
     assertNull(leader.sent.poll(50, TimeUnit.MILLISECONDS), "two are in flight");
     first.applyAndAnswer(proposer);
-    Sent third = leader.next();
+    SentEntry third = leader.next();
     assertEquals(10, third.entry.commands().size());
     second.applyAndAnswer(proposer);
     third.applyAndAnswer(proposer);
@@ -81,9 +81,9 @@ class ProposerTest {
           throw new RejectedExecutionException();
         };
     CompletableFuture<ProposalResult> orphan = proposer.propose(put("first"), stopped);
-    Sent first = leader.next();
+    SentEntry first = leader.next();
     var unused = proposer.propose(put("second"));
-    Sent second = leader.next();
+    SentEntry second = leader.next();
     List<Runnable> tasks = new ArrayList<>();
     Executor loop = tasks::add;
     CompletableFuture<ProposalResult> one = proposer.propose(put("one"), loop);
@@ -106,13 +106,13 @@ class ProposerTest {
   void anEntryIsSentAgainUntilItIsApplied() throws Exception {
     Proposer proposer = start(Duration.ofSeconds(30));
     CompletableFuture<ProposalResult> refused = proposer.propose(put("refused"));
-    leader.next().answer.complete(SendResult.REFUSED);
-    Sent again = leader.nextOf(proposer);
-    again.answer.complete(SendResult.UNKNOWN);
-    Sent third = leader.nextOf(proposer);
+    leader.next().answer.complete(SubmitResult.REFUSED);
+    SentEntry again = leader.nextOf(proposer);
+    again.answer.complete(SubmitResult.UNKNOWN);
+    SentEntry third = leader.nextOf(proposer);
     assertEquals(again.entry, third.entry);
     leader.name = "other";
-    Sent fourth = leader.nextOf(proposer);
+    SentEntry fourth = leader.nextOf(proposer);
     assertEquals(again.entry, fourth.entry);
     assertFalse(refused.isDone());
     again.apply(proposer);
@@ -137,8 +137,8 @@ class ProposerTest {
   void whatMayHaveBeenAppendedEndsAsUnknown() throws Exception {
     Proposer proposer = start(Duration.ofMillis(200));
     CompletableFuture<ProposalResult> doubtful = proposer.propose(put("doubtful"));
-    leader.next().answer.complete(SendResult.UNKNOWN);
-    leader.nextOf(proposer).answer.complete(SendResult.REFUSED);
+    leader.next().answer.complete(SubmitResult.UNKNOWN);
+    leader.nextOf(proposer).answer.complete(SubmitResult.REFUSED);
     leader.present = false;
     awaitDone(proposer, doubtful);
     assertEquals(new ProposalResult.Unknown(EtcdError.TIMEOUT), doubtful.join());
@@ -153,7 +153,7 @@ class ProposerTest {
     assertEquals(new ProposalResult.NotStarted(EtcdError.TIMEOUT), early.join());
     CompletableFuture<ProposalResult> late = proposer.propose(put("late"));
     leader.present = true;
-    Sent sent = leader.nextOf(proposer);
+    SentEntry sent = leader.nextOf(proposer);
     assertEquals(List.of(new Command.Put(request("late"))), sent.entry.commands());
     sent.applyAndAnswer(proposer);
     assertDone(late);
@@ -163,11 +163,12 @@ class ProposerTest {
   void aRestoredStoreAnswersForWhatItHolds() throws Exception {
     Proposer proposer = start(Duration.ofSeconds(30));
     CompletableFuture<ProposalResult> held = proposer.propose(put("held"));
-    Sent first = leader.next();
+    SentEntry first = leader.next();
     CompletableFuture<ProposalResult> other = proposer.propose(put("other"));
-    Sent second = leader.next();
+    SentEntry second = leader.next();
     proposer.onRestored(
-        id -> id.equals(first.entry.id()) ? Optional.of(List.of(Sent.DONE)) : Optional.empty());
+        id ->
+            id.equals(first.entry.id()) ? Optional.of(List.of(SentEntry.DONE)) : Optional.empty());
     assertDone(held);
     assertFalse(other.isDone());
     proposer.onRestored(id -> Optional.of(List.of()));
@@ -179,10 +180,10 @@ class ProposerTest {
   void sequencesNeverOutrunTheWindow() throws Exception {
     Proposer proposer = start(Duration.ofSeconds(30));
     var oldest = proposer.propose(put("oldest"));
-    Sent stuck = leader.next();
+    SentEntry stuck = leader.next();
     for (int n = 1; n < ProposalDeduplicator.SIZE; n++) {
       var unused = proposer.propose(put("k" + n));
-      Sent next = leader.nextOf(proposer);
+      SentEntry next = leader.nextOf(proposer);
       assertEquals(n + 1, next.entry.id().sequence());
       next.applyAndAnswer(proposer);
     }
@@ -200,20 +201,20 @@ class ProposerTest {
     Proposer proposer = start(Duration.ofSeconds(30), 2_500);
     ByteString command = put("k".repeat(990));
     List<CompletableFuture<ProposalResult>> taken = new ArrayList<>();
-    List<Sent> unapplied = new ArrayList<>();
+    List<SentEntry> unapplied = new ArrayList<>();
     for (int n = 0; n < 2; n++) {
       taken.add(proposer.propose(put("first" + n)));
-      Sent sent = leader.next();
-      sent.answer.complete(SendResult.DONE);
+      SentEntry sent = leader.next();
+      sent.answer.complete(SubmitResult.DONE);
       unapplied.add(sent);
     }
     CompletableFuture<ProposalResult> last = proposer.propose(command);
     while (!last.isDone()) {
       taken.add(last);
       assertTrue(taken.size() < 100, "no bound");
-      Sent sent = leader.sent.poll(20, TimeUnit.MILLISECONDS);
+      SentEntry sent = leader.sent.poll(20, TimeUnit.MILLISECONDS);
       if (sent != null) {
-        sent.answer.complete(SendResult.DONE);
+        sent.answer.complete(SubmitResult.DONE);
         unapplied.add(sent);
       }
       last = proposer.propose(command);
@@ -222,7 +223,7 @@ class ProposerTest {
 
     int applied = 0;
     while (applied < taken.size()) {
-      Sent sent = unapplied.isEmpty() ? leader.next() : unapplied.remove(0);
+      SentEntry sent = unapplied.isEmpty() ? leader.next() : unapplied.remove(0);
       sent.applyAndAnswer(proposer);
       applied += sent.entry.commands().size();
     }
@@ -258,7 +259,7 @@ class ProposerTest {
     assertEquals(
         new ProposalResult.NotStarted(EtcdError.REQUEST_TOO_LARGE),
         proposer.propose(ByteString.copyFrom(new byte[largest + 1])).get(1, TimeUnit.SECONDS));
-    assertEquals(new Waiting(0, 0), proposer.waiting());
+    assertEquals(new ProposerStats(0, 0), proposer.waiting());
     ByteString fits = ByteString.copyFrom(new byte[largest]);
     leader.present = false;
     assertFalse(proposer.propose(fits).isDone());
@@ -271,7 +272,7 @@ class ProposerTest {
     Proposer proposer = start(Duration.ofSeconds(30));
     leader.failure = new OutOfMemoryError("on purpose");
     CompletableFuture<ProposalResult> first = proposer.propose(put("first"));
-    Sent again = leader.nextOf(proposer);
+    SentEntry again = leader.nextOf(proposer);
     CompletableFuture<ProposalResult> second = proposer.propose(put("second"));
     leader.next().applyAndAnswer(proposer);
     again.applyAndAnswer(proposer);
@@ -314,7 +315,7 @@ class ProposerTest {
   private static void assertDone(CompletableFuture<ProposalResult> result) throws Exception {
     ProposalResult.Applied applied =
         assertInstanceOf(ProposalResult.Applied.class, result.get(5, TimeUnit.SECONDS));
-    assertEquals(Sent.DONE, applied.outcome());
+    assertEquals(SentEntry.DONE, applied.outcome());
   }
 
   private static void awaitDone(Proposer proposer, CompletableFuture<?> result) {
@@ -333,7 +334,7 @@ class ProposerTest {
     return PutRequest.newBuilder().setKey(ByteString.copyFromUtf8(key)).build();
   }
 
-  private record Sent(CommandBatch entry, CompletableFuture<SendResult> answer) {
+  private record SentEntry(CommandBatch entry, CompletableFuture<SubmitResult> answer) {
     static final CommandResult DONE = new CommandResult.Success(ByteString.EMPTY, 1);
 
     AppliedEntry applied() {
@@ -347,13 +348,13 @@ class ProposerTest {
     }
 
     void applyAndAnswer(Proposer proposer) {
-      answer.complete(SendResult.DONE);
+      answer.complete(SubmitResult.DONE);
       apply(proposer);
     }
   }
 
-  private static final class Leader implements Route {
-    final BlockingQueue<Sent> sent = new LinkedBlockingQueue<>();
+  private static final class FakeLeader implements ProposalTransport {
+    final BlockingQueue<SentEntry> sent = new LinkedBlockingQueue<>();
     volatile boolean present = true;
     volatile String name = "l";
 
@@ -373,22 +374,22 @@ class ProposerTest {
     }
 
     @Override
-    public CompletableFuture<SendResult> send(String to, ByteString entry, long timeoutNanos) {
+    public CompletableFuture<SubmitResult> send(String to, ByteString entry, long timeoutNanos) {
       Error thrown = failure;
       if (thrown != null) {
         failure = null;
         throw thrown;
       }
-      CompletableFuture<SendResult> answer = new CompletableFuture<>();
-      sent.add(new Sent(EntryCodec.decode(entry), answer));
+      CompletableFuture<SubmitResult> answer = new CompletableFuture<>();
+      sent.add(new SentEntry(EntryCodec.decode(entry), answer));
       return answer;
     }
 
     /** Leader events until something is sent: one may come before the last answer was taken in. */
-    Sent nextOf(Proposer proposer) throws InterruptedException {
+    SentEntry nextOf(Proposer proposer) throws InterruptedException {
       for (int attempt = 0; attempt < 500; attempt++) {
         proposer.onLeaderEvent();
-        Sent next = sent.poll(10, TimeUnit.MILLISECONDS);
+        SentEntry next = sent.poll(10, TimeUnit.MILLISECONDS);
         if (next != null) {
           return next;
         }
@@ -396,8 +397,8 @@ class ProposerTest {
       throw new AssertionError("nothing was sent");
     }
 
-    Sent next() throws InterruptedException {
-      Sent next = sent.poll(5, TimeUnit.SECONDS);
+    SentEntry next() throws InterruptedException {
+      SentEntry next = sent.poll(5, TimeUnit.SECONDS);
       if (next == null) {
         throw new AssertionError("nothing was sent");
       }

@@ -3,7 +3,7 @@ package io.tidemark.server.access;
 import io.grpc.Attributes;
 import io.grpc.Metadata;
 import io.tidemark.api.errors.EtcdError;
-import io.tidemark.raftcore.read.BarrierResult;
+import io.tidemark.raftcore.readindex.ReadBarrierResult;
 import io.tidemark.server.rpc.Reply;
 import io.tidemark.statemachine.auth.AuthInfo;
 import io.tidemark.statemachine.auth.AuthState;
@@ -139,15 +139,15 @@ public final class Guard {
     return replica.readBarrier().thenApply(result -> result.on(FAILURE));
   }
 
-  private static final BarrierResult.Cases<Optional<EtcdError>> FAILURE =
-      new BarrierResult.Cases<>() {
+  private static final ReadBarrierResult.Visitor<Optional<EtcdError>> FAILURE =
+      new ReadBarrierResult.Visitor<>() {
         @Override
-        public Optional<EtcdError> passed(BarrierResult.Passed passed) {
+        public Optional<EtcdError> passed(ReadBarrierResult.Passed passed) {
           return Optional.empty();
         }
 
         @Override
-        public Optional<EtcdError> failed(BarrierResult.Failed failed) {
+        public Optional<EtcdError> failed(ReadBarrierResult.Failed failed) {
           return Optional.of(failed.error());
         }
       };

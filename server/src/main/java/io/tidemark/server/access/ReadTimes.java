@@ -1,14 +1,14 @@
 package io.tidemark.server.access;
 
 import com.codahale.metrics.MetricRegistry;
-import io.tidemark.raftcore.metrics.Buckets;
+import io.tidemark.raftcore.metrics.BucketHistogram;
 
 /** How long reads of the store take, under etcd's name. Thread-safe. */
 final class ReadTimes {
   private static final double NANOS = 1e9;
 
-  private final Buckets done = Buckets.exponential(0.0001, 2, 20);
-  private final Buckets failed = Buckets.exponential(0.0001, 2, 20);
+  private final BucketHistogram done = BucketHistogram.exponential(0.0001, 2, 20);
+  private final BucketHistogram failed = BucketHistogram.exponential(0.0001, 2, 20);
 
   ReadTimes(MetricRegistry registry) {
     registry.register("etcd_server_range_duration_seconds{success=\"true\"}", done);

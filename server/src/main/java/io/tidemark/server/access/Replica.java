@@ -6,10 +6,10 @@ import io.tidemark.api.tidemarkpb.MemberView;
 import io.tidemark.mvcc.ReadView;
 import io.tidemark.raftcore.RaftStatus;
 import io.tidemark.raftcore.lease.KeepAliveResult;
-import io.tidemark.raftcore.lease.LeaseCounters;
+import io.tidemark.raftcore.lease.LeaseMetrics;
 import io.tidemark.raftcore.propose.ProposalResult;
-import io.tidemark.raftcore.ratis.LeadershipMove;
-import io.tidemark.raftcore.read.BarrierResult;
+import io.tidemark.raftcore.ratis.election.LeadershipTransferResult;
+import io.tidemark.raftcore.readindex.ReadBarrierResult;
 import io.tidemark.statemachine.alarm.ActiveAlarms;
 import io.tidemark.statemachine.auth.AuthStore;
 import io.tidemark.statemachine.command.Command;
@@ -39,7 +39,7 @@ public interface Replica {
   CompletableFuture<Boolean> inForce(MemberChange change);
 
   /** When it has passed, {@link #view} shows everything that was acknowledged before the call. */
-  CompletableFuture<BarrierResult> readBarrier();
+  CompletableFuture<ReadBarrierResult> readBarrier();
 
   /**
    * Completes when the Raft log's fsync in progress has ended, possibly on the thread that writes
@@ -57,7 +57,7 @@ public interface Replica {
   long leaseClock();
 
   /** What this member has applied of leases. */
-  LeaseCounters leaseCounters();
+  LeaseMetrics leaseCounters();
 
   /** Store operations since the start; reads add to them. */
   KvCounters kvCounters();
@@ -100,5 +100,5 @@ public interface Replica {
   CompletableFuture<Void> defragment();
 
   /** Gives leadership away, if this member has it. Never completes exceptionally. */
-  CompletableFuture<LeadershipMove> moveLeadership(long targetId);
+  CompletableFuture<LeadershipTransferResult> moveLeadership(long targetId);
 }

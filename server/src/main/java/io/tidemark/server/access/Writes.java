@@ -123,7 +123,7 @@ public final class Writes {
   }
 
   private record Answer(Reply reply, Consumer<ByteString> onDone, Consumer<EtcdError> onRejected)
-      implements ProposalResult.Cases<Void>, CommandResult.Visitor<Void> {
+      implements ProposalResult.Visitor<Void>, CommandResult.Visitor<Void> {
     @Override
     public Void applied(ProposalResult.Applied applied) {
       reply.applied(applied.times());

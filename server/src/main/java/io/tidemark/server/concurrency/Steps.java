@@ -234,7 +234,7 @@ final class Steps {
 
   /** Gives what was done, or throws what keeps it from being done. */
   private static final class Done
-      implements ProposalResult.Cases<CommandResult.Success>,
+      implements ProposalResult.Visitor<CommandResult.Success>,
           CommandResult.Visitor<CommandResult.Success> {
     @Override
     public CommandResult.Success applied(ProposalResult.Applied applied) {

@@ -23,7 +23,7 @@ record Withdrawal(
     Function<Command, CompletableFuture<ProposalResult>> log,
     Executor later,
     Supplier<Command> command)
-    implements ProposalResult.Cases<Withdrawal.Next>, CommandResult.Visitor<Withdrawal.Next> {
+    implements ProposalResult.Visitor<Withdrawal.Next>, CommandResult.Visitor<Withdrawal.Next> {
 
   enum Next {
     ENOUGH,

@@ -1,6 +1,6 @@
 package io.tidemark.server.edge;
 
-import io.tidemark.raftcore.settings.DescriptorLimits;
+import io.tidemark.raftcore.config.FileDescriptorLimits;
 
 /**
  * What clients may make one edge hold, over all connections.
@@ -51,7 +51,8 @@ public record EdgeLimits(
         bufferBytes / 4,
         (int)
             Math.min(
-                DescriptorLimits.ofProcess().clientConnections(), heapBytes / CONNECTION_BYTES));
+                FileDescriptorLimits.ofProcess().clientConnections(),
+                heapBytes / CONNECTION_BYTES));
   }
 
   /** The capacity for the received parts of requests that have no reservation. */
@@ -67,6 +68,6 @@ public record EdgeLimits(
         admittedBytesMax / 8,
         waitingRequestsMax / 8,
         responseBytesMax / 8,
-        Math.min(DescriptorLimits.ofProcess().metricsConnections(), connectionsMax / 8 + 1));
+        Math.min(FileDescriptorLimits.ofProcess().metricsConnections(), connectionsMax / 8 + 1));
   }
 }

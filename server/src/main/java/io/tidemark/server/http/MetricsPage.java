@@ -8,7 +8,7 @@ import com.codahale.metrics.Metric;
 import com.codahale.metrics.MetricRegistry;
 import com.codahale.metrics.Timer;
 import com.google.protobuf.ByteString;
-import io.tidemark.raftcore.metrics.Buckets;
+import io.tidemark.raftcore.metrics.BucketHistogram;
 import io.tidemark.server.metrics.Families;
 import io.tidemark.server.metrics.Total;
 import java.util.concurrent.ArrayBlockingQueue;
@@ -85,7 +85,7 @@ public final class MetricsPage implements HttpEndpoint, AutoCloseable {
     } else if (metric instanceof Counter counter) {
       // Libraries count down with these as well.
       out.gauge(name, counter.getCount());
-    } else if (metric instanceof Buckets buckets) {
+    } else if (metric instanceof BucketHistogram buckets) {
       out.histogram(name, buckets);
     } else if (metric instanceof Meter meter) {
       out.counter(name + "_total", meter.getCount());

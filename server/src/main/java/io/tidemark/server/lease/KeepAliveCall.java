@@ -170,7 +170,7 @@ final class KeepAliveCall extends ServerCall.Listener<Request> implements Leader
 
   private record Question(long id, long revision, CompletableFuture<KeepAliveResult> result) {}
 
-  private final class Answer implements KeepAliveResult.Cases<Boolean> {
+  private final class Answer implements KeepAliveResult.Visitor<Boolean> {
     private final Question question;
 
     Answer(Question question) {

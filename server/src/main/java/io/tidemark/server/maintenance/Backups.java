@@ -5,7 +5,7 @@ import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.tidemark.api.errors.EtcdError;
 import io.tidemark.api.etcdserverpb.MaintenanceGrpc;
 import io.tidemark.api.etcdserverpb.SnapshotRequest;
-import io.tidemark.raftcore.metrics.Buckets;
+import io.tidemark.raftcore.metrics.BucketHistogram;
 import io.tidemark.server.access.Guard;
 import io.tidemark.server.access.Replica;
 import io.tidemark.server.access.Right;
@@ -30,7 +30,7 @@ public final class Backups implements AutoCloseable {
   private final Guard guard;
   private final Replica replica;
   private final String storageVersion;
-  private final Buckets seconds = Buckets.exponential(0.01, 2, 17);
+  private final BucketHistogram seconds = BucketHistogram.exponential(0.01, 2, 17);
 
   @GuardedBy("this")
   private final Set<SnapshotCall> running = new HashSet<>();

@@ -12,7 +12,7 @@ import io.tidemark.api.etcdserverpb.ResponseHeader;
 import io.tidemark.mvcc.ReadView;
 import io.tidemark.mvcc.hash.KvHash;
 import io.tidemark.mvcc.hash.KvHashCursor;
-import io.tidemark.raftcore.metrics.Buckets;
+import io.tidemark.raftcore.metrics.BucketHistogram;
 import io.tidemark.server.access.Guard;
 import io.tidemark.server.access.Headers;
 import io.tidemark.server.access.Reads;
@@ -47,8 +47,8 @@ public final class Hashes implements AutoCloseable {
   private final Reads reads;
   private final Headers headers;
   private final ThreadPoolExecutor thread;
-  private final Buckets hashSeconds = Buckets.exponential(0.01, 2, 15);
-  private final Buckets hashKvSeconds = Buckets.exponential(0.01, 2, 15);
+  private final BucketHistogram hashSeconds = BucketHistogram.exponential(0.01, 2, 15);
+  private final BucketHistogram hashKvSeconds = BucketHistogram.exponential(0.01, 2, 15);
 
   public Hashes(String member, Guard guard, Reads reads, Headers headers, MetricRegistry registry) {
     registry.register("etcd_mvcc_hash_duration_seconds", hashSeconds);
@@ -92,7 +92,7 @@ public final class Hashes implements AutoCloseable {
   private void answer(
       Reply reply,
       Function<ReadView, KvHashCursor> scope,
-      Buckets seconds,
+      BucketHistogram seconds,
       BiFunction<ResponseHeader, KvHash, MessageLite> response) {
     EtcdError gated = guard.gate().refusal(reply.headers());
     if (gated != null) {

@@ -19,8 +19,8 @@ import io.tidemark.api.etcdserverpb.StatusResponse;
 import io.tidemark.clusterconfig.GoDuration;
 import io.tidemark.mvcc.ReadView;
 import io.tidemark.raftcore.RaftStatus;
-import io.tidemark.raftcore.metrics.Buckets;
-import io.tidemark.raftcore.ratis.LeadershipMove;
+import io.tidemark.raftcore.metrics.BucketHistogram;
+import io.tidemark.raftcore.ratis.election.LeadershipTransferResult;
 import io.tidemark.server.access.Guard;
 import io.tidemark.server.access.Headers;
 import io.tidemark.server.access.ReadLanes;
@@ -56,7 +56,7 @@ public final class MaintenanceService {
   private final ReadLanes lanes;
   private final Headers headers;
   private final About about;
-  private final Buckets defragSeconds = Buckets.exponential(0.1, 2, 13);
+  private final BucketHistogram defragSeconds = BucketHistogram.exponential(0.1, 2, 13);
   private final Counter defragsInFlight;
 
   /**
@@ -201,7 +201,7 @@ public final class MaintenanceService {
         replica.moveLeadership(request.getTargetID()).thenAccept(move -> moved(move, reply)));
   }
 
-  private static void moved(LeadershipMove move, Reply reply) {
+  private static void moved(LeadershipTransferResult move, Reply reply) {
     switch (move) {
       case DONE -> send(reply, MoveLeaderResponse.getDefaultInstance());
       case NOT_LEADING -> reply.fail(EtcdError.NOT_LEADER);

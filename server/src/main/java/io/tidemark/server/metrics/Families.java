@@ -1,8 +1,8 @@
 package io.tidemark.server.metrics;
 
 import com.codahale.metrics.Snapshot;
-import io.tidemark.raftcore.metrics.Buckets;
-import io.tidemark.raftcore.metrics.Durations;
+import io.tidemark.raftcore.metrics.BucketHistogram;
+import io.tidemark.raftcore.metrics.OperationHistograms;
 import java.util.Map;
 import java.util.TreeMap;
 
@@ -39,7 +39,7 @@ public final class Families {
     line(samples, name + "_count", (double) count);
   }
 
-  public void histogram(String sample, Buckets buckets) {
+  public void histogram(String sample, BucketHistogram buckets) {
     String name = name(sample);
     String labels = sample.substring(name.length());
     String inner = labels.isEmpty() ? "" : labels.substring(1, labels.length() - 1) + ",";
@@ -62,7 +62,8 @@ public final class Families {
    * @param label the label that names the operation
    * @param moreLabels constant labels, each preceded by a comma
    */
-  public void histograms(String name, String label, String moreLabels, Durations durations) {
+  public void histograms(
+      String name, String label, String moreLabels, OperationHistograms durations) {
     for (boolean success : new boolean[] {true, false}) {
       durations.forEach(
           success,

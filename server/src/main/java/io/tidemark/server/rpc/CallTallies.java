@@ -4,7 +4,7 @@ import com.codahale.metrics.MetricRegistry;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.Status;
-import io.tidemark.raftcore.metrics.Buckets;
+import io.tidemark.raftcore.metrics.BucketHistogram;
 import io.tidemark.server.metrics.Total;
 import java.util.EnumMap;
 import java.util.Map;
@@ -100,7 +100,7 @@ public final class CallTallies {
     final Total received;
     final Total sent;
     final Map<Status.Code, Total> handled = new EnumMap<>(Status.Code.class);
-    final @Nullable Buckets seconds;
+    final @Nullable BucketHistogram seconds;
 
     Method(MethodDescriptor<?, ?> method) {
       unary = method.getType() == MethodDescriptor.MethodType.UNARY;
@@ -126,7 +126,8 @@ public final class CallTallies {
       seconds =
           timed
               ? registry.register(
-                  "grpc_server_handling_seconds{" + labels + "}", Buckets.exponential(0.001, 2, 14))
+                  "grpc_server_handling_seconds{" + labels + "}",
+                  BucketHistogram.exponential(0.001, 2, 14))
               : null;
     }
   }

@@ -1,6 +1,6 @@
 package io.tidemark.server.rpc;
 
-import io.tidemark.raftcore.propose.WriteTimes;
+import io.tidemark.raftcore.propose.ProposalTimestamps;
 
 /**
  * Where the time of one unary call goes: the stage it is in, and the longest one that is over. The
@@ -38,7 +38,7 @@ public abstract class CallTimes {
   }
 
   /** The call's command was applied; its time in {@link Stage#LOG} can be told apart. */
-  public final void applied(WriteTimes times) {
+  public final void applied(ProposalTimestamps times) {
     stage = Stage.QUEUE;
     enter(Stage.COMMIT, times.sentNanos());
     enter(Stage.APPLY, times.applyNanos());

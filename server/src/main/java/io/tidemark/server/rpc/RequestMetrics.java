@@ -4,8 +4,8 @@ import io.grpc.MethodDescriptor;
 import io.grpc.Status;
 import io.tidemark.api.errors.EtcdError;
 import io.tidemark.api.etcdserverpb.AuthGrpc;
-import io.tidemark.raftcore.metrics.Buckets;
-import io.tidemark.raftcore.metrics.Durations;
+import io.tidemark.raftcore.metrics.BucketHistogram;
+import io.tidemark.raftcore.metrics.OperationHistograms;
 import io.tidemark.server.metrics.Families;
 import java.util.Arrays;
 import java.util.HashMap;
@@ -23,7 +23,8 @@ public final class RequestMetrics {
   private static final String PROMOTE = "etcdserverpb.Cluster/MemberPromote";
   private static final Map<String, String> TYPES = types();
 
-  private final Durations durations = new Durations(() -> Buckets.exponential(0.001, 2, 14));
+  private final OperationHistograms durations =
+      new OperationHistograms(() -> BucketHistogram.exponential(0.001, 2, 14));
   private final LongAdder promotions = new LongAdder();
 
   /** The keys are etcd's error messages or gRPC codes: a fixed set. */

@@ -6,7 +6,7 @@ import com.google.protobuf.ByteString;
 import io.tidemark.api.errors.EtcdError;
 import io.tidemark.api.etcdserverpb.TxnRequest;
 import io.tidemark.raftcore.propose.ProposalResult;
-import io.tidemark.raftcore.propose.WriteTimes;
+import io.tidemark.raftcore.propose.ProposalTimestamps;
 import io.tidemark.statemachine.command.Command;
 import io.tidemark.statemachine.command.CommandResult;
 import java.util.ArrayDeque;
@@ -41,7 +41,7 @@ final class WithdrawalTest {
   }
 
   private static ProposalResult applied(CommandResult outcome) {
-    return new ProposalResult.Applied(outcome, new WriteTimes(0, 0, 0));
+    return new ProposalResult.Applied(outcome, new ProposalTimestamps(0, 0, 0));
   }
 
   private static ProposalResult rejected(EtcdError error) {

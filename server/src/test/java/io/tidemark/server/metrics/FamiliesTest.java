@@ -3,7 +3,7 @@ package io.tidemark.server.metrics;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
-import io.tidemark.raftcore.metrics.Buckets;
+import io.tidemark.raftcore.metrics.BucketHistogram;
 import org.junit.jupiter.api.Test;
 
 class FamiliesTest {
@@ -22,7 +22,7 @@ class FamiliesTest {
 
   @Test
   void bucketsAddUp() {
-    Buckets buckets = Buckets.exponential(0.001, 2, 3);
+    BucketHistogram buckets = BucketHistogram.exponential(0.001, 2, 3);
     for (double value : new double[] {0.0005, 0.001, 0.0011, 0.004, 9}) {
       buckets.observe(value);
     }

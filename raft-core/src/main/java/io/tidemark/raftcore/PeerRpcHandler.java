@@ -1,0 +1,92 @@
+package io.tidemark.raftcore;
+
+import io.tidemark.api.errors.EtcdError;
+import io.tidemark.api.tidemarkpb.MemberFigures;
+import io.tidemark.raftcore.concurrent.Futures;
+import io.tidemark.raftcore.peer.DescribeClusterRequest;
+import io.tidemark.raftcore.peer.DescribeClusterResponse;
+import io.tidemark.raftcore.peer.PeerHandler;
+import io.tidemark.raftcore.peer.PeerHashKvRequest;
+import io.tidemark.raftcore.peer.PeerHashKvResponse;
+import io.tidemark.raftcore.peer.SubmitResult;
+import io.tidemark.statemachine.command.EntryFormatException;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * What a member answers to others: each question goes to the part that knows. Nothing blocks. The
+ * peer port is only bound once all parts are there.
+ */
+final class PeerRpcHandler implements PeerHandler {
+  /** A member that joins should hear of its own addition, but a lost quorum mustn't keep it. */
+  private static final long FRESH_SECONDS = 2;
+
+  private static final Logger LOG = LoggerFactory.getLogger(PeerRpcHandler.class);
+
+  private final MemberCore core;
+
+  PeerRpcHandler(MemberCore core) {
+    this.core = core;
+  }
+
+  @Override
+  public CompletableFuture<SubmitResult> forward(byte[] entry) {
+    try {
+      ForwardedEntryValidator.validate(entry);
+    } catch (EntryFormatException e) {
+      LOG.atWarn()
+          .addKeyValue("size", entry.length)
+          .addKeyValue("error", e.getMessage())
+          .log("rejected an invalid forwarded proposal");
+      return CompletableFuture.completedFuture(SubmitResult.REFUSED);
+    }
+    return core.node.submit(entry);
+  }
+
+  @Override
+  public CompletableFuture<Long> readIndex() {
+    return core.node.rounds().request();
+  }
+
+  @Override
+  public CompletableFuture<long[]> keepAlive(long[] ids) {
+    return core.leaseKeeper.renew(ids);
+  }
+
+  @Override
+  public CompletableFuture<Optional<EtcdError>> permit(byte[] entry) {
+    return core.membership.permit(entry);
+  }
+
+  @Override
+  public CompletableFuture<PeerHashKvResponse> digest(PeerHashKvRequest question) {
+    return core.upkeep.digest(question);
+  }
+
+  @Override
+  public CompletableFuture<MemberFigures> figures() {
+    return core.figures.own();
+  }
+
+  @Override
+  public CompletableFuture<DescribeClusterResponse> describe(DescribeClusterRequest question) {
+    if (!question.fresh()) {
+      return CompletableFuture.supplyAsync(
+          () -> core.membership.describe(question.memberId()), core.threads.complete);
+    }
+    CompletableFuture<Void> asFreshAsCanBe = new CompletableFuture<>();
+    Futures.logFailure(core.barriers.request().thenRun(() -> asFreshAsCanBe.complete(null)));
+    return asFreshAsCanBe
+        .completeOnTimeout(null, FRESH_SECONDS, TimeUnit.SECONDS)
+        .thenApplyAsync(
+            any -> core.membership.describe(question.memberId()), core.threads.complete);
+  }
+
+  @Override
+  public boolean refuses(long memberId) {
+    return core.membership.refuses(memberId);
+  }
+}

@@ -1,0 +1,249 @@
+package io.tidemark.raftcore.apply;
+
+import com.google.protobuf.ByteString;
+import io.tidemark.api.etcdserverpb.AlarmMember;
+import io.tidemark.api.etcdserverpb.AlarmType;
+import io.tidemark.api.etcdserverpb.DowngradeInfo;
+import io.tidemark.api.etcdserverpb.Member;
+import io.tidemark.clusterconfig.GoDuration;
+import io.tidemark.mvcc.MvccStore;
+import io.tidemark.mvcc.ReadView;
+import io.tidemark.mvcc.model.AppliedPosition;
+import io.tidemark.raftcore.concurrent.Futures;
+import io.tidemark.raftcore.lease.LeaseState;
+import io.tidemark.raftcore.metrics.BucketHistogram;
+import io.tidemark.raftcore.metrics.OperationHistograms;
+import io.tidemark.raftcore.metrics.SnapshotMetrics;
+import io.tidemark.raftcore.snapshot.CheckpointSource;
+import io.tidemark.raftcore.snapshot.SnapshotStorage;
+import io.tidemark.raftcore.snapshot.StoreDirectory;
+import io.tidemark.statemachine.AppliedEntry;
+import io.tidemark.statemachine.KvStateMachine;
+import io.tidemark.statemachine.ProposalDeduplicator;
+import io.tidemark.statemachine.alarm.ActiveAlarms;
+import io.tidemark.statemachine.auth.AuthStore;
+import io.tidemark.statemachine.command.BatchId;
+import io.tidemark.statemachine.command.CommandResult;
+import io.tidemark.statemachine.kv.KvCounters;
+import io.tidemark.statemachine.lease.LeaseTable;
+import io.tidemark.statemachine.member.InitialCluster;
+import io.tidemark.watch.history.HistorySource;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Optional;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * This member's copy of the data: the current store and the machine that applies to it.
+ *
+ * <p>Entries are applied on the apply thread only. A snapshot swaps the store under all readers:
+ * views opened before stay valid until closed. Reads are thread-safe.
+ */
+public final class LocalReplica
+    implements HistorySource, CheckpointSource, LeaseState, AutoCloseable {
+  private static final Logger LOG = LoggerFactory.getLogger(LocalReplica.class);
+
+  private final StoreDirectory home;
+  private final InitialCluster genesis;
+  private final AuthStore authority = new AuthStore();
+  private final SnapshotMetrics metrics;
+  private final KvCounters counters = new KvCounters();
+  private final OperationHistograms applyDurations =
+      new OperationHistograms(() -> BucketHistogram.exponential(0.0001, 2, 20));
+  private final CommandReporter reporter = new CommandReporter(applyDurations);
+  private volatile MvccStore store;
+  private volatile KvStateMachine machine;
+
+  /** Opens the store, or restores it from a newer snapshot that a crash left half installed. */
+  public LocalReplica(StoreDirectory home, InitialCluster genesis, SnapshotMetrics metrics) {
+    this.home = home;
+    this.genesis = genesis;
+    this.metrics = metrics;
+    this.store = home.open();
+    try {
+      this.machine = new KvStateMachine(store, genesis, authority, counters, reporter);
+    } catch (RuntimeException | Error e) {
+      store.close(); // or nobody could open it again
+      throw e;
+    }
+  }
+
+  /** Applies an entry; it is readable when this returns. Thread: apply. A throw is a fault. */
+  public AppliedEntry apply(long term, long index, ByteString entry) {
+    ActiveAlarms before = alarms();
+    AppliedEntry applied = machine.apply(term, index, entry);
+    logAlarmChanges(before);
+    return applied;
+  }
+
+  private void logAlarmChanges(ActiveAlarms before) {
+    ActiveAlarms after = alarms();
+    if (after.equals(before)) {
+      return;
+    }
+    after.all().stream()
+        .filter(alarm -> !before.all().contains(alarm))
+        .forEach(alarm -> logAlarm("alarm raised", alarm));
+    before.all().stream()
+        .filter(alarm -> !after.all().contains(alarm))
+        .forEach(alarm -> logAlarm("alarm disarmed", alarm));
+  }
+
+  private static void logAlarm(String message, AlarmMember alarm) {
+    LOG.atWarn()
+        .addKeyValue("alarm", alarm.getAlarm())
+        .addKeyValue("from", Long.toHexString(alarm.getMemberID()))
+        .log(message);
+  }
+
+  /** Store operations since the start, across snapshots. */
+  public KvCounters counters() {
+    return counters;
+  }
+
+  /** How long commands took to apply, by etcd's operation names. */
+  public OperationHistograms applyDurations() {
+    return applyDurations;
+  }
+
+  /** Takes note of an entry without commands. Thread: apply. A throw is a fault. */
+  public void advance(long term, long index) {
+    machine.advance(term, index);
+  }
+
+  /**
+   * Makes a member the only one, at a position of its own; see {@link KvStateMachine#standAlone}.
+   * Before Ratis runs.
+   */
+  public void standAlone(long term, long index, Member self) {
+    machine.standAlone(term, index, self);
+  }
+
+  /** Replaces the store by a copy of a snapshot. Thread: apply. */
+  public void restore(Path snapshot) {
+    long began = System.nanoTime();
+    metrics.installing();
+    MvccStore old = store;
+    ActiveAlarms alarmsBefore = alarms();
+    LOG.atInfo()
+        .addKeyValue("current-applied-index", old.applied().index())
+        .log("applying snapshot");
+    long retired = home.live();
+    MvccStore fresh = home.replaceBy(snapshot);
+    machine = new KvStateMachine(fresh, genesis, authority, counters, reporter);
+    store = fresh;
+    old.close();
+    Futures.logFailure(old.released().thenRun(() -> home.deleteRetired(retired)));
+    metrics.installed();
+    LOG.atInfo()
+        .addKeyValue("incoming-leader-snapshot-index", fresh.applied().index())
+        .addKeyValue("incoming-leader-snapshot-term", fresh.applied().term())
+        .addKeyValue("previous-revision", old.revision())
+        .addKeyValue("current-revision", fresh.revision())
+        .addKeyValue("size-bytes", SnapshotStorage.bytesBelow(snapshot))
+        .addKeyValue("took", GoDuration.millis(System.nanoTime() - began))
+        .log("applied snapshot");
+    logAlarmChanges(alarmsBefore);
+  }
+
+  /** Users and roles; follows every store that a snapshot brings. */
+  public AuthStore authority() {
+    return authority;
+  }
+
+  /**
+   * What the store remembers of a batch; see {@link ProposalDeduplicator#outcomes}. Blocks on the
+   * disk.
+   */
+  public Optional<List<CommandResult>> outcomes(BatchId id) {
+    try (ReadView view = view()) {
+      return ProposalDeduplicator.outcomes(view, id);
+    }
+  }
+
+  /** The alarms after the last applied entry. */
+  public ActiveAlarms alarms() {
+    return machine.alarms();
+  }
+
+  /** The wish to go back to an older version, as of the last applied entry. */
+  public DowngradeInfo downgrade() {
+    return machine.downgrade();
+  }
+
+  @Override
+  public AppliedPosition checkpoint(Path target) {
+    return store.checkpoint(target);
+  }
+
+  @Override
+  public AppliedPosition applied() {
+    return store.applied();
+  }
+
+  @Override
+  public ReadView view() {
+    while (true) {
+      MvccStore current = store;
+      try {
+        return current.view();
+      } catch (IllegalStateException e) {
+        if (current == store) {
+          throw e;
+        }
+        // Swapped between the two reads; the new store has a view.
+      }
+    }
+  }
+
+  @Override
+  public long revision() {
+    return store.revision();
+  }
+
+  @Override
+  public long compactRevision() {
+    return store.compactRevision();
+  }
+
+  /** Bytes allocated. */
+  public long logicalBytes() {
+    return store.logicalBytes();
+  }
+
+  /** Bytes in use. */
+  public long logicalBytesInUse() {
+    return store.logicalBytesInUse();
+  }
+
+  /** Memory outside the heap. */
+  public long memoryBytes() {
+    return store.memoryBytes();
+  }
+
+  @Override
+  public LeaseTable leases() {
+    return machine.leases();
+  }
+
+  @Override
+  public boolean frozen() {
+    return machine.alarms().raised(AlarmType.CORRUPT);
+  }
+
+  /** The store of this moment; a snapshot may replace it. */
+  public MvccStore store() {
+    return store;
+  }
+
+  @Override
+  public void close() {
+    store.close();
+  }
+
+  /** Closes as a killed process would: the log has what the store hasn't flushed. */
+  public void abandon() {
+    store.closeWithoutFlush();
+  }
+}

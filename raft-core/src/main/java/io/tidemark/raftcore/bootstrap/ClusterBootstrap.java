@@ -1,0 +1,318 @@
+package io.tidemark.raftcore.bootstrap;
+
+import io.tidemark.api.etcdserverpb.Member;
+import io.tidemark.raftcore.config.PeerAddressMapper;
+import io.tidemark.raftcore.config.PeerInfo;
+import io.tidemark.raftcore.config.RaftMemberConfig;
+import io.tidemark.raftcore.datadir.MemberIdentityFile;
+import io.tidemark.raftcore.datadir.MembersFile;
+import io.tidemark.raftcore.datadir.RecoveryAdvice;
+import io.tidemark.raftcore.peer.DescribeClusterRequest;
+import io.tidemark.raftcore.peer.DescribeClusterResponse;
+import io.tidemark.raftcore.ratis.transport.PeerTransport;
+import java.io.IOException;
+import java.io.InterruptedIOException;
+import java.net.URI;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+import java.util.stream.Collectors;
+import org.apache.ratis.thirdparty.io.grpc.ManagedChannel;
+import org.apache.ratis.thirdparty.io.grpc.Status;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Which member of which cluster a process is, when it starts: a founder as its flags say, a member
+ * that joins as its peers say, or what its data directory says.
+ *
+ * <p>Used once, by the starting thread, which it blocks for some seconds, or for a minute while no
+ * member responds to a join.
+ */
+public final class ClusterBootstrap {
+  private static final Logger LOG = LoggerFactory.getLogger(ClusterBootstrap.class);
+  private static final long ANSWER_SECONDS = 5;
+
+  /** Covers a restart of the other members, and DNS records that appear after the pod does. */
+  private static final Duration JOIN_TIMEOUT = Duration.ofMinutes(1);
+
+  private static final Duration JOIN_BACKOFF = Duration.ofSeconds(1);
+
+  /** How the flags say that a member without state finds its cluster. */
+  public enum Mode {
+    /** A new cluster of the members in {@code --initial-cluster}. */
+    STATIC,
+    /** A new cluster from a discovery service, which is not contacted at a restart. */
+    DISCOVERY,
+    /** An existing cluster, through the members in {@code --initial-cluster}. */
+    JOIN
+  }
+
+  private final RaftMemberConfig configured;
+  private final PeerAddressMapper routes;
+
+  /** Why the latest request to each peer URL failed. */
+  private final Map<URI, String> failures = new LinkedHashMap<>();
+
+  private ClusterBootstrap(RaftMemberConfig configured, PeerAddressMapper routes) {
+    this.configured = configured;
+    this.routes = routes;
+  }
+
+  /**
+   * The settings that the member really starts with.
+   *
+   * @param configured as the flags have them: founders are the initial cluster, this member
+   *     included, and the ids are those of founders
+   * @param mode how the member finds its cluster at its first start
+   * @param routes where to dial the others
+   * @throws IOException why the member can't start, in etcd's words where etcd has any
+   */
+  public static RaftMemberConfig settle(
+      RaftMemberConfig configured, Mode mode, PeerAddressMapper routes) throws IOException {
+    Path directory = configured.dataDirectory().resolve("member");
+    Optional<MemberIdentityFile.Ids> owner = MemberIdentityFile.read(directory);
+    ClusterBootstrap arrival = new ClusterBootstrap(configured, routes);
+    if (owner.isEmpty()) {
+      return mode == Mode.JOIN ? arrival.join() : arrival.found();
+    }
+    RaftMemberConfig stored = MemberIdentityFile.settings(directory, owner.get(), configured);
+    arrival.warnOfIgnoredFlags(
+        stored, MembersFile.open(directory, stored.founders()).members(), mode);
+    return stored;
+  }
+
+  /** As in etcd, the data directory wins over the {@code --initial-*} flags. */
+  private void warnOfIgnoredFlags(RaftMemberConfig stored, List<PeerInfo> members, Mode mode) {
+    Set<URI> advertised = peerUrls(configured.founders(), configured.memberId());
+    Set<URI> registered = peerUrls(members, stored.memberId());
+    if (!registered.isEmpty() && !registered.equals(advertised)) {
+      LOG.atWarn()
+          .addKeyValue("local-member-id", Long.toHexString(stored.memberId()))
+          .addKeyValue("initial-advertise-peer-urls", advertised)
+          .addKeyValue("stored-peer-urls", registered)
+          .log(
+              "--initial-advertise-peer-urls differs from the data directory and is ignored; peers"
+                  + " dial the stored URLs until they are changed with `member update`");
+    }
+    // The ids of a member that joined don't follow from its flags, so its URLs are compared.
+    boolean agrees =
+        mode == Mode.DISCOVERY
+            || configured.clusterId() == stored.clusterId()
+            || (mode == Mode.JOIN && peerUrls(configured.founders()).equals(peerUrls(members)));
+    if (!agrees) {
+      LOG.atWarn()
+          .addKeyValue("cluster-id", Long.toHexString(stored.clusterId()))
+          .addKeyValue("initial-cluster", peerUrls(configured.founders()))
+          .addKeyValue("stored-cluster", peerUrls(members))
+          .log(
+              "--initial-cluster, --initial-cluster-state or --initial-cluster-token differs from"
+                  + " the data directory and is ignored");
+    }
+  }
+
+  private static Set<URI> peerUrls(List<PeerInfo> members, long id) {
+    return peerUrls(members.stream().filter(member -> member.id() == id).toList());
+  }
+
+  private static Set<URI> peerUrls(List<PeerInfo> members) {
+    return members.stream()
+        .flatMap(member -> member.peerUrls().stream())
+        .collect(Collectors.toCollection(TreeSet::new));
+  }
+
+  /** A founder, unless the others know it already: then its log, and its votes, are lost. */
+  private RaftMemberConfig found() throws IOException {
+    for (DescribeClusterResponse answer :
+        ask(new DescribeClusterRequest(false, configured.memberId()))) {
+      if (answer.clusterId() != configured.clusterId()) {
+        continue;
+      }
+      if (answer.removed()) {
+        throw new IOException(
+            "member "
+                + Long.toHexString(configured.memberId())
+                + " has been permanently removed from the cluster");
+      }
+      for (Member member : answer.members()) {
+        if (member.getID() == configured.memberId()) {
+          refuseIfStarted(member);
+        }
+      }
+    }
+    return configured;
+  }
+
+  private RaftMemberConfig join() throws IOException {
+    List<DescribeClusterResponse> answers = fetchCluster();
+    // One that has just restarted may know a table from before this member was added.
+    DescribeClusterResponse cluster =
+        answers.stream().filter(this::namesThis).findFirst().orElse(answers.get(0));
+    Member self = matched(cluster);
+    LOG.atInfo()
+        .addKeyValue("name", configured.name())
+        .addKeyValue("cluster-id", Long.toHexString(cluster.clusterId()))
+        .addKeyValue("local-member-id", Long.toHexString(self.getID()))
+        .log("joining an existing cluster");
+    List<PeerInfo> founders = new ArrayList<>();
+    for (Member founder : cluster.founders()) {
+      founders.add(
+          new PeerInfo(
+              founder.getID(),
+              Long.toHexString(founder.getID()),
+              founder.getPeerURLsList().stream().map(URI::create).toList()));
+    }
+    return configured.as(cluster.clusterId(), self.getID(), founders);
+  }
+
+  /** Retries until a member responds. A failure is logged when its cause changes. */
+  private List<DescribeClusterResponse> fetchCluster() throws IOException {
+    long deadline = System.nanoTime() + JOIN_TIMEOUT.toNanos();
+    while (true) {
+      Map<URI, String> logged = Map.copyOf(failures);
+      List<DescribeClusterResponse> responses = ask(new DescribeClusterRequest(true, 0));
+      if (!responses.isEmpty()) {
+        return responses;
+      }
+      if (failures.isEmpty() || System.nanoTime() - deadline > 0) {
+        throw new IOException(
+            "cannot fetch cluster info from peer urls: could not retrieve cluster information from"
+                + " the given URLs: "
+                + (failures.isEmpty() ? "--initial-cluster lists no other member" : failures));
+      }
+      failures.forEach(
+          (url, error) -> {
+            if (!error.equals(logged.get(url))) {
+              LOG.atWarn()
+                  .addKeyValue("peer-url", url)
+                  .addKeyValue("error", error)
+                  .log("failed to get cluster response; retrying");
+            }
+          });
+      LockSupport.parkNanos(JOIN_BACKOFF.toNanos());
+      if (Thread.currentThread().isInterrupted()) {
+        throw new InterruptedIOException("interrupted while joining the cluster: " + failures);
+      }
+    }
+  }
+
+  /** The gRPC status, and the socket, DNS or TLS error behind it. */
+  private static String describe(Throwable failure) {
+    Status status = Status.fromThrowable(failure);
+    if (status.getCode() == Status.Code.DEADLINE_EXCEEDED) {
+      return "no response within " + ANSWER_SECONDS + " s";
+    }
+    Throwable cause = status.getCause();
+    return status.getCode()
+        + ": "
+        + status.getDescription()
+        + (cause == null ? "" : ": " + RecoveryAdvice.reason(cause));
+  }
+
+  private boolean namesThis(DescribeClusterResponse cluster) {
+    return cluster.members().stream().anyMatch(this::isThis);
+  }
+
+  private boolean isThis(Member member) {
+    return entry(member).filter(named -> named.name().equals(configured.name())).isPresent();
+  }
+
+  /**
+   * This member's row, by its peer URLs; each other row must have its entry in the initial cluster.
+   * What matters most comes first: a member that forgot its log is told so, whatever else is wrong.
+   */
+  private Member matched(DescribeClusterResponse cluster) throws IOException {
+    Member self = null;
+    for (Member member : cluster.members()) {
+      if (isThis(member)) {
+        refuseIfStarted(member);
+        self = member;
+      }
+    }
+    if (cluster.members().size() != configured.founders().size()) {
+      throw mismatch(cluster, "member count is unequal");
+    }
+    if (self == null || cluster.members().stream().anyMatch(m -> entry(m).isEmpty())) {
+      throw mismatch(cluster, "unmatched member while checking PeerURLs");
+    }
+    return self;
+  }
+
+  /** The entry of the initial cluster that has a member's peer URLs. */
+  private Optional<PeerInfo> entry(Member member) {
+    Set<String> urls = Set.copyOf(member.getPeerURLsList());
+    return configured.founders().stream()
+        .filter(
+            named ->
+                urls.equals(
+                    named.peerUrls().stream().map(URI::toString).collect(Collectors.toSet())))
+        .findFirst();
+  }
+
+  private static IOException mismatch(DescribeClusterResponse cluster, String why) {
+    String members =
+        cluster.members().stream()
+            .map(m -> Long.toHexString(m.getID()) + "=" + String.join(",", m.getPeerURLsList()))
+            .collect(Collectors.joining(" "));
+    return new IOException(
+        "error validating peerURLs {ClusterID:"
+            + Long.toHexString(cluster.clusterId())
+            + " Members:["
+            + members
+            + "]}: "
+            + why);
+  }
+
+  private static void refuseIfStarted(Member member) throws IOException {
+    if (!member.getName().isEmpty()) {
+      throw new IOException(
+          "member "
+              + Long.toHexString(member.getID())
+              + " has already been bootstrapped; its data directory is empty, so remove the member"
+              + " and add it again");
+    }
+  }
+
+  /**
+   * All answers of the other members of the initial cluster. The others are noted in {@link
+   * #failures}.
+   */
+  private List<DescribeClusterResponse> ask(DescribeClusterRequest question) throws IOException {
+    List<ManagedChannel> channels = new ArrayList<>();
+    Map<URI, CompletableFuture<DescribeClusterResponse>> asked = new LinkedHashMap<>();
+    try (PeerTransport transport = new PeerTransport(configured)) {
+      for (PeerInfo other : configured.founders()) {
+        if (other.name().equals(configured.name())) {
+          continue;
+        }
+        for (URI url : other.peerUrls()) {
+          ManagedChannel channel = transport.open(url, routes);
+          channels.add(channel);
+          asked.put(url, question.ask(channel, TimeUnit.SECONDS.toNanos(ANSWER_SECONDS)));
+        }
+      }
+      List<DescribeClusterResponse> answers = new ArrayList<>();
+      asked.forEach(
+          (url, response) -> {
+            try {
+              answers.add(response.join());
+            } catch (CompletionException e) {
+              failures.put(url, describe(e));
+            }
+          });
+      return answers;
+    } finally {
+      channels.forEach(ManagedChannel::shutdownNow);
+    }
+  }
+}

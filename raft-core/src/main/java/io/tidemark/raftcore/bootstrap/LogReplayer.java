@@ -1,0 +1,76 @@
+package io.tidemark.raftcore.bootstrap;
+
+import com.codahale.metrics.MetricRegistry;
+import com.google.protobuf.ByteString;
+import io.tidemark.mvcc.model.MvccLimits;
+import io.tidemark.raftcore.apply.LocalReplica;
+import io.tidemark.raftcore.metrics.SnapshotMetrics;
+import io.tidemark.raftcore.ratis.OfflineLog;
+import io.tidemark.raftcore.ratis.RatisNode;
+import io.tidemark.raftcore.snapshot.StoreDirectory;
+import io.tidemark.statemachine.member.InitialCluster;
+import java.io.IOException;
+import java.nio.file.Path;
+
+/**
+ * Applies the whole Raft log of a stopped member to its store, without a leader.
+ *
+ * <p>That includes entries that the member did not know to be committed: a lost majority may have
+ * acknowledged them. One thread; blocks on the disk.
+ */
+final class LogReplayer implements OfflineLog.EntryVisitor {
+  private final LocalReplica replica;
+
+  private LogReplayer(LocalReplica replica) {
+    this.replica = replica;
+  }
+
+  /** Opens the store in a {@code member} directory. The caller closes it. */
+  static LocalReplica openStore(
+      Path member, InitialCluster genesis, MvccLimits limits, String name) {
+    Path received =
+        member
+            .resolve("raft")
+            .resolve(RatisNode.group(genesis.clusterId()).toString())
+            .resolve("sm");
+    return new LocalReplica(
+        new StoreDirectory(member.resolve("kv"), received, limits, name),
+        genesis,
+        new SnapshotMetrics(new MetricRegistry()));
+  }
+
+  /**
+   * Applies the entries that the store lacks.
+   *
+   * @throws IOException if the log cannot be read, or entries are missing from it
+   */
+  static void run(OfflineLog log, LocalReplica replica) throws IOException {
+    log.cutIncomplete(replica.applied().index());
+    try {
+      log.read(new LogReplayer(replica));
+    } catch (IllegalStateException e) {
+      throw new IOException(e.getMessage(), e);
+    }
+  }
+
+  @Override
+  public void commands(long term, long index, ByteString entry) {
+    requireNoGapBefore(index);
+    replica.apply(term, index, entry);
+  }
+
+  @Override
+  public void other(long term, long index) {
+    requireNoGapBefore(index);
+    replica.advance(term, index);
+  }
+
+  private void requireNoGapBefore(long index) {
+    long next = replica.applied().index() + 1;
+    if (index > next) {
+      throw new IllegalStateException(
+          "entries %d to %d are missing from the Raft log; use another member's data directory or a backup"
+              .formatted(next, index - 1));
+    }
+  }
+}

@@ -1,0 +1,139 @@
+package io.tidemark.raftcore.bootstrap;
+
+import io.tidemark.mvcc.ReadView;
+import io.tidemark.mvcc.model.AppliedPosition;
+import io.tidemark.mvcc.model.MvccLimits;
+import io.tidemark.raftcore.apply.LocalReplica;
+import io.tidemark.raftcore.config.RaftMemberConfig;
+import io.tidemark.raftcore.datadir.InitialClusterFile;
+import io.tidemark.raftcore.datadir.MemberIdentityFile;
+import io.tidemark.raftcore.datadir.StorageOpener;
+import io.tidemark.raftcore.ratis.OfflineLog;
+import io.tidemark.raftcore.ratis.RatisNode;
+import io.tidemark.raftcore.snapshot.SnapshotFiles;
+import io.tidemark.statemachine.backup.SnapshotFileWriter;
+import io.tidemark.statemachine.member.InitialCluster;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.nio.channels.FileChannel;
+import java.nio.file.FileSystemException;
+import java.nio.file.FileVisitOption;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Writes a backup from the data directory of a stopped member, which needs neither a leader nor a
+ * user. The directory is only read: the Raft log is replayed into a copy of the store.
+ *
+ * <p>One thread; blocks on the disk.
+ */
+public final class OfflineBackup {
+  private OfflineBackup() {}
+
+  /**
+   * What a backup contains.
+   *
+   * @param revision the newest revision
+   * @param term the term of the last log entry
+   * @param index the index of the last log entry
+   */
+  public record Result(long revision, long term, long index) {}
+
+  /**
+   * Writes etcd's snapshot file, including its hash, to {@code out}.
+   *
+   * @param scratchParent where the copy is made and deleted again; SST files are hard-linked if it
+   *     is on the file system of the data directory
+   * @throws IOException if the directory holds no member, the member is running, or its files are
+   *     incomplete or corrupt
+   */
+  public static Result write(Path dataDirectory, Path scratchParent, OutputStream out)
+      throws IOException {
+    Path member = dataDirectory.resolve("member");
+    long clusterId =
+        MemberIdentityFile.read(member)
+            .orElseThrow(() -> new IOException(dataDirectory + " is not a Tidemark data directory"))
+            .clusterId();
+    InitialCluster genesis = RaftMemberConfig.genesis(clusterId, InitialClusterFile.read(member));
+    StorageOpener.requireLog(member, clusterId);
+    Path scratch = Files.createTempDirectory(scratchParent, "tidemark-backup");
+    try {
+      Path copy = scratch.resolve("member");
+      try (FileChannel unused = lock(member, clusterId)) {
+        copy(member, copy);
+      }
+      return replayAndWrite(copy, genesis, out);
+    } finally {
+      SnapshotFiles.delete(scratch);
+    }
+  }
+
+  private static Result replayAndWrite(Path member, InitialCluster genesis, OutputStream out)
+      throws IOException {
+    try (OfflineLog log = OfflineLog.open(member.resolve("raft"), genesis.clusterId());
+        LocalReplica replica =
+            LogReplayer.openStore(member, genesis, MvccLimits.defaults(), "backup")) {
+      LogReplayer.run(log, replica);
+      try (ReadView view = replica.view()) {
+        SnapshotFileWriter file = SnapshotFileWriter.measure(view, () -> {});
+        out.write(file.writeTo((bytes, length) -> out.write(bytes, 0, length)));
+        AppliedPosition last = view.applied();
+        return new Result(view.revision(), last.term(), last.index());
+      }
+    }
+  }
+
+  /** Takes a shared lock on the file that a running member locks; a clean stop deletes the file. */
+  private static @Nullable FileChannel lock(Path member, long clusterId) throws IOException {
+    Path file =
+        member
+            .resolve("raft")
+            .resolve(RatisNode.group(clusterId).toString())
+            .resolve("in_use.lock");
+    if (Files.notExists(file)) {
+      return null;
+    }
+    FileChannel channel = FileChannel.open(file, StandardOpenOption.READ);
+    if (channel.tryLock(0, Long.MAX_VALUE, true) == null) {
+      channel.close();
+      throw new IOException(
+          "the member in "
+              + member.getParent()
+              + " is running; stop it, or use --endpoints instead of --data-dir");
+    }
+    return channel;
+  }
+
+  /** Follows the link to a separate {@code --wal-dir}. */
+  private static void copy(Path from, Path to) throws IOException {
+    // Checkpoints share SST files with the store; each is copied to another file system only once.
+    Map<Path, Path> firstByName = new HashMap<>();
+    try (Stream<Path> tree = Files.walk(from, FileVisitOption.FOLLOW_LINKS)) {
+      for (Path source : tree.toList()) {
+        Path target = to.resolve(from.relativize(source));
+        if (Files.isDirectory(source)) {
+          Files.createDirectory(target);
+        } else if (source.toString().endsWith(".sst")) {
+          Path first = firstByName.putIfAbsent(source.getFileName(), source);
+          boolean copied = first != null && Files.isSameFile(first, source);
+          linkOrCopy(copied ? to.resolve(from.relativize(first)) : source, target);
+        } else {
+          Files.copy(source, target);
+        }
+      }
+    }
+  }
+
+  private static void linkOrCopy(Path source, Path target) throws IOException {
+    try {
+      Files.createLink(target, source);
+    } catch (FileSystemException | UnsupportedOperationException otherFileSystem) {
+      Files.copy(source, target);
+    }
+  }
+}

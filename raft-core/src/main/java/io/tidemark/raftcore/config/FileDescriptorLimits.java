@@ -1,0 +1,31 @@
+package io.tidemark.raftcore.config;
+
+import com.sun.management.UnixOperatingSystemMXBean;
+import java.lang.management.ManagementFactory;
+
+/**
+ * Divides the process's file descriptors ({@code RLIMIT_NOFILE}), so that no number of connections
+ * makes a flush or an fsync fail with {@code EMFILE}. The shares assume one member per process.
+ *
+ * @param storeFiles RocksDB's {@code max_open_files}
+ * @param clientConnections accepted connections on the client URLs
+ * @param metricsConnections accepted connections on the metrics URLs
+ * @param peerConnections accepted connections on the peer URLs
+ */
+public record FileDescriptorLimits(
+    int storeFiles, int clientConnections, int metricsConnections, int peerConnections) {
+  /** For the JVM's jars, event loops, the Raft log, snapshots and connections to peers. */
+  private static final int RESERVED = 256;
+
+  /** The limits of this process. The JVM has raised the soft limit to the hard one by now. */
+  public static FileDescriptorLimits ofProcess() {
+    long max =
+        ManagementFactory.getOperatingSystemMXBean() instanceof UnixOperatingSystemMXBean unix
+            ? unix.getMaxFileDescriptorCount()
+            : -1;
+    int limit = max <= 0 || max > Integer.MAX_VALUE ? Integer.MAX_VALUE : (int) max;
+    int shared = Math.max(limit / 2, limit - RESERVED);
+    // The last sixteenth is for a second store, which is open while a snapshot is installed.
+    return new FileDescriptorLimits(shared / 4, shared / 2, shared / 16, shared / 8);
+  }
+}

@@ -1,0 +1,84 @@
+package io.tidemark.raftcore.datadir;
+
+import io.tidemark.raftcore.config.PeerInfo;
+import io.tidemark.raftcore.snapshot.DurableFiles;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+
+/**
+ * Keeps in a data directory who the members are and where. What is applied is on disk only when the
+ * store flushes; a member that lost it applies its log again, but only once a leader says how much
+ * of it counts. If the founders have gone or moved since, nobody would find anybody.
+ *
+ * <p>{@link #keep} is called by one thread at a time, {@link #members} by any.
+ */
+public final class MembersFile {
+  static final String FILE = "members";
+  private static final String VERSION = "1";
+
+  private final Path file;
+  private volatile Content content;
+
+  /** The members as they were once the entry at an index was applied. */
+  private record Content(long index, List<PeerInfo> members) {}
+
+  private MembersFile(Path file, Content content) {
+    this.file = file;
+    this.content = content;
+  }
+
+  /**
+   * Opens the file.
+   *
+   * @param founders are the members if there is no file yet
+   */
+  public static MembersFile open(Path directory, List<PeerInfo> founders) throws IOException {
+    Path file = directory.resolve(FILE);
+    return new MembersFile(
+        file, Files.exists(file) ? read(file) : new Content(-1, List.copyOf(founders)));
+  }
+
+  private static Content read(Path file) throws IOException {
+    List<String> lines = Files.readAllLines(file, StandardCharsets.UTF_8);
+    String[] words = lines.isEmpty() ? new String[0] : lines.get(0).split(" ", -1);
+    if (words.length != 2 || !words[0].equals(VERSION)) {
+      throw new IOException(file + " has a format that this program doesn't know");
+    }
+    try {
+      return new Content(
+          Long.parseLong(words[1]), PeerListCodec.parse(file, lines.subList(1, lines.size())));
+    } catch (NumberFormatException e) {
+      throw new IOException(file + " isn't readable", e);
+    }
+  }
+
+  /** The newest that are known: an entry's, or the founders. */
+  public List<PeerInfo> members() {
+    return content.members();
+  }
+
+  /**
+   * Takes down the members after an entry, unless those after a later one are known. On disk when
+   * this returns; blocks on it only if something has changed.
+   */
+  public void keep(long index, List<PeerInfo> members) {
+    Content known = content;
+    if (index < known.index() || (known.index() >= 0 && same(members, known.members()))) {
+      return;
+    }
+    try {
+      DurableFiles.write(file, VERSION + " " + index + "\n" + PeerListCodec.text(members));
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+    content = new Content(index, List.copyOf(members));
+  }
+
+  private static boolean same(List<PeerInfo> some, List<PeerInfo> others) {
+    return PeerListCodec.text(some).equals(PeerListCodec.text(others));
+  }
+}

@@ -1,0 +1,138 @@
+package io.tidemark.raftcore.failpoint;
+
+import com.sun.net.httpserver.HttpExchange;
+import com.sun.net.httpserver.HttpServer;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.nio.charset.StandardCharsets;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.Collectors;
+
+/**
+ * gofail's HTTP protocol: {@code GET /} lists all points, {@code GET}, {@code PUT} and {@code
+ * DELETE} of {@code /NAME} show, set and clear one, {@code GET /NAME/count} tells how often it did
+ * something, {@code PUT /failpoints} sets several. Whoever reaches the port can end the process:
+ * for tests only. One thread of its own.
+ */
+public final class FailpointServer implements AutoCloseable {
+  private static final int BODY_BYTES_MAX = 64 << 10;
+  private static final String NONE = "failpoint: failpoint does not exist";
+  private static final String DISABLED = "failpoint: failpoint is disabled";
+
+  private final HttpServer server;
+
+  private FailpointServer(HttpServer server) {
+    this.server = server;
+  }
+
+  /**
+   * Listens.
+   *
+   * @param address {@code HOST:PORT}
+   * @throws IOException if it can't be listened on
+   */
+  public static FailpointServer listen(String address) throws IOException {
+    int colon = address.lastIndexOf(':');
+    InetSocketAddress at;
+    try {
+      at =
+          new InetSocketAddress(
+              address.substring(0, Math.max(0, colon)),
+              Integer.parseInt(address.substring(colon + 1)));
+    } catch (IllegalArgumentException wrong) {
+      throw new IOException("not HOST:PORT: " + address, wrong);
+    }
+    HttpServer server = HttpServer.create(at, 0);
+    server.createContext("/", FailpointServer::answer);
+    server.start();
+    return new FailpointServer(server);
+  }
+
+  /** The port that it listens on. */
+  public int port() {
+    return server.getAddress().getPort();
+  }
+
+  private record Response(int code, String text) {}
+
+  private static void answer(HttpExchange exchange) throws IOException {
+    try (exchange) {
+      String key = exchange.getRequestURI().getPath().substring(1);
+      Response answer =
+          switch (exchange.getRequestMethod()) {
+            case "GET" -> get(key);
+            case "PUT" ->
+                put(
+                    key,
+                    new String(
+                        exchange.getRequestBody().readNBytes(BODY_BYTES_MAX),
+                        StandardCharsets.UTF_8));
+            case "DELETE" -> delete(key);
+            default -> new Response(405, "Method not allowed\n");
+          };
+      byte[] body = answer.text().getBytes(StandardCharsets.UTF_8);
+      exchange.sendResponseHeaders(answer.code(), body.length == 0 ? -1 : body.length);
+      exchange.getResponseBody().write(body);
+    }
+  }
+
+  private static Response get(String key) {
+    if (key.isEmpty()) {
+      return new Response(
+          200,
+          Failpoint.list().entrySet().stream()
+              .map(point -> point.getKey() + "=" + point.getValue() + "\n")
+              .collect(Collectors.joining()));
+    }
+    boolean count = key.endsWith("/count");
+    String name = count ? key.substring(0, key.length() - "/count".length()) : key;
+    Optional<Failpoint> point = Failpoint.named(name);
+    if (point.isEmpty()) {
+      return new Response(404, "failed to GET: " + NONE + "\n");
+    }
+    if (count) {
+      return new Response(200, Long.toString(point.get().hits()));
+    }
+    String terms = point.get().terms();
+    return terms.isEmpty()
+        ? new Response(404, "failed to GET: " + DISABLED + "\n")
+        : new Response(200, terms + "\n");
+  }
+
+  private static Response put(String key, String body) {
+    Map<String, String> wanted;
+    try {
+      wanted = key.equals("failpoints") ? Failpoint.parse(body) : Map.of(key, body);
+    } catch (IllegalArgumentException malformed) {
+      return new Response(400, malformed.getMessage() + "\n");
+    }
+    for (Map.Entry<String, String> one : wanted.entrySet()) {
+      Optional<Failpoint> point = Failpoint.named(one.getKey());
+      if (point.isEmpty()) {
+        return new Response(400, "fail to set failpoint: " + NONE + "\n");
+      }
+      try {
+        point.get().set(one.getValue());
+      } catch (IllegalArgumentException wrong) {
+        return new Response(400, "fail to set failpoint: " + wrong.getMessage() + "\n");
+      }
+    }
+    return new Response(204, "");
+  }
+
+  private static Response delete(String key) {
+    Optional<Failpoint> point = Failpoint.named(key);
+    if (point.isEmpty() || point.get().terms().isEmpty()) {
+      String why = point.isEmpty() ? NONE : DISABLED;
+      return new Response(400, "failed to delete failpoint " + why + "\n");
+    }
+    point.get().clear();
+    return new Response(204, "");
+  }
+
+  @Override
+  public void close() {
+    server.stop(0);
+  }
+}

@@ -1,0 +1,65 @@
+package io.tidemark.raftcore.membership;
+
+import io.tidemark.api.etcdserverpb.Member;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.slf4j.spi.LoggingEventBuilder;
+
+/**
+ * Logs changes of the member table with etcd's messages. It compares tables, so that changes that
+ * arrive inside a snapshot are logged too. Stateless.
+ *
+ * @param clusterId this member's cluster
+ * @param self this member's id
+ */
+public record MembershipLogger(long clusterId, long self) {
+  private static final Logger LOG = LoggerFactory.getLogger(MembershipLogger.class);
+
+  /** Logs the table that was found in the store at start. */
+  public void recovered(List<Member> table) {
+    table.forEach(
+        member -> line("recovered-remote-peer", member).log("recovered/added member from store"));
+  }
+
+  /** Logs the differences between two tables. */
+  public void changed(List<Member> before, List<Member> after) {
+    Map<Long, Member> previous = new LinkedHashMap<>();
+    before.forEach(member -> previous.put(member.getID(), member));
+    for (Member member : after) {
+      Member old = previous.remove(member.getID());
+      if (old == null) {
+        line()
+            .addKeyValue("added-peer-id", Long.toHexString(member.getID()))
+            .addKeyValue("added-peer-peer-urls", member.getPeerURLsList())
+            .addKeyValue("added-peer-is-learner", member.getIsLearner())
+            .log("added member");
+        continue;
+      }
+      if (!old.getPeerURLsList().equals(member.getPeerURLsList())) {
+        line("updated-remote-peer", member).log("updated member");
+      }
+      if (old.getIsLearner() && !member.getIsLearner()) {
+        line()
+            .addKeyValue("promoted-member-id", Long.toHexString(member.getID()))
+            .log("promote member");
+      }
+    }
+    previous.values().forEach(member -> line("removed-remote-peer", member).log("removed member"));
+  }
+
+  private LoggingEventBuilder line(String prefix, Member member) {
+    return line()
+        .addKeyValue(prefix + "-id", Long.toHexString(member.getID()))
+        .addKeyValue(prefix + "-urls", member.getPeerURLsList())
+        .addKeyValue(prefix + "-is-learner", member.getIsLearner());
+  }
+
+  private LoggingEventBuilder line() {
+    return LOG.atInfo()
+        .addKeyValue("cluster-id", Long.toHexString(clusterId))
+        .addKeyValue("local-member-id", Long.toHexString(self));
+  }
+}

@@ -1,0 +1,43 @@
+package io.tidemark.raftcore.metrics;
+
+import java.util.concurrent.atomic.AtomicLong;
+
+/** Metrics of the snapshots sent to, or received from, one peer. Thread-safe. */
+public final class SnapshotTransferMetrics {
+  private final AtomicLong inFlight = new AtomicLong();
+  private final AtomicLong successes = new AtomicLong();
+  private final AtomicLong failures = new AtomicLong();
+  private final BucketHistogram seconds = BucketHistogram.exponential(0.1, 2, 10);
+
+  SnapshotTransferMetrics() {}
+
+  /** A transfer starts; {@link #ended} must follow. */
+  public void started() {
+    inFlight.incrementAndGet();
+  }
+
+  /** A transfer has ended after {@code nanos}. As in etcd, only successful ones are timed. */
+  public void ended(boolean success, long nanos) {
+    if (success) {
+      seconds.observe(nanos / 1e9);
+    }
+    (success ? successes : failures).incrementAndGet();
+    inFlight.decrementAndGet();
+  }
+
+  public long inFlight() {
+    return inFlight.get();
+  }
+
+  public long successes() {
+    return successes.get();
+  }
+
+  public long failures() {
+    return failures.get();
+  }
+
+  public BucketHistogram seconds() {
+    return seconds;
+  }
+}

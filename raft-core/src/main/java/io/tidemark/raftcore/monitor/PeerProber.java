@@ -1,0 +1,133 @@
+package io.tidemark.raftcore.monitor;
+
+import io.tidemark.raftcore.concurrent.Futures;
+import io.tidemark.raftcore.config.RaftMemberConfig;
+import io.tidemark.raftcore.datadir.RecoveryAdvice;
+import io.tidemark.raftcore.metrics.PeerMetrics;
+import io.tidemark.raftcore.peer.DescribeClusterRequest;
+import io.tidemark.raftcore.peer.DescribeClusterResponse;
+import io.tidemark.raftcore.peer.PeerClient;
+import io.tidemark.raftcore.ratis.RatisNode;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Probes the peer port of every other member, and logs and records which are reachable. Raft alone
+ * would not tell: followers send each other nothing. At most one probe per peer is in flight.
+ * Thread: timer.
+ */
+public final class PeerProber {
+  private static final Logger LOG = LoggerFactory.getLogger(PeerProber.class);
+
+  public static final Duration INTERVAL = Duration.ofSeconds(1);
+
+  /** etcd's read timeout for peer connections, and the interval of its warnings. */
+  private static final long TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(5);
+
+  private final RaftMemberConfig settings;
+  private final Supplier<List<Long>> members;
+  private final PeerClient channels;
+  private final PeerMetrics traffic;
+  private final Executor timer;
+  private final Map<Long, Probe> probes = new HashMap<>();
+
+  /**
+   * @param members the ids of the other members
+   */
+  public PeerProber(
+      RaftMemberConfig settings,
+      Supplier<List<Long>> members,
+      PeerClient channels,
+      PeerMetrics traffic,
+      Executor timer) {
+    this.settings = settings;
+    this.members = members;
+    this.channels = channels;
+    this.traffic = traffic;
+    this.timer = timer;
+  }
+
+  public void tick() {
+    List<Long> ids = members.get();
+    probes.forEach(
+        (id, probe) -> {
+          if (!ids.contains(id)) {
+            probe.peer.setActive(false);
+          }
+        });
+    probes.keySet().retainAll(ids);
+    ids.forEach(id -> probes.computeIfAbsent(id, Probe::new).send());
+  }
+
+  private final class Probe {
+    private final long id;
+    private final String peerId;
+    private final PeerMetrics.Peer peer;
+    private boolean inFlight;
+    private long warnAtNanos = System.nanoTime() + TIMEOUT_NANOS;
+
+    Probe(long id) {
+      this.id = id;
+      this.peerId = RatisNode.peerId(id);
+      this.peer = traffic.peer(peerId);
+    }
+
+    void send() {
+      if (!inFlight) {
+        CompletableFuture<DescribeClusterResponse> response =
+            channels.describe(peerId, new DescribeClusterRequest(false, 0), TIMEOUT_NANOS);
+        inFlight = true;
+        Futures.whenComplete(response, this::completed, timer);
+      }
+    }
+
+    private void completed(
+        @Nullable DescribeClusterResponse response, @Nullable Throwable failure) {
+      inFlight = false;
+      if (probes.get(id) != this) {
+        return; // removed in the meantime
+      }
+      if (response == null) {
+        failed(RecoveryAdvice.reason(Objects.requireNonNull(failure)));
+      } else if (response.clusterId() != settings.clusterId()) {
+        failed(
+            "cluster ID mismatch: the peer URL leads to cluster "
+                + Long.toHexString(response.clusterId()));
+      } else if (response.memberId() != id) {
+        failed(
+            "member ID mismatch: the peer URL leads to member "
+                + Long.toHexString(response.memberId()));
+      } else if (peer.setActive(true)) {
+        LOG.atInfo().addKeyValue("peer-id", peerId).log("peer became active");
+      }
+    }
+
+    private void failed(String error) {
+      long now = System.nanoTime();
+      if (peer.setActive(false)) {
+        LOG.atWarn()
+            .addKeyValue("peer-id", peerId)
+            .addKeyValue("error", error)
+            .log("peer became inactive (message send to peer failed)");
+      } else if (now - warnAtNanos >= 0) {
+        LOG.atWarn()
+            .addKeyValue("remote-peer-id", peerId)
+            .addKeyValue("error", error)
+            .log("prober detected unhealthy status");
+      } else {
+        return;
+      }
+      warnAtNanos = now + TIMEOUT_NANOS;
+    }
+  }
+}

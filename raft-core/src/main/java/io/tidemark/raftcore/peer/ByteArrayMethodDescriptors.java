@@ -1,0 +1,59 @@
+package io.tidemark.raftcore.peer;
+
+import java.io.ByteArrayInputStream;
+import java.io.EOFException;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.UncheckedIOException;
+import org.apache.ratis.thirdparty.io.grpc.MethodDescriptor;
+
+/** Methods whose messages are plain bytes. */
+final class ByteArrayMethodDescriptors {
+  private static final MethodDescriptor.Marshaller<byte[]> BYTES = new ByteArrayMarshaller();
+
+  private ByteArrayMethodDescriptors() {}
+
+  static MethodDescriptor<byte[], byte[]> unary(String service, String method) {
+    return of(MethodDescriptor.MethodType.UNARY, service, method);
+  }
+
+  static MethodDescriptor<byte[], byte[]> stream(String service, String method) {
+    return of(MethodDescriptor.MethodType.BIDI_STREAMING, service, method);
+  }
+
+  private static MethodDescriptor<byte[], byte[]> of(
+      MethodDescriptor.MethodType type, String service, String method) {
+    return MethodDescriptor.<byte[], byte[]>newBuilder(BYTES, BYTES)
+        .setType(type)
+        .setFullMethodName(MethodDescriptor.generateFullMethodName(service, method))
+        .build();
+  }
+
+  private static final class ByteArrayMarshaller implements MethodDescriptor.Marshaller<byte[]> {
+    @Override
+    public InputStream stream(byte[] value) {
+      return new KnownLengthInputStream(value);
+    }
+
+    @Override
+    public byte[] parse(InputStream stream) {
+      try {
+        // All of an uncompressed message is there. Reading without a length gathers pieces first.
+        byte[] bytes = new byte[stream.available()];
+        if (stream.readNBytes(bytes, 0, bytes.length) != bytes.length || stream.read() != -1) {
+          throw new EOFException("a message of another length than its transport said");
+        }
+        return bytes;
+      } catch (IOException e) {
+        throw new UncheckedIOException(e);
+      }
+    }
+  }
+
+  private static final class KnownLengthInputStream extends ByteArrayInputStream
+      implements org.apache.ratis.thirdparty.io.grpc.KnownLength {
+    KnownLengthInputStream(byte[] value) {
+      super(value);
+    }
+  }
+}

@@ -1,0 +1,39 @@
+package io.tidemark.raftcore.peer;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import java.nio.ByteBuffer;
+import java.util.Arrays;
+
+/**
+ * The messages of a reverse stream: a call id of eight bytes, then the request or response of the
+ * stream's method. Call id 0 is a ping from the member that dialed, with the text {@code <sender
+ * id> <recipient id>}.
+ */
+final class ReverseFrameCodec {
+  static final long PING = 0;
+
+  private ReverseFrameCodec() {}
+
+  static byte[] of(long callId, byte[] payload) {
+    return ByteBuffer.allocate(Long.BYTES + payload.length).putLong(callId).put(payload).array();
+  }
+
+  static byte[] ping(String sender, String recipient) {
+    return of(PING, (sender + " " + recipient).getBytes(UTF_8));
+  }
+
+  static long callId(byte[] frame) {
+    return ByteBuffer.wrap(frame).getLong();
+  }
+
+  static byte[] payload(byte[] frame) {
+    return Arrays.copyOfRange(frame, Long.BYTES, frame.length);
+  }
+
+  /** The sender of a ping; empty if the ping is addressed to another member than {@code self}. */
+  static String sender(byte[] ping, String self) {
+    String[] ids = new String(payload(ping), UTF_8).split(" ", -1);
+    return ids.length == 2 && ids[1].equals(self) ? ids[0] : "";
+  }
+}

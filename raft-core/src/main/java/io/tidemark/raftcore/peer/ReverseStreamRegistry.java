@@ -1,0 +1,188 @@
+package io.tidemark.raftcore.peer;
+
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import org.apache.ratis.thirdparty.io.grpc.ServerServiceDefinition;
+import org.apache.ratis.thirdparty.io.grpc.Status;
+import org.apache.ratis.thirdparty.io.grpc.stub.ServerCallStreamObserver;
+import org.apache.ratis.thirdparty.io.grpc.stub.ServerCalls;
+import org.apache.ratis.thirdparty.io.grpc.stub.StreamObserver;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The streams that other members have opened to this one so that it can send requests to them.
+ *
+ * <p>A leader keeps its quorum over connections that it opens itself, so it may lead although no
+ * follower can connect to it. As in etcd, a follower therefore sends its requests over a connection
+ * that the leader opened: any follower that receives the log can also reach the leader, without an
+ * election. {@link ReverseStreamDialer} is the other end. Each method has its own stream, so a read
+ * or a keep-alive never queues behind a large proposal.
+ *
+ * <p>Bound: a stream holds the requests that their callers have in flight. Policy: it is closed if
+ * a request times out while the transport takes no data. Thread-safe; never blocks.
+ */
+public final class ReverseStreamRegistry {
+  /** A stream whose pings stop for so many election timeouts is presumed dead. */
+  private static final int SILENT_TIMEOUTS = 3;
+
+  private final PeerRpcMethods calls;
+  private final String self;
+  private final long silenceNanos;
+  private final Map<Key, Stream> streams = new ConcurrentHashMap<>();
+
+  private record Key(String peerId, String method) {}
+
+  private record Call(CompletableFuture<byte[]> response, long deadlineNanos) {}
+
+  /**
+   * No streams yet.
+   *
+   * @param self this member's peer id
+   */
+  public ReverseStreamRegistry(UUID group, String self, Duration electionTimeout) {
+    this.calls = new PeerRpcMethods(group);
+    this.self = self;
+    this.silenceNanos = electionTimeout.multipliedBy(SILENT_TIMEOUTS).toNanos();
+  }
+
+  /** The service that accepts the streams, to be added to the peer port. */
+  public ServerServiceDefinition service() {
+    ServerServiceDefinition.Builder service =
+        ServerServiceDefinition.builder(calls.reverseService());
+    for (String method : PeerRpcMethods.TO_LEADER) {
+      service.addMethod(
+          calls.reverse(method),
+          ServerCalls.asyncBidiStreamingCall(
+              out -> new Stream(method, (ServerCallStreamObserver<byte[]>) out)));
+    }
+    return service.build();
+  }
+
+  boolean isOpen(String peerId, String method) {
+    return streams.containsKey(new Key(peerId, method));
+  }
+
+  /** Sends a request; null if there is no stream, and then nothing was sent. */
+  @Nullable CompletableFuture<byte[]> call(
+      String peerId, String method, byte[] request, long timeoutNanos) {
+    Stream stream = streams.get(new Key(peerId, method));
+    return stream == null ? null : stream.call(request, timeoutNanos);
+  }
+
+  /** Fails overdue requests and closes dead streams. Called several times a second. */
+  void tick() {
+    long now = System.nanoTime();
+    streams.values().forEach(stream -> stream.expire(now));
+  }
+
+  /** The lock is this object; no future is completed under it. */
+  private final class Stream implements StreamObserver<byte[]> {
+    private final String method;
+    private final ServerCallStreamObserver<byte[]> out;
+    private volatile long pingedNanos;
+
+    @GuardedBy("this")
+    private final Map<Long, Call> inFlight = new HashMap<>();
+
+    @GuardedBy("this")
+    private long lastCallId = ReverseFrameCodec.PING;
+
+    @GuardedBy("this")
+    private boolean closed;
+
+    Stream(String method, ServerCallStreamObserver<byte[]> out) {
+      this.method = method;
+      this.out = out;
+      // With a handler, gRPC drops what is sent on a cancelled stream instead of throwing.
+      out.setOnCancelHandler(() -> close(Status.CANCELLED));
+    }
+
+    synchronized @Nullable CompletableFuture<byte[]> call(byte[] request, long timeoutNanos) {
+      if (closed) {
+        return null;
+      }
+      Call call = new Call(new CompletableFuture<>(), System.nanoTime() + timeoutNanos);
+      inFlight.put(++lastCallId, call);
+      out.onNext(ReverseFrameCodec.of(lastCallId, request));
+      return call.response();
+    }
+
+    @Override
+    public void onNext(byte[] frame) {
+      long callId = ReverseFrameCodec.callId(frame);
+      if (callId == ReverseFrameCodec.PING) {
+        onPing(ReverseFrameCodec.sender(frame, self));
+        return;
+      }
+      Call call;
+      synchronized (this) {
+        call = inFlight.remove(callId);
+      }
+      if (call != null) {
+        call.response().complete(ReverseFrameCodec.payload(frame));
+      }
+    }
+
+    private void onPing(String sender) {
+      if (sender.isEmpty()) {
+        close(Status.FAILED_PRECONDITION.withDescription("this is member " + self));
+        return;
+      }
+      pingedNanos = System.nanoTime();
+      Stream previous;
+      synchronized (this) {
+        previous = closed ? null : streams.put(new Key(sender, method), this);
+      }
+      if (previous != null && previous != this) {
+        previous.close(Status.ABORTED.withDescription("replaced by a newer stream"));
+      }
+    }
+
+    void expire(long now) {
+      List<Call> overdue = new ArrayList<>();
+      synchronized (this) {
+        inFlight.values().removeIf(call -> now - call.deadlineNanos() >= 0 && overdue.add(call));
+      }
+      fail(overdue, Status.DEADLINE_EXCEEDED);
+      if (now - pingedNanos > silenceNanos || (!overdue.isEmpty() && !out.isReady())) {
+        close(Status.UNAVAILABLE.withDescription("the stream has stalled"));
+      }
+    }
+
+    @Override
+    public void onError(Throwable cause) {
+      close(Status.fromThrowable(cause));
+    }
+
+    @Override
+    public void onCompleted() {
+      close(Status.UNAVAILABLE.withDescription("the peer ended the stream"));
+    }
+
+    private void close(Status status) {
+      List<Call> lost;
+      synchronized (this) {
+        if (closed) {
+          return;
+        }
+        closed = true;
+        streams.values().remove(this);
+        lost = List.copyOf(inFlight.values());
+        inFlight.clear();
+        out.onError(status.asRuntimeException());
+      }
+      fail(lost, status);
+    }
+
+    private void fail(List<Call> failed, Status status) {
+      failed.forEach(call -> call.response().completeExceptionally(status.asRuntimeException()));
+    }
+  }
+}

@@ -1,0 +1,55 @@
+package io.tidemark.raftcore.propose;
+
+import java.util.Collection;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/** The entries on their way, by sequence. Guarded by the proposer's lock. */
+final class InFlightBatches {
+  private final Map<Long, ProposalBatch> bySequence = new LinkedHashMap<>();
+  private long bytes;
+
+  void add(ProposalBatch batch) {
+    bySequence.put(batch.sequence, batch);
+    bytes += batch.bytes;
+  }
+
+  void remove(ProposalBatch batch) {
+    if (bySequence.remove(batch.sequence, batch)) {
+      bytes -= batch.bytes;
+    }
+  }
+
+  /** The one with the lowest sequence. */
+  @Nullable ProposalBatch oldest() {
+    return bySequence.isEmpty() ? null : bySequence.values().iterator().next();
+  }
+
+  @Nullable ProposalBatch get(long sequence) {
+    return bySequence.get(sequence);
+  }
+
+  /** A copy, so that batches may end while it is walked. */
+  Collection<ProposalBatch> all() {
+    return List.copyOf(bySequence.values());
+  }
+
+  int count() {
+    return bySequence.size();
+  }
+
+  /** Commands whose callers still wait. */
+  int commands() {
+    int commands = 0;
+    for (ProposalBatch batch : bySequence.values()) {
+      commands += batch.waiting;
+    }
+    return commands;
+  }
+
+  long bytes() {
+    return bytes;
+  }
+}

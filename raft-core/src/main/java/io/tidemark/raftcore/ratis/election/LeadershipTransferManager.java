@@ -1,0 +1,255 @@
+package io.tidemark.raftcore.ratis.election;
+
+import io.tidemark.clusterconfig.GoDuration;
+import io.tidemark.raftcore.concurrent.Futures;
+import io.tidemark.raftcore.ratis.replication.DivisionLeadership;
+import io.tidemark.raftcore.ratis.replication.LogAppenderRegistry;
+import io.tidemark.raftcore.ratis.rpc.LocalRequestFactory;
+import io.tidemark.raftcore.ratis.workaround.PendingTransferFix;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.Comparator;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.apache.ratis.protocol.RaftClientReply;
+import org.apache.ratis.protocol.RaftPeerId;
+import org.apache.ratis.server.RaftServer;
+import org.apache.ratis.server.raftlog.RaftLog;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * How this member gives its leadership away: to a member that is named, to the most advanced one
+ * when it stops or its disk stalls. A leader that has lost its quorum steps down.
+ *
+ * <p>Thread-safe but {@link #checkQuorum} and {@link #checkLog}. Nothing blocks but {@link
+ * #handOver}.
+ */
+public final class LeadershipTransferManager {
+  private static final Logger LOG = LoggerFactory.getLogger(LeadershipTransferManager.class);
+  private static final Duration STEP_DOWN = Duration.ofSeconds(3);
+  private static final Executor LATE_LOOKS =
+      CompletableFuture.delayedExecutor(50, TimeUnit.MILLISECONDS);
+
+  private final RaftServer server;
+  private final RaftServer.Division division;
+  private final LocalRequestFactory requests;
+  private final DivisionLeadership leadership;
+  private final LogAppenderRegistry appenders;
+  private final Duration election;
+  private final CheckQuorumTimer quorum;
+  private final LogStallDetector logStall;
+
+  /** Ratis refuses another one while one is under way, which must not be mistaken for that. */
+  private final AtomicBoolean transferring = new AtomicBoolean();
+
+  public LeadershipTransferManager(
+      RaftServer server,
+      RaftServer.Division division,
+      LocalRequestFactory requests,
+      DivisionLeadership leadership,
+      LogAppenderRegistry appenders,
+      Duration heartbeat,
+      Duration election) {
+    this.server = server;
+    this.division = division;
+    this.requests = requests;
+    this.leadership = leadership;
+    this.appenders = appenders;
+    this.election = election;
+    this.quorum = new CheckQuorumTimer(heartbeat, election);
+    this.logStall = new LogStallDetector(election);
+  }
+
+  /**
+   * Steps down if no majority has answered for too long, nor within what the entries on their way
+   * to them need. To be called each heartbeat interval. Doesn't block. Thread: timer.
+   */
+  public void checkQuorum() {
+    long now = System.nanoTime();
+    if (!leadership.leads() || !quorum.judges(now, leadership.term())) {
+      return;
+    }
+    Duration silence = quorum.silence();
+    appenders.countSilent(silence);
+    if (leadership.majority(peer -> heardOf(peer, silence))) {
+      return;
+    }
+    LOG.atWarn()
+        .addKeyValue("timeout", GoDuration.millis(silence.toNanos()))
+        .log("{} stepped down to follower since quorum is not active", leadership.peerId());
+    quorum.onLost(now);
+    var unused = transfer(null, STEP_DOWN);
+  }
+
+  /**
+   * Transfers the leadership if this member's disk has held up commits for an election timeout. To
+   * be called each heartbeat interval. Doesn't block. Thread: timer.
+   */
+  public void checkLog() {
+    boolean leads = leadership.leads();
+    long flushIndex = leads ? division.getRaftLog().getFlushIndex() : 0;
+    boolean behind = leads && leadership.quorum(peer -> matchIndex(peer) > flushIndex);
+    if (logStall.stalled(System.nanoTime(), flushIndex, behind)) {
+      LOG.atWarn()
+          .addKeyValue("local-member-id", leadership.peerId())
+          .addKeyValue("flush-index", flushIndex)
+          .addKeyValue("timeout", GoDuration.millis(election.toNanos()))
+          .log("writing the Raft log has stalled; transferring leadership; check the disk");
+      mostAdvancedVoter().ifPresent(this::moveOrStepDown);
+    }
+  }
+
+  /** Ratis rejects a transfer during a membership change, which a stalled leader cannot finish. */
+  private void moveOrStepDown(String successor) {
+    Futures.logFailure(
+        move(successor, election)
+            .thenAccept(
+                result -> {
+                  if (result != LeadershipTransferResult.DONE && leadership.leads()) {
+                    var unused = transfer(null, STEP_DOWN);
+                  }
+                }));
+  }
+
+  private Optional<String> mostAdvancedVoter() {
+    return leadership.voters().stream()
+        .filter(peer -> appenders.get(peer) != null)
+        .max(Comparator.comparingLong(this::matchIndex));
+  }
+
+  private long matchIndex(String peer) {
+    LogAppenderRegistry.TrackedAppender tracked = appenders.get(peer);
+    return tracked == null
+        ? RaftLog.INVALID_LOG_INDEX
+        : tracked.appender().getFollower().getMatchIndex();
+  }
+
+  private boolean heardOf(String peer, Duration silence) {
+    LogAppenderRegistry.TrackedAppender line = appenders.get(peer);
+    return line != null && line.heardWithin(silence, System.nanoTime());
+  }
+
+  /**
+   * If this member leads others, makes the most advanced of them lead. Blocks for the budget at
+   * most.
+   */
+  public void handOver(Duration budget) {
+    if (!leadership.leads()) {
+      return;
+    }
+    Optional<String> successor = mostAdvancedVoter();
+    if (successor.isEmpty()) {
+      return;
+    }
+    transferring.set(true); // the last one: this member stops
+    try {
+      transferTo(successor.get(), budget).get(budget.toMillis(), TimeUnit.MILLISECONDS);
+    } catch (ExecutionException | TimeoutException e) {
+      LOG.atWarn()
+          .addKeyValue("local-member-id", leadership.peerId())
+          .addKeyValue("error", e.toString())
+          .log("stopping before the leadership transfer has finished");
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
+  }
+
+  /**
+   * Makes another voter lead, if this member leads now. Never completes exceptionally. One at a
+   * time: who asks meanwhile only waits whether his member leads then.
+   *
+   * <p>Ratis refuses every write until the other one leads or the time is up. So who is silent
+   * isn't even asked, and writes wait for nobody longer than an election timeout, as in etcd. Who
+   * takes over later than that, but before {@code timeout}, still has.
+   */
+  public CompletableFuture<LeadershipTransferResult> move(String target, Duration timeout) {
+    if (!leadership.leads()) {
+      return CompletableFuture.completedFuture(LeadershipTransferResult.NOT_LEADING);
+    }
+    if (target.equals(leadership.peerId())) {
+      return CompletableFuture.completedFuture(LeadershipTransferResult.DONE);
+    }
+    if (!leadership.voters().contains(target)) {
+      return CompletableFuture.completedFuture(LeadershipTransferResult.NO_SUCH_VOTER);
+    }
+    if (!heardOf(target, election)) {
+      return CompletableFuture.completedFuture(LeadershipTransferResult.TIMED_OUT);
+    }
+    long deadline = System.nanoTime() + timeout.toNanos();
+    if (!transferring.compareAndSet(false, true)) {
+      return late(RaftPeerId.valueOf(target), deadline);
+    }
+    return transferTo(target, timeout.compareTo(election) < 0 ? timeout : election)
+        .handle(
+            (reply, failure) -> {
+              boolean done = failure == null && reply.isSuccess();
+              if (!done) {
+                PendingTransferFix.forget(division);
+              }
+              transferring.set(false);
+              return done;
+            })
+        .thenCompose(
+            done ->
+                done
+                    ? CompletableFuture.completedFuture(LeadershipTransferResult.DONE)
+                    : late(RaftPeerId.valueOf(target), deadline));
+  }
+
+  /** Whether it leads before the deadline after all. */
+  private CompletableFuture<LeadershipTransferResult> late(RaftPeerId target, long deadline) {
+    if (target.equals(division.getInfo().getLeaderId())) {
+      return CompletableFuture.completedFuture(LeadershipTransferResult.DONE);
+    }
+    if (System.nanoTime() - deadline >= 0) {
+      return CompletableFuture.completedFuture(LeadershipTransferResult.TIMED_OUT);
+    }
+    return CompletableFuture.supplyAsync(() -> target, LATE_LOOKS)
+        .thenCompose(again -> late(again, deadline));
+  }
+
+  private CompletableFuture<RaftClientReply> transferTo(String target, Duration timeout) {
+    String self = leadership.peerId();
+    long startNanos = System.nanoTime();
+    LOG.atInfo()
+        .addKeyValue("local-member-id", self)
+        .addKeyValue("current-leader-member-id", self)
+        .addKeyValue("transferee-member-id", target)
+        .log("leadership transfer starting");
+    return transfer(RaftPeerId.valueOf(target), timeout)
+        .whenComplete(
+            (reply, failure) -> {
+              if (failure == null && reply.isSuccess()) {
+                LOG.atInfo()
+                    .addKeyValue("local-member-id", self)
+                    .addKeyValue("old-leader-member-id", self)
+                    .addKeyValue("new-leader-member-id", target)
+                    .addKeyValue("took", GoDuration.millis(System.nanoTime() - startNanos))
+                    .log("leadership transfer finished");
+              } else {
+                LOG.atWarn()
+                    .addKeyValue("local-member-id", self)
+                    .addKeyValue("transferee-member-id", target)
+                    .addKeyValue(
+                        "error", String.valueOf(failure != null ? failure : reply.getException()))
+                    .log("leadership transfer failed");
+              }
+            });
+  }
+
+  private CompletableFuture<RaftClientReply> transfer(
+      @Nullable RaftPeerId successor, Duration timeout) {
+    try {
+      return server.transferLeadershipAsync(requests.transfer(successor, timeout));
+    } catch (IOException e) {
+      return CompletableFuture.failedFuture(e);
+    }
+  }
+}

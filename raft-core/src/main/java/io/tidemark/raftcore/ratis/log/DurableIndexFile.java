@@ -1,0 +1,118 @@
+package io.tidemark.raftcore.ratis.log;
+
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+import java.io.IOException;
+import java.io.RandomAccessFile;
+import java.nio.ByteBuffer;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.util.Arrays;
+import java.util.zip.CRC32C;
+import org.apache.ratis.server.raftlog.RaftLog;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * A file with the index up to which the Raft log was fsynced. A torn write and later damage to an
+ * acknowledged entry can leave the same bytes in the log; only a record made after the fsync tells
+ * them apart.
+ *
+ * <p>The index is written after each fsync of the log and before the entries are acknowledged. It
+ * is not fsynced itself, which would double the latency of a write. So it is exact after a process
+ * crash, and after a power failure it is a lower bound, as old as the kernel's last writeback.
+ *
+ * <p>Thread-safe, by its own monitor. Blocks on the disk; called by the log worker.
+ */
+public final class DurableIndexFile implements AutoCloseable {
+  static final String FILE = "durable-index";
+
+  private static final Logger LOG = LoggerFactory.getLogger(DurableIndexFile.class);
+  private static final byte VERSION = 1;
+  private static final int BYTES = 1 + Long.BYTES + Integer.BYTES;
+
+  private final Path path;
+
+  /** Not a channel, which an interrupt of the log worker would close. */
+  @GuardedBy("this")
+  private @Nullable RandomAccessFile file;
+
+  @GuardedBy("this")
+  private boolean closed;
+
+  /** The file in the directory of the log segments; the first write opens it. */
+  public DurableIndexFile(Path logDirectory) {
+    this.path = logDirectory.resolve(FILE);
+  }
+
+  Path path() {
+    return path;
+  }
+
+  /** The recorded index; -1 if the file is absent or invalid, which proves nothing of the log. */
+  long read() throws IOException {
+    byte[] bytes;
+    try {
+      bytes = Files.readAllBytes(path);
+    } catch (NoSuchFileException neverWritten) {
+      return RaftLog.INVALID_LOG_INDEX;
+    }
+    if (bytes.length == BYTES) {
+      long index = ByteBuffer.wrap(bytes).getLong(1);
+      if (Arrays.equals(bytes, encode(index))) {
+        return index;
+      }
+    }
+    LOG.atWarn().addKeyValue("path", path).log("ignored an invalid durable index file");
+    return RaftLog.INVALID_LOG_INDEX;
+  }
+
+  /** Records that the log is fsynced up to an index. */
+  public synchronized void advance(long index) throws IOException {
+    write(index, false);
+  }
+
+  /**
+   * Records an index that may be lower, and fsyncs it. Otherwise an older, higher index could
+   * survive a power failure and vouch for the torn entries that replace truncated ones.
+   */
+  public synchronized void reset(long index) throws IOException {
+    write(index, true);
+  }
+
+  @GuardedBy("this")
+  private void write(long index, boolean fsync) throws IOException {
+    if (closed) {
+      return; // the log is closed too, and the next start resets the index
+    }
+    if (file == null) {
+      file = new RandomAccessFile(path.toFile(), "rw");
+      file.setLength(BYTES);
+    }
+    file.seek(0);
+    file.write(encode(index));
+    if (fsync) {
+      file.getFD().sync();
+    }
+  }
+
+  private static byte[] encode(long index) {
+    ByteBuffer bytes = ByteBuffer.allocate(BYTES).put(VERSION).putLong(index);
+    CRC32C checksum = new CRC32C();
+    checksum.update(bytes.array(), 0, bytes.position());
+    return bytes.putInt((int) checksum.getValue()).array();
+  }
+
+  @Override
+  public synchronized void close() {
+    closed = true;
+    try {
+      if (file != null) {
+        file.close();
+      }
+    } catch (IOException e) {
+      LOG.atWarn().addKeyValue("path", path).setCause(e).log("failed to close a file");
+    }
+  }
+}

@@ -1,0 +1,25 @@
+package io.tidemark.raftcore.ratis.replication;
+
+import io.tidemark.raftcore.metrics.PeerMetrics;
+import io.tidemark.raftcore.ratis.workaround.RatisReflection;
+import org.apache.ratis.grpc.metrics.GrpcServerMetrics;
+import org.apache.ratis.metrics.LongCounter;
+import org.apache.ratis.metrics.RatisMetricRegistry;
+import org.apache.ratis.metrics.Timekeeper;
+import org.apache.ratis.server.leader.LogAppender;
+
+/** What is counted of the messages to one follower. Thread-safe. */
+record AppendEntriesMetrics(
+    PeerMetrics.Peer traffic, Timekeeper entries, Timekeeper heartbeats, LongCounter notices) {
+  static AppendEntriesMetrics of(LogAppender appender, PeerMetrics traffic) {
+    String follower = appender.getFollowerId().toString();
+    // The registry that the appender has made, and removes when it stops.
+    RatisMetricRegistry registry =
+        ((GrpcServerMetrics) RatisReflection.read(appender, "grpcServerMetrics")).getRegistry();
+    return new AppendEntriesMetrics(
+        traffic.peer(follower),
+        registry.timer(follower + "_latency"),
+        registry.timer(follower + "_latency_heartbeat"),
+        registry.counter(follower + "_commit_notices"));
+  }
+}

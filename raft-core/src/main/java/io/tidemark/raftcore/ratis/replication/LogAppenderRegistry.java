@@ -1,0 +1,141 @@
+package io.tidemark.raftcore.ratis.replication;
+
+import io.tidemark.raftcore.metrics.PeerMetrics;
+import io.tidemark.raftcore.readindex.HeartbeatTarget;
+import io.tidemark.raftcore.readindex.ReadIndexCoordinator;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.Collectors;
+import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
+import org.apache.ratis.server.leader.LogAppender;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The log appenders of this member's leadership, the newest per follower.
+ *
+ * <p>Ratis makes one appender per follower and leadership, and a new one when it restarts an
+ * appender inside a term; call ids start anew with each. So everything is kept by the appender's
+ * identity. Appenders of an ended leadership stay until replaced: triggering them does nothing.
+ * Thread-safe; called on gRPC threads and under Ratis's server lock.
+ */
+public final class LogAppenderRegistry {
+  private final Map<String, TrackedAppender> byFollower = new ConcurrentHashMap<>();
+  private final PeerMetrics traffic;
+  private volatile @Nullable ReadIndexCoordinator rounds;
+
+  public LogAppenderRegistry(PeerMetrics traffic) {
+    this.traffic = traffic;
+  }
+
+  /** Counts a failure for each follower that hasn't answered for so long. Thread: timer. */
+  public void countSilent(Duration silence) {
+    long now = System.nanoTime();
+    for (TrackedAppender tracked : byFollower.values()) {
+      if (tracked.appender().isRunning() && !tracked.heardWithin(silence, now)) {
+        traffic.peer(tracked.id()).failsToSend();
+      }
+    }
+  }
+
+  /** Where replies are counted; set before Ratis starts. */
+  public void attach(ReadIndexCoordinator rounds) {
+    this.rounds = rounds;
+  }
+
+  public void add(InlineLogAppender appender) {
+    TrackedAppender tracked = new TrackedAppender(appender, System.nanoTime());
+    byFollower.put(tracked.id(), tracked);
+    ReadIndexCoordinator current = rounds;
+    if (current != null) {
+      current.onFollower(tracked);
+    }
+  }
+
+  void onReply(LogAppender appender, AppendEntriesReplyProto reply) {
+    String followerId = appender.getFollowerId().toString();
+
+    TrackedAppender tracked = byFollower.get(followerId);
+    if (tracked == null || tracked.appender() != appender) {
+      return;
+    }
+
+    ReadIndexCoordinator current = rounds;
+    if (current != null) {
+      current.onReply(
+          tracked,
+          reply.getServerReply().getSuccess(),
+          reply.getTerm(),
+          reply.getServerReply().getCallId());
+    }
+  }
+
+  PeerMetrics traffic() {
+    return traffic;
+  }
+
+  public Map<String, Long> matchIndexes() {
+    return byFollower.values().stream()
+        .filter(tracked -> tracked.appender().isRunning())
+        .collect(
+            Collectors.toMap(
+                TrackedAppender::id,
+                tracked -> tracked.appender().getFollower().getMatchIndex(),
+                Math::max));
+  }
+
+  List<HeartbeatTarget> followers() {
+    return List.copyOf(byFollower.values());
+  }
+
+  public @Nullable TrackedAppender get(String followerId) {
+    return byFollower.get(followerId);
+  }
+
+  /** One appender; equal only to itself. */
+  public static final class TrackedAppender implements HeartbeatTarget {
+    private final InlineLogAppender appender;
+    private final String id;
+    private final long sinceNanos;
+
+    TrackedAppender(InlineLogAppender appender, long sinceNanos) {
+      this.appender = appender;
+      this.id = appender.getFollowerId().toString();
+      this.sinceNanos = sinceNanos;
+    }
+
+    public LogAppender appender() {
+      return appender;
+    }
+
+    /**
+     * Whether the follower answered within that time, or this appender began within it. Who is
+     * taking entries in has as much longer as these may need.
+     */
+    public boolean heardWithin(Duration silence, long nowNanos) {
+      long age = (nowNanos - sinceNanos) / 1_000_000;
+      long silent = appender.getFollower().getLastRpcResponseTime().elapsedTimeMs();
+      return Math.min(age, silent) <= silence.toMillis() + appender.patienceMillis();
+    }
+
+    public boolean isConnected() {
+      return appender.isConnected();
+    }
+
+    @Override
+    public String id() {
+      return id;
+    }
+
+    @Override
+    public long nextCallId() {
+      return appender.getCallId();
+    }
+
+    @Override
+    public void trigger() {
+      appender.triggerHeartbeat();
+    }
+  }
+}

@@ -1,0 +1,130 @@
+package io.tidemark.raftcore.ratis.snapshot;
+
+import io.tidemark.clusterconfig.GoDuration;
+import io.tidemark.raftcore.metrics.PeerMetrics;
+import org.apache.ratis.proto.RaftProtos.InstallSnapshotReplyProto;
+import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto;
+import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto.SnapshotChunkProto;
+import org.apache.ratis.proto.RaftProtos.InstallSnapshotResult;
+import org.apache.ratis.proto.grpc.RaftServerProtocolServiceGrpc;
+import org.apache.ratis.thirdparty.io.grpc.ForwardingServerCall.SimpleForwardingServerCall;
+import org.apache.ratis.thirdparty.io.grpc.ForwardingServerCallListener.SimpleForwardingServerCallListener;
+import org.apache.ratis.thirdparty.io.grpc.Metadata;
+import org.apache.ratis.thirdparty.io.grpc.ServerCall;
+import org.apache.ratis.thirdparty.io.grpc.ServerCallHandler;
+import org.apache.ratis.thirdparty.io.grpc.ServerInterceptor;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.slf4j.spi.LoggingEventBuilder;
+
+/** Logs and counts the snapshots that this member receives. Thread-safe. */
+public final class SnapshotMetricsInterceptor implements ServerInterceptor {
+  private static final Logger LOG = LoggerFactory.getLogger(SnapshotMetricsInterceptor.class);
+
+  private static final String INSTALL_SNAPSHOT =
+      RaftServerProtocolServiceGrpc.getInstallSnapshotMethod().getFullMethodName();
+
+  private final PeerMetrics traffic;
+
+  public SnapshotMetricsInterceptor(PeerMetrics traffic) {
+    this.traffic = traffic;
+  }
+
+  @Override
+  public <Q, A> ServerCall.Listener<Q> interceptCall(
+      ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
+    if (!call.getMethodDescriptor().getFullMethodName().equals(INSTALL_SNAPSHOT)) {
+      return next.startCall(call, headers);
+    }
+    Transfer<Q, A> transfer = new Transfer<>(call);
+    return new SimpleForwardingServerCallListener<>(next.startCall(transfer, headers)) {
+      @Override
+      public void onMessage(Q message) {
+        if (message instanceof InstallSnapshotRequestProto request) {
+          transfer.received(request);
+        }
+        super.onMessage(message);
+      }
+
+      @Override
+      public void onCancel() {
+        transfer.end(false);
+        super.onCancel();
+      }
+
+      @Override
+      public void onComplete() {
+        transfer.end(false);
+        super.onComplete();
+      }
+    };
+  }
+
+  /** One snapshot. Its monitor guards its fields: Ratis may respond on another thread. */
+  private final class Transfer<Q, A> extends SimpleForwardingServerCall<Q, A> {
+    private final long startNanos = System.nanoTime();
+    private String sender = "";
+    private boolean inFlight;
+    private long index;
+    private long bytes;
+    private int lastChunk = -1;
+
+    Transfer(ServerCall<Q, A> call) {
+      super(call);
+    }
+
+    synchronized void received(InstallSnapshotRequestProto request) {
+      SnapshotChunkProto chunk = request.getSnapshotChunk();
+      if (sender.isEmpty()) {
+        sender = request.getServerRequest().getRequestorId().toStringUtf8();
+        index = chunk.getTermIndex().getIndex();
+        bytes = chunk.getTotalSize();
+        inFlight = true;
+        traffic.peer(sender).snapshotsReceived().started();
+        describe(LOG.atInfo()).log("receiving database snapshot");
+      }
+      if (chunk.getDone()) {
+        lastChunk = chunk.getRequestIndex();
+      }
+    }
+
+    @Override
+    public void sendMessage(A message) {
+      if (message instanceof InstallSnapshotReplyProto reply) {
+        responded(reply);
+      }
+      super.sendMessage(message);
+    }
+
+    private synchronized void responded(InstallSnapshotReplyProto reply) {
+      if (reply.getRequestIndex() == lastChunk) {
+        end(
+            reply.getResult() == InstallSnapshotResult.SUCCESS
+                || reply.getResult() == InstallSnapshotResult.ALREADY_INSTALLED);
+      }
+    }
+
+    synchronized void end(boolean success) {
+      if (!inFlight) {
+        return;
+      }
+      inFlight = false;
+      long nanos = System.nanoTime() - startNanos;
+      traffic.peer(sender).snapshotsReceived().ended(success, nanos);
+      if (success) {
+        traffic.snapshotSaveSeconds().observe(nanos / 1e9);
+        describe(LOG.atInfo())
+            .addKeyValue("download-took", GoDuration.millis(nanos))
+            .log("received and saved database snapshot");
+      } else {
+        describe(LOG.atWarn()).log("failed to save incoming database snapshot");
+      }
+    }
+
+    private LoggingEventBuilder describe(LoggingEventBuilder line) {
+      return line.addKeyValue("remote-snapshot-sender-id", sender)
+          .addKeyValue("incoming-snapshot-index", index)
+          .addKeyValue("incoming-snapshot-size-bytes", bytes);
+    }
+  }
+}

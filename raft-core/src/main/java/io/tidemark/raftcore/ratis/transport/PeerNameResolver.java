@@ -1,0 +1,175 @@
+package io.tidemark.raftcore.ratis.transport;
+
+import io.tidemark.clusterconfig.HostPort;
+import io.tidemark.clusterconfig.UrlList;
+import io.tidemark.raftcore.config.PeerAddressMapper;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.URI;
+import java.net.UnknownHostException;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.Executor;
+import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
+import org.apache.ratis.thirdparty.io.grpc.Attributes;
+import org.apache.ratis.thirdparty.io.grpc.EquivalentAddressGroup;
+import org.apache.ratis.thirdparty.io.grpc.NameResolver;
+import org.apache.ratis.thirdparty.io.grpc.Status;
+import org.apache.ratis.thirdparty.io.grpc.StatusOr;
+import org.apache.ratis.thirdparty.io.netty.channel.unix.DomainSocketAddress;
+import org.apache.ratis.thirdparty.io.netty.util.NetUtil;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Resolves the peer URLs of one member for one gRPC channel, without blocking.
+ *
+ * <p>gRPC calls a resolver on whichever thread uses the channel: an event loop, an appender, the
+ * timer or the apply thread. So each DNS lookup runs on a thread of its own, at most one per name
+ * and channel, and a lookup that hangs delays nothing else. The channel gets every A and AAAA
+ * record and tries them in order. It asks for a refresh whenever a connection fails. A name whose
+ * lookup fails keeps its last addresses, so that members can reconnect during a DNS outage.
+ *
+ * <p>All state is confined to the channel's synchronization context.
+ */
+class PeerNameResolver extends NameResolver {
+  private static final Executor LOOKUPS = InlineCallExecutorSupplier.pool("tidemark-peer-dns");
+
+  private final String authority;
+  private final Supplier<List<Endpoint>> endpoints;
+  private final Executor context;
+  private final UnixSocketRedirectInterceptor.@Nullable Target redirected;
+  private final Map<String, List<InetAddress>> resolved = new HashMap<>();
+  private final Set<String> inFlight = new HashSet<>();
+  private @Nullable Listener2 listener;
+  private @Nullable Throwable lastFailure;
+
+  /**
+   * Where to dial for a peer URL.
+   *
+   * @param socket the Unix socket, if the URL names one; {@code dialed} is then not used
+   * @param attributes the name that the peer's certificate must have, if the URL has TLS
+   */
+  record Endpoint(HostPort dialed, @Nullable DomainSocketAddress socket, Attributes attributes) {
+    static Endpoint of(URI url, PeerAddressMapper routes) {
+      HostPort address = HostPort.of(url);
+      Attributes.Builder attributes = Attributes.newBuilder();
+      if (UrlList.isTls(url)) {
+        attributes.set(EquivalentAddressGroup.ATTR_AUTHORITY_OVERRIDE, UrlList.serverName(url));
+      }
+      return UrlList.isUnix(url)
+          ? new Endpoint(address, new DomainSocketAddress(UrlList.address(url)), attributes.build())
+          : new Endpoint(routes.dialed(address), null, attributes.build());
+    }
+  }
+
+  /**
+   * A resolver that isn't started.
+   *
+   * @param endpoints read at each refresh; must not block
+   * @param unix whether the endpoints are Unix sockets; read at each call, and must not block
+   */
+  PeerNameResolver(
+      String authority, Supplier<List<Endpoint>> endpoints, BooleanSupplier unix, Args args) {
+    this.authority = authority;
+    this.endpoints = endpoints;
+    this.context = args.getSynchronizationContext();
+    this.redirected = UnixSocketRedirectInterceptor.attach(args, unix);
+  }
+
+  @Override
+  public String getServiceAuthority() {
+    return authority;
+  }
+
+  @Override
+  public void start(Listener2 started) {
+    listener = started;
+    refresh();
+  }
+
+  /** The endpoints have changed. Any thread. */
+  final void onEndpointsChanged() {
+    context.execute(this::refresh);
+  }
+
+  @Override
+  public void refresh() {
+    if (listener == null) {
+      return;
+    }
+    List<Endpoint> current = endpoints.get();
+    List<String> hosts =
+        current.stream()
+            .filter(endpoint -> endpoint.socket() == null)
+            .map(endpoint -> endpoint.dialed().host())
+            .toList();
+    resolved.keySet().retainAll(hosts);
+    for (String host : hosts) {
+      if (NetUtil.isValidIpV4Address(host) || NetUtil.isValidIpV6Address(host)) {
+        lookUp(host).run(); // a literal is only parsed
+      } else if (inFlight.add(host)) {
+        LOOKUPS.execute(() -> lookUpAndPublish(host));
+      }
+    }
+    publish(current);
+  }
+
+  @Override
+  public void shutdown() {
+    listener = null;
+    if (redirected != null) {
+      redirected.close();
+    }
+  }
+
+  private void lookUpAndPublish(String host) {
+    Runnable record = lookUp(host);
+    context.execute(
+        () -> {
+          inFlight.remove(host);
+          record.run();
+          publish(endpoints.get());
+        });
+  }
+
+  /** Blocks on DNS. Returns the task that records the result in the synchronization context. */
+  private Runnable lookUp(String host) {
+    try {
+      List<InetAddress> addresses = List.of(InetAddress.getAllByName(host));
+      return () -> resolved.put(host, addresses);
+    } catch (UnknownHostException | RuntimeException e) {
+      return () -> lastFailure = e;
+    }
+  }
+
+  private void publish(List<Endpoint> current) {
+    List<EquivalentAddressGroup> groups = new ArrayList<>();
+    for (Endpoint endpoint : current) {
+      if (endpoint.socket() != null) {
+        groups.add(new EquivalentAddressGroup(endpoint.socket(), endpoint.attributes()));
+        continue;
+      }
+      for (InetAddress address : resolved.getOrDefault(endpoint.dialed().host(), List.of())) {
+        groups.add(
+            new EquivalentAddressGroup(
+                new InetSocketAddress(address, endpoint.dialed().port()), endpoint.attributes()));
+      }
+    }
+    if (listener == null || (groups.isEmpty() && !inFlight.isEmpty())) {
+      return;
+    }
+    StatusOr<List<EquivalentAddressGroup>> result =
+        groups.isEmpty() ? StatusOr.fromStatus(unresolved()) : StatusOr.fromValue(groups);
+    listener.onResult(ResolutionResult.newBuilder().setAddressesOrError(result).build());
+  }
+
+  private Status unresolved() {
+    String reason = lastFailure == null ? "no peer URL is known" : lastFailure.getMessage();
+    return Status.UNAVAILABLE.withDescription("cannot resolve peer " + authority + ": " + reason);
+  }
+}

@@ -1,0 +1,134 @@
+package io.tidemark.raftcore.ratis.transport;
+
+import io.tidemark.raftcore.ratis.workaround.TcpUserTimeout;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
+import org.apache.ratis.thirdparty.io.grpc.CallOptions;
+import org.apache.ratis.thirdparty.io.grpc.Channel;
+import org.apache.ratis.thirdparty.io.grpc.ClientCall;
+import org.apache.ratis.thirdparty.io.grpc.ClientInterceptor;
+import org.apache.ratis.thirdparty.io.grpc.ConnectivityState;
+import org.apache.ratis.thirdparty.io.grpc.ManagedChannel;
+import org.apache.ratis.thirdparty.io.grpc.ManagedChannelBuilder;
+import org.apache.ratis.thirdparty.io.grpc.MethodDescriptor;
+import org.apache.ratis.thirdparty.io.grpc.NameResolver;
+import org.apache.ratis.thirdparty.io.grpc.netty.NettyChannelBuilder;
+import org.apache.ratis.thirdparty.io.netty.channel.ChannelOption;
+import org.apache.ratis.thirdparty.io.netty.channel.EventLoopGroup;
+import org.apache.ratis.thirdparty.io.netty.channel.epoll.Epoll;
+import org.apache.ratis.thirdparty.io.netty.channel.epoll.EpollChannelOption;
+import org.apache.ratis.thirdparty.io.netty.channel.epoll.EpollDomainSocketChannel;
+import org.apache.ratis.util.NettyUtils;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Sends the calls of one gRPC channel over a Unix socket if its peer listens on one. Calls to TCP
+ * peers pass through unchanged.
+ *
+ * <p>A channel's socket type is fixed when it is built, and Ratis builds its channels for TCP. So
+ * the first call to a Unix peer builds a second channel from the same builder, which has the
+ * target, TLS context and limits. It has one event loop, and closes with the first channel's name
+ * resolver. Thread-safe; never blocks.
+ */
+final class UnixSocketRedirectInterceptor implements ClientInterceptor {
+  private static final NameResolver.Args.Key<UnixSocketRedirectInterceptor> REDIRECT =
+      NameResolver.Args.Key.create("tidemark-unix-redirect");
+
+  /** The second channel has this interceptor too, and must not redirect again. */
+  private static final CallOptions.Key<Boolean> REDIRECTED =
+      CallOptions.Key.createWithDefault("tidemark-unix-redirected", false);
+
+  private final NettyChannelBuilder builder;
+  private volatile @Nullable Target target;
+
+  private UnixSocketRedirectInterceptor(NettyChannelBuilder builder) {
+    this.builder = builder;
+  }
+
+  /** Must be the last interceptor added, so that the others see each call once. */
+  static void install(ManagedChannelBuilder<?> builder) {
+    if (Epoll.isAvailable()) {
+      UnixSocketRedirectInterceptor redirect =
+          new UnixSocketRedirectInterceptor(TcpUserTimeout.netty(builder));
+      builder.setNameResolverArg(REDIRECT, redirect).intercept(redirect);
+    }
+  }
+
+  /**
+   * Called by each new name resolver of a channel.
+   *
+   * @param unix whether the peer currently listens on Unix sockets
+   * @return to be closed when the resolver shuts down; null if the channel has no redirect
+   */
+  static @Nullable Target attach(NameResolver.Args args, BooleanSupplier unix) {
+    UnixSocketRedirectInterceptor redirect = args.getArg(REDIRECT);
+    if (redirect == null) {
+      return null;
+    }
+    Target attached = redirect.new Target(unix);
+    redirect.target = attached;
+    return attached;
+  }
+
+  @Override
+  public <Q, A> ClientCall<Q, A> interceptCall(
+      MethodDescriptor<Q, A> method, CallOptions options, Channel next) {
+    Target current = target;
+    if (current == null || options.getOption(REDIRECTED) || !current.unix.getAsBoolean()) {
+      return next.newCall(method, options);
+    }
+    ManagedChannel channel = current.channel();
+    if (channel == null) {
+      return next.newCall(method, options);
+    }
+    // Callers can reset only the first channel's backoff, which would leave this one's growing.
+    if (channel.getState(false) == ConnectivityState.TRANSIENT_FAILURE) {
+      channel.resetConnectBackoff();
+    }
+    return channel.newCall(method, options.withOption(REDIRECTED, true));
+  }
+
+  /** The peer of one name resolver, and the second channel once it is needed. */
+  final class Target {
+    private final BooleanSupplier unix;
+    private @Nullable EventLoopGroup loop;
+    private @Nullable ManagedChannel channel;
+    private boolean closed;
+
+    private Target(BooleanSupplier unix) {
+      this.unix = unix;
+    }
+
+    private synchronized @Nullable ManagedChannel channel() {
+      if (channel == null && !closed) {
+        loop = NettyUtils.newEventLoopGroup("tidemark-peer-unix", 1, true);
+        channel =
+            builder
+                .channelType(EpollDomainSocketChannel.class)
+                .eventLoopGroup(loop)
+                // Netty would warn of TCP options.
+                .withOption(ChannelOption.SO_KEEPALIVE, null)
+                .withOption(EpollChannelOption.TCP_USER_TIMEOUT, null)
+                // The second channel's resolver must not replace this target.
+                .setNameResolverArg(REDIRECT, new UnixSocketRedirectInterceptor(builder))
+                .build();
+      }
+      return channel;
+    }
+
+    /** Cancels the redirected calls. */
+    void close() {
+      ManagedChannel opened;
+      EventLoopGroup started;
+      synchronized (this) {
+        closed = true;
+        opened = channel;
+        started = loop;
+      }
+      if (opened != null && started != null) {
+        opened.shutdownNow();
+        var unused = started.shutdownGracefully(200, 2000, TimeUnit.MILLISECONDS);
+      }
+    }
+  }
+}

@@ -1,0 +1,179 @@
+package io.tidemark.raftcore.ratis.workaround;
+
+import io.tidemark.raftcore.failpoint.Failpoint;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.MappedByteBuffer;
+import java.nio.channels.FileChannel;
+import java.nio.channels.FileLock;
+import java.nio.channels.ReadableByteChannel;
+import java.nio.channels.WritableByteChannel;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.LongConsumer;
+import java.util.function.Supplier;
+import org.apache.ratis.server.raftlog.RaftLog;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The file of the open segment, written with the same bytes and syncs but less work for the system.
+ *
+ * <p>Ratis asks for its size before each entry. Linux (since 6.13) gives a file that was asked
+ * about a new time at the next write, and then has the inode to write, too: so size and position
+ * are remembered. And zeros that are written ahead in one piece become one large page, all of whose
+ * blocks each sync walks through: so they go in small pieces. Thread: log worker.
+ */
+public final class SegmentFileChannel extends FileChannel {
+  private static final String FIELD = "fileChannel";
+  private static final int PIECE_BYTES = 64 * 1024;
+
+  private final FileChannel file;
+  private final boolean fsync;
+  private final LongConsumer writtenBytes;
+  private boolean known;
+  private long size;
+  private long position;
+
+  SegmentFileChannel(FileChannel file, boolean fsync, LongConsumer writtenBytes) {
+    this.file = file;
+    this.fsync = fsync;
+    this.writtenBytes = writtenBytes;
+  }
+
+  /**
+   * What puts one into each new segment of a log, if it runs before each flush.
+   *
+   * @param fsync false for {@code --unsafe-no-fsync}
+   */
+  public static Runnable insertion(RaftLog log, boolean fsync, LongConsumer writtenBytes) {
+    Supplier<Object> streams =
+        RatisReflection.reader(RatisReflection.read(log, "fileLogWorker"), "out");
+    AtomicReference<@Nullable Object> last = new AtomicReference<>();
+    return () -> {
+      Object stream = streams.get();
+      if (last.getAndSet(stream) != stream) {
+        Object buffered = RatisReflection.read(stream, "out");
+        RatisReflection.replace(
+            buffered,
+            FIELD,
+            new SegmentFileChannel(
+                (FileChannel) RatisReflection.read(buffered, FIELD), fsync, writtenBytes));
+      }
+    };
+  }
+
+  private void learn() throws IOException {
+    if (!known) {
+      size = file.size();
+      position = file.position();
+      known = true;
+    }
+  }
+
+  @Override
+  public long size() throws IOException {
+    learn();
+    return size;
+  }
+
+  @Override
+  public long position() throws IOException {
+    learn();
+    return position;
+  }
+
+  @Override
+  public FileChannel position(long to) throws IOException {
+    known = false;
+    file.position(to);
+    return this;
+  }
+
+  @Override
+  public FileChannel truncate(long to) throws IOException {
+    known = false;
+    file.truncate(to);
+    return this;
+  }
+
+  @Override
+  public int write(ByteBuffer bytes) throws IOException {
+    int written = file.write(bytes);
+    position += written;
+    writtenBytes.accept(written);
+    size = Math.max(size, position);
+    return written;
+  }
+
+  @Override
+  public int write(ByteBuffer bytes, long at) throws IOException {
+    int written =
+        file.write(bytes.slice(bytes.position(), Math.min(bytes.remaining(), PIECE_BYTES)), at);
+    bytes.position(bytes.position() + written);
+    size = Math.max(size, at + written);
+    return written;
+  }
+
+  @Override
+  public void force(boolean metadata) throws IOException {
+    if (fsync) {
+      Failpoint.BEFORE_SYNC.hit();
+      file.force(metadata);
+      Failpoint.AFTER_SYNC.hit();
+    }
+  }
+
+  @Override
+  public int read(ByteBuffer into, long at) throws IOException {
+    return file.read(into, at);
+  }
+
+  @Override
+  public long transferTo(long at, long count, WritableByteChannel to) throws IOException {
+    return file.transferTo(at, count, to);
+  }
+
+  @Override
+  public FileLock lock(long at, long count, boolean shared) throws IOException {
+    return file.lock(at, count, shared);
+  }
+
+  @Override
+  public FileLock tryLock(long at, long count, boolean shared) throws IOException {
+    return file.tryLock(at, count, shared);
+  }
+
+  @Override
+  public int read(ByteBuffer into) throws IOException {
+    known = false;
+    return file.read(into);
+  }
+
+  @Override
+  public long read(ByteBuffer[] into, int first, int count) throws IOException {
+    known = false;
+    return file.read(into, first, count);
+  }
+
+  @Override
+  public long write(ByteBuffer[] bytes, int first, int count) throws IOException {
+    known = false;
+    return file.write(bytes, first, count);
+  }
+
+  @Override
+  public long transferFrom(ReadableByteChannel from, long at, long count) throws IOException {
+    known = false;
+    return file.transferFrom(from, at, count);
+  }
+
+  @Override
+  public MappedByteBuffer map(MapMode mode, long at, long count) throws IOException {
+    known = false;
+    return file.map(mode, at, count);
+  }
+
+  @Override
+  protected void implCloseChannel() throws IOException {
+    file.close();
+  }
+}

@@ -1,0 +1,123 @@
+package io.tidemark.raftcore.datadir;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import com.codahale.metrics.MetricRegistry;
+import io.tidemark.mvcc.model.MvccLimits;
+import io.tidemark.raftcore.RaftMember;
+import io.tidemark.raftcore.config.BackgroundTasksConfig;
+import io.tidemark.raftcore.config.MemberEnvironment;
+import io.tidemark.raftcore.config.PeerInfo;
+import io.tidemark.raftcore.config.RaftLimits;
+import io.tidemark.raftcore.config.RaftMemberConfig;
+import io.tidemark.raftcore.config.WalConfig;
+import io.tidemark.raftcore.testing.FreePorts;
+import io.tidemark.watch.model.WatchLimits;
+import java.io.UncheckedIOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.net.URI;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.time.Duration;
+import java.util.List;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+@Timeout(60)
+class MemberIdentityFileTest {
+  @TempDir Path directory;
+
+  private RaftMemberConfig settings(long clusterId, long memberId, int port) {
+    PeerInfo self = new PeerInfo(memberId, "a", List.of(URI.create("http://127.0.0.1:" + port)));
+    return new RaftMemberConfig(
+        clusterId,
+        memberId,
+        "a",
+        List.of(self),
+        List.of("http://127.0.0.1:1"),
+        directory,
+        WalConfig.DEFAULTS,
+        self.peerUrls(),
+        null,
+        Duration.ofMillis(100),
+        Duration.ofMillis(1500),
+        Duration.ofMillis(100),
+        RaftLimits.defaults(1 << 20),
+        MvccLimits.defaults(),
+        WatchLimits.defaults(),
+        BackgroundTasksConfig.NONE);
+  }
+
+  private static RaftMember start(RaftMemberConfig settings) {
+    return RaftMember.start(
+        settings,
+        MemberEnvironment.ofProcess(),
+        (name, what, cause) -> {
+          throw new AssertionError(what, cause);
+        },
+        new MetricRegistry());
+  }
+
+  private static String refusal(RaftMemberConfig settings) {
+    var refused = assertThrows(UncheckedIOException.class, () -> start(settings).close());
+    return String.valueOf(refused.getMessage());
+  }
+
+  private static void runOnce(RaftMemberConfig settings) throws Exception {
+    try (RaftMember member = start(settings)) {
+      assertTrue(member.awaitReady(Duration.ofSeconds(30)));
+    }
+  }
+
+  @Test
+  void otherMembersAndClustersAreRefusedAndChangeNothing() throws Exception {
+    int port = FreePorts.take();
+    RaftMemberConfig own = settings(0xC1, 0xA1, port);
+    runOnce(own);
+    assertEquals("1 a1 c1\n", Files.readString(directory.resolve("member/owner")));
+    assertEquals(
+        "rwx------",
+        PosixFilePermissions.toString(Files.getPosixFilePermissions(directory.resolve("member"))));
+
+    for (RaftMemberConfig other :
+        List.of(settings(0xC2, 0xA1, port), settings(0xC1, 0xA2, port), settings(7, 8, port))) {
+      String message = refusal(other);
+      assertTrue(message.contains("belongs to member a1 of cluster c1"), message);
+    }
+
+    try (Stream<Path> groups = Files.list(directory.resolve("member/raft"))) {
+      assertEquals(1, groups.count());
+    }
+    runOnce(own);
+  }
+
+  @Test
+  void aFormatOfLaterIsRefused() throws Exception {
+    Files.createDirectories(directory.resolve("member"));
+    Files.writeString(directory.resolve("member/owner"), "2 x\n");
+    RaftMemberConfig own = settings(0xC1, 0xA1, FreePorts.take());
+    String message = refusal(own);
+    assertTrue(message.endsWith("has format '2', this program knows '1'"), message);
+  }
+
+  @Test
+  void aPeerPortInUseLeavesTheDirectoryUnclaimed() throws Exception {
+    try (ServerSocket taken = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+      RaftMemberConfig own = settings(0xC1, 0xA1, taken.getLocalPort());
+      String message = refusal(own);
+      assertEquals(
+          "cannot listen for peers on 127.0.0.1:"
+              + taken.getLocalPort()
+              + ": Address already in use",
+          message);
+      assertFalse(Files.exists(directory.resolve("member")));
+    }
+  }
+}

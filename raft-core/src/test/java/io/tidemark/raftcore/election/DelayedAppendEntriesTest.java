@@ -1,0 +1,125 @@
+package io.tidemark.raftcore.election;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.tidemark.raftcore.config.RaftLimits;
+import io.tidemark.raftcore.testing.FakeRaftPeer;
+import io.tidemark.raftcore.testing.TestCluster;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import org.apache.ratis.grpc.server.GrpcServicesImpl;
+import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
+import org.apache.ratis.proto.RaftProtos.RequestVoteReplyProto;
+import org.apache.ratis.proto.RaftProtos.RequestVoteRequestProto;
+import org.apache.ratis.thirdparty.io.grpc.Status;
+import org.apache.ratis.util.CodeInjectionForTesting;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * A leader that was silent sends entry 2 to a real member that has begun to ask for votes. That
+ * takes the entry, but appends it only when its election has ended. The next term begins meanwhile.
+ */
+@Timeout(120)
+final class DelayedAppendEntriesTest {
+  @TempDir Path directory;
+
+  @Test
+  void whoConfirmsThemGivesNoVoteToOneWhoLacksThem() throws Exception {
+    try (Candidate member = new Candidate()) {
+      CompletableFuture<AppendEntriesReplyProto> late = member.takeLateEntry();
+
+      RequestVoteReplyProto vote =
+          member
+              .next
+              .askForVote(1, 1)
+              .exceptionally(refused -> RequestVoteReplyProto.getDefaultInstance())
+              .get();
+      member.endElection();
+
+      assertEquals(2, late.get().getMatchIndex());
+      assertFalse(vote.getServerReply().getSuccess());
+    }
+  }
+
+  @Test
+  void theyCutOffNothingOfTheNextLeader() throws Exception {
+    try (Candidate member = new Candidate()) {
+      CompletableFuture<AppendEntriesReplyProto> late = member.takeLateEntry();
+
+      boolean refused = member.next.append(1, 2, 3).handle((reply, e) -> e != null).get();
+      member.endElection();
+      late.get();
+      if (refused) {
+        assertEquals(3, member.next.append(1, 2, 3).get().getMatchIndex());
+      }
+
+      assertTrue(member.next.probe(3));
+    }
+  }
+
+  /** Ratis would answer "not the leader", and take the snapshot's configuration all the same. */
+  @Test
+  void aLateChunkOfASnapshotIsNotLookedAt() throws Exception {
+    try (Candidate member = new Candidate()) {
+      assertEquals(0, member.next.append(0, 0, 0).get().getMatchIndex());
+
+      Throwable refusal = assertThrows(ExecutionException.class, member.old.sendChunk()::get);
+
+      assertEquals("that term is over", Status.fromThrowable(refusal).getDescription());
+    }
+  }
+
+  /** The first of three founders, whose requests for votes are held back. */
+  private final class Candidate implements AutoCloseable {
+    final FakeRaftPeer old;
+    final FakeRaftPeer next;
+    private final TestCluster cluster;
+    private final CompletableFuture<Void> asking = new CompletableFuture<>();
+    private final CompletableFuture<Boolean> released = new CompletableFuture<>();
+
+    Candidate() {
+      RaftLimits limits = RaftLimits.defaults(1 << 20);
+      cluster = new TestCluster(directory, 3, limits, Duration.ofSeconds(3));
+      cluster.start(0);
+      old = new FakeRaftPeer(cluster, 1, 1, 0);
+      next = new FakeRaftPeer(cluster, 2, 2, 0);
+    }
+
+    CompletableFuture<AppendEntriesReplyProto> takeLateEntry() throws Exception {
+      assertEquals(1, old.append(0, 0, 1).get().getMatchIndex());
+      CodeInjectionForTesting.put(
+          GrpcServicesImpl.GRPC_SEND_SERVER_REQUEST,
+          (local, remote, request) -> {
+            if (request[0] instanceof RequestVoteRequestProto) {
+              asking.complete(null);
+              released.join();
+            }
+            return false;
+          });
+      asking.get();
+      CompletableFuture<AppendEntriesReplyProto> late = old.append(1, 2, 2);
+      TestCluster.await("the old leader", () -> cluster.member(0).status().leaderId() != 0);
+      return late;
+    }
+
+    void endElection() {
+      released.complete(true);
+    }
+
+    @Override
+    public void close() {
+      endElection();
+      CodeInjectionForTesting.remove(GrpcServicesImpl.GRPC_SEND_SERVER_REQUEST);
+      old.close();
+      next.close();
+      cluster.close();
+    }
+  }
+}

@@ -1,0 +1,120 @@
+package io.tidemark.raftcore.election;
+
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.tidemark.raftcore.config.PeerInfo;
+import io.tidemark.raftcore.config.RaftMemberConfig;
+import io.tidemark.raftcore.ratis.RatisNode;
+import io.tidemark.raftcore.testing.TestCluster;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.Executors;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.apache.ratis.proto.RaftProtos.RaftGroupIdProto;
+import org.apache.ratis.proto.RaftProtos.RaftRpcRequestProto;
+import org.apache.ratis.proto.RaftProtos.RequestVoteRequestProto;
+import org.apache.ratis.proto.RaftProtos.TermIndexProto;
+import org.apache.ratis.proto.grpc.RaftServerProtocolServiceGrpc;
+import org.apache.ratis.protocol.RaftGroupId;
+import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
+import org.apache.ratis.thirdparty.io.grpc.ManagedChannel;
+import org.apache.ratis.thirdparty.io.grpc.StatusRuntimeException;
+import org.apache.ratis.thirdparty.io.grpc.netty.NettyChannelBuilder;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** A leader was lost that can still send, hears nothing, and asks for votes again and again. */
+@Timeout(120)
+class OneWayPartitionElectionTest {
+  /** Far below the election timeout: whoever waits anew after each never stands. */
+  private static final long INTERVAL_MILLIS = 200;
+
+  @TempDir Path directory;
+
+  @Test
+  void theOthersElectALeaderMeanwhile() throws Exception {
+    try (TestCluster cluster = new TestCluster(directory, 3).startAll()) {
+      int old = cluster.awaitLeader(-1);
+      cluster.putNow(old, "k", "v");
+      long term = cluster.member(old).status().term();
+      RaftMemberConfig settings = cluster.founderSettings(old);
+      cluster.abort(old);
+      try (Candidate deaf = new Candidate(settings, term)) {
+        for (PeerInfo other : cluster.founders()) {
+          if (other.id() != settings.memberId()) {
+            deaf.ask(other);
+          }
+        }
+        int fresh = cluster.awaitLeader(old);
+        cluster.putNow(fresh, "k", "w");
+        assertTrue(deaf.granted.get() >= 2, () -> deaf.granted + " votes");
+      }
+    }
+  }
+
+  /** Asks for pre-votes in one member's name, and doesn't care for the answers. */
+  private static final class Candidate implements AutoCloseable {
+    private final RaftMemberConfig self;
+    private final long term;
+    private final ScheduledExecutorService timer = Executors.newScheduledThreadPool(2);
+    private final List<ManagedChannel> channels = new ArrayList<>();
+    final AtomicInteger granted = new AtomicInteger();
+
+    Candidate(RaftMemberConfig self, long term) {
+      this.self = self;
+      this.term = term;
+    }
+
+    void ask(PeerInfo voter) {
+      ManagedChannel channel =
+          NettyChannelBuilder.forAddress("127.0.0.1", voter.peerUrls().get(0).getPort())
+              .usePlaintext()
+              .build();
+      channels.add(channel);
+      var stub = RaftServerProtocolServiceGrpc.newBlockingStub(channel);
+      RequestVoteRequestProto request = request(voter);
+      var unused =
+          timer.scheduleAtFixedRate(
+              () -> {
+                try {
+                  if (stub.requestVote(request).getServerReply().getSuccess()) {
+                    granted.incrementAndGet();
+                  }
+                } catch (StatusRuntimeException refused) {
+                  return; // one that hears nothing goes on
+                }
+              },
+              0,
+              INTERVAL_MILLIS,
+              TimeUnit.MILLISECONDS);
+    }
+
+    private RequestVoteRequestProto request(PeerInfo voter) {
+      RaftGroupId group = RaftGroupId.valueOf(RatisNode.group(self.clusterId()));
+      return RequestVoteRequestProto.newBuilder()
+          .setServerRequest(
+              RaftRpcRequestProto.newBuilder()
+                  .setRequestorId(ratisId(self.memberId()))
+                  .setReplyId(ratisId(voter.id()))
+                  .setRaftGroupId(RaftGroupIdProto.newBuilder().setId(group.toByteString())))
+          .setCandidateTerm(term)
+          .setCandidateLastEntry(TermIndexProto.newBuilder().setTerm(term).setIndex(1L << 40))
+          .setPreVote(true)
+          .build();
+    }
+
+    private static ByteString ratisId(long member) {
+      return ByteString.copyFromUtf8(Long.toHexString(member));
+    }
+
+    @Override
+    public void close() {
+      timer.shutdownNow();
+      channels.forEach(ManagedChannel::shutdownNow);
+    }
+  }
+}

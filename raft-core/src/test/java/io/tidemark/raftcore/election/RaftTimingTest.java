@@ -1,0 +1,73 @@
+package io.tidemark.raftcore.election;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.tidemark.raftcore.config.RaftLimits;
+import io.tidemark.raftcore.ratis.RatisNode;
+import io.tidemark.raftcore.testing.FakeRaftPeer;
+import io.tidemark.raftcore.testing.TestCluster;
+import java.nio.file.Path;
+import java.time.Duration;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** The election timeout and the heartbeat interval mean what they mean in etcd. */
+@Timeout(120)
+@SuppressWarnings("NullAway.Init")
+final class RaftTimingTest {
+  private static final Duration ELECTION = Duration.ofSeconds(2);
+
+  /** As {@link TestCluster} derives it. */
+  private static final Duration HEARTBEAT = ELECTION.dividedBy(10);
+
+  private static TestCluster cluster;
+
+  @BeforeAll
+  static void start(@TempDir Path directory) throws Exception {
+    cluster = new TestCluster(directory, 3, RaftLimits.defaults(1 << 20), ELECTION).startAll();
+  }
+
+  @AfterAll
+  static void stop() {
+    cluster.close();
+  }
+
+  @Test
+  void leaderSendsAHeartbeatEachInterval() {
+    int leader = cluster.awaitLeader(-1);
+    String follower = RatisNode.peerId(cluster.founders().get((leader + 1) % 3).id());
+    String timer = "ratis.log_appender." + follower + "_latency_heartbeat";
+    long before = cluster.timed(leader, timer);
+    long began = System.nanoTime();
+    TestCluster.await("ten heartbeats", () -> cluster.timed(leader, timer) >= before + 10);
+    Duration took = Duration.ofNanos(System.nanoTime() - began);
+    assertTrue(took.compareTo(HEARTBEAT.multipliedBy(20)) < 0, took::toString);
+  }
+
+  @Test
+  void followerSupportsNoCandidateForAWholeElectionTimeout() throws Exception {
+    int leader = cluster.awaitLeader(-1);
+    int follower = (leader + 1) % 3;
+    long term = cluster.member(leader).status().term();
+    try (FakeRaftPeer candidate = new FakeRaftPeer(cluster, (leader + 2) % 3, term, follower)) {
+      long beforeLastContact = System.nanoTime();
+      cluster.putNow(follower, "k", "v");
+      cluster.isolate(leader);
+      TestCluster.await(
+          "a pre-vote or a new term",
+          () -> candidate.grantsPreVote() || cluster.member(follower).status().term() > term);
+      Duration waited = Duration.ofNanos(System.nanoTime() - beforeLastContact);
+      assertTrue(waited.compareTo(ELECTION) >= 0, waited::toString);
+      int next = cluster.awaitLeader(leader);
+      cluster.heal();
+      assertEquals("v", cluster.read(next, "k"));
+      cluster.awaitRevision(leader, cluster.putNow(next, "k", "w"));
+    } finally {
+      cluster.heal();
+    }
+  }
+}

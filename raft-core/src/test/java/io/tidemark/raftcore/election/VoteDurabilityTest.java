@@ -1,0 +1,86 @@
+package io.tidemark.raftcore.election;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.tidemark.raftcore.testing.FakeRaftPeer;
+import io.tidemark.raftcore.testing.TestCluster;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Comparator;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+import jdk.jfr.Event;
+import jdk.jfr.Recording;
+import jdk.jfr.consumer.RecordedEvent;
+import jdk.jfr.consumer.RecordingFile;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * Ratis writes term and vote to a new file and renames it. The renaming lasts only once the
+ * directory is synced, which has to be before anybody hears of them. The JVM records its syncs.
+ */
+@Timeout(120)
+final class VoteDurabilityTest {
+  private static final String SYNC = "jdk.FileForce";
+  private static final String FILE = "raft-meta.tmp";
+  private static final String DIRECTORY = "current";
+  private static final String ANSWER = "answer";
+
+  @TempDir Path directory;
+
+  @Test
+  void aVoteLastsBeforeItIsGiven() throws Exception {
+    assertLastsBefore(
+        other -> other.askForVote(1, 1).thenApply(vote -> vote.getServerReply().getSuccess()));
+  }
+
+  @Test
+  void aTermLastsBeforeItsFirstEntryIsConfirmed() throws Exception {
+    assertLastsBefore(
+        other -> other.append(1, 2, 2).thenApply(reply -> reply.getMatchIndex() == 2));
+  }
+
+  /** A member that has entries of term 1 gets that request in term 2. */
+  private void assertLastsBefore(Function<FakeRaftPeer, CompletableFuture<Boolean>> request)
+      throws Exception {
+    try (TestCluster cluster = new TestCluster(directory, 3);
+        FakeRaftPeer old = new FakeRaftPeer(cluster, 1, 1, 0);
+        FakeRaftPeer next = new FakeRaftPeer(cluster, 2, 2, 0);
+        Recording recording = new Recording()) {
+      cluster.start(0);
+      assertEquals(1, old.append(0, 0, 1).get().getMatchIndex());
+      // Who still hears a leader gives no vote.
+      TestCluster.await("the old leader's end", () -> cluster.member(0).status().leaderId() == 0);
+      recording.enable(SYNC).withThreshold(Duration.ZERO);
+      recording.enable(ResponseEvent.class);
+      recording.start();
+
+      assertTrue(
+          request.apply(next).whenComplete((granted, e) -> new ResponseEvent().commit()).get());
+
+      Path file = directory.resolve("syncs.jfr");
+      recording.dump(file);
+      List<String> steps =
+          RecordingFile.readAllEvents(file).stream()
+              .sorted(Comparator.comparing(RecordedEvent::getEndTime))
+              .map(VoteDurabilityTest::step)
+              .filter(List.of(FILE, DIRECTORY, ANSWER)::contains)
+              .toList();
+      assertEquals(
+          List.of(FILE, DIRECTORY, ANSWER), steps.subList(steps.lastIndexOf(FILE), steps.size()));
+    }
+  }
+
+  /** The name of what was synced, or {@link #ANSWER}. */
+  private static String step(RecordedEvent event) {
+    return event.getEventType().getName().equals(SYNC)
+        ? String.valueOf(Path.of(String.valueOf(event.getString("path"))).getFileName())
+        : ANSWER;
+  }
+
+  private static final class ResponseEvent extends Event {}
+}

@@ -1,0 +1,156 @@
+package io.tidemark.raftcore.membership;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import io.tidemark.api.errors.EtcdError;
+import io.tidemark.api.etcdserverpb.Member;
+import io.tidemark.statemachine.member.MemberChange;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import org.junit.jupiter.api.Test;
+
+/** What the leader forbids, and in which order it looks. */
+final class ConfChangeValidatorTest {
+  private static final Optional<EtcdError> ALLOWED = Optional.empty();
+
+  private static Member voter(long id) {
+    return Member.newBuilder().setID(id).setName("m" + id).build();
+  }
+
+  private static Member unstarted(long id) {
+    return Member.newBuilder().setID(id).build();
+  }
+
+  private static Member learner(long id) {
+    return voter(id).toBuilder().setIsLearner(true).build();
+  }
+
+  /** A group whose leader is 1. */
+  private record FakeGroup(Set<Long> answering, Set<Long> synced)
+      implements ReadOnlyReplicationGroup {
+    @Override
+    public boolean leads() {
+      return true;
+    }
+
+    @Override
+    public boolean answers(long id) {
+      return answering.contains(id);
+    }
+
+    @Override
+    public long newest() {
+      throw new UnsupportedOperationException();
+    }
+
+    @Override
+    public boolean holds(long id, long index) {
+      throw new UnsupportedOperationException();
+    }
+
+    @Override
+    public boolean inSync(long id) {
+      return synced.contains(id);
+    }
+  }
+
+  private static Optional<EtcdError> permit(
+      MemberChange change, Set<Long> answering, Member... table) {
+    return permit(change, answering, answering, table);
+  }
+
+  private static Optional<EtcdError> permit(
+      MemberChange change, Set<Long> answering, Set<Long> stable, Member... table) {
+    return change.on(
+        new ConfChangeValidator(
+            1, new FakeGroup(answering, Set.of(9L)), stable::contains, List.of(table)));
+  }
+
+  private static Optional<EtcdError> error(EtcdError error) {
+    return Optional.of(error);
+  }
+
+  private static MemberChange add(boolean learner, boolean strict) {
+    return new MemberChange.Add(
+        Member.newBuilder().setID(8).setIsLearner(learner).build(), strict, 1);
+  }
+
+  private static MemberChange remove(long id) {
+    return new MemberChange.Remove(id, true);
+  }
+
+  @Test
+  void addingWantsAQuorumThatHoldsWithOneMoreToAnswer() {
+    assertEquals(ALLOWED, permit(add(false, true), Set.of(), voter(1)));
+    assertEquals(ALLOWED, permit(add(false, true), Set.of(2L), voter(1), voter(2)));
+    for (boolean learner : List.of(false, true)) {
+      assertEquals(
+          error(EtcdError.UNHEALTHY), permit(add(learner, true), Set.of(), voter(1), voter(2)));
+      assertEquals(ALLOWED, permit(add(learner, false), Set.of(), voter(1), voter(2)));
+    }
+    assertEquals(ALLOWED, permit(add(false, true), Set.of(2L), voter(1), voter(2), learner(3)));
+    Member[] five = {voter(1), voter(2), voter(3), voter(4), voter(5)};
+    assertEquals(ALLOWED, permit(add(true, true), Set.of(2L, 3L, 4L), five));
+    assertEquals(error(EtcdError.UNHEALTHY), permit(add(true, true), Set.of(2L, 3L), five));
+    assertEquals(
+        ALLOWED,
+        permit(add(false, true), Set.of(2L, 3L), voter(1), voter(2), voter(3), unstarted(4)));
+    assertEquals(
+        error(EtcdError.UNHEALTHY),
+        permit(add(false, true), Set.of(2L), voter(1), voter(2), voter(3)));
+    assertEquals(
+        error(EtcdError.MEMBER_NOT_ENOUGH_STARTED),
+        permit(add(false, true), Set.of(), voter(1), unstarted(2)));
+  }
+
+  @Test
+  void removingWantsAMajorityOfTheRestToAnswer() {
+    Member[] three = {voter(1), voter(2), voter(3)};
+    assertEquals(ALLOWED, permit(remove(3), Set.of(2L, 3L), three));
+    assertEquals(ALLOWED, permit(remove(3), Set.of(2L), three), "a dead one");
+    assertEquals(error(EtcdError.UNHEALTHY), permit(remove(2), Set.of(2L), three));
+    assertEquals(error(EtcdError.UNHEALTHY), permit(remove(1), Set.of(2L), three), "itself");
+    assertEquals(ALLOWED, permit(new MemberChange.Remove(2, false), Set.of(2L), three));
+    assertEquals(ALLOWED, permit(remove(2), Set.of(2L), voter(1), voter(2)));
+    assertEquals(ALLOWED, permit(remove(9), Set.of(), voter(1), learner(9)));
+    assertEquals(
+        error(EtcdError.MEMBER_NOT_ENOUGH_STARTED),
+        permit(remove(2), Set.of(2L), voter(1), voter(2), unstarted(3)));
+    assertEquals(ALLOWED, permit(remove(3), Set.of(2L), voter(1), voter(2), unstarted(3)));
+  }
+
+  @Test
+  void onlyStablePeersCountTowardsTheQuorum() {
+    Member[] three = {voter(1), voter(2), voter(3)};
+    Set<Long> both = Set.of(2L, 3L);
+    for (MemberChange change : List.of(add(false, true), add(true, true), remove(2), remove(3))) {
+      assertEquals(error(EtcdError.UNHEALTHY), permit(change, both, Set.of(2L), three));
+      assertEquals(ALLOWED, permit(change, both, both, three));
+    }
+    assertEquals(error(EtcdError.UNHEALTHY), permit(add(true, true), Set.of(2L), both, three));
+    assertEquals(ALLOWED, permit(remove(3), Set.of(2L), Set.of(), three), "a dead one");
+    assertEquals(ALLOWED, permit(add(false, false), both, Set.of(), three));
+  }
+
+  @Test
+  void promotingWantsTheLearnerInSync() {
+    assertEquals(
+        error(EtcdError.MEMBER_NOT_FOUND),
+        permit(new MemberChange.Promote(8, true), Set.of(), voter(1)));
+    assertEquals(
+        error(EtcdError.LEARNER_NOT_READY),
+        permit(new MemberChange.Promote(8, true), Set.of(), voter(1), learner(8)));
+    assertEquals(
+        ALLOWED, permit(new MemberChange.Promote(9, true), Set.of(), voter(1), learner(9)));
+    assertEquals(
+        error(EtcdError.MEMBER_NOT_ENOUGH_STARTED),
+        permit(
+            new MemberChange.Promote(9, true),
+            Set.of(),
+            voter(1),
+            learner(9),
+            unstarted(2),
+            unstarted(3)));
+  }
+}

@@ -1,0 +1,54 @@
+package io.tidemark.raftcore.membership;
+
+import static io.tidemark.raftcore.membership.ClusterMembershipTest.addUnchecked;
+import static io.tidemark.raftcore.membership.ClusterMembershipTest.change;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.tidemark.raftcore.RaftMember;
+import io.tidemark.raftcore.config.PeerInfo;
+import io.tidemark.raftcore.testing.TestCluster;
+import io.tidemark.statemachine.member.MemberChange;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Members that lost all that their stores hadn't flushed find each other, whoever founded them. */
+@Timeout(120)
+final class PeerAddressRecoveryTest {
+  private static final Duration READY = Duration.ofSeconds(30);
+
+  @TempDir Path directory;
+
+  @Test
+  void whenTheFoundersAreGone() throws Exception {
+    try (TestCluster cluster = new TestCluster(directory, 1).startAll()) {
+      cluster.putNow(0, "k", "1");
+      PeerInfo second = cluster.newcomer(0xB0);
+      change(cluster.member(0), addUnchecked(second, false));
+      assertTrue(cluster.join(second, cluster.founders()).awaitReady(READY));
+      PeerInfo third = cluster.newcomer(0xC0);
+      change(cluster.member(0), addUnchecked(third, false));
+      PeerInfo founder = cluster.founders().get(0);
+      List<PeerInfo> others = List.of(founder, second);
+      assertTrue(cluster.join(third, others).awaitReady(READY));
+      change(cluster.member(1), new MemberChange.Remove(founder.id(), false));
+      TestCluster.await("the founder's farewell", () -> cluster.removed.contains(founder.id()));
+      cluster.stop(0);
+      long revision = cluster.putNow(1, "k", "2");
+      cluster.awaitRevision(2, revision);
+      cluster.abort(1);
+      cluster.abort(2);
+      RaftMember b = cluster.join(second, others);
+      RaftMember c = cluster.join(third, others);
+      assertTrue(b.awaitReady(READY));
+      assertTrue(c.awaitReady(READY));
+      assertEquals("2", cluster.read(1, "k"));
+      assertEquals("2", cluster.read(2, "k"));
+      assertEquals(List.of(), List.copyOf(cluster.faults));
+    }
+  }
+}

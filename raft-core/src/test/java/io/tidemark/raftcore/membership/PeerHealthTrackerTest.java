@@ -1,0 +1,99 @@
+package io.tidemark.raftcore.membership;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import java.time.Duration;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** When the health interval of a peer starts, and how long it is. */
+final class PeerHealthTrackerTest {
+  private static final List<Long> PEERS = List.of(2L, 3L);
+
+  private final Set<Long> connected = new HashSet<>(PEERS);
+  private boolean leads;
+  private long nowMillis;
+
+  private final class FakeGroup implements ReadOnlyReplicationGroup {
+    @Override
+    public boolean leads() {
+      return leads;
+    }
+
+    @Override
+    public boolean isConnected(long id) {
+      return leads && connected.contains(id);
+    }
+
+    @Override
+    public boolean answers(long id) {
+      throw new UnsupportedOperationException();
+    }
+
+    @Override
+    public long newest() {
+      throw new UnsupportedOperationException();
+    }
+
+    @Override
+    public boolean holds(long id, long index) {
+      throw new UnsupportedOperationException();
+    }
+
+    @Override
+    public boolean inSync(long id) {
+      throw new UnsupportedOperationException();
+    }
+  }
+
+  private PeerHealthTracker health(long electionMillis) {
+    return new PeerHealthTracker(
+        new FakeGroup(),
+        Duration.ofMillis(electionMillis),
+        () -> TimeUnit.MILLISECONDS.toNanos(nowMillis));
+  }
+
+  private List<Long> stableAt(PeerHealthTracker health, long millis, boolean hasLeader) {
+    nowMillis = millis;
+    health.sample(PEERS, hasLeader);
+    return PEERS.stream().filter(health::isStable).toList();
+  }
+
+  @ParameterizedTest
+  @CsvSource({"200, 1000", "1000, 5000", "3000, 5000"})
+  void theIntervalStartsWithTheFirstLeader(long electionMillis, long intervalMillis) {
+    PeerHealthTracker health = health(electionMillis);
+    assertEquals(List.of(), stableAt(health, 60_000, false));
+    leads = true;
+    assertEquals(List.of(), stableAt(health, 60_000 + intervalMillis - 1, true));
+    assertEquals(PEERS, stableAt(health, 60_000 + intervalMillis, true));
+  }
+
+  @Test
+  void aChangeOfLeaderDoesNotRestartIt() {
+    PeerHealthTracker health = health(1_000);
+    assertEquals(List.of(), stableAt(health, 100, true));
+    assertEquals(List.of(), stableAt(health, 4_000, false));
+    leads = true;
+    assertEquals(PEERS, stableAt(health, 5_000, true));
+  }
+
+  @Test
+  void eachOutageRestartsItForThatPeer() {
+    PeerHealthTracker health = health(1_000);
+    leads = true;
+    assertEquals(PEERS, stableAt(health, 5_000, true));
+    for (long outage : List.of(6_000L, 11_000L)) {
+      connected.remove(3L);
+      assertEquals(List.of(2L), stableAt(health, outage, true));
+      connected.add(3L);
+      assertEquals(List.of(2L), stableAt(health, outage + 4_999, true));
+    }
+    assertEquals(PEERS, stableAt(health, 16_000, true));
+  }
+}

@@ -1,0 +1,175 @@
+package io.tidemark.raftcore.propose;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import com.google.protobuf.ByteString;
+import io.tidemark.api.errors.EtcdError;
+import io.tidemark.api.etcdserverpb.PutRequest;
+import io.tidemark.api.etcdserverpb.RangeRequest;
+import io.tidemark.api.etcdserverpb.RequestOp;
+import io.tidemark.api.etcdserverpb.TxnRequest;
+import io.tidemark.raftcore.RaftMember;
+import io.tidemark.raftcore.config.RaftLimits;
+import io.tidemark.raftcore.config.RaftMemberConfig;
+import io.tidemark.raftcore.metrics.PeerMetrics;
+import io.tidemark.raftcore.peer.PeerClient;
+import io.tidemark.raftcore.peer.ReverseStreamRegistry;
+import io.tidemark.raftcore.peer.SubmitResult;
+import io.tidemark.raftcore.ratis.RatisNode;
+import io.tidemark.raftcore.testing.TestCluster;
+import io.tidemark.statemachine.command.BatchId;
+import io.tidemark.statemachine.command.Command;
+import io.tidemark.statemachine.command.EntryCodec;
+import io.tidemark.statemachine.lease.LeaseRenewals;
+import io.tidemark.statemachine.member.MemberChange;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.LongStream;
+import org.apache.ratis.thirdparty.io.grpc.netty.NettyChannelBuilder;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Commands as large as they come, many at once, depose nobody and use nothing up. */
+class LargeProposalsTest {
+  private static final int MAX = 5 << 19;
+
+  /** Long enough for a busy disk: this is about sizes, not about speed. */
+  private static final Duration CALM = Duration.ofSeconds(4);
+
+  @TempDir Path directory;
+
+  @Test
+  void largestCommandsInParallelKeepTheLeader() throws Exception {
+    assertLargestCommandsKeepTheLeader(18);
+  }
+
+  @Test
+  @Tag("long")
+  void manyLargestCommandsInParallelKeepTheLeader() throws Exception {
+    assertLargestCommandsKeepTheLeader(64);
+  }
+
+  private void assertLargestCommandsKeepTheLeader(int commands) throws Exception {
+    RaftLimits defaults = RaftLimits.defaults(MAX);
+    try (TestCluster cluster = new TestCluster(directory, 3, defaults, CALM).startAll()) {
+      int leader = cluster.awaitLeader(-1);
+      long term = cluster.member(leader).status().term();
+      ByteString largest = ByteString.copyFrom(new byte[MAX - 100]);
+      List<CompletableFuture<ProposalResult>> puts = new ArrayList<>();
+      for (int n = 0; n < commands; n++) {
+        puts.add(cluster.put(n % 3, "k" + n % 4, largest));
+      }
+      int applied = 0;
+      for (CompletableFuture<ProposalResult> put : puts) {
+        if (put.get(30, TimeUnit.SECONDS) instanceof ProposalResult.Applied) {
+          applied++;
+        }
+      }
+      assertEquals(term, cluster.member(leader).status().term(), applied + " were applied");
+      for (int n = 0; n < 20; n++) {
+        cluster.putNow(n % 3, "small", "s" + n);
+      }
+      assertEquals(term, cluster.member(leader).status().term());
+      assertEquals(List.of(), List.copyOf(cluster.faults));
+    }
+  }
+
+  /** Whoever proposes, whatever it checked before: a larger entry would depose the leader. */
+  @Test
+  void theLargestEntryIsTakenAndALargerOneRefused() throws Exception {
+    int room = RaftLimits.ENTRY_BYTES_MAX - EntryCodec.overheadBytes();
+    int value = 2 * room - put(room).encoded().size();
+    assertEquals(room, put(value).encoded().size());
+    RaftLimits defaults = RaftLimits.defaults(MAX);
+    try (TestCluster cluster = new TestCluster(directory, 3, defaults, CALM).startAll()) {
+      int leader = cluster.awaitLeader(-1);
+      long term = cluster.member(leader).status().term();
+      for (int member : List.of(leader, (leader + 1) % 3)) {
+        TestCluster.revision(cluster.member(member).propose(put(value)).get(30, TimeUnit.SECONDS));
+        long last = cluster.committedIndex(leader);
+        assertEquals(
+            new ProposalResult.NotStarted(EtcdError.REQUEST_TOO_LARGE),
+            cluster.member(member).propose(put(value + 1)).get(30, TimeUnit.SECONDS));
+        assertEquals(last, cluster.committedIndex(leader));
+      }
+      assertEquals(term, cluster.member(leader).status().term());
+      assertEquals(List.of(), List.copyOf(cluster.faults));
+    }
+  }
+
+  @Test
+  void theLeaderAppendsNoInvalidForwardedEntry() throws Exception {
+    BatchId id = new BatchId(7, 1, 1);
+    // A wrong request gets its own error when it is applied.
+    Command badUrl = new Command.ChangeMembers(new MemberChange.Update(7, List.of("no url")));
+    ByteString valid = EntryCodec.encode(id, List.of(badUrl.encoded(), put(1).encoded()));
+    Command leaderOnly = new Command.RenewLeases(new LeaseRenewals(1, -1, List.of()));
+    List<ByteString> invalid =
+        List.of(
+            ByteString.copyFromUtf8("garbage"),
+            valid.substring(0, valid.size() - 1),
+            EntryCodec.encode(id, List.of(ByteString.copyFrom(new byte[] {-1, 0, 0, 0, 0}))),
+            EntryCodec.encode(id, List.of(leaderOnly.encoded())),
+            EntryCodec.encode(new BatchId(7, 1, -1), List.of(put(1).encoded())),
+            EntryCodec.encode(id, List.of(put(RaftLimits.ENTRY_BYTES_MAX).encoded())));
+    try (TestCluster cluster = new TestCluster(directory, 1).startAll()) {
+      RaftMemberConfig settings = cluster.founderSettings(0);
+      int port = settings.listenPeerUrls().get(0).getPort();
+      long timeout = TimeUnit.SECONDS.toNanos(30);
+      long committed = cluster.committedIndex(0);
+      try (PeerClient peer =
+          new PeerClient(
+              RatisNode.group(settings.clusterId()),
+              any -> NettyChannelBuilder.forAddress("127.0.0.1", port).usePlaintext().build(),
+              new ReverseStreamRegistry(
+                  RatisNode.group(settings.clusterId()), "test", TestCluster.ELECTION),
+              new PeerMetrics())) {
+        for (ByteString entry : invalid) {
+          assertEquals(SubmitResult.REFUSED, peer.forward("a", entry.toByteArray(), timeout).get());
+        }
+        assertEquals(SubmitResult.DONE, peer.forward("a", valid.toByteArray(), timeout).get());
+      }
+      assertEquals(committed + 1, cluster.committedIndex(0));
+      assertEquals(List.of(), List.copyOf(cluster.faults));
+    }
+  }
+
+  /** Together the responses exceed what one entry may produce; each one alone does not. */
+  @Test
+  void noCommandFailsBecauseOfTheOthersInItsEntry() throws Exception {
+    try (TestCluster cluster = new TestCluster(directory, 1).startAll()) {
+      RaftMember member = cluster.member(0);
+      long before = TestCluster.revision(member.propose(put(MAX)).get(30, TimeUnit.SECONDS));
+      ByteString key = ByteString.copyFromUtf8("k");
+      Command readAndWrite =
+          new Command.Txn(
+              TxnRequest.newBuilder()
+                  .addSuccess(
+                      RequestOp.newBuilder().setRequestRange(RangeRequest.newBuilder().setKey(key)))
+                  .addSuccess(
+                      RequestOp.newBuilder()
+                          .setRequestPut(PutRequest.newBuilder().setKey(key.concat(key))))
+                  .build());
+      List<CompletableFuture<Long>> revisions = new ArrayList<>();
+      for (int n = 0; n < 64; n++) {
+        revisions.add(member.propose(readAndWrite).thenApply(TestCluster::revision));
+      }
+      assertEquals(
+          LongStream.rangeClosed(before + 1, before + 64).boxed().toList(),
+          revisions.stream().map(CompletableFuture::join).sorted().toList());
+    }
+  }
+
+  private static Command put(int valueBytes) {
+    return new Command.Put(
+        PutRequest.newBuilder()
+            .setKey(ByteString.copyFromUtf8("k"))
+            .setValue(ByteString.copyFrom(new byte[valueBytes]))
+            .build());
+  }
+}

@@ -1,0 +1,37 @@
+package io.tidemark.raftcore.ratis.election;
+
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import java.time.Duration;
+import org.junit.jupiter.api.Test;
+
+/** When a leader's disk counts as stalled. */
+final class LogStallDetectorTest {
+  private final LogStallDetector detector = new LogStallDetector(Duration.ofNanos(1000));
+
+  @Test
+  void reportsOncePerTimeoutWhileBehindWithoutProgress() {
+    assertFalse(detector.stalled(5000, 7, true));
+    assertFalse(detector.stalled(5999, 7, true));
+    assertTrue(detector.stalled(6000, 7, true));
+    assertFalse(detector.stalled(6999, 7, true));
+    assertTrue(detector.stalled(7000, 7, true));
+  }
+
+  @Test
+  void progressRestartsTheTimeout() {
+    assertFalse(detector.stalled(0, 7, true));
+    assertFalse(detector.stalled(1000, 8, true));
+    assertFalse(detector.stalled(1999, 8, true));
+    assertTrue(detector.stalled(2000, 8, true));
+  }
+
+  @Test
+  void timeDuringWhichNoQuorumIsAheadDoesNotCount() {
+    assertFalse(detector.stalled(0, 7, true));
+    assertFalse(detector.stalled(1000, 7, false));
+    assertFalse(detector.stalled(9000, 7, true));
+    assertTrue(detector.stalled(10_000, 7, true));
+  }
+}

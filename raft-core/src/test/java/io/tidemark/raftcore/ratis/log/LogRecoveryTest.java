@@ -1,0 +1,97 @@
+package io.tidemark.raftcore.ratis.log;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.tidemark.raftcore.testing.EmptyRaftStorage;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.stream.Stream;
+import org.apache.ratis.server.storage.RaftStorage;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** Which segments a start leaves. Each has 100 bytes. */
+class LogRecoveryTest {
+  private static final List<String> SEGMENTS =
+      List.of("log_0-9", "log_10-19", "log_20-29", "log_inprogress_30");
+
+  @TempDir Path directory;
+
+  @ParameterizedTest(name = "store at {0}, {1} bytes kept: {2} segments left")
+  @CsvSource({
+    "25, 150, 2", // the newest that the store contains only in part stays in any case
+    "25, 1, 2",
+    "19, 1, 2",
+    "18, 1, 3",
+    "5, 1, 4",
+    "35, 1, 1", // the open one stays
+    "35, 100, 1",
+    "35, 101, 2",
+    "35, 300, 3",
+    "35, 1000, 4"
+  })
+  void whatTheStoreContainsGoes(long applied, long kept, int left) throws IOException {
+    try (RaftStorage storage = storage()) {
+      LogRecovery.dropOld(storage, applied, kept);
+      assertEquals(SEGMENTS.subList(SEGMENTS.size() - left, SEGMENTS.size()), segments(storage));
+    }
+  }
+
+  @Test
+  void closedSegmentsEndInOrder() throws IOException {
+    try (RaftStorage storage = storage()) {
+      assertEquals(List.of(), LogRecovery.endsUpTo(storage, 8));
+      assertEquals(List.of(9L), LogRecovery.endsUpTo(storage, 18));
+      assertEquals(List.of(9L, 19L), LogRecovery.endsUpTo(storage, 19));
+      assertEquals(List.of(9L, 19L, 29L), LogRecovery.endsUpTo(storage, 35));
+    }
+  }
+
+  @Test
+  void lookingAtALogThatIsWrittenChangesNothing() throws IOException {
+    try (RaftStorage storage = storage()) {
+      Path current = storage.getStorageDir().getCurrentDir().toPath();
+      Path justMade = Files.createFile(current.resolve("log_inprogress_99"));
+      assertEquals(List.of(9L, 19L, 29L), LogRecovery.endsUpTo(storage, 100));
+      assertTrue(Files.exists(justMade));
+    }
+  }
+
+  @Test
+  void noLogIsNoTrouble() throws IOException {
+    try (RaftStorage storage = storage()) {
+      for (String segment : SEGMENTS) {
+        Files.delete(current(storage).resolve(segment));
+      }
+      LogRecovery.dropOld(storage, 35, 1);
+      assertEquals(List.of(), segments(storage));
+    }
+  }
+
+  private RaftStorage storage() throws IOException {
+    RaftStorage made = EmptyRaftStorage.below(directory);
+    for (String segment : SEGMENTS) {
+      Files.write(current(made).resolve(segment), new byte[100]);
+    }
+    return made;
+  }
+
+  private static Path current(RaftStorage storage) {
+    return storage.getStorageDir().getCurrentDir().toPath();
+  }
+
+  private static List<String> segments(RaftStorage storage) throws IOException {
+    try (Stream<Path> files = Files.list(current(storage))) {
+      return files
+          .map(file -> file.getFileName().toString())
+          .filter(name -> name.startsWith("log_"))
+          .sorted()
+          .toList();
+    }
+  }
+}

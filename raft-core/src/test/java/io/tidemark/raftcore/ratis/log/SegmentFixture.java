@@ -1,0 +1,46 @@
+package io.tidemark.raftcore.ratis.log;
+
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
+import java.util.zip.CRC32C;
+import org.apache.ratis.thirdparty.com.google.protobuf.CodedOutputStream;
+
+/**
+ * A log segment, written out: header, two records of 300 bytes and one of 3,000, zeros.
+ *
+ * @param whole all of it
+ * @param lastFrom where the last record begins
+ * @param lastTo where it ends, checksum included
+ */
+record SegmentFixture(byte[] whole, int lastFrom, int lastTo) {
+  /** A segment with so many zeros at its end. */
+  static SegmentFixture padded(int zeros) throws IOException {
+    ByteArrayOutputStream out = new ByteArrayOutputStream();
+    out.write("RaftLog1".getBytes(StandardCharsets.US_ASCII));
+    out.write(record(300));
+    out.write(record(300));
+    int lastFrom = out.size();
+    out.write(record(3_000));
+    int lastTo = out.size();
+    out.write(new byte[zeros]);
+    return new SegmentFixture(out.toByteArray(), lastFrom, lastTo);
+  }
+
+  /** One record: length, content, checksum. */
+  static byte[] record(int length) throws IOException {
+    ByteArrayOutputStream out = new ByteArrayOutputStream();
+    byte[] number = new byte[CodedOutputStream.computeUInt32SizeNoTag(length)];
+    CodedOutputStream.newInstance(number).writeUInt32NoTag(length);
+    out.write(number);
+    byte[] content = new byte[length];
+    Arrays.fill(content, (byte) 'x');
+    out.write(content);
+    CRC32C checksum = new CRC32C();
+    checksum.update(out.toByteArray());
+    out.write(ByteBuffer.allocate(4).putInt((int) checksum.getValue()).array());
+    return out.toByteArray();
+  }
+}

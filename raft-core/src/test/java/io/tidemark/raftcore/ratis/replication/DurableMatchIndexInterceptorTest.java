@@ -1,0 +1,48 @@
+package io.tidemark.raftcore.ratis.replication;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
+import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto.AppendResult;
+import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
+import org.apache.ratis.proto.RaftProtos.RaftRpcReplyProto;
+import org.apache.ratis.proto.RaftProtos.RaftRpcRequestProto;
+import org.apache.ratis.proto.RaftProtos.TermIndexProto;
+import org.junit.jupiter.api.Test;
+
+class DurableMatchIndexInterceptorTest {
+  private static final long PROBE_ID = 3;
+  private static final AppendEntriesRequestProto PROBE =
+      AppendEntriesRequestProto.newBuilder()
+          .setServerRequest(RaftRpcRequestProto.newBuilder().setCallId(PROBE_ID))
+          .setPreviousLog(TermIndexProto.newBuilder().setIndex(10))
+          .build();
+
+  private long synced = 9;
+
+  private long confirmed(long callId, AppendResult result, long match) {
+    AppendEntriesReplyProto reply =
+        AppendEntriesReplyProto.newBuilder()
+            .setServerReply(RaftRpcReplyProto.newBuilder().setCallId(callId))
+            .setResult(result)
+            .setMatchIndex(match)
+            .build();
+    return DurableMatchIndexInterceptor.confirming(reply, PROBE, synced).getMatchIndex();
+  }
+
+  @Test
+  void nothingThatWaitsForItsSync() {
+    assertEquals(8, confirmed(1, AppendResult.SUCCESS, 8));
+    assertEquals(9, confirmed(1, AppendResult.SUCCESS, 12));
+    assertEquals(9, confirmed(PROBE_ID, AppendResult.SUCCESS, -1));
+  }
+
+  @Test
+  void toAHeartbeatWhatItProvesAndNoMore() {
+    synced = 20;
+    assertEquals(10, confirmed(PROBE_ID, AppendResult.SUCCESS, -1));
+    assertEquals(-1, confirmed(PROBE_ID - 1, AppendResult.SUCCESS, -1));
+    assertEquals(-1, confirmed(PROBE_ID, AppendResult.INCONSISTENCY, -1));
+    assertEquals(-1, confirmed(PROBE_ID, AppendResult.NOT_LEADER, -1));
+  }
+}

@@ -1,0 +1,48 @@
+package io.tidemark.raftcore.ratis.workaround;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.util.List;
+import java.util.Random;
+import org.apache.ratis.util.IOUtils;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class SegmentFileChannelTest {
+  @TempDir Path directory;
+
+  private FileChannel open(String name) throws IOException {
+    return FileChannel.open(
+        directory.resolve(name), StandardOpenOption.CREATE, StandardOpenOption.WRITE);
+  }
+
+  @Test
+  void isTheSameAsTheFileItself() throws IOException {
+    Random random = new Random(1);
+    try (FileChannel plain = open("plain");
+        FileChannel segment = new SegmentFileChannel(open("segment"), true, bytes -> {})) {
+      for (int step = 0; step < 200; step++) {
+        byte[] bytes = new byte[1 + random.nextInt(1 << random.nextInt(19))];
+        random.nextBytes(bytes);
+        int kind = random.nextInt(6);
+        for (FileChannel file : List.of(plain, segment)) {
+          switch (kind) {
+            case 0 -> IOUtils.preallocate(file, bytes.length, ByteBuffer.allocate(1 << 20));
+            case 1 -> file.truncate(file.position());
+            case 2 -> file.position(file.position() / 2);
+            default -> assertEquals(bytes.length, file.write(ByteBuffer.wrap(bytes)));
+          }
+        }
+        assertEquals(plain.position(), segment.position());
+        assertEquals(plain.size(), segment.size());
+      }
+    }
+    assertEquals(-1, Files.mismatch(directory.resolve("plain"), directory.resolve("segment")));
+  }
+}

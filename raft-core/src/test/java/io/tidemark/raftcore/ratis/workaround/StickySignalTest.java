@@ -1,0 +1,62 @@
+package io.tidemark.raftcore.ratis.workaround;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import org.apache.ratis.util.AwaitForSignal;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+@Timeout(30)
+final class StickySignalTest {
+  private final StickySignal signal = new StickySignal("test");
+
+  @Test
+  void lastsUntilItWasWaitedFor() throws Exception {
+    signal.signal();
+    signal.signal();
+    assertTrue(signal.await(1, TimeUnit.HOURS));
+    assertFalse(signal.await(1, TimeUnit.MILLISECONDS), "two signals are one");
+    signal.signal();
+    signal.await();
+    assertFalse(signal.await(1, TimeUnit.MILLISECONDS));
+  }
+
+  @Test
+  void isNotTakenByWhoDoesNotWait() throws Exception {
+    signal.signal();
+    assertFalse(signal.await(0, TimeUnit.MILLISECONDS));
+    assertTrue(signal.await(1, TimeUnit.HOURS));
+  }
+
+  @Test
+  void wakesWhoWaits() throws Exception {
+    CompletableFuture<Boolean> woken = new CompletableFuture<>();
+    Thread waiting =
+        new Thread(
+            () -> {
+              try {
+                woken.complete(signal.await(1, TimeUnit.HOURS));
+              } catch (InterruptedException e) {
+                woken.completeExceptionally(e);
+              }
+            });
+    waiting.start();
+    while (waiting.getState() != Thread.State.TIMED_WAITING) {
+      Thread.onSpinWait();
+    }
+    signal.signal();
+    assertEquals(true, woken.get());
+  }
+
+  /** When this fails, Ratis keeps its signals itself, and ours can go. */
+  @Test
+  void isNeededAsLongAsRatisLosesSignals() throws Exception {
+    AwaitForSignal theirs = new AwaitForSignal("test");
+    theirs.signal();
+    assertFalse(theirs.await(1, TimeUnit.MILLISECONDS));
+  }
+}

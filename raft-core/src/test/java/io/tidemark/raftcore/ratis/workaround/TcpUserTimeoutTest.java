@@ -1,0 +1,55 @@
+package io.tidemark.raftcore.ratis.workaround;
+
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import io.tidemark.raftcore.ratis.transport.PeerTransport;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.net.Socket;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
+import org.apache.ratis.thirdparty.io.grpc.ConnectivityState;
+import org.apache.ratis.thirdparty.io.grpc.ManagedChannel;
+import org.apache.ratis.thirdparty.io.grpc.netty.NettyChannelBuilder;
+import org.apache.ratis.thirdparty.io.netty.channel.epoll.Epoll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+/** The one way to have the system drop packets without a word is a queue that is full. */
+class TcpUserTimeoutTest {
+  @BeforeAll
+  static void arrange() throws ClassNotFoundException {
+    Class.forName(PeerTransport.class.getName());
+  }
+
+  /** Without {@link TcpUserTimeout} it would take 30 s. */
+  @Test
+  @Timeout(20)
+  void whatNobodyAcknowledgesIsGivenUp() throws Exception {
+    assumeTrue(Epoll.isAvailable());
+    try (ServerSocket full = new ServerSocket(0, 1, InetAddress.getLoopbackAddress());
+        Socket first = new Socket(full.getInetAddress(), full.getLocalPort());
+        Socket second = new Socket(full.getInetAddress(), full.getLocalPort())) {
+      ManagedChannel channel =
+          NettyChannelBuilder.forAddress(full.getLocalSocketAddress()).usePlaintext().build();
+      try {
+        awaitState(channel, ConnectivityState.CONNECTING);
+        awaitState(channel, ConnectivityState.TRANSIENT_FAILURE);
+      } finally {
+        channel.shutdownNow();
+      }
+    }
+  }
+
+  private static void awaitState(ManagedChannel channel, ConnectivityState wanted)
+      throws InterruptedException {
+    for (ConnectivityState now = channel.getState(true);
+        now != wanted;
+        now = channel.getState(true)) {
+      CountDownLatch changed = new CountDownLatch(1);
+      channel.notifyWhenStateChanged(now, changed::countDown);
+      changed.await(1, TimeUnit.MINUTES);
+    }
+  }
+}

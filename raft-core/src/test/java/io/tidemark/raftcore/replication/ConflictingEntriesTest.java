@@ -1,0 +1,160 @@
+package io.tidemark.raftcore.replication;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import com.google.protobuf.ByteString;
+import io.tidemark.raftcore.RaftMember;
+import io.tidemark.raftcore.config.RaftLimits;
+import io.tidemark.raftcore.ratis.RatisNode;
+import io.tidemark.raftcore.snapshot.ClusterSnapshotTest;
+import io.tidemark.raftcore.testing.FakeRaftPeer;
+import io.tidemark.raftcore.testing.TestCluster;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
+import org.apache.ratis.util.CodeInjectionForTesting;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** A real member has entries of an old leader that nobody else has. They count for nothing. */
+@Timeout(120)
+final class ConflictingEntriesTest {
+  private static final String LOG_WORKER = "SegmentedRaftLogWorker.runWorker";
+  private static final Duration NO_ELECTION = Duration.ofSeconds(50);
+
+  @TempDir Path directory;
+
+  @ParameterizedTest
+  @ValueSource(longs = {1, 3, 4, 9})
+  void aFollowerConfirmsAndAppliesOnlyWhatIsOnItsDisk(long staleEnd) throws Exception {
+    try (StalledDisk disk = new StalledDisk(NO_ELECTION)) {
+      CompletableFuture<AppendEntriesReplyProto> first = disk.replaceTail(staleEnd);
+      RaftMember follower = disk.cluster.member(0);
+
+      assertEquals(1, disk.next.again(4).getMatchIndex());
+      assertEquals(1, disk.next.commit(4).getMatchIndex());
+      assertEquals(1, follower.status().commitIndex());
+
+      disk.goOn();
+      assertEquals(4, first.get().getMatchIndex());
+      assertEquals(4, disk.next.again(4).getMatchIndex());
+      assertEquals(4, disk.next.commit(4).getMatchIndex());
+      assertEquals(4, follower.status().commitIndex());
+    }
+  }
+
+  @Test
+  void aLeaderCommitsOnlyWhatIsOnItsDisk() throws Exception {
+    try (StalledDisk disk = new StalledDisk(TestCluster.ELECTION)) {
+      var unused = disk.replaceTail(9);
+      TestCluster cluster = disk.cluster;
+      // Who is taking entries doesn't stand, unless a candidate of a newer term has come since.
+      try (FakeRaftPeer candidate = new FakeRaftPeer(cluster, 2, 3, 0)) {
+        assertFalse(candidate.askForVote(1, 1).get().getServerReply().getSuccess());
+      }
+      cluster.start(1);
+      assertEquals(0, cluster.awaitLeader(-1));
+      String follower = RatisNode.peerId(cluster.founders().get(1).id());
+      String match = "ratis.log_appender.follower_" + follower + "_match_index";
+      // Its own first entry is 5. The other one's word is counted before its next is heard.
+      TestCluster.await("the other one's word", () -> cluster.gaugeOr(0, match, -1) >= 5);
+      String heard = "ratis.log_appender." + follower + "_latency_heartbeat";
+      long before = cluster.timed(0, heard);
+      TestCluster.await("its next", () -> cluster.timed(0, heard) > before);
+
+      assertEquals(FakeRaftPeer.NOTHING, cluster.member(0).status().commitIndex());
+
+      disk.goOn();
+      assertEquals(2, cluster.putNow(0, "k", "v"));
+      assertEquals(List.of(), List.copyOf(cluster.faults));
+    }
+  }
+
+  /** Else it would send them to who lacks these indexes, once it leads. */
+  @Test
+  void aSnapshotThatEndsAmongThemLeavesNone() throws Exception {
+    try (TestCluster cluster =
+        new TestCluster(directory, 3, ClusterSnapshotTest.SMALL).startAll()) {
+      int old = cluster.awaitLeader(-1);
+      int stale = (old + 1) % 3;
+      int third = (old + 2) % 3;
+      cluster.putNow(stale, "early", "e");
+      long shared = cluster.committedIndex(stale);
+      long term = cluster.member(stale).status().term();
+      List.of(third, old).forEach(cluster::abort);
+      try (FakeRaftPeer leader = new FakeRaftPeer(cluster, old, term, stale)) {
+        assertEquals(
+            shared + 500, leader.append(term, shared + 1, shared + 500).get().getMatchIndex());
+      }
+      cluster.stop(stale);
+      List.of(third, old).forEach(cluster::start);
+      int next = cluster.awaitLeader(-1);
+      ByteString value = ByteString.copyFrom(new byte[4 << 10]);
+      while (cluster.gauge(next, "tidemark_raft_log_start_index") <= shared + 1) {
+        TestCluster.revision(cluster.put(next, "k", value).get(20, TimeUnit.SECONDS));
+      }
+
+      cluster.start(stale);
+      cluster.awaitRevision(stale, cluster.member(next).revision());
+      cluster.awaitRevision(next, cluster.putNow(stale, "after", "a"));
+
+      assertEquals(1, cluster.count(stale, "tidemark_snapshot_installs"));
+      assertTrue(cluster.committedIndex(next) < shared + 500);
+      assertTrue(cluster.gauge(stale, "tidemark_raft_log_start_index") > shared + 1);
+      assertEquals(cluster.digest(next), cluster.digest(stale));
+      assertEquals(List.of(), List.copyOf(cluster.faults));
+    }
+  }
+
+  /** Three founders that never met, the first of which is to have a log whose worker stands. */
+  private final class StalledDisk implements AutoCloseable {
+    final TestCluster cluster;
+    final FakeRaftPeer next;
+    private final CompletableFuture<Boolean> going = new CompletableFuture<>();
+
+    StalledDisk(Duration election) {
+      cluster = new TestCluster(directory, 3, RaftLimits.defaults(1 << 20), election);
+      next = new FakeRaftPeer(cluster, 2, 2, 0);
+    }
+
+    /**
+     * Leaves it with entries of term 1 on the disk, and entries 2 to 4 of term 2 in memory.
+     *
+     * @return its answer to these
+     */
+    CompletableFuture<AppendEntriesReplyProto> replaceTail(long staleEnd) throws Exception {
+      cluster.start(0);
+      try (FakeRaftPeer old = new FakeRaftPeer(cluster, 1, 1, 0)) {
+        assertEquals(staleEnd, old.append(0, 0, staleEnd).get().getMatchIndex());
+      }
+      cluster.stop(0);
+      String id = RatisNode.peerId(cluster.founders().get(0).id());
+      CodeInjectionForTesting.put(
+          LOG_WORKER, (local, remote, none) -> id.equals(String.valueOf(local)) && going.join());
+      cluster.start(0);
+      CompletableFuture<AppendEntriesReplyProto> first = next.append(1, 2, 4);
+      TestCluster.await("the new entries", () -> next.probe(4));
+      return first;
+    }
+
+    void goOn() {
+      going.complete(true);
+    }
+
+    @Override
+    public void close() {
+      goOn();
+      CodeInjectionForTesting.remove(LOG_WORKER);
+      next.close();
+      cluster.close();
+    }
+  }
+}

@@ -1,0 +1,65 @@
+package io.tidemark.raftcore.replication;
+
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.tidemark.raftcore.testing.TestCluster;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * What a single write costs is waking threads, on three members: work that can be counted, where
+ * time can't be trusted.
+ */
+@Timeout(120)
+@EnabledOnOs(value = OS.LINUX, disabledReason = "threads are counted in /proc")
+final class ContextSwitchesTest {
+  private static final int WRITES = 400;
+
+  /** About 30, the more the busier the machine; 73 with Ratis as it comes. */
+  private static final long MOST = 60;
+
+  @TempDir Path directory;
+
+  @Test
+  void aWriteWakesFewThreads() throws Exception {
+    try (TestCluster cluster = new TestCluster(directory, 3).startAll()) {
+      int leader = cluster.awaitLeader(-1);
+      for (int n = 0; n < WRITES; n++) {
+        cluster.putNow(leader, "warm", "v" + n);
+      }
+      long before = wakeUps();
+      assertTrue(before > 0, "the system counts wake-ups");
+      for (int n = 0; n < WRITES; n++) {
+        cluster.putNow(leader, "k", "v" + n);
+      }
+      long each = (wakeUps() - before) / WRITES;
+      assertTrue(each <= MOST, () -> each + " wake-ups a write");
+    }
+  }
+
+  /** How often threads of this process have waited for something, since they began. */
+  private static long wakeUps() throws IOException {
+    try (Stream<Path> tasks = Files.list(Path.of("/proc/self/task"))) {
+      return tasks.mapToLong(ContextSwitchesTest::waits).sum();
+    }
+  }
+
+  private static long waits(Path task) {
+    try (Stream<String> lines = Files.lines(task.resolve("status"))) {
+      return lines
+          .filter(line -> line.startsWith("voluntary_ctxt_switches:"))
+          .mapToLong(line -> Long.parseLong(line.substring(line.indexOf(':') + 1).trim()))
+          .sum();
+    } catch (IOException | UncheckedIOException ended) {
+      return 0; // before its file was opened, or while that was read
+    }
+  }
+}

@@ -1,0 +1,93 @@
+package io.tidemark.raftcore.replication;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import com.google.protobuf.ByteString;
+import io.tidemark.raftcore.config.RaftLimits;
+import io.tidemark.raftcore.propose.ProposalResult;
+import io.tidemark.raftcore.testing.TestCluster;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Predicate;
+import org.apache.ratis.grpc.server.GrpcServicesImpl;
+import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
+import org.apache.ratis.util.CodeInjectionForTesting;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** With one of three members down, a mishap on the way to the other delays a write and no more. */
+@Timeout(120)
+final class MinimalQuorumTest {
+  @TempDir Path directory;
+
+  /** The follower that is left; streams to the other may outlast its stop. */
+  private volatile String follower = "";
+
+  @Test
+  void anEntryIsCommittedThoughItsAnswerWasLost() throws Exception {
+    AtomicBoolean entries = new AtomicBoolean();
+    writeDespite(
+        "RaftServerImpl.appendEntries.logComplete",
+        request -> entries.get(),
+        () ->
+            CodeInjectionForTesting.put(
+                "RaftServerImpl.appendEntries",
+                (local, remote, request) -> {
+                  entries.compareAndSet(false, hasEntries(request[1]));
+                  return false;
+                }));
+  }
+
+  @Test
+  void anEntryThatWasLostIsSentAgain() throws Exception {
+    writeDespite("RaftServerImpl.appendEntries", request -> hasEntries(request[1]), () -> {});
+  }
+
+  @Test
+  void theSuccessorOfAFailedAppenderCounts() throws Exception {
+    writeDespite(
+        GrpcServicesImpl.GRPC_SEND_SERVER_REQUEST, request -> hasEntries(request[0]), () -> {});
+  }
+
+  private boolean hasEntries(Object request) {
+    return request instanceof AppendEntriesRequestProto append
+        && append.getEntriesCount() > 0
+        && append.getServerRequest().getReplyId().toStringUtf8().equals(follower);
+  }
+
+  /** Ratis fails at that point, the first time that the condition holds. */
+  private void writeDespite(String point, Predicate<Object[]> when, Runnable prepare)
+      throws Exception {
+    AtomicBoolean failed = new AtomicBoolean();
+    RaftLimits limits = RaftLimits.defaults(1 << 20);
+    try (TestCluster cluster =
+        new TestCluster(directory, 3, limits, Duration.ofSeconds(2)).startAll()) {
+      int leader = cluster.awaitLeader(-1);
+      cluster.stop((leader + 1) % 3);
+      long before = cluster.putNow(leader, "k", "1");
+      follower = Long.toHexString(cluster.founders().get((leader + 2) % 3).id());
+      long term = cluster.member(leader).status().term();
+      prepare.run();
+      CodeInjectionForTesting.put(
+          point,
+          (local, remote, request) -> {
+            if (when.test(request) && failed.compareAndSet(false, true)) {
+              throw new IllegalStateException("on purpose");
+            }
+            return false;
+          });
+
+      ProposalResult once = cluster.put(leader, "k", ByteString.copyFromUtf8("2")).get();
+
+      assertTrue(failed.get());
+      assertEquals(term, cluster.member(leader).status().term(), "without an election");
+      assertEquals(before + 1, TestCluster.revision(once));
+      assertEquals("2", cluster.read((leader + 2) % 3, "k"));
+    } finally {
+      CodeInjectionForTesting.remove(point);
+    }
+  }
+}

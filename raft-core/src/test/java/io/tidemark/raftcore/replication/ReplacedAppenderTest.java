@@ -1,0 +1,91 @@
+package io.tidemark.raftcore.replication;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.tidemark.raftcore.RaftMember;
+import io.tidemark.raftcore.testing.TestCluster;
+import java.lang.reflect.Field;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
+import org.apache.ratis.grpc.server.GrpcServicesImpl;
+import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
+import org.apache.ratis.proto.RaftProtos.LogEntryProto;
+import org.apache.ratis.proto.RaftProtos.RaftPeerRole;
+import org.apache.ratis.protocol.ClientId;
+import org.apache.ratis.protocol.RaftPeer;
+import org.apache.ratis.protocol.SetConfigurationRequest;
+import org.apache.ratis.server.RaftServer;
+import org.apache.ratis.util.CodeInjectionForTesting;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * A leader without a vote counts what a follower confirms through an appender that replaced
+ * another. A member hands over before it loses its vote, so Ratis is asked directly here. The
+ * leader stays as a listener: one that Ratis removes closes itself, and may hang in that.
+ */
+@Timeout(120)
+final class ReplacedAppenderTest {
+  /** Enough for the leader to count once with an appender that it replaces afterwards. */
+  private static final int FAILURES = 10;
+
+  @TempDir Path directory;
+
+  @Test
+  void aLeaderCommitsTheLossOfItsVoteThoughAppendersFail() throws Exception {
+    CountDownLatch failures = new CountDownLatch(FAILURES);
+    try (TestCluster cluster = new TestCluster(directory, 2).startAll()) {
+      int leader = cluster.awaitLeader(-1);
+      cluster.putNow(leader, "k", "v");
+      RaftServer ratis = ratisOf(cluster.member(leader));
+      CodeInjectionForTesting.put(
+          GrpcServicesImpl.GRPC_SEND_SERVER_REQUEST,
+          (local, remote, request) -> {
+            if (failures.getCount() > 0
+                && request[0] instanceof AppendEntriesRequestProto append
+                && append.getEntriesList().stream().anyMatch(ReplacedAppenderTest::leavesOne)) {
+              failures.countDown();
+              throw new IllegalStateException("this appender fails");
+            }
+            return false;
+          });
+
+      assertTrue(
+          ratis.setConfigurationAsync(demotion(ratis)).get(30, TimeUnit.SECONDS).isSuccess());
+      assertEquals(0, failures.getCount());
+    } finally {
+      CodeInjectionForTesting.remove(GrpcServicesImpl.GRPC_SEND_SERVER_REQUEST);
+    }
+  }
+
+  private static boolean leavesOne(LogEntryProto entry) {
+    return entry.getConfigurationEntry().getPeersCount() == 1
+        && entry.getConfigurationEntry().getOldPeersCount() == 0;
+  }
+
+  private static SetConfigurationRequest demotion(RaftServer ratis) throws Exception {
+    var group = ratis.getGroups().iterator().next();
+    List<RaftPeer> others =
+        group.getPeers().stream().filter(peer -> !peer.getId().equals(ratis.getId())).toList();
+    RaftPeer self =
+        RaftPeer.newBuilder(group.getPeer(ratis.getId()))
+            .setStartupRole(RaftPeerRole.LISTENER)
+            .build();
+    return new SetConfigurationRequest(
+        ClientId.randomId(), ratis.getId(), group.getGroupId(), 1, others, List.of(self));
+  }
+
+  private static RaftServer ratisOf(RaftMember member) throws Exception {
+    Object owner = member;
+    for (String name : List.of("core", "node", "server")) {
+      Field field = owner.getClass().getDeclaredField(name);
+      field.setAccessible(true);
+      owner = field.get(owner);
+    }
+    return (RaftServer) owner;
+  }
+}

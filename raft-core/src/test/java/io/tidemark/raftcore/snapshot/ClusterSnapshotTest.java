@@ -1,0 +1,444 @@
+package io.tidemark.raftcore.snapshot;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import com.google.protobuf.ByteString;
+import io.tidemark.api.authpb.UserAddOptions;
+import io.tidemark.api.etcdserverpb.AuthUserAddRequest;
+import io.tidemark.raftcore.RaftMember;
+import io.tidemark.raftcore.config.PeerInfo;
+import io.tidemark.raftcore.config.RaftLimits;
+import io.tidemark.raftcore.membership.ClusterMembershipTest;
+import io.tidemark.raftcore.readindex.ReadBarrierResult;
+import io.tidemark.raftcore.testing.BackgroundWriter;
+import io.tidemark.raftcore.testing.TestCluster;
+import io.tidemark.statemachine.auth.AuthChange;
+import io.tidemark.statemachine.auth.AuthState;
+import io.tidemark.statemachine.command.Command;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
+import org.apache.ratis.grpc.server.GrpcServicesImpl;
+import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
+import org.apache.ratis.proto.RaftProtos.FileChunkProto;
+import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto;
+import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto.SnapshotChunkProto;
+import org.apache.ratis.thirdparty.com.google.protobuf.ByteOutput;
+import org.apache.ratis.thirdparty.com.google.protobuf.UnsafeByteOperations;
+import org.apache.ratis.util.CodeInjectionForTesting;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Checkpoints, purged logs, shipped snapshots, restarts. */
+public class ClusterSnapshotTest {
+  public static final RaftLimits SMALL =
+      new RaftLimits(16 << 10, 4 << 10, 1, 64 << 10, 0, 1 << 20, 8, 8 << 20, 64 << 20);
+
+  /** Appended while a checkpoint is made, and a segment. */
+  private static final long SLACK = 1 << 20;
+
+  /**
+   * Puts of a kilobyte between two checkpoints: more than makes one due. The log holds four times
+   * that at most: from before the checkpoint before the last one until it is purged.
+   */
+  private static final int AHEAD = 280;
+
+  private static final long STEADY_PUTS = 5_000;
+
+  @TempDir Path directory;
+
+  /** Ids of the transfers that {@link #startFarBehind} has seen. */
+  private final Set<String> transfers = ConcurrentHashMap.newKeySet();
+
+  private static final Command ANN =
+      new Command.Auth(
+          new AuthChange.UserAdd(
+              AuthUserAddRequest.newBuilder()
+                  .setName("ann")
+                  .setOptions(UserAddOptions.newBuilder().setNoPassword(true))
+                  .build()));
+
+  @Test
+  void aFollowerThatMissedTooMuchGetsASnapshot() throws Exception {
+    try (TestCluster cluster = new TestCluster(directory, 3, SMALL).startAll()) {
+      int leader = cluster.awaitLeader(-1);
+      int follower = (leader + 1) % 3;
+      cluster.putNow(leader, "early", "e");
+      cluster.stop(follower);
+      var added = cluster.member(leader).propose(ANN).get(20, TimeUnit.SECONDS);
+      ByteString value = ByteString.copyFrom(new byte[4 << 10]);
+      long last = 0;
+      for (int n = 0; n < 120; n++) {
+        last =
+            TestCluster.revision(
+                cluster.put(leader, "k" + n % 10, value).get(20, TimeUnit.SECONDS));
+      }
+      long revision = last;
+      cluster.start(follower);
+      cluster.awaitRevision(follower, revision);
+      assertEquals("store-2", liveStore(cluster, follower), "the store was swapped");
+      assertEquals("e", cluster.read(follower, "early"));
+      AuthState users = cluster.member(follower).authority().state();
+      assertEquals(List.of("ann"), users.userNames(), "users come with the snapshot");
+      assertEquals(2, users.revision());
+      assertEquals(revision + 1, cluster.putNow(follower, "after", "a"));
+      cluster.awaitRevision(leader, revision + 1);
+      assertEquals(cluster.digest(leader), cluster.digest(follower));
+
+      cluster.stop(follower);
+      cluster.start(follower);
+      cluster.awaitRevision(follower, revision + 1);
+      assertEquals("a", cluster.read(follower, "after"));
+      assertEquals(List.of(), List.copyOf(cluster.faults));
+    }
+  }
+
+  /**
+   * An appender of Ratis's ends when an answer overtakes it. The new one once sent a store of two
+   * gigabytes to a member that lacked three entries.
+   */
+  @Test
+  void anAppenderThatFailedIsNoReasonForASnapshot() throws Exception {
+    AtomicBoolean failed = new AtomicBoolean();
+    try (TestCluster cluster = new TestCluster(directory, 3, SMALL).startAll()) {
+      int leader = cluster.awaitLeader(-1);
+      int follower = (leader + 1) % 3;
+      ByteString value = ByteString.copyFrom(new byte[4 << 10]);
+      for (int n = 0; n < 60; n++) {
+        TestCluster.revision(cluster.put(leader, "k" + n, value).get(20, TimeUnit.SECONDS));
+      }
+      cluster.awaitRevision(follower, 61);
+      cluster.isolate(follower);
+      long checkpoints = cluster.count(leader, "tidemark_snapshot_checkpoints");
+      while (cluster.count(leader, "tidemark_snapshot_checkpoints") == checkpoints) {
+        TestCluster.revision(cluster.put(leader, "k", value).get(20, TimeUnit.SECONDS));
+      }
+      String id = Long.toHexString(cluster.founders().get(follower).id());
+      CodeInjectionForTesting.put(
+          GrpcServicesImpl.GRPC_SEND_SERVER_REQUEST,
+          (local, remote, request) -> {
+            if (request[0] instanceof AppendEntriesRequestProto entries
+                && entries.getServerRequest().getReplyId().toStringUtf8().equals(id)
+                && failed.compareAndSet(false, true)) {
+              throw new IllegalStateException("an appender that fails on purpose");
+            }
+            return false;
+          });
+      TestCluster.await("a failure", failed::get);
+      cluster.heal();
+      long after = cluster.putNow(leader, "after", "a");
+      cluster.awaitRevision(follower, after);
+      assertEquals(0, cluster.count(follower, "tidemark_snapshot_installs"));
+      assertEquals(cluster.digest(leader), cluster.digest(follower));
+
+      cluster.abort((leader + 2) % 3);
+      assertEquals(after + 1, cluster.putNow(leader, "its word", "counts"));
+      assertEquals(List.of(), List.copyOf(cluster.faults));
+    } finally {
+      CodeInjectionForTesting.remove(GrpcServicesImpl.GRPC_SEND_SERVER_REQUEST);
+    }
+  }
+
+  /** Files are opened as their turn comes; each checkpoint deletes older ones, and log. */
+  @Test
+  void whatASlowFollowerIsSentStaysUntilItHasIt() throws Exception {
+    CountDownLatch begun = new CountDownLatch(1);
+    CountDownLatch goOn = new CountDownLatch(1);
+    try (TestCluster cluster = new TestCluster(directory, 3, SMALL).startAll()) {
+      int leader = cluster.awaitLeader(-1);
+      int follower =
+          startFarBehind(
+              cluster,
+              leader,
+              chunk -> {
+                if (chunk.getRequestIndex() == 1) {
+                  begun.countDown();
+                  pass(goOn);
+                }
+              });
+      assertTrue(begun.await(20, TimeUnit.SECONDS));
+      writeCheckpoints(cluster, leader, 2);
+      TestCluster.await("the newest two and that", () -> snapshotsOf(cluster, leader) == 3);
+      long written = cluster.member(leader).revision();
+      CompletableFuture<Boolean> stale =
+          cluster
+              .member(follower)
+              .readBarrier()
+              .thenApply(
+                  result ->
+                      result instanceof ReadBarrierResult.Passed
+                          && cluster.member(follower).revision() < written);
+      goOn.countDown();
+      assertFalse(stale.get(60, TimeUnit.SECONDS), "a read passed in the middle of an install");
+      long last = cluster.putNow(leader, "last", "l");
+      cluster.awaitRevision(follower, last);
+      assertEquals(1, transfers.size());
+      assertEquals(cluster.digest(leader), cluster.digest(follower));
+
+      writeCheckpoints(cluster, leader, 2);
+      TestCluster.await("two snapshots", () -> snapshotsOf(cluster, leader) == 2);
+      assertEquals(1, transfers.size());
+      assertEquals(List.of(), List.copyOf(cluster.faults));
+    } finally {
+      goOn.countDown();
+    }
+  }
+
+  /** The first transfer has its first chunk damaged, the second its last. */
+  @Test
+  void aSnapshotThatArrivesDamagedIsSentAgain() throws Exception {
+    try (TestCluster cluster = new TestCluster(directory, 3, SMALL).startAll()) {
+      int leader = cluster.awaitLeader(-1);
+      int follower =
+          startFarBehind(
+              cluster,
+              leader,
+              chunk -> {
+                if (transfers.size() == 1
+                    ? chunk.getRequestIndex() == 0
+                    : transfers.size() == 2 && chunk.getDone()) {
+                  flipABit(chunk.getFileChunks(0));
+                }
+              });
+      long last = cluster.putNow(leader, "last", "l");
+      cluster.awaitRevision(follower, last);
+      assertTrue(transfers.size() >= 3, "more only after time-outs");
+      assertEquals("store-2", liveStore(cluster, follower), "only the whole one was opened");
+      assertEquals(cluster.digest(leader), cluster.digest(follower));
+      assertEquals(List.of(), List.copyOf(cluster.faults));
+    }
+  }
+
+  @Test
+  @Tag("long")
+  void whoNeverGetsASnapshotWholeHasARestAndIsNotGivenUp() throws Exception {
+    Map<Integer, Long> began = new ConcurrentHashMap<>();
+    try (TestCluster cluster = new TestCluster(directory, 3, SMALL).startAll()) {
+      int leader = cluster.awaitLeader(-1);
+      int follower =
+          startFarBehind(
+              cluster,
+              leader,
+              chunk -> {
+                began.putIfAbsent(transfers.size(), System.nanoTime());
+                if (transfers.size() <= 5 && chunk.getDone()) {
+                  flipABit(chunk.getFileChunks(0));
+                }
+              });
+      for (int n = 1; n <= 5; n++) {
+        int transfer = n;
+        TestCluster.await("transfer " + n, () -> began.containsKey(transfer));
+      }
+      assertTrue(cluster.member(follower).awaitReady(Duration.ofSeconds(90)));
+      assertEquals(6, transfers.size());
+      assertTrue(
+          Duration.ofNanos(began.getOrDefault(6, 0L) - began.getOrDefault(5, 0L)).toSeconds()
+              >= 30);
+      assertEquals(leader, cluster.awaitLeader(-1));
+      assertEquals(List.of(), List.copyOf(cluster.faults));
+    }
+  }
+
+  /** Has a follower miss so much that it needs a snapshot, whose chunks are seen as they come. */
+  private int startFarBehind(TestCluster cluster, int leader, Consumer<SnapshotChunkProto> onChunk)
+      throws Exception {
+    int follower = (leader + 1) % 3;
+    cluster.stop(follower);
+    writeCheckpoints(cluster, leader, 2);
+    CodeInjectionForTesting.put(
+        "RaftServerImpl.installSnapshot",
+        (local, remote, request) -> {
+          SnapshotChunkProto chunk = ((InstallSnapshotRequestProto) request[0]).getSnapshotChunk();
+          transfers.add(chunk.getRequestId());
+          onChunk.accept(chunk);
+          return false;
+        });
+    cluster.start(follower);
+    return follower;
+  }
+
+  /** Parsed bytes are an array of the message's own, which is handed out here as it is. */
+  private static void flipABit(FileChunkProto chunk) {
+    try {
+      UnsafeByteOperations.unsafeWriteTo(chunk.getData(), new BitFlip());
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
+  private static final class BitFlip extends ByteOutput {
+    @Override
+    public void writeLazy(byte[] bytes, int offset, int length) {
+      bytes[offset + length / 2] ^= 1;
+    }
+
+    @Override
+    public void writeLazy(ByteBuffer bytes) {
+      throw new AssertionError("not an array");
+    }
+
+    @Override
+    public void write(byte value) {
+      throw new AssertionError("a copy");
+    }
+
+    @Override
+    public void write(byte[] bytes, int offset, int length) {
+      throw new AssertionError("a copy");
+    }
+
+    @Override
+    public void write(ByteBuffer bytes) {
+      throw new AssertionError("a copy");
+    }
+  }
+
+  private static void pass(CountDownLatch gate) {
+    try {
+      gate.await();
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
+  }
+
+  public static void writeCheckpoints(TestCluster cluster, int member, int more) throws Exception {
+    ByteString value = ByteString.copyFrom(new byte[(int) SMALL.snapshotBytes()]);
+    long enough = cluster.count(member, "tidemark_snapshot_checkpoints") + more;
+    while (cluster.count(member, "tidemark_snapshot_checkpoints") < enough) {
+      TestCluster.revision(cluster.put(member, "k", value).get(20, TimeUnit.SECONDS));
+    }
+  }
+
+  /** Else it would apply the whole past by itself, and may never catch up with a busy leader. */
+  @Test
+  void whoJoinsALongLogGetsACheckpointOfThatMoment() throws Exception {
+    try (TestCluster cluster = new TestCluster(directory, 1).startAll()) {
+      long last = 0;
+      while (cluster.member(0).status().appliedIndex() < 2_100) {
+        last = cluster.putNow(0, "k" + last % 10, "v");
+      }
+      assertEquals(0, cluster.count(0, "tidemark_snapshot_checkpoints"), "far too few bytes");
+      PeerInfo newcomer = cluster.newcomer(0xB0);
+      ClusterMembershipTest.change(cluster.member(0), ClusterMembershipTest.add(newcomer, false));
+      TestCluster.await(
+          "a checkpoint", () -> cluster.count(0, "tidemark_snapshot_checkpoints") == 1);
+      RaftMember joined = cluster.join(newcomer, cluster.founders());
+      assertTrue(joined.awaitReady(Duration.ofSeconds(30)));
+      assertEquals("store-2", liveStore(cluster, 1), "the store came as files");
+      assertEquals("v", cluster.read(1, "k1"));
+      assertEquals(last + 1, cluster.putNow(1, "after", "a"));
+      cluster.awaitRevision(0, last + 1);
+      assertEquals(cluster.digest(0), cluster.digest(1));
+      assertEquals(List.of(), List.copyOf(cluster.faults));
+    }
+  }
+
+  @Test
+  void aWholeClusterRestartsWhereItStopped() throws Exception {
+    try (TestCluster cluster = new TestCluster(directory, 3, SMALL).startAll()) {
+      ByteString value = ByteString.copyFrom(new byte[4 << 10]);
+      for (int n = 0; n < 40; n++) {
+        TestCluster.revision(cluster.put(0, "k" + n, value).get(20, TimeUnit.SECONDS));
+      }
+      long applied = cluster.member(0).status().appliedIndex();
+      for (int i = 0; i < 3; i++) {
+        cluster.stop(i);
+      }
+      cluster.startAll();
+      assertEquals(42, cluster.putNow(1, "again", "x"));
+      assertTrue(cluster.member(0).status().appliedIndex() >= applied);
+      assertEquals("x", cluster.read(2, "again"));
+      assertEquals(List.of(), List.copyOf(cluster.faults));
+    }
+  }
+
+  /** Neither a member that is gone for good nor writes that never pause keep old log on disk. */
+  @Test
+  void theLogStaysBounded() throws Exception {
+    RaftLimits limits =
+        new RaftLimits(64 << 10, 4 << 10, 1, 256 << 10, 0, 64 << 10, 8, 8 << 20, 64 << 20);
+    try (TestCluster cluster = new TestCluster(directory, 3, limits).startAll()) {
+      int leader = cluster.awaitLeader(-1);
+      int gone = (leader + 1) % 3;
+      int follower = (leader + 2) % 3;
+      cluster.stop(gone);
+      long bound = 2 * limits.snapshotBytes() + SLACK;
+      long largest = 0;
+      List<Integer> alive = List.of(leader, follower);
+      try (BackgroundWriter writes = BackgroundWriter.start(cluster, alive, 64, 1 << 10, AHEAD)) {
+        while (writes.applied() < STEADY_PUTS) {
+          for (int member : alive) {
+            largest = Math.max(largest, cluster.gauge(member, "tidemark_raft_log_bytes"));
+            assertTrue(snapshotsOf(cluster, member) <= 3, "two, and one that is coming or going");
+          }
+          LockSupport.parkNanos(20_000_000);
+        }
+        writes.stop();
+      }
+      long most = largest;
+      long least = STEADY_PUTS * 1024 / limits.snapshotBytes() / 4;
+      for (int member : alive) {
+        assertEquals(0, cluster.count(member, "tidemark_snapshot_checkpoint_failures"));
+        assertTrue(cluster.count(member, "tidemark_snapshot_checkpoints") >= least);
+        TestCluster.await("two snapshots", () -> snapshotsOf(cluster, member) == 2);
+      }
+      assertTrue(most <= bound, () -> most + " bytes of log, allowed are " + bound);
+      assertEquals(List.of(), List.copyOf(cluster.faults));
+    }
+  }
+
+  /** What was flushed by an orderly stop isn't applied again, and restarts alone drop old log. */
+  @Test
+  void restartsReplayNothingAndKeepTheLogBounded() throws Exception {
+    try (TestCluster cluster = new TestCluster(directory, 1, SMALL).startAll()) {
+      ByteString value = ByteString.copyFrom(new byte[4 << 10]);
+      for (int round = 0; round < 9; round++) {
+        for (int n = 0; n < 8; n++) {
+          TestCluster.revision(cluster.put(0, "k" + n, value).get(20, TimeUnit.SECONDS));
+        }
+        long applied = cluster.member(0).status().appliedIndex();
+        cluster.stop(0);
+        cluster.startAll();
+        assertEquals(applied, cluster.gauge(0, "tidemark_snapshot_index"));
+        assertEquals(0, cluster.gauge(0, "tidemark_raft_replayed_entries"));
+        TestCluster.await(
+            "a log of no more than two intervals",
+            () -> cluster.gauge(0, "tidemark_raft_log_bytes") <= 2 * SMALL.snapshotBytes());
+      }
+      assertEquals(List.of(), List.copyOf(cluster.faults));
+    }
+  }
+
+  private static int snapshotsOf(TestCluster cluster, int member) {
+    try (Stream<Path> tree = Files.walk(cluster.directoryOf(member).resolve("member/raft"), 3)) {
+      return (int) tree.filter(p -> p.getFileName().toString().startsWith("cp-")).count();
+    } catch (IOException | UncheckedIOException pruned) {
+      return 0;
+    }
+  }
+
+  private String liveStore(TestCluster cluster, int i) throws IOException {
+    try (Stream<Path> found = Files.walk(cluster.directoryOf(i).resolve("member/kv"), 1)) {
+      Path current =
+          found.filter(p -> p.getFileName().toString().equals("CURRENT")).findFirst().orElseThrow();
+      return Files.readString(current).trim();
+    }
+  }
+}

@@ -1,0 +1,101 @@
+package io.tidemark.raftcore.snapshot;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import org.apache.ratis.server.protocol.TermIndex;
+import org.apache.ratis.server.storage.FileInfo;
+import org.apache.ratis.statemachine.SnapshotInfo;
+import org.apache.ratis.statemachine.impl.FileListSnapshotInfo;
+import org.apache.ratis.util.Timestamp;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** What followers that are sent a snapshot keep on a leader's disk, and for how long. */
+class SnapshotPinsTest {
+  private static final long MUCH = 400L << 20;
+
+  @TempDir Path directory;
+
+  private final SnapshotPins deliveries = new SnapshotPins();
+  private final FakeFollower follower = new FakeFollower();
+
+  @BeforeEach
+  void beginEntryTenAMinuteAgo() throws IOException {
+    deliveries.begin("a", snapshot(10), follower, ago(60));
+  }
+
+  @Test
+  void theLogStaysFromTheSnapshotAndThenFromWhereTheFollowerIs() {
+    assertTrue(deliveries.needs(10));
+    assertFalse(deliveries.needs(20));
+    assertEquals(8, deliveries.dispensable(8, 10, 0));
+    assertEquals(9, deliveries.dispensable(30, 40, 0));
+    follower.matchIndex = 10;
+    assertFalse(deliveries.needs(10), "it has arrived");
+    assertEquals(9, deliveries.dispensable(30, 40, 0));
+    follower.matchIndex = 25;
+    assertEquals(24, deliveries.dispensable(30, 40, 0));
+    follower.matchIndex = 40;
+    assertEquals(30, deliveries.dispensable(30, 40, 0));
+    assertEquals(50, deliveries.dispensable(50, 60, 0), "it is like everybody else now");
+  }
+
+  @Test
+  void whoNeverAnsweredKeepsNothing() throws IOException {
+    follower.heard = ago(2);
+    deliveries.begin("a", snapshot(20), follower, ago(1));
+    assertFalse(deliveries.needs(20));
+    assertFalse(deliveries.needs(10), "only the last transfer counts");
+    assertEquals(30, deliveries.dispensable(30, 40, 0));
+  }
+
+  @Test
+  void whoFellSilentKeepsNothing() {
+    follower.heard = ago(25);
+    assertTrue(deliveries.needs(10));
+    assertEquals(9, deliveries.dispensable(30, 40, 0));
+    follower.heard = ago(31);
+    assertFalse(deliveries.needs(10));
+    assertEquals(30, deliveries.dispensable(30, 40, 0));
+  }
+
+  @Test
+  void whoCostsMoreLogThanAnotherSnapshotIsGivenUp() {
+    assertEquals(9, deliveries.dispensable(30, 40, MUCH + 3));
+    assertEquals(30, deliveries.dispensable(30, 40, MUCH + 4));
+    assertFalse(deliveries.needs(10));
+    assertEquals(30, deliveries.dispensable(30, 40, 0));
+  }
+
+  private static Timestamp ago(int seconds) {
+    return Timestamp.currentTime().addTimeMs(-1000L * seconds);
+  }
+
+  /** Three bytes. */
+  private SnapshotInfo snapshot(long index) throws IOException {
+    Path file = Files.writeString(directory.resolve("f" + index), "abc");
+    return new FileListSnapshotInfo(List.of(new FileInfo(file, null)), TermIndex.valueOf(1, index));
+  }
+
+  private static final class FakeFollower implements SnapshotPins.FollowerProgress {
+    private long matchIndex = -1;
+    private Timestamp heard = Timestamp.currentTime();
+
+    @Override
+    public long matchIndex() {
+      return matchIndex;
+    }
+
+    @Override
+    public Timestamp heard() {
+      return heard;
+    }
+  }
+}

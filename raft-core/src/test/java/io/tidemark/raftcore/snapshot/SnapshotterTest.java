@@ -1,0 +1,109 @@
+package io.tidemark.raftcore.snapshot;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import com.codahale.metrics.MetricRegistry;
+import io.tidemark.mvcc.model.AppliedPosition;
+import io.tidemark.raftcore.config.RaftLimits;
+import io.tidemark.raftcore.metrics.SnapshotMetrics;
+import io.tidemark.raftcore.testing.EmptyRaftStorage;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Queue;
+import java.util.concurrent.Executor;
+import org.apache.ratis.server.raftlog.RaftLog;
+import org.apache.ratis.server.storage.RaftStorage;
+import org.apache.ratis.statemachine.SnapshotInfo;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** When the log may go, without a cluster and without a store. */
+class SnapshotterTest {
+  private static final long NOTHING = RaftLog.INVALID_LOG_INDEX;
+
+  @TempDir Path directory;
+
+  private final SnapshotStorage storage = new SnapshotStorage();
+  private final FakeCheckpointSource source = new FakeCheckpointSource();
+  private final List<Purge> purges = new ArrayList<>();
+
+  /**
+   * Log that was let go.
+   *
+   * @param latest index of the published snapshot at that moment
+   */
+  private record Purge(long upTo, long latest) {}
+
+  @Test
+  void theLogGoesOnlyUpToTheCheckpointBeforeThePublishedOne() throws IOException {
+    try (RaftStorage ratis = EmptyRaftStorage.below(directory)) {
+      Snapshotter checkpoints = everyTenEntries(ratis, Runnable::run);
+      applyUpTo(checkpoints, 30);
+    }
+    assertEquals(List.of(new Purge(NOTHING, 10), new Purge(10, 20), new Purge(20, 30)), purges);
+  }
+
+  /** Who stopped at entry 41 finds the rest in the log. */
+  @Test
+  void checkpointsThatWereHeldUpLeaveAnIntervalOfLog() throws IOException {
+    Queue<Runnable> background = new ArrayDeque<>();
+    try (RaftStorage ratis = EmptyRaftStorage.below(directory)) {
+      Snapshotter checkpoints = everyTenEntries(ratis, background::add);
+      for (long madeAt : List.of(10L, 45L, 46L, 50L)) {
+        applyUpTo(checkpoints, madeAt);
+        background.remove().run();
+      }
+    }
+    assertEquals(
+        List.of(new Purge(NOTHING, 10), new Purge(10, 45), new Purge(30, 46), new Purge(40, 50)),
+        purges);
+  }
+
+  private Snapshotter everyTenEntries(RaftStorage ratis, Executor background) throws IOException {
+    storage.init(ratis);
+    return new Snapshotter(
+        source,
+        storage,
+        directory.resolve("building"),
+        RaftLimits.defaults(1 << 20).withSnapshotEntries(10),
+        background,
+        upTo -> purges.add(new Purge(upTo, latest())),
+        new SnapshotMetrics(new MetricRegistry()));
+  }
+
+  private void applyUpTo(Snapshotter checkpoints, long index) {
+    while (source.index < index) {
+      source.index++;
+      checkpoints.onApplied(1);
+    }
+  }
+
+  private long latest() {
+    SnapshotInfo latest = storage.getLatestSnapshot();
+    return latest == null ? RaftLog.INVALID_LOG_INDEX : latest.getIndex();
+  }
+
+  private static final class FakeCheckpointSource implements CheckpointSource {
+    private long index;
+
+    @Override
+    public AppliedPosition applied() {
+      return new AppliedPosition(1, index);
+    }
+
+    @Override
+    public AppliedPosition checkpoint(Path target) {
+      try {
+        Files.createDirectory(target);
+      } catch (IOException e) {
+        throw new UncheckedIOException(e);
+      }
+      return applied();
+    }
+  }
+}

@@ -1,0 +1,63 @@
+package io.tidemark.raftcore.snapshot;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import io.tidemark.mvcc.MvccStore;
+import io.tidemark.mvcc.model.AppliedPosition;
+import io.tidemark.mvcc.model.MvccLimits;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Which store is the live one after a snapshot was received, without Ratis. */
+class StoreDirectoryTest {
+  @TempDir Path directory;
+
+  private Path snapshots;
+  private Path received;
+
+  @BeforeEach
+  void receiveEntrySeven() throws IOException {
+    snapshots = directory.resolve("sm");
+    received = Files.createDirectories(snapshots).resolve("cp-1_7");
+    try (MvccStore leader = MvccStore.open(directory.resolve("leader"), MvccLimits.defaults())) {
+      leader.advance(1, 7);
+      assertEquals(new AppliedPosition(1, 7), leader.checkpoint(received));
+    }
+  }
+
+  @Test
+  void whatReplacesTheStoreIsOpenedByTheNextStart() {
+    StoreDirectory home = home(directory.resolve("none"));
+    try (MvccStore old = home.open()) {
+      old.advance(1, 3);
+      try (MvccStore fresh = home.replaceBy(received)) {
+        fresh.advance(1, 8);
+      }
+    }
+    try (MvccStore live = home(directory.resolve("none")).open()) {
+      assertEquals(new AppliedPosition(1, 8), live.applied());
+    }
+  }
+
+  @Test
+  void aStartBringsInWhatIsNewerThanTheStoreAndNothingElse() {
+    try (MvccStore old = home(directory.resolve("none")).open()) {
+      old.advance(1, 3);
+    }
+    try (MvccStore live = home(snapshots).open()) {
+      assertEquals(new AppliedPosition(1, 7), live.applied());
+      live.advance(2, 9);
+    }
+    try (MvccStore live = home(snapshots).open()) {
+      assertEquals(new AppliedPosition(2, 9), live.applied());
+    }
+  }
+
+  private StoreDirectory home(Path from) {
+    return new StoreDirectory(directory.resolve("kv"), from, MvccLimits.defaults(), "home");
+  }
+}

@@ -1,0 +1,26 @@
+package io.tidemark.raftcore.testing;
+
+import java.io.IOException;
+import java.nio.file.Path;
+import org.apache.ratis.server.RaftServerConfigKeys.Log.CorruptionPolicy;
+import org.apache.ratis.server.storage.RaftStorage;
+import org.apache.ratis.server.storage.RaftStorage.StartupOption;
+import org.apache.ratis.util.SizeInBytes;
+
+/** Ratis's directory of a group, as a member finds it that was never started. */
+public final class EmptyRaftStorage {
+  private EmptyRaftStorage() {}
+
+  /** Makes one below {@code parent}. */
+  public static RaftStorage below(Path parent) throws IOException {
+    RaftStorage made =
+        RaftStorage.newBuilder()
+            .setDirectory(parent.resolve("group").toFile())
+            .setOption(StartupOption.FORMAT)
+            .setLogCorruptionPolicy(CorruptionPolicy.EXCEPTION)
+            .setStorageFreeSpaceMin(SizeInBytes.valueOf(0))
+            .build();
+    made.initialize();
+    return made;
+  }
+}

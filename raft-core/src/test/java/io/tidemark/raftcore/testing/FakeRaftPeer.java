@@ -1,0 +1,180 @@
+package io.tidemark.raftcore.testing;
+
+import io.tidemark.raftcore.ratis.RatisNode;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
+import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
+import org.apache.ratis.proto.RaftProtos.InstallSnapshotReplyProto;
+import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto;
+import org.apache.ratis.proto.RaftProtos.LogEntryProto;
+import org.apache.ratis.proto.RaftProtos.MetadataProto;
+import org.apache.ratis.proto.RaftProtos.RaftGroupIdProto;
+import org.apache.ratis.proto.RaftProtos.RaftRpcRequestProto;
+import org.apache.ratis.proto.RaftProtos.RequestVoteReplyProto;
+import org.apache.ratis.proto.RaftProtos.RequestVoteRequestProto;
+import org.apache.ratis.proto.RaftProtos.TermIndexProto;
+import org.apache.ratis.proto.grpc.RaftServerProtocolServiceGrpc;
+import org.apache.ratis.protocol.RaftGroupId;
+import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
+import org.apache.ratis.thirdparty.io.grpc.ManagedChannel;
+import org.apache.ratis.thirdparty.io.grpc.netty.NettyChannelBuilder;
+import org.apache.ratis.thirdparty.io.grpc.stub.StreamObserver;
+
+/**
+ * A test that speaks to a real follower in the name of a founder that is down. Its entries change
+ * nothing but the applied index. Each request has a stream of its own.
+ */
+public final class FakeRaftPeer implements AutoCloseable {
+  public static final long NOTHING = -1;
+
+  private final long term;
+  private final RaftRpcRequestProto header;
+  private final ManagedChannel channel;
+
+  public FakeRaftPeer(TestCluster cluster, int leader, long term, int follower) {
+    this(cluster, leader, term, follower, follower);
+  }
+
+  /** Addresses its messages to {@code follower}, but connects to the port of {@code dialed}. */
+  public FakeRaftPeer(TestCluster cluster, int leader, long term, int follower, int dialed) {
+    RaftGroupId group =
+        RaftGroupId.valueOf(RatisNode.group(cluster.founderSettings(follower).clusterId()));
+    this.term = term;
+    this.header =
+        RaftRpcRequestProto.newBuilder()
+            .setRequestorId(id(cluster, leader))
+            .setReplyId(id(cluster, follower))
+            .setRaftGroupId(RaftGroupIdProto.newBuilder().setId(group.toByteString()))
+            .build();
+    int port = cluster.founders().get(dialed).peerUrls().get(0).getPort();
+    this.channel = NettyChannelBuilder.forAddress("127.0.0.1", port).usePlaintext().build();
+  }
+
+  private static ByteString id(TestCluster cluster, int founder) {
+    return ByteString.copyFromUtf8(RatisNode.peerId(cluster.founders().get(founder).id()));
+  }
+
+  /** Sends entries of its term. */
+  public CompletableFuture<AppendEntriesReplyProto> append(
+      long previousTerm, long first, long last) {
+    return send(request(previousTerm, first, last));
+  }
+
+  /** Sends one entry on a stream that the follower has already accepted. */
+  public AppendEntriesReplyProto appendOnIdleStream(long previousTerm, long index) {
+    ReplyObserver<AppendEntriesReplyProto> answer = new ReplyObserver<>(new CompletableFuture<>());
+    StreamObserver<AppendEntriesRequestProto> stream = stub().appendEntries(answer);
+    var unused = grantsPreVote(); // a round trip on the same connection
+    stream.onNext(request(previousTerm, index, index).build());
+    return answer(answer.reply());
+  }
+
+  /** Whether the follower has this leader's entry, on the disk or not. */
+  public boolean probe(long index) {
+    return answer(append(term, index + 1, index)).getResult()
+        == AppendEntriesReplyProto.AppendResult.SUCCESS;
+  }
+
+  /** The answer to one entry that comes again. */
+  public AppendEntriesReplyProto again(long index) {
+    return answer(append(term, index, index));
+  }
+
+  /** The answer to a heartbeat that names an entry as committed. */
+  public AppendEntriesReplyProto commit(long index) {
+    return answer(send(request(term, index + 1, index).setLeaderCommit(index)));
+  }
+
+  private static AppendEntriesReplyProto answer(CompletableFuture<AppendEntriesReplyProto> reply) {
+    return reply.orTimeout(20, TimeUnit.SECONDS).join();
+  }
+
+  private AppendEntriesRequestProto.Builder request(long previousTerm, long first, long last) {
+    AppendEntriesRequestProto.Builder request =
+        AppendEntriesRequestProto.newBuilder()
+            .setServerRequest(header)
+            .setLeaderTerm(term)
+            .setLeaderCommit(NOTHING);
+    if (first > 0) {
+      request.setPreviousLog(TermIndexProto.newBuilder().setTerm(previousTerm).setIndex(first - 1));
+    }
+    for (long index = first; index <= last; index++) {
+      request.addEntries(
+          LogEntryProto.newBuilder()
+              .setTerm(term)
+              .setIndex(index)
+              .setMetadataEntry(MetadataProto.newBuilder().setCommitIndex(NOTHING)));
+    }
+    return request;
+  }
+
+  private CompletableFuture<AppendEntriesReplyProto> send(
+      AppendEntriesRequestProto.Builder request) {
+    ReplyObserver<AppendEntriesReplyProto> answer = new ReplyObserver<>(new CompletableFuture<>());
+    stub().appendEntries(answer).onNext(request.build());
+    return answer.reply();
+  }
+
+  /** Asks as a candidate whose log ends there. */
+  public CompletableFuture<RequestVoteReplyProto> askForVote(long lastTerm, long lastIndex) {
+    return requestVote(lastTerm, lastIndex, false);
+  }
+
+  /** Whether the follower grants a pre-vote to a candidate whose log is up to date. */
+  public boolean grantsPreVote() {
+    return requestVote(term, 1L << 40, true).join().getServerReply().getSuccess();
+  }
+
+  private CompletableFuture<RequestVoteReplyProto> requestVote(
+      long lastTerm, long lastIndex, boolean preVote) {
+    ReplyObserver<RequestVoteReplyProto> answer = new ReplyObserver<>(new CompletableFuture<>());
+    RequestVoteRequestProto request =
+        RequestVoteRequestProto.newBuilder()
+            .setServerRequest(header)
+            .setCandidateTerm(term)
+            .setPreVote(preVote)
+            .setCandidateLastEntry(
+                TermIndexProto.newBuilder().setTerm(lastTerm).setIndex(lastIndex))
+            .build();
+    stub().requestVote(request, answer);
+    return answer.reply();
+  }
+
+  /** Sends an empty first chunk of a snapshot. */
+  public CompletableFuture<InstallSnapshotReplyProto> sendChunk() {
+    ReplyObserver<InstallSnapshotReplyProto> answer =
+        new ReplyObserver<>(new CompletableFuture<>());
+    InstallSnapshotRequestProto.Builder request =
+        InstallSnapshotRequestProto.newBuilder().setServerRequest(header).setLeaderTerm(term);
+    request.getSnapshotChunkBuilder().setRequestId("spoken");
+    stub().installSnapshot(answer).onNext(request.build());
+    return answer.reply();
+  }
+
+  private RaftServerProtocolServiceGrpc.RaftServerProtocolServiceStub stub() {
+    return RaftServerProtocolServiceGrpc.newStub(channel).withWaitForReady();
+  }
+
+  @Override
+  public void close() {
+    channel.shutdownNow();
+  }
+
+  private record ReplyObserver<A>(CompletableFuture<A> reply) implements StreamObserver<A> {
+    @Override
+    public void onNext(A value) {
+      reply.complete(value);
+    }
+
+    @Override
+    public void onError(Throwable cause) {
+      reply.completeExceptionally(cause);
+    }
+
+    @Override
+    public void onCompleted() {
+      onError(new IllegalStateException("no answer"));
+    }
+  }
+}

@@ -1,0 +1,430 @@
+package io.tidemark.raftcore.testing;
+
+import static org.junit.jupiter.api.Assertions.assertInstanceOf;
+
+import com.codahale.metrics.Gauge;
+import com.codahale.metrics.MetricRegistry;
+import com.google.protobuf.ByteString;
+import com.google.protobuf.InvalidProtocolBufferException;
+import io.tidemark.api.etcdserverpb.Member;
+import io.tidemark.api.etcdserverpb.PutRequest;
+import io.tidemark.api.etcdserverpb.PutResponse;
+import io.tidemark.api.mvccpb.KeyValue;
+import io.tidemark.mvcc.ReadView;
+import io.tidemark.mvcc.hash.KvHash;
+import io.tidemark.mvcc.model.MvccLimits;
+import io.tidemark.raftcore.FatalErrorHandler;
+import io.tidemark.raftcore.RaftMember;
+import io.tidemark.raftcore.RaftStatus;
+import io.tidemark.raftcore.bootstrap.ClusterBootstrap;
+import io.tidemark.raftcore.bootstrap.ForceNewCluster;
+import io.tidemark.raftcore.config.BackgroundTasksConfig;
+import io.tidemark.raftcore.config.MemberEnvironment;
+import io.tidemark.raftcore.config.PeerAddressMapper;
+import io.tidemark.raftcore.config.PeerInfo;
+import io.tidemark.raftcore.config.RaftLimits;
+import io.tidemark.raftcore.config.RaftMemberConfig;
+import io.tidemark.raftcore.config.WalConfig;
+import io.tidemark.raftcore.propose.ProposalResult;
+import io.tidemark.raftcore.readindex.ReadBarrierResult;
+import io.tidemark.statemachine.command.Command;
+import io.tidemark.statemachine.command.CommandResult;
+import io.tidemark.statemachine.member.MemberTable;
+import io.tidemark.watch.model.WatchLimits;
+import java.io.IOException;
+import java.net.URI;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.Queue;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.BooleanSupplier;
+import java.util.stream.Stream;
+import org.apache.ratis.util.CodeInjectionForTesting;
+import org.jspecify.annotations.Nullable;
+
+/** Members of one cluster in this JVM, on real sockets and disks. */
+public final class TestCluster implements AutoCloseable {
+  public static final Duration ELECTION = Duration.ofSeconds(1);
+  private static final Duration SLOW = Duration.ofMillis(100);
+
+  private static final AtomicInteger CLUSTERS = new AtomicInteger();
+
+  public final Queue<String> faults = new ConcurrentLinkedQueue<>();
+  public final Queue<Long> removed = new ConcurrentLinkedQueue<>();
+  private final List<PeerInfo> newcomers = new ArrayList<>();
+  private final Duration election;
+  private final BackgroundTasksConfig upkeep;
+  private final Path directory;
+  private final RaftLimits limits;
+  private final List<PeerInfo> founders = new ArrayList<>();
+  private final List<@Nullable RaftMember> members = new ArrayList<>();
+  private final List<MetricRegistry> metrics = new ArrayList<>();
+  private final Set<String> cut = ConcurrentHashMap.newKeySet();
+  private final AtomicInteger refusals = new AtomicInteger();
+  private final long clusterId;
+
+  public TestCluster(Path directory, int size) {
+    this(directory, size, RaftLimits.defaults(1 << 20));
+  }
+
+  public TestCluster(Path directory, int size, RaftLimits limits) {
+    this(directory, size, limits, ELECTION);
+  }
+
+  public TestCluster(Path directory, int size, BackgroundTasksConfig upkeep) {
+    this(directory, size, RaftLimits.defaults(1 << 20), ELECTION, upkeep);
+  }
+
+  public TestCluster(Path directory, int size, RaftLimits limits, Duration election) {
+    this(directory, size, limits, election, BackgroundTasksConfig.NONE);
+  }
+
+  private TestCluster(
+      Path directory,
+      int size,
+      RaftLimits limits,
+      Duration election,
+      BackgroundTasksConfig upkeep) {
+    this.upkeep = upkeep;
+    this.election = election;
+    this.directory = directory;
+    this.limits = limits;
+    // Ports are reused, so IDs and names come from a counter.
+    int base = CLUSTERS.addAndGet(size);
+    this.clusterId = 0xC0FFEE00L + base;
+    for (int i = 0; i < size; i++) {
+      founders.add(
+          new PeerInfo(
+              0xA000_0000_0000_0000L + base + i,
+              "m" + i + "-" + base,
+              List.of(URI.create("http://127.0.0.1:" + FreePorts.take()))));
+      members.add(null);
+      metrics.add(new MetricRegistry());
+    }
+    CodeInjectionForTesting.Code partition =
+        (local, remote, args) -> {
+          if (remote != null && cut.contains(remote + ">" + local)) {
+            refusals.incrementAndGet();
+            throw new IllegalStateException("cut off");
+          }
+          return false;
+        };
+    CodeInjectionForTesting.put("RaftServerImpl.appendEntries", partition);
+    CodeInjectionForTesting.put("RaftServerImpl.requestVote", partition);
+    CodeInjectionForTesting.put("RaftServerImpl.installSnapshot", partition);
+  }
+
+  public TestCluster startAll() throws InterruptedException {
+    for (int i = 0; i < founders.size(); i++) {
+      start(i);
+    }
+    for (RaftMember member : alive()) {
+      if (!member.awaitReady(Duration.ofSeconds(30))) {
+        close();
+        throw new AssertionError("not ready: " + member.status());
+      }
+    }
+    return this;
+  }
+
+  public RaftMember start(int i) {
+    return start(i, founderSettings(i));
+  }
+
+  /** Starts a founder that makes itself a cluster of one. */
+  public RaftMember force(int i) throws IOException {
+    return start(i, ForceNewCluster.settle(founderSettings(i)).orElseThrow());
+  }
+
+  /** As a founder's flags have it. */
+  public RaftMemberConfig founderSettings(int i) {
+    return settings(founders.get(i), founders);
+  }
+
+  private RaftMemberConfig settings(PeerInfo self, List<PeerInfo> named) {
+    return new RaftMemberConfig(
+        clusterId,
+        self.id(),
+        self.name(),
+        named,
+        List.of("http://127.0.0.1:1"),
+        directory.resolve(self.name()),
+        WalConfig.DEFAULTS,
+        List.of(self.peerUrls().get(0)),
+        null,
+        election.dividedBy(10),
+        election,
+        SLOW,
+        limits,
+        MvccLimits.defaults(),
+        WatchLimits.defaults(),
+        upkeep);
+  }
+
+  private RaftMember start(int i, RaftMemberConfig settings) {
+    metrics.set(i, new MetricRegistry());
+    RaftMember member =
+        RaftMember.start(
+            settings,
+            MemberEnvironment.ofProcess(),
+            new RecordingErrorHandler(settings.memberId()),
+            metrics.get(i));
+    members.set(i, member);
+    return member;
+  }
+
+  /** A place for one more member; nothing knows of it yet. */
+  public PeerInfo newcomer(long id) {
+    int port = FreePorts.take();
+    members.add(null);
+    metrics.add(new MetricRegistry());
+    PeerInfo fresh = new PeerInfo(id, "n" + port, List.of(URI.create("http://127.0.0.1:" + port)));
+    newcomers.add(fresh);
+    return fresh;
+  }
+
+  /** Starts a newcomer as its flags would have it, among these. */
+  public RaftMember join(PeerInfo newcomer, List<PeerInfo> others) throws IOException {
+    List<PeerInfo> named = new ArrayList<>(others);
+    named.add(newcomer);
+    int i = founders.size() + newcomers.indexOf(newcomer);
+    return start(
+        i,
+        ClusterBootstrap.settle(
+            settings(newcomer, named), ClusterBootstrap.Mode.JOIN, PeerAddressMapper.ofProperty()));
+  }
+
+  public List<PeerInfo> founders() {
+    return founders;
+  }
+
+  public List<PeerInfo> newcomers() {
+    return newcomers;
+  }
+
+  public static List<Member> table(RaftMember member) {
+    try (ReadView view = member.view()) {
+      return MemberTable.members(view);
+    }
+  }
+
+  private final class RecordingErrorHandler implements FatalErrorHandler {
+    private final long id;
+
+    RecordingErrorHandler(long id) {
+      this.id = id;
+    }
+
+    @Override
+    public void onFault(String name, String what, Throwable cause) {
+      faults.add(name + " " + what + ": " + cause);
+    }
+
+    @Override
+    public void onRemoved(String name) {
+      removed.add(id);
+    }
+  }
+
+  public void stop(int i) {
+    RaftMember member = members.set(i, null);
+    if (member != null) {
+      member.stop(Duration.ofSeconds(2));
+    }
+  }
+
+  /** As after a kill: the log has what the store hasn't. */
+  public void abort(int i) {
+    RaftMember member = members.set(i, null);
+    if (member != null) {
+      member.abort();
+    }
+  }
+
+  public RaftMember member(int i) {
+    RaftMember member = members.get(i);
+    if (member == null) {
+      throw new AssertionError("member " + i + " is stopped");
+    }
+    return member;
+  }
+
+  /** A gauge of a member's newest run. */
+  public long gauge(int i, String name) {
+    Gauge<?> gauge = Objects.requireNonNull(metrics.get(i).getGauges().get(name), name);
+    return ((Number) Objects.requireNonNull(gauge.getValue(), name)).longValue();
+  }
+
+  /** The same of one that isn't always there. */
+  public long gaugeOr(int i, String name, long absent) {
+    return metrics.get(i).getGauges().containsKey(name) ? gauge(i, name) : absent;
+  }
+
+  /** How often a timer of a member's newest run has measured. */
+  public long timed(int i, String name) {
+    return metrics.get(i).timer(name).getCount();
+  }
+
+  /** A meter of a member's newest run. */
+  public long count(int i, String name) {
+    return metrics.get(i).meter(name).getCount();
+  }
+
+  /** A counter of a member's newest run. */
+  public long counter(int i, String name) {
+    return Objects.requireNonNull(metrics.get(i).getCounters().get(name), name).getCount();
+  }
+
+  public Path directoryOf(int i) {
+    List<PeerInfo> all = Stream.concat(founders.stream(), newcomers.stream()).toList();
+    return directory.resolve(all.get(i).name());
+  }
+
+  public List<RaftMember> alive() {
+    List<RaftMember> alive = new ArrayList<>();
+    for (RaftMember member : members) {
+      if (member != null) {
+        alive.add(member);
+      }
+    }
+    return alive;
+  }
+
+  /** The member that leads according to itself, other than {@code not}. */
+  public int awaitLeader(int not) {
+    int[] found = {-1};
+    await(
+        "a leader",
+        () -> {
+          for (int i = 0; i < members.size(); i++) {
+            RaftMember member = members.get(i);
+            if (i != not && member != null) {
+              RaftStatus status = member.status();
+              if (status.leaderId() == status.memberId()) {
+                found[0] = i;
+                return true;
+              }
+            }
+          }
+          return false;
+        });
+    return found[0];
+  }
+
+  /** Cuts a member off from all others, both ways. */
+  public void isolate(int i) {
+    String self = Long.toHexString(founders.get(i).id());
+    for (PeerInfo other : founders) {
+      String peer = Long.toHexString(other.id());
+      if (!peer.equals(self)) {
+        cut.add(peer + ">" + self);
+        cut.add(self + ">" + peer);
+      }
+    }
+  }
+
+  /** A newcomer hears nothing of what founders send, though it answers what they ask. */
+  public void deafen(long newcomer) {
+    founders.forEach(
+        founder -> cut.add(Long.toHexString(founder.id()) + ">" + Long.toHexString(newcomer)));
+  }
+
+  /** How many messages didn't get through cuts so far. */
+  public int refusals() {
+    return refusals.get();
+  }
+
+  public void heal() {
+    cut.clear();
+  }
+
+  public CompletableFuture<ProposalResult> put(int i, String key, ByteString value) {
+    PutRequest request =
+        PutRequest.newBuilder().setKey(ByteString.copyFromUtf8(key)).setValue(value).build();
+    return member(i).propose(new Command.Put(request));
+  }
+
+  /** Puts and returns the revision; fails the test if the put isn't applied. */
+  public long putNow(int i, String key, String value) throws Exception {
+    return revision(put(i, key, ByteString.copyFromUtf8(value)).get(20, TimeUnit.SECONDS));
+  }
+
+  public static long revision(ProposalResult result) {
+    if (result instanceof ProposalResult.Applied applied
+        && applied.outcome() instanceof CommandResult.Success done) {
+      try {
+        return PutResponse.parseFrom(done.response()).getHeader().getRevision();
+      } catch (InvalidProtocolBufferException e) {
+        throw new AssertionError(e);
+      }
+    }
+    throw new AssertionError("not applied: " + result);
+  }
+
+  public ReadBarrierResult barrier(int i) throws Exception {
+    return member(i).readBarrier().get(20, TimeUnit.SECONDS);
+  }
+
+  /**
+   * An index that covers all that any member has answered. The leader's status won't do: a follower
+   * may apply an entry, and answer for it, first.
+   */
+  public long committedIndex(int i) throws Exception {
+    assertInstanceOf(ReadBarrierResult.Passed.class, barrier(i));
+    return member(i).status().appliedIndex();
+  }
+
+  /** A linearizable read, or null if the barrier failed or the key isn't there. */
+  public @Nullable String read(int i, String key) throws Exception {
+    return barrier(i) instanceof ReadBarrierResult.Passed ? local(i, key) : null;
+  }
+
+  public @Nullable String local(int i, String key) {
+    try (ReadView view = member(i).view()) {
+      KeyValue kv = view.get(ByteString.copyFromUtf8(key), 0);
+      return kv == null ? null : kv.getValue().toStringUtf8();
+    }
+  }
+
+  /** What a member's store holds, whatever of its history it still has on disk. */
+  public KvHash digest(int i) {
+    try (ReadView view = member(i).view()) {
+      KvHash digest = view.digest(0);
+      return new KvHash(digest.revision(), digest.compactRevision(), 0, digest.hash());
+    }
+  }
+
+  public void awaitRevision(int i, long revision) {
+    await("revision " + revision, () -> member(i).revision() >= revision);
+  }
+
+  /** Ratis takes up to 12 s to notice that who was sent a snapshot is another process now. */
+  public static void await(String what, BooleanSupplier condition) {
+    long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(60);
+    while (!condition.getAsBoolean()) {
+      if (System.nanoTime() - deadline > 0) {
+        throw new AssertionError("waited in vain for " + what);
+      }
+      LockSupport.parkNanos(5_000_000);
+    }
+  }
+
+  @Override
+  public void close() {
+    for (int i = 0; i < members.size(); i++) {
+      stop(i);
+    }
+    for (String point : List.of("appendEntries", "requestVote", "installSnapshot")) {
+      CodeInjectionForTesting.remove("RaftServerImpl." + point);
+    }
+  }
+}
