@@ -62,11 +62,11 @@ final class FounderOptions {
     if (bumpRevision < 0) {
       throw CommandFailure.badArguments("--bump-revision must not be negative");
     }
-    SnapshotRestore.Restored done;
+    SnapshotRestore.RestoreResult done;
     try {
       done =
           SnapshotRestore.restore(
-              new SnapshotRestore.Wish(
+              new SnapshotRestore.RestoreOptions(
                   file, memberFlags(), checkDigest, bumpRevision, markCompacted));
     } catch (IllegalArgumentException e) {
       throw CommandFailure.badArguments(String.valueOf(e.getMessage()));

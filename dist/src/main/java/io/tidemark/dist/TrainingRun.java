@@ -5,7 +5,7 @@ import io.tidemark.clusterconfig.MemberConfig;
 import io.tidemark.clusterconfig.MemberConfigReader;
 import io.tidemark.server.Main;
 import io.tidemark.server.Member;
-import io.tidemark.server.log.ProcessLog;
+import io.tidemark.server.logging.LoggingConfigurator;
 import java.io.IOException;
 import java.net.HttpURLConnection;
 import java.net.InetAddress;
@@ -59,7 +59,7 @@ public final class TrainingRun {
   }
 
   private void run() throws Exception {
-    ProcessLog.configure(config(0).logging());
+    LoggingConfigurator.configure(config(0).logging());
     try (Member first = Member.start(config(0))) {
       try (Member second = Member.start(config(1))) {
         awaitReady(first, second);

@@ -9,8 +9,11 @@ import io.tidemark.raftcore.concurrent.Futures;
 import io.tidemark.raftcore.datadir.RecoveryAdvice;
 import io.tidemark.raftcore.failpoint.Failpoint;
 import io.tidemark.raftcore.failpoint.FailpointServer;
-import io.tidemark.server.edge.Edge;
-import io.tidemark.server.log.ProcessLog;
+import io.tidemark.server.logging.LoggingConfigurator;
+import io.tidemark.server.preflight.DataDirValidator;
+import io.tidemark.server.preflight.MemoryValidator;
+import io.tidemark.server.preflight.NativeLibraryLoader;
+import io.tidemark.server.transport.TransportServer;
 import java.io.IOException;
 import java.lang.management.ManagementFactory;
 import java.nio.charset.StandardCharsets;
@@ -67,7 +70,7 @@ public final class Main {
     Thread ahead = new Thread(Main::goAhead, "tidemark-ahead");
     ahead.setDaemon(true);
     ahead.start();
-    int status = MemberConfigReader.read(args, System.getenv()).on(new Start());
+    int status = MemberConfigReader.read(args, System.getenv()).on(new Launcher());
     System.out.flush();
     System.exit(status);
   }
@@ -119,17 +122,17 @@ public final class Main {
   }
 
   /** Each case gives the exit status; a valid configuration runs until the member fails. */
-  private static final class Start implements ConfigResult.Cases<Integer> {
+  private static final class Launcher implements ConfigResult.Cases<Integer> {
     @Override
     public Integer valid(ConfigResult.Valid valid) {
       try {
-        ProcessLog.configure(valid.config().logging());
+        LoggingConfigurator.configure(valid.config().logging());
       } catch (IOException e) {
         System.err.println("tidemark: error verifying flags, " + e.getMessage());
         return BAD_CONFIGURATION;
       }
       Logger log = LoggerFactory.getLogger(Main.class);
-      ProcessLog.onOutOfMemory(Main::haltOutOfMemory);
+      LoggingConfigurator.onOutOfMemory(Main::haltOutOfMemory);
       Thread.setDefaultUncaughtExceptionHandler(
           (thread, cause) -> {
             // Reaches the check for an exhausted heap without allocating, unlike the fluent API.
@@ -140,7 +143,7 @@ public final class Main {
       int maxRequestBytes = valid.config().limits().maxRequestBytes();
       Optional<String> memory =
           MemoryValidator.problem(
-              maxRequestBytes, Runtime.getRuntime().maxMemory(), Edge.bufferBytesMax());
+              maxRequestBytes, Runtime.getRuntime().maxMemory(), TransportServer.bufferBytesMax());
       if (memory.isPresent() && maxRequestBytes > MemberLimits.MAX_REQUEST_BYTES_DEFAULT) {
         System.err.println("tidemark: " + memory.get());
         return BAD_CONFIGURATION;
@@ -204,7 +207,7 @@ public final class Main {
   /** Before any class of RocksDB or Netty is used, which would extract its library elsewhere. */
   private static void loadNativeLibraries(MemberConfig config) throws IOException {
     DataDirValidator.validate(config); // not even a transient file goes into a foreign directory
-    String directory = NativeLibraries.load(config.dataDir()).toAbsolutePath().toString();
+    String directory = NativeLibraryLoader.load(config.dataDir()).toAbsolutePath().toString();
     for (String netty : NETTY_PREFIXES) {
       // Netty extracts its libraries there, and deletes them once loaded.
       setDefault(netty + "native.workdir", directory);
@@ -212,7 +215,7 @@ public final class Main {
   }
 
   private static int run(MemberConfig config, Logger log) {
-    End end = new End(log);
+    ExitHandler end = new ExitHandler(log);
     boolean dataDirExisted = Files.exists(config.dataDir(), LinkOption.NOFOLLOW_LINKS);
     Member member;
     try {
@@ -257,14 +260,14 @@ public final class Main {
   }
 
   /** Waits for the member's own reason to end. */
-  private static final class End implements FatalErrorHandler {
+  private static final class ExitHandler implements FatalErrorHandler {
     private final Logger log;
     private final CompletableFuture<Integer> status = new CompletableFuture<>();
 
     /** A fault of what was let go unfinished is none. */
     private volatile boolean over;
 
-    End(Logger log) {
+    ExitHandler(Logger log) {
       this.log = log;
     }
 
@@ -290,7 +293,7 @@ public final class Main {
   }
 
   /** Bounded: whatever hangs, the process ends. */
-  private static void stop(Member member, End end, Logger log) {
+  private static void stop(Member member, ExitHandler end, Logger log) {
     if (!end.status.isDone()) {
       log.info("received signal; shutting down");
     }
@@ -313,6 +316,6 @@ public final class Main {
     } else {
       log.atInfo().addKeyValue("name", member.name()).log("closed etcd server");
     }
-    ProcessLog.flush();
+    LoggingConfigurator.flush();
   }
 }

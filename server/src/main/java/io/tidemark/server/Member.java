@@ -6,10 +6,10 @@ import io.tidemark.clusterconfig.MemberConfig;
 import io.tidemark.raftcore.FatalErrorHandler;
 import io.tidemark.raftcore.RaftMember;
 import io.tidemark.raftcore.RaftStatus;
-import io.tidemark.server.access.Reads;
-import io.tidemark.server.edge.Edge;
-import io.tidemark.server.health.Serving;
+import io.tidemark.server.request.ReadHandler;
 import io.tidemark.server.rpc.ReadinessGate;
+import io.tidemark.server.service.health.ServingState;
+import io.tidemark.server.transport.TransportServer;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
@@ -30,25 +30,25 @@ public final class Member implements AutoCloseable {
 
   private final String name;
   private final RaftMember raft;
-  private final Reads reads;
-  private final Edge edge;
+  private final ReadHandler reads;
+  private final TransportServer edge;
   private final MetricRegistry metrics;
-  private final Serving serving;
+  private final ServingState serving;
   private final ReadinessGate readiness;
-  private final Closing closing;
-  private final Ending ending;
+  private final ResourceCloser closing;
+  private final TerminationListener ending;
   private final CompletableFuture<Void> ready = new CompletableFuture<>();
 
   Member(
       String name,
       RaftMember raft,
-      Reads reads,
-      Edge edge,
+      ReadHandler reads,
+      TransportServer edge,
       MetricRegistry metrics,
-      Serving serving,
+      ServingState serving,
       ReadinessGate readiness,
-      Closing closing,
-      Ending ending) {
+      ResourceCloser closing,
+      TerminationListener ending) {
     this.name = name;
     this.raft = raft;
     this.reads = reads;
@@ -62,12 +62,12 @@ public final class Member implements AutoCloseable {
 
   /** The same with real time, real addresses, and faults in the log and in {@link #ended}. */
   public static Member start(MemberConfig config) throws IOException {
-    return start(config, Embedding.plain());
+    return start(config, EmbeddingOptions.plain());
   }
 
   /** The same with somebody to tell of faults. */
   public static Member start(MemberConfig config, FatalErrorHandler faults) throws IOException {
-    return start(config, Embedding.plain().withFaults(faults));
+    return start(config, EmbeddingOptions.plain().withFaults(faults));
   }
 
   /**
@@ -78,9 +78,9 @@ public final class Member implements AutoCloseable {
    * @throws IOException when a port or the data can't be opened, or discovery fails
    * @throws IllegalArgumentException when the configuration asks for what isn't there
    */
-  public static Member start(MemberConfig config, Embedding embedding) throws IOException {
+  public static Member start(MemberConfig config, EmbeddingOptions embedding) throws IOException {
     TidemarkVersion version = TidemarkVersion.reported(System.getenv("ETCD_COMPAT_VERSION"));
-    Ending ending = new Ending(embedding.faults());
+    TerminationListener ending = new TerminationListener(embedding.faults());
     Member member = new MemberWiring(config, version, embedding.surroundings()).start(ending);
     member.watchForReadiness();
     return member;

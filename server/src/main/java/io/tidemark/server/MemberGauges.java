@@ -3,8 +3,8 @@ package io.tidemark.server;
 import io.tidemark.clusterconfig.MemberIds;
 import io.tidemark.raftcore.RaftStatus;
 import io.tidemark.raftcore.lease.LeaseMetrics;
-import io.tidemark.server.access.Replica;
-import io.tidemark.server.metrics.Families;
+import io.tidemark.server.metrics.MetricFamilies;
+import io.tidemark.server.request.Replica;
 import io.tidemark.watch.model.WatchStats;
 import java.util.function.BooleanSupplier;
 
@@ -22,7 +22,7 @@ final class MemberGauges {
     this.ready = ready;
   }
 
-  void addTo(Families lines) {
+  void addTo(MetricFamilies lines) {
     RaftStatus status = replica.status();
     WatchStats watch = replica.watch().gauges();
     lines.gauge("etcd_server_has_leader", status.leaderId() == 0 ? 0 : 1);

@@ -11,50 +11,52 @@ import io.tidemark.raftcore.bootstrap.ClusterBootstrap;
 import io.tidemark.raftcore.bootstrap.ForceNewCluster;
 import io.tidemark.raftcore.config.MemberEnvironment;
 import io.tidemark.raftcore.config.RaftMemberConfig;
-import io.tidemark.server.access.Gate;
-import io.tidemark.server.access.Guard;
-import io.tidemark.server.access.Headers;
-import io.tidemark.server.access.LeaderLoss;
-import io.tidemark.server.access.LearnerLimits;
-import io.tidemark.server.access.Quota;
-import io.tidemark.server.access.ReadLanes;
-import io.tidemark.server.access.Reads;
-import io.tidemark.server.access.Replica;
-import io.tidemark.server.access.Writes;
-import io.tidemark.server.auth.AuthService;
-import io.tidemark.server.auth.Login;
-import io.tidemark.server.cluster.ClusterService;
-import io.tidemark.server.concurrency.ConcurrencyServices;
-import io.tidemark.server.console.ConsolePages;
-import io.tidemark.server.console.ConsoleService;
 import io.tidemark.server.discovery.Discovery;
-import io.tidemark.server.edge.Edge;
-import io.tidemark.server.edge.EdgeSettings;
-import io.tidemark.server.gateway.Gateway;
-import io.tidemark.server.health.HealthService;
-import io.tidemark.server.health.Serving;
-import io.tidemark.server.http.DebugPages;
-import io.tidemark.server.http.DebugVarsHandler;
-import io.tidemark.server.http.HealthPages;
-import io.tidemark.server.http.MetricsPage;
-import io.tidemark.server.http.Pages;
-import io.tidemark.server.http.StatusPage;
-import io.tidemark.server.http.VersionPage;
-import io.tidemark.server.kv.KvService;
-import io.tidemark.server.lease.LeaseGrants;
-import io.tidemark.server.lease.LeaseService;
-import io.tidemark.server.maintenance.Backups;
-import io.tidemark.server.maintenance.Downgrades;
-import io.tidemark.server.maintenance.Hashes;
-import io.tidemark.server.maintenance.MaintenanceService;
-import io.tidemark.server.metrics.Families;
-import io.tidemark.server.metrics.ProcessFigures;
-import io.tidemark.server.rpc.CallTallies;
-import io.tidemark.server.rpc.Methods;
+import io.tidemark.server.http.HttpRouter;
+import io.tidemark.server.http.console.ConsoleAssetHandler;
+import io.tidemark.server.http.debug.DebugVarsHandler;
+import io.tidemark.server.http.debug.PprofHandler;
+import io.tidemark.server.http.gateway.GatewayHandler;
+import io.tidemark.server.http.probes.HealthHandler;
+import io.tidemark.server.http.probes.MetricsHandler;
+import io.tidemark.server.http.probes.StatusHandler;
+import io.tidemark.server.http.probes.VersionHandler;
+import io.tidemark.server.metrics.MetricFamilies;
+import io.tidemark.server.metrics.ProcessMetrics;
+import io.tidemark.server.preflight.DataDirValidator;
+import io.tidemark.server.request.Authorizer;
+import io.tidemark.server.request.BackendQuota;
+import io.tidemark.server.request.LeaderLossMonitor;
+import io.tidemark.server.request.LearnerCallFilter;
+import io.tidemark.server.request.RaftReplica;
+import io.tidemark.server.request.ReadExecutors;
+import io.tidemark.server.request.ReadHandler;
+import io.tidemark.server.request.Replica;
+import io.tidemark.server.request.RequireLeaderCheck;
+import io.tidemark.server.request.ResponseHeaders;
+import io.tidemark.server.request.WriteHandler;
+import io.tidemark.server.rpc.GrpcServerMetrics;
+import io.tidemark.server.rpc.MethodRegistry;
 import io.tidemark.server.rpc.ReadinessGate;
-import io.tidemark.server.rpc.SlowCalls;
-import io.tidemark.server.selfsigned.SelfSigned;
-import io.tidemark.server.watch.WatchService;
+import io.tidemark.server.rpc.SlowCallLogger;
+import io.tidemark.server.service.auth.AuthService;
+import io.tidemark.server.service.auth.AuthenticationManager;
+import io.tidemark.server.service.cluster.ClusterService;
+import io.tidemark.server.service.concurrency.ConcurrencyServices;
+import io.tidemark.server.service.console.ConsoleService;
+import io.tidemark.server.service.health.HealthService;
+import io.tidemark.server.service.health.ServingState;
+import io.tidemark.server.service.kv.KvService;
+import io.tidemark.server.service.lease.LeaseGrantFactory;
+import io.tidemark.server.service.lease.LeaseService;
+import io.tidemark.server.service.maintenance.DowngradeRpcHandler;
+import io.tidemark.server.service.maintenance.HashRpcHandler;
+import io.tidemark.server.service.maintenance.MaintenanceService;
+import io.tidemark.server.service.maintenance.SnapshotRpcHandler;
+import io.tidemark.server.service.watch.WatchService;
+import io.tidemark.server.transport.TransportConfig;
+import io.tidemark.server.transport.TransportServer;
+import io.tidemark.server.transport.tls.SelfSignedCertificates;
 import io.tidemark.statemachine.request.AdmissionValidator;
 import io.tidemark.statemachine.request.RequestLimits;
 import java.io.IOException;
@@ -83,13 +85,13 @@ final class MemberWiring {
   private final TidemarkVersion version;
   private final MemberEnvironment surroundings;
   private final RaftMemberConfig settings;
-  private final EdgeSettings edgeSettings;
-  private final Closing closing = new Closing();
+  private final TransportConfig edgeSettings;
+  private final ResourceCloser closing = new ResourceCloser();
   private final ReadinessGate readiness = new ReadinessGate();
 
   // Read by the metrics endpoint.
-  private volatile @Nullable Edge edge;
-  private volatile @Nullable Edge metricsEdge;
+  private volatile @Nullable TransportServer edge;
+  private volatile @Nullable TransportServer metricsEdge;
 
   /**
    * Blocks on asking the other members: for seconds, for a minute if none responds to a join, or
@@ -105,7 +107,7 @@ final class MemberWiring {
     signCertificates();
     this.settings = settle();
     StartupLog.identified(settings);
-    this.edgeSettings = MemberSettings.edge(config);
+    this.edgeSettings = MemberConfigMapper.edge(config);
   }
 
   /** Runs before anything is written, so that a failure leaves the data directory as it was. */
@@ -126,7 +128,7 @@ final class MemberWiring {
   }
 
   private RaftMemberConfig settle() throws IOException {
-    RaftMemberConfig configured = MemberSettings.raft(config);
+    RaftMemberConfig configured = MemberConfigMapper.raft(config);
     if (config.bootstrap().forceNewCluster()) {
       Optional<RaftMemberConfig> alone = ForceNewCluster.settle(configured);
       if (alone.isPresent()) {
@@ -151,14 +153,16 @@ final class MemberWiring {
   private void signCertificates() throws IOException {
     int years = config.security().selfSignedYears();
     if (config.security().client().autoTls()) {
-      SelfSigned.provide(
-          MemberSettings.clientFixtures(config),
+      SelfSignedCertificates.provide(
+          MemberConfigMapper.clientFixtures(config),
           hosts(config.urls().listenClient(), config.urls().listenClientHttp()),
           years);
     }
     if (config.security().peer().autoTls()) {
-      SelfSigned.provide(
-          MemberSettings.peerFixtures(config), hosts(config.urls().listenPeer(), List.of()), years);
+      SelfSignedCertificates.provide(
+          MemberConfigMapper.peerFixtures(config),
+          hosts(config.urls().listenPeer(), List.of()),
+          years);
     }
   }
 
@@ -167,7 +171,7 @@ final class MemberWiring {
   }
 
   /** Starts everything; on failure nothing is left open. */
-  Member start(Ending ending) throws IOException {
+  Member start(TerminationListener ending) throws IOException {
     try {
       return build(ending);
     } catch (UncheckedIOException e) {
@@ -179,10 +183,10 @@ final class MemberWiring {
     }
   }
 
-  private Member build(Ending ending) throws IOException {
+  private Member build(TerminationListener ending) throws IOException {
     MetricRegistry metrics = new MetricRegistry();
-    Serving serving = new Serving();
-    ReadLanes lanes = new ReadLanes(config.name());
+    ServingState serving = new ServingState();
+    ReadExecutors lanes = new ReadExecutors(config.name());
     closing.add("read threads", lanes);
     // Closed after the replica, so that the last writes are still answered.
     closing.add("client port", this::closeEdge);
@@ -192,22 +196,28 @@ final class MemberWiring {
       requireSameData(raft);
     }
     Replica replica = new RaftReplica(raft);
-    Login login = Login.open(config.name(), MemberSettings.login(config), replica);
+    AuthenticationManager login =
+        AuthenticationManager.open(config.name(), MemberConfigMapper.login(config), replica);
     closing.add("password threads", login);
-    Gate gate = new Gate(raft::hasLeader);
-    Guard guard = new Guard(gate, login.identities(), replica);
-    Reads reads = new Reads(replica, guard, lanes.scans(), lanes.oversize(), metrics);
-    Headers headers = new Headers(settings.clusterId(), settings.memberId(), raft::term);
-    Writes writes = new Writes(replica, guard, headers);
-    SlowCalls slow = new SlowCalls(config.limits().warningUnary(), config.limits().warningApply());
-    Methods methods = services(replica, guard, reads, writes, lanes, headers, metrics, slow);
+    RequireLeaderCheck gate = new RequireLeaderCheck(raft::hasLeader);
+    Authorizer guard = new Authorizer(gate, login.identities(), replica);
+    ReadHandler reads = new ReadHandler(replica, guard, lanes.scans(), lanes.oversize(), metrics);
+    ResponseHeaders headers =
+        new ResponseHeaders(settings.clusterId(), settings.memberId(), raft::term);
+    WriteHandler writes = new WriteHandler(replica, guard, headers);
+    SlowCallLogger slow =
+        new SlowCallLogger(config.limits().warningUnary(), config.limits().warningApply());
+    MethodRegistry methods = services(replica, guard, reads, writes, lanes, headers, metrics, slow);
     new AuthService(guard, reads, writes, lanes, headers, login).register(methods);
     new HealthService(serving).register(methods);
-    Pages probes =
+    HttpRouter probes =
         probes(
-            metrics, replica, new RaftGauges(raft, slow), new Probes(replica, gate, reads, lanes));
-    Edge opened =
-        Edge.open(
+            metrics,
+            replica,
+            new RaftGauges(raft, slow),
+            new ReplicaHealthChecks(replica, gate, reads, lanes));
+    TransportServer opened =
+        TransportServer.open(
             edgeSettings,
             methods,
             pages(probes, replica, gate, methods, lanes)
@@ -237,26 +247,27 @@ final class MemberWiring {
     }
   }
 
-  private Methods services(
+  private MethodRegistry services(
       Replica replica,
-      Guard guard,
-      Reads reads,
-      Writes writes,
-      ReadLanes lanes,
-      Headers headers,
+      Authorizer guard,
+      ReadHandler reads,
+      WriteHandler writes,
+      ReadExecutors lanes,
+      ResponseHeaders headers,
       MetricRegistry metrics,
-      SlowCalls slow) {
-    Methods methods =
-        new Methods(
+      SlowCallLogger slow) {
+    MethodRegistry methods =
+        new MethodRegistry(
             edgeSettings.messageBytesMax(),
-            new LearnerLimits(replica::isLearner),
-            new CallTallies(metrics, config.http().extensiveMetrics()),
+            new LearnerCallFilter(replica::isLearner),
+            new GrpcServerMetrics(metrics, config.http().extensiveMetrics()),
             slow,
             readiness);
     int requestBytesMax = config.limits().maxRequestBytes();
     AdmissionValidator checks =
         new AdmissionValidator(new RequestLimits(config.limits().maxTxnOps(), requestBytesMax));
-    Quota quota = new Quota(replica, config.limits().quotaBackendBytes(), settings.memberId());
+    BackendQuota quota =
+        new BackendQuota(replica, config.limits().quotaBackendBytes(), settings.memberId());
     new KvService(
             guard,
             quota,
@@ -268,83 +279,88 @@ final class MemberWiring {
             replica.kvCounters(),
             requestBytesMax)
         .register(methods);
-    LeaderLoss leaderLoss = new LeaderLoss(config.name(), guard.gate(), settings.electionTimeout());
+    LeaderLossMonitor leaderLoss =
+        new LeaderLossMonitor(config.name(), guard.gate(), settings.electionTimeout());
     closing.add("leader checks", leaderLoss);
     WatchService watch =
-        new WatchService(replica, guard, leaderLoss, methods, headers, Edge.bufferBytesMax() / 4);
+        new WatchService(
+            replica, guard, leaderLoss, methods, headers, TransportServer.bufferBytesMax() / 4);
     closing.add("watch streams", watch);
     watch.register();
-    LeaseGrants grants = new LeaseGrants(settings.electionTimeout());
+    LeaseGrantFactory grants = new LeaseGrantFactory(settings.electionTimeout());
     LeaseService leases =
         new LeaseService(
-            new LeaseService.Access(guard, leaderLoss, replica, reads, writes, lanes, headers),
+            new LeaseService.Dependencies(
+                guard, leaderLoss, replica, reads, writes, lanes, headers),
             quota,
             grants);
     closing.add("keep-alive streams", leases);
     leases.register(methods);
     ConcurrencyServices queues =
         new ConcurrencyServices(
-            new ConcurrencyServices.Access(guard, quota, checks, replica, reads, lanes, grants),
+            new ConcurrencyServices.Dependencies(
+                guard, quota, checks, replica, reads, lanes, grants),
             leaderLoss,
             headers);
     closing.add("queues", queues);
     queues.register(methods);
-    ClusterService.Rules rules =
-        new ClusterService.Rules(
+    ClusterService.Config rules =
+        new ClusterService.Config(
             config.bootstrap().token(),
             config.bootstrap().strictReconfigCheck(),
             config.limits().maxLearners());
     new ClusterService(guard, reads, writes, lanes, headers, rules).register(methods);
-    MaintenanceService.About about =
-        new MaintenanceService.About(
+    MaintenanceService.ServerInfo about =
+        new MaintenanceService.ServerInfo(
             version.server(), version.cluster(), config.limits().quotaBackendBytes());
     new MaintenanceService(guard, replica, reads, writes, lanes, headers, about, metrics)
         .register(methods);
-    Hashes hashes = new Hashes(config.name(), guard, reads, headers, metrics);
+    HashRpcHandler hashes = new HashRpcHandler(config.name(), guard, reads, headers, metrics);
     closing.add("hashes", hashes);
     hashes.register(methods);
     new ConsoleService(guard, replica, reads, lanes, headers).register(methods);
-    new Downgrades(guard, replica, writes, headers, version.cluster()).register(methods);
-    Backups backups = new Backups(config.name(), guard, replica, version.cluster(), metrics);
+    new DowngradeRpcHandler(guard, replica, writes, headers, version.cluster()).register(methods);
+    SnapshotRpcHandler backups =
+        new SnapshotRpcHandler(config.name(), guard, replica, version.cluster(), metrics);
     closing.add("backups", backups);
     backups.register(methods);
     return methods;
   }
 
   /** Addresses for those who only look after members; they reach no data. */
-  private void openMetricsPort(Pages probes) throws IOException {
+  private void openMetricsPort(HttpRouter probes) throws IOException {
     List<URI> urls = config.urls().listenMetrics();
     if (!urls.isEmpty()) {
-      Methods none = new Methods(edgeSettings.messageBytesMax());
-      Edge opened = Edge.open(edgeSettings.pagesOn(urls), none, probes);
+      MethodRegistry none = new MethodRegistry(edgeSettings.messageBytesMax());
+      TransportServer opened = TransportServer.open(edgeSettings.pagesOn(urls), none, probes);
       metricsEdge = opened;
       closing.add("metrics port", opened);
     }
   }
 
   /** What probes and dashboards ask for. */
-  private Pages probes(
-      MetricRegistry metrics, Replica replica, RaftGauges raftGauges, Probes probes) {
-    Pages pages = new Pages();
-    new HealthPages(probes, metrics).register(pages);
+  private HttpRouter probes(
+      MetricRegistry metrics, Replica replica, RaftGauges raftGauges, ReplicaHealthChecks probes) {
+    HttpRouter pages = new HttpRouter();
+    new HealthHandler(probes, metrics).register(pages);
     MemberGauges gauges =
         new MemberGauges(replica, version, config.limits().quotaBackendBytes(), readiness::isOpen);
-    Consumer<Families> figures =
+    Consumer<MetricFamilies> figures =
         families -> {
           gauges.addTo(families);
           raftGauges.addTo(families);
           addRejections(families, "client", edge);
           addRejections(families, "metrics", metricsEdge);
-          ProcessFigures.add(families);
+          ProcessMetrics.add(families);
           addFeatureGates(families);
         };
-    MetricsPage page = new MetricsPage(config.name(), metrics, figures);
+    MetricsHandler page = new MetricsHandler(config.name(), metrics, figures);
     closing.add("metrics thread", page);
     return pages.addGet("/metrics", page);
   }
 
   /** Those of etcd's feature gates that have an effect here. */
-  private void addFeatureGates(Families families) {
+  private void addFeatureGates(MetricFamilies families) {
     families.gauge(
         "etcd_server_feature_enabled{name=\"InitialCorruptCheck\",stage=\"ALPHA\"}",
         config.corruption().atStart() ? 1 : 0);
@@ -353,27 +369,34 @@ final class MemberWiring {
         config.corruption().afterCompaction().isZero() ? 0 : 1);
   }
 
-  private static void addRejections(Families families, String listener, @Nullable Edge edge) {
+  private static void addRejections(
+      MetricFamilies families, String listener, @Nullable TransportServer edge) {
     families.counter(
         "tidemark_connections_rejected_total{listener=\"" + listener + "\"}",
         edge == null ? 0 : (double) edge.rejectedConnections());
   }
 
-  private Pages pages(Pages probes, Replica replica, Gate gate, Methods methods, ReadLanes lanes) {
-    Pages pages = new Pages().add("/", probes);
+  private HttpRouter pages(
+      HttpRouter probes,
+      Replica replica,
+      RequireLeaderCheck gate,
+      MethodRegistry methods,
+      ReadExecutors lanes) {
+    HttpRouter pages = new HttpRouter().add("/", probes);
     if (config.http().gateway()) {
-      new Gateway(methods, lanes.scans()).register(pages);
-      new ConsolePages().register(pages);
+      new GatewayHandler(methods, lanes.scans()).register(pages);
+      new ConsoleAssetHandler().register(pages);
     }
     if (config.http().pprof() || config.logging().level() == Logging.Level.DEBUG) {
-      DebugPages debugging = new DebugPages(config.name());
+      PprofHandler debugging = new PprofHandler(config.name());
       closing.add("debugging pages", debugging);
       debugging.register(pages);
       LOG.atInfo().addKeyValue("path", "/debug/pprof").log("pprof is enabled");
     }
     return pages
-        .addGet("/version", new VersionPage(version.server(), version.cluster(), gate::hasLeader))
-        .addGet("/tidemark/status", new StatusPage(replica::status, readiness::isOpen));
+        .addGet(
+            "/version", new VersionHandler(version.server(), version.cluster(), gate::hasLeader))
+        .addGet("/tidemark/status", new StatusHandler(replica::status, readiness::isOpen));
   }
 
   private void closeEdge() {

@@ -11,8 +11,8 @@ import io.tidemark.raftcore.metrics.SnapshotTransferMetrics;
 import io.tidemark.raftcore.metrics.WriteMetrics;
 import io.tidemark.raftcore.propose.ProposerStats;
 import io.tidemark.raftcore.readindex.ReadIndexBatcher;
-import io.tidemark.server.metrics.Families;
-import io.tidemark.server.rpc.SlowCalls;
+import io.tidemark.server.metrics.MetricFamilies;
+import io.tidemark.server.rpc.SlowCallLogger;
 import io.tidemark.statemachine.kv.KvCounters;
 import java.util.List;
 import java.util.Map;
@@ -24,14 +24,14 @@ import java.util.function.Function;
  */
 final class RaftGauges {
   private final RaftMember raft;
-  private final SlowCalls slow;
+  private final SlowCallLogger slow;
 
-  RaftGauges(RaftMember raft, SlowCalls slow) {
+  RaftGauges(RaftMember raft, SlowCallLogger slow) {
     this.raft = raft;
     this.slow = slow;
   }
 
-  void addTo(Families lines) {
+  void addTo(MetricFamilies lines) {
     WriteMetrics writes = raft.writeMetrics();
     lines.counter("etcd_server_leader_changes_seen_total", (double) raft.leaderChanges());
     ProposerStats waiting = raft.waiting();
@@ -52,7 +52,7 @@ final class RaftGauges {
   }
 
   /** Blocks on the disk, for one row per group of keys. */
-  private void addStore(Families lines) {
+  private void addStore(MetricFamilies lines) {
     KvCounters counters = raft.kvCounters();
     lines.counter("etcd_mvcc_range_total", (double) counters.ranges());
     lines.counter("etcd_mvcc_put_total", (double) counters.puts());
@@ -66,7 +66,7 @@ final class RaftGauges {
   }
 
   private static void addSnapshots(
-      Families lines, String direction, String labels, SnapshotTransferMetrics transfers) {
+      MetricFamilies lines, String direction, String labels, SnapshotTransferMetrics transfers) {
     String prefix = "etcd_network_snapshot_" + direction;
     lines.counter(prefix + "_success" + labels, (double) transfers.successes());
     lines.counter(prefix + "_failures" + labels, (double) transfers.failures());
@@ -74,7 +74,7 @@ final class RaftGauges {
     lines.histogram(prefix + "_total_duration_seconds" + labels, transfers.seconds());
   }
 
-  private void addPeers(Families lines) {
+  private void addPeers(MetricFamilies lines) {
     PeerMetrics traffic = raft.traffic();
     lines.counter(
         "tidemark_connections_rejected_total{listener=\"peer\"}",
@@ -107,7 +107,7 @@ final class RaftGauges {
   }
 
   /** Those of all members, and that this one has none. */
-  private void addAlarms(Families lines) {
+  private void addAlarms(MetricFamilies lines) {
     List<AlarmMember> raised = raft.alarms().all();
     for (AlarmType type : new AlarmType[] {AlarmType.NOSPACE, AlarmType.CORRUPT}) {
       AlarmMember own =

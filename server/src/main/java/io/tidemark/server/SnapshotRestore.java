@@ -8,6 +8,7 @@ import io.tidemark.raftcore.bootstrap.OfflineBackup;
 import io.tidemark.raftcore.bootstrap.RestoredDataDir;
 import io.tidemark.raftcore.config.RaftMemberConfig;
 import io.tidemark.raftcore.datadir.RecoveryAdvice;
+import io.tidemark.server.preflight.NativeLibraryLoader;
 import io.tidemark.statemachine.backup.SnapshotFileReader;
 import io.tidemark.statemachine.backup.SnapshotRestorer;
 import java.io.IOException;
@@ -48,19 +49,19 @@ public final class SnapshotRestore {
    * @param bumpRevision added to the revision
    * @param markCompacted whether everything up to the new revision is compacted
    */
-  public record Wish(
+  public record RestoreOptions(
       Path file,
       List<String> flags,
       boolean checkDigest,
       long bumpRevision,
       boolean markCompacted) {
-    public Wish {
+    public RestoreOptions {
       flags = List.copyOf(flags);
     }
   }
 
   /** A founder's data directory, and what is in it. */
-  public record Restored(
+  public record RestoreResult(
       Path dataDirectory, long memberId, long clusterId, long revision, long compactRevision) {}
 
   /**
@@ -101,7 +102,7 @@ public final class SnapshotRestore {
       throws IOException {
     Path libraries = Files.createTempDirectory(scratchParent, "tidemark-");
     try {
-      NativeLibraries.load(libraries);
+      NativeLibraryLoader.load(libraries);
     } finally {
       Files.delete(libraries);
     }
@@ -121,8 +122,8 @@ public final class SnapshotRestore {
    * @throws IOException as above, or if the directory isn't empty
    * @throws IllegalArgumentException if the flags are wrong; one problem a line
    */
-  public static Restored restore(Wish wish) throws IOException {
-    RaftMemberConfig settings = MemberSettings.offline(config(wish.flags()));
+  public static RestoreResult restore(RestoreOptions wish) throws IOException {
+    RaftMemberConfig settings = MemberConfigMapper.offline(config(wish.flags()));
     Path data = settings.dataDirectory();
     requireEmpty(data);
     SnapshotFileReader.HashCheck digest =
@@ -130,7 +131,7 @@ public final class SnapshotRestore {
             ? SnapshotFileReader.HashCheck.REQUIRED
             : SnapshotFileReader.HashCheck.IGNORED;
     try (SnapshotFileReader file = SnapshotFileReader.open(wish.file(), digest)) {
-      NativeLibraries.load(data);
+      NativeLibraryLoader.load(data);
       SnapshotRestorer.Options changes =
           new SnapshotRestorer.Options(wish.bumpRevision(), wish.markCompacted());
       SnapshotRestorer.Result loaded =
@@ -138,7 +139,7 @@ public final class SnapshotRestore {
               settings,
               (store, genesis) ->
                   SnapshotRestorer.load(file, store, settings.mvccLimits(), genesis, changes));
-      return new Restored(
+      return new RestoreResult(
           data,
           settings.memberId(),
           settings.clusterId(),
@@ -148,7 +149,8 @@ public final class SnapshotRestore {
   }
 
   private static MemberConfig config(List<String> flags) {
-    return MemberConfigReader.read(flags.toArray(String[]::new), Map.of()).on(new Checked());
+    return MemberConfigReader.read(flags.toArray(String[]::new), Map.of())
+        .on(new ConfigExtractor());
   }
 
   private static void requireEmpty(Path data) throws IOException {
@@ -162,7 +164,7 @@ public final class SnapshotRestore {
     }
   }
 
-  private static final class Checked implements ConfigResult.Cases<MemberConfig> {
+  private static final class ConfigExtractor implements ConfigResult.Cases<MemberConfig> {
     @Override
     public MemberConfig valid(ConfigResult.Valid valid) {
       return valid.config();

@@ -1,6 +1,6 @@
 /**
- * The edge of one member and the hand-built object graph behind it: gRPC services, JSON gateway,
- * health, metrics, TLS, authentication, and {@code main}.
+ * Starts one member and wires its object graph by hand. {@code Main} runs a member as a process,
+ * and {@code Member} embeds one in another JVM.
  *
  * <p>Must not decide anything that members have to agree on; that belongs to {@code statemachine}.
  * {@code ctl} and {@code testkit} depend on it. Network threads never block; work that may wait

@@ -20,6 +20,8 @@ import io.tidemark.clusterconfig.MemberConfig;
 import io.tidemark.clusterconfig.MemberConfigReader;
 import io.tidemark.raftcore.bootstrap.ClusterBootstrap;
 import io.tidemark.server.discovery.Discovery;
+import io.tidemark.server.testing.SingleMemberCluster;
+import io.tidemark.server.testing.TestPortAllocator;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.net.URI;
@@ -55,7 +57,7 @@ final class DiscoveryTest {
   private static final String A = "http://127.0.0.1:1";
   private static final String B = "http://127.0.0.1:2";
 
-  private static LoneMember service;
+  private static SingleMemberCluster service;
 
   @TempDir Path data;
 
@@ -76,7 +78,7 @@ final class DiscoveryTest {
 
   @BeforeAll
   static void startService(@TempDir Path directory) throws Exception {
-    service = LoneMember.start(directory);
+    service = SingleMemberCluster.start(directory);
   }
 
   @AfterAll
@@ -109,11 +111,12 @@ final class DiscoveryTest {
     String a = freeUrl();
     String b = freeUrl();
     String unreachable = "--discovery-endpoints=" + freeUrl();
-    Future<LoneMember> starting = threads.submit(() -> LoneMember.start(config("a", a)));
+    Future<SingleMemberCluster> starting =
+        threads.submit(() -> SingleMemberCluster.start(config("a", a)));
     assertEquals(WAITING, log.take());
-    try (LoneMember second =
-            LoneMember.start(config("b", b, unreachable + "," + endpoint(service)));
-        LoneMember first = starting.get()) {
+    try (SingleMemberCluster second =
+            SingleMemberCluster.start(config("b", b, unreachable + "," + endpoint(service)));
+        SingleMemberCluster first = starting.get()) {
       // As in etcd, the key ends in the member id.
       assertEquals(List.of("a=" + a), values("members/" + Long.toHexString(first.member.id())));
       assertEquals(List.of("b=" + b), values("members/" + Long.toHexString(second.member.id())));
@@ -122,7 +125,7 @@ final class DiscoveryTest {
 
       second.close();
       log.clear();
-      try (LoneMember restarted = LoneMember.start(config("b", b, unreachable))) {
+      try (SingleMemberCluster restarted = SingleMemberCluster.start(config("b", b, unreachable))) {
         assertEquals(cluster, clusterId(restarted));
         assertEquals(
             List.of("discovery token is ignored since cluster already initialized"),
@@ -258,7 +261,7 @@ final class DiscoveryTest {
   @Test
   void credentialsAreCheckedAndTheWaitSurvivesARestartOfTheService() throws Exception {
     MemberConfig serviceConfig =
-        LoneMember.config(
+        SingleMemberCluster.config(
             data.resolve("service"),
             List.of(),
             "--listen-client-urls=" + freeUrl(),
@@ -267,7 +270,7 @@ final class DiscoveryTest {
     String at = "--discovery-endpoints=" + endpoint;
     MemberConfig root = config("a", A, at, "--discovery-user=root", "--discovery-password=r");
     Future<Map<String, List<URI>>> waiting;
-    try (LoneMember secured = LoneMember.start(serviceConfig)) {
+    try (SingleMemberCluster secured = SingleMemberCluster.start(serviceConfig)) {
       // The credentials are unused while authentication is disabled.
       put(secured.channel, "_config/size", "1");
       assertEquals(List.of("a"), List.copyOf(join(root).keySet()));
@@ -289,7 +292,7 @@ final class DiscoveryTest {
       waiting = threads.submit(() -> join(root));
       assertEquals(WAITING, log.take());
     }
-    try (LoneMember secured = LoneMember.start(serviceConfig)) {
+    try (SingleMemberCluster secured = SingleMemberCluster.start(serviceConfig)) {
       put(secured.asRoot("r"), "members/2", "b=" + B);
       assertEquals(List.of("a", "b"), List.copyOf(waiting.get().keySet()));
     }
@@ -357,11 +360,11 @@ final class DiscoveryTest {
         .toList();
   }
 
-  private static long clusterId(LoneMember member) {
+  private static long clusterId(SingleMemberCluster member) {
     return range(member, "k").getHeader().getClusterId();
   }
 
-  private static RangeResponse range(LoneMember member, String prefix) {
+  private static RangeResponse range(SingleMemberCluster member, String prefix) {
     RangeRequest range =
         RangeRequest.newBuilder()
             .setKey(ByteString.copyFromUtf8(prefix))
@@ -374,11 +377,11 @@ final class DiscoveryTest {
     return String.valueOf(failure.getMessage());
   }
 
-  private static String endpoint(LoneMember member) {
+  private static String endpoint(SingleMemberCluster member) {
     return "127.0.0.1:" + member.member.clientPorts().get(0);
   }
 
   private static String freeUrl() {
-    return "http://127.0.0.1:" + FreePorts.take();
+    return "http://127.0.0.1:" + TestPortAllocator.take();
   }
 }

@@ -8,6 +8,8 @@ import com.google.protobuf.ByteString;
 import io.tidemark.api.etcdserverpb.KVGrpc;
 import io.tidemark.api.etcdserverpb.PutRequest;
 import io.tidemark.api.etcdserverpb.RangeRequest;
+import io.tidemark.server.testing.SingleMemberCluster;
+import io.tidemark.server.testing.TestPortAllocator;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -37,12 +39,12 @@ final class WalFlagsTest {
   void chooseDirectories() throws Exception {
     data = home.resolve("data");
     wal = home.resolve("wal");
-    peerUrl = "http://127.0.0.1:" + FreePorts.take();
+    peerUrl = "http://127.0.0.1:" + TestPortAllocator.take();
   }
 
   @Test
   void theRaftLogIsInTheWalDirectoryAndNoOtherIsAccepted() throws Exception {
-    try (LoneMember lone = start("--wal-dir=" + wal)) {
+    try (SingleMemberCluster lone = start("--wal-dir=" + wal)) {
       put(lone);
     }
     assertEquals(List.of(), segments(data));
@@ -59,11 +61,11 @@ final class WalFlagsTest {
 
     Path moved = Files.move(wal, home.resolve("moved"));
     assertRejected("does not contain the Raft log", "--wal-dir=" + wal);
-    try (LoneMember lone = start("--wal-dir=" + moved)) {
+    try (SingleMemberCluster lone = start("--wal-dir=" + moved)) {
       assertEquals(1, version(lone));
       put(lone);
     }
-    try (LoneMember lone = start("--wal-dir=" + moved, "--force-new-cluster")) {
+    try (SingleMemberCluster lone = start("--wal-dir=" + moved, "--force-new-cluster")) {
       assertEquals(2, version(lone));
     }
     assertEquals(List.of(), segments(data));
@@ -72,13 +74,13 @@ final class WalFlagsTest {
   @Test
   void anExistingRaftLogIsMovedByTheCommandInTheError() throws Exception {
     wal = data.resolve("wal"); // must not be taken for etcd's
-    try (LoneMember lone = start()) {
+    try (SingleMemberCluster lone = start()) {
       put(lone);
     }
     String error = assertRejected("is in the data directory", "--wal-dir=" + wal);
     String command = error.substring(error.indexOf("mkdir "));
     assertEquals(0, new ProcessBuilder("sh", "-c", command).inheritIO().start().waitFor());
-    try (LoneMember lone = start("--wal-dir=" + wal)) {
+    try (SingleMemberCluster lone = start("--wal-dir=" + wal)) {
       assertEquals(1, version(lone));
     }
     assertEquals(List.of(), segments(data.resolve("member")));
@@ -92,7 +94,7 @@ final class WalFlagsTest {
 
   private long segmentFsyncs(String flag) throws Exception {
     Path events = home.resolve("events.jfr");
-    try (LoneMember lone = start(flag);
+    try (SingleMemberCluster lone = start(flag);
         Recording recording = new Recording()) {
       recording.enable("jdk.FileForce").withThreshold(Duration.ZERO);
       recording.start();
@@ -116,19 +118,19 @@ final class WalFlagsTest {
   }
 
   /** Always with the same peer URL, and therefore the same member id. */
-  private LoneMember start(String... flags) throws Exception {
+  private SingleMemberCluster start(String... flags) throws Exception {
     List<String> all = new ArrayList<>(List.of(flags));
     all.add("--listen-peer-urls=" + peerUrl);
     all.add("--initial-advertise-peer-urls=" + peerUrl);
     all.add("--initial-cluster=lone=" + peerUrl);
-    return LoneMember.start(data, all.toArray(String[]::new));
+    return SingleMemberCluster.start(data, all.toArray(String[]::new));
   }
 
-  private static void put(LoneMember lone) {
+  private static void put(SingleMemberCluster lone) {
     KVGrpc.newBlockingStub(lone.channel).put(PutRequest.newBuilder().setKey(KEY).build());
   }
 
-  private static long version(LoneMember lone) {
+  private static long version(SingleMemberCluster lone) {
     return KVGrpc.newBlockingStub(lone.channel)
         .range(RangeRequest.newBuilder().setKey(KEY).build())
         .getKvs(0)

@@ -4,7 +4,7 @@ import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.tidemark.clusterconfig.ConfigResult;
 import io.tidemark.clusterconfig.MemberConfig;
 import io.tidemark.clusterconfig.MemberConfigReader;
-import io.tidemark.server.Embedding;
+import io.tidemark.server.EmbeddingOptions;
 import io.tidemark.server.Member;
 import io.tidemark.testkit.network.Network;
 import java.io.IOException;
@@ -112,8 +112,8 @@ public final class TidemarkMember {
     if (running != null) {
       return;
     }
-    Embedding embedding =
-        Embedding.plain()
+    EmbeddingOptions embedding =
+        EmbeddingOptions.plain()
             .withLeaseTime(time::nanos)
             .withPeerRoutes(asked -> network.route(index, asked));
     try {

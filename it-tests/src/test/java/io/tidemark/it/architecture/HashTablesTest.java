@@ -43,7 +43,7 @@ final class HashTablesTest {
           .resideOutsideOfPackages("io.tidemark.ctl..", "io.tidemark.it..", "io.tidemark.judge..")
           .and()
           .areDeclaredInClassesThat()
-          .haveNameNotMatching(".*\\.(SimpleTokens|JwtTokens)")
+          .haveNameNotMatching(".*\\.(SimpleTokenProvider|JwtTokenProvider)")
           .should(
               ArchConditions.be(
                   describe(
@@ -76,7 +76,7 @@ final class HashTablesTest {
           .that()
           .resideInAnyPackage(STORAGE)
           .or()
-          .haveSimpleName("HttpQuestion")
+          .haveSimpleName("ServerHttpRequest")
           .should()
           .callMethodWhere(
               describe(

@@ -1,9 +1,6 @@
 /**
- * What the client port answers to HTTP requests that are not gRPC: the seam between transport and
- * pages, and the pages themselves.
- *
- * <p>Knows nothing of Netty. Pages may be called on an event loop and must not block it: they
- * answer through a {@code CompletionStage}.
+ * The HTTP request, response, handler and router types, independent of Netty. Handlers are called
+ * on an event loop and must not block.
  */
 @NullMarked
 package io.tidemark.server.http;

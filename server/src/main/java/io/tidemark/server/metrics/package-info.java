@@ -1,6 +1,5 @@
 /**
- * Prometheus's text format over a dropwizard registry. A name in the registry may carry labels in
- * braces; such names are written as they are.
+ * Prometheus's text exposition format over a Dropwizard registry, and the standard process metrics.
  *
  * <p>No figures of any service. Used by whatever counts, and by the metrics page.
  */

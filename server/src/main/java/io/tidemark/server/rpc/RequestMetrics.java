@@ -6,7 +6,7 @@ import io.tidemark.api.errors.EtcdError;
 import io.tidemark.api.etcdserverpb.AuthGrpc;
 import io.tidemark.raftcore.metrics.BucketHistogram;
 import io.tidemark.raftcore.metrics.OperationHistograms;
-import io.tidemark.server.metrics.Families;
+import io.tidemark.server.metrics.MetricFamilies;
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
@@ -67,7 +67,7 @@ public final class RequestMetrics {
   }
 
   /** Adds the samples of this moment. */
-  public void addTo(Families out) {
+  public void addTo(MetricFamilies out) {
     out.histograms("etcd_server_request_duration_seconds", "type", "", durations);
     out.counter("etcd_server_learner_promote_successes", (double) promotions.sum());
     failedPromotions.forEach(

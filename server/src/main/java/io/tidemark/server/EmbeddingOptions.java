@@ -1,0 +1,50 @@
+package io.tidemark.server;
+
+import io.tidemark.clusterconfig.HostPort;
+import io.tidemark.raftcore.FatalErrorHandler;
+import io.tidemark.raftcore.config.MemberEnvironment;
+import io.tidemark.raftcore.config.PeerAddressMapper;
+import java.util.function.LongSupplier;
+import java.util.function.UnaryOperator;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * What a member is lent by the JVM that it runs in, beside its configuration. Immutable.
+ *
+ * @param faults told once when the member can't go on, or was removed; it must then be closed
+ * @param leaseNanos the pace of the lease clock, as {@link System#nanoTime}: never goes back
+ * @param peerRoutes where to dial when a peer URL has that address; must not block
+ */
+public record EmbeddingOptions(
+    FatalErrorHandler faults, LongSupplier leaseNanos, UnaryOperator<HostPort> peerRoutes) {
+  private static final Logger LOG = LoggerFactory.getLogger(EmbeddingOptions.class);
+
+  /** Real time, real addresses, and faults in the log. */
+  public static EmbeddingOptions plain() {
+    PeerAddressMapper routes = PeerAddressMapper.ofProperty();
+    return new EmbeddingOptions(
+        (member, what, cause) -> LOG.error("member {} can't go on: {}", member, what, cause),
+        System::nanoTime,
+        routes::dialed);
+  }
+
+  /** The same with somebody else to tell of faults. */
+  public EmbeddingOptions withFaults(FatalErrorHandler handler) {
+    return new EmbeddingOptions(handler, leaseNanos, peerRoutes);
+  }
+
+  /** The same with another pace of the lease clock. */
+  public EmbeddingOptions withLeaseTime(LongSupplier nanos) {
+    return new EmbeddingOptions(faults, nanos, peerRoutes);
+  }
+
+  /** The same with other ways to the peers. */
+  public EmbeddingOptions withPeerRoutes(UnaryOperator<HostPort> routes) {
+    return new EmbeddingOptions(faults, leaseNanos, routes);
+  }
+
+  MemberEnvironment surroundings() {
+    return new MemberEnvironment(leaseNanos, peerRoutes::apply);
+  }
+}

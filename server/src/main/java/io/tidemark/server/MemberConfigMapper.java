@@ -1,0 +1,180 @@
+package io.tidemark.server;
+
+import io.tidemark.clusterconfig.MemberConfig;
+import io.tidemark.clusterconfig.MemberIds;
+import io.tidemark.clusterconfig.TlsFiles;
+import io.tidemark.clusterconfig.UrlList;
+import io.tidemark.clusterconfig.tls.TlsSettings;
+import io.tidemark.mvcc.model.MvccLimits;
+import io.tidemark.raftcore.config.BackgroundTasksConfig;
+import io.tidemark.raftcore.config.FileDescriptorLimits;
+import io.tidemark.raftcore.config.PeerInfo;
+import io.tidemark.raftcore.config.RaftLimits;
+import io.tidemark.raftcore.config.RaftMemberConfig;
+import io.tidemark.raftcore.config.WalConfig;
+import io.tidemark.server.service.auth.AuthenticationManager;
+import io.tidemark.server.transport.HttpAccessPolicy;
+import io.tidemark.server.transport.TransportConfig;
+import io.tidemark.server.transport.TransportLimits;
+import io.tidemark.server.transport.tls.SelfSignedCertificates;
+import io.tidemark.watch.model.WatchLimits;
+import java.net.URI;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.OptionalLong;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/** What the parts of a member are told, out of its one configuration. Pure. */
+final class MemberConfigMapper {
+  /** etcd's allowance for what gRPC puts around a request. */
+  static final int MESSAGE_OVERHEAD_BYTES = 512 * 1024;
+
+  private MemberConfigMapper() {}
+
+  static RaftMemberConfig raft(MemberConfig config) {
+    return raft(config, peerTls(config));
+  }
+
+  /** For work on a data directory without a peer port, which needs no certificates. */
+  static RaftMemberConfig offline(MemberConfig config) {
+    return raft(config, null);
+  }
+
+  private static RaftMemberConfig raft(MemberConfig config, @Nullable TlsSettings peerTls) {
+    Map<String, List<URI>> cluster = new LinkedHashMap<>(config.bootstrap().initialCluster());
+    List<URI> advertised = config.urls().advertisePeer();
+    // After the first start, --initial-cluster may omit this member or list an old address.
+    if (!Set.copyOf(advertised)
+        .equals(Set.copyOf(cluster.getOrDefault(config.name(), List.of())))) {
+      cluster.put(config.name(), advertised);
+    }
+    String token = config.bootstrap().token();
+    List<PeerInfo> founders = new ArrayList<>();
+    cluster.forEach(
+        (name, urls) ->
+            founders.add(
+                new PeerInfo(MemberIds.memberId(urls, token, OptionalLong.empty()), name, urls)));
+    PeerInfo self =
+        founders.stream()
+            .filter(founder -> founder.name().equals(config.name()))
+            .findFirst()
+            .orElseThrow();
+    return new RaftMemberConfig(
+        MemberIds.clusterId(founders.stream().map(PeerInfo::id).toList()),
+        self.id(),
+        config.name(),
+        founders,
+        config.urls().advertiseClient().stream().map(URI::toString).toList(),
+        config.dataDir(),
+        new WalConfig(config.walDir(), !config.raft().unsafeNoFsync()),
+        config.urls().listenPeer(),
+        peerTls,
+        Duration.ofMillis(config.raft().heartbeatMillis()),
+        Duration.ofMillis(config.raft().electionMillis()),
+        config.limits().warningApply(),
+        RaftLimits.defaults(config.limits().maxRequestBytes())
+            .withSnapshotEntries(config.raft().snapshotCount()),
+        MvccLimits.defaults()
+            .withMemoryBytes(config.limits().storeMemoryBytes())
+            .withCompactionBatches(
+                config.limits().compactionBatchLimit(), config.limits().compactionSleepInterval())
+            .withOpenFiles(FileDescriptorLimits.ofProcess().storeFiles()),
+        WatchLimits.defaults()
+            .withFragmentBytes(messageBytesMax(config))
+            .withProgressInterval(config.limits().watchProgressInterval()),
+        new BackgroundTasksConfig(
+            config.compaction().retentionPeriod(),
+            config.compaction().retentionRevisions(),
+            config.corruption().afterCompaction(),
+            config.corruption().period(),
+            config.bootstrap().autoPromoteLearners()));
+  }
+
+  static TransportConfig edge(MemberConfig config) {
+    return new TransportConfig(
+        config.name(),
+        config.urls().listenClient(),
+        config.urls().listenClientHttp(),
+        tls(config.security().client(), clientFixtures(config), config),
+        messageBytesMax(config),
+        (int) Math.min(Integer.MAX_VALUE, config.limits().maxConcurrentStreams()),
+        new TransportConfig.Keepalive(
+            config.keepalive().minTime(),
+            config.keepalive().interval(),
+            config.keepalive().timeout()),
+        TransportConfig.Timeouts.defaults(),
+        TransportLimits.ofProcess(
+            messageBytesMax(config),
+            RaftLimits.defaults(config.limits().maxRequestBytes()).queueBytes()),
+        HttpAccessPolicy.of(config.http().cors(), config.http().hostWhitelist()));
+  }
+
+  static AuthenticationManager.Config login(MemberConfig config) {
+    return new AuthenticationManager.Config(
+        config.security().authToken(),
+        config.security().authTokenTtl(),
+        config.security().bcryptCost(),
+        config.security().client().clientCertAuth());
+  }
+
+  static int messageBytesMax(MemberConfig config) {
+    return (int)
+        Math.min(
+            Integer.MAX_VALUE, (long) config.limits().maxRequestBytes() + MESSAGE_OVERHEAD_BYTES);
+  }
+
+  private static @Nullable TlsSettings tls(TlsFiles files, Path own, MemberConfig config) {
+    if (!files.enabled()) {
+      return null;
+    }
+    TlsFiles shown =
+        files.autoTls()
+            ? files.showing(
+                SelfSignedCertificates.certificate(own), SelfSignedCertificates.key(own))
+            : files;
+    return TlsSettings.of(shown, config.security());
+  }
+
+  /** Where a self-signed certificate for clients stands. */
+  static Path clientFixtures(MemberConfig config) {
+    return config.dataDir().resolve("fixtures/client");
+  }
+
+  /** Where a self-signed certificate for members stands. */
+  static Path peerFixtures(MemberConfig config) {
+    return config.dataDir().resolve("fixtures/peer");
+  }
+
+  /**
+   * Members have one way of talking, and so all their URLs the same scheme.
+   *
+   * @throws IllegalArgumentException when they don't
+   */
+  private static @Nullable TlsSettings peerTls(MemberConfig config) {
+    String scheme = config.urls().listenPeer().get(0).getScheme();
+    List<URI> urls = new ArrayList<>(config.urls().listenPeer());
+    if (!config.isInitialized()) {
+      urls.addAll(config.urls().advertisePeer());
+      config.bootstrap().initialCluster().values().forEach(urls::addAll);
+    }
+    urls.stream()
+        .filter(url -> !scheme.equals(url.getScheme()))
+        .findFirst()
+        .ifPresent(
+            url -> {
+              throw new IllegalArgumentException(
+                  "peer URLs must all have the same scheme: "
+                      + config.urls().listenPeer().get(0)
+                      + ", "
+                      + url);
+            });
+    return UrlList.isTls(urls.get(0))
+        ? tls(config.security().peer(), peerFixtures(config), config)
+        : null;
+  }
+}

@@ -1,0 +1,76 @@
+package io.tidemark.server;
+
+import com.google.protobuf.ByteString;
+import io.tidemark.api.errors.EtcdError;
+import io.tidemark.api.etcdserverpb.AlarmType;
+import io.tidemark.mvcc.ReadView;
+import io.tidemark.server.http.probes.HealthChecks;
+import io.tidemark.server.request.ReadExecutors;
+import io.tidemark.server.request.ReadHandler;
+import io.tidemark.server.request.Replica;
+import io.tidemark.server.request.RequireLeaderCheck;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.RejectedExecutionException;
+
+/** Answers the health pages with real reads. */
+record ReplicaHealthChecks(
+    Replica replica, RequireLeaderCheck gate, ReadHandler reads, ReadExecutors lanes)
+    implements HealthChecks {
+  private static final ByteString ANY_KEY = ByteString.copyFromUtf8("health");
+
+  @Override
+  public boolean hasLeader() {
+    return gate.hasLeader();
+  }
+
+  @Override
+  public List<String> alarms() {
+    return replica.alarms().all().stream()
+        .map(
+            alarm ->
+                alarm.getAlarm() == AlarmType.UNRECOGNIZED ? "UNKNOWN" : alarm.getAlarm().name())
+        .toList();
+  }
+
+  @Override
+  public boolean isVoter() {
+    return !replica.status().isLearner();
+  }
+
+  @Override
+  public CompletionStage<String> serializableRead() {
+    try {
+      return CompletableFuture.supplyAsync(this::read, lanes.probes());
+    } catch (RejectedExecutionException full) {
+      return CompletableFuture.completedFuture(EtcdError.TOO_MANY_REQUESTS.message());
+    }
+  }
+
+  @Override
+  public CompletionStage<String> linearizableRead() {
+    // ReadIndex succeeds on a leader whose disk has stalled. In etcd it blocks and the probe fails,
+    // so also wait for the fsync of the Raft log that is in progress.
+    return reads
+        .barrier()
+        .thenCombine(
+            replica.logFlushed(),
+            (failure, flushed) -> flushed ? failure : Optional.of(EtcdError.TIMEOUT))
+        .thenCompose(
+            failure ->
+                failure.isPresent()
+                    ? CompletableFuture.completedFuture(failure.get().message())
+                    : serializableRead());
+  }
+
+  private String read() {
+    try (ReadView view = replica.view()) {
+      view.get(ANY_KEY, 0);
+      return "";
+    } catch (RuntimeException e) {
+      return String.valueOf(e.getMessage());
+    }
+  }
+}

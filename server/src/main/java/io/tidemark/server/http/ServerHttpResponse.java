@@ -1,0 +1,60 @@
+package io.tidemark.server.http;
+
+import com.google.protobuf.ByteString;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * An HTTP response.
+ *
+ * @param body all of the body; empty when there is a flow
+ * @param flow makes the body while it is sent; null when the body is whole
+ */
+public record ServerHttpResponse(
+    int status,
+    String contentType,
+    ByteString body,
+    Map<String, String> headers,
+    @Nullable StreamingBody flow) {
+  private static final String JSON = "application/json";
+
+  public ServerHttpResponse {
+    headers = Map.copyOf(headers);
+  }
+
+  /** A whole response without headers of its own. */
+  public static ServerHttpResponse of(int status, String contentType, ByteString body) {
+    return new ServerHttpResponse(status, contentType, body, Map.of(), null);
+  }
+
+  public static ServerHttpResponse text(int status, String body) {
+    return of(status, "text/plain; charset=utf-8", ByteString.copyFromUtf8(body));
+  }
+
+  public static ServerHttpResponse json(int status, String body) {
+    return json(status, ByteString.copyFromUtf8(body));
+  }
+
+  public static ServerHttpResponse json(int status, ByteString body) {
+    return of(status, JSON, body);
+  }
+
+  /** JSON values, one a line, as they come. */
+  public static ServerHttpResponse jsonLines(StreamingBody flow) {
+    return new ServerHttpResponse(200, JSON, ByteString.EMPTY, Map.of(), flow);
+  }
+
+  /** The answer to a method that the page does not take. */
+  public static ServerHttpResponse methodNotAllowed(String allowed) {
+    return new ServerHttpResponse(
+        405,
+        "text/plain; charset=utf-8",
+        ByteString.copyFromUtf8("Method Not Allowed\n"),
+        Map.of("allow", allowed),
+        null);
+  }
+
+  public static ServerHttpResponse notFound() {
+    return text(404, "404 page not found\n");
+  }
+}

@@ -1,0 +1,108 @@
+package io.tidemark.server.http.probes;
+
+import com.codahale.metrics.Counter;
+import com.codahale.metrics.Gauge;
+import com.codahale.metrics.Histogram;
+import com.codahale.metrics.Meter;
+import com.codahale.metrics.Metric;
+import com.codahale.metrics.MetricRegistry;
+import com.codahale.metrics.Timer;
+import com.google.protobuf.ByteString;
+import io.tidemark.raftcore.metrics.BucketHistogram;
+import io.tidemark.server.http.HttpHandler;
+import io.tidemark.server.http.ServerHttpRequest;
+import io.tidemark.server.http.ServerHttpResponse;
+import io.tidemark.server.metrics.MetricFamilies;
+import io.tidemark.server.metrics.MonotonicCounter;
+import java.util.concurrent.ArrayBlockingQueue;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+
+/**
+ * {@code /metrics}: the registry in Prometheus's text format, and what is asked for on the spot.
+ *
+ * <p>A scrape reads files and the store, so it runs on a thread of its own. At most 64 scrapes are
+ * queued; further ones get 503.
+ */
+public final class MetricsHandler implements HttpHandler, AutoCloseable {
+  private static final String CONTENT_TYPE = "text/plain; version=0.0.4; charset=utf-8";
+  private static final double NANOS = 1e9;
+  private static final int QUEUED_MAX = 64;
+
+  private final MetricRegistry registry;
+  private final Consumer<MetricFamilies> more;
+  private final ThreadPoolExecutor thread;
+
+  /**
+   * A page.
+   *
+   * @param more adds the figures that nobody keeps in the registry
+   */
+  public MetricsHandler(String member, MetricRegistry registry, Consumer<MetricFamilies> more) {
+    this.registry = registry;
+    this.more = more;
+    this.thread =
+        new ThreadPoolExecutor(
+            1,
+            1,
+            1,
+            TimeUnit.MINUTES,
+            new ArrayBlockingQueue<>(QUEUED_MAX),
+            task -> {
+              Thread scraper = new Thread(task, "tidemark-" + member + "-metrics");
+              scraper.setDaemon(true);
+              return scraper;
+            });
+    thread.allowCoreThreadTimeOut(true);
+  }
+
+  @Override
+  public CompletionStage<ServerHttpResponse> answer(ServerHttpRequest question) {
+    try {
+      return CompletableFuture.supplyAsync(this::scrape, thread);
+    } catch (RejectedExecutionException e) {
+      return CompletableFuture.completedFuture(
+          ServerHttpResponse.text(503, "too many concurrent scrapes, or the member is stopping\n"));
+    }
+  }
+
+  @Override
+  public void close() {
+    thread.shutdown();
+  }
+
+  private ServerHttpResponse scrape() {
+    MetricFamilies families = new MetricFamilies();
+    more.accept(families);
+    registry.getMetrics().forEach((name, metric) -> add(families, prometheus(name), metric));
+    return ServerHttpResponse.of(200, CONTENT_TYPE, ByteString.copyFromUtf8(families.text()));
+  }
+
+  private static void add(MetricFamilies out, String name, Metric metric) {
+    if (metric instanceof MonotonicCounter total) {
+      out.counter(name, total.getCount());
+    } else if (metric instanceof Counter counter) {
+      // Libraries count down with these as well.
+      out.gauge(name, counter.getCount());
+    } else if (metric instanceof BucketHistogram buckets) {
+      out.histogram(name, buckets);
+    } else if (metric instanceof Meter meter) {
+      out.counter(name + "_total", meter.getCount());
+    } else if (metric instanceof Histogram histogram) {
+      out.summary(name, histogram.getSnapshot(), histogram.getCount(), 1);
+    } else if (metric instanceof Timer timer) {
+      out.summary(name + "_seconds", timer.getSnapshot(), timer.getCount(), NANOS);
+    } else if (metric instanceof Gauge<?> gauge && gauge.getValue() instanceof Number number) {
+      out.gauge(name, number.doubleValue());
+    }
+  }
+
+  /** Libraries use other characters; names with labels are our own. */
+  private static String prometheus(String name) {
+    return name.indexOf('{') >= 0 ? name : name.replaceAll("[^a-zA-Z0-9_:]", "_");
+  }
+}

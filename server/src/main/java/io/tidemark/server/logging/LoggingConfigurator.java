@@ -1,0 +1,203 @@
+package io.tidemark.server.logging;
+
+import ch.qos.logback.classic.Level;
+import ch.qos.logback.classic.LoggerContext;
+import ch.qos.logback.classic.encoder.PatternLayoutEncoder;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.Appender;
+import ch.qos.logback.core.ConsoleAppender;
+import ch.qos.logback.core.FileAppender;
+import ch.qos.logback.core.OutputStreamAppender;
+import ch.qos.logback.core.encoder.Encoder;
+import ch.qos.logback.core.rolling.RollingFileAppender;
+import ch.qos.logback.core.rolling.SizeBasedTriggeringPolicy;
+import ch.qos.logback.core.util.Duration;
+import ch.qos.logback.core.util.FileSize;
+import io.tidemark.clusterconfig.LogRotation;
+import io.tidemark.clusterconfig.Logging;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Clock;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.logging.Handler;
+import java.util.logging.LogManager;
+import java.util.logging.LogRecord;
+import java.util.logging.SimpleFormatter;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.LoggerFactory;
+
+/** Sets up the log of this process. */
+public final class LoggingConfigurator {
+  /**
+   * gRPC warns of what clients and networks do, which the transport logs with more context. Below
+   * INFO, libraries log the frames on connections, which contain passwords and tokens.
+   */
+  private static final Map<String, Level> LIBRARIES =
+      Map.of(
+          "org.apache.ratis", Level.WARN,
+          "org.apache.ratis.thirdparty.io.grpc", Level.ERROR,
+          "io.grpc", Level.ERROR,
+          "io.netty", Level.WARN);
+
+  private LoggingConfigurator() {}
+
+  /**
+   * Replaces whatever was set up before. Call before other threads log.
+   *
+   * @throws IOException if an output can't be written to
+   */
+  public static void configure(Logging logging) throws IOException {
+    LoggerContext context = (LoggerContext) LoggerFactory.getILoggerFactory();
+    context.reset();
+    levels(context, logging.level());
+    List<Appender<ILoggingEvent>> outputs = new ArrayList<>();
+    for (String output : logging.outputs()) {
+      outputs.add(opened(output, logging, context));
+    }
+    RateLimitingAppender limiter =
+        new RateLimitingAppender(
+            outputs,
+            System::nanoTime,
+            (task, delay, unit) -> {
+              var unused = context.getScheduledExecutorService().schedule(task, delay, unit);
+            });
+    limiter.setContext(context);
+    limiter.addFilter(new RatisNotReadyFilter());
+    limiter.start();
+    context.getLogger(org.slf4j.Logger.ROOT_LOGGER_NAME).addAppender(limiter);
+    forwardJavaLogging();
+  }
+
+  /**
+   * Runs an action whenever an exception is logged whose cause is an exhausted heap or metaspace.
+   * Call after {@link #configure}.
+   *
+   * @param action runs on the thread that logs, and must not allocate
+   */
+  public static void onOutOfMemory(Runnable action) {
+    ((LoggerContext) LoggerFactory.getILoggerFactory())
+        .addTurboFilter(new OutOfMemoryFilter(action));
+  }
+
+  static void levels(LoggerContext context, Logging.Level wanted) {
+    context.getLogger(org.slf4j.Logger.ROOT_LOGGER_NAME).setLevel(level(wanted));
+    boolean debug = wanted == Logging.Level.DEBUG;
+    LIBRARIES.forEach(
+        (name, level) -> context.getLogger(name).setLevel(debug ? Level.INFO : level));
+  }
+
+  /** Writes the lines that the rate limit holds back. Call before the process exits. */
+  public static void flush() {
+    LoggerContext context = (LoggerContext) LoggerFactory.getILoggerFactory();
+    context
+        .getLogger(org.slf4j.Logger.ROOT_LOGGER_NAME)
+        .iteratorForAppenders()
+        .forEachRemaining(
+            appender -> {
+              if (appender instanceof RateLimitingAppender limiter) {
+                limiter.flush();
+              }
+            });
+  }
+
+  private static Level level(Logging.Level level) {
+    return switch (level) {
+      case DEBUG -> Level.DEBUG;
+      case INFO -> Level.INFO;
+      case WARN -> Level.WARN;
+      case ERROR, PANIC, FATAL -> Level.ERROR;
+    };
+  }
+
+  static OutputStreamAppender<ILoggingEvent> opened(
+      String output, Logging logging, LoggerContext context) throws IOException {
+    OutputStreamAppender<ILoggingEvent> appender =
+        appender(output, logging.rotation(), Clock.systemDefaultZone(), context);
+    appender.setEncoder(encoder(logging.format(), context));
+    appender.start();
+    if (!appender.isStarted()) {
+      throw new IOException("open sink \"" + output + "\": can't be written to");
+    }
+    return appender;
+  }
+
+  /** Not started, and without an encoder. */
+  static OutputStreamAppender<ILoggingEvent> appender(
+      String output, @Nullable LogRotation rotation, Clock clock, LoggerContext context) {
+    if (output.equals("default") || output.equals("stderr") || output.equals("stdout")) {
+      ConsoleAppender<ILoggingEvent> console = new ConsoleAppender<>();
+      console.setTarget(output.equals("stdout") ? "System.out" : "System.err");
+      console.setContext(context);
+      return console;
+    }
+    if (rotation != null) {
+      return rotated(output, rotation, clock, context);
+    }
+    FileAppender<ILoggingEvent> file = new FileAppender<>();
+    file.setContext(context);
+    file.setFile(output);
+    return file;
+  }
+
+  private static FileAppender<ILoggingEvent> rotated(
+      String output, LogRotation rotation, Clock clock, LoggerContext context) {
+    SizeBasedTriggeringPolicy<ILoggingEvent> size = new SizeBasedTriggeringPolicy<>();
+    size.setContext(context);
+    size.setMaxFileSize(new FileSize(rotation.maxMegabytes() * FileSize.MB_COEFFICIENT));
+    // Else it looks once a minute.
+    size.setCheckIncrement(Duration.buildByMilliseconds(0));
+    size.start();
+    LogRotationPolicy old = new LogRotationPolicy(Path.of(output), rotation, clock);
+    old.setContext(context);
+    old.start();
+    RollingFileAppender<ILoggingEvent> file = new RollingFileAppender<>();
+    file.setContext(context);
+    file.setFile(output);
+    file.setTriggeringPolicy(size);
+    file.setRollingPolicy(old);
+    return file;
+  }
+
+  private static Encoder<ILoggingEvent> encoder(Logging.Format format, LoggerContext context) {
+    if (format == Logging.Format.JSON) {
+      JsonLogEncoder json = new JsonLogEncoder();
+      json.setContext(context);
+      json.start();
+      return json;
+    }
+    PatternLayoutEncoder plain = new PatternLayoutEncoder();
+    plain.setContext(context);
+    plain.setPattern("%d{ISO8601}\t%level\t%logger{0}\t%msg\t%kvp%n%ex");
+    plain.start();
+    return plain;
+  }
+
+  /** gRPC, also the copy inside Ratis, logs through java.util.logging. */
+  private static void forwardJavaLogging() {
+    LogManager.getLogManager().reset();
+    java.util.logging.Logger root = java.util.logging.Logger.getLogger("");
+    root.setLevel(java.util.logging.Level.WARNING);
+    root.addHandler(new JulBridgeHandler());
+  }
+
+  private static final class JulBridgeHandler extends Handler {
+    @Override
+    public void publish(LogRecord entry) {
+      org.slf4j.Logger log = LoggerFactory.getLogger(String.valueOf(entry.getLoggerName()));
+      String message = new SimpleFormatter().formatMessage(entry);
+      if (entry.getLevel().intValue() >= java.util.logging.Level.SEVERE.intValue()) {
+        log.error(message, entry.getThrown());
+      } else {
+        log.warn(message, entry.getThrown());
+      }
+    }
+
+    @Override
+    public void flush() {}
+
+    @Override
+    public void close() {}
+  }
+}

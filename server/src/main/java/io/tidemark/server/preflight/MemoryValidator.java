@@ -1,0 +1,43 @@
+package io.tidemark.server.preflight;
+
+import java.util.Optional;
+
+/**
+ * Checks the JVM's memory limits against {@code --max-request-bytes}. A large request is copied
+ * into the proposal queue, the Raft log cache, the stream to each follower and the watch history,
+ * and each of them holds several requests. Thread-safe.
+ */
+public final class MemoryValidator {
+  private static final int REQUESTS_IN_HEAP = 128;
+  private static final int REQUESTS_IN_DIRECT_MEMORY = 96;
+  private static final long MIB = 1 << 20;
+
+  private MemoryValidator() {}
+
+  /** Returns the cause and the remedy if a limit is too low. All arguments are in bytes. */
+  public static Optional<String> problem(long maxRequestBytes, long heapBytes, long directBytes) {
+    long heapNeeded = REQUESTS_IN_HEAP * maxRequestBytes;
+    long directNeeded = REQUESTS_IN_DIRECT_MEMORY * maxRequestBytes;
+    if (heapBytes >= heapNeeded && directBytes >= directNeeded) {
+      return Optional.empty();
+    }
+    // The serial and parallel GCs report up to a ninth less than -Xmx.
+    long heapFlag = Math.max(heapBytes, heapNeeded + heapNeeded / 8);
+    return Optional.of(
+        String.format(
+            "--max-request-bytes=%s needs %s MiB of heap and %s MiB of direct memory, but the JVM"
+                + " has %s MiB and %s MiB; lower the flag, or run the JVM with -Xmx%sm"
+                + " -XX:MaxDirectMemorySize=%sm (in TIDEMARK_JVM_FLAGS or conf/jvm.options)",
+            maxRequestBytes,
+            ceilMib(heapNeeded),
+            ceilMib(directNeeded),
+            heapBytes / MIB,
+            directBytes / MIB,
+            ceilMib(heapFlag),
+            ceilMib(Math.max(directBytes, directNeeded))));
+  }
+
+  private static long ceilMib(long bytes) {
+    return (bytes + MIB - 1) / MIB;
+  }
+}

@@ -1,0 +1,146 @@
+package io.tidemark.server.request;
+
+import io.tidemark.api.errors.EtcdError;
+import io.tidemark.api.etcdserverpb.DowngradeInfo;
+import io.tidemark.api.tidemarkpb.MemberView;
+import io.tidemark.mvcc.ReadView;
+import io.tidemark.raftcore.RaftMember;
+import io.tidemark.raftcore.RaftStatus;
+import io.tidemark.raftcore.lease.KeepAliveResult;
+import io.tidemark.raftcore.lease.LeaseMetrics;
+import io.tidemark.raftcore.propose.ProposalResult;
+import io.tidemark.raftcore.ratis.election.LeadershipTransferResult;
+import io.tidemark.raftcore.readindex.ReadBarrierResult;
+import io.tidemark.statemachine.alarm.ActiveAlarms;
+import io.tidemark.statemachine.auth.AuthStore;
+import io.tidemark.statemachine.command.Command;
+import io.tidemark.statemachine.kv.KvCounters;
+import io.tidemark.statemachine.member.MemberChange;
+import io.tidemark.watch.WatchableStore;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+
+/** The services' port, over a member of a Raft cluster. */
+public record RaftReplica(RaftMember member) implements Replica {
+  @Override
+  public CompletableFuture<ProposalResult> propose(Command command) {
+    return member.propose(command);
+  }
+
+  @Override
+  public CompletableFuture<ProposalResult> propose(Command command, Executor caller) {
+    return member.propose(command, caller);
+  }
+
+  @Override
+  public CompletableFuture<Optional<EtcdError>> permit(MemberChange change) {
+    return member.permit(change);
+  }
+
+  @Override
+  public CompletableFuture<Boolean> inForce(MemberChange change) {
+    return member.inForce(change);
+  }
+
+  @Override
+  public boolean isLearner() {
+    return member.isLearner();
+  }
+
+  @Override
+  public CompletableFuture<ReadBarrierResult> readBarrier() {
+    return member.readBarrier();
+  }
+
+  @Override
+  public CompletableFuture<Boolean> logFlushed() {
+    return member.logFlushed();
+  }
+
+  @Override
+  public CompletableFuture<KeepAliveResult> keepAlive(long leaseId) {
+    return member.keepAlive(leaseId);
+  }
+
+  @Override
+  public long leaseClock() {
+    return member.leaseClock();
+  }
+
+  @Override
+  public KvCounters kvCounters() {
+    return member.kvCounters();
+  }
+
+  @Override
+  public LeaseMetrics leaseCounters() {
+    return member.leaseCounters();
+  }
+
+  @Override
+  public long revision() {
+    return member.revision();
+  }
+
+  @Override
+  public ReadView view() {
+    return member.view();
+  }
+
+  @Override
+  public WatchableStore watch() {
+    return member.watch();
+  }
+
+  @Override
+  public AuthStore authority() {
+    return member.authority();
+  }
+
+  @Override
+  public RaftStatus status() {
+    return member.status();
+  }
+
+  @Override
+  public long dbSize() {
+    return member.dbSize();
+  }
+
+  @Override
+  public ActiveAlarms alarms() {
+    return member.alarms();
+  }
+
+  @Override
+  public DowngradeInfo downgrade() {
+    return member.downgrade();
+  }
+
+  @Override
+  public long compactRevision() {
+    return member.compactRevision();
+  }
+
+  @Override
+  public CompletableFuture<Void> physicalCompaction(long revision) {
+    return member.physicalCompaction(revision);
+  }
+
+  @Override
+  public CompletableFuture<Void> defragment() {
+    return member.defragment();
+  }
+
+  @Override
+  public CompletableFuture<List<MemberView>> everyone() {
+    return member.everyone();
+  }
+
+  @Override
+  public CompletableFuture<LeadershipTransferResult> moveLeadership(long targetId) {
+    return member.moveLeadership(targetId);
+  }
+}

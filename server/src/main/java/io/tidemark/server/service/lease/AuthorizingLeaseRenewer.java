@@ -1,0 +1,91 @@
+package io.tidemark.server.service.lease;
+
+import io.grpc.Attributes;
+import io.grpc.Metadata;
+import io.tidemark.api.errors.EtcdError;
+import io.tidemark.mvcc.ReadView;
+import io.tidemark.raftcore.lease.KeepAliveResult;
+import io.tidemark.server.request.Authorizer;
+import io.tidemark.server.request.ReadExecutors;
+import io.tidemark.server.request.Replica;
+import io.tidemark.server.request.RequiredPermission;
+import io.tidemark.statemachine.lease.LeaseReader;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.RejectedExecutionException;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Renewals for the client of one stream: only of leases whose keys he may write. Finding those keys
+ * out needs the disk, so it runs on a read thread. Any thread.
+ */
+final class AuthorizingLeaseRenewer {
+  private static final Logger LOG = LoggerFactory.getLogger(AuthorizingLeaseRenewer.class);
+
+  private final Replica replica;
+  private final Authorizer guard;
+  private final ReadExecutors lanes;
+  private final Metadata credentials;
+  private final Attributes attributes;
+
+  AuthorizingLeaseRenewer(
+      Replica replica,
+      Authorizer guard,
+      ReadExecutors lanes,
+      Metadata credentials,
+      Attributes attributes) {
+    this.replica = replica;
+    this.guard = guard;
+    this.lanes = lanes;
+    this.credentials = credentials;
+    this.attributes = attributes;
+  }
+
+  /** The newest revision of this member. */
+  long revision() {
+    return replica.revision();
+  }
+
+  /** Never completes exceptionally. */
+  CompletableFuture<KeepAliveResult> renew(long id) {
+    if (!guard.state().enabled()) {
+      return replica.keepAlive(id);
+    }
+    CompletableFuture<Optional<EtcdError>> ready =
+        guard.needsBarrier(credentials)
+            ? guard.barrier()
+            : CompletableFuture.completedFuture(Optional.empty());
+    return ready.thenCompose(failure -> failure.isPresent() ? failed(failure.get()) : checked(id));
+  }
+
+  private CompletableFuture<KeepAliveResult> checked(long id) {
+    try {
+      return CompletableFuture.supplyAsync(() -> Optional.ofNullable(refusal(id)), lanes.renewals())
+          .thenCompose(
+              refusal -> refusal.isPresent() ? failed(refusal.get()) : replica.keepAlive(id))
+          .exceptionally(
+              storeIsGone -> {
+                LOG.atWarn()
+                    .addKeyValue("lease-id", Long.toHexString(id))
+                    .addKeyValue("error", storeIsGone.toString())
+                    .log("failed to renew lease");
+                return new KeepAliveResult.Failed(EtcdError.STOPPED);
+              });
+    } catch (RejectedExecutionException full) {
+      return failed(EtcdError.TOO_MANY_REQUESTS);
+    }
+  }
+
+  private @Nullable EtcdError refusal(long id) {
+    RequiredPermission right = permissions -> permissions.leaseChange(id);
+    try (ReadView view = replica.view()) {
+      return guard.admit(credentials, attributes, right, LeaseReader.attached(view)).refusal();
+    }
+  }
+
+  private static CompletableFuture<KeepAliveResult> failed(EtcdError error) {
+    return CompletableFuture.completedFuture(new KeepAliveResult.Failed(error));
+  }
+}

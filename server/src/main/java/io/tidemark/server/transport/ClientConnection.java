@@ -1,0 +1,139 @@
+package io.tidemark.server.transport;
+
+import io.netty.buffer.ByteBuf;
+import io.netty.channel.Channel;
+import io.netty.channel.ChannelDuplexHandler;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelOutboundBuffer;
+import io.netty.channel.ChannelPromise;
+import io.netty.handler.codec.http2.Http2ConnectionHandler;
+import io.netty.handler.codec.http2.Http2StreamChannel;
+import io.netty.util.AttributeKey;
+import io.tidemark.server.transport.limits.ByteSemaphore;
+import io.tidemark.server.transport.limits.SendProgressTracker;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * A connection's accounts for large requests and responses. It is the first handler of the pipeline
+ * and counts the bytes that the socket transfers, which tells a slow client from a stalled one.
+ *
+ * <p>Thread: the connection's event loop.
+ */
+final class ClientConnection extends ChannelDuplexHandler {
+  private static final Logger LOG = LoggerFactory.getLogger(ClientConnection.class);
+  private static final AttributeKey<ClientConnection> KEY =
+      AttributeKey.valueOf(ClientConnection.class, "KEY");
+
+  private final Channel channel;
+  private final TransportLimiters bounds;
+  private final ByteSemaphore.Account requests;
+  private final ByteSemaphore.Account responses;
+  private @Nullable SendProgressTracker streams;
+  private long readBytes;
+  private long submittedBytes;
+
+  private ClientConnection(Channel channel, TransportLimiters bounds) {
+    this.channel = channel;
+    this.bounds = bounds;
+    this.requests = bounds.requests().account(new Direction("request", () -> readBytes));
+    this.responses = bounds.responses().account(new Direction("response", this::writtenBytes));
+  }
+
+  /** Adds the handler to a new connection. */
+  static void install(Channel channel, TransportLimiters bounds) {
+    ClientConnection connection = new ClientConnection(channel, bounds);
+    channel.attr(KEY).set(connection);
+    channel.pipeline().addFirst(connection);
+  }
+
+  /** The handler of a connection, or of the connection that an HTTP/2 stream belongs to. */
+  static ClientConnection of(Channel channel) {
+    return (channel instanceof Http2StreamChannel ? channel.parent() : channel).attr(KEY).get();
+  }
+
+  /** Admission for the requests of one HTTP/2 stream or HTTP/1.1 connection. */
+  RequestAdmission admission(RequestAdmission.Reader reader) {
+    return new RequestAdmission(bounds, requests, channel.eventLoop(), () -> readBytes, reader);
+  }
+
+  /** Measures the progress of responses for each stream, of a connection that has none yet. */
+  SendProgressTracker observeStreams(Http2ConnectionHandler http2, boolean grpc) {
+    streams = SendProgressTracker.install(http2, grpc, this::writtenBytes);
+    return streams;
+  }
+
+  /** The progress of the responses on this connection's own channel or on one of its streams. */
+  LongSupplier sendProgress(Channel carrier) {
+    return streams != null && carrier instanceof Http2StreamChannel stream
+        ? streams.ofStream(stream.stream().id())
+        : this::writtenBytes;
+  }
+
+  /** The socket's channel. */
+  Channel channel() {
+    return channel;
+  }
+
+  ByteSemaphore.Account responses() {
+    return responses;
+  }
+
+  @Override
+  public void channelRead(ChannelHandlerContext ctx, Object message) {
+    if (message instanceof ByteBuf bytes) {
+      readBytes += bytes.readableBytes();
+    }
+    ctx.fireChannelRead(message);
+  }
+
+  @Override
+  public void write(ChannelHandlerContext ctx, Object message, ChannelPromise promise) {
+    if (message instanceof ByteBuf bytes) {
+      submittedBytes += bytes.readableBytes();
+    }
+    var unused = ctx.write(message, promise);
+  }
+
+  /** Approximately what the kernel has taken; Netty counts a small overhead per pending buffer. */
+  private long writtenBytes() {
+    ChannelOutboundBuffer pending = channel.unsafe().outboundBuffer();
+    return pending == null
+        ? submittedBytes
+        : submittedBytes - pending.totalPendingWriteBytes() + pending.currentProgress();
+  }
+
+  private final class Direction implements ByteSemaphore.Link {
+    private final String name;
+    private final LongSupplier transferred;
+
+    Direction(String name, LongSupplier transferred) {
+      this.name = name;
+      this.transferred = transferred;
+    }
+
+    @Override
+    public ScheduledExecutorService loop() {
+      return channel.eventLoop();
+    }
+
+    @Override
+    public long transferredBytes() {
+      return transferred.getAsLong();
+    }
+
+    @Override
+    public void closeStalled(long heldBytes) {
+      LOG.atWarn()
+          .addKeyValue("remote-addr", channel.remoteAddress())
+          .addKeyValue("direction", name)
+          .addKeyValue("held-bytes", heldBytes)
+          .log("closing the connection of a stalled client");
+      // Not through the pipeline: HTTP/2 would wait for open streams.
+      channel.unsafe().close(channel.voidPromise());
+    }
+  }
+}

@@ -1,0 +1,183 @@
+package io.tidemark.server.transport;
+
+import io.netty.buffer.ByteBuf;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.handler.codec.http2.Http2Connection;
+import io.netty.handler.codec.http2.Http2ConnectionAdapter;
+import io.netty.handler.codec.http2.Http2ConnectionHandler;
+import io.netty.handler.codec.http2.Http2Error;
+import io.netty.handler.codec.http2.Http2Exception;
+import io.netty.handler.codec.http2.Http2FrameListenerDecorator;
+import io.netty.handler.codec.http2.Http2Stream;
+import io.tidemark.server.transport.limits.Http2StreamLimiter;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Applies {@link RequestAdmission} to the streams of a gRPC connection. grpc-java replenishes a
+ * stream's window for as long as a message is incomplete, so by itself it applies no backpressure
+ * to unary calls. This listener reads the length prefix of each message (gRPC over HTTP/2,
+ * "Length-Prefixed-Message") and withholds WINDOW_UPDATE frames while a large one waits. The
+ * connection window is replenished regardless, so a waiting stream blocks no other.
+ *
+ * <p>Thread: the connection's event loop.
+ */
+final class GrpcFlowControl extends Http2FrameListenerDecorator {
+  static final int PREFIX_BYTES = 5;
+
+  private final Http2ConnectionHandler http2;
+  private final int messageBytesMax;
+  private final Http2Connection.PropertyKey key;
+
+  private GrpcFlowControl(Http2ConnectionHandler http2, int messageBytesMax) {
+    super(http2.decoder().frameListener());
+    this.http2 = http2;
+    this.messageBytesMax = messageBytesMax;
+    this.key = http2.connection().newKey();
+  }
+
+  /**
+   * Controls the streams of a connection that has none yet.
+   *
+   * @param messageBytesMax the size above which the transport rejects a message without reading it
+   */
+  static void install(Http2ConnectionHandler http2, int messageBytesMax) {
+    GrpcFlowControl control = new GrpcFlowControl(http2, messageBytesMax);
+    http2.decoder().frameListener(control);
+    http2
+        .connection()
+        .addListener(
+            new Http2ConnectionAdapter() {
+              @Override
+              public void onStreamClosed(Http2Stream stream) {
+                InboundStream inbound = stream.removeProperty(control.key);
+                if (inbound != null && inbound.admission != null) {
+                  inbound.admission.release();
+                }
+              }
+            });
+  }
+
+  /**
+   * Makes a connection's window practically unlimited. What a client can send is bounded by the
+   * windows of its streams; a smaller connection window would let waiting streams block the
+   * admitted ones.
+   */
+  static void openConnectionWindow(ChannelHandlerContext ctx, Http2ConnectionHandler http2) {
+    changeWindow(ctx, http2, http2.connection().connectionStream(), 1 << 30);
+    ctx.flush();
+  }
+
+  /** Changes the size to which Netty replenishes a window; at 0 it sends no WINDOW_UPDATE. */
+  private static void changeWindow(
+      ChannelHandlerContext ctx, Http2ConnectionHandler http2, Http2Stream stream, int delta) {
+    try {
+      http2.decoder().flowController().incrementWindowSize(stream, delta);
+    } catch (Http2Exception e) {
+      http2.onError(ctx, false, e);
+    }
+  }
+
+  @Override
+  public int onDataRead(ChannelHandlerContext ctx, int id, ByteBuf data, int padding, boolean end)
+      throws Http2Exception {
+    Http2Stream stream = http2.connection().stream(id);
+    InboundStream inbound = stream.getProperty(key);
+    if (inbound == null) {
+      inbound = new InboundStream(ctx, stream);
+      stream.setProperty(key, inbound);
+    }
+    inbound.scan(data);
+    // While the call has requested no message, gRPC itself withholds the window.
+    int unconsumed = http2.decoder().flowController().unconsumedBytes(stream);
+    if (!end && unconsumed <= data.readableBytes() + padding) {
+      inbound.admit(); // before gRPC consumes the frame, which may replenish the window
+    }
+    return super.onDataRead(ctx, id, data, padding, end);
+  }
+
+  /** The position within the current message of one stream. */
+  private final class InboundStream implements RequestAdmission.Reader {
+    private final ChannelHandlerContext ctx;
+    private final Http2Stream stream;
+    private @Nullable RequestAdmission admission;
+    private int prefixBytes;
+    private long length;
+    private long remaining;
+
+    InboundStream(ChannelHandlerContext ctx, Http2Stream stream) {
+      this.ctx = ctx;
+      this.stream = stream;
+    }
+
+    /** Follows the message boundaries without consuming anything. */
+    void scan(ByteBuf data) {
+      for (int at = data.readerIndex(); at < data.writerIndex(); ) {
+        if (prefixBytes < PREFIX_BYTES) {
+          // The first byte is the compression flag.
+          length = prefixBytes == 0 ? 0 : length << 8 | data.getUnsignedByte(at);
+          at++;
+          remaining = ++prefixBytes == PREFIX_BYTES ? length : 0;
+        } else {
+          int body = (int) Math.min(remaining, data.writerIndex() - at);
+          at += body;
+          remaining -= body;
+        }
+        if (prefixBytes == PREFIX_BYTES && remaining == 0) {
+          prefixBytes = 0;
+          if (admission != null) {
+            admission.received();
+          }
+        }
+      }
+    }
+
+    void admit() {
+      if (remaining > 0
+          && length > RequestAdmission.WINDOW_BYTES
+          && length <= messageBytesMax
+          && stream.state() == Http2Stream.State.OPEN) {
+        if (admission == null) {
+          admission = ClientConnection.of(ctx.channel()).admission(this);
+        }
+        admission.arrived(length - remaining, length);
+      }
+    }
+
+    @Override
+    public void pause() {
+      changeWindow(ctx, http2, stream, -RequestAdmission.WINDOW_BYTES);
+    }
+
+    @Override
+    public void resume() {
+      changeWindow(ctx, http2, stream, RequestAdmission.WINDOW_BYTES);
+      flushLater();
+    }
+
+    /** Grants the rest of the message at once; afterwards the window is as small as before. */
+    @Override
+    public void reserved() {
+      int rest = (int) remaining;
+      changeWindow(ctx, http2, stream, rest);
+      changeWindow(ctx, http2, stream, -rest);
+      flushLater();
+    }
+
+    @Override
+    public void reject() {
+      try {
+        // Tells gRPC that the call is over.
+        listener.onRstStreamRead(ctx, stream.id(), Http2Error.CANCEL.code());
+        Http2StreamLimiter.rejectCall(ctx, http2, stream);
+      } catch (Http2Exception e) {
+        http2.onError(ctx, false, e);
+      }
+      flushLater();
+    }
+
+    /** Not at once: a flush may close streams while their frames are being read. */
+    private void flushLater() {
+      ctx.executor().execute(ctx::flush);
+    }
+  }
+}

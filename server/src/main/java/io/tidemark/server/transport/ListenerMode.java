@@ -1,0 +1,11 @@
+package io.tidemark.server.transport;
+
+/** What an address takes. */
+enum ListenerMode {
+  /** gRPC and pages side by side; the first bytes of a connection decide. */
+  BOTH,
+  /** gRPC; whoever sends something else hears so in gRPC's way, or is cut off. */
+  GRPC,
+  /** Pages over HTTP/1.1 or HTTP/2; a gRPC call is a path that isn't there. */
+  PAGES
+}

@@ -1,0 +1,433 @@
+package io.tidemark.server.transport.limits;
+
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.tidemark.raftcore.concurrent.Futures;
+import java.util.ArrayList;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Bounds the bytes of large messages in one direction over all client connections. Waiting takes no
+ * thread: a waiter is called back on its connection's event loop.
+ *
+ * <p>Fairness: connections are served round-robin, and the waiters of one connection in order. A
+ * connection reserves at most half of the capacity. A single message is granted whatever its size,
+ * once nothing else is reserved.
+ *
+ * <p>Spare capacity: reservations are made on a client's word and may be held for long, so a permit
+ * that gets none may <i>borrow</i> the few bytes that it needs to go on, ahead of other
+ * connections' waiters. The spare capacity is in addition to the capacity, and is never reserved.
+ *
+ * <p>Stalled clients: a connection with a message that makes no progress is closed after 5 minutes,
+ * after 5 seconds if anything waits, and after 2 seconds if twice the capacity is in use. Progress
+ * is 1 KiB within that time, or 32 KiB while another connection waits; then a message may also take
+ * no longer than 30 seconds plus a second for each 256 KiB that its connection holds.
+ *
+ * <p>Thread-safe; all state is guarded by this object's monitor, and nothing blocks.
+ */
+public final class ByteSemaphore {
+  // Time is counted in checks, one a second, so that a pause of this process blames no client.
+  private static final int STALLED_CHECKS = 300;
+  private static final int STALLED_CHECKS_CONTENDED = 5;
+  private static final int STALLED_CHECKS_OVERCOMMITTED = 2;
+  private static final int SLOW_CHECKS = 30;
+  private static final int SLOW_BYTES_PER_CHECK = 256 * 1024;
+
+  /** Less than this is no progress; keepalive pings are far smaller. */
+  private static final int PROGRESS_BYTES = 1024;
+
+  private static final int PROGRESS_BYTES_CONTENDED = 32 * 1024;
+
+  private final long capacity;
+  private final long spare;
+  private final long sparePerAccount;
+
+  /** Accounts with waiters, in the order in which they are served. */
+  @GuardedBy("this")
+  private final Set<Account> waiting = new LinkedHashSet<>();
+
+  @GuardedBy("this")
+  private int waiters;
+
+  @GuardedBy("this")
+  private int reservations;
+
+  @GuardedBy("this")
+  private long used;
+
+  /** Of the spare capacity; not part of {@link #used}. */
+  @GuardedBy("this")
+  private long spareUsed;
+
+  /** One direction of a client connection. */
+  public interface Link {
+    /** The connection's event loop, on which the other methods are called. */
+    ScheduledExecutorService loop();
+
+    /** Bytes transferred so far in this direction. */
+    long transferredBytes();
+
+    /** Closes the connection, because it holds so many bytes and makes too little progress. */
+    void closeStalled(long heldBytes);
+  }
+
+  /** A semaphore of {@code capacity} bytes, and {@code spare} more to borrow from. */
+  public ByteSemaphore(long capacity, long spare, long sparePerAccount) {
+    this.capacity = capacity;
+    this.spare = spare;
+    this.sparePerAccount = sparePerAccount;
+  }
+
+  /** The account of a new connection. It needs no closing, but its permits must be released. */
+  public Account account(Link link) {
+    return new Account(link);
+  }
+
+  /** The number of permits that wait. */
+  public synchronized int waiters() {
+    return waiters;
+  }
+
+  /** The bytes that permits hold. */
+  public synchronized long usedBytes() {
+    return used + spareUsed;
+  }
+
+  /** Grants what fits now, and returns those permits. */
+  @GuardedBy("this")
+  private List<Permit> grant() {
+    if (waiting.isEmpty()) {
+      return List.of();
+    }
+    List<Permit> granted = new ArrayList<>();
+    for (Permit next = next(); next != null && fits(next); next = next()) {
+      Account account = next.account;
+      next.dequeue();
+      if (waiting.remove(account)) {
+        waiting.add(account);
+      }
+      next.reserved = true;
+      reservations++;
+      account.reserved++;
+      next.borrow(0);
+      next.resize(next.wanted);
+      granted.add(next);
+    }
+    for (Account account : List.copyOf(waiting)) {
+      for (Permit head = account.head(); head != null && canBorrow(head); head = account.head()) {
+        head.dequeue();
+        head.borrow(head.needed);
+        granted.add(head);
+      }
+    }
+    return granted;
+  }
+
+  @GuardedBy("this")
+  private @Nullable Permit next() {
+    for (Account account : waiting) {
+      Permit head = account.queue.iterator().next();
+      if (account.reserved == 0 || account.held + head.wanted <= capacity / 2) {
+        return head;
+      }
+    }
+    return null;
+  }
+
+  @GuardedBy("this")
+  private boolean fits(Permit permit) {
+    return used + permit.wanted <= capacity || (reservations == 0 && used <= capacity);
+  }
+
+  @GuardedBy("this")
+  private boolean canBorrow(Permit permit) {
+    long more = permit.needed - permit.borrowed;
+    return spareUsed + more <= spare && permit.account.borrowed + more <= sparePerAccount;
+  }
+
+  /** What one connection holds and waits for. Its fields are guarded by the semaphore. */
+  public final class Account {
+    private final Link link;
+    private final Set<Permit> queue = new LinkedHashSet<>();
+
+    /** The permits whose progress depends on the client, oldest first. */
+    private final Set<Permit> transfers = new LinkedHashSet<>();
+
+    private long held;
+    private long borrowed;
+    private int reserved;
+    private int suspensions;
+    private boolean checking;
+    private long checks;
+
+    private Account(Link link) {
+      this.link = link;
+    }
+
+    /** A permit that holds nothing yet, and whose progress is that of the connection. */
+    public Permit permit() {
+      return permit(link::transferredBytes, () -> {});
+    }
+
+    /**
+     * A permit that holds nothing yet. Both arguments run on the event loop.
+     *
+     * @param progress a count of bytes that grows while the client transfers this permit's message;
+     *     it must not block
+     * @param onRejected runs if {@link #limitWaiters} ends the permit's wait
+     */
+    public Permit permit(LongSupplier progress, Runnable onRejected) {
+      return new Permit(this, progress, onRejected);
+    }
+
+    /**
+     * If more than {@code max} permits wait, rejects the newest one of the connection with the most
+     * waiters; of several such connections, this one.
+     */
+    public void limitWaiters(int max) {
+      Permit newest;
+      synchronized (ByteSemaphore.this) {
+        if (waiters <= max) {
+          return;
+        }
+        Account longest = this;
+        for (Account other : waiting) {
+          longest = other.queue.size() > longest.queue.size() ? other : longest;
+        }
+        newest = longest.queue.stream().reduce((older, newer) -> newer).orElseThrow();
+        newest.dequeue();
+      }
+      newest.account.onLoop(newest.onRejected, 0);
+    }
+
+    private @Nullable Permit head() {
+      return queue.isEmpty() ? null : queue.iterator().next();
+    }
+
+    /**
+     * Until {@code work} completes, a lack of progress is this member's fault, not the client's.
+     */
+    public void suspendChecksDuring(CompletionStage<?> work) {
+      addSuspensions(1);
+      Futures.whenComplete(work, (result, failure) -> addSuspensions(-1));
+    }
+
+    private void addSuspensions(int delta) {
+      synchronized (ByteSemaphore.this) {
+        suspensions += delta;
+      }
+    }
+
+    private void scheduleCheck() {
+      onLoop(this::check, 1);
+    }
+
+    private void check() {
+      long heldBytes;
+      boolean late;
+      synchronized (ByteSemaphore.this) {
+        checking = !transfers.isEmpty();
+        if (!checking) {
+          return;
+        }
+        checks += suspensions > 0 ? 0 : 1;
+        late = isStalled() || isTooSlow();
+        heldBytes = held + borrowed;
+      }
+      if (late) {
+        link.closeStalled(heldBytes);
+      } else {
+        scheduleCheck();
+      }
+    }
+
+    @GuardedBy("ByteSemaphore.this")
+    private boolean isStalled() {
+      int progressBytes = othersWait() ? PROGRESS_BYTES_CONTENDED : PROGRESS_BYTES;
+      for (Permit permit : transfers) {
+        long transferred = permit.progress.getAsLong();
+        if (suspensions > 0 || transferred - permit.transferredAtProgress >= progressBytes) {
+          permit.transferredAtProgress = transferred;
+          permit.progressCheck = checks;
+        } else if (checks - permit.progressCheck >= stalledChecksMax()) {
+          return true;
+        }
+      }
+      return false;
+    }
+
+    @GuardedBy("ByteSemaphore.this")
+    private boolean othersWait() {
+      return waiters > queue.size();
+    }
+
+    @GuardedBy("ByteSemaphore.this")
+    private int stalledChecksMax() {
+      if (used > 2 * capacity) {
+        return STALLED_CHECKS_OVERCOMMITTED;
+      }
+      return waiters > 0 ? STALLED_CHECKS_CONTENDED : STALLED_CHECKS;
+    }
+
+    @GuardedBy("ByteSemaphore.this")
+    private boolean isTooSlow() {
+      long age = checks - transfers.iterator().next().firstCheck;
+      return othersWait() && age > SLOW_CHECKS + (held + borrowed) / SLOW_BYTES_PER_CHECK;
+    }
+
+    private void onLoop(Runnable task, long delaySeconds) {
+      try {
+        var unused = link.loop().schedule(task, delaySeconds, TimeUnit.SECONDS);
+      } catch (RejectedExecutionException stopping) {
+        // The event loop has closed its connections.
+      }
+    }
+  }
+
+  /** The bytes of one message at a time. Its fields are guarded by the semaphore. */
+  public final class Permit {
+    private final Account account;
+    private final LongSupplier progress;
+    private final Runnable onRejected;
+    private volatile Runnable onGranted = () -> {};
+    private long wanted;
+    private long needed;
+    private long bytes;
+    private long borrowed;
+    private boolean reserved;
+    private long firstCheck;
+    private long progressCheck;
+    private long transferredAtProgress;
+
+    private Permit(Account account, LongSupplier progress, Runnable onRejected) {
+      this.account = account;
+      this.progress = progress;
+      this.onRejected = onRejected;
+    }
+
+    /** Whether the whole message is reserved, as opposed to borrowed or waited for. */
+    public boolean isReserved() {
+      synchronized (ByteSemaphore.this) {
+        return reserved;
+      }
+    }
+
+    /**
+     * Reserves {@code size} bytes or else borrows {@code neededNow}, unless this permit has either
+     * already. A waiter that asks again keeps its place.
+     *
+     * @param onGranted runs on the event loop when the bytes are granted later; it may still run
+     *     after {@link #release}
+     * @return whether the permit has the bytes now; if not, it waits
+     */
+    public boolean reserve(long size, long neededNow, Runnable onGranted) {
+      List<Permit> granted;
+      boolean now;
+      synchronized (ByteSemaphore.this) {
+        if (reserved || neededNow <= borrowed) {
+          return true;
+        }
+        this.onGranted = onGranted;
+        wanted = size;
+        needed = neededNow;
+        waiters += account.queue.add(this) ? 1 : 0;
+        waiting.add(account);
+        granted = grant();
+        now = granted.remove(this);
+      }
+      granted.forEach(Permit::notifyGranted);
+      return now;
+    }
+
+    /** Holds exactly {@code size} bytes from now on, even beyond the capacity. */
+    public void hold(long size) {
+      List<Permit> granted;
+      synchronized (ByteSemaphore.this) {
+        if (borrowed > 0) {
+          borrow(size);
+        } else {
+          resize(size);
+        }
+        granted = grant();
+      }
+      granted.forEach(Permit::notifyGranted);
+    }
+
+    /** Expects the client to transfer the message from now on. */
+    public void beginTransfer() {
+      boolean first;
+      synchronized (ByteSemaphore.this) {
+        firstCheck = account.checks;
+        progressCheck = account.checks;
+        account.transfers.remove(this);
+        account.transfers.add(this);
+        first = !account.checking;
+        account.checking = true;
+      }
+      if (first) {
+        account.scheduleCheck();
+      }
+    }
+
+    /** Keeps the bytes, but expects no more of the client. */
+    public void endTransfer() {
+      synchronized (ByteSemaphore.this) {
+        account.transfers.remove(this);
+      }
+    }
+
+    /** Gives up what this permit holds or waits for. It may be used again. */
+    public void release() {
+      List<Permit> granted;
+      synchronized (ByteSemaphore.this) {
+        dequeue();
+        account.transfers.remove(this);
+        resize(0);
+        borrow(0);
+        if (reserved) {
+          reserved = false;
+          reservations--;
+          account.reserved--;
+        }
+        granted = grant();
+      }
+      granted.forEach(Permit::notifyGranted);
+    }
+
+    private void dequeue() {
+      synchronized (ByteSemaphore.this) {
+        waiters -= account.queue.remove(this) ? 1 : 0;
+        if (account.queue.isEmpty()) {
+          waiting.remove(account);
+        }
+      }
+    }
+
+    private void resize(long size) {
+      synchronized (ByteSemaphore.this) {
+        used += size - bytes;
+        account.held += size - bytes;
+        bytes = size;
+      }
+    }
+
+    private void borrow(long size) {
+      synchronized (ByteSemaphore.this) {
+        spareUsed += size - borrowed;
+        account.borrowed += size - borrowed;
+        borrowed = size;
+      }
+    }
+
+    private void notifyGranted() {
+      account.onLoop(onGranted, 0);
+    }
+  }
+}

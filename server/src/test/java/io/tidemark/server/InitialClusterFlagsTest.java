@@ -1,0 +1,161 @@
+package io.tidemark.server;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.AppenderBase;
+import com.google.protobuf.ByteString;
+import io.tidemark.api.etcdserverpb.ClusterGrpc;
+import io.tidemark.api.etcdserverpb.KVGrpc;
+import io.tidemark.api.etcdserverpb.MemberAddRequest;
+import io.tidemark.api.etcdserverpb.PutRequest;
+import io.tidemark.api.etcdserverpb.ResponseHeader;
+import io.tidemark.clusterconfig.MemberConfig;
+import io.tidemark.raftcore.bootstrap.ClusterBootstrap;
+import io.tidemark.server.testing.SingleMemberCluster;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.LinkedBlockingQueue;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import org.slf4j.LoggerFactory;
+
+/** The {@code --initial-*} flags count only at the first start, and a join is retried. */
+@Timeout(180)
+final class InitialClusterFlagsTest {
+  private static final String PEER_URLS_IGNORED = "--initial-advertise-peer-urls differs";
+  private static final String CLUSTER_IGNORED = "--initial-cluster, --initial-cluster-state or";
+
+  @TempDir Path data;
+
+  private final Logger logger = (Logger) LoggerFactory.getLogger(ClusterBootstrap.class);
+  private final BlockingQueue<String> warnings = new LinkedBlockingQueue<>();
+  private final AppenderBase<ILoggingEvent> appender =
+      new AppenderBase<>() {
+        @Override
+        protected void append(ILoggingEvent event) {
+          if (event.getLevel() == ch.qos.logback.classic.Level.WARN) {
+            warnings.add(event.getFormattedMessage() + " " + event.getKeyValuePairs());
+          }
+        }
+      };
+
+  @BeforeEach
+  void captureWarnings() {
+    appender.start();
+    logger.addAppender(appender);
+  }
+
+  @AfterEach
+  void detach() {
+    logger.detachAppender(appender);
+  }
+
+  @Test
+  void theDataDirectoryWinsOverEveryInitialFlag() throws Exception {
+    MemberConfig first = SingleMemberCluster.config(data, List.of());
+    ResponseHeader before = putThrough(first);
+    putThrough(first);
+    assertWarnings();
+
+    // A new peer port, another token, and a list that is malformed and omits this member.
+    ResponseHeader after =
+        putThrough(
+            SingleMemberCluster.config(
+                data,
+                List.of(),
+                "--initial-cluster-token=other",
+                "--initial-cluster=a=https://127.0.0.1:1,b=https://127.0.0.1:1,c="));
+    assertEquals(before.getClusterId(), after.getClusterId());
+    assertEquals(before.getMemberId(), after.getMemberId());
+    assertEquals(4, after.getRevision());
+    assertWarnings(PEER_URLS_IGNORED, CLUSTER_IGNORED);
+  }
+
+  @Test
+  void aJoinIsRetriedAndTheMemberRestartsWithOnlyItselfListed() throws Exception {
+    MemberConfig first = SingleMemberCluster.config(data.resolve("first"), List.of());
+    Path directory = data.resolve("second");
+    MemberConfig second =
+        SingleMemberCluster.joining("second", directory, "lone=" + peerUrl(first));
+    long id;
+    try (SingleMemberCluster leader = SingleMemberCluster.start(first)) {
+      MemberAddRequest add = MemberAddRequest.newBuilder().addPeerURLs(peerUrl(second)).build();
+      id = ClusterGrpc.newBlockingStub(leader.channel).memberAdd(add).getMember().getID();
+    }
+
+    FutureTask<ResponseHeader> joined =
+        new FutureTask<>(
+            () -> {
+              try {
+                return putThrough(second);
+              } finally {
+                warnings.add("the joining member has stopped");
+              }
+            });
+    new Thread(joined, "joining").start();
+    String failure = warnings.take();
+    assertTrue(failure.startsWith("failed to get cluster response; retrying"), failure);
+    assertTrue(failure.contains(peerUrl(first)) && failure.contains("Connection refused"), failure);
+
+    try (Member leader = Member.start(first)) {
+      leader.ready().get();
+      assertEquals(id, joined.get().getMemberId());
+      warnings.clear();
+
+      // What `kubeadm upgrade` writes: only this member, and no --initial-cluster-state.
+      ResponseHeader after =
+          putThrough(
+              SingleMemberCluster.config(
+                  directory,
+                  List.of(),
+                  "--name=second",
+                  "--listen-peer-urls=" + peerUrl(second),
+                  "--initial-advertise-peer-urls=" + peerUrl(second),
+                  "--initial-cluster=second=" + peerUrl(second)));
+      assertEquals(id, after.getMemberId());
+      assertEquals(joined.get().getClusterId(), after.getClusterId());
+      assertEquals(3, after.getRevision());
+      assertWarnings(CLUSTER_IGNORED);
+    }
+  }
+
+  @Test
+  void aJoinWithNoOtherMemberListedFailsAtOnce() throws Exception {
+    MemberConfig alone =
+        SingleMemberCluster.config(data, List.of(), "--initial-cluster-state=existing");
+    IOException failure = assertThrows(IOException.class, () -> Member.start(alone).close());
+    assertTrue(
+        String.valueOf(failure.getMessage()).endsWith("--initial-cluster lists no other member"),
+        failure::getMessage);
+  }
+
+  private void assertWarnings(String... prefixes) throws InterruptedException {
+    assertEquals(prefixes.length, warnings.size(), warnings::toString);
+    for (String prefix : prefixes) {
+      String warning = warnings.take();
+      assertTrue(warning.startsWith(prefix), warning);
+    }
+  }
+
+  private static String peerUrl(MemberConfig config) {
+    return config.urls().advertisePeer().get(0).toString();
+  }
+
+  /** Starts a member, writes through it and stops it. */
+  private static ResponseHeader putThrough(MemberConfig config) throws Exception {
+    try (SingleMemberCluster member = SingleMemberCluster.start(config)) {
+      PutRequest put = PutRequest.newBuilder().setKey(ByteString.copyFromUtf8("k")).build();
+      return KVGrpc.newBlockingStub(member.channel).put(put).getHeader();
+    }
+  }
+}

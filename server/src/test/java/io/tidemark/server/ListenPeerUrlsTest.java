@@ -1,0 +1,26 @@
+package io.tidemark.server;
+
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.tidemark.server.testing.SingleMemberCluster;
+import io.tidemark.server.testing.TestPortAllocator;
+import java.net.Socket;
+import java.nio.file.Path;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Other members may connect at every one of {@code --listen-peer-urls}. */
+@Timeout(60)
+final class ListenPeerUrlsTest {
+  @Test
+  void eachIsListenedOn(@TempDir Path data) throws Exception {
+    int port = TestPortAllocator.take();
+    String urls = "http://127.0.0.1:" + port + ",http://127.0.0.2:" + port;
+    try (SingleMemberCluster lone = SingleMemberCluster.start(data, "--listen-peer-urls=" + urls);
+        Socket first = new Socket("127.0.0.1", lone.member.peerPort());
+        Socket second = new Socket("127.0.0.2", port)) {
+      assertTrue(first.isConnected() && second.isConnected());
+    }
+  }
+}

@@ -1,5 +1,0 @@
-/** Tests of what all services share. */
-@NullMarked
-package io.tidemark.server.access;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,4 +1,0 @@
-@NullMarked
-package io.tidemark.server.auth;
-
-import org.jspecify.annotations.NullMarked;

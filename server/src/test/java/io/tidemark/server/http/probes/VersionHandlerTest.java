@@ -1,0 +1,41 @@
+package io.tidemark.server.http.probes;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import com.google.protobuf.ByteString;
+import io.tidemark.server.http.HttpRequestContext;
+import io.tidemark.server.http.ServerHttpRequest;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+
+final class VersionHandlerTest {
+  private boolean decided;
+  private final VersionHandler page = new VersionHandler("3.7.1", "3.7.0", () -> decided);
+
+  private String body() {
+    return page.answer(
+            new ServerHttpRequest(
+                "GET",
+                "/version",
+                Map.of(),
+                Map.of(),
+                ByteString.EMPTY,
+                HttpRequestContext.nobody()))
+        .toCompletableFuture()
+        .join()
+        .body()
+        .toStringUtf8();
+  }
+
+  @Test
+  void clusterVersionIsKnownFromTheFirstLeaderOn() {
+    assertEquals(
+        "{\"etcdserver\":\"3.7.1\",\"etcdcluster\":\"not_decided\",\"storage\":\"unknown\"}",
+        body());
+    decided = true;
+    String known = "{\"etcdserver\":\"3.7.1\",\"etcdcluster\":\"3.7.0\",\"storage\":\"3.7.0\"}";
+    assertEquals(known, body());
+    decided = false;
+    assertEquals(known, body());
+  }
+}

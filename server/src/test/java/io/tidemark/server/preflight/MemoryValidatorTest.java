@@ -1,0 +1,26 @@
+package io.tidemark.server.preflight;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import java.util.Optional;
+import org.junit.jupiter.api.Test;
+
+class MemoryValidatorTest {
+  private static final long MIB = 1 << 20;
+
+  @Test
+  void bothLimitsAreChecked() {
+    assertEquals(Optional.empty(), MemoryValidator.problem(MIB, 128 * MIB, 96 * MIB));
+    assertTrue(MemoryValidator.problem(MIB, 128 * MIB - 1, 96 * MIB).isPresent());
+    assertTrue(MemoryValidator.problem(MIB, 128 * MIB, 96 * MIB - 1).isPresent());
+  }
+
+  @Test
+  void theRemedyLowersNeitherLimit() {
+    String direct = MemoryValidator.problem(MIB, 4096 * MIB, 64 * MIB).orElseThrow();
+    assertTrue(direct.contains("-Xmx4096m -XX:MaxDirectMemorySize=96m"), direct);
+    String heap = MemoryValidator.problem(MIB, 64 * MIB, 512 * MIB).orElseThrow();
+    assertTrue(heap.contains("-Xmx144m -XX:MaxDirectMemorySize=512m"), heap);
+  }
+}

@@ -1,0 +1,44 @@
+package io.tidemark.server.rpc;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import com.codahale.metrics.MetricRegistry;
+import io.grpc.Metadata;
+import io.grpc.Status;
+import io.tidemark.api.errors.EtcdError;
+import io.tidemark.api.etcdserverpb.WatchGrpc;
+import io.tidemark.server.metrics.MonotonicCounter;
+import org.junit.jupiter.api.Test;
+
+final class MetricsTracerFactoryTest {
+  private final MetricRegistry registry = new MetricRegistry();
+  private final GrpcServerMetrics tallies = new GrpcServerMetrics(registry, false);
+
+  private long handled(String code) {
+    return MonotonicCounter.in(
+            registry,
+            "grpc_server_handled_total{grpc_code=\""
+                + code
+                + "\",grpc_method=\"Watch\",grpc_service=\"etcdserverpb.Watch\","
+                + "grpc_type=\"bidi_stream\"}")
+        .getCount();
+  }
+
+  private void end(Status status) {
+    new MetricsTracerFactory(tallies)
+        .newServerStreamTracer(WatchGrpc.getWatchMethod().getFullMethodName(), new Metadata())
+        .streamClosed(status);
+  }
+
+  /** As in etcd: its alerts leave out what clients cancel, and count what isn't available. */
+  @Test
+  void clientsThatVanishHaveCancelledTheirCalls() {
+    tallies.add(WatchGrpc.getWatchMethod());
+    end(Status.UNAVAILABLE.withDescription("connection terminated for unknown reason"));
+    end(Status.CANCELLED);
+    assertEquals(2, handled("Canceled"));
+    assertEquals(0, handled("Unavailable"));
+    end(Status.UNAVAILABLE.withDescription(EtcdError.NO_LEADER.message()));
+    assertEquals(1, handled("Unavailable"));
+  }
+}

@@ -1,0 +1,87 @@
+package io.tidemark.server.service.auth;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+
+import com.google.common.util.concurrent.ListenableFuture;
+import com.google.protobuf.ByteString;
+import io.grpc.Channel;
+import io.grpc.Status;
+import io.tidemark.api.errors.EtcdError;
+import io.tidemark.api.etcdserverpb.AuthDisableRequest;
+import io.tidemark.api.etcdserverpb.AuthEnableRequest;
+import io.tidemark.api.etcdserverpb.AuthGrpc;
+import io.tidemark.api.etcdserverpb.KVGrpc;
+import io.tidemark.api.etcdserverpb.PutRequest;
+import io.tidemark.api.v3lockpb.LockGrpc;
+import io.tidemark.api.v3lockpb.LockRequest;
+import io.tidemark.raftcore.failpoint.FailpointServer;
+import io.tidemark.server.testing.SingleMemberCluster;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpRequest.BodyPublishers;
+import java.net.http.HttpResponse.BodyHandlers;
+import java.nio.file.Path;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * A member that hasn't heard yet that authentication is on doesn't ask who calls; the log then
+ * refuses his writes, as nobody's. Clients only log in again when they hear that their token is
+ * bad.
+ */
+@Timeout(60)
+final class AuthEnableLagTest {
+  private static final String POINT = "/beforeApplyOneEntryNormal";
+
+  @TempDir Path data;
+  private final HttpClient http = HttpClient.newHttpClient();
+
+  private String ask(FailpointServer faults, String method, String path, String body)
+      throws Exception {
+    URI uri = URI.create("http://127.0.0.1:" + faults.port() + path);
+    return http.send(
+            HttpRequest.newBuilder(uri).method(method, BodyPublishers.ofString(body)).build(),
+            BodyHandlers.ofString())
+        .body();
+  }
+
+  private static void assertRefused(EtcdError error, ListenableFuture<?> call) {
+    ExecutionException refused =
+        assertThrows(ExecutionException.class, () -> call.get(30, TimeUnit.SECONDS));
+    assertEquals(error.message(), Status.fromThrowable(refused).getDescription());
+  }
+
+  @Test
+  void whoeverBringsATokenHearsThatItIsBad() throws Exception {
+    try (SingleMemberCluster lone = SingleMemberCluster.start(data, "--bcrypt-cost=4");
+        FailpointServer faults = FailpointServer.listen("127.0.0.1:0")) {
+      lone.demandPasswords();
+      Channel root = lone.asRoot("r");
+      var disabled =
+          AuthGrpc.newBlockingStub(root).authDisable(AuthDisableRequest.newBuilder().build());
+
+      ask(faults, "PUT", POINT, "1*sleep(1000)");
+      var enabling =
+          AuthGrpc.newFutureStub(lone.channel).authEnable(AuthEnableRequest.getDefaultInstance());
+      while (!ask(faults, "GET", POINT + "/count", "").equals("1")) {
+        Thread.onSpinWait(); // it is in the log, and not applied yet
+      }
+      ByteString key = ByteString.copyFromUtf8("k");
+      PutRequest put = PutRequest.newBuilder().setKey(key).build();
+      var late = KVGrpc.newFutureStub(root).put(put);
+      var lateLock =
+          LockGrpc.newFutureStub(root).lock(LockRequest.newBuilder().setName(key).build());
+      var nobody = KVGrpc.newFutureStub(lone.channel).put(put);
+
+      assertRefused(EtcdError.INVALID_AUTH_TOKEN, late);
+      assertRefused(EtcdError.INVALID_AUTH_TOKEN, lateLock);
+      assertRefused(EtcdError.USER_EMPTY, nobody);
+      var done = enabling.get(30, TimeUnit.SECONDS);
+    }
+  }
+}

@@ -1,0 +1,120 @@
+package io.tidemark.server.service.concurrency;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+
+import com.google.protobuf.ByteString;
+import io.grpc.Channel;
+import io.grpc.Status;
+import io.grpc.StatusRuntimeException;
+import io.tidemark.api.errors.EtcdError;
+import io.tidemark.api.etcdserverpb.AuthGrpc;
+import io.tidemark.api.etcdserverpb.AuthUserChangePasswordRequest;
+import io.tidemark.api.etcdserverpb.LeaseGrantRequest;
+import io.tidemark.api.etcdserverpb.LeaseGrpc;
+import io.tidemark.api.v3electionpb.CampaignRequest;
+import io.tidemark.api.v3electionpb.ElectionGrpc;
+import io.tidemark.api.v3lockpb.LockGrpc;
+import io.tidemark.api.v3lockpb.LockRequest;
+import io.tidemark.api.v3lockpb.UnlockRequest;
+import io.tidemark.server.testing.SingleMemberCluster;
+import java.nio.file.Path;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.function.Executable;
+import org.junit.jupiter.api.io.TempDir;
+
+/** What locks and elections may not propose never gets to the log, and what they have to does. */
+@Timeout(60)
+final class LockRejectionTest {
+  @TempDir Path data;
+  private SingleMemberCluster lone;
+  private LockGrpc.LockBlockingStub locks;
+  private ElectionGrpc.ElectionBlockingStub elections;
+
+  @BeforeEach
+  void start() throws Exception {
+    lone = SingleMemberCluster.start(data, "--bcrypt-cost=4");
+    locks = LockGrpc.newBlockingStub(lone.channel);
+    elections = ElectionGrpc.newBlockingStub(lone.channel);
+  }
+
+  @AfterEach
+  void stop() {
+    lone.close();
+  }
+
+  private void assertRefused(EtcdError error, Executable call) {
+    long index = lone.member.raft().status().appliedIndex();
+    Status status = assertThrows(StatusRuntimeException.class, call).getStatus();
+    assertEquals(Status.Code.UNKNOWN, status.getCode(), status::toString);
+    assertEquals(error.message(), status.getDescription());
+    assertEquals(index, lone.member.raft().status().appliedIndex());
+  }
+
+  private static LockRequest lock(int nameBytes) {
+    return LockRequest.newBuilder().setName(name(nameBytes)).setLease(1).build();
+  }
+
+  private static CampaignRequest campaign(int nameBytes) {
+    return CampaignRequest.newBuilder().setName(name(nameBytes)).setLease(1).build();
+  }
+
+  private static ByteString name(int bytes) {
+    return ByteString.copyFromUtf8("x".repeat(bytes));
+  }
+
+  /** The transaction that joins a queue holds its name seven times. */
+  @Test
+  void transactionsThatAreTooLarge() {
+    assertRefused(EtcdError.REQUEST_TOO_LARGE, () -> locks.lock(lock(700_000)));
+    assertRefused(EtcdError.REQUEST_TOO_LARGE, () -> elections.campaign(campaign(700_000)));
+  }
+
+  @Test
+  void keysThatAreNone() {
+    assertRefused(EtcdError.EMPTY_KEY, () -> locks.unlock(UnlockRequest.getDefaultInstance()));
+  }
+
+  @Test
+  void callersWithoutTheRight() {
+    lone.demandPasswords();
+    UnlockRequest unlock = UnlockRequest.newBuilder().setKey(name(1)).build();
+    assertRefused(EtcdError.USER_EMPTY, () -> locks.unlock(unlock));
+    assertRefused(EtcdError.USER_EMPTY, () -> locks.lock(lock(1)));
+    assertRefused(EtcdError.USER_EMPTY, () -> locks.lock(LockRequest.getDefaultInstance()));
+    assertRefused(EtcdError.USER_EMPTY, () -> elections.campaign(campaign(1)));
+  }
+
+  /** His lease may live long, and all behind him would wait for its end. */
+  @Test
+  void aWaiterWhoseTokenRanOutLeavesTheQueue() {
+    lone.demandPasswords();
+    Channel old = lone.asRoot("r");
+    for (long lease : new long[] {1, 2, 3}) {
+      var granted =
+          LeaseGrpc.newBlockingStub(old)
+              .leaseGrant(LeaseGrantRequest.newBuilder().setID(lease).setTTL(600).build());
+    }
+    LockGrpc.LockBlockingStub owner = LockGrpc.newBlockingStub(old);
+    ByteString held = owner.lock(lock(1)).getKey();
+    var waiting = LockGrpc.newFutureStub(old).lock(lock(1).toBuilder().setLease(2).build());
+    while (lone.member.raft().revision() < 3) {
+      Thread.onSpinWait();
+    }
+    var changed =
+        AuthGrpc.newBlockingStub(old)
+            .userChangePassword(
+                AuthUserChangePasswordRequest.newBuilder()
+                    .setName("root")
+                    .setPassword("s")
+                    .build());
+    assertRefused(EtcdError.INVALID_AUTH_TOKEN, () -> owner.lock(lock(1)));
+    waiting.cancel(true); // unless it has ended for its token
+    LockGrpc.LockBlockingStub next = LockGrpc.newBlockingStub(lone.asRoot("s"));
+    var unlocked = next.unlock(UnlockRequest.newBuilder().setKey(held).build());
+    assertEquals("x/3", next.lock(lock(1).toBuilder().setLease(3).build()).getKey().toStringUtf8());
+  }
+}

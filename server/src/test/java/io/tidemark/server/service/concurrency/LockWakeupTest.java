@@ -1,0 +1,55 @@
+package io.tidemark.server.service.concurrency;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import com.google.protobuf.ByteString;
+import io.tidemark.api.v3lockpb.LockGrpc;
+import io.tidemark.api.v3lockpb.LockRequest;
+import io.tidemark.api.v3lockpb.LockResponse;
+import io.tidemark.api.v3lockpb.UnlockRequest;
+import io.tidemark.server.testing.SingleMemberCluster;
+import io.tidemark.watch.model.WatchStats;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.Future;
+import java.util.function.Predicate;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Counts all events of a member, so it has one to itself. */
+@Timeout(60)
+class LockWakeupTest {
+  private static final int WAITERS = 10;
+
+  @Test
+  void whoUnlocksWakesOneWaiter(@TempDir Path data) throws Exception {
+    try (SingleMemberCluster lone = SingleMemberCluster.start(data)) {
+      LockGrpc.LockFutureStub locks = LockGrpc.newFutureStub(lone.channel);
+      LockRequest lock = LockRequest.newBuilder().setName(ByteString.copyFromUtf8("herd")).build();
+      LockResponse owner = locks.lock(lock).get();
+      List<Future<LockResponse>> waiting = new ArrayList<>();
+      while (waiting.size() < WAITERS) {
+        waiting.add(locks.lock(lock));
+        await(lone, gauges -> gauges.synced() == waiting.size());
+      }
+      for (Future<LockResponse> next : waiting) {
+        locks.unlock(UnlockRequest.newBuilder().setKey(owner.getKey()).build()).get();
+        owner = next.get();
+      }
+      await(lone, gauges -> gauges.watchers() == 0);
+      assertEquals(WAITERS, lone.member.raft().watch().gauges().events());
+    }
+  }
+
+  private static void await(SingleMemberCluster lone, Predicate<WatchStats> state)
+      throws InterruptedException {
+    while (!state.test(lone.member.raft().watch().gauges())) {
+      if (Thread.interrupted()) {
+        throw new InterruptedException();
+      }
+      Thread.onSpinWait();
+    }
+  }
+}

@@ -1,0 +1,141 @@
+package io.tidemark.server.service.concurrency;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import com.google.protobuf.ByteString;
+import io.tidemark.api.etcdserverpb.KVGrpc;
+import io.tidemark.api.etcdserverpb.LeaseGrantRequest;
+import io.tidemark.api.etcdserverpb.LeaseGrpc;
+import io.tidemark.api.etcdserverpb.PutRequest;
+import io.tidemark.api.etcdserverpb.RangeRequest;
+import io.tidemark.api.v3electionpb.CampaignRequest;
+import io.tidemark.api.v3electionpb.ElectionGrpc;
+import io.tidemark.api.v3lockpb.LockGrpc;
+import io.tidemark.api.v3lockpb.LockRequest;
+import io.tidemark.api.v3lockpb.UnlockRequest;
+import io.tidemark.server.testing.FakeServerCall;
+import io.tidemark.server.testing.ServiceFixture;
+import io.tidemark.server.testing.SingleMemberCluster;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * Two calls with one lease have one key. When the first is over before the log has answered it, the
+ * second may have been told that the lock is its own.
+ */
+@Timeout(60)
+final class SharedLeaseLockTest {
+  private static SingleMemberCluster lone;
+  private static ServiceFixture services;
+  private static KVGrpc.KVBlockingStub kv;
+
+  @BeforeAll
+  static void start(@TempDir Path data) throws Exception {
+    lone = SingleMemberCluster.start(data);
+    services = new ServiceFixture(lone.member);
+    services.serveQueues();
+    services.holdsAnswers = true;
+    kv = KVGrpc.newBlockingStub(lone.channel);
+    for (long lease = 1; lease <= 2; lease++) {
+      var granted =
+          LeaseGrpc.newBlockingStub(lone.channel)
+              .leaseGrant(LeaseGrantRequest.newBuilder().setID(lease).setTTL(600).build());
+    }
+  }
+
+  @AfterAll
+  static void stop() {
+    services.close();
+    lone.close();
+  }
+
+  private static LockRequest lock(String name, long lease) {
+    return LockRequest.newBuilder().setName(utf8(name)).setLease(lease).build();
+  }
+
+  private static CampaignRequest campaign(String name, long lease) {
+    return CampaignRequest.newBuilder().setName(utf8(name)).setLease(lease).build();
+  }
+
+  private static ByteString utf8(String text) {
+    return ByteString.copyFromUtf8(text);
+  }
+
+  /** The call ends, and only then hears from the log. */
+  private static void endEarly(FakeServerCall call) throws InterruptedException {
+    call.listener.onCancel();
+    services.answers.take().run();
+  }
+
+  /** The queue once the log has whatever was proposed before. */
+  private static List<String> queue(String name) {
+    var put = kv.put(PutRequest.newBuilder().setKey(utf8("last")).build());
+    RangeRequest range =
+        RangeRequest.newBuilder().setKey(utf8(name + "/")).setRangeEnd(utf8(name + "0")).build();
+    return kv.range(range).getKvsList().stream()
+        .map(pair -> pair.getKey().toStringUtf8() + " " + pair.getCreateRevision())
+        .toList();
+  }
+
+  @Test
+  void theOwnerKeepsTheLock() throws Exception {
+    var owner = LockGrpc.newBlockingStub(lone.channel).lock(lock("owned", 1));
+    List<String> before = queue("owned");
+    endEarly(services.call(LockGrpc.getLockMethod(), lock("owned", 1)));
+    assertEquals(before, queue("owned"));
+  }
+
+  @Test
+  void theLeaderGoesOnLeading() throws Exception {
+    var leader = ElectionGrpc.newBlockingStub(lone.channel).campaign(campaign("led", 1));
+    List<String> before = queue("led");
+    endEarly(services.call(ElectionGrpc.getCampaignMethod(), campaign("led", 1)));
+    assertEquals(before, queue("led"));
+  }
+
+  @Test
+  void whoWaitsKeepsThePlace() throws Exception {
+    var owner = LockGrpc.newBlockingStub(lone.channel).lock(lock("wanted", 1));
+    endEarly(services.call(LockGrpc.getLockMethod(), lock("wanted", 2)));
+    List<String> before = queue("wanted");
+    assertEquals(2, before.size());
+    endEarly(services.call(ElectionGrpc.getCampaignMethod(), campaign("wanted", 2)));
+    assertEquals(before, queue("wanted"));
+  }
+
+  /** As when the member of the first call was stopped, and the client turned to another one. */
+  @Test
+  void whoGivesUpLateLeavesThePlaceToTheLaterCall() throws Exception {
+    LockGrpc.LockBlockingStub owner = LockGrpc.newBlockingStub(lone.channel);
+    ByteString held = owner.lock(lock("late", 1)).getKey();
+    FakeServerCall first = services.call(LockGrpc.getLockMethod(), lock("late", 2));
+    services.answers.take().run();
+    long joined = lone.member.raft().revision();
+    var later = LockGrpc.newFutureStub(lone.channel).lock(lock("late", 2));
+    while (lone.member.raft().revision() == joined) {
+      Thread.onSpinWait();
+    }
+    List<String> before = queue("late");
+    first.listener.onCancel();
+    services.answers.take().run();
+    assertEquals(before, queue("late"));
+    var released = owner.unlock(UnlockRequest.newBuilder().setKey(held).build());
+    assertEquals("late/2", later.get(10, TimeUnit.SECONDS).getKey().toStringUtf8());
+  }
+
+  /** Nobody else knows that lease. */
+  @Test
+  void aLeaseMadeForTheCallLeavesNoKey() throws Exception {
+    FakeServerCall call = services.call(LockGrpc.getLockMethod(), lock("left", 0));
+    services.answers.take().run();
+    endEarly(call);
+    services.answers.take().run();
+    assertEquals(List.of(), queue("left"));
+  }
+}

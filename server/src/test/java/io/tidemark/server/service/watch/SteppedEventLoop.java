@@ -1,0 +1,64 @@
+package io.tidemark.server.service.watch;
+
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Queue;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.ScheduledFuture;
+import java.util.concurrent.ScheduledThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+
+/** An event loop that runs a task when told. Any thread may add tasks. */
+final class SteppedEventLoop extends ScheduledThreadPoolExecutor {
+  private final Queue<Runnable> tasks = new ConcurrentLinkedQueue<>();
+  private final Map<Object, Duration> asked = new ConcurrentHashMap<>();
+
+  SteppedEventLoop() {
+    super(1);
+    setRemoveOnCancelPolicy(true);
+  }
+
+  @Override
+  public void execute(Runnable task) {
+    tasks.add(task);
+  }
+
+  /** Timers wait for {@link #runTimers}. */
+  @Override
+  public ScheduledFuture<?> schedule(Runnable task, long delay, TimeUnit unit) {
+    ScheduledFuture<?> timer = super.schedule(task, 1, TimeUnit.DAYS);
+    asked.put(timer, Duration.ofNanos(unit.toNanos(delay)));
+    return timer;
+  }
+
+  /** How many timers stand that were set for less than this. */
+  long timersWithin(Duration time) {
+    return getQueue().stream()
+        .filter(timer -> asked.getOrDefault(timer, time).compareTo(time) < 0)
+        .count();
+  }
+
+  /** The time of all timers that stand has come. */
+  void runTimers() {
+    for (Runnable timer : List.copyOf(getQueue())) {
+      getQueue().remove(timer);
+      timer.run();
+    }
+  }
+
+  /** Runs the oldest task; false when there is none. */
+  boolean step() {
+    Runnable task = tasks.poll();
+    if (task == null) {
+      return false;
+    }
+    task.run();
+    return true;
+  }
+
+  void runAll() {
+    while (step()) {}
+  }
+}

@@ -1,0 +1,482 @@
+package io.tidemark.server.service.watch;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNotNull;
+import static org.junit.jupiter.api.Assertions.assertNotSame;
+import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertSame;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import com.google.protobuf.ByteString;
+import io.grpc.Attributes;
+import io.grpc.Metadata;
+import io.grpc.ServerCallHandler;
+import io.tidemark.api.etcdserverpb.WatchCreateRequest;
+import io.tidemark.api.etcdserverpb.WatchGrpc;
+import io.tidemark.api.etcdserverpb.WatchRequest;
+import io.tidemark.api.mvccpb.KeyValue;
+import io.tidemark.mvcc.ReadView;
+import io.tidemark.mvcc.model.Change;
+import io.tidemark.mvcc.model.RevisionBatch;
+import io.tidemark.server.request.AuthenticationResult;
+import io.tidemark.server.request.Authenticator;
+import io.tidemark.server.request.Authorizer;
+import io.tidemark.server.request.LeaderLossMonitor;
+import io.tidemark.server.request.Replica;
+import io.tidemark.server.request.RequireLeaderCheck;
+import io.tidemark.server.request.ResponseHeaders;
+import io.tidemark.server.rpc.CallAttributes;
+import io.tidemark.server.rpc.CompositeMessage;
+import io.tidemark.server.rpc.MethodRegistry;
+import io.tidemark.server.rpc.RawRequest;
+import io.tidemark.statemachine.auth.AuthState;
+import io.tidemark.statemachine.auth.AuthStore;
+import io.tidemark.watch.WatchableStore;
+import io.tidemark.watch.history.HistorySource;
+import io.tidemark.watch.model.WatchLimits;
+import io.tidemark.watch.model.WatchMessage;
+import java.lang.reflect.Proxy;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+/** Many calls of one event loop, whose tasks run one by one. */
+@Timeout(30)
+final class WatchCallTest {
+  private static final int MIB = 1 << 20;
+  private static final int BUFFERS_MAX = 5 * MIB;
+  private static final ResponseHeaders HEADERS = new ResponseHeaders(1, 2, () -> 3);
+
+  /** Longer than the timer of a call, shorter than the time to read a list. */
+  private static final Duration SOON = Duration.ofSeconds(20);
+
+  /** A store whose past nobody reads. */
+  private static final class StubHistorySource implements HistorySource {
+    volatile long revision = 1;
+
+    @Override
+    public ReadView view() {
+      throw new AssertionError("the past was read");
+    }
+
+    @Override
+    public long revision() {
+      return revision;
+    }
+
+    @Override
+    public long compactRevision() {
+      return -1;
+    }
+  }
+
+  /** Nobody logs in. */
+  private static final class UnusedAuthenticator implements Authenticator {
+    @Override
+    public AuthenticationResult of(Metadata headers, Attributes attributes, AuthState state) {
+      throw new AssertionError("authentication is off");
+    }
+
+    @Override
+    public Metadata credentials(Metadata headers) {
+      return headers;
+    }
+
+    @Override
+    public boolean hasToken(Metadata headers) {
+      return false;
+    }
+
+    @Override
+    public boolean isAhead(Metadata headers) {
+      return false;
+    }
+  }
+
+  private final StubHistorySource present = new StubHistorySource();
+  private final WatchableStore store = new WatchableStore("calls", present, WatchLimits.defaults());
+  private final RequireLeaderCheck gate = new RequireLeaderCheck(() -> true);
+  private final LeaderLossMonitor leaderLoss =
+      new LeaderLossMonitor("calls", gate, Duration.ofHours(1));
+  private final SteppedEventLoop loop = new SteppedEventLoop();
+  private final SteppedServerCall.Buffers buffers = new SteppedServerCall.Buffers();
+  private final List<SteppedServerCall> calls = new ArrayList<>();
+  private WatchService service;
+  private ServerCallHandler<RawRequest, CompositeMessage> handler;
+
+  @BeforeEach
+  void start() {
+    AuthStore authority = new AuthStore();
+    Replica replica =
+        (Replica)
+            Proxy.newProxyInstance(
+                Replica.class.getClassLoader(),
+                new Class<?>[] {Replica.class},
+                (self, method, arguments) ->
+                    switch (method.getName()) {
+                      case "watch" -> store;
+                      case "authority" -> authority;
+                      default -> throw new AssertionError(method);
+                    });
+    MethodRegistry methods = new MethodRegistry(MIB);
+    Authorizer guard = new Authorizer(gate, new UnusedAuthenticator(), replica);
+    service = new WatchService(replica, guard, leaderLoss, methods, HEADERS, BUFFERS_MAX);
+    service.register();
+    var watch = methods.find(WatchGrpc.getWatchMethod().getFullMethodName());
+    assertNotNull(watch);
+    handler = watch.getServerCallHandler();
+    store.start();
+  }
+
+  @AfterEach
+  void stop() {
+    store.close();
+    leaderLoss.close();
+    loop.shutdownNow();
+  }
+
+  private Attributes connection() {
+    AtomicReference<Attributes> self = new AtomicReference<>();
+    Runnable hangUp =
+        () ->
+            calls.stream()
+                .filter(call -> call.getAttributes() == self.get())
+                .forEach(SteppedServerCall::cut);
+    Attributes made =
+        Attributes.newBuilder()
+            .set(CallAttributes.KEY, loop)
+            .set(CallAttributes.HANG_UP, hangUp)
+            .build();
+    self.set(made);
+    return made;
+  }
+
+  /** Calls that watch this key, each on a connection of its own. */
+  private List<SteppedServerCall> watch(String key, int count) {
+    return watch(key, Stream.generate(this::connection).limit(count).toList());
+  }
+
+  private List<SteppedServerCall> watch(String key, List<Attributes> connections) {
+    awaitWatchers(); // those of calls that were cut have to be gone
+    List<SteppedServerCall> opened = new ArrayList<>();
+    for (Attributes connection : connections) {
+      SteppedServerCall call = new SteppedServerCall(loop, connection, buffers);
+      call.heardBy(handler.startCall(call, new Metadata()));
+      call.create(key);
+      opened.add(call);
+      calls.add(call);
+    }
+    awaitWatchers();
+    loop.runAll();
+    opened.forEach(call -> assertTrue(call.received.get(0).getCreated()));
+    return opened;
+  }
+
+  /** Created together they would be a crowd, and rest. */
+  private List<SteppedServerCall> watchOneByOne(String key, int count) {
+    return Stream.generate(() -> watch(key, 1).get(0)).limit(count).toList();
+  }
+
+  private void awaitWatchers() {
+    while (store.gauges().synced() != calls.stream().filter(call -> !call.isCancelled()).count()) {
+      spin();
+    }
+  }
+
+  /** Writes, and waits until the calls were told. */
+  private long put(String key, int valueBytes) {
+    long revision = present.revision + 1;
+    KeyValue pair =
+        KeyValue.newBuilder()
+            .setKey(ByteString.copyFromUtf8(key))
+            .setValue(ByteString.copyFrom(new byte[valueBytes]))
+            .setModRevision(revision)
+            .build();
+    present.revision = revision;
+    store.publish(
+        List.of(new RevisionBatch(revision, List.of(new Change(false, pair, null)), valueBytes)));
+    while (store.dispatchedRevision() < revision) {
+      spin();
+    }
+    return revision;
+  }
+
+  private static void spin() {
+    assertFalse(Thread.interrupted(), "out of time");
+    Thread.onSpinWait();
+  }
+
+  @Test
+  void aCallWithoutMemoryEndsAlone() {
+    List<SteppedServerCall> three = watch("a", 3);
+    three.get(1).failure = new OutOfMemoryError("no buffer");
+    long revision = put("a", 10);
+    loop.step();
+    assertEquals(List.of(revision), three.get(0).events());
+    assertEquals(List.of(), three.get(1).events());
+    assertEquals(List.of(revision), three.get(2).events());
+    assertNull(three.get(0).end);
+    assertNotNull(three.get(1).end);
+    assertEquals(2, store.gauges().streams());
+  }
+
+  @Test
+  void aCrowdRestsAndThenGetsAllInOneMessageWhileOthersDoNotWait() {
+    SteppedServerCall lone = watch("b", 1).get(0);
+    List<SteppedServerCall> crowd = watchOneByOne("a", WatchSendScheduler.CROWD_CALLS);
+    long first = put("a", 10);
+    loop.runAll();
+    long second = put("a", 10);
+    loop.runAll();
+    long third = put("a", 10);
+    long other = put("b", 10);
+    loop.runAll();
+    assertEquals(List.of(other), lone.events());
+    crowd.forEach(call -> assertEquals(List.of(first), call.events()));
+
+    loop.runTimers();
+    loop.runAll();
+    crowd.forEach(call -> assertEquals(List.of(first, second, third), call.events()));
+    crowd.forEach(call -> assertEquals(3, call.received.size()));
+
+    loop.runTimers(); // a rest in which nothing came is the last
+    loop.runAll();
+    long fourth = put("a", 10);
+    loop.runAll();
+    crowd.forEach(call -> assertEquals(List.of(first, second, third, fourth), call.events()));
+  }
+
+  @Test
+  void whatIsSentLeavesTheBuffersBeforeMuchMoreIsSent() {
+    List<SteppedServerCall> many = watch("a", 20);
+    long revision = put("a", MIB);
+    loop.runAll();
+    many.forEach(call -> assertEquals(List.of(revision), call.events()));
+    assertTrue(
+        buffers.highest < WatchSendScheduler.TURN_BYTES + 2 * MIB, () -> "" + buffers.highest);
+  }
+
+  @Test
+  void clientsThatDoNotReadHoldNoMoreThanTheBudget() {
+    List<SteppedServerCall> stopped = watch("a", 20);
+    SteppedServerCall small = watch("b", 1).get(0);
+    stopped.forEach(call -> call.reads = false);
+    long revision = put("a", MIB);
+    loop.runAll();
+    List<SteppedServerCall> holders =
+        stopped.stream().filter(call -> call.events().equals(List.of(revision))).toList();
+    assertEquals(4, holders.size());
+    assertTrue(buffers.bytes <= BUFFERS_MAX, () -> "" + buffers.bytes);
+    long other = put("b", 10);
+    loop.runAll();
+    assertEquals(List.of(other), small.events());
+    holders.get(0).cut();
+    loop.runAll();
+    assertEquals(5, stopped.stream().filter(call -> !call.events().isEmpty()).count());
+    SteppedServerCall inLine =
+        stopped.stream().filter(call -> call.events().isEmpty()).findFirst().orElseThrow();
+    inLine.cut();
+    for (SteppedServerCall call : stopped) {
+      call.readAgain();
+      loop.runAll();
+      assertTrue(buffers.bytes <= BUFFERS_MAX, () -> "" + buffers.bytes);
+    }
+    stopped.stream()
+        .filter(call -> call != inLine)
+        .forEach(call -> assertEquals(List.of(revision), call.events()));
+    assertEquals(0, buffers.bytes);
+  }
+
+  @Test
+  void aClientThatDoesNotReadHoldsUpItselfOnly() {
+    List<SteppedServerCall> stopped = watch("a", Collections.nCopies(20, connection()));
+    stopped.forEach(call -> call.reads = false);
+    long first = put("a", MIB);
+    loop.runAll();
+    assertEquals(1, stopped.stream().filter(call -> !call.events().isEmpty()).count());
+    List<SteppedServerCall> reading = watch("a", 10);
+    long second = put("a", MIB);
+    loop.runAll();
+    reading.forEach(call -> assertEquals(List.of(second), call.events()));
+    for (SteppedServerCall call : stopped) {
+      call.readAgain();
+      loop.runAll();
+    }
+    stopped.forEach(call -> assertEquals(List.of(first, second), call.events()));
+  }
+
+  @Test
+  void clientsThatDoNotReadLoseTheirConnectionsWhenOthersWait() {
+    List<SteppedServerCall> stopped = watch("a", 4);
+    stopped.forEach(call -> call.reads = false);
+    long first = put("a", MIB);
+    loop.runAll();
+    stopped.forEach(call -> assertEquals(List.of(first), call.events()));
+    loop.runTimers();
+    assertEquals(4, store.gauges().streams()); // nobody wants the room
+    SteppedServerCall reading = watch("b", 1).get(0);
+    long second = put("b", MIB + MIB / 4);
+    loop.runAll();
+    assertEquals(List.of(), reading.events());
+    loop.runTimers();
+    loop.runAll();
+    assertEquals(List.of(second), reading.events());
+    assertEquals(4, store.gauges().streams()); // one was enough
+    stopped.forEach(SteppedServerCall::readAgain);
+    loop.runAll();
+    assertEquals(0, buffers.bytes);
+  }
+
+  /** Only the first has taken its list, and so has nothing queued. */
+  @Test
+  void aClientWhoseStreamsFillAllQueuesLosesItsConnection() {
+    List<SteppedServerCall> stopped = watch("a", Collections.nCopies(450, connection()));
+    loop.runTimers(); // created together, they were a crowd
+    stopped.forEach(call -> call.reads = false);
+    put("a", MIB);
+    loop.runAll();
+    assertTrue(store.isShortOfRoom());
+    loop.runTimers();
+    stopped.forEach(call -> assertTrue(call.isCancelled()));
+  }
+
+  @Test
+  void smallListsThatNobodyReadsAreBoundedToo() {
+    List<SteppedServerCall> stopped = watch("a", Collections.nCopies(400, connection()));
+    SteppedServerCall reading = watch("b", 1).get(0);
+    loop.runTimers(); // created together, they were a crowd
+    stopped.forEach(call -> call.reads = false);
+    long first = put("a", 60 * 1024);
+    loop.runAll();
+    // 76 clog the budget, and 21 more are their connection's share of that for large lists.
+    assertEquals(76 + 21, stopped.stream().filter(call -> !call.events().isEmpty()).count());
+    long other = put("b", 10);
+    loop.runAll();
+    assertEquals(List.of(other), reading.events());
+    stopped.forEach(SteppedServerCall::readAgain);
+    loop.runAll();
+    stopped.forEach(call -> assertEquals(List.of(first), call.events()));
+    assertEquals(0, buffers.bytes);
+  }
+
+  @Test
+  void whoLeavesSmallListsUnreadLosesTheConnectionOnlyWhenItIsInTheWay() {
+    SteppedServerCall small = watch("s", 1).get(0);
+    small.reads = false;
+    put("s", WatchSendBudget.READY_BYTES);
+    watch("a", 6).forEach(call -> call.reads = false);
+    put("a", MIB);
+    loop.runAll();
+    loop.runTimers();
+    loop.runAll();
+    assertFalse(small.isCancelled());
+
+    clog(200);
+    loop.runTimers();
+    assertTrue(small.isCancelled());
+  }
+
+  @Test
+  void tinyListsGoWhateverOthersLeaveUnread() {
+    SteppedServerCall reading = watch("b", 1).get(0);
+    clog(200);
+    long tiny = put("b", 500);
+    loop.runAll();
+    put("b", 70_000);
+    loop.runAll();
+    assertEquals(List.of(tiny), reading.events());
+  }
+
+  @Test
+  void tinyListsAreNotJoinedIntoOneThatWouldHaveToWait() {
+    SteppedServerCall reading = watch("b", 1).get(0);
+    clog(400);
+    List<Long> revisions = List.of(put("b", 500), put("b", 500), put("b", 500));
+    loop.runAll();
+    assertEquals(revisions, reading.events());
+    assertEquals(1 + 3, reading.received.size());
+  }
+
+  @Test
+  void aCrowdWithABacklogDoesNotRest() {
+    List<SteppedServerCall> crowd = watchOneByOne("a", WatchSendScheduler.CROWD_CALLS);
+    List<Long> revisions = List.of(put("a", 20_000), put("a", 20_000), put("a", 20_000));
+    loop.runAll();
+    crowd.forEach(call -> assertEquals(revisions, call.events()));
+  }
+
+  /** Its connection's share is held by a stream that never reads. */
+  @Test
+  void aSmallListGoesAsSoonAsOthersAreNoLongerClogged() {
+    Attributes connection = connection();
+    watch("a", List.of(connection)).get(0).reads = false;
+    SteppedServerCall reading = watch("b", List.of(connection)).get(0);
+    put("a", 2 * MIB);
+    List<SteppedServerCall> clogged = clog(76);
+    long small = put("b", 2_000);
+    loop.runAll();
+    assertEquals(List.of(), reading.events());
+    clogged.get(0).readAgain();
+    loop.runAll();
+    assertEquals(List.of(small), reading.events());
+  }
+
+  /** Calls that don't read a small list; 76 take all room for such. */
+  private List<SteppedServerCall> clog(int count) {
+    List<SteppedServerCall> stopped = watchOneByOne("clog", count);
+    stopped.forEach(call -> call.reads = false);
+    put("clog", 60 * 1024);
+    loop.runAll();
+    return stopped;
+  }
+
+  @Test
+  void aListLargerThanTheBudgetGoesAlone() {
+    List<SteppedServerCall> two = watch("a", 2);
+    long revision = put("a", BUFFERS_MAX + MIB);
+    loop.runAll();
+    two.forEach(call -> assertEquals(List.of(revision), call.events()));
+    assertTrue(buffers.highest < BUFFERS_MAX + 2 * MIB, () -> "" + buffers.highest);
+  }
+
+  @Test
+  void aCallThatHoldsRequestsHasOneTimer() {
+    SteppedServerCall call = new SteppedServerCall(loop, connection(), buffers);
+    call.heardBy(handler.startCall(call, new Metadata()));
+    WatchCreateRequest refused =
+        WatchCreateRequest.newBuilder()
+            .setKey(ByteString.copyFromUtf8("b"))
+            .setRangeEnd(ByteString.copyFromUtf8("a"))
+            .build();
+    call.flood(WatchRequest.newBuilder().setCreateRequest(refused).build());
+    while (call.received.size() < 10_000) { // each time there is room for some requests
+      loop.step();
+      assertTrue(loop.timersWithin(SOON) <= 1);
+    }
+    call.reads = false;
+    loop.runAll();
+    loop.runTimers();
+    assertEquals(1, loop.timersWithin(SOON));
+  }
+
+  @Test
+  void aReplyIsSharedWithinATurnAndNotKept() {
+    WatchSendScheduler turns = new WatchSendScheduler(loop, new WatchResponseEncoder(HEADERS));
+    WatchMessage message = new WatchMessage.Events(0, 7, List.of(), false);
+    turns.replies().of(message);
+    CompositeMessage shared = turns.replies().of(message);
+    assertSame(shared, turns.replies().of(message));
+    SteppedServerCall idle = new SteppedServerCall(loop, connection(), buffers);
+    turns.add(new WatchCall(idle, new Metadata(), service, loop, turns));
+    loop.runAll();
+    assertNotSame(shared, turns.replies().of(message));
+  }
+}

@@ -1,0 +1,137 @@
+package io.tidemark.server.testing;
+
+import io.grpc.Channel;
+import io.grpc.ClientInterceptors;
+import io.grpc.ManagedChannel;
+import io.grpc.Metadata;
+import io.grpc.netty.NettyChannelBuilder;
+import io.grpc.stub.MetadataUtils;
+import io.tidemark.api.etcdserverpb.AuthEnableRequest;
+import io.tidemark.api.etcdserverpb.AuthGrpc;
+import io.tidemark.api.etcdserverpb.AuthUserAddRequest;
+import io.tidemark.api.etcdserverpb.AuthUserGrantRoleRequest;
+import io.tidemark.api.etcdserverpb.AuthenticateRequest;
+import io.tidemark.clusterconfig.ConfigResult;
+import io.tidemark.clusterconfig.MemberConfig;
+import io.tidemark.clusterconfig.MemberConfigReader;
+import io.tidemark.server.Member;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.TimeUnit;
+
+/** A cluster of one member in this JVM, and a channel to it. */
+public final class SingleMemberCluster implements AutoCloseable {
+  public final Member member;
+  public final ManagedChannel channel;
+
+  private SingleMemberCluster(Member member) {
+    this.member = member;
+    this.channel =
+        NettyChannelBuilder.forAddress("127.0.0.1", member.clientPorts().get(0))
+            .usePlaintext()
+            .maxInboundMessageSize(Integer.MAX_VALUE)
+            .build();
+  }
+
+  public static SingleMemberCluster start(Path data, String... flags) throws Exception {
+    return start(config(data, List.of(), flags));
+  }
+
+  public static SingleMemberCluster start(MemberConfig config) throws Exception {
+    Member member = Member.start(config, SingleMemberCluster::failOnFault);
+    member.ready().get(60, TimeUnit.SECONDS);
+    return new SingleMemberCluster(member);
+  }
+
+  /** Doesn't wait until it is ready, which may need other members. */
+  public static SingleMemberCluster launch(MemberConfig config) throws Exception {
+    return new SingleMemberCluster(Member.start(config, SingleMemberCluster::failOnFault));
+  }
+
+  /** Makes root, with the password {@code r}, and asks everybody to sign in from now on. */
+  public void demandPasswords() {
+    AuthGrpc.AuthBlockingStub auth = AuthGrpc.newBlockingStub(channel);
+    var added =
+        auth.userAdd(AuthUserAddRequest.newBuilder().setName("root").setPassword("r").build());
+    var granted =
+        auth.userGrantRole(
+            AuthUserGrantRoleRequest.newBuilder().setUser("root").setRole("root").build());
+    var enabled = auth.authEnable(AuthEnableRequest.getDefaultInstance());
+  }
+
+  /** The channel for root, who has signed in with a password; needs {@link #demandPasswords}. */
+  public Channel asRoot(String password) {
+    String token =
+        AuthGrpc.newBlockingStub(channel)
+            .authenticate(
+                AuthenticateRequest.newBuilder().setName("root").setPassword(password).build())
+            .getToken();
+    Metadata headers = new Metadata();
+    headers.put(Metadata.Key.of("token", Metadata.ASCII_STRING_MARSHALLER), token);
+    return ClientInterceptors.intercept(
+        channel, MetadataUtils.newAttachHeadersInterceptor(headers));
+  }
+
+  /**
+   * A configuration on free ports.
+   *
+   * @param others further entries of the initial cluster
+   * @param further flags
+   */
+  public static MemberConfig config(Path data, List<String> others, String... further)
+      throws Exception {
+    return config("lone", freeUrl(), data, others, further);
+  }
+
+  /** As the other, for a member of another name that joins those which are there. */
+  public static MemberConfig joining(String name, Path data, String others) throws Exception {
+    return config(name, freeUrl(), data, List.of(others), "--initial-cluster-state=existing");
+  }
+
+  /** The configurations of a cluster of two, with directories below {@code data}. */
+  public static List<MemberConfig> pair(Path data) throws Exception {
+    String a = freeUrl();
+    String b = freeUrl();
+    return List.of(
+        config("a", a, data.resolve("a"), List.of("b=" + b)),
+        config("b", b, data.resolve("b"), List.of("a=" + a)));
+  }
+
+  private static String freeUrl() throws Exception {
+    return "http://127.0.0.1:" + TestPortAllocator.take();
+  }
+
+  public static MemberConfig config(
+      String name, String peer, Path data, List<String> others, String... further) {
+    List<String> cluster = new ArrayList<>(List.of(name + "=" + peer));
+    cluster.addAll(others);
+    List<String> flags =
+        new ArrayList<>(
+            List.of(
+                "--name=" + name,
+                "--data-dir=" + data,
+                "--listen-client-urls=http://127.0.0.1:0",
+                "--advertise-client-urls=http://127.0.0.1:2379",
+                "--listen-peer-urls=" + peer,
+                "--initial-advertise-peer-urls=" + peer,
+                "--initial-cluster=" + String.join(",", cluster)));
+    flags.addAll(List.of(further));
+    ConfigResult result = MemberConfigReader.read(flags.toArray(String[]::new), Map.of());
+    if (result instanceof ConfigResult.Valid valid) {
+      return valid.config();
+    }
+    throw new IllegalArgumentException(result.toString());
+  }
+
+  private static void failOnFault(String member, String what, Throwable cause) {
+    throw new AssertionError(member + ": " + what, cause);
+  }
+
+  @Override
+  public void close() {
+    channel.shutdownNow();
+    member.close();
+  }
+}

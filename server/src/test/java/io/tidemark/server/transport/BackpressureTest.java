@@ -1,0 +1,302 @@
+package io.tidemark.server.transport;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.BytesValue;
+import com.google.protobuf.Int64Value;
+import io.grpc.CallOptions;
+import io.grpc.ClientCall;
+import io.grpc.ManagedChannel;
+import io.grpc.Metadata;
+import io.grpc.MethodDescriptor;
+import io.grpc.Status;
+import io.grpc.stub.ClientCalls;
+import io.netty.handler.codec.http2.DefaultHttp2Headers;
+import io.netty.handler.codec.http2.Http2Headers;
+import io.tidemark.server.http.ServerHttpResponse;
+import io.tidemark.server.rpc.CompositeMessage;
+import io.tidemark.server.rpc.Responder;
+import io.tidemark.server.transport.limits.ByteSemaphore;
+import java.io.ByteArrayInputStream;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpRequest.BodyPublishers;
+import java.net.http.HttpResponse.BodyHandlers;
+import java.nio.ByteBuffer;
+import java.util.List;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Future;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.function.BooleanSupplier;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+/** With capacity for one large request and two waiting ones: they wait before any is rejected. */
+@Timeout(60)
+final class BackpressureTest {
+  private static final int LARGE_BYTES = 1_000_000;
+  private static final BytesValue LARGE = BytesValue.of(ByteString.copyFrom(new byte[LARGE_BYTES]));
+  private static final int WINDOW_BYTES = RequestAdmission.WINDOW_BYTES;
+  private static final byte[] PREFIX =
+      ByteBuffer.allocate(5).put((byte) 0).putInt(LARGE_BYTES).array();
+
+  private final TestTransportServer server =
+      TestTransportServer.open(
+          new TransportLimits(1 << 30, 2 * LARGE_BYTES + 500_000, LARGE_BYTES, 2, 1 << 30, 100),
+          TransportConfig.Timeouts.defaults());
+  private final ByteSemaphore requests = server.edge.bounds().requests();
+  private final ManagedChannel channel = server.client().build();
+
+  BackpressureTest() throws Exception {}
+
+  @AfterEach
+  void close() {
+    TestTransportServer.stop(channel);
+    server.close();
+    assertEquals(0, requests.usedBytes());
+    assertEquals(0, requests.waiters());
+  }
+
+  @Test
+  void largeCallsWaitAndSmallOnesPass() throws Exception {
+    Future<BytesValue> first = call(TestTransportServer.NEVER, LARGE);
+    Responder unanswered = server.unanswered.take();
+    List<Future<BytesValue>> waiting =
+        List.of(call(TestTransportServer.ECHO, LARGE), call(TestTransportServer.ECHO, LARGE));
+    await(() -> requests.waiters() == 2);
+
+    BytesValue small = BytesValue.of(ByteString.copyFrom(new byte[60_000]));
+    assertEquals(small, call(TestTransportServer.ECHO, small).get());
+    assertEquals(
+        "RESOURCE_EXHAUSTED etcdserver: too many requests",
+        failure(call(TestTransportServer.ECHO, LARGE)));
+
+    unanswered.send(CompositeMessage.of(small.toByteString()));
+    assertEquals(small, first.get());
+    for (Future<BytesValue> call : waiting) {
+      assertEquals(LARGE, call.get());
+    }
+  }
+
+  @Test
+  void aStreamSendsLargeMessagesOneAfterAnother() throws Exception {
+    BlockingQueue<BytesValue> echoes = new LinkedBlockingQueue<>();
+    var stream = channel.newCall(TestTransportServer.ECHO_STREAM, CallOptions.DEFAULT);
+    stream.start(
+        new ClientCall.Listener<>() {
+          @Override
+          public void onMessage(BytesValue message) {
+            echoes.add(message);
+          }
+        },
+        new Metadata());
+    List<BytesValue> messages =
+        List.of(LARGE, BytesValue.getDefaultInstance(), LARGE, justAboveTheWindow(), LARGE);
+    stream.request(messages.size());
+    messages.forEach(stream::sendMessage);
+    for (BytesValue message : messages) {
+      assertEquals(message, echoes.take());
+    }
+  }
+
+  @Test
+  void aClientThatStopsSendingIsDisconnectedWhenAnotherWaits() throws Exception {
+    try (Http2FrameClient stalled = Http2FrameClient.connect(server)) {
+      stalled.open(1, post("/" + TestTransportServer.ECHO.getFullMethodName(), "application/grpc"));
+      stalled.write(Http2FrameClient.DATA, 0, 1, PREFIX);
+      send(stalled, 1, WINDOW_BYTES - PREFIX.length);
+      await(() -> requests.usedBytes() == LARGE_BYTES);
+
+      assertEquals(LARGE, call(TestTransportServer.ECHO, LARGE).get());
+      await(() -> server.edge.connectionCount() == 1);
+    }
+  }
+
+  @Test
+  void aDeclaredLengthReservesNothing() throws Exception {
+    try (Http2FrameClient grpc = Http2FrameClient.connect(server);
+        Http2FrameClient http = Http2FrameClient.connect(server)) {
+      for (int stream = 1; stream < 10; stream += 2) {
+        grpc.open(
+            stream, post("/" + TestTransportServer.ECHO.getFullMethodName(), "application/grpc"));
+        grpc.write(Http2FrameClient.DATA, 0, stream, PREFIX);
+        http.open(stream, post("/hello", "text/plain").addInt("content-length", LARGE_BYTES));
+      }
+      for (Http2FrameClient client : List.of(grpc, http)) {
+        client.ping(1);
+        client.read(Http2FrameClient.PING);
+      }
+      assertEquals(0, requests.usedBytes());
+      assertEquals(LARGE, call(TestTransportServer.ECHO, LARGE).get());
+    }
+  }
+
+  @Test
+  void aFullQueueRejectsACallOfTheConnectionWithTheMostWaiters() throws Exception {
+    var unused = call(TestTransportServer.NEVER, LARGE);
+    Responder unanswered = server.unanswered.take();
+    BlockingQueue<Status.Code> outcomes = new LinkedBlockingQueue<>();
+    for (int i = 0; i < 2; i++) {
+      var call = channel.newCall(TestTransportServer.ECHO, CallOptions.DEFAULT);
+      call.start(
+          new ClientCall.Listener<>() {
+            @Override
+            public void onClose(Status status, Metadata trailers) {
+              outcomes.add(status.getCode());
+            }
+          },
+          new Metadata());
+      call.request(1);
+      call.sendMessage(LARGE);
+      call.halfClose();
+    }
+    await(() -> requests.waiters() == 2);
+    ManagedChannel other = server.client().build();
+    try {
+      Future<BytesValue> newcomer =
+          ClientCalls.futureUnaryCall(
+              other.newCall(TestTransportServer.ECHO, CallOptions.DEFAULT), LARGE);
+      assertEquals(Status.Code.RESOURCE_EXHAUSTED, outcomes.take());
+      unanswered.send(CompositeMessage.of(ByteString.EMPTY));
+      assertEquals(LARGE, newcomer.get());
+      assertEquals(Status.Code.OK, outcomes.take());
+    } finally {
+      TestTransportServer.stop(other);
+    }
+  }
+
+  /** The window is used up at every check, and the transfer outlasts the limit for a stall. */
+  @Test
+  void aSlowReaderIsNotDisconnected() throws Exception {
+    // Far beyond this capacity, a stalled client has two seconds.
+    TransportLimits limits = new TransportLimits(1 << 30, 1 << 30, 1 << 30, 2, 1000, 100);
+    try (TestTransportServer tight =
+            TestTransportServer.open(limits, TransportConfig.Timeouts.defaults());
+        Http2FrameClient client = Http2FrameClient.connect(tight)) {
+      client.open(1, post("/" + TestTransportServer.BIG.getFullMethodName(), "application/grpc"));
+      byte[] size = Int64Value.of(LARGE_BYTES).toByteArray();
+      ByteBuffer message = ByteBuffer.allocate(5 + size.length).put((byte) 0).putInt(size.length);
+      client.write(
+          Http2FrameClient.DATA, Http2FrameClient.END_STREAM, 1, message.put(size).array());
+      client.write(Http2FrameClient.WINDOW_UPDATE, 0, 0, increment(LARGE_BYTES));
+      for (int i = 0; i < 20; i++) {
+        assertFalse(client.isSentAwayUntil(System.nanoTime() + 200_000_000));
+        client.write(Http2FrameClient.WINDOW_UPDATE, 0, 1, increment(4096));
+      }
+      assertEquals(1, tight.edge.connectionCount());
+    }
+  }
+
+  private static byte[] increment(int bytes) {
+    return ByteBuffer.allocate(4).putInt(bytes).array();
+  }
+
+  @Test
+  void http1BodiesWaitUnread() throws Exception {
+    HttpClient http = server.http(HttpClient.Version.HTTP_1_1);
+    byte[] body = new byte[LARGE_BYTES];
+    HttpRequest sized =
+        HttpRequest.newBuilder(server.uri("/slow")).POST(BodyPublishers.ofByteArray(body)).build();
+    HttpRequest chunked =
+        HttpRequest.newBuilder(server.uri("/slow"))
+            .POST(BodyPublishers.ofInputStream(() -> new ByteArrayInputStream(body)))
+            .build();
+    var first = http.sendAsync(sized, BodyHandlers.ofString());
+    var unanswered = server.slowPages.take();
+    var second = http.sendAsync(sized, BodyHandlers.ofString());
+    var third = http.sendAsync(chunked, BodyHandlers.ofString());
+    await(() -> requests.waiters() == 2);
+    assertEquals(0, server.slowPages.size());
+
+    unanswered.complete(ServerHttpResponse.text(200, "done"));
+    server.slowPages.take().complete(ServerHttpResponse.text(200, "done"));
+    server.slowPages.take().complete(ServerHttpResponse.text(200, "done"));
+    for (var response : List.of(first, second, third)) {
+      assertEquals("done", response.get().body());
+    }
+  }
+
+  /** The waiting stream alone fills HTTP/2's default connection window. */
+  @Test
+  void aWaitingHttp2BodyDoesNotBlockTheAdmittedOne() throws Exception {
+    // Too little spare capacity for even one window.
+    TransportLimits limits = new TransportLimits(1 << 30, 1 << 30, WINDOW_BYTES, 2, 1 << 30, 100);
+    try (TestTransportServer tight =
+            TestTransportServer.open(limits, TransportConfig.Timeouts.defaults());
+        Http2FrameClient client = Http2FrameClient.connect(tight)) {
+      for (int stream : List.of(1, 3)) {
+        client.open(stream, post("/hello", "text/plain").addInt("content-length", LARGE_BYTES));
+        send(client, stream, WINDOW_BYTES);
+      }
+      await(() -> tight.edge.bounds().requests().waiters() == 1);
+      sendBody(client, 1, LARGE_BYTES - WINDOW_BYTES);
+      sendBody(client, 3, LARGE_BYTES - WINDOW_BYTES);
+    }
+  }
+
+  /** Sends the rest of a body as the stream's window allows, and expects status 200. */
+  private static void sendBody(Http2FrameClient client, int stream, int bytes) throws Exception {
+    int credit = 0;
+    for (int left = bytes; left > 0; ) {
+      while (credit == 0) {
+        Http2FrameClient.Frame update = client.read(Http2FrameClient.WINDOW_UPDATE);
+        if (update.stream() != 0) {
+          assertEquals(stream, update.stream());
+          credit = update.payload().asReadOnlyByteBuffer().getInt();
+        }
+      }
+      int part = Math.min(left, credit);
+      send(client, stream, part);
+      credit -= part;
+      left -= part;
+    }
+    client.write(Http2FrameClient.DATA, Http2FrameClient.END_STREAM, stream, new byte[0]);
+    Http2FrameClient.Frame response = client.read(Http2FrameClient.HEADERS);
+    assertEquals(stream, response.stream());
+    assertEquals("200", client.fields(response).status().toString());
+  }
+
+  private static void send(Http2FrameClient client, int stream, int bytes) throws Exception {
+    for (int left = bytes; left > 0; left -= 16_384) {
+      client.write(Http2FrameClient.DATA, 0, stream, new byte[Math.min(left, 16_384)]);
+    }
+  }
+
+  private static BytesValue justAboveTheWindow() {
+    return BytesValue.of(ByteString.copyFrom(new byte[WINDOW_BYTES]));
+  }
+
+  private static Http2Headers post(String path, String contentType) {
+    return new DefaultHttp2Headers()
+        .method("POST")
+        .scheme("http")
+        .path(path)
+        .authority("a")
+        .add("content-type", contentType)
+        .add("te", "trailers");
+  }
+
+  private Future<BytesValue> call(
+      MethodDescriptor<BytesValue, BytesValue> method, BytesValue request) {
+    return ClientCalls.futureUnaryCall(channel.newCall(method, CallOptions.DEFAULT), request);
+  }
+
+  private static String failure(Future<?> call) {
+    Status status = Status.fromThrowable(assertThrows(ExecutionException.class, call::get));
+    return status.getCode() + " " + status.getDescription();
+  }
+
+  private static void await(BooleanSupplier condition) throws InterruptedException {
+    while (!condition.getAsBoolean()) {
+      if (Thread.interrupted()) {
+        throw new InterruptedException();
+      }
+      Thread.yield();
+    }
+  }
+}

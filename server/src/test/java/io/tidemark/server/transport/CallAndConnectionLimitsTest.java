@@ -1,0 +1,316 @@
+package io.tidemark.server.transport;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.BytesValue;
+import io.grpc.CallOptions;
+import io.grpc.ManagedChannel;
+import io.grpc.Status;
+import io.grpc.StatusRuntimeException;
+import io.grpc.stub.ClientCalls;
+import io.netty.handler.codec.http2.DefaultHttp2Headers;
+import io.netty.handler.codec.http2.Http2Headers;
+import io.tidemark.server.http.ServerHttpResponse;
+import io.tidemark.server.transport.limits.CallMemoryLimiter;
+import java.io.InputStream;
+import java.net.InetAddress;
+import java.net.Socket;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+/** What open calls, and connections, may hold. */
+@Timeout(30)
+final class CallAndConnectionLimitsTest {
+  private static final int FIELD_BYTES = 6000;
+  private static final int FITTING = 10;
+  private static final String STREAM = "/" + TestTransportServer.ECHO_STREAM.getFullMethodName();
+
+  /** A call of {@link #headers}. */
+  private static final long CALL_BYTES =
+      CallMemoryLimiter.CALL_BYTES
+          + bytes(":method", "POST")
+          + bytes(":scheme", "http")
+          + bytes(":path", STREAM)
+          + bytes(":authority", "a")
+          + bytes("content-type", "application/grpc")
+          + bytes("te", "trailers")
+          + bytes("junk", "x".repeat(FIELD_BYTES));
+
+  private static final long BYTES_MAX = FITTING * CALL_BYTES;
+
+  private TestTransportServer server;
+
+  @BeforeEach
+  void open() throws Exception {
+    server =
+        TestTransportServer.open(
+            TestTransportServer.limits(BYTES_MAX, 1 << 20, 3), TransportConfig.Timeouts.defaults());
+  }
+
+  @AfterEach
+  void close() {
+    server.close();
+  }
+
+  private static long bytes(String name, String value) {
+    return name.length() + value.length() + 32;
+  }
+
+  private static Http2Headers headers(String path, String contentType) {
+    return new DefaultHttp2Headers()
+        .method("POST")
+        .scheme("http")
+        .path(path)
+        .authority("a")
+        .add("content-type", contentType)
+        .add("te", "trailers")
+        .add("junk", "x".repeat(FIELD_BYTES));
+  }
+
+  private long held() {
+    return server.edge.bounds().open().bytes();
+  }
+
+  @Test
+  void streamsBeyondTheBudgetAreRefusedAndForgotten() throws Exception {
+    try (Http2FrameClient client = Http2FrameClient.connect(server)) {
+      for (int i = 0; i < FITTING; i++) {
+        client.open(2 * i + 1, headers(STREAM, "application/grpc"));
+        assertEquals(
+            "200", client.fields(client.read(Http2FrameClient.HEADERS)).status().toString());
+      }
+      assertEquals(BYTES_MAX, held());
+      for (int i = FITTING; i < 3 * FITTING; i++) {
+        int id = 2 * i + 1;
+        client.open(id, headers(STREAM, "application/grpc"));
+        Http2FrameClient.Frame refusal = client.read(Http2FrameClient.HEADERS);
+        assertEquals(id, refusal.stream());
+        assertEquals(Http2FrameClient.END_STREAM | Http2FrameClient.END_HEADERS, refusal.flags());
+        assertEquals(
+            new DefaultHttp2Headers()
+                .status("200")
+                .add("content-type", "application/grpc")
+                .add("grpc-status", "8")
+                .add("grpc-message", "etcdserver: too many requests"),
+            client.fields(refusal));
+        // without it the connection would remember the half that the client leaves open
+        Http2FrameClient.Frame reset = client.read(Http2FrameClient.RST_STREAM);
+        assertEquals(id, reset.stream());
+        assertEquals(ByteString.copyFrom(new byte[4]), reset.payload());
+        // what the client sent before it knew
+        client.write(Http2FrameClient.DATA, 0, id, new byte[100]);
+      }
+      assertEquals(BYTES_MAX, held());
+      assertEquals(FITTING, server.streams.size());
+      // one ends, another one fits
+      client.write(Http2FrameClient.RST_STREAM, 0, 1, new byte[] {0, 0, 0, 8});
+      server.streams.take().cancelled.get(10, TimeUnit.SECONDS);
+      int next = 6 * FITTING + 1;
+      client.open(next, headers(STREAM, "application/grpc"));
+      Http2FrameClient.Frame taken = client.read(Http2FrameClient.HEADERS);
+      assertEquals(next, taken.stream());
+      assertEquals(Http2FrameClient.END_HEADERS, taken.flags());
+    }
+    server.close();
+    assertEquals(0, held());
+  }
+
+  private void awaitArriving(long bytes) throws InterruptedException {
+    while (server.edge.bounds().arriving().bytes() != bytes) {
+      if (Thread.interrupted()) {
+        throw new InterruptedException("" + server.edge.bounds().arriving().bytes());
+      }
+      Thread.onSpinWait();
+    }
+  }
+
+  /** A client that never ends its half of the call would have its request kept for ever. */
+  @Test
+  void wholeRequestsCountUntilTheirCallIsOver() throws Exception {
+    int messageBytes = 10_000;
+    long kept = messageBytes + 512;
+    // of such small ones three and a half
+    TransportLimits limits = TestTransportServer.limits(1 << 20, kept * 7 / 3, 3);
+    byte[] message =
+        ByteBuffer.allocate(5 + messageBytes).put((byte) 0).putInt(messageBytes).array();
+    Http2Headers headers =
+        headers("/" + TestTransportServer.ECHO.getFullMethodName(), "application/grpc");
+    server.close();
+    server = TestTransportServer.open(limits, TransportConfig.Timeouts.defaults());
+    try (Http2FrameClient client = Http2FrameClient.connect(server)) {
+      for (int calls = 1; calls <= 3; calls++) {
+        client.open(2 * calls - 1, headers);
+        client.write(Http2FrameClient.DATA, 0, 2 * calls - 1, message);
+        awaitArriving(calls * kept);
+      }
+      client.open(7, headers);
+      client.write(Http2FrameClient.DATA, 0, 7, message);
+      Http2FrameClient.Frame refusal = client.read(Http2FrameClient.HEADERS);
+      assertEquals(7, refusal.stream());
+      assertEquals(
+          "etcdserver: too many requests", client.fields(refusal).get("grpc-message").toString());
+      awaitArriving(3 * kept);
+      client.write(Http2FrameClient.RST_STREAM, 0, 1, new byte[] {0, 0, 0, 8});
+      awaitArriving(2 * kept);
+      client.write(Http2FrameClient.DATA, Http2FrameClient.END_STREAM, 3, new byte[0]);
+      awaitArriving(kept);
+    }
+    awaitArriving(0);
+  }
+
+  @Test
+  void clientsHearTheExactStatus() throws Exception {
+    ManagedChannel channel = server.client().build();
+    try (Http2FrameClient client = Http2FrameClient.connect(server)) {
+      for (int i = 0; i < FITTING; i++) {
+        client.open(2 * i + 1, headers(STREAM, "application/grpc"));
+        server.streams.take();
+      }
+      StatusRuntimeException refused =
+          assertThrows(
+              StatusRuntimeException.class,
+              () ->
+                  ClientCalls.blockingUnaryCall(
+                      channel,
+                      TestTransportServer.ECHO,
+                      CallOptions.DEFAULT,
+                      BytesValue.getDefaultInstance()));
+      assertEquals(Status.Code.RESOURCE_EXHAUSTED, refused.getStatus().getCode());
+      assertEquals("etcdserver: too many requests", refused.getStatus().getDescription());
+    } finally {
+      TestTransportServer.stop(channel);
+    }
+  }
+
+  @Test
+  void pagesOverHttp2AreCountedToo() throws Exception {
+    try (Http2FrameClient client = Http2FrameClient.connect(server)) {
+      for (int i = 0; i < FITTING; i++) {
+        client.open(2 * i + 1, headers("/hello", "text/plain"));
+      }
+      client.open(2 * FITTING + 1, headers("/hello", "text/plain").add("more", "x"));
+      Http2FrameClient.Frame refusal = client.read(Http2FrameClient.HEADERS);
+      while (refusal.stream() != 2 * FITTING + 1) {
+        client.fields(refusal);
+        refusal = client.read(Http2FrameClient.HEADERS);
+      }
+      assertEquals("429", client.fields(refusal).status().toString());
+    }
+    server.close();
+    assertEquals(0, held());
+  }
+
+  @Test
+  void pagesOverHttp1AreCountedWhileTheyAreAnswered() throws Exception {
+    try (Socket first = connect();
+        Socket second = connect()) {
+      String head = "GET /slow HTTP/1.1\r\nHost: a\r\nJunk: " + "x".repeat(100_000) + "\r\n\r\n";
+      send(first, head);
+      var answer = server.slowPages.take();
+      send(second, head);
+      assertEquals(
+          List.of("HTTP/1.1 429 Too Many Requests", "etcdserver: too many requests"),
+          firstAndLast(second));
+      answer.complete(ServerHttpResponse.text(200, "at last"));
+      read(first, "at last");
+      // given back behind the answer's last byte, which the client may see first
+      while (held() > 0) {
+        Thread.onSpinWait();
+      }
+    }
+  }
+
+  @Test
+  void probesAreAnsweredWhenEveryBudgetIsUsedUp() throws Exception {
+    server.close();
+    server =
+        TestTransportServer.open(
+            TestTransportServer.limits(0, 0, 10), TransportConfig.Timeouts.defaults());
+    try (Http2FrameClient http2 = Http2FrameClient.connect(server)) {
+      int stream = 1;
+      for (String path : List.of("/livez", "/readyz?verbose", "/health", "/hello")) {
+        // This server has no probe handlers: 404 means that the request reached the router.
+        String status = path.equals("/hello") ? "429" : "404";
+        try (Socket http1 = connect()) {
+          send(http1, "GET " + path + " HTTP/1.1\r\nHost: a\r\nConnection: close\r\n\r\n");
+          assertEquals("HTTP/1.1 " + status, firstAndLast(http1).get(0).substring(0, 12));
+        }
+        http2.open(stream, headers(path, "text/plain").method("GET"));
+        http2.write(Http2FrameClient.DATA, Http2FrameClient.END_STREAM, stream, new byte[0]);
+        assertEquals(
+            status, http2.fields(http2.read(Http2FrameClient.HEADERS)).status().toString());
+        stream += 2;
+      }
+    }
+  }
+
+  @Test
+  void aConnectionBeyondTheLimitIsServedOneGetAtMost() throws Exception {
+    try (Socket first = connect();
+        Socket second = connect();
+        Socket third = connect()) {
+      for (Socket open : List.of(first, second, third)) {
+        send(open, "GET /hello HTTP/1.1\r\nHost: a\r\n\r\n");
+        read(open, "hello []");
+      }
+      try (Socket fourth = connect()) {
+        assertEquals(-1, fourth.getInputStream().read());
+      }
+      try (Socket fourth = connect()) {
+        send(fourth, "GET /hello HTTP/1.1\r\nHost: a\r\n\r\n");
+        assertEquals(List.of("HTTP/1.1 200 OK", "hello []"), firstAndLast(fourth));
+      }
+      try (Socket fourth = connect()) {
+        send(fourth, "POST /hello HTTP/1.1\r\nHost: a\r\n\r\n");
+        assertEquals("HTTP/1.1 429 Too Many Requests", firstAndLast(fourth).get(0));
+      }
+      while (server.edge.rejectedConnections() < 2) {
+        Thread.onSpinWait();
+      }
+      first.close();
+      while (server.edge.connectionCount() > 2) {
+        Thread.onSpinWait();
+      }
+      try (Socket fourth = connect()) {
+        send(fourth, "GET /hello HTTP/1.1\r\nHost: a\r\n\r\n");
+        read(fourth, "hello []");
+      }
+    }
+  }
+
+  private Socket connect() throws Exception {
+    return new Socket(InetAddress.getLoopbackAddress(), server.port());
+  }
+
+  private static void send(Socket socket, String text) throws Exception {
+    socket.getOutputStream().write(text.getBytes(StandardCharsets.US_ASCII));
+  }
+
+  /** Reads on until that has come. */
+  private static void read(Socket socket, String end) throws Exception {
+    InputStream in = socket.getInputStream();
+    StringBuilder all = new StringBuilder();
+    while (all.indexOf(end) < 0) {
+      int next = in.read();
+      assertTrue(next >= 0, all.toString());
+      all.append((char) next);
+    }
+  }
+
+  private static List<String> firstAndLast(Socket socket) throws Exception {
+    List<String> lines =
+        new String(socket.getInputStream().readAllBytes(), StandardCharsets.US_ASCII)
+            .lines()
+            .toList();
+    return List.of(lines.get(0), lines.get(lines.size() - 1));
+  }
+}

@@ -1,0 +1,95 @@
+package io.tidemark.server.transport;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelOutboundHandlerAdapter;
+import io.netty.channel.ChannelPromise;
+import io.netty.channel.embedded.EmbeddedChannel;
+import io.netty.handler.codec.http.DefaultFullHttpRequest;
+import io.netty.handler.codec.http.FullHttpRequest;
+import io.netty.handler.codec.http.HttpHeaderNames;
+import io.netty.handler.codec.http.HttpMethod;
+import io.netty.handler.codec.http.HttpVersion;
+import io.netty.util.ReferenceCountUtil;
+import io.tidemark.server.http.ServerHttpResponse;
+import io.tidemark.server.rpc.ReadinessGate;
+import io.tidemark.server.transport.limits.CallMemoryLimiter;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Test;
+
+/** Requests that come together, from a client that reads when it likes. */
+final class PipelinedRequestsTest {
+  /** Writes that the client hasn't taken yet. */
+  private final Deque<ChannelPromise> unread = new ArrayDeque<>();
+
+  private final List<String> asked = new ArrayList<>();
+  private final CallMemoryLimiter open = new CallMemoryLimiter(1 << 20);
+  private final EmbeddedChannel channel = new EmbeddedChannel();
+
+  PipelinedRequestsTest() {
+    TransportLimiters bounds =
+        TransportLimiters.of(
+            TestTransportServer.limits(1 << 20, 1 << 20, 1), ReadinessGate.opened());
+    ClientConnection.install(channel, bounds);
+    channel
+        .pipeline()
+        .addLast(
+            new ChannelOutboundHandlerAdapter() {
+              @Override
+              public void write(ChannelHandlerContext ctx, Object message, ChannelPromise written) {
+                ReferenceCountUtil.release(message);
+                unread.add(written);
+              }
+            },
+            HttpConnectionHandler.http1(
+                question -> {
+                  asked.add(question.path());
+                  return CompletableFuture.completedFuture(ServerHttpResponse.text(200, "hello"));
+                },
+                HttpAccessPolicy.anybody(),
+                open,
+                new HttpRequestLimiter(
+                    ClientConnection.of(channel),
+                    1 << 20,
+                    bounds.arriving(),
+                    TransportConfig.Timeouts.defaults())));
+  }
+
+  private static FullHttpRequest get(String path) {
+    FullHttpRequest request =
+        new DefaultFullHttpRequest(HttpVersion.HTTP_1_1, HttpMethod.GET, path);
+    request.headers().set(HttpHeaderNames.HOST, "a");
+    return request;
+  }
+
+  private void read() {
+    unread.remove().setSuccess();
+    channel.runPendingTasks();
+  }
+
+  @Test
+  void eachIsAnsweredOnceTheLastAnswerIsWritten() {
+    FullHttpRequest last = get("/3");
+    last.headers().set(HttpHeaderNames.CONNECTION, "close");
+    channel.writeInbound(get("/1"), get("/2"), last);
+    assertEquals(List.of("/1"), asked);
+    assertEquals(1, unread.size());
+    assertFalse(channel.config().isAutoRead());
+    read();
+    assertEquals(List.of("/1", "/2"), asked);
+    assertEquals(1, unread.size());
+    read();
+    assertEquals(List.of("/1", "/2", "/3"), asked);
+    assertTrue(channel.isOpen());
+    read();
+    assertFalse(channel.isOpen());
+    assertEquals(0, open.bytes());
+  }
+}

@@ -1,0 +1,289 @@
+package io.tidemark.server.transport;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.BytesValue;
+import com.google.protobuf.Int64Value;
+import com.google.protobuf.MessageLite;
+import com.google.protobuf.StringValue;
+import io.grpc.ManagedChannel;
+import io.grpc.Metadata;
+import io.grpc.MethodDescriptor;
+import io.grpc.MethodDescriptor.MethodType;
+import io.grpc.ServerCall;
+import io.grpc.Status;
+import io.grpc.netty.GrpcSslContexts;
+import io.grpc.netty.NettyChannelBuilder;
+import io.grpc.protobuf.lite.ProtoLiteUtils;
+import io.tidemark.clusterconfig.tls.TlsSettings;
+import io.tidemark.server.http.ServerHttpRequest;
+import io.tidemark.server.http.ServerHttpResponse;
+import io.tidemark.server.rpc.CompositeMessage;
+import io.tidemark.server.rpc.MethodRegistry;
+import io.tidemark.server.rpc.RawRequest;
+import io.tidemark.server.rpc.Responder;
+import io.tidemark.server.transport.TransportConfig.Keepalive;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.Socket;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.atomic.AtomicLong;
+import javax.net.ssl.SSLParameters;
+import javax.net.ssl.SSLSocket;
+import org.jspecify.annotations.Nullable;
+
+/** An edge with small services that show what the transport does. */
+final class TestTransportServer implements AutoCloseable {
+  static final int MESSAGE_BYTES_MAX = 2 * 1024 * 1024;
+
+  static final MethodDescriptor<BytesValue, BytesValue> ECHO =
+      method("Echo", MethodType.UNARY, BytesValue.getDefaultInstance());
+  static final MethodDescriptor<StringValue, BytesValue> FAIL =
+      method("Fail", MethodType.UNARY, StringValue.getDefaultInstance());
+  static final MethodDescriptor<Int64Value, BytesValue> BIG =
+      method("Big", MethodType.UNARY, Int64Value.getDefaultInstance());
+  static final MethodDescriptor<BytesValue, BytesValue> NEVER =
+      method("Never", MethodType.UNARY, BytesValue.getDefaultInstance());
+  static final MethodDescriptor<BytesValue, BytesValue> ECHO_STREAM =
+      method("EchoStream", MethodType.BIDI_STREAMING, BytesValue.getDefaultInstance());
+  static final MethodDescriptor<BytesValue, BytesValue> FLOOD =
+      method("Flood", MethodType.BIDI_STREAMING, BytesValue.getDefaultInstance());
+
+  /** Least pause between a client's pings, short so that probes take little time. */
+  static final Duration PING_MIN = Duration.ofMillis(50);
+
+  /** What lies between client and server. */
+  enum Wire {
+    PLAIN,
+    TLS
+  }
+
+  private final Wire wire;
+
+  /** Calls to NEVER in order of arrival. */
+  final BlockingQueue<Responder> unanswered = new LinkedBlockingQueue<>();
+
+  /** Open ECHO_STREAM calls. */
+  final BlockingQueue<OpenStream> streams = new LinkedBlockingQueue<>();
+
+  /** Answers to {@code /slow} that are still to be given. */
+  final BlockingQueue<CompletableFuture<ServerHttpResponse>> slowPages =
+      new LinkedBlockingQueue<>();
+
+  final AtomicLong floodBytes = new AtomicLong();
+  final TransportServer edge;
+
+  /** One call to ECHO_STREAM, as the server sees it. */
+  static final class OpenStream extends ServerCall.Listener<RawRequest> {
+    final ServerCall<RawRequest, CompositeMessage> call;
+    final CompletableFuture<Void> halfClosed = new CompletableFuture<>();
+    final CompletableFuture<Void> cancelled = new CompletableFuture<>();
+
+    OpenStream(ServerCall<RawRequest, CompositeMessage> call) {
+      this.call = call;
+    }
+
+    @Override
+    public void onMessage(RawRequest message) {
+      call.sendMessage(CompositeMessage.of(message.bytes()));
+      call.request(1);
+    }
+
+    @Override
+    public void onHalfClose() {
+      halfClosed.complete(null);
+    }
+
+    @Override
+    public void onCancel() {
+      cancelled.complete(null);
+    }
+  }
+
+  private TestTransportServer(Wire wire, TransportConfig settings) throws IOException {
+    this.wire = wire;
+    MethodRegistry methods =
+        new MethodRegistry(MESSAGE_BYTES_MAX)
+            .add(
+                ECHO,
+                BytesValue.parser(),
+                (q, reply) -> reply.send(CompositeMessage.of(q.toByteString())))
+            .add(
+                FAIL,
+                StringValue.parser(),
+                (q, reply) -> reply.fail(Status.FAILED_PRECONDITION.withDescription(q.getValue())))
+            .add(BIG, Int64Value.parser(), (q, reply) -> reply.send(CompositeMessage.of(zeros(q))))
+            .add(NEVER, BytesValue.parser(), (q, reply) -> unanswered.add(reply))
+            .addStream(ECHO_STREAM, (call, headers) -> openStream(call))
+            .addStream(FLOOD, (call, headers) -> new Flood(call));
+    edge = TransportServer.open(settings, methods, this::page);
+  }
+
+  static TestTransportServer open(Wire wire) throws IOException {
+    return open(wire, new Keepalive(PING_MIN, Duration.ofHours(2), Duration.ofSeconds(20)));
+  }
+
+  static TestTransportServer open(Wire wire, Keepalive keepalive) throws IOException {
+    return new TestTransportServer(
+        wire,
+        wire == Wire.TLS
+            ? settings("https://127.0.0.1:0", TestTlsFiles.server(), keepalive)
+            : settings("http://127.0.0.1:0", null, keepalive));
+  }
+
+  static TestTransportServer tls(TlsSettings files) throws IOException {
+    return new TestTransportServer(
+        Wire.TLS, settings("https://127.0.0.1:0", files, Keepalive.defaults()));
+  }
+
+  /** Limits under which nothing waits. */
+  static TransportLimits limits(long openBytes, long arrivingBytes, int connections) {
+    return new TransportLimits(openBytes, arrivingBytes, 1 << 30, 0, 1 << 30, connections);
+  }
+
+  /** Without TLS. */
+  static TestTransportServer open(TransportLimits limits, TransportConfig.Timeouts timings)
+      throws IOException {
+    return new TestTransportServer(
+        Wire.PLAIN, settings("http://127.0.0.1:0", null, Keepalive.defaults(), limits, timings));
+  }
+
+  private static TransportConfig settings(
+      String url, @Nullable TlsSettings tls, Keepalive keepalive) {
+    return settings(
+        url,
+        tls,
+        keepalive,
+        TransportLimits.ofProcess(MESSAGE_BYTES_MAX, 64 << 20),
+        TransportConfig.Timeouts.defaults());
+  }
+
+  private static TransportConfig settings(
+      String url,
+      @Nullable TlsSettings tls,
+      Keepalive keepalive,
+      TransportLimits limits,
+      TransportConfig.Timeouts timings) {
+    return new TransportConfig(
+        "probe",
+        List.of(URI.create(url)),
+        List.of(),
+        tls,
+        MESSAGE_BYTES_MAX,
+        Integer.MAX_VALUE,
+        keepalive,
+        timings,
+        limits,
+        HttpAccessPolicy.anybody());
+  }
+
+  int port() {
+    return edge.ports().get(0);
+  }
+
+  NettyChannelBuilder client() throws IOException {
+    NettyChannelBuilder client =
+        NettyChannelBuilder.forAddress("localhost", port())
+            .maxInboundMessageSize(Integer.MAX_VALUE);
+    return wire == Wire.PLAIN
+        ? client.usePlaintext()
+        : client.sslContext(
+            GrpcSslContexts.forClient().trustManager(TestTlsFiles.file("ca.crt").toFile()).build());
+  }
+
+  HttpClient http(HttpClient.Version version) throws Exception {
+    return HttpClient.newBuilder().version(version).sslContext(TestTlsFiles.trusting()).build();
+  }
+
+  URI uri(String path) {
+    return URI.create((wire == Wire.TLS ? "https" : "http") + "://localhost:" + port() + path);
+  }
+
+  /**
+   * A connection for bytes written by hand.
+   *
+   * @param protocol what a TLS client says that it speaks
+   */
+  Socket connect(String protocol) throws Exception {
+    InetAddress host = InetAddress.getLoopbackAddress();
+    if (wire == Wire.PLAIN) {
+      return new Socket(host, port());
+    }
+    SSLSocket socket =
+        (SSLSocket) TestTlsFiles.trusting().getSocketFactory().createSocket(host, port());
+    SSLParameters parameters = socket.getSSLParameters();
+    parameters.setApplicationProtocols(new String[] {protocol});
+    socket.setSSLParameters(parameters);
+    socket.startHandshake();
+    return socket;
+  }
+
+  @Override
+  public void close() {
+    edge.close();
+  }
+
+  static void stop(ManagedChannel channel) {
+    channel.shutdownNow();
+  }
+
+  private ServerCall.Listener<RawRequest> openStream(
+      ServerCall<RawRequest, CompositeMessage> call) {
+    OpenStream stream = new OpenStream(call);
+    call.sendHeaders(new Metadata());
+    call.request(1);
+    streams.add(stream);
+    return stream;
+  }
+
+  private CompletionStage<ServerHttpResponse> page(ServerHttpRequest question) {
+    if (question.path().equals("/slow")) {
+      CompletableFuture<ServerHttpResponse> answer = new CompletableFuture<>();
+      slowPages.add(answer);
+      return answer;
+    }
+    return CompletableFuture.completedFuture(
+        question.path().equals("/hello")
+            ? ServerHttpResponse.text(200, "hello " + question.parameters("name"))
+            : ServerHttpResponse.notFound());
+  }
+
+  private static ByteString zeros(Int64Value size) {
+    return BytesValue.of(ByteString.copyFrom(new byte[(int) size.getValue()])).toByteString();
+  }
+
+  private static <Q extends MessageLite> MethodDescriptor<Q, BytesValue> method(
+      String name, MethodType type, Q example) {
+    return MethodDescriptor.<Q, BytesValue>newBuilder()
+        .setFullMethodName("probe.Probe/" + name)
+        .setType(type)
+        .setRequestMarshaller(ProtoLiteUtils.marshaller(example))
+        .setResponseMarshaller(ProtoLiteUtils.marshaller(BytesValue.getDefaultInstance()))
+        .build();
+  }
+
+  /** Sends 16 KiB messages for as long as the transport takes them. */
+  private final class Flood extends ServerCall.Listener<RawRequest> {
+    private final ServerCall<RawRequest, CompositeMessage> call;
+    private final CompositeMessage message = CompositeMessage.of(zeros(Int64Value.of(16 * 1024)));
+
+    Flood(ServerCall<RawRequest, CompositeMessage> call) {
+      this.call = call;
+      call.sendHeaders(new Metadata());
+    }
+
+    @Override
+    public void onReady() {
+      while (call.isReady()) {
+        call.sendMessage(message);
+        floodBytes.addAndGet(message.size());
+      }
+    }
+  }
+}

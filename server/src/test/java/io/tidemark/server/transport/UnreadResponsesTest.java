@@ -1,0 +1,241 @@
+package io.tidemark.server.transport;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import com.google.protobuf.ByteString;
+import io.grpc.Status;
+import io.tidemark.api.etcdserverpb.KVGrpc;
+import io.tidemark.api.etcdserverpb.PutRequest;
+import io.tidemark.api.etcdserverpb.RangeRequest;
+import io.tidemark.mvcc.ReadView;
+import io.tidemark.mvcc.model.RevisionException;
+import io.tidemark.server.request.ReadHandler;
+import io.tidemark.server.request.RequiredPermission;
+import io.tidemark.server.request.WriteHandler;
+import io.tidemark.server.rpc.CompositeMessage;
+import io.tidemark.server.service.kv.KvService;
+import io.tidemark.server.testing.FakeServerCall;
+import io.tidemark.server.testing.ServiceFixture;
+import io.tidemark.server.testing.SingleMemberCluster;
+import io.tidemark.server.transport.limits.ByteSemaphore;
+import io.tidemark.statemachine.read.KvReader;
+import java.nio.file.Path;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.function.BiFunction;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Clients that ask and don't read hold up nobody else. */
+@Timeout(60)
+final class UnreadResponsesTest {
+  private static final int LARGE_BYTES = 100 * 1024;
+  private static final int MIB = 1024 * 1024;
+
+  @TempDir Path data;
+  private SingleMemberCluster lone;
+  private ServiceFixture services;
+
+  @BeforeEach
+  void start() throws Exception {
+    lone = SingleMemberCluster.start(data);
+    services = new ServiceFixture(lone.member);
+  }
+
+  @AfterEach
+  void stop() {
+    services.close();
+    lone.close();
+  }
+
+  private FakeServerCall range(long limit) {
+    return services.call(
+        KVGrpc.getRangeMethod(), RangeRequest.newBuilder().setLimit(limit).build());
+  }
+
+  /** Ranges are read on the caller's thread, at first. */
+  private void serve(ReadHandler reads, BiFunction<ReadView, RangeRequest, ByteString> answer) {
+    services.methods.add(
+        KVGrpc.getRangeMethod(),
+        RangeRequest.parser(),
+        (request, reply) ->
+            reads.answer(
+                false,
+                Runnable::run,
+                RequiredPermission.NONE,
+                reply,
+                view -> CompositeMessage.of(answer.apply(view, request))));
+  }
+
+  @Test
+  void largeResponsesWaitWithoutAThread() throws Exception {
+    ByteSemaphore responses = limitResponses();
+    BlockingQueue<Runnable> waiting = new LinkedBlockingQueue<>();
+    ReadHandler reads = services.reads(waiting::add);
+    serve(reads, (view, request) -> ByteString.copyFrom(new byte[(int) request.getLimit()]));
+    FakeServerCall unread = range(LARGE_BYTES);
+    assertEquals(LARGE_BYTES, unread.messages.remove().size());
+    FakeServerCall large = range(LARGE_BYTES);
+    assertFalse(large.closed.isDone());
+    assertEquals(0, waiting.size());
+    assertEquals(1, responses.waiters());
+    assertEquals(7, range(7).messages.remove().size());
+    unread.listener.onComplete();
+    waiting.take().run();
+    assertEquals(LARGE_BYTES, large.messages.remove().size());
+    assertEquals(Status.OK, large.closed.join());
+    assertEquals(0, waiting.size());
+    large.listener.onComplete();
+    assertEquals(0, responses.usedBytes());
+  }
+
+  @Test
+  void writeResponsesAreCountedAndStreamedRangesWaitForThem() throws Exception {
+    ByteSemaphore responses = limitResponses();
+    serveKv(LARGE_BYTES);
+    ByteString key = ByteString.copyFromUtf8("k");
+    PutRequest put =
+        PutRequest.newBuilder()
+            .setKey(key)
+            .setValue(ByteString.copyFrom(new byte[LARGE_BYTES]))
+            .setPrevKv(true)
+            .build();
+    assertEquals(Status.OK, services.call(KVGrpc.getPutMethod(), put).closed.join());
+    FakeServerCall unread = services.call(KVGrpc.getPutMethod(), put);
+    assertEquals(unread.messages.take().size(), responses.usedBytes());
+
+    FakeServerCall stream =
+        services.call(KVGrpc.getRangeStreamMethod(), RangeRequest.newBuilder().setKey(key).build());
+    while (responses.waiters() == 0) {
+      Thread.onSpinWait();
+    }
+    assertEquals(0, stream.messages.size());
+    unread.listener.onCancel();
+    assertEquals(stream.messages.take().size(), responses.usedBytes());
+    stream.listener.onComplete();
+    assertEquals(0, responses.usedBytes());
+  }
+
+  /** Leaves network buffers for one large response. */
+  private ByteSemaphore limitResponses() {
+    ByteSemaphore responses = new ByteSemaphore(LARGE_BYTES, 0, 0);
+    services.responses =
+        responses.account(
+            new ByteSemaphore.Link() {
+              @Override
+              public ScheduledExecutorService loop() {
+                return services.loop;
+              }
+
+              @Override
+              public long transferredBytes() {
+                return 0;
+              }
+
+              @Override
+              public void closeStalled(long heldBytes) {}
+            });
+    return responses;
+  }
+
+  private void serveKv(int chunkBytes) {
+    new KvService(
+            services.guard,
+            services.quota,
+            services.checks,
+            services.reads(services.lanes.scans()),
+            new WriteHandler(services.replica, services.guard, services.headers),
+            services.lanes,
+            services.headers,
+            services.replica.kvCounters(),
+            chunkBytes)
+        .register(services.methods);
+  }
+
+  /** Two of them at once could be more than the heap. */
+  @Test
+  void whatIsLargeForTheHeapIsReadWhenTheOthersAreSent() throws Exception {
+    limitResponses();
+    KVGrpc.KVBlockingStub kv = KVGrpc.newBlockingStub(lone.channel);
+    int keys = 2 + (int) (Runtime.getRuntime().maxMemory() / 32 / MIB);
+    for (int key = 0; key < keys; key++) {
+      var put =
+          kv.put(
+              PutRequest.newBuilder()
+                  .setKey(ByteString.copyFromUtf8("k" + key))
+                  .setValue(ByteString.copyFrom(new byte[MIB]))
+                  .build());
+    }
+    BlockingQueue<Runnable> waiting = new LinkedBlockingQueue<>();
+    ReadHandler reads = services.reads(waiting::add);
+    serve(reads, (view, request) -> KvReader.range(view, request).kvs());
+    RangeRequest all =
+        RangeRequest.newBuilder()
+            .setKey(ByteString.copyFromUtf8("k"))
+            .setRangeEnd(ByteString.copyFromUtf8("l"))
+            .build();
+    FakeServerCall first = services.call(KVGrpc.getRangeMethod(), all);
+    FakeServerCall second = services.call(KVGrpc.getRangeMethod(), all);
+    assertEquals(2, waiting.size());
+    assertEquals(0, first.messages.size());
+    waiting.remove().run();
+    assertTrue(first.messages.remove().size() > keys * MIB);
+    waiting.remove().run();
+    assertEquals(0, second.messages.size());
+    first.listener.onComplete();
+    waiting.take().run();
+    assertTrue(second.messages.remove().size() > keys * MIB);
+    assertEquals(Status.OK, second.closed.join());
+  }
+
+  @Test
+  void aStreamThatNobodyReadsLetsTheStoreGo() throws Exception {
+    KVGrpc.KVBlockingStub kv = KVGrpc.newBlockingStub(lone.channel);
+    for (int key = 10; key < 40; key++) { // the first chunk has 10, the second one 5
+      var put =
+          kv.put(
+              PutRequest.newBuilder()
+                  .setKey(ByteString.copyFromUtf8("" + key))
+                  .setValue(ByteString.copyFrom(new byte[1000]))
+                  .build());
+    }
+    serveKv(1000);
+    RangeRequest all =
+        RangeRequest.newBuilder()
+            .setKey(ByteString.copyFromUtf8("1"))
+            .setRangeEnd(ByteString.copyFromUtf8("4"))
+            .build();
+    FakeServerCall call = services.call(KVGrpc.getRangeStreamMethod(), all);
+    ServiceFixture.Timer first = services.loop.timers.take();
+    assertEquals(5, first.minutes());
+    call.takeMore();
+    ServiceFixture.Timer second = services.loop.timers.take();
+    assertTrue(first.future().isCancelled());
+    assertEquals(2, call.messages.size());
+    second.action().run();
+    Status status = call.closed.join();
+    assertEquals(Status.Code.ABORTED, status.getCode());
+    assertEquals("etcdserver: range not taken for five minutes", status.getDescription());
+    ReadView view = services.views.take();
+    while (!isClosed(view)) {
+      Thread.onSpinWait();
+    }
+  }
+
+  /** Asks for a revision that isn't there, so that nothing is read while it is being closed. */
+  private static boolean isClosed(ReadView view) {
+    try {
+      return view.get(ByteString.EMPTY, Long.MAX_VALUE) == null;
+    } catch (RevisionException open) {
+      return false;
+    } catch (IllegalStateException closed) {
+      return true;
+    }
+  }
+}

@@ -1,5 +1,0 @@
-/** Tests of watch calls without a network. */
-@NullMarked
-package io.tidemark.server.watch;
-
-import org.jspecify.annotations.NullMarked;
