@@ -6,10 +6,10 @@ import java.util.List;
 public sealed interface ConfigResult {
 
   /** Calls the method of {@code cases} that fits. */
-  <R> R on(Cases<R> cases);
+  <R> R on(Visitor<R> cases);
 
   /** One method per variant. */
-  interface Cases<R> {
+  interface Visitor<R> {
     R valid(Valid valid);
 
     R invalid(Invalid invalid);
@@ -26,7 +26,7 @@ public sealed interface ConfigResult {
     }
 
     @Override
-    public <R> R on(Cases<R> cases) {
+    public <R> R on(Visitor<R> cases) {
       return cases.valid(this);
     }
   }
@@ -39,7 +39,7 @@ public sealed interface ConfigResult {
     }
 
     @Override
-    public <R> R on(Cases<R> cases) {
+    public <R> R on(Visitor<R> cases) {
       return cases.invalid(this);
     }
   }
@@ -47,7 +47,7 @@ public sealed interface ConfigResult {
   /** {@code --help}: print {@code text} and leave. */
   record Help(String text) implements ConfigResult {
     @Override
-    public <R> R on(Cases<R> cases) {
+    public <R> R on(Visitor<R> cases) {
       return cases.help(this);
     }
   }
@@ -55,7 +55,7 @@ public sealed interface ConfigResult {
   /** {@code --version}: print the version and leave. */
   record Version() implements ConfigResult {
     @Override
-    public <R> R on(Cases<R> cases) {
+    public <R> R on(Visitor<R> cases) {
       return cases.version();
     }
   }

@@ -1,5 +1,6 @@
 package io.tidemark.clusterconfig;
 
+import io.tidemark.clusterconfig.types.Urls;
 import java.net.URI;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -42,7 +43,7 @@ public record DiscoveryConfig(
   }
 
   /** Returns null without {@code --discovery-endpoints}. Records problems in {@code settings}. */
-  static @Nullable DiscoveryConfig read(Settings settings) {
+  static @Nullable DiscoveryConfig read(FlagValues settings) {
     requireTogether(settings, "discovery-token", "discovery-endpoints");
     if (settings.text("discovery-endpoints").isEmpty()) {
       return null;
@@ -74,20 +75,20 @@ public record DiscoveryConfig(
         settings.text("discovery-password"));
   }
 
-  private static void requireTogether(Settings settings, String first, String second) {
+  private static void requireTogether(FlagValues settings, String first, String second) {
     if (settings.text(first).isEmpty() != settings.text(second).isEmpty()) {
       settings.problem("both --" + first + " and --" + second + " must be set");
     }
   }
 
   /** As in etcd's client, the TLS flags choose the scheme only for an endpoint that has none. */
-  private static List<URI> endpoints(Settings settings, String defaultScheme) {
+  private static List<URI> endpoints(FlagValues settings, String defaultScheme) {
     List<URI> endpoints = new ArrayList<>();
     for (String item : settings.text("discovery-endpoints").split(",", -1)) {
       String text = item.trim().replaceFirst("/$", "");
       List<URI> url =
-          UrlList.parse(text.contains("://") ? text : defaultScheme + text, new ArrayList<>());
-      if (url.isEmpty() || UrlList.isUnix(url.get(0))) {
+          Urls.parse(text.contains("://") ? text : defaultScheme + text, new ArrayList<>());
+      if (url.isEmpty() || Urls.isUnix(url.get(0))) {
         settings.invalid(
             "discovery-endpoints",
             "\"" + item + "\" is not HOST:PORT, http://HOST:PORT or https://HOST:PORT");

@@ -25,15 +25,15 @@ final class FeatureGates {
           "TxnModeWriteWithSharedBuffer",
           "FastLeaseKeepAlive");
 
-  private final Settings settings;
+  private final FlagValues settings;
   private final Map<String, Boolean> byFlag = new HashMap<>();
 
-  private FeatureGates(Settings settings) {
+  private FeatureGates(FlagValues settings) {
     this.settings = settings;
   }
 
   /** Adds to the problems and warnings of the settings. */
-  static FeatureGates read(Settings settings) {
+  static FeatureGates read(FlagValues settings) {
     FeatureGates gates = new FeatureGates(settings);
     settings.list("feature-gates").forEach(gates::add);
     return gates;
@@ -42,7 +42,7 @@ final class FeatureGates {
   private void add(String gate) {
     int equals = gate.indexOf('=');
     Optional<Boolean> on =
-        equals < 0 ? Optional.empty() : Settings.truth(gate.substring(equals + 1).trim());
+        equals < 0 ? Optional.empty() : FlagValues.truth(gate.substring(equals + 1).trim());
     if (on.isEmpty()) {
       settings.invalid("feature-gates", "missing bool value for " + gate);
       return;

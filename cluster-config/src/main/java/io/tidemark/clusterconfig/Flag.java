@@ -11,7 +11,7 @@ import java.util.Locale;
  * @param standing what becomes of a value given by the user
  * @param text one line of help
  */
-record Flag(String name, Kind kind, String defaultValue, Standing standing, String text) {
+record Flag(String name, Kind kind, String defaultValue, Support standing, String text) {
 
   /** Shapes of values. */
   enum Kind {
@@ -28,7 +28,7 @@ record Flag(String name, Kind kind, String defaultValue, Standing standing, Stri
   }
 
   /** Whether the value changes anything. */
-  enum Standing {
+  enum Support {
     /** Honoured, or carried in the configuration for the part that honours it. */
     HONOURED,
     /** Accepted, but has no effect yet: a warning when it is set. */

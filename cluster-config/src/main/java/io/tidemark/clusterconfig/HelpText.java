@@ -4,7 +4,7 @@ package io.tidemark.clusterconfig;
 final class HelpText {
   private HelpText() {}
 
-  static String render(FlagTable table) {
+  static String render(FlagRegistry table) {
     StringBuilder text = new StringBuilder();
     text.append("Usage:\n\n  tidemark [flags]\n    Start a member.\n\n");
     text.append("  tidemark --version\n    Show the version.\n\n");

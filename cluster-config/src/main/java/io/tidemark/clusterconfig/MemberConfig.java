@@ -1,5 +1,14 @@
 package io.tidemark.clusterconfig;
 
+import io.tidemark.clusterconfig.model.AutoCompactionConfig;
+import io.tidemark.clusterconfig.model.BootstrapConfig;
+import io.tidemark.clusterconfig.model.CorruptionCheckConfig;
+import io.tidemark.clusterconfig.model.GrpcKeepaliveConfig;
+import io.tidemark.clusterconfig.model.HttpConfig;
+import io.tidemark.clusterconfig.model.MemberLimits;
+import io.tidemark.clusterconfig.model.MemberUrls;
+import io.tidemark.clusterconfig.model.RaftConfig;
+import io.tidemark.clusterconfig.model.SecurityConfig;
 import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -30,16 +39,16 @@ public record MemberConfig(
     Path dataDir,
     @Nullable Path walDir,
     MemberUrls urls,
-    Bootstrap bootstrap,
+    BootstrapConfig bootstrap,
     @Nullable DiscoveryConfig discovery,
-    RaftTiming raft,
+    RaftConfig raft,
     MemberLimits limits,
-    AutoCompaction compaction,
-    CorruptionCheck corruption,
-    Keepalive keepalive,
-    Security security,
-    HttpOptions http,
-    Logging logging) {
+    AutoCompactionConfig compaction,
+    CorruptionCheckConfig corruption,
+    GrpcKeepaliveConfig keepalive,
+    SecurityConfig security,
+    HttpConfig http,
+    LoggingConfig logging) {
   /**
    * Whether the data directory belongs to a member already, by an earlier start or a restore. As in
    * etcd, the {@code --initial-*} flags are then ignored. Blocks on the disk.
@@ -50,8 +59,8 @@ public record MemberConfig(
 
   /** Returns a copy with another initial cluster, given as peer URLs by member name. */
   public MemberConfig withInitialCluster(Map<String, List<URI>> cluster) {
-    Bootstrap changed =
-        new Bootstrap(
+    BootstrapConfig changed =
+        new BootstrapConfig(
             cluster,
             bootstrap.state(),
             bootstrap.token(),

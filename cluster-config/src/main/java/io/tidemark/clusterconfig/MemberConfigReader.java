@@ -20,15 +20,15 @@ public final class MemberConfigReader {
    * @param env the process environment
    */
   public static ConfigResult read(String[] args, Map<String, String> env) {
-    CommandLine line = CommandLine.parse(args);
+    ParsedArgs line = ParsedArgs.parse(args);
     if (line.helpAsked()) {
-      return new ConfigResult.Help(HelpText.render(FlagTable.INSTANCE));
+      return new ConfigResult.Help(HelpText.render(FlagRegistry.INSTANCE));
     }
     if (line.versionAsked()) {
       return new ConfigResult.Version();
     }
-    SettingsReading reading = new SettingsReading(line);
-    Settings settings = reading.read(env);
-    return ConfigAssembly.assemble(settings);
+    FlagValuesLoader reading = new FlagValuesLoader(line);
+    FlagValues settings = reading.read(env);
+    return MemberConfigFactory.assemble(settings);
   }
 }

@@ -49,7 +49,7 @@ final class DiscoveryConfigTest {
             auth: {username: u, password: secret}
         """;
     Path file = Files.writeString(directory.resolve("config.yaml"), yaml);
-    ConfigResult.Valid read = Reading.valid(Map.of(), "--config-file=" + file);
+    ConfigResult.Valid read = ConfigTestUtils.valid(Map.of(), "--config-file=" + file);
     assertEquals(
         new DiscoveryConfig(
             "t",
@@ -104,10 +104,10 @@ final class DiscoveryConfigTest {
   }
 
   private static void assertProblem(String problem, String... args) {
-    assertEquals(List.of(problem), Reading.problems(args));
+    assertEquals(List.of(problem), ConfigTestUtils.problems(args));
   }
 
   private static String endpoints(String... args) {
-    return Objects.requireNonNull(Reading.config(args).discovery()).endpoints().toString();
+    return Objects.requireNonNull(ConfigTestUtils.config(args).discovery()).endpoints().toString();
   }
 }

@@ -4,7 +4,18 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.tidemark.clusterconfig.tls.TlsSettings;
+import io.tidemark.clusterconfig.model.AutoCompactionConfig;
+import io.tidemark.clusterconfig.model.BootstrapConfig;
+import io.tidemark.clusterconfig.model.CorruptionCheckConfig;
+import io.tidemark.clusterconfig.model.GrpcKeepaliveConfig;
+import io.tidemark.clusterconfig.model.HttpConfig;
+import io.tidemark.clusterconfig.model.MemberLimits;
+import io.tidemark.clusterconfig.model.MemberUrls;
+import io.tidemark.clusterconfig.model.RaftConfig;
+import io.tidemark.clusterconfig.model.SecurityConfig;
+import io.tidemark.clusterconfig.model.TlsInfo;
+import io.tidemark.clusterconfig.tls.TlsConfig;
+import io.tidemark.clusterconfig.types.MemberIds;
 import java.net.URI;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -19,7 +30,7 @@ class MemberConfigReaderTest {
 
   @Test
   void defaultsAreTheContracts() {
-    MemberConfig config = Reading.config();
+    MemberConfig config = ConfigTestUtils.config();
     assertEquals("default", config.name());
     assertEquals(Path.of("default.etcd"), config.dataDir());
     assertEquals(
@@ -27,15 +38,15 @@ class MemberConfigReaderTest {
             List.of(CLIENT), List.of(), List.of(CLIENT), List.of(PEER), List.of(PEER), List.of()),
         config.urls());
     assertEquals(
-        new Bootstrap(
+        new BootstrapConfig(
             Map.of("default", List.of(PEER)),
-            Bootstrap.ClusterState.NEW,
+            BootstrapConfig.ClusterState.NEW,
             "etcd-cluster",
             true,
             false,
             false),
         config.bootstrap());
-    assertEquals(new RaftTiming(100, 1000, 10_000, 5_000, false), config.raft());
+    assertEquals(new RaftConfig(100, 1000, 10_000, 5_000, false), config.raft());
     assertEquals(
         new MemberLimits(
             2_147_483_648L,
@@ -51,76 +62,85 @@ class MemberConfigReaderTest {
             Duration.ofMillis(300)),
         config.limits());
     assertEquals(
-        new AutoCompaction(AutoCompaction.Mode.PERIODIC, 0, Duration.ZERO), config.compaction());
+        new AutoCompactionConfig(AutoCompactionConfig.Mode.PERIODIC, 0, Duration.ZERO),
+        config.compaction());
     assertEquals(
-        new CorruptionCheck(false, Duration.ZERO, Duration.ofMinutes(1)), config.corruption());
+        new CorruptionCheckConfig(false, Duration.ZERO, Duration.ofMinutes(1)),
+        config.corruption());
     assertEquals(
-        new Keepalive(Duration.ofSeconds(5), Duration.ofHours(2), Duration.ofSeconds(20)),
+        new GrpcKeepaliveConfig(Duration.ofSeconds(5), Duration.ofHours(2), Duration.ofSeconds(20)),
         config.keepalive());
-    TlsFiles plain =
-        new TlsFiles(null, null, null, null, null, false, false, null, List.of(), List.of(), false);
+    TlsInfo plain =
+        new TlsInfo(null, null, null, null, null, false, false, null, List.of(), List.of(), false);
     assertEquals(
-        new Security(
+        new SecurityConfig(
             plain, plain, List.of(), "TLS1.2", "", 1, "simple", Duration.ofSeconds(300), 10),
         config.security());
-    assertEquals(new HttpOptions(List.of("*"), List.of("*"), true, false, false), config.http());
+    assertEquals(new HttpConfig(List.of("*"), List.of("*"), true, false, false), config.http());
     assertEquals(
-        new Logging(Logging.Level.INFO, Logging.Format.JSON, List.of("default"), null),
+        new LoggingConfig(
+            LoggingConfig.Level.INFO, LoggingConfig.Format.JSON, List.of("default"), null),
         config.logging());
-    assertEquals(List.of(), Reading.warnings(Map.of()));
+    assertEquals(List.of(), ConfigTestUtils.warnings(Map.of()));
   }
 
   @Test
   void flagsComeInGosSpellings() {
-    assertEquals("a", Reading.config("--name=a").name());
-    assertEquals("a", Reading.config("-name", "a").name());
-    assertEquals("b", Reading.config("--name=a", "--name", "b").name());
+    assertEquals("a", ConfigTestUtils.config("--name=a").name());
+    assertEquals("a", ConfigTestUtils.config("-name", "a").name());
+    assertEquals("b", ConfigTestUtils.config("--name=a", "--name", "b").name());
     String strict = "strict-reconfig-check";
-    assertEquals(false, Reading.config("--" + strict + "=false").bootstrap().strictReconfigCheck());
+    assertEquals(
+        false, ConfigTestUtils.config("--" + strict + "=false").bootstrap().strictReconfigCheck());
     assertEquals(
         true,
-        Reading.config("--" + strict + "=false", "-" + strict).bootstrap().strictReconfigCheck());
-    assertEquals("", Reading.config("--initial-cluster-token=").bootstrap().token());
-    assertEquals("a=b", Reading.config("--initial-cluster-token=a=b").bootstrap().token());
+        ConfigTestUtils.config("--" + strict + "=false", "-" + strict)
+            .bootstrap()
+            .strictReconfigCheck());
+    assertEquals("", ConfigTestUtils.config("--initial-cluster-token=").bootstrap().token());
+    assertEquals("a=b", ConfigTestUtils.config("--initial-cluster-token=a=b").bootstrap().token());
   }
 
   @Test
   void noticesOfProgressHaveALeastPause() {
     String flag = "--watch-progress-notify-interval=";
     assertEquals(
-        Duration.ofMinutes(10), Reading.config(flag + "0s").limits().watchProgressInterval());
+        Duration.ofMinutes(10),
+        ConfigTestUtils.config(flag + "0s").limits().watchProgressInterval());
     assertEquals(
-        Duration.ofMillis(100), Reading.config(flag + "1ms").limits().watchProgressInterval());
+        Duration.ofMillis(100),
+        ConfigTestUtils.config(flag + "1ms").limits().watchProgressInterval());
     assertEquals(
         List.of("--watch-progress-notify-interval is too short, 100ms is used"),
-        Reading.warnings(Map.of(), flag + "99ms"));
+        ConfigTestUtils.warnings(Map.of(), flag + "99ms"));
   }
 
   @Test
   void aFlagBeatsItsVariableWhichBeatsTheDefault() {
     Map<String, String> env = Map.of("ETCD_ELECTION_TIMEOUT", "700", "ETCD_NAME", "");
-    assertEquals(700, Reading.config(env).raft().electionMillis());
-    assertEquals("default", Reading.config(env).name());
-    assertEquals(800, Reading.config(env, "--election-timeout=800").raft().electionMillis());
+    assertEquals(700, ConfigTestUtils.config(env).raft().electionMillis());
+    assertEquals("default", ConfigTestUtils.config(env).name());
+    assertEquals(
+        800, ConfigTestUtils.config(env, "--election-timeout=800").raft().electionMillis());
     assertEquals(
         List.of(
             "recognized environment variable ETCD_ELECTION_TIMEOUT, but unused: shadowed by"
                 + " corresponding flag"),
-        Reading.warnings(env, "--election-timeout=800"));
+        ConfigTestUtils.warnings(env, "--election-timeout=800"));
   }
 
   @Test
   void strangersInTheEnvironmentOnlyWarn() {
     assertEquals(
         List.of("unrecognized environment variable: ETCD_FOO=bar"),
-        Reading.warnings(
+        ConfigTestUtils.warnings(
             Map.of("ETCD_FOO", "bar", "ETCD_COMPAT_VERSION", "3.6.14", "ETCDCTL_API", "3")));
   }
 
   @Test
   void theInitialClusterFollowsNameAndPeerUrls() {
     MemberConfig config =
-        Reading.config("--name=n1", "--initial-advertise-peer-urls=http://10.0.0.1:2380");
+        ConfigTestUtils.config("--name=n1", "--initial-advertise-peer-urls=http://10.0.0.1:2380");
     assertEquals(
         Map.of("n1", List.of(URI.create("http://10.0.0.1:2380"))),
         config.bootstrap().initialCluster());
@@ -129,7 +149,7 @@ class MemberConfigReaderTest {
   @Test
   void aClusterOfThree() {
     MemberConfig config =
-        Reading.config(
+        ConfigTestUtils.config(
             "--name=m1",
             "--initial-advertise-peer-urls=http://node_1:2380,http://10.0.0.1:2380",
             "--initial-cluster=m0=http://10.0.0.0:2380,m1=http://10.0.0.1:2380,"
@@ -140,7 +160,7 @@ class MemberConfigReaderTest {
     assertEquals(
         List.of(URI.create("http://10.0.0.1:2380"), URI.create("http://node_1:2380")),
         config.bootstrap().initialCluster().get("m1"));
-    assertEquals(Bootstrap.ClusterState.EXISTING, config.bootstrap().state());
+    assertEquals(BootstrapConfig.ClusterState.EXISTING, config.bootstrap().state());
     assertEquals(
         MemberIds.memberId(config.urls().advertisePeer(), "etcd-cluster", OptionalLong.empty()),
         MemberIds.memberId(
@@ -152,35 +172,39 @@ class MemberConfigReaderTest {
   @Test
   void quotaZeroIsTheDefaultAndNegativeIsNone() {
     assertEquals(
-        2_147_483_648L, Reading.config("--quota-backend-bytes=0").limits().quotaBackendBytes());
-    assertEquals(-1, Reading.config("--quota-backend-bytes=-5").limits().quotaBackendBytes());
+        2_147_483_648L,
+        ConfigTestUtils.config("--quota-backend-bytes=0").limits().quotaBackendBytes());
+    assertEquals(
+        -1, ConfigTestUtils.config("--quota-backend-bytes=-5").limits().quotaBackendBytes());
     assertEquals(
         200_000_000_000L,
-        Reading.config("--quota-backend-bytes=200000000000").limits().quotaBackendBytes());
+        ConfigTestUtils.config("--quota-backend-bytes=200000000000").limits().quotaBackendBytes());
   }
 
   @Test
   void memoryOfTheStoreHasALeastSize() {
-    assertEquals(134_217_728L, Reading.config().limits().storeMemoryBytes());
+    assertEquals(134_217_728L, ConfigTestUtils.config().limits().storeMemoryBytes());
     assertEquals(
-        16_777_216L, Reading.config("--store-memory-bytes=16777216").limits().storeMemoryBytes());
+        16_777_216L,
+        ConfigTestUtils.config("--store-memory-bytes=16777216").limits().storeMemoryBytes());
     assertEquals(
         List.of(
             "invalid value \"16777215\" for flag -store-memory-bytes:"
                 + " value out of range [16777216, 9223372036854775807]"),
-        Reading.problems("--store-memory-bytes=16777215"));
+        ConfigTestUtils.problems("--store-memory-bytes=16777215"));
   }
 
   @Test
   void retentionIsHoursOrADurationOrRevisions() {
     assertEquals(
         Duration.ofHours(2),
-        Reading.config("--auto-compaction-retention=2").compaction().retentionPeriod());
+        ConfigTestUtils.config("--auto-compaction-retention=2").compaction().retentionPeriod());
     assertEquals(
         Duration.ofMinutes(5),
-        Reading.config("--auto-compaction-retention=5m").compaction().retentionPeriod());
-    AutoCompaction byRevision =
-        Reading.config("--auto-compaction-mode=revision", "--auto-compaction-retention=1000")
+        ConfigTestUtils.config("--auto-compaction-retention=5m").compaction().retentionPeriod());
+    AutoCompactionConfig byRevision =
+        ConfigTestUtils.config(
+                "--auto-compaction-mode=revision", "--auto-compaction-retention=1000")
             .compaction();
     assertEquals(1000, byRevision.retentionRevisions());
     assertEquals(Duration.ZERO, byRevision.retentionPeriod());
@@ -190,25 +214,27 @@ class MemberConfigReaderTest {
   @Test
   void membersAreComparedAsAskedFor() {
     assertEquals(
-        new CorruptionCheck(true, Duration.ofHours(1), Duration.ofSeconds(5)),
-        Reading.config(
+        new CorruptionCheckConfig(true, Duration.ofHours(1), Duration.ofSeconds(5)),
+        ConfigTestUtils.config(
                 "--experimental-initial-corrupt-check",
                 "--corrupt-check-time=1h",
                 "--experimental-compact-hash-check-time=5s")
             .corruption());
     assertEquals(
         Duration.ZERO,
-        Reading.config("--compact-hash-check-enabled=false").corruption().afterCompaction());
+        ConfigTestUtils.config("--compact-hash-check-enabled=false")
+            .corruption()
+            .afterCompaction());
   }
 
   @Test
   void everyFlagIsAcceptedAtItsDefault() {
     String[] args =
-        FlagTable.INSTANCE.all().stream()
+        FlagRegistry.INSTANCE.all().stream()
             .filter(flag -> !flag.name().equals("initial-cluster"))
             .map(flag -> "--" + flag.name() + "=" + flag.defaultValue())
             .toArray(String[]::new);
-    assertEquals(List.of(), Reading.warnings(Map.of(), args));
+    assertEquals(List.of(), ConfigTestUtils.warnings(Map.of(), args));
   }
 
   @Test
@@ -217,7 +243,7 @@ class MemberConfigReaderTest {
         List.of(
             "--enable-distributed-tracing is accepted but not supported yet",
             "--max-wals is accepted but has no effect"),
-        Reading.warnings(Map.of(), "--max-wals=9", "--enable-distributed-tracing").stream()
+        ConfigTestUtils.warnings(Map.of(), "--max-wals=9", "--enable-distributed-tracing").stream()
             .sorted()
             .toList());
   }
@@ -230,7 +256,7 @@ class MemberConfigReaderTest {
             "--raft-read-timeout is accepted but has no effect",
             "--raft-write-timeout is accepted but has no effect",
             "--v2-deprecation is accepted but has no effect"),
-        Reading.warnings(
+        ConfigTestUtils.warnings(
                 Map.of(),
                 "--raft-read-timeout=10s",
                 "--raft-write-timeout=10s",
@@ -243,13 +269,13 @@ class MemberConfigReaderTest {
 
   @Test
   void cipherSuitesMayHaveGosFirstNames() throws Exception {
-    Security security =
-        Reading.config(
+    SecurityConfig security =
+        ConfigTestUtils.config(
                 "--cipher-suites=TLS_ECDHE_RSA_WITH_CHACHA20_POLY1305,"
                     + "TLS_ECDHE_ECDSA_WITH_CHACHA20_POLY1305,"
                     + "TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256")
             .security();
-    List<String> enabled = TlsSettings.of(security.client(), security).enabledSuites();
+    List<String> enabled = TlsConfig.of(security.client(), security).enabledSuites();
     assertEquals(
         List.of(
             "TLS_ECDHE_RSA_WITH_CHACHA20_POLY1305_SHA256",
@@ -262,12 +288,12 @@ class MemberConfigReaderTest {
   void formerNamesStillWork() {
     assertEquals(
         Duration.ofSeconds(1),
-        Reading.config("--experimental-watch-progress-notify-interval=1s")
+        ConfigTestUtils.config("--experimental-watch-progress-notify-interval=1s")
             .limits()
             .watchProgressInterval());
     assertEquals(
         Duration.ofSeconds(2),
-        Reading.config(Map.of("ETCD_EXPERIMENTAL_WATCH_PROGRESS_NOTIFY_INTERVAL", "2s"))
+        ConfigTestUtils.config(Map.of("ETCD_EXPERIMENTAL_WATCH_PROGRESS_NOTIFY_INTERVAL", "2s"))
             .limits()
             .watchProgressInterval());
   }
@@ -277,7 +303,7 @@ class MemberConfigReaderTest {
     String help =
         MemberConfigReader.read(new String[] {"--nonsense", "-h"}, Map.of())
             .on(
-                new Reading.Expecting<String>() {
+                new ConfigTestUtils.FailingVisitor<String>() {
                   @Override
                   public String help(ConfigResult.Help help) {
                     return help.text();
@@ -288,7 +314,7 @@ class MemberConfigReaderTest {
         "version",
         MemberConfigReader.read(new String[] {"--version"}, Map.of())
             .on(
-                new Reading.Expecting<String>() {
+                new ConfigTestUtils.FailingVisitor<String>() {
                   @Override
                   public String version() {
                     return "version";
@@ -298,24 +324,25 @@ class MemberConfigReaderTest {
 
   @Test
   void featureGatesStandForFlags() {
-    CorruptionCheck check =
-        Reading.config("--feature-gates=InitialCorruptCheck=true,CompactHashCheck=false")
+    CorruptionCheckConfig check =
+        ConfigTestUtils.config("--feature-gates=InitialCorruptCheck=true,CompactHashCheck=false")
             .corruption();
     assertTrue(check.atStart());
     assertEquals(Duration.ZERO, check.afterCompaction());
     assertEquals(
         List.of("feature gate LeaseCheckpoint is accepted but has no effect"),
-        Reading.warnings(Map.of(), "--feature-gates=LeaseCheckpoint=true"));
+        ConfigTestUtils.warnings(Map.of(), "--feature-gates=LeaseCheckpoint=true"));
   }
 
   @Test
   void logRotation() {
     String[] file = {"--log-outputs=stderr,a.log", "--enable-log-rotation"};
     assertEquals(
-        new LogRotation(100, 0, 0, false, false), Reading.config(file).logging().rotation());
+        new LogRotationConfig(100, 0, 0, false, false),
+        ConfigTestUtils.config(file).logging().rotation());
     assertEquals(
-        new LogRotation(5, 7, 3, true, true),
-        Reading.config(
+        new LogRotationConfig(5, 7, 3, true, true),
+        ConfigTestUtils.config(
                 file[0],
                 file[1],
                 "--log-rotation-config-json={\"maxsize\":5, \"MaxAge\":7, \"maxbackups\":3,"
@@ -323,6 +350,8 @@ class MemberConfigReaderTest {
             .logging()
             .rotation());
     assertNull(
-        Reading.config(file[0], "--log-rotation-config-json={\"maxsize\":5}").logging().rotation());
+        ConfigTestUtils.config(file[0], "--log-rotation-config-json={\"maxsize\":5}")
+            .logging()
+            .rotation());
   }
 }

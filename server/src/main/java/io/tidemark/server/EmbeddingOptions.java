@@ -1,6 +1,6 @@
 package io.tidemark.server;
 
-import io.tidemark.clusterconfig.HostPort;
+import io.tidemark.clusterconfig.types.HostPort;
 import io.tidemark.raftcore.FatalErrorHandler;
 import io.tidemark.raftcore.config.MemberEnvironment;
 import io.tidemark.raftcore.config.PeerAddressMapper;

@@ -3,7 +3,7 @@ package io.tidemark.server;
 import io.tidemark.clusterconfig.ConfigResult;
 import io.tidemark.clusterconfig.MemberConfig;
 import io.tidemark.clusterconfig.MemberConfigReader;
-import io.tidemark.clusterconfig.MemberLimits;
+import io.tidemark.clusterconfig.model.MemberLimits;
 import io.tidemark.raftcore.FatalErrorHandler;
 import io.tidemark.raftcore.concurrent.Futures;
 import io.tidemark.raftcore.datadir.RecoveryAdvice;
@@ -122,7 +122,7 @@ public final class Main {
   }
 
   /** Each case gives the exit status; a valid configuration runs until the member fails. */
-  private static final class Launcher implements ConfigResult.Cases<Integer> {
+  private static final class Launcher implements ConfigResult.Visitor<Integer> {
     @Override
     public Integer valid(ConfigResult.Valid valid) {
       try {

@@ -1,10 +1,10 @@
 package io.tidemark.server;
 
 import io.tidemark.clusterconfig.MemberConfig;
-import io.tidemark.clusterconfig.MemberIds;
-import io.tidemark.clusterconfig.TlsFiles;
-import io.tidemark.clusterconfig.UrlList;
-import io.tidemark.clusterconfig.tls.TlsSettings;
+import io.tidemark.clusterconfig.model.TlsInfo;
+import io.tidemark.clusterconfig.tls.TlsConfig;
+import io.tidemark.clusterconfig.types.MemberIds;
+import io.tidemark.clusterconfig.types.Urls;
 import io.tidemark.mvcc.model.MvccLimits;
 import io.tidemark.raftcore.config.BackgroundTasksConfig;
 import io.tidemark.raftcore.config.FileDescriptorLimits;
@@ -45,7 +45,7 @@ final class MemberConfigMapper {
     return raft(config, null);
   }
 
-  private static RaftMemberConfig raft(MemberConfig config, @Nullable TlsSettings peerTls) {
+  private static RaftMemberConfig raft(MemberConfig config, @Nullable TlsConfig peerTls) {
     Map<String, List<URI>> cluster = new LinkedHashMap<>(config.bootstrap().initialCluster());
     List<URI> advertised = config.urls().advertisePeer();
     // After the first start, --initial-cluster may omit this member or list an old address.
@@ -128,16 +128,16 @@ final class MemberConfigMapper {
             Integer.MAX_VALUE, (long) config.limits().maxRequestBytes() + MESSAGE_OVERHEAD_BYTES);
   }
 
-  private static @Nullable TlsSettings tls(TlsFiles files, Path own, MemberConfig config) {
+  private static @Nullable TlsConfig tls(TlsInfo files, Path own, MemberConfig config) {
     if (!files.enabled()) {
       return null;
     }
-    TlsFiles shown =
+    TlsInfo shown =
         files.autoTls()
             ? files.showing(
                 SelfSignedCertificates.certificate(own), SelfSignedCertificates.key(own))
             : files;
-    return TlsSettings.of(shown, config.security());
+    return TlsConfig.of(shown, config.security());
   }
 
   /** Where a self-signed certificate for clients stands. */
@@ -155,7 +155,7 @@ final class MemberConfigMapper {
    *
    * @throws IllegalArgumentException when they don't
    */
-  private static @Nullable TlsSettings peerTls(MemberConfig config) {
+  private static @Nullable TlsConfig peerTls(MemberConfig config) {
     String scheme = config.urls().listenPeer().get(0).getScheme();
     List<URI> urls = new ArrayList<>(config.urls().listenPeer());
     if (!config.isInitialized()) {
@@ -173,7 +173,7 @@ final class MemberConfigMapper {
                       + ", "
                       + url);
             });
-    return UrlList.isTls(urls.get(0))
+    return Urls.isTls(urls.get(0))
         ? tls(config.security().peer(), peerFixtures(config), config)
         : null;
   }

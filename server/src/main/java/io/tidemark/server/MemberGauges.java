@@ -1,6 +1,6 @@
 package io.tidemark.server;
 
-import io.tidemark.clusterconfig.MemberIds;
+import io.tidemark.clusterconfig.types.MemberIds;
 import io.tidemark.raftcore.RaftStatus;
 import io.tidemark.raftcore.lease.LeaseMetrics;
 import io.tidemark.server.metrics.MetricFamilies;

@@ -1,11 +1,11 @@
 package io.tidemark.server;
 
 import com.codahale.metrics.MetricRegistry;
-import io.tidemark.clusterconfig.Bootstrap;
 import io.tidemark.clusterconfig.DiscoveryConfig;
-import io.tidemark.clusterconfig.Logging;
+import io.tidemark.clusterconfig.LoggingConfig;
 import io.tidemark.clusterconfig.MemberConfig;
-import io.tidemark.clusterconfig.UrlList;
+import io.tidemark.clusterconfig.model.BootstrapConfig;
+import io.tidemark.clusterconfig.types.Urls;
 import io.tidemark.raftcore.RaftMember;
 import io.tidemark.raftcore.bootstrap.ClusterBootstrap;
 import io.tidemark.raftcore.bootstrap.ForceNewCluster;
@@ -145,7 +145,7 @@ final class MemberWiring {
     if (config.discovery() != null) {
       return ClusterBootstrap.Mode.DISCOVERY;
     }
-    return config.bootstrap().state() == Bootstrap.ClusterState.EXISTING
+    return config.bootstrap().state() == BootstrapConfig.ClusterState.EXISTING
         ? ClusterBootstrap.Mode.JOIN
         : ClusterBootstrap.Mode.STATIC;
   }
@@ -167,7 +167,7 @@ final class MemberWiring {
   }
 
   private static List<String> hosts(List<URI> urls, List<URI> more) {
-    return Stream.concat(urls.stream(), more.stream()).map(UrlList::serverName).distinct().toList();
+    return Stream.concat(urls.stream(), more.stream()).map(Urls::serverName).distinct().toList();
   }
 
   /** Starts everything; on failure nothing is left open. */
@@ -387,7 +387,7 @@ final class MemberWiring {
       new GatewayHandler(methods, lanes.scans()).register(pages);
       new ConsoleAssetHandler().register(pages);
     }
-    if (config.http().pprof() || config.logging().level() == Logging.Level.DEBUG) {
+    if (config.http().pprof() || config.logging().level() == LoggingConfig.Level.DEBUG) {
       PprofHandler debugging = new PprofHandler(config.name());
       closing.add("debugging pages", debugging);
       debugging.register(pages);

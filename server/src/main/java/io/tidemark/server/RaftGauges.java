@@ -2,7 +2,7 @@ package io.tidemark.server;
 
 import io.tidemark.api.etcdserverpb.AlarmMember;
 import io.tidemark.api.etcdserverpb.AlarmType;
-import io.tidemark.clusterconfig.MemberIds;
+import io.tidemark.clusterconfig.types.MemberIds;
 import io.tidemark.mvcc.ReadView;
 import io.tidemark.mvcc.model.KeyRange;
 import io.tidemark.raftcore.RaftMember;

@@ -164,7 +164,7 @@ public final class SnapshotRestore {
     }
   }
 
-  private static final class ConfigExtractor implements ConfigResult.Cases<MemberConfig> {
+  private static final class ConfigExtractor implements ConfigResult.Visitor<MemberConfig> {
     @Override
     public MemberConfig valid(ConfigResult.Valid valid) {
       return valid.config();

@@ -1,10 +1,10 @@
 package io.tidemark.server;
 
-import io.tidemark.clusterconfig.AutoCompaction;
 import io.tidemark.clusterconfig.MemberConfig;
-import io.tidemark.clusterconfig.MemberUrls;
-import io.tidemark.clusterconfig.Security;
-import io.tidemark.clusterconfig.TlsFiles;
+import io.tidemark.clusterconfig.model.AutoCompactionConfig;
+import io.tidemark.clusterconfig.model.MemberUrls;
+import io.tidemark.clusterconfig.model.SecurityConfig;
+import io.tidemark.clusterconfig.model.TlsInfo;
 import io.tidemark.raftcore.config.RaftMemberConfig;
 import java.net.URI;
 import java.util.LinkedHashMap;
@@ -103,7 +103,7 @@ final class StartupLog {
     LOG.atInfo().addKeyValue("address", url).log(message);
   }
 
-  private static void logTls(String message, TlsFiles files, Security security) {
+  private static void logTls(String message, TlsInfo files, SecurityConfig security) {
     if (files.enabled()) {
       LOG.atInfo()
           .addKeyValue("cert-file", Objects.toString(files.certFile(), ""))
@@ -118,8 +118,8 @@ final class StartupLog {
     }
   }
 
-  private static String retention(AutoCompaction compaction) {
-    return compaction.mode() == AutoCompaction.Mode.REVISION
+  private static String retention(AutoCompactionConfig compaction) {
+    return compaction.mode() == AutoCompactionConfig.Mode.REVISION
         ? Long.toString(compaction.retentionRevisions())
         : compaction.retentionPeriod().toSeconds() + "s";
   }

@@ -1,6 +1,6 @@
 package io.tidemark.testkit;
 
-import io.tidemark.clusterconfig.HostPort;
+import io.tidemark.clusterconfig.types.HostPort;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.URI;

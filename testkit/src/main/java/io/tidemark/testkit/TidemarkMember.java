@@ -66,7 +66,7 @@ public final class TidemarkMember {
     return URI.create("http://" + text(network.peerAddresses().get(index)));
   }
 
-  static String text(io.tidemark.clusterconfig.HostPort address) {
+  static String text(io.tidemark.clusterconfig.types.HostPort address) {
     return address.host() + ":" + address.port();
   }
 

@@ -1,7 +1,7 @@
 package io.tidemark.raftcore.apply;
 
 import com.google.protobuf.ByteString;
-import io.tidemark.clusterconfig.GoDuration;
+import io.tidemark.clusterconfig.types.GoDuration;
 import io.tidemark.raftcore.metrics.WriteMetrics;
 import io.tidemark.statemachine.command.EntrySummary;
 import java.time.Duration;

@@ -1,6 +1,6 @@
 package io.tidemark.raftcore.config;
 
-import io.tidemark.clusterconfig.HostPort;
+import io.tidemark.clusterconfig.types.HostPort;
 
 /**
  * Where a member dials in place of the address in a peer URL. For proxies between members, which

@@ -1,6 +1,6 @@
 package io.tidemark.raftcore.config;
 
-import io.tidemark.clusterconfig.MemberLimits;
+import io.tidemark.clusterconfig.model.MemberLimits;
 
 /**
  * Sizes of the log and of the write path. All are bytes unless the name says otherwise.

@@ -1,8 +1,8 @@
 package io.tidemark.raftcore.config;
 
 import io.tidemark.api.etcdserverpb.Member;
-import io.tidemark.clusterconfig.UrlList;
-import io.tidemark.clusterconfig.tls.TlsSettings;
+import io.tidemark.clusterconfig.tls.TlsConfig;
+import io.tidemark.clusterconfig.types.Urls;
 import io.tidemark.mvcc.model.MvccLimits;
 import io.tidemark.statemachine.member.InitialCluster;
 import io.tidemark.watch.model.WatchLimits;
@@ -42,7 +42,7 @@ public record RaftMemberConfig(
     Path dataDirectory,
     WalConfig wal,
     List<URI> listenPeerUrls,
-    @Nullable TlsSettings peerTls,
+    @Nullable TlsConfig peerTls,
     Duration heartbeatInterval,
     Duration electionTimeout,
     Duration slowApply,
@@ -63,7 +63,7 @@ public record RaftMemberConfig(
 
   /** Whether this member listens for peers on Unix domain sockets instead of TCP. */
   public boolean listensOnUnixSockets() {
-    return UrlList.isUnix(listenPeerUrls.get(0));
+    return Urls.isUnix(listenPeerUrls.get(0));
   }
 
   /** The same as another member, in a cluster that was founded by others. */

@@ -1,7 +1,7 @@
 package io.tidemark.raftcore.datadir;
 
-import io.tidemark.clusterconfig.HostPort;
-import io.tidemark.clusterconfig.UrlList;
+import io.tidemark.clusterconfig.types.HostPort;
+import io.tidemark.clusterconfig.types.Urls;
 import io.tidemark.raftcore.apply.LocalReplica;
 import io.tidemark.raftcore.config.RaftMemberConfig;
 import io.tidemark.raftcore.metrics.SnapshotMetrics;
@@ -76,8 +76,8 @@ public final class StorageOpener {
   public static void probePeerPort(RaftMemberConfig settings) throws IOException {
     for (URI url : settings.listenPeerUrls()) {
       try {
-        if (UrlList.isUnix(url)) {
-          UnixSocketProbe.probe(Path.of(UrlList.address(url)));
+        if (Urls.isUnix(url)) {
+          UnixSocketProbe.probe(Path.of(Urls.address(url)));
         } else {
           probe(HostPort.of(url));
         }
@@ -108,7 +108,7 @@ public final class StorageOpener {
   }
 
   private static IOException cannotListen(List<URI> urls, Exception cause) {
-    String named = urls.stream().map(UrlList::address).collect(Collectors.joining(", "));
+    String named = urls.stream().map(Urls::address).collect(Collectors.joining(", "));
     return new IOException(
         "cannot listen for peers on " + named + ": " + cause.getMessage(), cause);
   }

@@ -3,7 +3,7 @@ package io.tidemark.raftcore.metrics;
 import com.codahale.metrics.Gauge;
 import com.codahale.metrics.Meter;
 import com.codahale.metrics.MetricRegistry;
-import io.tidemark.clusterconfig.GoDuration;
+import io.tidemark.clusterconfig.types.GoDuration;
 import io.tidemark.mvcc.MvccStore;
 import io.tidemark.raftcore.concurrent.Futures;
 import java.time.Instant;

@@ -1,7 +1,7 @@
 package io.tidemark.raftcore.ratis;
 
-import io.tidemark.clusterconfig.HostPort;
-import io.tidemark.clusterconfig.UrlList;
+import io.tidemark.clusterconfig.types.HostPort;
+import io.tidemark.clusterconfig.types.Urls;
 import io.tidemark.raftcore.config.RaftMemberConfig;
 import io.tidemark.raftcore.metrics.PeerMetrics;
 import io.tidemark.raftcore.ratis.config.RatisProperties;
@@ -183,7 +183,7 @@ final class PeerServer implements GrpcServices.Customizer, AutoCloseable {
 
   private SocketAddress address(URI url) {
     if (unix) {
-      return new DomainSocketAddress(UrlList.address(url));
+      return new DomainSocketAddress(Urls.address(url));
     }
     HostPort address = HostPort.of(url);
     return new InetSocketAddress(address.host(), address.port());

@@ -1,6 +1,6 @@
 package io.tidemark.raftcore.snapshot;
 
-import io.tidemark.clusterconfig.GoDuration;
+import io.tidemark.clusterconfig.types.GoDuration;
 import io.tidemark.mvcc.model.AppliedPosition;
 import io.tidemark.raftcore.config.RaftLimits;
 import io.tidemark.raftcore.failpoint.Failpoint;

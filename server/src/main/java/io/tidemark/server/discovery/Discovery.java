@@ -7,7 +7,7 @@ import io.tidemark.api.errors.EtcdError;
 import io.tidemark.api.etcdserverpb.RangeResponse;
 import io.tidemark.api.mvccpb.KeyValue;
 import io.tidemark.clusterconfig.DiscoveryConfig;
-import io.tidemark.clusterconfig.MemberIds;
+import io.tidemark.clusterconfig.types.MemberIds;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.net.URI;

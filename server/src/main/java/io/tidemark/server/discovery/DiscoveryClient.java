@@ -33,10 +33,10 @@ import io.tidemark.api.etcdserverpb.WatchGrpc;
 import io.tidemark.api.etcdserverpb.WatchRequest;
 import io.tidemark.api.etcdserverpb.WatchResponse;
 import io.tidemark.clusterconfig.DiscoveryConfig;
-import io.tidemark.clusterconfig.HostPort;
 import io.tidemark.clusterconfig.tls.CertificateFile;
-import io.tidemark.clusterconfig.tls.KeyHalves;
+import io.tidemark.clusterconfig.tls.KeyPairValidator;
 import io.tidemark.clusterconfig.tls.PrivateKeyFile;
+import io.tidemark.clusterconfig.types.HostPort;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -117,7 +117,7 @@ final class DiscoveryClient implements AutoCloseable {
       if (certFile != null && keyFile != null) {
         X509Certificate[] chain = CertificateFile.read(certFile);
         PrivateKey key = PrivateKeyFile.read(keyFile);
-        if (!KeyHalves.match(key, chain[0].getPublicKey())) {
+        if (!KeyPairValidator.match(key, chain[0].getPublicKey())) {
           throw new GeneralSecurityException(keyFile + " is not the key of " + certFile);
         }
         builder.keyManager(key, chain);

@@ -1,6 +1,6 @@
 package io.tidemark.server.discovery;
 
-import io.tidemark.clusterconfig.PeerUrls;
+import io.tidemark.clusterconfig.types.PeerUrls;
 import java.io.IOException;
 import java.net.URI;
 import java.util.Collections;

@@ -6,7 +6,7 @@ import ch.qos.logback.core.rolling.RolloverFailure;
 import ch.qos.logback.core.rolling.helper.CompressionMode;
 import ch.qos.logback.core.rolling.helper.Compressor;
 import ch.qos.logback.core.spi.ContextAwareBase;
-import io.tidemark.clusterconfig.LogRotation;
+import io.tidemark.clusterconfig.LogRotationConfig;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -36,14 +36,14 @@ final class LogRotationPolicy extends ContextAwareBase implements RollingPolicy 
   private static final String COMPRESSED = ".gz";
 
   private final Path active;
-  private final LogRotation rotation;
+  private final LogRotationConfig rotation;
   private final Clock clock;
   private final ZoneId zone;
   private final String before;
   private final String after;
   private volatile boolean started;
 
-  LogRotationPolicy(Path active, LogRotation rotation, Clock clock) {
+  LogRotationPolicy(Path active, LogRotationConfig rotation, Clock clock) {
     this.active = active.toAbsolutePath();
     this.rotation = rotation;
     this.clock = clock;

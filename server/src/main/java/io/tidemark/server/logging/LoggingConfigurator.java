@@ -13,8 +13,8 @@ import ch.qos.logback.core.rolling.RollingFileAppender;
 import ch.qos.logback.core.rolling.SizeBasedTriggeringPolicy;
 import ch.qos.logback.core.util.Duration;
 import ch.qos.logback.core.util.FileSize;
-import io.tidemark.clusterconfig.LogRotation;
-import io.tidemark.clusterconfig.Logging;
+import io.tidemark.clusterconfig.LogRotationConfig;
+import io.tidemark.clusterconfig.LoggingConfig;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Clock;
@@ -48,7 +48,7 @@ public final class LoggingConfigurator {
    *
    * @throws IOException if an output can't be written to
    */
-  public static void configure(Logging logging) throws IOException {
+  public static void configure(LoggingConfig logging) throws IOException {
     LoggerContext context = (LoggerContext) LoggerFactory.getILoggerFactory();
     context.reset();
     levels(context, logging.level());
@@ -81,9 +81,9 @@ public final class LoggingConfigurator {
         .addTurboFilter(new OutOfMemoryFilter(action));
   }
 
-  static void levels(LoggerContext context, Logging.Level wanted) {
+  static void levels(LoggerContext context, LoggingConfig.Level wanted) {
     context.getLogger(org.slf4j.Logger.ROOT_LOGGER_NAME).setLevel(level(wanted));
-    boolean debug = wanted == Logging.Level.DEBUG;
+    boolean debug = wanted == LoggingConfig.Level.DEBUG;
     LIBRARIES.forEach(
         (name, level) -> context.getLogger(name).setLevel(debug ? Level.INFO : level));
   }
@@ -102,7 +102,7 @@ public final class LoggingConfigurator {
             });
   }
 
-  private static Level level(Logging.Level level) {
+  private static Level level(LoggingConfig.Level level) {
     return switch (level) {
       case DEBUG -> Level.DEBUG;
       case INFO -> Level.INFO;
@@ -112,7 +112,7 @@ public final class LoggingConfigurator {
   }
 
   static OutputStreamAppender<ILoggingEvent> opened(
-      String output, Logging logging, LoggerContext context) throws IOException {
+      String output, LoggingConfig logging, LoggerContext context) throws IOException {
     OutputStreamAppender<ILoggingEvent> appender =
         appender(output, logging.rotation(), Clock.systemDefaultZone(), context);
     appender.setEncoder(encoder(logging.format(), context));
@@ -125,7 +125,7 @@ public final class LoggingConfigurator {
 
   /** Not started, and without an encoder. */
   static OutputStreamAppender<ILoggingEvent> appender(
-      String output, @Nullable LogRotation rotation, Clock clock, LoggerContext context) {
+      String output, @Nullable LogRotationConfig rotation, Clock clock, LoggerContext context) {
     if (output.equals("default") || output.equals("stderr") || output.equals("stdout")) {
       ConsoleAppender<ILoggingEvent> console = new ConsoleAppender<>();
       console.setTarget(output.equals("stdout") ? "System.out" : "System.err");
@@ -142,7 +142,7 @@ public final class LoggingConfigurator {
   }
 
   private static FileAppender<ILoggingEvent> rotated(
-      String output, LogRotation rotation, Clock clock, LoggerContext context) {
+      String output, LogRotationConfig rotation, Clock clock, LoggerContext context) {
     SizeBasedTriggeringPolicy<ILoggingEvent> size = new SizeBasedTriggeringPolicy<>();
     size.setContext(context);
     size.setMaxFileSize(new FileSize(rotation.maxMegabytes() * FileSize.MB_COEFFICIENT));
@@ -160,8 +160,9 @@ public final class LoggingConfigurator {
     return file;
   }
 
-  private static Encoder<ILoggingEvent> encoder(Logging.Format format, LoggerContext context) {
-    if (format == Logging.Format.JSON) {
+  private static Encoder<ILoggingEvent> encoder(
+      LoggingConfig.Format format, LoggerContext context) {
+    if (format == LoggingConfig.Format.JSON) {
       JsonLogEncoder json = new JsonLogEncoder();
       json.setContext(context);
       json.start();

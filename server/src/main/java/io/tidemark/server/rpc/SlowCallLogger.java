@@ -3,7 +3,7 @@ package io.tidemark.server.rpc;
 import com.google.protobuf.MessageLite;
 import io.grpc.Grpc;
 import io.grpc.Status;
-import io.tidemark.clusterconfig.GoDuration;
+import io.tidemark.clusterconfig.types.GoDuration;
 import io.tidemark.statemachine.request.RequestSummary;
 import java.time.Duration;
 import java.util.Set;

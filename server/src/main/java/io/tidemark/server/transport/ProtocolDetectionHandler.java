@@ -9,7 +9,7 @@ import io.netty.handler.codec.ByteToMessageDecoder;
 import io.netty.handler.ssl.NotSslRecordException;
 import io.netty.handler.ssl.SslHandshakeCompletionEvent;
 import io.netty.util.concurrent.Future;
-import io.tidemark.clusterconfig.tls.RejectedHandshakes;
+import io.tidemark.clusterconfig.tls.HandshakeFailureLogger;
 import io.tidemark.server.rpc.ReadinessGate;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
@@ -120,9 +120,9 @@ final class ProtocolDetectionHandler extends ByteToMessageDecoder {
     if (event instanceof SslHandshakeCompletionEvent handshake && !handshake.isSuccess()) {
       Channel channel = ctx.channel();
       if (handshake.cause() instanceof NotSslRecordException) {
-        RejectedHandshakes.CLIENT.logPlaintext(channel.remoteAddress(), channel.localAddress());
+        HandshakeFailureLogger.CLIENT.logPlaintext(channel.remoteAddress(), channel.localAddress());
       } else {
-        RejectedHandshakes.CLIENT.logFailure(
+        HandshakeFailureLogger.CLIENT.logFailure(
             channel.remoteAddress(), channel.localAddress(), handshake.cause());
       }
     }

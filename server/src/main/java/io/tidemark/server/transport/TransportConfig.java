@@ -1,6 +1,6 @@
 package io.tidemark.server.transport;
 
-import io.tidemark.clusterconfig.tls.TlsSettings;
+import io.tidemark.clusterconfig.tls.TlsConfig;
 import java.net.URI;
 import java.time.Duration;
 import java.util.List;
@@ -25,7 +25,7 @@ public record TransportConfig(
     String member,
     List<URI> listenUrls,
     List<URI> pageUrls,
-    @Nullable TlsSettings tls,
+    @Nullable TlsConfig tls,
     int messageBytesMax,
     int concurrentStreamsMax,
     Keepalive keepalive,

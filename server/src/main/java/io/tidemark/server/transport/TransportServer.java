@@ -9,8 +9,8 @@ import io.netty.channel.group.DefaultChannelGroup;
 import io.netty.channel.unix.DomainSocketAddress;
 import io.netty.util.concurrent.GlobalEventExecutor;
 import io.netty.util.internal.PlatformDependent;
-import io.tidemark.clusterconfig.UrlList;
-import io.tidemark.clusterconfig.tls.TlsSettings;
+import io.tidemark.clusterconfig.tls.TlsConfig;
+import io.tidemark.clusterconfig.types.Urls;
 import io.tidemark.raftcore.metrics.ConnectionQuota;
 import io.tidemark.server.http.HttpHandler;
 import io.tidemark.server.rpc.MethodRegistry;
@@ -83,7 +83,7 @@ public final class TransportServer implements AutoCloseable {
         new TransportServer(
             new TransportEventLoops(settings.member()), settings, methods.readiness());
     try {
-      TlsSettings chosen = settings.tls();
+      TlsConfig chosen = settings.tls();
       ServerTlsContext tls =
           chosen == null ? null : new ServerTlsContext(settings.member(), chosen);
       edge.tls = tls;
@@ -181,11 +181,11 @@ public final class TransportServer implements AutoCloseable {
   private void bind(
       URI url, MultiProtocolNegotiator negotiator, TransportConfig settings, MethodRegistry methods)
       throws IOException {
-    boolean unix = UrlList.isUnix(url);
+    boolean unix = Urls.isUnix(url);
     TransportConfig.Keepalive keepalive = settings.keepalive();
     NettyServerBuilder builder =
         NettyServerBuilder.forAddress(
-                unix ? new DomainSocketAddress(UrlList.address(url)) : address(url))
+                unix ? new DomainSocketAddress(Urls.address(url)) : address(url))
             .directExecutor()
             .bossEventLoopGroup(loops.acceptors())
             .workerEventLoopGroup(loops.workers())
@@ -224,13 +224,11 @@ public final class TransportServer implements AutoCloseable {
     for (URI url : urls) {
       // Each URL with port 0 gets a port of its own.
       String address =
-          url.getPort() == 0
-              ? url.toString()
-              : UrlList.isUnix(url) + url.getRawSchemeSpecificPart();
+          url.getPort() == 0 ? url.toString() : Urls.isUnix(url) + url.getRawSchemeSpecificPart();
       byAddress.merge(
           address,
           new Listener(url, false),
-          (first, second) -> new Listener(UrlList.isTls(url) ? url : first.url(), true));
+          (first, second) -> new Listener(Urls.isTls(url) ? url : first.url(), true));
     }
     return byAddress.values();
   }
@@ -260,7 +258,7 @@ public final class TransportServer implements AutoCloseable {
 
   private static @Nullable ServerTlsContext tlsOf(URI url, @Nullable ServerTlsContext tls)
       throws IOException {
-    if (!UrlList.isTls(url)) {
+    if (!Urls.isTls(url)) {
       return null;
     }
     if (tls == null) {

@@ -10,7 +10,7 @@ import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.classic.spi.LoggingEvent;
 import ch.qos.logback.classic.util.LogbackMDCAdapter;
 import ch.qos.logback.core.OutputStreamAppender;
-import io.tidemark.clusterconfig.LogRotation;
+import io.tidemark.clusterconfig.LogRotationConfig;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
@@ -38,7 +38,7 @@ class LogRotationPolicyTest {
   @TempDir Path directory;
 
   /** A file that is full, two that were put aside earlier, and two that only look like it. */
-  private List<String> afterOneLine(LogRotation rotation, ZoneId zone) throws Exception {
+  private List<String> afterOneLine(LogRotationConfig rotation, ZoneId zone) throws Exception {
     Files.writeString(file("member.log"), "x".repeat(MEGABYTE - 1) + "\n");
     for (String name :
         List.of(OLDEST, OLDER, "member-2026.log", "other-2026-03-01T10-00-00.000.log")) {
@@ -81,7 +81,7 @@ class LogRotationPolicyTest {
   void everythingIsKept() throws Exception {
     assertEquals(
         List.of(OLDEST, OLDER, NEW),
-        afterOneLine(new LogRotation(1, 0, 0, false, false), ZoneOffset.ofHours(2)));
+        afterOneLine(new LogRotationConfig(1, 0, 0, false, false), ZoneOffset.ofHours(2)));
     assertEquals(MEGABYTE, Files.size(file(NEW)));
     assertTrue(Files.exists(file("member-2026.log")));
     assertTrue(Files.exists(file("other-2026-03-01T10-00-00.000.log")));
@@ -90,27 +90,28 @@ class LogRotationPolicyTest {
   @Test
   void onlySoManyAreKept() throws Exception {
     assertEquals(
-        List.of(OLDER, NEW), afterOneLine(new LogRotation(1, 0, 2, false, false), ZoneOffset.UTC));
+        List.of(OLDER, NEW),
+        afterOneLine(new LogRotationConfig(1, 0, 2, false, false), ZoneOffset.UTC));
   }
 
   @Test
   void onlyRecentOnesAreKept() throws Exception {
     assertEquals(
-        List.of(NEW), afterOneLine(new LogRotation(1, 1, 0, false, false), ZoneOffset.UTC));
+        List.of(NEW), afterOneLine(new LogRotationConfig(1, 1, 0, false, false), ZoneOffset.UTC));
   }
 
   @Test
   void namesTellTheTimeOfThisPlace() throws Exception {
     assertEquals(
         List.of(OLDER, "member-2026-03-10T12-00-00.000.log"),
-        afterOneLine(new LogRotation(1, 5, 0, true, false), ZoneOffset.ofHours(2)));
+        afterOneLine(new LogRotationConfig(1, 5, 0, true, false), ZoneOffset.ofHours(2)));
   }
 
   @Test
   void oldOnesAreCompressed() throws Exception {
     assertEquals(
         List.of(OLDEST + ".gz", OLDER, NEW + ".gz"),
-        afterOneLine(new LogRotation(1, 0, 0, false, true), ZoneOffset.UTC));
+        afterOneLine(new LogRotationConfig(1, 0, 0, false, true), ZoneOffset.UTC));
     assertEquals(OLDEST, unpacked(OLDEST + ".gz"));
     assertEquals(MEGABYTE, unpacked(NEW + ".gz").length());
   }

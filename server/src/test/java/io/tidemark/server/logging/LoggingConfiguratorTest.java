@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import ch.qos.logback.classic.LoggerContext;
-import io.tidemark.clusterconfig.Logging;
+import io.tidemark.clusterconfig.LoggingConfig;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -18,8 +18,8 @@ import org.junit.jupiter.params.provider.EnumSource;
 class LoggingConfiguratorTest {
   /** Frames hold passwords and tokens. */
   @ParameterizedTest
-  @EnumSource(Logging.Level.class)
-  void noLevelShowsWhatGoesOverConnections(Logging.Level level) {
+  @EnumSource(LoggingConfig.Level.class)
+  void noLevelShowsWhatGoesOverConnections(LoggingConfig.Level level) {
     LoggerContext context = new LoggerContext();
     LoggingConfigurator.levels(context, level);
     for (String library :
@@ -41,7 +41,9 @@ class LoggingConfiguratorTest {
     Path file = Files.createFile(directory.resolve("file"));
     for (Path path : List.of(directory, file.resolve("below.log"))) {
       String output = path.toString();
-      Logging logging = new Logging(Logging.Level.INFO, Logging.Format.JSON, List.of(output), null);
+      LoggingConfig logging =
+          new LoggingConfig(
+              LoggingConfig.Level.INFO, LoggingConfig.Format.JSON, List.of(output), null);
       IOException refused =
           assertThrows(
               IOException.class,

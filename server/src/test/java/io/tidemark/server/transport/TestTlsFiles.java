@@ -1,7 +1,7 @@
 package io.tidemark.server.transport;
 
-import io.tidemark.clusterconfig.TlsFiles;
-import io.tidemark.clusterconfig.tls.TlsSettings;
+import io.tidemark.clusterconfig.model.TlsInfo;
+import io.tidemark.clusterconfig.tls.TlsConfig;
 import java.io.InputStream;
 import java.net.URISyntaxException;
 import java.nio.file.Path;
@@ -24,14 +24,14 @@ final class TestTlsFiles {
     }
   }
 
-  static TlsSettings server() {
-    return new TlsSettings(files("rsa.crt", "rsa-pkcs1.key", null));
+  static TlsConfig server() {
+    return new TlsConfig(files("rsa.crt", "rsa-pkcs1.key", null));
   }
 
   /** A server's files; with an authority, clients must show a certificate that it signed. */
-  static TlsFiles files(String certificate, String key, @Nullable String authority) {
+  static TlsInfo files(String certificate, String key, @Nullable String authority) {
     Path trusted = authority == null ? null : file(authority);
-    return new TlsFiles(
+    return new TlsInfo(
         file(certificate),
         file(key),
         null,

@@ -14,7 +14,7 @@ import io.grpc.Status;
 import io.grpc.netty.GrpcSslContexts;
 import io.grpc.netty.NettyChannelBuilder;
 import io.grpc.protobuf.lite.ProtoLiteUtils;
-import io.tidemark.clusterconfig.tls.TlsSettings;
+import io.tidemark.clusterconfig.tls.TlsConfig;
 import io.tidemark.server.http.ServerHttpRequest;
 import io.tidemark.server.http.ServerHttpResponse;
 import io.tidemark.server.rpc.CompositeMessage;
@@ -137,7 +137,7 @@ final class TestTransportServer implements AutoCloseable {
             : settings("http://127.0.0.1:0", null, keepalive));
   }
 
-  static TestTransportServer tls(TlsSettings files) throws IOException {
+  static TestTransportServer tls(TlsConfig files) throws IOException {
     return new TestTransportServer(
         Wire.TLS, settings("https://127.0.0.1:0", files, Keepalive.defaults()));
   }
@@ -155,7 +155,7 @@ final class TestTransportServer implements AutoCloseable {
   }
 
   private static TransportConfig settings(
-      String url, @Nullable TlsSettings tls, Keepalive keepalive) {
+      String url, @Nullable TlsConfig tls, Keepalive keepalive) {
     return settings(
         url,
         tls,
@@ -166,7 +166,7 @@ final class TestTransportServer implements AutoCloseable {
 
   private static TransportConfig settings(
       String url,
-      @Nullable TlsSettings tls,
+      @Nullable TlsConfig tls,
       Keepalive keepalive,
       TransportLimits limits,
       TransportConfig.Timeouts timings) {

@@ -13,7 +13,7 @@ import io.grpc.netty.GrpcSslContexts;
 import io.grpc.netty.NettyChannelBuilder;
 import io.grpc.stub.ClientCalls;
 import io.netty.handler.ssl.SslContextBuilder;
-import io.tidemark.clusterconfig.tls.TlsSettings;
+import io.tidemark.clusterconfig.tls.TlsConfig;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -37,7 +37,7 @@ final class TlsTransportTest {
   @CsvSource({"rsa.crt,rsa-pkcs1.key", "rsa.crt,rsa-pkcs8.key", "ec.crt,ec-sec1.key"})
   void grpcHttp1AndHttp2ShareTheTlsPort(String certificate, String key) throws Exception {
     try (TestTransportServer server =
-        TestTransportServer.tls(new TlsSettings(TestTlsFiles.files(certificate, key, null)))) {
+        TestTransportServer.tls(new TlsConfig(TestTlsFiles.files(certificate, key, null)))) {
       ManagedChannel channel = channel(server, null);
       assertEquals(MESSAGE, echo(channel));
       TestTransportServer.stop(channel);
@@ -60,8 +60,7 @@ final class TlsTransportTest {
 
   @Test
   void clientCertificateIsDemanded() throws Exception {
-    TlsSettings demanding =
-        new TlsSettings(TestTlsFiles.files("rsa.crt", "rsa-pkcs1.key", "ca.crt"));
+    TlsConfig demanding = new TlsConfig(TestTlsFiles.files("rsa.crt", "rsa-pkcs1.key", "ca.crt"));
     try (TestTransportServer server = TestTransportServer.tls(demanding)) {
       ManagedChannel known = channel(server, "client");
       assertEquals(MESSAGE, echo(known));
@@ -110,7 +109,7 @@ final class TlsTransportTest {
   private static TestTransportServer choosy(List<String> protocols, List<String> ciphers)
       throws Exception {
     return TestTransportServer.tls(
-        new TlsSettings(TestTlsFiles.files("rsa.crt", "rsa-pkcs8.key", null), protocols, ciphers));
+        new TlsConfig(TestTlsFiles.files("rsa.crt", "rsa-pkcs8.key", null), protocols, ciphers));
   }
 
   @Test

@@ -5,7 +5,7 @@ import io.netty.channel.EventLoopGroup;
 import io.netty.channel.MultiThreadIoEventLoopGroup;
 import io.netty.channel.nio.NioIoHandler;
 import io.netty.util.concurrent.DefaultThreadFactory;
-import io.tidemark.clusterconfig.HostPort;
+import io.tidemark.clusterconfig.types.HostPort;
 import java.net.InetAddress;
 import java.util.HashSet;
 import java.util.List;

@@ -1,6 +1,6 @@
 package io.tidemark.raftcore.ratis.config;
 
-import io.tidemark.clusterconfig.HostPort;
+import io.tidemark.clusterconfig.types.HostPort;
 import io.tidemark.raftcore.config.RaftLimits;
 import io.tidemark.raftcore.config.RaftMemberConfig;
 import java.nio.file.Path;

@@ -1,6 +1,6 @@
 package io.tidemark.raftcore.ratis.election;
 
-import io.tidemark.clusterconfig.GoDuration;
+import io.tidemark.clusterconfig.types.GoDuration;
 import io.tidemark.raftcore.concurrent.Futures;
 import io.tidemark.raftcore.ratis.replication.DivisionLeadership;
 import io.tidemark.raftcore.ratis.replication.LogAppenderRegistry;

@@ -1,6 +1,6 @@
 package io.tidemark.raftcore.ratis.replication;
 
-import io.tidemark.clusterconfig.GoDuration;
+import io.tidemark.clusterconfig.types.GoDuration;
 import io.tidemark.raftcore.metrics.SnapshotTransferMetrics;
 import io.tidemark.raftcore.ratis.snapshot.SnapshotRetryPolicy;
 import io.tidemark.raftcore.ratis.snapshot.SnapshotSender;

@@ -1,6 +1,6 @@
 package io.tidemark.raftcore.ratis.snapshot;
 
-import io.tidemark.clusterconfig.GoDuration;
+import io.tidemark.clusterconfig.types.GoDuration;
 import io.tidemark.raftcore.metrics.PeerMetrics;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotReplyProto;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto;

@@ -1,7 +1,7 @@
 package io.tidemark.raftcore.ratis.transport;
 
-import io.tidemark.clusterconfig.HostPort;
-import io.tidemark.clusterconfig.UrlList;
+import io.tidemark.clusterconfig.types.HostPort;
+import io.tidemark.clusterconfig.types.Urls;
 import io.tidemark.raftcore.config.PeerAddressMapper;
 import java.net.URI;
 import java.net.URISyntaxException;
@@ -64,7 +64,7 @@ public final class PeerAddressBook implements AutoCloseable {
   /** Whether a member has peer URLs, and all of them are Unix sockets. */
   boolean isUnix(String memberId) {
     List<URI> known = urls.getOrDefault(memberId, List.of());
-    return !known.isEmpty() && known.stream().allMatch(UrlList::isUnix);
+    return !known.isEmpty() && known.stream().allMatch(Urls::isUnix);
   }
 
   boolean knows(String memberId) {
@@ -80,8 +80,8 @@ public final class PeerAddressBook implements AutoCloseable {
   }
 
   private static boolean isDialable(URI url) {
-    return UrlList.isUnix(url)
-        ? !UrlList.address(url).isEmpty()
+    return Urls.isUnix(url)
+        ? !Urls.address(url).isEmpty()
         : !HostPort.of(url).host().isEmpty() && HostPort.of(url).port() >= 0;
   }
 

@@ -1,7 +1,7 @@
 package io.tidemark.raftcore.ratis.transport;
 
-import io.tidemark.clusterconfig.HostPort;
-import io.tidemark.clusterconfig.UrlList;
+import io.tidemark.clusterconfig.types.HostPort;
+import io.tidemark.clusterconfig.types.Urls;
 import io.tidemark.raftcore.config.PeerAddressMapper;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -58,11 +58,11 @@ class PeerNameResolver extends NameResolver {
     static Endpoint of(URI url, PeerAddressMapper routes) {
       HostPort address = HostPort.of(url);
       Attributes.Builder attributes = Attributes.newBuilder();
-      if (UrlList.isTls(url)) {
-        attributes.set(EquivalentAddressGroup.ATTR_AUTHORITY_OVERRIDE, UrlList.serverName(url));
+      if (Urls.isTls(url)) {
+        attributes.set(EquivalentAddressGroup.ATTR_AUTHORITY_OVERRIDE, Urls.serverName(url));
       }
-      return UrlList.isUnix(url)
-          ? new Endpoint(address, new DomainSocketAddress(UrlList.address(url)), attributes.build())
+      return Urls.isUnix(url)
+          ? new Endpoint(address, new DomainSocketAddress(Urls.address(url)), attributes.build())
           : new Endpoint(routes.dialed(address), null, attributes.build());
     }
   }

@@ -1,6 +1,6 @@
 package io.tidemark.raftcore.ratis.transport;
 
-import io.tidemark.clusterconfig.tls.RejectedHandshakes;
+import io.tidemark.clusterconfig.tls.HandshakeFailureLogger;
 import org.apache.ratis.thirdparty.io.grpc.netty.GrpcHttp2ConnectionHandler;
 import org.apache.ratis.thirdparty.io.grpc.netty.InternalProtocolNegotiator;
 import org.apache.ratis.thirdparty.io.grpc.netty.InternalProtocolNegotiators;
@@ -44,9 +44,9 @@ final class PeerTlsNegotiator implements InternalProtocolNegotiator.ProtocolNego
         Throwable failure = ssl == null ? null : ssl.handshakeFuture().cause();
         Channel channel = ctx.channel();
         if (failure instanceof NotSslRecordException) {
-          RejectedHandshakes.PEER.logPlaintext(channel.remoteAddress(), channel.localAddress());
+          HandshakeFailureLogger.PEER.logPlaintext(channel.remoteAddress(), channel.localAddress());
         } else if (failure != null) {
-          RejectedHandshakes.PEER.logFailure(
+          HandshakeFailureLogger.PEER.logFailure(
               channel.remoteAddress(), channel.localAddress(), failure);
         }
         // One failure is reported as several exceptions.

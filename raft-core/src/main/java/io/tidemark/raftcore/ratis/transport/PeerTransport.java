@@ -1,9 +1,9 @@
 package io.tidemark.raftcore.ratis.transport;
 
-import io.tidemark.clusterconfig.UrlList;
-import io.tidemark.clusterconfig.tls.LiveCertificates;
-import io.tidemark.clusterconfig.tls.LoggedRenewals;
-import io.tidemark.clusterconfig.tls.TlsSettings;
+import io.tidemark.clusterconfig.tls.CertificateReloader;
+import io.tidemark.clusterconfig.tls.LoggingReloadListener;
+import io.tidemark.clusterconfig.tls.TlsConfig;
+import io.tidemark.clusterconfig.types.Urls;
 import io.tidemark.raftcore.config.PeerAddressMapper;
 import io.tidemark.raftcore.config.RaftMemberConfig;
 import io.tidemark.raftcore.ratis.config.RatisProperties;
@@ -39,7 +39,7 @@ public final class PeerTransport implements AutoCloseable {
 
   /** Managers and contexts of a transport under TLS. */
   private record TlsContexts(
-      LiveCertificates certificates,
+      CertificateReloader certificates,
       GrpcTlsConfig ratis,
       SslContext dialling,
       SslContext serving) {}
@@ -50,7 +50,7 @@ public final class PeerTransport implements AutoCloseable {
    * @throws IOException when they can't be used
    */
   public PeerTransport(RaftMemberConfig settings) throws IOException {
-    TlsSettings tls = settings.peerTls();
+    TlsConfig tls = settings.peerTls();
     this.secured = tls == null ? null : secure(settings.name(), tls);
   }
 
@@ -63,7 +63,7 @@ public final class PeerTransport implements AutoCloseable {
   public ManagedChannel open(URI peerUrl, PeerAddressMapper routes) {
     return finish(
         PeerNameResolverProvider.channelTo(peerUrl, routes)
-            .overrideAuthority(UrlList.serverName(peerUrl)));
+            .overrideAuthority(Urls.serverName(peerUrl)));
   }
 
   /** What Ratis's own channels need; null for plain text. */
@@ -96,10 +96,12 @@ public final class PeerTransport implements AutoCloseable {
     return builder.sslContext(secured.dialling()).build();
   }
 
-  private static TlsContexts secure(String member, TlsSettings tls) throws IOException {
-    LiveCertificates certificates =
-        new LiveCertificates(
-            "tidemark-" + member + "-peer-tls", tls.files(), new LoggedRenewals("peer port"));
+  private static TlsContexts secure(String member, TlsConfig tls) throws IOException {
+    CertificateReloader certificates =
+        new CertificateReloader(
+            "tidemark-" + member + "-peer-tls",
+            tls.files(),
+            new LoggingReloadListener("peer port"));
     try {
       List<String> suites = tls.enabledSuites();
       GrpcTlsConfig.Builder ratis =
@@ -125,7 +127,7 @@ public final class PeerTransport implements AutoCloseable {
   }
 
   private static SslContext serving(
-      LiveCertificates certificates, TlsSettings tls, List<String> suites) throws IOException {
+      CertificateReloader certificates, TlsConfig tls, List<String> suites) throws IOException {
     SslContextBuilder builder =
         GrpcSslContexts.configure(SslContextBuilder.forServer(certificates.keys()), SslProvider.JDK)
             .protocols(tls.protocols());

@@ -10,7 +10,7 @@ import com.nimbusds.jose.crypto.MACSigner;
 import com.nimbusds.jose.crypto.MACVerifier;
 import com.nimbusds.jose.crypto.RSASSASigner;
 import com.nimbusds.jose.crypto.RSASSAVerifier;
-import io.tidemark.clusterconfig.tls.KeyHalves;
+import io.tidemark.clusterconfig.tls.KeyPairValidator;
 import io.tidemark.clusterconfig.tls.PrivateKeyFile;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
@@ -103,7 +103,7 @@ record JwtKeys(@Nullable JWSSigner signer, JWSVerifier verifier) {
       throw new InvalidKeySpecException("the private key is of another kind than the public one");
     }
     // Else whoever signs in would be refused afterwards, and nobody could switch that off.
-    if (given != null && !KeyHalves.match(given, shown)) {
+    if (given != null && !KeyPairValidator.match(given, shown)) {
       throw new InvalidKeySpecException("the private key doesn't belong to the public one");
     }
     return keys;

@@ -1,7 +1,7 @@
 package io.tidemark.server.service.auth;
 
 import com.nimbusds.jose.JWSAlgorithm;
-import io.tidemark.clusterconfig.GoDuration;
+import io.tidemark.clusterconfig.types.GoDuration;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.HashMap;

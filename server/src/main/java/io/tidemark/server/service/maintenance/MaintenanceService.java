@@ -16,7 +16,7 @@ import io.tidemark.api.etcdserverpb.MoveLeaderRequest;
 import io.tidemark.api.etcdserverpb.MoveLeaderResponse;
 import io.tidemark.api.etcdserverpb.StatusRequest;
 import io.tidemark.api.etcdserverpb.StatusResponse;
-import io.tidemark.clusterconfig.GoDuration;
+import io.tidemark.clusterconfig.types.GoDuration;
 import io.tidemark.mvcc.ReadView;
 import io.tidemark.raftcore.RaftStatus;
 import io.tidemark.raftcore.metrics.BucketHistogram;

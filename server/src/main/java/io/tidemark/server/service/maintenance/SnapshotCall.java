@@ -6,7 +6,7 @@ import com.google.protobuf.UnsafeByteOperations;
 import io.grpc.Status;
 import io.tidemark.api.errors.EtcdError;
 import io.tidemark.api.etcdserverpb.SnapshotResponse;
-import io.tidemark.clusterconfig.GoDuration;
+import io.tidemark.clusterconfig.types.GoDuration;
 import io.tidemark.mvcc.ReadView;
 import io.tidemark.server.request.Replica;
 import io.tidemark.server.rpc.CompositeMessage;

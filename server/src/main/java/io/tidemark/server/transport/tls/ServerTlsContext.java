@@ -9,26 +9,26 @@ import io.netty.handler.ssl.ClientAuth;
 import io.netty.handler.ssl.SslContext;
 import io.netty.handler.ssl.SslContextBuilder;
 import io.netty.handler.ssl.SslProvider;
-import io.tidemark.clusterconfig.tls.LiveCertificates;
-import io.tidemark.clusterconfig.tls.LoggedRenewals;
-import io.tidemark.clusterconfig.tls.TlsSettings;
+import io.tidemark.clusterconfig.tls.CertificateReloader;
+import io.tidemark.clusterconfig.tls.LoggingReloadListener;
+import io.tidemark.clusterconfig.tls.TlsConfig;
 import java.io.IOException;
 import java.security.GeneralSecurityException;
 import java.util.List;
 
 /** TLS of the client port: one context whose certificates follow their files. Thread-safe. */
 public final class ServerTlsContext implements AutoCloseable {
-  private final LiveCertificates certificates;
+  private final CertificateReloader certificates;
   private final SslContext context;
 
   /** Blocks on the files. */
-  public ServerTlsContext(String member, TlsSettings settings) throws IOException {
+  public ServerTlsContext(String member, TlsConfig settings) throws IOException {
     try {
       this.certificates =
-          new LiveCertificates(
+          new CertificateReloader(
               "tidemark-" + member + "-certificates",
               settings.files(),
-              new LoggedRenewals("client port"));
+              new LoggingReloadListener("client port"));
     } catch (IOException e) {
       throw new IOException("TLS files of the client port: " + e.getMessage(), e);
     }
@@ -49,7 +49,7 @@ public final class ServerTlsContext implements AutoCloseable {
     certificates.close();
   }
 
-  private SslContext context(TlsSettings settings) throws IOException, GeneralSecurityException {
+  private SslContext context(TlsConfig settings) throws IOException, GeneralSecurityException {
     SslContextBuilder builder =
         SslContextBuilder.forServer(certificates.keys())
             .sslProvider(SslProvider.JDK)

@@ -1,0 +1,124 @@
+package io.tidemark.clusterconfig.types;
+
+import java.net.URI;
+import java.net.URISyntaxException;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+
+/** The rules for URLs on the command line, with etcd's wording for what is wrong. Pure. */
+public final class Urls {
+  private static final Set<String> SCHEMES = Set.of("http", "https", "unix", "unixs");
+  private static final Pattern IPV4 = Pattern.compile("\\d{1,3}(\\.\\d{1,3}){3}");
+
+  private Urls() {}
+
+  /**
+   * Comma-separated URLs, duplicates dropped, order kept; what is wrong goes to {@code problems}.
+   */
+  public static List<URI> parse(String text, List<String> problems) {
+    Set<URI> urls = new LinkedHashSet<>();
+    for (String item : text.split(",", -1)) {
+      String trimmed = item.trim();
+      if (trimmed.isEmpty() && text.isBlank()) {
+        continue;
+      }
+      URI url = parseOne(trimmed, problems);
+      if (url != null) {
+        urls.add(url);
+      }
+    }
+    return List.copyOf(urls);
+  }
+
+  private static @Nullable URI parseOne(String text, List<String> problems) {
+    URI url;
+    try {
+      url = new URI(text);
+    } catch (URISyntaxException e) {
+      problems.add("parse \"" + text + "\": " + e.getReason());
+      return null;
+    }
+    String scheme = url.getScheme();
+    if (scheme == null || !SCHEMES.contains(scheme)) {
+      problems.add("URL scheme must be http, https, unix, or unixs: " + text);
+      return null;
+    }
+    if (isUnix(url) && address(url).isEmpty()) {
+      problems.add("URL has no socket path, as in unix:///run/etcd.sock: " + text);
+      return null;
+    }
+    if (!isUnix(url)) {
+      if (HostPort.of(url).port() < 0) {
+        problems.add("URL address does not have the form \"host:port\": " + text);
+        return null;
+      }
+      String path = url.getRawPath();
+      if (path != null && !path.isEmpty()) {
+        problems.add("URL must not contain a path: " + text);
+        return null;
+      }
+    }
+    return url;
+  }
+
+  /** {@code name=url,name=url}; a name may occur several times. */
+  public static Map<String, List<URI>> parseCluster(String text, List<String> problems) {
+    Map<String, List<URI>> cluster = new LinkedHashMap<>();
+    for (String item : text.split(",", -1)) {
+      String trimmed = item.trim();
+      if (trimmed.isEmpty()) {
+        continue;
+      }
+      int equals = trimmed.indexOf('=');
+      if (equals <= 0 || equals == trimmed.length() - 1) {
+        problems.add("empty URL given for \"" + trimmed.replace("=", "") + "\"");
+        continue;
+      }
+      URI url = parseOne(trimmed.substring(equals + 1).trim(), problems);
+      if (url != null) {
+        cluster.computeIfAbsent(trimmed.substring(0, equals), n -> new ArrayList<>()).add(url);
+      }
+    }
+    return cluster;
+  }
+
+  /** Whether a server can listen there without asking a name service. */
+  public static boolean isBindable(URI url) {
+    if (isUnix(url)) {
+      return true;
+    }
+    String host = HostPort.of(url).host();
+    return host.equals("localhost") || host.contains(":") || IPV4.matcher(host).matches();
+  }
+
+  /**
+   * The URL without its scheme: host and port, or the path of a socket. As in etcd, {@code
+   * unix:///a/b} is that path, and {@code unix://a:1} the relative path "a:1".
+   */
+  public static String address(URI url) {
+    return Objects.toString(url.getRawAuthority(), "") + Objects.toString(url.getPath(), "");
+  }
+
+  /** The name that a server's certificate must have; "localhost" for {@code unixs:///a/b}. */
+  public static String serverName(URI url) {
+    String host = HostPort.of(url).host();
+    return isUnix(url) && host.isEmpty() ? "localhost" : host;
+  }
+
+  /** Whether the scheme is {@code unix} or {@code unixs}. */
+  public static boolean isUnix(URI url) {
+    return "unix".equals(url.getScheme()) || "unixs".equals(url.getScheme());
+  }
+
+  /** Whether the scheme is {@code https} or {@code unixs}. */
+  public static boolean isTls(URI url) {
+    return "https".equals(url.getScheme()) || "unixs".equals(url.getScheme());
+  }
+}

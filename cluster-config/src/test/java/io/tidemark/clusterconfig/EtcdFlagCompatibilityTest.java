@@ -1,0 +1,77 @@
+package io.tidemark.clusterconfig;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** A setting has the meaning that it has in etcd, or is rejected by name. */
+final class EtcdFlagCompatibilityTest {
+  @TempDir Path directory;
+
+  @ParameterizedTest
+  @CsvSource({
+    "name, n\uFFFDde, not valid UTF-8",
+    "initial-cluster-token, \uFFFD, not valid UTF-8",
+    "listen-metrics-urls, http://:2381, expected IP in URL for binding",
+    "listen-metrics-urls, unix:socket, URL has no socket path",
+    "listen-client-http-urls, https://localhost:2379, cannot bind both",
+  })
+  void isRejectedByName(String flag, String value, String reason) {
+    String expected = "invalid value \"" + value + "\" for flag -" + flag + ": " + reason;
+    List<String> problems = ConfigTestUtils.problems("--" + flag + "=" + value);
+    assertTrue(problems.stream().anyMatch(text -> text.startsWith(expected)), problems::toString);
+  }
+
+  @Test
+  void snapshotCountZeroIsTheDefault() {
+    assertEquals(10_000, ConfigTestUtils.config("--snapshot-count=0").raft().snapshotCount());
+  }
+
+  @Test
+  void retentionInRevisionsIsDecimal() {
+    MemberConfig config =
+        ConfigTestUtils.config(
+            "--auto-compaction-mode=revision", "--auto-compaction-retention=0100");
+    assertEquals(100, config.compaction().retentionRevisions());
+  }
+
+  @Test
+  void journalAndFileUrlsAreNotRelativePaths() {
+    ConfigResult.Valid read =
+        ConfigTestUtils.valid(
+            Map.of(), "--log-outputs=systemd/journal,stderr,file:///var/log/a.log");
+    assertEquals(List.of("stderr", "/var/log/a.log"), read.config().logging().outputs());
+    assertEquals(
+        List.of(
+            "--log-outputs=systemd/journal writes to stderr, which systemd sends to the journal"),
+        read.warnings());
+  }
+
+  @Test
+  void aDateInTheFileStaysAsWritten() throws IOException {
+    MemberConfig config =
+        ConfigTestUtils.config("--config-file", file("initial-cluster-token: 2024-01-31"));
+    assertEquals("2024-01-31", config.bootstrap().token());
+  }
+
+  @Test
+  void aFlagNameInTheDiscoveryBlockIsNotIgnored() throws IOException {
+    String file = file("discovery-config:\n  discovery-token: t\n");
+    assertEquals(
+        List.of("both --discovery-token and --discovery-endpoints must be set"),
+        ConfigTestUtils.problems("--config-file", file));
+  }
+
+  private String file(String text) throws IOException {
+    return Files.writeString(directory.resolve("config.yaml"), text).toString();
+  }
+}
