@@ -116,7 +116,7 @@ public final class TrainingRun {
     String endpoints = "--endpoints=" + urls.get(0) + "," + urls.get(2);
     String[] args =
         (endpoints + " --insecure-skip-tls-verify=" + tls + " " + command).split(" ", -1);
-    io.tidemark.ctl.Main.run(args, Map.of(), System.in, System.out, System.err);
+    io.tidemark.ctl.CtlMain.run(args, Map.of(), System.in, System.out, System.err);
   }
 
   private static List<String> freeUrls(String scheme, int count) throws IOException {

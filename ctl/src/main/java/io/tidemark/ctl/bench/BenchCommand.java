@@ -1,5 +1,12 @@
 package io.tidemark.ctl.bench;
 
+import io.tidemark.ctl.bench.client.BenchEndpoint;
+import io.tidemark.ctl.bench.client.BenchException;
+import io.tidemark.ctl.bench.report.BenchHtmlReport;
+import io.tidemark.ctl.bench.report.BenchReport;
+import io.tidemark.ctl.bench.report.ReportJson;
+import io.tidemark.ctl.bench.runner.BenchRunner;
+import io.tidemark.ctl.bench.workload.BenchWorkload;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.Files;
@@ -16,8 +23,8 @@ import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 
 /**
- * {@code bench} and its subcommands, one for each kind of {@link Load}. Exit status 1 when nothing
- * succeeded.
+ * {@code bench} and its subcommands, one for each kind of {@link BenchWorkload}. Exit status 1 when
+ * nothing succeeded.
  *
  * <p>The root command declares {@code --endpoints}, a string, and {@code --help} for all
  * subcommands; calls go to the endpoints in turn.
@@ -26,21 +33,21 @@ import picocli.CommandLine.Spec;
     name = "bench",
     description = "Loads any server of the etcd v3 API and reports rates and latencies",
     subcommands = {
-      KeyBench.Put.class,
-      KeyBench.Range.class,
-      KeyBench.Pages.class,
-      KeyBench.Txn.class,
-      KeyBench.Mixed.class,
-      BenchCommand.Watch.class,
-      BenchCommand.WatchLatency.class,
-      BenchCommand.WatchIdle.class,
-      BenchCommand.WatchMove.class,
-      BenchCommand.WatchStall.class,
-      BenchCommand.WatchBehind.class,
-      LeaseBench.KeepAlive.class,
-      LeaseBench.Churn.class,
-      LeaseBench.Expire.class,
-      BenchCommand.Backup.class
+      KvBenchCommands.PutBenchCommand.class,
+      KvBenchCommands.RangeBenchCommand.class,
+      KvBenchCommands.ListBenchCommand.class,
+      KvBenchCommands.TxnBenchCommand.class,
+      KvBenchCommands.MixedBenchCommand.class,
+      BenchCommand.WatchFanOutCommand.class,
+      BenchCommand.WatchLatencyCommand.class,
+      BenchCommand.WatchIdleCommand.class,
+      BenchCommand.WatchMoveCommand.class,
+      BenchCommand.WatchStallCommand.class,
+      BenchCommand.WatchBehindCommand.class,
+      LeaseBenchCommands.KeepAliveCommand.class,
+      LeaseBenchCommands.ChurnCommand.class,
+      LeaseBenchCommands.ExpireCommand.class,
+      BenchCommand.BackupCommand.class
     })
 public final class BenchCommand implements Runnable {
   static final String ENDPOINTS = "--endpoints";
@@ -56,11 +63,11 @@ public final class BenchCommand implements Runnable {
   }
 
   /** What the subcommands share. */
-  abstract static class Subcommand implements Callable<Integer> {
+  abstract static class WorkloadCommand implements Callable<Integer> {
     @Mixin private BenchOptions options = new BenchOptions();
     @Spec private CommandSpec spec = CommandSpec.create();
 
-    abstract Load load();
+    abstract BenchWorkload load();
 
     boolean fill() {
       return false;
@@ -70,9 +77,9 @@ public final class BenchCommand implements Runnable {
       return 0;
     }
 
-    List<Endpoint> endpoints() {
+    List<BenchEndpoint> endpoints() {
       OptionSpec option = spec.findOption(ENDPOINTS);
-      return Endpoint.parseList(String.valueOf(option.<Object>getValue()));
+      return BenchEndpoint.parseList(String.valueOf(option.<Object>getValue()));
     }
 
     BenchOptions options() {
@@ -82,36 +89,36 @@ public final class BenchCommand implements Runnable {
     @Override
     public Integer call() throws InterruptedException {
       CommandLine line = spec.commandLine();
-      LoadRun run;
-      Load load;
+      BenchRunner run;
+      BenchWorkload load;
       try {
         run = options.open(endpoints());
         load = load();
       } catch (IllegalArgumentException e) {
         throw new ParameterException(line, String.valueOf(e.getMessage()), e);
       }
-      LoadReport report;
+      BenchReport report;
       try {
         if (fill()) {
           run.fill(fillFrom());
         }
         report = run.run(load);
         if (options.html != null) {
-          Files.writeString(options.html, ReportPage.of(report));
+          Files.writeString(options.html, BenchHtmlReport.of(report));
         }
-      } catch (LoadFailure | IOException e) {
+      } catch (BenchException | IOException e) {
         line.getErr().println("Error: " + e.getMessage());
         return 1;
       }
       PrintWriter out = line.getOut();
-      out.print(options.json ? JsonText.of(report.toJson()) + "\n" : report.toText());
+      out.print(options.json ? ReportJson.of(report.toJson()) + "\n" : report.toText());
       out.flush();
       return report.operations() == 0 ? 1 : 0;
     }
   }
 
   /** What is measured by the puts beside it. */
-  abstract static class BesidePuts extends Subcommand {
+  abstract static class BackgroundPutsCommand extends WorkloadCommand {
     @Option(
         names = "--rate",
         defaultValue = "1000",
@@ -124,7 +131,7 @@ public final class BenchCommand implements Runnable {
   }
 
   /** The flags of watch loads that may watch elsewhere than they write. */
-  abstract static class Watching extends Subcommand {
+  abstract static class WatchWorkloadCommand extends WorkloadCommand {
     @Option(
         names = "--watch-endpoints",
         description = "comma list of endpoints to watch on (default: --endpoints)")
@@ -140,13 +147,13 @@ public final class BenchCommand implements Runnable {
       return rate;
     }
 
-    List<Endpoint> watched() {
-      return watchEndpoints == null ? endpoints() : Endpoint.parseList(watchEndpoints);
+    List<BenchEndpoint> watched() {
+      return watchEndpoints == null ? endpoints() : BenchEndpoint.parseList(watchEndpoints);
     }
   }
 
   @Command(name = "watch", description = "fan-out: every stream gets every event")
-  static final class Watch extends Watching {
+  static final class WatchFanOutCommand extends WatchWorkloadCommand {
     @Option(
         names = "--streams",
         defaultValue = "100",
@@ -160,25 +167,25 @@ public final class BenchCommand implements Runnable {
     private int writers;
 
     @Override
-    Load load() {
-      return new Load.Watch("watch", watched(), streams, writers, rate());
+    BenchWorkload load() {
+      return new BenchWorkload.Watch("watch", watched(), streams, writers, rate());
     }
   }
 
   @Command(
       name = "watch-latency",
       description = "time from a put's call to its event at one watcher")
-  static final class WatchLatency extends Watching {
+  static final class WatchLatencyCommand extends WatchWorkloadCommand {
     @Override
-    Load load() {
-      return new Load.Watch("watch-latency", watched().subList(0, 1), 1, 256, rate());
+    BenchWorkload load() {
+      return new BenchWorkload.Watch("watch-latency", watched().subList(0, 1), 1, 256, rate());
     }
   }
 
   @Command(
       name = "watch-idle",
       description = "watchers of keys that nobody writes, and what puts feel of them")
-  static final class WatchIdle extends BesidePuts {
+  static final class WatchIdleCommand extends BackgroundPutsCommand {
     @Option(
         names = "--watchers",
         defaultValue = "10000",
@@ -192,8 +199,8 @@ public final class BenchCommand implements Runnable {
     private int streams;
 
     @Override
-    Load load() {
-      return new Load.WatchIdle(watchers, streams, rate());
+    BenchWorkload load() {
+      return new BenchWorkload.WatchIdle(watchers, streams, rate());
     }
   }
 
@@ -202,7 +209,7 @@ public final class BenchCommand implements Runnable {
       description =
           "idle watchers that lose their connections and come back at --watch-endpoints, and what"
               + " puts feel of it")
-  static final class WatchMove extends Watching {
+  static final class WatchMoveCommand extends WatchWorkloadCommand {
     @Option(
         names = "--watchers",
         defaultValue = "100000",
@@ -216,8 +223,8 @@ public final class BenchCommand implements Runnable {
     private int streams;
 
     @Override
-    Load load() {
-      return new Load.WatchMove(watched(), watchers, streams, rate());
+    BenchWorkload load() {
+      return new BenchWorkload.WatchMove(watched(), watchers, streams, rate());
     }
   }
 
@@ -226,7 +233,7 @@ public final class BenchCommand implements Runnable {
       description =
           "streams that stop reading for the measured time and then go on, and what puts feel of"
               + " it")
-  static final class WatchStall extends BesidePuts {
+  static final class WatchStallCommand extends BackgroundPutsCommand {
     @Option(
         names = "--streams",
         defaultValue = "1000",
@@ -234,8 +241,8 @@ public final class BenchCommand implements Runnable {
     private int streams;
 
     @Override
-    Load load() {
-      return new Load.WatchStall(streams, rate());
+    BenchWorkload load() {
+      return new BenchWorkload.WatchStall(streams, rate());
     }
   }
 
@@ -244,7 +251,7 @@ public final class BenchCommand implements Runnable {
       description =
           "watchers that begin many revisions ago, in turn and for 30 s each at most,"
               + " and what puts feel of it")
-  static final class WatchBehind extends BesidePuts {
+  static final class WatchBehindCommand extends BackgroundPutsCommand {
     @Option(
         names = "--revisions",
         defaultValue = "100000",
@@ -258,13 +265,13 @@ public final class BenchCommand implements Runnable {
     private int matchingOneIn;
 
     @Override
-    Load load() {
-      return new Load.WatchBehind(revisions, matchingOneIn, rate());
+    BenchWorkload load() {
+      return new BenchWorkload.WatchBehind(revisions, matchingOneIn, rate());
     }
   }
 
   @Command(name = "backup", description = "backups of the first member, and what puts feel of it")
-  static final class Backup extends BesidePuts {
+  static final class BackupCommand extends BackgroundPutsCommand {
     @Option(
         names = "--fill",
         negatable = true,
@@ -274,8 +281,8 @@ public final class BenchCommand implements Runnable {
     private boolean fill;
 
     @Override
-    Load load() {
-      return new Load.Backup(rate());
+    BenchWorkload load() {
+      return new BenchWorkload.Backup(rate());
     }
 
     @Override

@@ -1,5 +1,11 @@
 package io.tidemark.ctl.bench;
 
+import io.tidemark.ctl.bench.client.BenchEndpoint;
+import io.tidemark.ctl.bench.client.BenchTarget;
+import io.tidemark.ctl.bench.report.BenchPhases;
+import io.tidemark.ctl.bench.report.MeasurementListener;
+import io.tidemark.ctl.bench.runner.BenchRunner;
+import io.tidemark.ctl.bench.workload.BenchKeySpace;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -11,14 +17,14 @@ final class BenchOptions {
   @Option(
       names = "--duration",
       defaultValue = "10s",
-      converter = BenchDuration.class,
+      converter = DurationConverter.class,
       description = "measured time, as 500ms, 10s or 2m (default: ${DEFAULT-VALUE})")
   Duration duration = Duration.ZERO;
 
   @Option(
       names = "--warmup",
       defaultValue = "3s",
-      converter = BenchDuration.class,
+      converter = DurationConverter.class,
       description = "time before that, discarded (default: ${DEFAULT-VALUE})")
   Duration warmup = Duration.ZERO;
 
@@ -69,11 +75,11 @@ final class BenchOptions {
   @Option(names = "--html", description = "file for a page with plots")
   @Nullable Path html;
 
-  LoadRun open(List<Endpoint> endpoints) {
-    return new LoadRun(
-        new Target(endpoints, connections, loops),
-        new KeySpace(prefix, keySpace, valueBytes, seed, zipf),
-        Phases.of(warmup, duration),
-        Window.ignored());
+  BenchRunner open(List<BenchEndpoint> endpoints) {
+    return new BenchRunner(
+        new BenchTarget(endpoints, connections, loops),
+        new BenchKeySpace(prefix, keySpace, valueBytes, seed, zipf),
+        BenchPhases.of(warmup, duration),
+        MeasurementListener.ignored());
   }
 }

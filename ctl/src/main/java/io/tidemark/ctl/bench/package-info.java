@@ -1,10 +1,6 @@
 /**
- * The load tool: closed-loop and paced loads against any endpoint that speaks the etcd v3 API.
- *
- * <p>Lives here: loads, the cheap raw client under them, and their reports. Must not live here:
- * anything that starts or stops servers, or that knows which server it is talking to. {@code
- * io.tidemark.ctl} and {@code io.tidemark.ctl.compare} depend on it. Callers are driven by the
- * network event loops; the thread that runs a load waits and samples once a second.
+ * The command line of {@code tidemarkctl bench}, a load generator for any server of the etcd v3
+ * API. Neither this package nor its subpackages start or stop servers.
  */
 @NullMarked
 package io.tidemark.ctl.bench;

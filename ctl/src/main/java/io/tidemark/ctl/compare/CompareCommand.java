@@ -1,10 +1,10 @@
 package io.tidemark.ctl.compare;
 
-import io.tidemark.ctl.bench.BenchDuration;
-import io.tidemark.ctl.bench.JsonText;
-import io.tidemark.ctl.bench.KeySpace;
-import io.tidemark.ctl.bench.LoadFailure;
-import io.tidemark.ctl.bench.Phases;
+import io.tidemark.ctl.bench.DurationConverter;
+import io.tidemark.ctl.bench.client.BenchException;
+import io.tidemark.ctl.bench.report.BenchPhases;
+import io.tidemark.ctl.bench.report.ReportJson;
+import io.tidemark.ctl.bench.workload.BenchKeySpace;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.math.BigDecimal;
@@ -52,14 +52,14 @@ final class CompareCommand implements Callable<Integer> {
   @Option(
       names = "--duration",
       defaultValue = "3s",
-      converter = BenchDuration.class,
+      converter = DurationConverter.class,
       description = "measured time of each run (default: ${DEFAULT-VALUE})")
   private Duration duration = Duration.ZERO;
 
   @Option(
       names = "--warmup",
       defaultValue = "500ms",
-      converter = BenchDuration.class,
+      converter = DurationConverter.class,
       description =
           "time before that, discarded; tidemarkctl bench only (default: ${DEFAULT-VALUE})")
   private Duration warmup = Duration.ZERO;
@@ -67,7 +67,7 @@ final class CompareCommand implements Callable<Integer> {
   @Option(
       names = "--jit-warmup",
       defaultValue = "36s",
-      converter = BenchDuration.class,
+      converter = DurationConverter.class,
       description =
           "Tidemark runs each row this long before anything is measured"
               + " (default: ${DEFAULT-VALUE})")
@@ -80,7 +80,7 @@ final class CompareCommand implements Callable<Integer> {
       description =
           "who takes the calls: leader, follower, spread, or a comma list"
               + " (default: ${DEFAULT-VALUE})")
-  private List<Through> through = List.of();
+  private List<Routing> through = List.of();
 
   @Option(
       names = "--rows",
@@ -179,7 +179,7 @@ final class CompareCommand implements Callable<Integer> {
 
   @Override
   public Integer call() throws IOException, InterruptedException {
-    List<Row> rows = rows();
+    List<BenchCase> rows = rows();
     PrintWriter terminal = spec.commandLine().getOut();
     if (list) {
       rows.forEach(row -> terminal.println(row.title()));
@@ -200,22 +200,25 @@ final class CompareCommand implements Callable<Integer> {
         spec.commandLine().getErr().println("data and logs are in " + directory);
         spec.commandLine().getErr().flush();
       } else {
-        LocalCluster.deleteAll(directory);
+        BenchCluster.deleteAll(directory);
       }
     }
     return 0;
   }
 
-  private List<Row> rows() {
+  private List<BenchCase> rows() {
     List<String> names = only;
     if (only.isEmpty()) {
-      names = list ? Row.all(Through.LEADER, rate).stream().map(Row::name).toList() : Row.DEFAULTS;
+      names =
+          list
+              ? BenchCase.all(Routing.LEADER, rate).stream().map(BenchCase::name).toList()
+              : BenchCase.DEFAULTS;
     }
-    List<Row> rows = new ArrayList<>();
+    List<BenchCase> rows = new ArrayList<>();
     for (String name : names) {
-      List<Row> named =
-          Arrays.stream(Through.values())
-              .flatMap(each -> Row.all(each, rate).stream())
+      List<BenchCase> named =
+          Arrays.stream(Routing.values())
+              .flatMap(each -> BenchCase.all(each, rate).stream())
               .filter(
                   row ->
                       row.fullName().equals(name)
@@ -226,7 +229,7 @@ final class CompareCommand implements Callable<Integer> {
       }
       rows.addAll(named);
     }
-    if (secured && rows.stream().anyMatch(row -> row.client() == Client.BENCHMARK)) {
+    if (secured && rows.stream().anyMatch(row -> row.client() == LoadGeneratorKind.BENCHMARK)) {
       throw new ParameterException(
           spec.commandLine(),
           "etcd's benchmark does not accept the self-signed certificates of --secured; choose other rows with --rows");
@@ -253,55 +256,56 @@ final class CompareCommand implements Callable<Integer> {
   private static void requireDisk(Path directory) throws IOException {
     String type = Files.getFileStore(directory).type();
     if (type.equals("tmpfs") || type.equals("ramfs")) {
-      throw new LoadFailure(directory + " is in memory (" + type + "); give a disk with --dir");
+      throw new BenchException(directory + " is in memory (" + type + "); give a disk with --dir");
     }
   }
 
-  private void measure(List<Row> rows, Path directory, PrintWriter terminal)
+  private void measure(List<BenchCase> rows, Path directory, PrintWriter terminal)
       throws IOException, InterruptedException {
     List<String> flags = new ArrayList<>();
     flags.addAll(List.of("--quota-backend-bytes", Long.toString(QUOTA_BYTES)));
     flags.addAll(memberFlags);
-    Shape shape = new Shape(members, flags, secured);
-    Contender first = new Contender(Contender.ETCD, etcd);
-    Contender second = new Contender(Contender.TIDEMARK, tidemark);
+    BenchClusterConfig shape = new BenchClusterConfig(members, flags, secured);
+    SystemUnderTest first = new SystemUnderTest(SystemUnderTest.ETCD, etcd);
+    SystemUnderTest second = new SystemUnderTest(SystemUnderTest.TIDEMARK, tidemark);
     String conditions =
         conditions(
             Stream.of(first, second)
                 .filter(each -> each.equals(first) ? !tidemarkOnly : !etcdOnly)
-                .map(Contender::version)
+                .map(SystemUnderTest::version)
                 .collect(Collectors.joining(" and ")));
-    try (Clusters clusters = new Clusters()) {
-      LocalCluster ofEtcd = tidemarkOnly ? null : clusters.start(first, directory, basePort, shape);
-      LocalCluster ofTidemark =
+    try (BenchClusterManager clusters = new BenchClusterManager()) {
+      BenchCluster ofEtcd = tidemarkOnly ? null : clusters.start(first, directory, basePort, shape);
+      BenchCluster ofTidemark =
           etcdOnly
               ? null
               : clusters.start(second, directory, basePort + TIDEMARK_PORT_OFFSET, shape);
-      Comparison comparison =
-          new Comparison(
+      ComparisonRunner comparison =
+          new ComparisonRunner(
               ofEtcd,
               ofTidemark,
-              new KeySpace("bench/", keySpace, valueBytes, 1),
-              Phases.of(warmup, duration),
-              new EtcdBenchmark(benchmark, directory),
+              new BenchKeySpace("bench/", keySpace, valueBytes, 1),
+              BenchPhases.of(warmup, duration),
+              new EtcdBenchmarkRunner(benchmark, directory),
               spec.commandLine().getErr());
       if (secured) {
         comparison.demandPasswords();
       }
       comparison.fill();
-      List<RowResult> results = new ArrayList<>();
-      RowResult cold = comparison.cold();
+      List<BenchCaseResult> results = new ArrayList<>();
+      BenchCaseResult cold = comparison.cold();
       comparison.warmUp(rows, jitWarmup);
-      for (Row row : rows) {
+      for (BenchCase row : rows) {
         results.add(comparison.run(row, pairs));
         // After every row, so that a run that is cut short leaves something.
-        save(new ResultsPage(conditions, results, List.of()));
+        save(new ComparisonReport(conditions, results, List.of()));
       }
       results.add(cold);
-      save(new ResultsPage(conditions, results, List.of()));
+      save(new ComparisonReport(conditions, results, List.of()));
       // Last, because a restarted member is cold again.
-      List<LeaderKills> kills = failovers() == 0 ? List.of() : comparison.killLeaders(failovers());
-      ResultsPage all = new ResultsPage(conditions, results, kills);
+      List<FailoverTimes> kills =
+          failovers() == 0 ? List.of() : comparison.killLeaders(failovers());
+      ComparisonReport all = new ComparisonReport(conditions, results, kills);
       save(all);
       terminal.print(all.summary());
       terminal.flush();
@@ -323,7 +327,7 @@ final class CompareCommand implements Callable<Integer> {
         pairs,
         seconds(duration),
         seconds(jitWarmup),
-        seconds(Comparison.ETCD_WARMUP),
+        seconds(ComparisonRunner.ETCD_WARMUP),
         keySpace);
   }
 
@@ -331,7 +335,7 @@ final class CompareCommand implements Callable<Integer> {
     return BigDecimal.valueOf(duration.toMillis(), 3).stripTrailingZeros().toPlainString();
   }
 
-  private void save(ResultsPage results) throws IOException {
+  private void save(ComparisonReport results) throws IOException {
     if (page != null) {
       write(page, results.toText());
     }
@@ -340,9 +344,9 @@ final class CompareCommand implements Callable<Integer> {
       json.put("conditions", results.conditions());
       json.put("kernel", System.getProperty("os.version", ""));
       json.put("member_flags", memberFlags);
-      json.put("rows", results.rows().stream().map(RowResult::toJson).toList());
-      json.put("leader_kills", results.failovers().stream().map(LeaderKills::toJson).toList());
-      write(out, JsonText.of(json) + "\n");
+      json.put("rows", results.rows().stream().map(BenchCaseResult::toJson).toList());
+      json.put("leader_kills", results.failovers().stream().map(FailoverTimes::toJson).toList());
+      write(out, ReportJson.of(json) + "\n");
     }
   }
 

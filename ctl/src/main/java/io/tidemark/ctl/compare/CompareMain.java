@@ -1,6 +1,6 @@
 package io.tidemark.ctl.compare;
 
-import io.tidemark.ctl.bench.LoadFailure;
+import io.tidemark.ctl.bench.client.BenchException;
 import picocli.CommandLine;
 
 /** {@code scripts/compare}. */
@@ -18,7 +18,7 @@ public final class CompareMain {
         .setCaseInsensitiveEnumValuesAllowed(true)
         .setExecutionExceptionHandler(
             (failure, line, parsed) -> {
-              if (!(failure instanceof LoadFailure)) {
+              if (!(failure instanceof BenchException)) {
                 throw failure;
               }
               line.getErr().println("compare: " + failure.getMessage());

@@ -5,6 +5,8 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.tidemark.ctl.bench.client.BenchEndpoint;
+import io.tidemark.ctl.bench.workload.BenchWorkload;
 import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.time.Duration;
@@ -17,18 +19,18 @@ final class BenchCommandTest {
   private final StringWriter errors = new StringWriter();
   private final CommandLine line = BenchMain.commandLine().setErr(new PrintWriter(errors, true));
 
-  private BenchCommand.Subcommand parsed(String... args) {
+  private BenchCommand.WorkloadCommand parsed(String... args) {
     CommandLine.ParseResult result = line.parseArgs(args);
-    return (BenchCommand.Subcommand) result.subcommand().commandSpec().userObject();
+    return (BenchCommand.WorkloadCommand) result.subcommand().commandSpec().userObject();
   }
 
   @Test
   void defaultsOfPut() {
-    BenchCommand.Subcommand put = parsed("put");
-    assertEquals(new Load.Put(1), put.load());
+    BenchCommand.WorkloadCommand put = parsed("put");
+    assertEquals(new BenchWorkload.Put(1), put.load());
     assertFalse(put.fill());
     BenchOptions options = put.options();
-    assertEquals(List.of(new Endpoint("127.0.0.1", 2379)), put.endpoints());
+    assertEquals(List.of(new BenchEndpoint("127.0.0.1", 2379)), put.endpoints());
     assertEquals(Duration.ofSeconds(10), options.duration);
     assertEquals(Duration.ofSeconds(3), options.warmup);
     assertEquals(256, options.valueBytes);
@@ -39,62 +41,66 @@ final class BenchCommandTest {
 
   @Test
   void everyLoadTakesItsFlags() {
-    assertEquals(new Load.Put(256), parsed("put", "--callers", "256").load());
+    assertEquals(new BenchWorkload.Put(256), parsed("put", "--callers", "256").load());
     assertEquals(
-        new Load.Range(8, true, 100),
+        new BenchWorkload.Range(8, true, 100),
         parsed("range", "--callers=8", "--consistency", "s", "--limit", "100").load());
-    assertEquals(new Load.Txn(3, false), parsed("txn", "--callers=3", "--consistency=l").load());
     assertEquals(
-        new Load.Mixed(new Load.Callers(8, 500), true, 95),
+        new BenchWorkload.Txn(3, false), parsed("txn", "--callers=3", "--consistency=l").load());
+    assertEquals(
+        new BenchWorkload.Mixed(new BenchWorkload.Concurrency(8, 500), true, 95),
         parsed("mixed", "--callers=8", "--rate=500", "--consistency=s", "--reads=95").load());
     assertEquals(
-        new Load.Pages(Load.Callers.closed(2), false, 500), parsed("list", "--callers=2").load());
+        new BenchWorkload.PagedList(BenchWorkload.Concurrency.closed(2), false, 500),
+        parsed("list", "--callers=2").load());
     assertEquals(
-        new Load.Watch("watch", List.of(new Endpoint("a", 1), new Endpoint("b", 2)), 50, 4, 0),
+        new BenchWorkload.Watch(
+            "watch", List.of(new BenchEndpoint("a", 1), new BenchEndpoint("b", 2)), 50, 4, 0),
         parsed("watch", "--endpoints=a:1,b:2", "--streams=50", "--writers=4", "--rate=0").load());
     assertEquals(
-        new Load.Watch("watch-latency", List.of(new Endpoint("c", 3)), 1, 256, 200),
+        new BenchWorkload.Watch("watch-latency", List.of(new BenchEndpoint("c", 3)), 1, 256, 200),
         parsed("watch-latency", "--endpoints=a:1", "--watch-endpoints=c:3", "--rate=200").load());
   }
 
   @Test
   void leaseLoadsTakeTheirFlags() {
     assertEquals(
-        new Load.LeaseKeepAlive(10_000, 16, 60, Duration.ofSeconds(20)),
+        new BenchWorkload.LeaseKeepAlive(10_000, 16, 60, Duration.ofSeconds(20)),
         parsed("lease-keepalive").load());
     assertEquals(
-        new Load.LeaseKeepAlive(100, 2, 10, Duration.ZERO),
+        new BenchWorkload.LeaseKeepAlive(100, 2, 10, Duration.ZERO),
         parsed("lease-keepalive", "--leases=100", "--streams=2", "--ttl=10", "--interval=0s")
             .load());
-    assertEquals(new Load.LeaseChurn(8), parsed("lease-churn", "--callers=8").load());
+    assertEquals(new BenchWorkload.LeaseChurn(8), parsed("lease-churn", "--callers=8").load());
     assertEquals(
-        new Load.LeaseExpire(50, 30, 200),
+        new BenchWorkload.LeaseExpire(50, 30, 200),
         parsed("lease-expire", "--leases=50", "--ttl=30", "--rate=200").load());
-    assertEquals(new Load.Backup(300), parsed("backup", "--rate=300").load());
+    assertEquals(new BenchWorkload.Backup(300), parsed("backup", "--rate=300").load());
   }
 
   @Test
   void watchLoadsTakeTheirFlags() {
-    assertEquals(new Load.WatchIdle(10_000, 100, 1000), parsed("watch-idle").load());
+    assertEquals(new BenchWorkload.WatchIdle(10_000, 100, 1000), parsed("watch-idle").load());
     assertEquals(
-        new Load.WatchIdle(50, 5, 20),
+        new BenchWorkload.WatchIdle(50, 5, 20),
         parsed("watch-idle", "--watchers=50", "--streams=5", "--rate=20").load());
     assertEquals(
-        new Load.WatchMove(List.of(new Endpoint("a", 1)), 50, 5, 20),
+        new BenchWorkload.WatchMove(List.of(new BenchEndpoint("a", 1)), 50, 5, 20),
         parsed("watch-move", "--watch-endpoints=a:1", "--watchers=50", "--streams=5", "--rate=20")
             .load());
     assertEquals(
-        new Load.WatchStall(5, 20), parsed("watch-stall", "--streams=5", "--rate=20").load());
-    assertEquals(new Load.WatchBehind(100_000, 1, 1000), parsed("watch-behind").load());
+        new BenchWorkload.WatchStall(5, 20),
+        parsed("watch-stall", "--streams=5", "--rate=20").load());
+    assertEquals(new BenchWorkload.WatchBehind(100_000, 1, 1000), parsed("watch-behind").load());
     assertEquals(
-        new Load.WatchBehind(500, 100, 20),
+        new BenchWorkload.WatchBehind(500, 100, 20),
         parsed("watch-behind", "--revisions=500", "--matching-one-in=100", "--rate=20").load());
   }
 
   @Test
   void endpointsMayStandBeforeTheSubcommand() {
     assertEquals(
-        List.of(new Endpoint("a", 1), new Endpoint("b", 2)),
+        List.of(new BenchEndpoint("a", 1), new BenchEndpoint("b", 2)),
         parsed("--endpoints=a:1,b:2", "put").endpoints());
   }
 
@@ -118,7 +124,7 @@ final class BenchCommandTest {
     for (String bad : List.of("", "10", "s", "-1s", "1h", "1.5s", "12345678901s")) {
       assertThrows(
           TypeConversionException.class,
-          () -> new BenchDuration().convert(bad),
+          () -> new DurationConverter().convert(bad),
           () -> "'" + bad + "'");
     }
   }

@@ -33,8 +33,8 @@ final class CompareCommandTest {
 
   @Test
   void theDefaultRowsExist() {
-    assertEquals(0, line.execute("--list", "--rows=" + String.join(",", Row.DEFAULTS)));
-    assertEquals(Row.DEFAULTS.size(), out.toString().lines().count());
+    assertEquals(0, line.execute("--list", "--rows=" + String.join(",", BenchCase.DEFAULTS)));
+    assertEquals(BenchCase.DEFAULTS.size(), out.toString().lines().count());
   }
 
   @Test
@@ -72,24 +72,24 @@ final class CompareCommandTest {
             "--initial-cluster-token",
             "compare-26000",
             "--more"),
-        LocalCluster.command(
-            new Contender("x", "prog"),
+        BenchCluster.command(
+            new SystemUnderTest("x", "prog"),
             Path.of("/d"),
             26000,
             1,
-            new Shape(3, List.of("--more"), false),
+            new BenchClusterConfig(3, List.of("--more"), false),
             "new"));
   }
 
   @Test
   void securedMembersTalkTlsToClients() {
     List<String> command =
-        LocalCluster.command(
-            new Contender("x", "prog"),
+        BenchCluster.command(
+            new SystemUnderTest("x", "prog"),
             Path.of("/d"),
             26000,
             1,
-            new Shape(3, List.of(), true),
+            new BenchClusterConfig(3, List.of(), true),
             "new");
     assertTrue(
         command.containsAll(

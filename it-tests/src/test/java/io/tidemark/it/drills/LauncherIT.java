@@ -114,7 +114,7 @@ class LauncherIT {
             .env(Map.of("TIDEMARKCTL_JVM_FLAGS", "-Xlog:class+load"))
             .run(LIMIT);
     assertTrue(version.out().contains("tidemarkctl version: "), version::err);
-    assertTrue(version.out().contains("io.tidemark.ctl.Main source: shared objects file"));
+    assertTrue(version.out().contains("io.tidemark.ctl.CtlMain source: shared objects file"));
 
     Path member = Files.createSymbolicLink(directory.resolve("member"), Product.script("tidemark"));
     Ended loaded =

@@ -2,7 +2,7 @@ package io.tidemark.it.support;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.tidemark.ctl.Main;
+import io.tidemark.ctl.CtlMain;
 import io.tidemark.it.process.Command;
 import io.tidemark.it.process.Command.Ended;
 import io.tidemark.it.process.Product;
@@ -31,7 +31,7 @@ public record Tidemarkctl(List<String> arguments) {
     ByteArrayOutputStream out = new ByteArrayOutputStream();
     ByteArrayOutputStream err = new ByteArrayOutputStream();
     int code =
-        Main.run(
+        CtlMain.run(
             arguments.toArray(String[]::new),
             Command.TIDEMARKCTL_TIMEOUTS,
             InputStream.nullInputStream(),

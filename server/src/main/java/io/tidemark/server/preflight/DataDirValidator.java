@@ -23,7 +23,7 @@ public final class DataDirValidator {
   /** Set by the launcher: the path of {@code tidemarkctl}. */
   private static final String CTL_PROPERTY = "tidemark.ctl";
 
-  private static final String CTL_MAIN = "io.tidemark.ctl.Main";
+  private static final String CTL_MAIN = "io.tidemark.ctl.CtlMain";
 
   /** etcd keeps these in {@code member}; etcd 2.0.0 kept them in the data directory itself. */
   private static final List<String> ETCD_DIRECTORIES = List.of("snap", "wal");

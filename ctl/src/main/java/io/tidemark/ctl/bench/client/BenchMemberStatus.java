@@ -1,0 +1,34 @@
+package io.tidemark.ctl.bench.client;
+
+import io.tidemark.api.etcdserverpb.MaintenanceGrpc;
+import io.tidemark.api.etcdserverpb.StatusRequest;
+import io.tidemark.api.etcdserverpb.StatusResponse;
+import java.time.Duration;
+
+/**
+ * What one member says about itself and its cluster.
+ *
+ * @param leaderId 0 when it knows no leader
+ * @param sizeBytes of its database
+ */
+public record BenchMemberStatus(long memberId, long leaderId, long term, long sizeBytes) {
+
+  /** Asks a member; blocks up to {@code deadline}. Failure: {@link BenchException}. */
+  public static BenchMemberStatus of(BenchEndpoint endpoint, Duration deadline) {
+    StatusResponse status =
+        BenchAdminClient.ask(
+            endpoint,
+            deadline,
+            MaintenanceGrpc::newBlockingStub,
+            stub -> stub.status(StatusRequest.getDefaultInstance()));
+    return new BenchMemberStatus(
+        status.getHeader().getMemberId(),
+        status.getLeader(),
+        status.getRaftTerm(),
+        status.getDbSize());
+  }
+
+  public boolean isLeader() {
+    return leaderId != 0 && leaderId == memberId;
+  }
+}

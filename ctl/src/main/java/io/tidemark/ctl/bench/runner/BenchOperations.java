@@ -1,0 +1,213 @@
+package io.tidemark.ctl.bench.runner;
+
+import com.google.protobuf.ByteString;
+import io.tidemark.api.etcdserverpb.Compare;
+import io.tidemark.api.etcdserverpb.LeaseGrantRequest;
+import io.tidemark.api.etcdserverpb.LeaseRevokeRequest;
+import io.tidemark.api.etcdserverpb.PutRequest;
+import io.tidemark.api.etcdserverpb.RangeRequest;
+import io.tidemark.api.etcdserverpb.RequestOp;
+import io.tidemark.api.etcdserverpb.TxnRequest;
+import io.tidemark.ctl.bench.client.BenchMethodDescriptors;
+import io.tidemark.ctl.bench.client.BenchOperation;
+import io.tidemark.ctl.bench.client.ResponseScanner;
+import io.tidemark.ctl.bench.report.LatencyRecorder;
+import io.tidemark.ctl.bench.workload.BenchKeySpace;
+import io.tidemark.ctl.bench.workload.BenchWorkload;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.util.SplittableRandom;
+import java.util.concurrent.ThreadLocalRandom;
+import org.jspecify.annotations.Nullable;
+
+/** The operations of the closed loops. */
+final class BenchOperations {
+  static final String CONFLICTS = "conflicts";
+
+  private BenchOperations() {}
+
+  /** A put of a random key. */
+  static final class Put implements BenchOperation {
+    private final BenchKeySpace keys;
+    private final SplittableRandom random;
+
+    Put(BenchKeySpace keys, SplittableRandom random) {
+      this.keys = keys;
+      this.random = random;
+    }
+
+    @Override
+    public UnaryCall first() {
+      PutRequest request =
+          PutRequest.newBuilder()
+              .setKey(keys.randomKey(random))
+              .setValue(keys.randomValue(random))
+              .build();
+      return new UnaryCall(BenchMethodDescriptors.PUT, request);
+    }
+
+    @Override
+    public @Nullable UnaryCall after(byte[] answer) {
+      return null;
+    }
+  }
+
+  /** A read from a random key on. */
+  static final class Range implements BenchOperation {
+    private final BenchKeySpace keys;
+    private final SplittableRandom random;
+    private final BenchWorkload.Range load;
+    private final ByteString end;
+
+    Range(BenchKeySpace keys, SplittableRandom random, BenchWorkload.Range load) {
+      this.keys = keys;
+      this.random = random;
+      this.load = load;
+      this.end = load.limit() == 0 ? ByteString.EMPTY : keys.prefixEnd();
+    }
+
+    @Override
+    public UnaryCall first() {
+      RangeRequest request =
+          RangeRequest.newBuilder()
+              .setKey(keys.randomKey(random))
+              .setRangeEnd(end)
+              .setLimit(load.limit())
+              .setSerializable(load.serializable())
+              .build();
+      return new UnaryCall(BenchMethodDescriptors.RANGE, request);
+    }
+
+    @Override
+    public @Nullable UnaryCall after(byte[] answer) {
+      return null;
+    }
+  }
+
+  /** A put or a read of a random key. */
+  static final class Mixed implements BenchOperation {
+    private final SplittableRandom random;
+    private final int readPercent;
+    private final BenchOperation read;
+    private final BenchOperation put;
+
+    Mixed(BenchKeySpace keys, SplittableRandom random, BenchWorkload.Mixed load) {
+      this.random = random;
+      this.readPercent = load.readPercent();
+      this.read =
+          new Range(keys, random, new BenchWorkload.Range(load.by(), load.serializable(), 0));
+      this.put = new Put(keys, random);
+    }
+
+    @Override
+    public UnaryCall first() {
+      return (random.nextInt(100) < readPercent ? read : put).first();
+    }
+
+    @Override
+    public @Nullable UnaryCall after(byte[] answer) {
+      return null;
+    }
+  }
+
+  /** A read, then a put guarded by the mod revision that was read. */
+  static final class Txn implements BenchOperation {
+    private final BenchKeySpace keys;
+    private final SplittableRandom random;
+    private final boolean serializable;
+    private final LatencyRecorder tally;
+    private ByteString key = ByteString.EMPTY;
+    private boolean reading;
+
+    Txn(BenchKeySpace keys, SplittableRandom random, boolean serializable, LatencyRecorder tally) {
+      this.keys = keys;
+      this.random = random;
+      this.serializable = serializable;
+      this.tally = tally;
+    }
+
+    @Override
+    public UnaryCall first() {
+      key = keys.randomKey(random);
+      reading = true;
+      return new UnaryCall(
+          BenchMethodDescriptors.RANGE_READ,
+          RangeRequest.newBuilder().setKey(key).setSerializable(serializable).build());
+    }
+
+    @Override
+    public @Nullable UnaryCall after(byte[] answer) {
+      try {
+        if (reading) {
+          reading = false;
+          return new UnaryCall(
+              BenchMethodDescriptors.TXN, guardedPut(ResponseScanner.firstModRevision(answer)));
+        }
+        if (!ResponseScanner.txnSucceeded(answer)) {
+          tally.note(CONFLICTS);
+        }
+        return null;
+      } catch (IOException e) {
+        throw new UncheckedIOException(e);
+      }
+    }
+
+    private TxnRequest guardedPut(long modRevision) {
+      PutRequest put =
+          PutRequest.newBuilder().setKey(key).setValue(keys.randomValue(random)).build();
+      return TxnRequest.newBuilder()
+          .addCompare(
+              Compare.newBuilder()
+                  .setKey(key)
+                  .setTarget(Compare.CompareTarget.MOD)
+                  .setResult(Compare.CompareResult.EQUAL)
+                  .setModRevision(modRevision))
+          .addSuccess(RequestOp.newBuilder().setRequestPut(put))
+          .build();
+    }
+  }
+
+  /** A lease granted, a random key put under it, the lease revoked. */
+  static final class LeaseChurn implements BenchOperation {
+    private static final long TTL_SECONDS = 600;
+
+    private final BenchKeySpace keys;
+    private final SplittableRandom random;
+    private long lease;
+    private int answers;
+
+    LeaseChurn(BenchKeySpace keys, SplittableRandom random) {
+      this.keys = keys;
+      this.random = random;
+    }
+
+    @Override
+    public UnaryCall first() {
+      answers = 0;
+      // Not the seed's: a run that was cut short has left some of those.
+      lease = ThreadLocalRandom.current().nextLong(1, Long.MAX_VALUE);
+      return new UnaryCall(
+          BenchMethodDescriptors.LEASE_GRANT,
+          LeaseGrantRequest.newBuilder().setID(lease).setTTL(TTL_SECONDS).build());
+    }
+
+    @Override
+    public @Nullable UnaryCall after(byte[] answer) {
+      return switch (answers++) {
+        case 0 ->
+            new UnaryCall(
+                BenchMethodDescriptors.PUT,
+                PutRequest.newBuilder()
+                    .setKey(keys.randomKey(random))
+                    .setValue(keys.randomValue(random))
+                    .setLease(lease)
+                    .build());
+        case 1 ->
+            new UnaryCall(
+                BenchMethodDescriptors.LEASE_REVOKE,
+                LeaseRevokeRequest.newBuilder().setID(lease).build());
+        default -> null;
+      };
+    }
+  }
+}

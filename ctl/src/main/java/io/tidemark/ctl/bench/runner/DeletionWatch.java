@@ -1,0 +1,24 @@
+package io.tidemark.ctl.bench.runner;
+
+import com.google.protobuf.InvalidProtocolBufferException;
+import io.tidemark.api.etcdserverpb.WatchResponse;
+import io.tidemark.api.mvccpb.Event;
+import io.tidemark.ctl.bench.report.LatencyRecorder;
+
+/** Counts deletions. */
+final class DeletionWatch extends CountingWatch {
+  DeletionWatch(int wanted, LatencyRecorder tally) {
+    super(wanted, tally);
+  }
+
+  @Override
+  void answer(byte[] message) throws InvalidProtocolBufferException {
+    WatchResponse response = WatchResponse.parseFrom(message);
+    state(response.getCreated(), response.getCanceled());
+    int deletions = 0;
+    for (Event event : response.getEventsList()) {
+      deletions += event.getType() == Event.EventType.DELETE ? 1 : 0;
+    }
+    saw(deletions);
+  }
+}

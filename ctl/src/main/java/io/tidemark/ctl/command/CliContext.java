@@ -1,0 +1,79 @@
+package io.tidemark.ctl.command;
+
+import com.google.protobuf.Message;
+import io.tidemark.ctl.cli.CommandException;
+import io.tidemark.ctl.client.ClientEndpoint;
+import io.tidemark.ctl.client.ClusterConnection;
+import io.tidemark.ctl.client.GlobalOptions;
+import io.tidemark.ctl.output.FieldsPrinter;
+import io.tidemark.ctl.output.GoJsonEncoder;
+import io.tidemark.ctl.output.JsonPrinter;
+import io.tidemark.ctl.output.LeasePrinter;
+import io.tidemark.ctl.output.Printer;
+import io.tidemark.ctl.output.SimplePrinter;
+import io.tidemark.ctl.output.TablePrinter;
+import java.io.InputStream;
+import java.io.PrintStream;
+import java.util.List;
+import java.util.Locale;
+
+/** What commands share: options, streams, and the way to the cluster. Main thread only. */
+public record CliContext(GlobalOptions options, InputStream in, PrintStream out, PrintStream err) {
+
+  public List<ClientEndpoint> endpoints() {
+    return ClientEndpoint.parseAll(options.endpoints);
+  }
+
+  public ClusterConnection connect() {
+    return ClusterConnection.open(options, endpoints());
+  }
+
+  public ClusterConnection connect(ClientEndpoint endpoint) {
+    return ClusterConnection.open(options, List.of(endpoint));
+  }
+
+  public Printer printer() {
+    return printer(SimplePrinter.Content.ALL);
+  }
+
+  public Printer printer(SimplePrinter.Content content) {
+    return switch (options.writeOut.toLowerCase(Locale.ROOT)) {
+      case "simple" -> new SimplePrinter(out, content, options.hex);
+      case "json" -> new JsonPrinter(out);
+      case "fields" -> new FieldsPrinter(out);
+      case "table" -> new TablePrinter(out);
+      default ->
+          throw new CommandException(CommandException.BAD_FEATURE, "unsupported output format");
+    };
+  }
+
+  public LeasePrinter leasePrinter() {
+    return switch (options.writeOut.toLowerCase(Locale.ROOT)) {
+      case "simple" -> new LeasePrinter.Simple(out);
+      case "json" -> new LeasePrinter.Json(out);
+      case "fields" -> new LeasePrinter.Fields(out);
+      case "table" ->
+          throw new CommandException(
+              CommandException.BAD_FEATURE, "table not supported as output format");
+      default ->
+          throw new CommandException(CommandException.BAD_FEATURE, "unsupported output format");
+    };
+  }
+
+  /**
+   * Prints an answer in the formats that need no layout of its own: as JSON, or by {@code simple}.
+   */
+  public void printMessage(Message message, Runnable simple) {
+    switch (options.writeOut.toLowerCase(Locale.ROOT)) {
+      case "simple" -> simple.run();
+      case "json" -> out.print(GoJsonEncoder.message(message) + "\n");
+      default ->
+          throw new CommandException(
+              CommandException.BAD_FEATURE, options.writeOut + " not supported as output format");
+    }
+  }
+
+  public boolean isSimple() {
+    return options.writeOut.equalsIgnoreCase("simple");
+  }
+}

@@ -1,0 +1,15 @@
+package io.tidemark.ctl.command;
+
+import io.tidemark.ctl.client.GlobalOptions;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+
+/** The program itself: global options and the list of commands. */
+@Command(name = "tidemarkctl", description = "A command-line client for Tidemark.")
+public final class RootCommand {
+  @Mixin final GlobalOptions options;
+
+  public RootCommand(GlobalOptions options) {
+    this.options = options;
+  }
+}

@@ -1,0 +1,30 @@
+package io.tidemark.ctl.command;
+
+import io.tidemark.server.TidemarkVersion;
+import java.util.concurrent.Callable;
+import picocli.CommandLine.Command;
+
+/** {@code version}. */
+@Command(name = "version", description = "Show the version.")
+public final class VersionCommand implements Callable<Integer> {
+  private static final String API_VERSION = "3.7";
+
+  private final CliContext session;
+
+  public VersionCommand(CliContext session) {
+    this.session = session;
+  }
+
+  @Override
+  public Integer call() {
+    session
+        .out()
+        .print(
+            "tidemarkctl version: "
+                + TidemarkVersion.TIDEMARK
+                + "\nAPI version: "
+                + API_VERSION
+                + "\n");
+    return 0;
+  }
+}

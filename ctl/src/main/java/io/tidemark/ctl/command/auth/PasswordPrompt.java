@@ -1,0 +1,49 @@
+package io.tidemark.ctl.command.auth;
+
+import io.tidemark.ctl.cli.CommandException;
+import io.tidemark.ctl.command.CliContext;
+import java.io.BufferedReader;
+import java.io.Console;
+import java.io.IOException;
+import java.io.InputStreamReader;
+import java.io.UncheckedIOException;
+import java.nio.charset.StandardCharsets;
+
+/** Asks for a password: twice and unseen at a terminal, else one line of the input. */
+final class PasswordPrompt {
+  private PasswordPrompt() {}
+
+  static String read(CliContext session, String user, boolean interactive) {
+    Console console = interactive ? System.console() : null;
+    if (console == null) {
+      return line(session);
+    }
+    String first = typed(console, "Password of " + user + ": ");
+    if (first.isEmpty()) {
+      throw CommandException.badArguments("empty password");
+    }
+    if (!first.equals(typed(console, "Type password of " + user + " again for confirmation: "))) {
+      throw CommandException.badArguments("given passwords are different.");
+    }
+    return first;
+  }
+
+  private static String typed(Console console, String question) {
+    char[] typed = console.readPassword("%s", question);
+    return typed == null ? "" : new String(typed);
+  }
+
+  private static String line(CliContext session) {
+    try {
+      String line =
+          new BufferedReader(new InputStreamReader(session.in(), StandardCharsets.UTF_8))
+              .readLine();
+      if (line == null || line.isEmpty()) {
+        throw CommandException.badArguments("empty password");
+      }
+      return line;
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+}

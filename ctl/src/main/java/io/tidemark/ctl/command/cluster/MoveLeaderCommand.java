@@ -1,0 +1,67 @@
+package io.tidemark.ctl.command.cluster;
+
+import io.tidemark.api.etcdserverpb.MaintenanceGrpc;
+import io.tidemark.api.etcdserverpb.MoveLeaderRequest;
+import io.tidemark.api.etcdserverpb.StatusRequest;
+import io.tidemark.api.etcdserverpb.StatusResponse;
+import io.tidemark.ctl.cli.CommandException;
+import io.tidemark.ctl.cli.GoFormat;
+import io.tidemark.ctl.client.ClientEndpoint;
+import io.tidemark.ctl.client.ClusterConnection;
+import io.tidemark.ctl.command.CliContext;
+import java.util.List;
+import java.util.concurrent.Callable;
+import java.util.stream.Collectors;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Parameters;
+
+/** {@code move-leader MEMBER}: asks the leader, who must be among the endpoints. */
+@Command(name = "move-leader", description = "Make another member lead.")
+public final class MoveLeaderCommand implements Callable<Integer> {
+  private final CliContext session;
+
+  @Parameters(arity = "0..*", paramLabel = "MEMBER")
+  List<String> words = List.of();
+
+  public MoveLeaderCommand(CliContext session) {
+    this.session = session;
+  }
+
+  @Override
+  public Integer call() {
+    if (words.size() != 1) {
+      throw CommandException.badArguments("move-leader command needs 1 argument");
+    }
+    long target;
+    try {
+      target = Long.parseUnsignedLong(words.get(0), 16);
+    } catch (NumberFormatException e) {
+      throw CommandException.badArguments(
+          "strconv.ParseUint: parsing " + GoFormat.quote(words.get(0)) + ": invalid syntax");
+    }
+    for (ClientEndpoint endpoint : session.endpoints()) {
+      try (ClusterConnection connection = session.connect(endpoint)) {
+        var stub = connection.limited(MaintenanceGrpc.newBlockingStub(connection.channel()));
+        StatusResponse status = stub.status(StatusRequest.getDefaultInstance());
+        long leader = status.getHeader().getMemberId();
+        if (status.getLeader() == leader) {
+          var unused = stub.moveLeader(MoveLeaderRequest.newBuilder().setTargetID(target).build());
+          session
+              .out()
+              .print(
+                  "Leadership transferred from "
+                      + Long.toHexString(leader)
+                      + " to "
+                      + Long.toHexString(target)
+                      + "\n");
+          return 0;
+        }
+      }
+    }
+    throw CommandException.badArguments(
+        "no leader endpoint given at "
+            + session.endpoints().stream()
+                .map(ClientEndpoint::given)
+                .collect(Collectors.joining(" ", "[", "]")));
+  }
+}

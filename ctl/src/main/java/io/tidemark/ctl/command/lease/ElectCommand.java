@@ -1,0 +1,105 @@
+package io.tidemark.ctl.command.lease;
+
+import com.google.protobuf.ByteString;
+import io.tidemark.api.etcdserverpb.KVGrpc;
+import io.tidemark.api.etcdserverpb.RangeRequest;
+import io.tidemark.api.etcdserverpb.RangeResponse;
+import io.tidemark.api.v3electionpb.CampaignRequest;
+import io.tidemark.api.v3electionpb.CampaignResponse;
+import io.tidemark.api.v3electionpb.ElectionGrpc;
+import io.tidemark.api.v3electionpb.LeaderRequest;
+import io.tidemark.api.v3electionpb.LeaderResponse;
+import io.tidemark.ctl.cli.CommandException;
+import io.tidemark.ctl.client.ClusterConnection;
+import io.tidemark.ctl.command.CliContext;
+import io.tidemark.ctl.output.Printer;
+import java.util.Iterator;
+import java.util.List;
+import java.util.concurrent.Callable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** {@code elect NAME PROPOSAL}, or {@code elect --listen NAME}: until interrupted. */
+@Command(name = "elect", description = "Lead an election, or listen to one.")
+public final class ElectCommand implements Callable<Integer> {
+  private static final long TTL_SECONDS = 60;
+
+  private final CliContext session;
+
+  @Parameters(arity = "0..*", paramLabel = "NAME [PROPOSAL]")
+  List<String> words = List.of();
+
+  @Option(
+      names = {"-l", "--listen"},
+      description = "Print who leads, and go on doing so.")
+  boolean listen;
+
+  public ElectCommand(CliContext session) {
+    this.session = session;
+  }
+
+  @Override
+  public Integer call() throws InterruptedException {
+    if (words.isEmpty() || words.size() > 2) {
+      throw CommandException.badArguments(
+          "elect takes one election name argument and an optional proposal argument");
+    }
+    if (listen && words.size() == 2) {
+      throw CommandException.badArguments("proposal given but -l is set");
+    }
+    if (!listen && words.size() == 1) {
+      throw CommandException.badArguments("no proposal argument but -l not set");
+    }
+    Printer printer = session.printer();
+    try (ClusterConnection connection = session.connect()) {
+      if (listen) {
+        observe(connection, printer);
+      } else {
+        campaign(connection, printer);
+      }
+    }
+    return 0;
+  }
+
+  private void observe(ClusterConnection connection, Printer printer) {
+    Iterator<LeaderResponse> leaders =
+        ElectionGrpc.newBlockingStub(connection.channel())
+            .observe(LeaderRequest.newBuilder().setName(name()).build());
+    while (leaders.hasNext()) {
+      LeaderResponse leader = leaders.next();
+      printer.range(
+          RangeResponse.newBuilder().setHeader(leader.getHeader()).addKvs(leader.getKv()).build());
+      session.out().flush();
+    }
+  }
+
+  private void campaign(ClusterConnection connection, Printer printer) throws InterruptedException {
+    try (LeaseSession lease = LeaseSession.grant(connection, TTL_SECONDS)) {
+      CampaignResponse elected =
+          connection.lasting(
+              () ->
+                  ElectionGrpc.newBlockingStub(connection.channel())
+                      .campaign(
+                          CampaignRequest.newBuilder()
+                              .setName(name())
+                              .setLease(lease.id())
+                              .setValue(ByteString.copyFromUtf8(words.get(1)))
+                              .build()));
+      printer.range(
+          connection.lasting(
+              () ->
+                  connection
+                      .limited(KVGrpc.newBlockingStub(connection.channel()))
+                      .range(
+                          RangeRequest.newBuilder().setKey(elected.getLeader().getKey()).build())));
+      session.out().flush();
+      lease.awaitLoss();
+      throw new CommandException(CommandException.ERROR, "session expired");
+    }
+  }
+
+  private ByteString name() {
+    return ByteString.copyFromUtf8(words.get(0));
+  }
+}

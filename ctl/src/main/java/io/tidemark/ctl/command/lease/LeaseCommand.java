@@ -1,0 +1,213 @@
+package io.tidemark.ctl.command.lease;
+
+import io.grpc.StatusRuntimeException;
+import io.tidemark.api.etcdserverpb.LeaseGrantRequest;
+import io.tidemark.api.etcdserverpb.LeaseGrpc;
+import io.tidemark.api.etcdserverpb.LeaseKeepAliveResponse;
+import io.tidemark.api.etcdserverpb.LeaseLeasesRequest;
+import io.tidemark.api.etcdserverpb.LeaseRevokeRequest;
+import io.tidemark.api.etcdserverpb.LeaseTimeToLiveRequest;
+import io.tidemark.ctl.cli.CommandException;
+import io.tidemark.ctl.cli.GoFormat;
+import io.tidemark.ctl.cli.RpcErrorFormatter;
+import io.tidemark.ctl.client.ClusterConnection;
+import io.tidemark.ctl.client.LeaseKeepAliveClient;
+import io.tidemark.ctl.command.CliContext;
+import io.tidemark.ctl.output.LeasePrinter;
+import java.util.List;
+import java.util.concurrent.Callable;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** {@code lease grant|revoke|timetolive|list|keep-alive}. */
+@Command(name = "lease", description = "Leases.")
+public final class LeaseCommand {
+  private static final String NOT_FOUND = "etcdserver: requested lease not found";
+
+  private LeaseCommand() {}
+
+  public static LeaseCommand group() {
+    return new LeaseCommand();
+  }
+
+  private static long id(String word) {
+    try {
+      return Long.parseLong(word, 16);
+    } catch (NumberFormatException e) {
+      throw CommandException.badArguments(
+          "bad lease ID arg (strconv.ParseInt: parsing "
+              + GoFormat.quote(word)
+              + ": invalid syntax), expecting ID in Hex");
+    }
+  }
+
+  private static String only(List<String> words, String complaint) {
+    if (words.size() != 1) {
+      throw CommandException.badArguments(complaint);
+    }
+    return words.get(0);
+  }
+
+  /** Makes a lease. */
+  @Command(name = "grant", description = "Make a lease.")
+  public static final class GrantCommand implements Callable<Integer> {
+    private final CliContext session;
+
+    @Parameters(arity = "0..*", paramLabel = "TTL")
+    List<String> words = List.of();
+
+    public GrantCommand(CliContext session) {
+      this.session = session;
+    }
+
+    @Override
+    public Integer call() {
+      String word = only(words, "lease grant command needs TTL argument");
+      long ttl;
+      try {
+        ttl = Long.parseLong(word);
+      } catch (NumberFormatException e) {
+        throw CommandException.badArguments(
+            "bad TTL (strconv.ParseInt: parsing " + GoFormat.quote(word) + ": invalid syntax)");
+      }
+      LeasePrinter printer = session.leasePrinter();
+      try (ClusterConnection connection = session.connect()) {
+        printer.granted(
+            connection
+                .limited(LeaseGrpc.newBlockingStub(connection.channel()))
+                .leaseGrant(LeaseGrantRequest.newBuilder().setTTL(ttl).build()));
+      } catch (StatusRuntimeException e) {
+        throw new CommandException(
+            RpcErrorFormatter.exitCode(e),
+            "failed to grant lease (" + RpcErrorFormatter.message(e) + ")");
+      }
+      return 0;
+    }
+  }
+
+  /** Ends a lease. */
+  @Command(name = "revoke", description = "End a lease and delete its keys.")
+  public static final class RevokeCommand implements Callable<Integer> {
+    private final CliContext session;
+
+    @Parameters(arity = "0..*", paramLabel = "LEASE")
+    List<String> words = List.of();
+
+    public RevokeCommand(CliContext session) {
+      this.session = session;
+    }
+
+    @Override
+    public Integer call() {
+      long id = id(only(words, "lease revoke command needs 1 argument"));
+      LeasePrinter printer = session.leasePrinter();
+      try (ClusterConnection connection = session.connect()) {
+        printer.revoked(
+            id,
+            connection
+                .limited(LeaseGrpc.newBlockingStub(connection.channel()))
+                .leaseRevoke(LeaseRevokeRequest.newBuilder().setID(id).build()));
+      } catch (StatusRuntimeException e) {
+        throw new CommandException(
+            RpcErrorFormatter.exitCode(e),
+            "failed to revoke lease (" + RpcErrorFormatter.message(e) + ")");
+      }
+      return 0;
+    }
+  }
+
+  /** Tells what is left of a lease. */
+  @Command(name = "timetolive", description = "Tell what is left of a lease.")
+  public static final class TimeToLiveCommand implements Callable<Integer> {
+    private final CliContext session;
+
+    @Parameters(arity = "0..*", paramLabel = "LEASE")
+    List<String> words = List.of();
+
+    @Option(names = "--keys", description = "Print its keys too.")
+    boolean keys;
+
+    public TimeToLiveCommand(CliContext session) {
+      this.session = session;
+    }
+
+    @Override
+    public Integer call() {
+      long id = id(only(words, "lease timetolive command needs lease ID as argument"));
+      LeasePrinter printer = session.leasePrinter();
+      try (ClusterConnection connection = session.connect()) {
+        printer.left(
+            connection
+                .limited(LeaseGrpc.newBlockingStub(connection.channel()))
+                .leaseTimeToLive(
+                    LeaseTimeToLiveRequest.newBuilder().setID(id).setKeys(keys).build()),
+            keys);
+      }
+      return 0;
+    }
+  }
+
+  /** Lists all leases. */
+  @Command(name = "list", description = "List all leases.")
+  public static final class ListCommand implements Callable<Integer> {
+    private final CliContext session;
+
+    public ListCommand(CliContext session) {
+      this.session = session;
+    }
+
+    @Override
+    public Integer call() {
+      LeasePrinter printer = session.leasePrinter();
+      try (ClusterConnection connection = session.connect()) {
+        printer.leases(
+            connection
+                .limited(LeaseGrpc.newBlockingStub(connection.channel()))
+                .leaseLeases(LeaseLeasesRequest.getDefaultInstance()));
+      }
+      return 0;
+    }
+  }
+
+  /** Renews a lease, once or until it is over. */
+  @Command(name = "keep-alive", description = "Renew a lease until interrupted.")
+  public static final class KeepAliveCommand implements Callable<Integer> {
+    private final CliContext session;
+
+    @Parameters(arity = "0..*", paramLabel = "LEASE")
+    List<String> words = List.of();
+
+    @Option(names = "--once", description = "Only once.")
+    boolean once;
+
+    public KeepAliveCommand(CliContext session) {
+      this.session = session;
+    }
+
+    @Override
+    public Integer call() {
+      long id = id(only(words, "lease keep-alive command needs lease ID as argument"));
+      LeasePrinter printer = session.leasePrinter();
+      try (ClusterConnection connection = session.connect()) {
+        while (true) {
+          LeaseKeepAliveResponse answer = LeaseKeepAliveClient.once(connection, id);
+          if (answer.getTTL() <= 0) {
+            if (once) {
+              throw new CommandException(CommandException.BAD_CONNECTION, NOT_FOUND);
+            }
+            session.out().print("lease " + LeasePrinter.hex(id) + " expired or revoked.\n");
+            return 0;
+          }
+          printer.keptAlive(answer);
+          if (once) {
+            return 0;
+          }
+          LockSupport.parkNanos(TimeUnit.SECONDS.toNanos(answer.getTTL()) / 3);
+        }
+      }
+    }
+  }
+}

@@ -1,0 +1,52 @@
+package io.tidemark.ctl.command.maintenance;
+
+import io.tidemark.api.etcdserverpb.HashKVRequest;
+import io.tidemark.api.etcdserverpb.HashKVResponse;
+import io.tidemark.api.etcdserverpb.MaintenanceGrpc;
+import io.tidemark.ctl.client.ClientEndpoint;
+import io.tidemark.ctl.client.ClusterConnection;
+import io.tidemark.ctl.command.CliContext;
+import java.util.concurrent.Callable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+
+/** {@code endpoint hashkv}. */
+@Command(name = "hashkv", description = "Hash of the keys at a revision on each endpoint.")
+public final class HashKvCommand implements Callable<Integer> {
+  private final CliContext session;
+
+  @Option(names = "--cluster", description = "All endpoints of the member list.")
+  boolean cluster;
+
+  @Option(names = "--rev", description = "Newest revision to hash; 0 = all (default: 0).")
+  long revision;
+
+  public HashKvCommand(CliContext session) {
+    this.session = session;
+  }
+
+  @Override
+  public Integer call() {
+    for (ClientEndpoint endpoint : EndpointCommand.endpoints(session, cluster)) {
+      try (ClusterConnection connection = session.connect(endpoint)) {
+        HashKVResponse response =
+            connection
+                .limited(MaintenanceGrpc.newBlockingStub(connection.channel()))
+                .hashKV(HashKVRequest.newBuilder().setRevision(revision).build());
+        session.printMessage(
+            response,
+            () ->
+                session
+                    .out()
+                    .print(
+                        endpoint.given()
+                            + ", "
+                            + Integer.toUnsignedString(response.getHash())
+                            + ", "
+                            + response.getHashRevision()
+                            + "\n"));
+      }
+    }
+    return 0;
+  }
+}

@@ -1,0 +1,7 @@
+/**
+ * The commands for endpoint status, health and KV hashes, alarms, defragmentation and downgrades.
+ */
+@NullMarked
+package io.tidemark.ctl.command.maintenance;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,114 @@
+package io.tidemark.ctl.command.snapshot;
+
+import io.tidemark.api.etcdserverpb.MaintenanceGrpc;
+import io.tidemark.api.etcdserverpb.SnapshotRequest;
+import io.tidemark.api.etcdserverpb.SnapshotResponse;
+import io.tidemark.ctl.cli.CommandException;
+import io.tidemark.ctl.client.ClientEndpoint;
+import io.tidemark.ctl.client.ClusterConnection;
+import io.tidemark.ctl.command.CliContext;
+import io.tidemark.server.SnapshotRestore;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.channels.Channels;
+import java.nio.channels.FileChannel;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.nio.file.StandardOpenOption;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.Callable;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/**
+ * {@code snapshot save FILE}: receives a backup into {@code FILE.part}, makes sure that it is
+ * whole, and gives it its name.
+ */
+@Command(name = "save", description = "Save a backup of one member to a file.")
+public final class SnapshotSaveCommand implements Callable<Integer> {
+  private final CliContext session;
+
+  @Option(
+      names = "--data-dir",
+      paramLabel = "DIR",
+      description = "Read the data directory of a stopped member instead of an endpoint.")
+  @Nullable Path dataDir;
+
+  @Parameters(arity = "0..*", paramLabel = "FILE")
+  List<String> words = List.of();
+
+  public SnapshotSaveCommand(CliContext session) {
+    this.session = session;
+  }
+
+  @Override
+  public Integer call() {
+    if (words.size() != 1) {
+      throw CommandException.badArguments("snapshot save expects one argument");
+    }
+    List<ClientEndpoint> endpoints = dataDir == null ? session.endpoints() : List.of();
+    if (endpoints.size() > 1) {
+      throw CommandException.badArguments(
+          "snapshot must be requested to one selected node, not multiple " + endpoints);
+    }
+    Path file = Path.of(words.get(0)).toAbsolutePath();
+    Path part = file.resolveSibling(file.getFileName() + ".part");
+    try {
+      write(part);
+      SnapshotRestore.verify(part);
+      Files.move(part, file, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
+    } catch (IOException e) {
+      throw SnapshotCommand.failure(e);
+    }
+    session.out().print("Snapshot saved at " + words.get(0) + "\n");
+    return 0;
+  }
+
+  private void write(Path part) throws IOException {
+    Files.deleteIfExists(part);
+    try (FileChannel out =
+        FileChannel.open(
+            part,
+            Set.of(StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE),
+            PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------")))) {
+      if (dataDir == null) {
+        receive(out);
+      } else {
+        String position =
+            SnapshotRestore.save(
+                dataDir, Objects.requireNonNull(part.getParent()), Channels.newOutputStream(out));
+        session.out().print("Read " + dataDir + ": " + position + "\n");
+      }
+      out.force(true);
+    } catch (IOException | RuntimeException e) {
+      Files.deleteIfExists(part);
+      throw e;
+    }
+  }
+
+  /** Without a time-out: a backup takes as long as it takes. */
+  private void receive(FileChannel out) throws IOException {
+    try (ClusterConnection connection = session.connect()) {
+      ProgressBar bar = ProgressBar.on(session.err());
+      Iterator<SnapshotResponse> pieces =
+          MaintenanceGrpc.newBlockingStub(connection.channel())
+              .snapshot(SnapshotRequest.getDefaultInstance());
+      while (pieces.hasNext()) {
+        SnapshotResponse piece = pieces.next();
+        ByteBuffer blob = piece.getBlob().asReadOnlyByteBuffer();
+        bar.advance(blob.remaining(), piece.getRemainingBytes());
+        while (blob.hasRemaining()) {
+          out.write(blob);
+        }
+      }
+      bar.end();
+    }
+  }
+}

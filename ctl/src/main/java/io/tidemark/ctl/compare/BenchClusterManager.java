@@ -1,0 +1,30 @@
+package io.tidemark.ctl.compare;
+
+import java.nio.file.Path;
+import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
+
+/** The clusters of this process, which end with it, however it ends. */
+final class BenchClusterManager implements AutoCloseable {
+  private final List<BenchCluster> running = new CopyOnWriteArrayList<>();
+  private final Thread hook =
+      new Thread(() -> running.forEach(BenchCluster::kill), "tidemark-compare-cleanup");
+
+  BenchClusterManager() {
+    Runtime.getRuntime().addShutdownHook(hook);
+  }
+
+  BenchCluster start(
+      SystemUnderTest contender, Path directory, int basePort, BenchClusterConfig shape) {
+    BenchCluster cluster =
+        BenchCluster.start(contender, directory.resolve(contender.name()), basePort, shape);
+    running.add(cluster);
+    return cluster;
+  }
+
+  @Override
+  public void close() {
+    running.forEach(BenchCluster::close);
+    running.clear();
+  }
+}

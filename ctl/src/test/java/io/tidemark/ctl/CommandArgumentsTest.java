@@ -1,0 +1,212 @@
+package io.tidemark.ctl;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+
+import com.google.protobuf.ByteString;
+import io.tidemark.api.etcdserverpb.Compare;
+import io.tidemark.api.etcdserverpb.DeleteRangeRequest;
+import io.tidemark.api.etcdserverpb.PutRequest;
+import io.tidemark.api.etcdserverpb.RangeRequest;
+import io.tidemark.api.etcdserverpb.RequestOp;
+import io.tidemark.api.etcdserverpb.TxnRequest;
+import io.tidemark.ctl.cli.CommandException;
+import io.tidemark.ctl.cli.KeyRangeArgument;
+import io.tidemark.ctl.client.ClientEndpoint;
+import io.tidemark.ctl.client.GlobalOptions;
+import io.tidemark.ctl.command.CliContext;
+import io.tidemark.ctl.command.kv.TxnScriptParser;
+import io.tidemark.ctl.command.maintenance.LagClient;
+import io.tidemark.ctl.output.EndpointStatus;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.PrintStream;
+import java.nio.charset.StandardCharsets;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+
+class CommandArgumentsTest {
+  private static final ByteString ZERO = ByteString.copyFrom(new byte[] {0});
+
+  private static ByteString bytes(String text) {
+    return ByteString.copyFromUtf8(text);
+  }
+
+  /** Runs a command that fails before it connects; the result is its exit code and message. */
+  private static String failing(Map<String, String> env, String... args) {
+    ByteArrayOutputStream errors = new ByteArrayOutputStream();
+    PrintStream err = new PrintStream(errors, true, StandardCharsets.UTF_8);
+    PrintStream out = new PrintStream(new ByteArrayOutputStream(), true, StandardCharsets.UTF_8);
+    int exitCode = CtlMain.run(args, env, InputStream.nullInputStream(), out, err);
+    return exitCode + " " + errors.toString(StandardCharsets.UTF_8).lines().findFirst().orElse("");
+  }
+
+  private static String failing(String... args) {
+    return failing(Map.of(), args);
+  }
+
+  @Test
+  void spans() {
+    assertEquals(
+        new KeyRangeArgument(bytes("a"), ByteString.EMPTY),
+        KeyRangeArgument.of("a", "", false, false));
+    assertEquals(
+        new KeyRangeArgument(bytes("a"), bytes("z")), KeyRangeArgument.of("a", "z", false, false));
+    assertEquals(
+        new KeyRangeArgument(bytes("ab"), bytes("ac")), KeyRangeArgument.of("ab", "", true, false));
+    assertEquals(new KeyRangeArgument(bytes("a"), ZERO), KeyRangeArgument.of("a", "", false, true));
+    assertEquals(new KeyRangeArgument(ZERO, ZERO), KeyRangeArgument.of("", "", true, false));
+    ByteString high = ByteString.copyFrom(new byte[] {'a', (byte) 0xff});
+    assertEquals(bytes("b"), KeyRangeArgument.afterPrefix(high));
+    assertEquals(ZERO, KeyRangeArgument.afterPrefix(ByteString.copyFrom(new byte[] {(byte) 0xff})));
+  }
+
+  @Test
+  void theCommandIsFoundAfterOptionsAndByAliasOrAbbreviation() {
+    String notANumber = "1 Error: strconv.ParseInt: parsing \"x\": invalid syntax";
+    assertEquals(notANumber, failing("--hex", "-w", "json", "--endpoints=a:1", "compaction", "x"));
+    assertEquals(notANumber, failing("--endpoints", "get", "compaction", "x"));
+    assertEquals(notANumber, failing("compact", "x"));
+    assertEquals(notANumber, failing("comp", "x"));
+  }
+
+  @Test
+  void helpBeforeACommandListsAllCommands() {
+    assertEquals(printed("--help"), printed("--help", "version"));
+  }
+
+  private static String printed(String... args) {
+    ByteArrayOutputStream output = new ByteArrayOutputStream();
+    PrintStream out = new PrintStream(output, true, StandardCharsets.UTF_8);
+    assertEquals(0, CtlMain.run(args, Map.of(), InputStream.nullInputStream(), out, out));
+    return output.toString(StandardCharsets.UTF_8);
+  }
+
+  @Test
+  void mistakesHaveEtcdctlsTextAndCode() {
+    assertEquals(
+        "128 Error: get command needs one argument as key and an optional argument as range_end",
+        failing("get"));
+    assertEquals(
+        "128 Error: too many arguments, only accept one argument when `--prefix` or `--from-key`"
+            + " is set",
+        failing("get", "a", "b", "--prefix"));
+    assertEquals("4 Error: bad sort order XX", failing("get", "a", "--order", "XX"));
+    assertEquals("4 Error: unsupported output format", failing("get", "a", "-w", "bogus"));
+    assertEquals(
+        "128 Error: put command needs 1 argument and input from stdin or 2 arguments",
+        failing("put"));
+    assertEquals(
+        "1 Error: strconv.ParseInt: parsing \"x\": invalid syntax", failing("compaction", "x"));
+    assertEquals(
+        "128 Error: bad lease ID (\"zz\"), expecting ID in Hex",
+        failing("put", "a", "b", "--lease=zz"));
+    assertEquals("128 Error: member name not provided", failing("member", "add"));
+    assertEquals("128 Error: too many arguments", failing("member", "add", "a", "b"));
+    assertEquals("128 Error: member peer urls not provided", failing("member", "add", "a"));
+    assertEquals("128 Error: member peer urls not provided", failing("member", "update", "7"));
+    assertEquals("128 Error: member ID is not provided", failing("member", "remove"));
+    assertEquals(
+        "128 Error: bad member ID arg (strconv.ParseUint: parsing \"zz\": invalid syntax),"
+            + " expecting ID in Hex",
+        failing("member", "promote", "zz"));
+    assertEquals("128 Error: Unknown option: '--bogus'", failing("get", "a", "--bogus"));
+    assertEquals(
+        "128 Error: endpoint \"nowhere\" is not host:port or a URL",
+        failing("get", "a", "--endpoints=nowhere"));
+    assertEquals(
+        "128 Error: endpoint \"elsewhere\" is not host:port or a URL",
+        failing(Map.of("TIDEMARKCTL_ENDPOINTS", "elsewhere"), "get", "a"));
+    assertEquals(
+        "128 Error: endpoint \"nowhere\" is not host:port or a URL",
+        failing(Map.of("TIDEMARKCTL_ENDPOINTS", "elsewhere"), "--endpoints", "nowhere", "ge", "a"));
+  }
+
+  @Test
+  void endpoints() {
+    assertEquals(
+        List.of(
+            new ClientEndpoint("127.0.0.1:1", "127.0.0.1", 1, false, false),
+            new ClientEndpoint("https://[::1]:2", "::1", 2, true, false),
+            new ClientEndpoint("http://node_1:3/", "node_1", 3, false, true)),
+        ClientEndpoint.parseAll("127.0.0.1:1,https://[::1]:2, http://node_1:3/"));
+    assertEquals("[::1]:2", ClientEndpoint.parse("https://[::1]:2").authority());
+  }
+
+  private static TxnRequest txn(String text) {
+    PrintStream nowhere =
+        new PrintStream(new ByteArrayOutputStream(), true, StandardCharsets.UTF_8);
+    CliContext session =
+        new CliContext(new GlobalOptions(), InputStream.nullInputStream(), nowhere, nowhere);
+    return new TxnScriptParser(session).parse(text.lines().toList());
+  }
+
+  @Test
+  void transactions() {
+    assertEquals(
+        TxnRequest.newBuilder()
+            .addCompare(
+                Compare.newBuilder()
+                    .setKey(bytes("key1"))
+                    .setResult(Compare.CompareResult.GREATER)
+                    .setTarget(Compare.CompareTarget.MOD)
+                    .setModRevision(0))
+            .addCompare(
+                Compare.newBuilder()
+                    .setKey(bytes("a\"b"))
+                    .setResult(Compare.CompareResult.NOT_EQUAL)
+                    .setTarget(Compare.CompareTarget.VALUE)
+                    .setValue(bytes("x y")))
+            .addSuccess(
+                RequestOp.newBuilder()
+                    .setRequestPut(
+                        PutRequest.newBuilder()
+                            .setKey(bytes("key1"))
+                            .setValue(bytes("over wrote"))))
+            .addSuccess(
+                RequestOp.newBuilder()
+                    .setRequestRange(
+                        RangeRequest.newBuilder().setKey(bytes("k")).setRangeEnd(bytes("l"))))
+            .addFailure(
+                RequestOp.newBuilder()
+                    .setRequestDeleteRange(
+                        DeleteRangeRequest.newBuilder().setKey(bytes("k")).setPrevKv(true)))
+            .build(),
+        txn(
+            """
+            mod("key1") > "0"
+            value("a\\"b") != "x y"
+
+            put key1 "over wrote"
+            get k --prefix
+
+            del k --prev-kv
+
+            """));
+    assertEquals(TxnRequest.getDefaultInstance(), txn(""));
+  }
+
+  @Test
+  void badTransactions() {
+    CommandException compare = assertThrows(CommandException.class, () -> txn("mod(key) > 0"));
+    assertEquals("malformed comparison: mod(key) > 0", compare.getMessage());
+    assertEquals(3, compare.exitCode());
+    CommandException request = assertThrows(CommandException.class, () -> txn("\nfetch a"));
+    assertEquals("invalid txn request: unknown command fetch", request.getMessage());
+  }
+
+  @Test
+  void lag() throws IOException {
+    assertEquals(
+        new EndpointStatus.Lag(12, 11, 100, 5, 40),
+        LagClient.parse(
+            "{\"appliedIndex\":\"95\",\"appliedRevision\":12,\"dispatchedRevision\":\"11\",\"leaderCommitHeard\":100,\"leaderCommitAgeMillis\":40}"));
+    assertEquals(
+        new EndpointStatus.Lag(12, 12, 100, 0, 0),
+        LagClient.parse(
+            "{\"appliedIndex\":101,\"appliedRevision\":12,\"dispatchedRevision\":12,\"leaderCommitHeard\":100,\"leaderCommitAgeMillis\":0}"));
+    assertEquals(null, LagClient.parse("{}"));
+  }
+}

@@ -1,0 +1,170 @@
+package io.tidemark.ctl.bench.runner;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNotNull;
+import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertSame;
+
+import com.google.protobuf.ByteString;
+import io.tidemark.api.etcdserverpb.Compare;
+import io.tidemark.api.etcdserverpb.PutRequest;
+import io.tidemark.api.etcdserverpb.RangeRequest;
+import io.tidemark.api.etcdserverpb.RangeResponse;
+import io.tidemark.api.etcdserverpb.TxnRequest;
+import io.tidemark.api.etcdserverpb.TxnResponse;
+import io.tidemark.api.mvccpb.KeyValue;
+import io.tidemark.ctl.bench.client.BenchMethodDescriptors;
+import io.tidemark.ctl.bench.client.BenchOperation;
+import io.tidemark.ctl.bench.report.LatencyRecorder;
+import io.tidemark.ctl.bench.workload.BenchKeySpace;
+import io.tidemark.ctl.bench.workload.BenchWorkload;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.SplittableRandom;
+import org.junit.jupiter.api.Test;
+
+final class BenchOperationsTest {
+  private static final byte[] ANSWER = new byte[0];
+
+  private final BenchKeySpace keys = new BenchKeySpace("p/", 1000, 16, 42);
+
+  @Test
+  void keysHaveOneLengthAndThePrefix() {
+    assertEquals(ByteString.copyFromUtf8("p/000000000"), keys.key(0));
+    assertEquals(ByteString.copyFromUtf8("p/000000907"), keys.key(907));
+    assertEquals(ByteString.copyFromUtf8("p0"), keys.prefixEnd());
+  }
+
+  /** A thousand keys: the first is wanted once in 10, the second once in 17, as ln(1001) is 6.9. */
+  @Test
+  void zipfWantsFewKeysOftenAndReachesAll() {
+    BenchKeySpace skewed = new BenchKeySpace("p/", 1000, 0, 7, true);
+    SplittableRandom random = skewed.random(0);
+    Map<ByteString, Integer> asked = new HashMap<>();
+    for (int i = 0; i < 200_000; i++) {
+      asked.merge(skewed.randomKey(random), 1, Integer::sum);
+    }
+    List<Integer> counts = asked.values().stream().sorted(Comparator.reverseOrder()).toList();
+    assertEquals(1000, counts.size());
+    assertEquals(20_060, counts.get(0), 600);
+    assertEquals(11_740, counts.get(1), 500);
+  }
+
+  @Test
+  void mixedIsReadsAndPuts() {
+    BenchWorkload.Mixed load =
+        new BenchWorkload.Mixed(BenchWorkload.Concurrency.closed(1), true, 75);
+    BenchOperation mixed = new BenchOperations.Mixed(keys, keys.random(3), load);
+    int reads = 0;
+    for (int i = 0; i < 10_000; i++) {
+      reads += mixed.first().method() == BenchMethodDescriptors.RANGE ? 1 : 0;
+      assertNull(mixed.after(ANSWER));
+    }
+    assertEquals(7_500, reads, 200);
+  }
+
+  @Test
+  void pagesFollowEachOtherAtTheRevisionOfTheFirst() {
+    BenchOperation walk =
+        new PagedListOperation(
+            keys, new BenchWorkload.PagedList(BenchWorkload.Concurrency.closed(1), false, 2));
+    RangeRequest.Builder page =
+        RangeRequest.newBuilder()
+            .setKey(ByteString.copyFromUtf8("p/"))
+            .setRangeEnd(ByteString.copyFromUtf8("p0"))
+            .setLimit(2);
+    RangeRequest first = page.build();
+    RangeRequest second = page.setKey(ByteString.copyFromUtf8("p/b\0")).setRevision(9).build();
+    assertEquals(first, walk.first().request());
+    assertNull(walk.after(answer(9, true, "p/a", "p/b")));
+    assertEquals(second, walk.first().request());
+    assertNull(walk.after(answer(12, false, "p/c")));
+    assertEquals(first, walk.first().request());
+    assertNull(walk.after(answer(12, true, "p/a", "p/b")));
+    assertEquals(second.toBuilder().setRevision(12).build(), walk.first().request());
+    // No answer: that revision may be compacted.
+    assertEquals(first, walk.first().request());
+  }
+
+  private static byte[] answer(long revision, boolean more, String... found) {
+    RangeResponse.Builder page = RangeResponse.newBuilder().setMore(more);
+    page.getHeaderBuilder().setRevision(revision);
+    for (String key : found) {
+      page.addKvs(KeyValue.newBuilder().setKey(ByteString.copyFromUtf8(key)));
+    }
+    return page.build().toByteArray();
+  }
+
+  @Test
+  void theSameSeedMakesTheSamePuts() {
+    BenchOperation one = new BenchOperations.Put(keys, keys.random(5));
+    BenchOperation other =
+        new BenchOperations.Put(
+            new BenchKeySpace("p/", 1000, 16, 42), new BenchKeySpace("p/", 1, 0, 42).random(5));
+    for (int i = 0; i < 100; i++) {
+      BenchOperation.UnaryCall step = one.first();
+      assertSame(BenchMethodDescriptors.PUT, step.method());
+      PutRequest put = (PutRequest) step.request();
+      assertEquals(16, put.getValue().size());
+      assertEquals(put, other.first().request());
+      assertNull(one.after(ANSWER));
+    }
+  }
+
+  @Test
+  void aReadIsOfOneKeyOrOfUpToTheLimit() {
+    RangeRequest single =
+        (RangeRequest)
+            new BenchOperations.Range(keys, keys.random(0), new BenchWorkload.Range(1, true, 0))
+                .first()
+                .request();
+    assertEquals(
+        RangeRequest.newBuilder().setKey(single.getKey()).setSerializable(true).build(), single);
+    RangeRequest many =
+        (RangeRequest)
+            new BenchOperations.Range(keys, keys.random(0), new BenchWorkload.Range(1, false, 50))
+                .first()
+                .request();
+    assertEquals(
+        RangeRequest.newBuilder()
+            .setKey(single.getKey())
+            .setRangeEnd(ByteString.copyFromUtf8("p0"))
+            .setLimit(50)
+            .build(),
+        many);
+  }
+
+  @Test
+  void aTransactionIsGuardedByWhatWasRead() {
+    LatencyRecorder tally = new LatencyRecorder();
+    BenchOperation operation = new BenchOperations.Txn(keys, keys.random(1), false, tally);
+    BenchOperation.UnaryCall read = operation.first();
+    assertSame(BenchMethodDescriptors.RANGE_READ, read.method());
+    ByteString key = ((RangeRequest) read.request()).getKey();
+    RangeResponse found =
+        RangeResponse.newBuilder()
+            .addKvs(KeyValue.newBuilder().setKey(key).setModRevision(71))
+            .build();
+    BenchOperation.UnaryCall write = operation.after(found.toByteArray());
+    assertNotNull(write);
+    assertSame(BenchMethodDescriptors.TXN, write.method());
+    TxnRequest txn = (TxnRequest) write.request();
+    assertEquals(
+        Compare.newBuilder()
+            .setKey(key)
+            .setTarget(Compare.CompareTarget.MOD)
+            .setModRevision(71)
+            .build(),
+        txn.getCompare(0));
+    assertEquals(key, txn.getSuccess(0).getRequestPut().getKey());
+    assertNull(operation.after(TxnResponse.newBuilder().setSucceeded(true).build().toByteArray()));
+    assertEquals(Map.of(), tally.notes());
+
+    operation.first();
+    operation.after(found.toByteArray());
+    assertNull(operation.after(TxnResponse.getDefaultInstance().toByteArray()));
+    assertEquals(Map.of("conflicts", 1L), tally.notes());
+  }
+}

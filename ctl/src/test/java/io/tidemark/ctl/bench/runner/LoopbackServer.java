@@ -1,0 +1,29 @@
+package io.tidemark.ctl.bench.runner;
+
+import io.grpc.BindableService;
+import io.grpc.Server;
+import io.grpc.netty.NettyServerBuilder;
+import io.tidemark.ctl.bench.client.BenchEndpoint;
+import io.tidemark.ctl.bench.client.BenchTarget;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.util.List;
+
+/** What loads are tried on: a server with some services, on a free port of the loopback. */
+final class LoopbackServer {
+  private LoopbackServer() {}
+
+  static Server start(BindableService... services) throws IOException {
+    NettyServerBuilder builder =
+        NettyServerBuilder.forAddress(new InetSocketAddress("127.0.0.1", 0)).directExecutor();
+    for (BindableService service : services) {
+      builder.addService(service);
+    }
+    return builder.build().start();
+  }
+
+  /** Where loads find it. */
+  static BenchTarget target(Server server) {
+    return BenchTarget.of(List.of(new BenchEndpoint("127.0.0.1", server.getPort())));
+  }
+}

@@ -1,0 +1,139 @@
+package io.tidemark.ctl.client;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+
+import io.grpc.Metadata;
+import io.grpc.Server;
+import io.grpc.ServerCall;
+import io.grpc.ServerCallHandler;
+import io.grpc.ServerInterceptor;
+import io.grpc.ServerInterceptors;
+import io.grpc.Status;
+import io.grpc.StatusRuntimeException;
+import io.grpc.netty.NettyServerBuilder;
+import io.grpc.stub.StreamObserver;
+import io.tidemark.api.errors.EtcdError;
+import io.tidemark.api.etcdserverpb.AuthGrpc;
+import io.tidemark.api.etcdserverpb.AuthenticateRequest;
+import io.tidemark.api.etcdserverpb.AuthenticateResponse;
+import io.tidemark.api.etcdserverpb.LeaseGrpc;
+import io.tidemark.api.etcdserverpb.LeaseKeepAliveRequest;
+import io.tidemark.api.etcdserverpb.LeaseKeepAliveResponse;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.util.List;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/** Against a server that gives out tokens 1, 2, ... and takes the one that the test says. */
+class ClusterConnectionTest {
+  private final GlobalOptions options = new GlobalOptions();
+  private final FakeAuthService tokens = new FakeAuthService();
+  private Server server = NettyServerBuilder.forPort(0).build();
+
+  @BeforeEach
+  void start() throws IOException {
+    server =
+        NettyServerBuilder.forAddress(new InetSocketAddress("127.0.0.1", 0))
+            .directExecutor()
+            .addService(tokens)
+            .addService(ServerInterceptors.intercept(new FakeLeaseService(), tokens))
+            .build()
+            .start();
+    options.user = "root:secret";
+  }
+
+  @AfterEach
+  void stop() {
+    server.shutdownNow();
+  }
+
+  private ClusterConnection open() {
+    return ClusterConnection.open(
+        options, ClientEndpoint.parseAll("127.0.0.1:" + server.getPort()));
+  }
+
+  @ParameterizedTest
+  @EnumSource(names = {"INVALID_AUTH_TOKEN", "AUTH_OLD_REVISION"})
+  void aLeaseOutlivesItsToken(EtcdError refusal) {
+    tokens.refusal = refusal;
+    try (ClusterConnection connection = open()) {
+      assertEquals(60, LeaseKeepAliveClient.once(connection, 7).getTTL());
+      tokens.taken = 2;
+      assertEquals(60, LeaseKeepAliveClient.once(connection, 7).getTTL());
+      assertEquals(60, LeaseKeepAliveClient.once(connection, 7).getTTL());
+      assertEquals(2, tokens.given);
+    }
+  }
+
+  @Test
+  void whatAnotherTokenWontChangeIsTold() {
+    tokens.refusal = EtcdError.PERMISSION_DENIED;
+    tokens.taken = 2;
+    try (ClusterConnection connection = open()) {
+      StatusRuntimeException refused =
+          assertThrows(
+              StatusRuntimeException.class, () -> LeaseKeepAliveClient.once(connection, 7));
+      assertEquals(EtcdError.PERMISSION_DENIED.message(), refused.getStatus().getDescription());
+      assertEquals(1, tokens.given);
+    }
+  }
+
+  private static final class FakeAuthService extends AuthGrpc.AuthImplBase
+      implements ServerInterceptor {
+    private static final Metadata.Key<String> TOKEN =
+        Metadata.Key.of("token", Metadata.ASCII_STRING_MARSHALLER);
+
+    private volatile EtcdError refusal = EtcdError.INVALID_AUTH_TOKEN;
+    private volatile int given;
+    private volatile int taken = 1;
+
+    @Override
+    public void authenticate(
+        AuthenticateRequest request, StreamObserver<AuthenticateResponse> observer) {
+      assertEquals(List.of("root", "secret"), List.of(request.getName(), request.getPassword()));
+      int next = given + 1;
+      given = next;
+      observer.onNext(AuthenticateResponse.newBuilder().setToken("" + next).build());
+      observer.onCompleted();
+    }
+
+    @Override
+    public <Q, A> ServerCall.Listener<Q> interceptCall(
+        ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
+      if (String.valueOf(taken).equals(headers.get(TOKEN))) {
+        return next.startCall(call, headers);
+      }
+      Status status = Status.fromCodeValue(refusal.code()).withDescription(refusal.message());
+      call.close(status, new Metadata());
+      return new ServerCall.Listener<>() {};
+    }
+  }
+
+  private static final class FakeLeaseService extends LeaseGrpc.LeaseImplBase {
+    @Override
+    public StreamObserver<LeaseKeepAliveRequest> leaseKeepAlive(
+        StreamObserver<LeaseKeepAliveResponse> observer) {
+      return new StreamObserver<>() {
+        @Override
+        public void onNext(LeaseKeepAliveRequest request) {
+          observer.onNext(LeaseKeepAliveResponse.newBuilder().setTTL(60).build());
+        }
+
+        @Override
+        public void onError(Throwable failure) {
+          // the client has its answer
+        }
+
+        @Override
+        public void onCompleted() {
+          observer.onCompleted();
+        }
+      };
+    }
+  }
+}
