@@ -19,7 +19,7 @@
   <modules>
     <module>api</module>
     <module>checks</module>
-    <module>judge</module>
+    <module>checker</module>
     <module>cluster-config</module>
     <module>mvcc</module>
     <module>watch</module>
@@ -260,7 +260,7 @@
       </dependency>
       <dependency>
         <groupId>io.tidemark</groupId>
-        <artifactId>tidemark-judge</artifactId>
+        <artifactId>tidemark-checker</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>

@@ -28,7 +28,7 @@
     </dependency>
     <dependency>
       <groupId>io.tidemark</groupId>
-      <artifactId>tidemark-judge</artifactId>
+      <artifactId>tidemark-checker</artifactId>
     </dependency>
     <dependency>
       <!-- Makes Maven assemble the installation before the tests that run it. -->

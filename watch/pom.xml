@@ -23,7 +23,7 @@
     </dependency>
     <dependency>
       <groupId>io.tidemark</groupId>
-      <artifactId>tidemark-judge</artifactId>
+      <artifactId>tidemark-checker</artifactId>
       <scope>test</scope>
     </dependency>
   </dependencies>

@@ -3,7 +3,7 @@ package io.tidemark.watch;
 import com.google.protobuf.ByteString;
 import io.tidemark.api.mvccpb.Event;
 import io.tidemark.api.mvccpb.KeyValue;
-import io.tidemark.judge.EventLog;
+import io.tidemark.checker.EventLog;
 import io.tidemark.mvcc.history.EventFilter;
 import io.tidemark.mvcc.model.Change;
 import io.tidemark.mvcc.model.KeyComparator;

@@ -3,7 +3,7 @@ package io.tidemark.watch;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.tidemark.judge.EventLog;
+import io.tidemark.checker.EventLog;
 import io.tidemark.mvcc.model.RevisionBatch;
 import io.tidemark.watch.model.WatchStats;
 import java.io.IOException;

@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.tidemark.api.mvccpb.Event;
-import io.tidemark.judge.EventLog;
+import io.tidemark.checker.EventLog;
 import io.tidemark.watch.history.WatchHistory;
 import io.tidemark.watch.model.EncodedEvent;
 import io.tidemark.watch.model.WatchAuthorizer;

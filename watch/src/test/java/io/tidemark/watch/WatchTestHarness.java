@@ -1,7 +1,7 @@
 package io.tidemark.watch;
 
 import com.google.protobuf.ByteString;
-import io.tidemark.judge.EventLog;
+import io.tidemark.checker.EventLog;
 import io.tidemark.mvcc.model.KeyRange;
 import io.tidemark.mvcc.model.RevisionBatch;
 import io.tidemark.watch.model.WatchLimits;

@@ -1,5 +1,6 @@
 package io.tidemark.it.chaosrun;
 
+import io.tidemark.checker.Violation;
 import io.tidemark.it.nemesis.FaultKind;
 import io.tidemark.it.report.HtmlReport;
 import io.tidemark.it.report.JsonResult;
@@ -7,7 +8,6 @@ import io.tidemark.it.rig.ProcessCluster;
 import io.tidemark.it.verdict.Judges;
 import io.tidemark.it.verdict.Recording;
 import io.tidemark.it.verdict.RecordingFile;
-import io.tidemark.judge.Violation;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

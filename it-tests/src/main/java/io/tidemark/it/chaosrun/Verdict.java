@@ -1,5 +1,6 @@
 package io.tidemark.it.chaosrun;
 
+import io.tidemark.checker.Violation;
 import io.tidemark.it.history.Action;
 import io.tidemark.it.history.Outcome;
 import io.tidemark.it.load.BackupTry;
@@ -7,7 +8,6 @@ import io.tidemark.it.load.ChangeTry;
 import io.tidemark.it.nemesis.FaultRecord;
 import io.tidemark.it.tape.Tape;
 import io.tidemark.it.verdict.Recording;
-import io.tidemark.judge.Violation;
 import java.util.List;
 
 /**

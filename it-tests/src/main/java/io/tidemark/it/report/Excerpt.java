@@ -1,10 +1,10 @@
 package io.tidemark.it.report;
 
+import io.tidemark.checker.Violation;
 import io.tidemark.it.history.Operation;
 import io.tidemark.it.nemesis.FaultRecord;
 import io.tidemark.it.tape.Tape;
 import io.tidemark.it.verdict.Recording;
-import io.tidemark.judge.Violation;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;

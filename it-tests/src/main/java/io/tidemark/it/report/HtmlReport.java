@@ -1,9 +1,9 @@
 package io.tidemark.it.report;
 
+import io.tidemark.checker.Violation;
 import io.tidemark.it.load.LeaderWatch;
 import io.tidemark.it.nemesis.FaultRecord;
 import io.tidemark.it.verdict.Recording;
-import io.tidemark.judge.Violation;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;

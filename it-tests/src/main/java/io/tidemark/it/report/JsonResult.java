@@ -4,8 +4,8 @@ import com.google.gson.Gson;
 import com.google.gson.GsonBuilder;
 import com.google.gson.JsonArray;
 import com.google.gson.JsonObject;
+import io.tidemark.checker.Violation;
 import io.tidemark.it.verdict.Recording;
-import io.tidemark.judge.Violation;
 import java.util.List;
 
 /** A run's result for programs. */

@@ -2,9 +2,9 @@ package io.tidemark.it.verdict;
 
 import io.tidemark.api.etcdserverpb.WatchResponse;
 import io.tidemark.api.mvccpb.Event;
+import io.tidemark.checker.EventLog;
 import io.tidemark.it.history.Compaction;
 import io.tidemark.it.tape.Tape;
-import io.tidemark.judge.EventLog;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;

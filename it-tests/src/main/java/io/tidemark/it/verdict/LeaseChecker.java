@@ -1,11 +1,11 @@
 package io.tidemark.it.verdict;
 
 import io.tidemark.api.mvccpb.Event;
+import io.tidemark.checker.Violation;
 import io.tidemark.it.load.LeaseLife;
 import io.tidemark.it.nemesis.FaultKind;
 import io.tidemark.it.nemesis.FaultRecord;
 import io.tidemark.it.process.Patience;
-import io.tidemark.judge.Violation;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;

@@ -1,8 +1,8 @@
 package io.tidemark.it.verdict;
 
 import io.tidemark.api.mvccpb.KeyValue;
+import io.tidemark.checker.Violation;
 import io.tidemark.it.process.Patience;
-import io.tidemark.judge.Violation;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

@@ -1,9 +1,9 @@
 package io.tidemark.it.verdict;
 
 import io.tidemark.api.mvccpb.Event;
+import io.tidemark.checker.EventLog;
+import io.tidemark.checker.Violation;
 import io.tidemark.it.load.Hold;
-import io.tidemark.judge.EventLog;
-import io.tidemark.judge.Violation;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;

@@ -40,7 +40,7 @@ final class HashTablesTest {
       noFields()
           .that()
           .areDeclaredInClassesThat()
-          .resideOutsideOfPackages("io.tidemark.ctl..", "io.tidemark.it..", "io.tidemark.judge..")
+          .resideOutsideOfPackages("io.tidemark.ctl..", "io.tidemark.it..", "io.tidemark.checker..")
           .and()
           .areDeclaredInClassesThat()
           .haveNameNotMatching(".*\\.(SimpleTokenProvider|JwtTokenProvider)")

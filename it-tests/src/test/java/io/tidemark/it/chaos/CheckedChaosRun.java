@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.tidemark.checker.Violation;
 import io.tidemark.it.chaosrun.ChaosPlan;
 import io.tidemark.it.chaosrun.ChaosRun;
 import io.tidemark.it.chaosrun.Verdict;
@@ -16,7 +17,6 @@ import io.tidemark.it.process.Product;
 import io.tidemark.it.verdict.Judges;
 import io.tidemark.it.verdict.Recording;
 import io.tidemark.it.verdict.RecordingFile;
-import io.tidemark.judge.Violation;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;

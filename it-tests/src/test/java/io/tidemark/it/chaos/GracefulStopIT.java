@@ -3,6 +3,7 @@ package io.tidemark.it.chaos;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 
+import io.tidemark.checker.EventLog;
 import io.tidemark.it.history.Operation;
 import io.tidemark.it.history.Workload;
 import io.tidemark.it.rig.ClusterPlan;
@@ -10,7 +11,6 @@ import io.tidemark.it.rig.ProcessCluster;
 import io.tidemark.it.rig.Replicas;
 import io.tidemark.it.support.Clusters;
 import io.tidemark.it.support.Judged;
-import io.tidemark.judge.EventLog;
 import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Tag;

@@ -3,6 +3,7 @@ package io.tidemark.it.chaos;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.tidemark.checker.EventLog;
 import io.tidemark.it.client.MemberClient;
 import io.tidemark.it.history.Action;
 import io.tidemark.it.history.Operation;
@@ -17,7 +18,6 @@ import io.tidemark.it.rig.ProcessCluster;
 import io.tidemark.it.rig.Replicas;
 import io.tidemark.it.support.Clusters;
 import io.tidemark.it.support.Judged;
-import io.tidemark.judge.EventLog;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

@@ -3,6 +3,7 @@ package io.tidemark.it.drills;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.tidemark.checker.EventLog;
 import io.tidemark.it.history.Operation;
 import io.tidemark.it.history.Outcome;
 import io.tidemark.it.history.Workload;
@@ -12,7 +13,6 @@ import io.tidemark.it.rig.ProcessCluster;
 import io.tidemark.it.rig.Replicas;
 import io.tidemark.it.support.Clusters;
 import io.tidemark.it.support.Judged;
-import io.tidemark.judge.EventLog;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

@@ -13,13 +13,13 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import io.tidemark.api.mvccpb.KeyValue;
+import io.tidemark.checker.EventLog;
+import io.tidemark.checker.Violation;
+import io.tidemark.checker.Violation.Kind;
 import io.tidemark.it.history.Action.Delete;
 import io.tidemark.it.history.Action.Put;
 import io.tidemark.it.history.Action.Read;
 import io.tidemark.it.history.Action.Txn;
-import io.tidemark.judge.EventLog;
-import io.tidemark.judge.Violation;
-import io.tidemark.judge.Violation.Kind;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 

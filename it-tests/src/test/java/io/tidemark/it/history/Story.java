@@ -5,8 +5,8 @@ import io.tidemark.api.etcdserverpb.ResponseHeader;
 import io.tidemark.api.etcdserverpb.WatchResponse;
 import io.tidemark.api.mvccpb.Event;
 import io.tidemark.api.mvccpb.KeyValue;
+import io.tidemark.checker.EventLog;
 import io.tidemark.it.history.Outcome.Done;
-import io.tidemark.judge.EventLog;
 import java.util.List;
 
 /** Short spellings for hand-made histories. */

@@ -15,10 +15,10 @@ import io.tidemark.api.etcdserverpb.WatchCreateRequest;
 import io.tidemark.api.etcdserverpb.WatchResponse;
 import io.tidemark.api.mvccpb.Event;
 import io.tidemark.api.mvccpb.KeyValue;
-import io.tidemark.judge.EventLog;
-import io.tidemark.judge.Violation;
-import io.tidemark.judge.Violation.Kind;
-import io.tidemark.judge.WatchChecker;
+import io.tidemark.checker.EventLog;
+import io.tidemark.checker.Violation;
+import io.tidemark.checker.Violation.Kind;
+import io.tidemark.checker.WatchChecker;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 

@@ -3,12 +3,12 @@ package io.tidemark.it.support;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.tidemark.api.etcdserverpb.WatchCreateRequest;
+import io.tidemark.checker.EventLog;
+import io.tidemark.checker.Violation;
+import io.tidemark.checker.WatchChecker;
 import io.tidemark.it.client.WatchProbe;
 import io.tidemark.it.history.HistoryChecker;
 import io.tidemark.it.history.Operation;
-import io.tidemark.judge.EventLog;
-import io.tidemark.judge.Violation;
-import io.tidemark.judge.WatchChecker;
 import java.util.List;
 import java.util.stream.Collectors;
 

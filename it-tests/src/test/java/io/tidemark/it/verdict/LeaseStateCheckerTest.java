@@ -4,7 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import com.google.protobuf.ByteString;
 import io.tidemark.api.mvccpb.KeyValue;
-import io.tidemark.judge.Violation;
+import io.tidemark.checker.Violation;
 import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Test;

@@ -4,10 +4,10 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.tidemark.checker.Violation;
 import io.tidemark.it.chaosrun.Verdict;
 import io.tidemark.it.report.HtmlReport;
 import io.tidemark.it.report.JsonResult;
-import io.tidemark.judge.Violation;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

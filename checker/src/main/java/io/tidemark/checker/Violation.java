@@ -1,4 +1,4 @@
-package io.tidemark.judge;
+package io.tidemark.checker;
 
 /**
  * A promise that a history breaks.

@@ -1,17 +1,17 @@
-package io.tidemark.judge;
+package io.tidemark.checker;
 
-import static io.tidemark.judge.Violation.Kind.AFTER_BOOKMARK;
-import static io.tidemark.judge.Violation.Kind.AFTER_CANCEL;
-import static io.tidemark.judge.Violation.Kind.BEFORE_CREATED;
-import static io.tidemark.judge.Violation.Kind.BEFORE_START;
-import static io.tidemark.judge.Violation.Kind.BOOKMARK_BACKWARDS;
-import static io.tidemark.judge.Violation.Kind.CANCELLED_IN_VAIN;
-import static io.tidemark.judge.Violation.Kind.DUPLICATE_EVENT;
-import static io.tidemark.judge.Violation.Kind.EVENT_ORDER;
-import static io.tidemark.judge.Violation.Kind.HEADER_BELOW_EVENT;
-import static io.tidemark.judge.Violation.Kind.MISSING_EVENT;
-import static io.tidemark.judge.Violation.Kind.SPLIT_REVISION;
-import static io.tidemark.judge.Violation.Kind.UNEXPECTED_EVENT;
+import static io.tidemark.checker.Violation.Kind.AFTER_BOOKMARK;
+import static io.tidemark.checker.Violation.Kind.AFTER_CANCEL;
+import static io.tidemark.checker.Violation.Kind.BEFORE_CREATED;
+import static io.tidemark.checker.Violation.Kind.BEFORE_START;
+import static io.tidemark.checker.Violation.Kind.BOOKMARK_BACKWARDS;
+import static io.tidemark.checker.Violation.Kind.CANCELLED_IN_VAIN;
+import static io.tidemark.checker.Violation.Kind.DUPLICATE_EVENT;
+import static io.tidemark.checker.Violation.Kind.EVENT_ORDER;
+import static io.tidemark.checker.Violation.Kind.HEADER_BELOW_EVENT;
+import static io.tidemark.checker.Violation.Kind.MISSING_EVENT;
+import static io.tidemark.checker.Violation.Kind.SPLIT_REVISION;
+import static io.tidemark.checker.Violation.Kind.UNEXPECTED_EVENT;
 
 import com.google.protobuf.ByteString;
 import io.tidemark.api.etcdserverpb.WatchCreateRequest;

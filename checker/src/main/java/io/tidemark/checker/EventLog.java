@@ -1,7 +1,7 @@
-package io.tidemark.judge;
+package io.tidemark.checker;
 
-import static io.tidemark.judge.Violation.Kind.REVISION_GAP;
-import static io.tidemark.judge.Violation.Kind.WRONG_FIELDS;
+import static io.tidemark.checker.Violation.Kind.REVISION_GAP;
+import static io.tidemark.checker.Violation.Kind.WRONG_FIELDS;
 
 import com.google.protobuf.ByteString;
 import io.tidemark.api.mvccpb.Event;

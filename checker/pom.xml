@@ -8,9 +8,9 @@
     <artifactId>tidemark</artifactId>
     <version>0.1.0-SNAPSHOT</version>
   </parent>
-  <artifactId>tidemark-judge</artifactId>
-  <name>Tidemark judge</name>
-  <description>What a watch delivered, judged by the log of events. For tests.</description>
+  <artifactId>tidemark-checker</artifactId>
+  <name>Tidemark checker</name>
+  <description>Checks the responses of a watch against the store's event log. For tests.</description>
 
   <dependencies>
     <dependency>

@@ -1,0 +1,10 @@
+/**
+ * Checks the responses of a watch against the event log of the store, using only etcd's wire
+ * messages, so that simulations and tests with real processes apply the same rules.
+ *
+ * <p>The checks are pure functions. Used by tests only.
+ */
+@NullMarked
+package io.tidemark.checker;
+
+import org.jspecify.annotations.NullMarked;
