@@ -1,9 +1,9 @@
 package io.tidemark.examples;
 
-import static io.tidemark.examples.Texts.answer;
-import static io.tidemark.examples.Texts.bytes;
-import static io.tidemark.examples.Texts.end;
-import static io.tidemark.examples.Texts.leaseIsGone;
+import static io.tidemark.examples.JetcdSupport.answer;
+import static io.tidemark.examples.JetcdSupport.bytes;
+import static io.tidemark.examples.JetcdSupport.end;
+import static io.tidemark.examples.JetcdSupport.leaseIsGone;
 
 import io.etcd.jetcd.ByteSequence;
 import io.etcd.jetcd.Client;
@@ -18,8 +18,8 @@ import java.util.concurrent.locks.LockSupport;
 
 /**
  * A distributed lock whose holder can prove that it still holds it. A lock alone is no safeguard: a
- * holder that sleeps through its lease goes on as if nothing had happened. So what the lock guards is
- * written through {@link Hold#put}, which the store refuses once the lock has passed on.
+ * holder that sleeps through its lease goes on as if nothing had happened. So what the lock guards
+ * is written through {@link Handle#put}, which the store refuses once the lock has passed on.
  *
  * <p>A hold belongs to one thread.
  */
@@ -37,12 +37,12 @@ public final class FencedLock {
    *
    * @param ttlSeconds after which a dead holder loses it
    */
-  public Hold lock(long ttlSeconds) throws Exception {
+  public Handle lock(long ttlSeconds) throws Exception {
     long lease = answer(client.getLeaseClient().grant(ttlSeconds)).getID();
     CloseableClient renewals =
         client.getLeaseClient().keepAlive(lease, Observers.observer(renewed -> {}));
     try {
-      return new Hold(client, queue(lease), lease, renewals);
+      return new Handle(client, queue(lease), lease, renewals);
     } catch (Exception failed) {
       renewals.close();
       client.getLeaseClient().revoke(lease);
@@ -64,13 +64,13 @@ public final class FencedLock {
   }
 
   /** The lock, held. */
-  public static final class Hold implements AutoCloseable {
+  public static final class Handle implements AutoCloseable {
     private final Client client;
     private final ByteSequence key;
     private final long lease;
     private final CloseableClient renewals;
 
-    Hold(Client client, ByteSequence key, long lease, CloseableClient renewals) {
+    Handle(Client client, ByteSequence key, long lease, CloseableClient renewals) {
       this.client = client;
       this.key = key;
       this.lease = lease;

@@ -1,8 +1,8 @@
 package io.tidemark.examples;
 
-import static io.tidemark.examples.Texts.answer;
-import static io.tidemark.examples.Texts.bytes;
-import static io.tidemark.examples.Texts.text;
+import static io.tidemark.examples.JetcdSupport.answer;
+import static io.tidemark.examples.JetcdSupport.bytes;
+import static io.tidemark.examples.JetcdSupport.text;
 
 import io.etcd.jetcd.Client;
 import io.etcd.jetcd.KeyValue;
@@ -46,10 +46,7 @@ public final class ListWatchCache implements AutoCloseable {
 
   private synchronized void list() {
     GetResponse all =
-        answer(
-            client
-                .getKVClient()
-                .get(bytes(prefix), GetOption.builder().isPrefix(true).build()));
+        answer(client.getKVClient().get(bytes(prefix), GetOption.builder().isPrefix(true).build()));
     Map<String, String> fresh = new HashMap<>();
     for (KeyValue kv : all.getKvs()) {
       fresh.put(text(kv.getKey()), text(kv.getValue()));

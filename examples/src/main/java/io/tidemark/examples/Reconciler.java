@@ -1,7 +1,7 @@
 package io.tidemark.examples;
 
-import static io.tidemark.examples.Texts.answer;
-import static io.tidemark.examples.Texts.bytes;
+import static io.tidemark.examples.JetcdSupport.answer;
+import static io.tidemark.examples.JetcdSupport.bytes;
 
 import io.etcd.jetcd.Client;
 import java.util.Map;
@@ -9,8 +9,8 @@ import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Brings what is towards what is wanted: every {@code wanted/X} gets an {@code actual/X} of the same
- * value, and nothing else stays below {@code actual/}.
+ * Brings what is towards what is wanted: every {@code wanted/X} gets an {@code actual/X} of the
+ * same value, and nothing else stays below {@code actual/}.
  *
  * <p>It goes by the two states and not by the events between them, so it doesn't matter whether it
  * slept, was restarted or runs twice: each round does what is still missing, and doing it again

@@ -1,7 +1,7 @@
 package io.tidemark.examples;
 
-import static io.tidemark.examples.Texts.answer;
-import static io.tidemark.examples.Texts.bytes;
+import static io.tidemark.examples.JetcdSupport.answer;
+import static io.tidemark.examples.JetcdSupport.bytes;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -64,14 +64,14 @@ class ExamplesTest {
 
   @Test
   void servicesAreFoundUntilTheyLeaveOrDie() throws Exception {
-    try (ServiceDirectory directory = new ServiceDirectory(client, "mail");
-        ServiceDirectory.Offer one = directory.offer("one", "10.0.0.1:25", 60)) {
-      ServiceDirectory.Offer two = directory.offer("two", "10.0.0.2:25", 60);
-      Steadily.until("both", () -> directory.addresses().size() == 2);
+    try (ServiceRegistry directory = new ServiceRegistry(client, "mail");
+        ServiceRegistry.Registration one = directory.offer("one", "10.0.0.1:25", 60)) {
+      ServiceRegistry.Registration two = directory.offer("two", "10.0.0.2:25", 60);
+      Eventually.until("both", () -> directory.addresses().size() == 2);
       killTheLeader();
-      ServiceDirectory.Offer three = directory.offer("three", "10.0.0.3:25", 60);
+      ServiceRegistry.Registration three = directory.offer("three", "10.0.0.3:25", 60);
       two.close();
-      Steadily.until(
+      Eventually.until(
           "two has left",
           () -> List.of("10.0.0.1:25", "10.0.0.3:25").equals(sorted(directory.addresses())));
       three.renewals().close(); // it dies
@@ -86,7 +86,7 @@ class ExamplesTest {
    */
   private void letLeasesRunOutUntil(String what, Callable<Boolean> condition) throws Exception {
     AtomicInteger looks = new AtomicInteger();
-    Steadily.until(
+    Eventually.until(
         what,
         () -> {
           if (looks.getAndIncrement() % 500 == 0) {
@@ -105,7 +105,7 @@ class ExamplesTest {
     put("settings/a", "0");
     put("settings/b", "0");
     List<Map<String, String>> seen = new CopyOnWriteArrayList<>();
-    try (LiveSettings settings = new LiveSettings(client, "settings/")) {
+    try (DynamicConfig settings = new DynamicConfig(client, "settings/")) {
       settings.listen(seen::add);
       for (int i = 1; i <= 20; i++) {
         if (i == 10) {
@@ -118,7 +118,7 @@ class ExamplesTest {
                 .Then(write("settings/a", i), write("settings/b", i))
                 .commit());
       }
-      Steadily.until("the last", () -> "20".equals(settings.all().get("settings/b")));
+      Eventually.until("the last", () -> "20".equals(settings.all().get("settings/b")));
     }
     int last = 0;
     for (Map<String, String> state : seen) {
@@ -135,37 +135,37 @@ class ExamplesTest {
 
   @Test
   void oneCandidateHoldsTheOfficeAtATime() throws Exception {
-    Candidate first = new Candidate(client, "office", "first", 60);
+    ElectionCandidate first = new ElectionCandidate(client, "office", "first", 60);
     first.elected().get(30, TimeUnit.SECONDS);
-    try (Candidate second = new Candidate(client, "office", "second", 60)) {
-      assertEquals("first", Candidate.holder(client, "office"));
+    try (ElectionCandidate second = new ElectionCandidate(client, "office", "second", 60)) {
+      assertEquals("first", ElectionCandidate.holder(client, "office"));
       killTheLeader();
-      assertEquals("first", Candidate.holder(client, "office"));
+      assertEquals("first", ElectionCandidate.holder(client, "office"));
       assertFalse(second.elected().isDone());
       first.close();
       second.elected().get(30, TimeUnit.SECONDS);
-      assertEquals("second", Candidate.holder(client, "office"));
+      assertEquals("second", ElectionCandidate.holder(client, "office"));
     }
   }
 
   @Test
   void theLockLetsOneInAndRefusesASleeper() throws Exception {
     FencedLock lock = new FencedLock(client, "locks/door");
-    FencedLock.Hold sleeper = lock.lock(60);
+    FencedLock.Handle sleeper = lock.lock(60);
     assertTrue(sleeper.put("guarded", "by the first"));
-    CompletableFuture<FencedLock.Hold> waiting = CompletableFuture.supplyAsync(() -> hold(lock));
+    CompletableFuture<FencedLock.Handle> waiting = CompletableFuture.supplyAsync(() -> hold(lock));
     killTheLeader();
     assertTrue(sleeper.put("guarded", "by the first, again"));
     assertFalse(waiting.isDone());
     sleeper.fallAsleep();
     letLeasesRunOutUntil("the next", waiting::isDone);
-    try (FencedLock.Hold next = waiting.get(30, TimeUnit.SECONDS)) {
+    try (FencedLock.Handle next = waiting.get(30, TimeUnit.SECONDS)) {
       assertFalse(sleeper.put("guarded", "by a sleeper"));
       assertTrue(next.put("guarded", "by the next"));
     }
   }
 
-  private static FencedLock.Hold hold(FencedLock lock) {
+  private static FencedLock.Handle hold(FencedLock lock) {
     try {
       return lock.lock(600);
     } catch (Exception e) {
@@ -188,7 +188,7 @@ class ExamplesTest {
       answer(client.getKVClient().delete(bytes("wanted/3")));
       List<String> expected = new ArrayList<>();
       IntStream.range(0, 20).filter(i -> i != 3).forEach(i -> expected.add("actual/" + i));
-      Steadily.until(
+      Eventually.until(
           "the wanted state",
           () -> actual.contents().keySet().equals(java.util.Set.copyOf(expected)));
       assertEquals("v19", actual.contents().get("actual/19"));

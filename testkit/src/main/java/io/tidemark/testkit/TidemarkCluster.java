@@ -1,7 +1,7 @@
 package io.tidemark.testkit;
 
 import io.tidemark.clusterconfig.types.HostPort;
-import io.tidemark.testkit.network.Network;
+import io.tidemark.testkit.network.RelayNetwork;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.URI;
@@ -43,8 +43,8 @@ public final class TidemarkCluster implements AutoCloseable {
   private final Duration startTimeout;
   private final Path directory;
   private final boolean temporary;
-  private final Network network;
-  private final LeaseTime leaseTime = new LeaseTime(System::nanoTime);
+  private final RelayNetwork network;
+  private final AdjustableLeaseClock leaseTime = new AdjustableLeaseClock(System::nanoTime);
   private final @Nullable TestCertificates certificates;
   private final List<TidemarkMember> members;
 
@@ -60,7 +60,7 @@ public final class TidemarkCluster implements AutoCloseable {
                 i ->
                     new TidemarkMember(
                         i,
-                        MemberPlan.of(builder, i, directory, network, certificates),
+                        MemberLaunchSpec.of(builder, i, directory, network, certificates),
                         network,
                         leaseTime))
             .toList();
@@ -88,15 +88,15 @@ public final class TidemarkCluster implements AutoCloseable {
     }
   }
 
-  private static Network network(ClusterBuilder builder, List<HostPort> peers) {
-    return new Network(builder.prefix(), builder.nodes(), peers);
+  private static RelayNetwork network(ClusterBuilder builder, List<HostPort> peers) {
+    return new RelayNetwork(builder.prefix(), builder.nodes(), peers);
   }
 
-  private static Network keptNetwork(ClusterBuilder builder, Path directory) {
+  private static RelayNetwork keptNetwork(ClusterBuilder builder, Path directory) {
     Path file = directory.resolve(builder.prefix() + ".peers");
-    Network network = network(builder, PeersFile.read(file, builder.nodes()));
+    RelayNetwork network = network(builder, PeerAddressFile.read(file, builder.nodes()));
     try {
-      PeersFile.keep(file, network.peerAddresses());
+      PeerAddressFile.keep(file, network.peerAddresses());
       return network;
     } catch (UncheckedIOException e) {
       network.close();
@@ -163,7 +163,7 @@ public final class TidemarkCluster implements AutoCloseable {
   }
 
   /** The time by which leases run out here. */
-  public LeaseTime leaseTime() {
+  public AdjustableLeaseClock leaseTime() {
     return leaseTime;
   }
 

@@ -6,7 +6,7 @@ import io.tidemark.clusterconfig.MemberConfig;
 import io.tidemark.clusterconfig.MemberConfigReader;
 import io.tidemark.server.EmbeddingOptions;
 import io.tidemark.server.Member;
-import io.tidemark.testkit.network.Network;
+import io.tidemark.testkit.network.RelayNetwork;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.URI;
@@ -30,13 +30,14 @@ public final class TidemarkMember {
   private final String scheme;
   private final Path directory;
   private final List<String> flags;
-  private final Network network;
-  private final LeaseTime time;
+  private final RelayNetwork network;
+  private final AdjustableLeaseClock time;
 
   @GuardedBy("this")
   private @Nullable Member running;
 
-  TidemarkMember(int index, MemberPlan plan, Network network, LeaseTime time) {
+  TidemarkMember(
+      int index, MemberLaunchSpec plan, RelayNetwork network, AdjustableLeaseClock time) {
     this.index = index;
     this.name = plan.name();
     this.scheme = plan.scheme();

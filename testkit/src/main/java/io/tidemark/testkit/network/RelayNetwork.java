@@ -18,21 +18,21 @@ import java.util.stream.Stream;
  * keep their ports while the member is down, and a link for every ordered pair of members. Members
  * are numbered from 0. Thread-safe.
  */
-public final class Network implements AutoCloseable {
+public final class RelayNetwork implements AutoCloseable {
   private static final String HOST = InetAddress.getLoopbackAddress().getHostAddress();
   private static final long STOP_SECONDS = 5;
 
-  private record Way(int from, int to) {}
+  private record Direction(int from, int to) {}
 
   private final int size;
   private final EventLoopGroup loop;
-  private final Relay[] clientDoors;
-  private final Relay[] peerDoors;
-  private final Relay[][] links;
+  private final TcpRelay[] clientDoors;
+  private final TcpRelay[] peerDoors;
+  private final TcpRelay[][] links;
   private final List<HostPort> peerAddresses;
 
   @GuardedBy("this")
-  private final Set<Way> cut = new HashSet<>();
+  private final Set<Direction> cut = new HashSet<>();
 
   @GuardedBy("this")
   private final Set<Integer> paused = new HashSet<>();
@@ -44,32 +44,32 @@ public final class Network implements AutoCloseable {
    * @param advertised what the members' peer URLs say, though the doors have other ports; empty:
    *     the doors' addresses
    */
-  public Network(String name, int size, List<HostPort> advertised) {
+  public RelayNetwork(String name, int size, List<HostPort> advertised) {
     this.size = size;
     this.loop =
         new MultiThreadIoEventLoopGroup(
             1,
             new DefaultThreadFactory("tidemark-" + name + "-network", true),
             NioIoHandler.newFactory());
-    this.clientDoors = new Relay[size];
-    this.peerDoors = new Relay[size];
-    this.links = new Relay[size][size];
+    this.clientDoors = new TcpRelay[size];
+    this.peerDoors = new TcpRelay[size];
+    this.links = new TcpRelay[size][size];
     for (int i = 0; i < size; i++) {
-      clientDoors[i] = new Relay(loop);
-      peerDoors[i] = new Relay(loop);
+      clientDoors[i] = new TcpRelay(loop);
+      peerDoors[i] = new TcpRelay(loop);
       for (int j = 0; j < size; j++) {
         if (i != j) {
-          links[i][j] = new Relay(loop);
+          links[i][j] = new TcpRelay(loop);
         }
       }
     }
     this.peerAddresses =
         advertised.isEmpty()
-            ? Stream.of(peerDoors).map(Network::address).toList()
+            ? Stream.of(peerDoors).map(RelayNetwork::address).toList()
             : List.copyOf(advertised);
   }
 
-  private static HostPort address(Relay relay) {
+  private static HostPort address(TcpRelay relay) {
     return new HostPort(HOST, relay.port());
   }
 
@@ -117,7 +117,7 @@ public final class Network implements AutoCloseable {
 
   /** Nothing that {@code from} sends reaches {@code to}; the other way stays as it is. */
   public synchronized void cutOneWay(int from, int to) {
-    cut.add(new Way(from, to));
+    cut.add(new Direction(from, to));
     setGates();
   }
 
@@ -127,7 +127,7 @@ public final class Network implements AutoCloseable {
     for (int from = 0; from < size; from++) {
       for (int to = 0; to < size; to++) {
         if (from != to && !together(groups, from, to)) {
-          cut.add(new Way(from, to));
+          cut.add(new Direction(from, to));
         }
       }
     }
@@ -181,7 +181,7 @@ public final class Network implements AutoCloseable {
 
   @GuardedBy("this")
   private boolean passes(int from, int to) {
-    return !paused.contains(from) && !paused.contains(to) && !cut.contains(new Way(from, to));
+    return !paused.contains(from) && !paused.contains(to) && !cut.contains(new Direction(from, to));
   }
 
   /** Breaks every connection, frees every port and ends the thread. */

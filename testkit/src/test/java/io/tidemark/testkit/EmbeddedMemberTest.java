@@ -23,7 +23,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** A member without the kit; what docs/embedding.md shows stands here. */
 @Timeout(120)
-class EmbeddingTest {
+class EmbeddedMemberTest {
   @TempDir Path directory;
 
   private static MemberConfig config(String... flags) {
@@ -52,7 +52,7 @@ class EmbeddingTest {
     try (Member member = Member.start(anywhere())) {
       member.ready().get(30, TimeUnit.SECONDS);
       URI endpoint = URI.create("http://127.0.0.1:" + member.clientPorts().get(0));
-      try (Keys keys = Keys.at(List.of(endpoint))) {
+      try (StringKvClient keys = StringKvClient.at(List.of(endpoint))) {
         keys.put("greeting", "hello");
         assertEquals(List.of("hello"), keys.get("greeting"));
       }
@@ -67,8 +67,8 @@ class EmbeddingTest {
     Member member = Member.start(anywhere());
     member.ready().get(30, TimeUnit.SECONDS);
     long id = member.id();
-    try (Keys keys =
-        Keys.at(List.of(URI.create("http://127.0.0.1:" + member.clientPorts().get(0))))) {
+    try (StringKvClient keys =
+        StringKvClient.at(List.of(URI.create("http://127.0.0.1:" + member.clientPorts().get(0))))) {
       keys.put("kept", "1");
     }
     member.close();
@@ -78,8 +78,9 @@ class EmbeddingTest {
     try (Member again = Member.start(anywhere())) {
       again.ready().get(30, TimeUnit.SECONDS);
       assertEquals(id, again.id());
-      try (Keys keys =
-          Keys.at(List.of(URI.create("http://127.0.0.1:" + again.clientPorts().get(0))))) {
+      try (StringKvClient keys =
+          StringKvClient.at(
+              List.of(URI.create("http://127.0.0.1:" + again.clientPorts().get(0))))) {
         assertEquals(List.of("1"), keys.get("kept"));
       }
     }
@@ -94,8 +95,8 @@ class EmbeddingTest {
       member.ready().get(30, TimeUnit.SECONDS);
       assertEquals(twin.id(), member.id());
       member.close();
-      try (Keys keys =
-          Keys.at(List.of(URI.create("http://127.0.0.1:" + twin.clientPorts().get(0))))) {
+      try (StringKvClient keys =
+          StringKvClient.at(List.of(URI.create("http://127.0.0.1:" + twin.clientPorts().get(0))))) {
         keys.put("greeting", "hello");
         assertEquals(List.of("hello"), keys.get("greeting"));
       }
@@ -106,7 +107,7 @@ class EmbeddingTest {
   @Test
   void aStartThatFailsLeavesNothingOpen() throws Exception {
     Member.start(anywhere()).close();
-    JvmTraces before = JvmTraces.now();
+    JvmResourceSnapshot before = JvmResourceSnapshot.now();
     try (ServerSocket taken = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
       MemberConfig config =
           config(
@@ -119,9 +120,9 @@ class EmbeddingTest {
       assertTrue(
           String.valueOf(refused.getMessage()).startsWith("cannot listen on"), refused::toString);
     }
-    JvmTraces.await(
-        "threads left: " + JvmTraces.threadsSince(before),
-        () -> JvmTraces.threadsSince(before).isEmpty());
+    JvmResourceSnapshot.await(
+        "threads left: " + JvmResourceSnapshot.threadsSince(before),
+        () -> JvmResourceSnapshot.threadsSince(before).isEmpty());
     try (Member member = Member.start(anywhere())) {
       member.ready().get(30, TimeUnit.SECONDS);
     }

@@ -18,14 +18,14 @@ import java.util.Set;
  * gate: closed, it holds bytes back as a network that drops packets does, and they arrive in order
  * once it opens; meanwhile the sender feels back pressure. Thread-safe.
  */
-final class Relay {
+final class TcpRelay {
   private static final int NOWHERE = 0;
 
   private final EventLoopGroup loop;
   private final Channel listener;
 
   @GuardedBy("this")
-  private final Set<Pipe> pipes = new HashSet<>();
+  private final Set<RelayConnection> pipes = new HashSet<>();
 
   @GuardedBy("this")
   private int targetPort = NOWHERE;
@@ -36,7 +36,7 @@ final class Relay {
   @GuardedBy("this")
   private boolean backwardOpen = true;
 
-  Relay(EventLoopGroup loop) {
+  TcpRelay(EventLoopGroup loop) {
     this.loop = loop;
     this.listener =
         new ServerBootstrap()
@@ -73,7 +73,7 @@ final class Relay {
 
   /** Breaks what is open; new connections may be made. */
   synchronized void breakAll() {
-    pipes.forEach(Pipe::breakUp);
+    pipes.forEach(RelayConnection::breakUp);
   }
 
   /** Sets the gates; {@code forward} is the way of what a dialer sends. */
@@ -90,16 +90,16 @@ final class Relay {
 
   private synchronized void accept(Channel dialer) {
     if (targetPort == NOWHERE) {
-      Side.breakOff(dialer);
+      RelayHandler.breakOff(dialer);
       return;
     }
-    Pipe pipe = new Pipe(dialer, forwardOpen, backwardOpen);
+    RelayConnection pipe = new RelayConnection(dialer, forwardOpen, backwardOpen);
     pipes.add(pipe);
     dialer.closeFuture().addListener(closed -> forget(pipe));
     pipe.connect(loop, targetPort);
   }
 
-  private synchronized void forget(Pipe pipe) {
+  private synchronized void forget(RelayConnection pipe) {
     pipes.remove(pipe);
   }
 }

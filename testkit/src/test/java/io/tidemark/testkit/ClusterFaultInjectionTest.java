@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 @Timeout(120)
-class FaultsTest {
+class ClusterFaultInjectionTest {
   @RegisterExtension
   static final TidemarkClusterExtension extension =
       new TidemarkClusterExtension(TidemarkCluster.builder().withNodes(3).withPrefix("faults"));
@@ -32,7 +32,7 @@ class FaultsTest {
 
   @Test
   void writesGoOnWithoutAKilledLeaderAndItComesBack() throws Exception {
-    try (Keys keys = Keys.at(cluster)) {
+    try (StringKvClient keys = StringKvClient.at(cluster)) {
       keys.put("killed", "before");
       TidemarkMember leader = cluster.awaitLeader();
       URI endpoint = leader.clientEndpoint();
@@ -41,7 +41,7 @@ class FaultsTest {
       keys.put("killed", "meanwhile");
       leader.start();
       assertEquals(endpoint, leader.clientEndpoint());
-      try (Keys back = Keys.at(leader)) {
+      try (StringKvClient back = StringKvClient.at(leader)) {
         assertEquals(List.of("meanwhile"), back.get("killed"));
       }
     }
@@ -50,7 +50,7 @@ class FaultsTest {
   @Test
   void restartKeepsDataAndEndpoints() throws Exception {
     List<URI> endpoints = cluster.clientEndpoints();
-    try (Keys keys = Keys.at(cluster)) {
+    try (StringKvClient keys = StringKvClient.at(cluster)) {
       keys.put("restarted", "kept");
       cluster.restart();
       assertEquals(endpoints, cluster.clientEndpoints());
@@ -60,7 +60,7 @@ class FaultsTest {
 
   @Test
   void allKilledAtOnceKeepWhatWasAnswered() throws Exception {
-    try (Keys keys = Keys.at(cluster)) {
+    try (StringKvClient keys = StringKvClient.at(cluster)) {
       keys.put("all-killed", "kept");
       cluster.members().forEach(TidemarkMember::kill);
       cluster.start();
@@ -72,8 +72,8 @@ class FaultsTest {
   void aPausedMemberIsSilentUntilItGoesOn() throws Exception {
     TidemarkMember leader = cluster.awaitLeader();
     TidemarkMember paused = cluster.member(leader.index() == 0 ? 1 : 0);
-    try (Keys one = Keys.at(paused);
-        Keys others = Keys.at(leader)) {
+    try (StringKvClient one = StringKvClient.at(paused);
+        StringKvClient others = StringKvClient.at(leader)) {
       one.put("paused", "before");
       paused.pause();
       CompletableFuture<List<String>> asked = one.ask("paused", true);
@@ -88,12 +88,12 @@ class FaultsTest {
   @Test
   void aLeaderThatIsCutOffIsReplacedAndLearnsOfIt() throws Exception {
     TidemarkMember former = cluster.awaitLeader();
-    try (Keys alone = Keys.at(former)) {
+    try (StringKvClient alone = StringKvClient.at(former)) {
       alone.put("cut", "before");
       cluster.isolate(former);
       TidemarkMember next = cluster.awaitLeaderOtherThan(former);
       assertNotEquals(former, next);
-      try (Keys majority = Keys.at(next)) {
+      try (StringKvClient majority = StringKvClient.at(next)) {
         majority.put("cut", "meanwhile");
       }
       assertEquals(List.of("before"), alone.local("cut"));
@@ -106,8 +106,8 @@ class FaultsTest {
   void oneDirectionCanBeCutAlone() throws Exception {
     TidemarkMember leader = cluster.awaitLeader();
     TidemarkMember deaf = cluster.member(leader.index() == 0 ? 1 : 0);
-    try (Keys keys = Keys.at(leader);
-        Keys behind = Keys.at(deaf)) {
+    try (StringKvClient keys = StringKvClient.at(leader);
+        StringKvClient behind = StringKvClient.at(deaf)) {
       keys.put("deaf", "before");
       assertEquals(List.of("before"), behind.get("deaf"));
       cluster.cutOneWay(leader, deaf);

@@ -7,9 +7,9 @@ import java.time.Duration;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
 
-class LeaseTimeTest {
+class AdjustableLeaseClockTest {
   private final AtomicLong real = new AtomicLong(1_000);
-  private final LeaseTime time = new LeaseTime(real::get);
+  private final AdjustableLeaseClock time = new AdjustableLeaseClock(real::get);
 
   @Test
   void goesWithRealTimeAndCanBeMovedOn() {

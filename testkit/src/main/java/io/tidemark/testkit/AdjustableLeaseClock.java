@@ -12,7 +12,7 @@ import java.util.function.LongSupplier;
  * time has jumped first lets keep-alives in that may have come meanwhile. One that was on its way
  * when its sender stopped may be among them, and renews its lease.
  */
-public final class LeaseTime {
+public final class AdjustableLeaseClock {
   private final LongSupplier real;
 
   @GuardedBy("this")
@@ -24,7 +24,7 @@ public final class LeaseTime {
   @GuardedBy("this")
   private boolean stopped;
 
-  LeaseTime(LongSupplier real) {
+  AdjustableLeaseClock(LongSupplier real) {
     this.real = real;
   }
 

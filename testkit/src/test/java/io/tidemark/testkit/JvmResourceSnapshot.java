@@ -29,12 +29,13 @@ import javax.management.ObjectName;
  * @param properties system properties
  * @param beans management beans
  */
-record JvmTraces(
+record JvmResourceSnapshot(
     Set<String> threads, int files, Set<String> hooks, Properties properties, Set<String> beans) {
   private static final long PATIENCE_NANOS = TimeUnit.SECONDS.toNanos(30);
 
-  static JvmTraces now() {
-    return new JvmTraces(threadNames(), openFiles(), hookNames(), systemProperties(), beanNames());
+  static JvmResourceSnapshot now() {
+    return new JvmResourceSnapshot(
+        threadNames(), openFiles(), hookNames(), systemProperties(), beanNames());
   }
 
   private static Set<String> threadNames() {
@@ -81,7 +82,7 @@ record JvmTraces(
   }
 
   /** Threads that live now and didn't then; those of the JVM and the test runner apart. */
-  static Set<String> threadsSince(JvmTraces before) {
+  static Set<String> threadsSince(JvmResourceSnapshot before) {
     Set<String> now = threadNames();
     now.removeAll(before.threads());
     now.removeIf(name -> name.contains("ForkJoinPool.commonPool"));

@@ -6,16 +6,16 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Consumer;
 
 /**
- * Configuration that is read while it changes: always a whole state of one revision, never half of a
- * transaction. Thread-safe; listeners run on the client's thread and must not block.
+ * Configuration that is read while it changes: always a whole state of one revision, never half of
+ * a transaction. Thread-safe; listeners run on the client's thread and must not block.
  */
-public final class LiveSettings implements AutoCloseable {
+public final class DynamicConfig implements AutoCloseable {
   private final CopyOnWriteArrayList<Consumer<Map<String, String>>> listeners =
       new CopyOnWriteArrayList<>();
   private final ListWatchCache cache;
 
   /** The settings below a prefix, which is read when this returns. */
-  public LiveSettings(Client client, String prefix) {
+  public DynamicConfig(Client client, String prefix) {
     this.cache = new ListWatchCache(client, prefix, this::changed);
   }
 

@@ -23,7 +23,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 @Timeout(120)
-class ClustersTest {
+class TidemarkClusterTest {
   private static final String PUTS =
       "grpc_server_handled_total{grpc_code=\"OK\",grpc_method=\"Put\","
           + "grpc_service=\"etcdserverpb.KV\",grpc_type=\"unary\"}";
@@ -36,7 +36,7 @@ class ClustersTest {
       long term = leader.term();
       TidemarkMember cut = sick.awaitLeader();
       sick.partition(); // everybody alone
-      try (Keys keys = Keys.at(leader)) {
+      try (StringKvClient keys = StringKvClient.at(leader)) {
         for (int i = 0; i < 5; i++) {
           keys.put("well", String.valueOf(i));
         }
@@ -44,19 +44,20 @@ class ClustersTest {
       sick.heal();
       sick.isolate(cut);
       TidemarkMember next = sick.awaitLeaderOtherThan(cut);
-      try (Keys keys = Keys.at(next)) {
+      try (StringKvClient keys = StringKvClient.at(next)) {
         keys.put("sick", "1");
         keys.put("sick", "2");
       }
       for (TidemarkMember member : sick.members()) {
-        assertTrue(Pages.metric(member, "etcd_disk_wal_fsync_duration_seconds_count") > 0);
+        assertTrue(
+            MemberHttpClient.metric(member, "etcd_disk_wal_fsync_duration_seconds_count") > 0);
       }
       assertTrue(leader.isLeader());
       assertEquals(term, leader.term());
       assertTrue(next.term() > 1);
-      assertEquals(5, Pages.metric(leader, PUTS));
-      assertEquals(2, Pages.metric(next, PUTS));
-      assertEquals(0, Pages.metric(cut, PUTS));
+      assertEquals(5, MemberHttpClient.metric(leader, PUTS));
+      assertEquals(2, MemberHttpClient.metric(next, PUTS));
+      assertEquals(0, MemberHttpClient.metric(cut, PUTS));
     }
   }
 
@@ -73,7 +74,10 @@ class ClustersTest {
                   .sslContext(tls -> tls.trustManager(ca.toFile()))
                   .build();
           TidemarkCluster other = TidemarkCluster.builder().withSsl(true).build()) {
-        client.getKVClient().put(Keys.bytes("k"), Keys.bytes("v")).get(30, TimeUnit.SECONDS);
+        client
+            .getKVClient()
+            .put(StringKvClient.bytes("k"), StringKvClient.bytes("v"))
+            .get(30, TimeUnit.SECONDS);
         assertFalse(Files.mismatch(ca, other.certificates().orElseThrow().caFile()) < 0);
       }
     }
@@ -98,7 +102,10 @@ class ClustersTest {
                           .keyManager(
                               files.clientCertFile().toFile(), files.clientKeyFile().toFile()))
               .build()) {
-        client.getKVClient().put(Keys.bytes("k"), Keys.bytes("v")).get(30, TimeUnit.SECONDS);
+        client
+            .getKVClient()
+            .put(StringKvClient.bytes("k"), StringKvClient.bytes("v"))
+            .get(30, TimeUnit.SECONDS);
       }
     }
   }
@@ -106,19 +113,19 @@ class ClustersTest {
   @Test
   void leasesRunOutWhenTheirTimeIsMovedOn() throws Exception {
     try (TidemarkCluster cluster = TidemarkCluster.builder().withPrefix("lease").start();
-        Keys keys = Keys.at(cluster)) {
+        StringKvClient keys = StringKvClient.at(cluster)) {
       long lease = keys.client.getLeaseClient().grant(3600).get(30, TimeUnit.SECONDS).getID();
       CompletableFuture<WatchEvent> gone = new CompletableFuture<>();
       keys.client
           .getWatchClient()
           .watch(
-              Keys.bytes("leased"),
+              StringKvClient.bytes("leased"),
               WatchOption.builder().withRevision(1).withNoPut(true).build(),
               events -> gone.complete(events.getEvents().get(0)));
       PutOption leased = PutOption.builder().withLeaseId(lease).build();
       keys.client
           .getKVClient()
-          .put(Keys.bytes("leased"), Keys.bytes("v"), leased)
+          .put(StringKvClient.bytes("leased"), StringKvClient.bytes("v"), leased)
           .get(30, TimeUnit.SECONDS);
       cluster.leaseTime().advance(Duration.ofMinutes(59));
       assertEquals(List.of("v"), keys.get("leased"));
@@ -135,7 +142,8 @@ class ClustersTest {
     assertTrue(String.valueOf(refused.getMessage()).contains("max-txn-ops"), refused::toString);
     try (TidemarkCluster cluster =
         TidemarkCluster.builder().withAdditionalArgs("--enable-grpc-gateway=false").start()) {
-      String answer = Pages.post(cluster.member(0), "/v3/kv/range", "{\"key\":\"YQ==\"}");
+      String answer =
+          MemberHttpClient.post(cluster.member(0), "/v3/kv/range", "{\"key\":\"YQ==\"}");
       assertTrue(answer.startsWith("HTTP/1.1 404"), answer);
     }
   }
@@ -146,12 +154,12 @@ class ClustersTest {
     ClusterBuilder builder = TidemarkCluster.builder().withNodes(nodes).withDataDirectory(data);
     List<URI> peers;
     try (TidemarkCluster first = builder.start();
-        Keys keys = Keys.at(first)) {
+        StringKvClient keys = StringKvClient.at(first)) {
       keys.put("a", "1");
       peers = first.peerEndpoints();
     }
     try (TidemarkCluster second = builder.start();
-        Keys keys = Keys.at(second)) {
+        StringKvClient keys = StringKvClient.at(second)) {
       assertEquals(peers, second.peerEndpoints());
       assertEquals(List.of("1"), keys.get("a"));
     }
@@ -163,7 +171,7 @@ class ClustersTest {
     Path data = directory.resolve("kept");
     Path gone;
     try (TidemarkCluster cluster = TidemarkCluster.builder().withDataDirectory(data).start();
-        Keys keys = Keys.at(cluster)) {
+        StringKvClient keys = StringKvClient.at(cluster)) {
       keys.put("a", "1");
       gone = cluster.member(0).dataDirectory();
     }

@@ -11,22 +11,22 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 
 /** A client that speaks in texts. */
-final class Keys implements AutoCloseable {
+final class StringKvClient implements AutoCloseable {
   final Client client;
 
-  private Keys(Client client) {
+  private StringKvClient(Client client) {
     this.client = client;
   }
 
-  static Keys at(List<URI> endpoints) {
-    return new Keys(Client.builder().endpoints(endpoints).build());
+  static StringKvClient at(List<URI> endpoints) {
+    return new StringKvClient(Client.builder().endpoints(endpoints).build());
   }
 
-  static Keys at(TidemarkMember member) {
+  static StringKvClient at(TidemarkMember member) {
     return at(List.of(member.clientEndpoint()));
   }
 
-  static Keys at(TidemarkCluster cluster) {
+  static StringKvClient at(TidemarkCluster cluster) {
     return at(cluster.clientEndpoints());
   }
 

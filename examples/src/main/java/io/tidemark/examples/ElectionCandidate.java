@@ -1,11 +1,11 @@
 package io.tidemark.examples;
 
-import static io.tidemark.examples.Texts.answer;
-import static io.tidemark.examples.Texts.answerInTheEnd;
-import static io.tidemark.examples.Texts.bytes;
-import static io.tidemark.examples.Texts.end;
-import static io.tidemark.examples.Texts.leaseIsGone;
-import static io.tidemark.examples.Texts.text;
+import static io.tidemark.examples.JetcdSupport.answer;
+import static io.tidemark.examples.JetcdSupport.answerInTheEnd;
+import static io.tidemark.examples.JetcdSupport.bytes;
+import static io.tidemark.examples.JetcdSupport.end;
+import static io.tidemark.examples.JetcdSupport.leaseIsGone;
+import static io.tidemark.examples.JetcdSupport.text;
 
 import io.etcd.jetcd.Client;
 import io.etcd.jetcd.support.CloseableClient;
@@ -18,7 +18,7 @@ import java.util.concurrent.TimeUnit;
  * Leader election: of all candidates for an office one holds it at a time, until it resigns or is
  * not heard of for its time to live. Thread-safe.
  */
-public final class Candidate implements AutoCloseable {
+public final class ElectionCandidate implements AutoCloseable {
   private static final Executor SOON =
       CompletableFuture.delayedExecutor(100, TimeUnit.MILLISECONDS);
 
@@ -31,7 +31,7 @@ public final class Candidate implements AutoCloseable {
   private volatile boolean closed;
 
   /** Stands for an office; {@link #elected} completes when it is won. */
-  public Candidate(Client client, String office, String name, long ttlSeconds) {
+  public ElectionCandidate(Client client, String office, String name, long ttlSeconds) {
     this.client = client;
     this.office = office;
     this.lease = answer(client.getLeaseClient().grant(ttlSeconds)).getID();

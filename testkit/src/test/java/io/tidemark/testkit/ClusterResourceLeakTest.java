@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /** What clusters leave behind in the JVM that they ran in. */
-class NothingIsLeftTest {
+class ClusterResourceLeakTest {
   private static final String PUT = "{\"key\":\"YQ==\",\"value\":\"MQ==\"}";
 
   /** Classes, native libraries and what libraries set up once for all come first. */
@@ -28,21 +28,22 @@ class NothingIsLeftTest {
   private static List<URI> comeAndGo(int nodes) throws IOException {
     try (TidemarkCluster cluster =
         TidemarkCluster.builder().withNodes(nodes).withPrefix("brief").start()) {
-      assertTrue(Pages.post(cluster.member(0), "/v3/kv/put", PUT).startsWith("HTTP/1.1 200"));
+      assertTrue(
+          MemberHttpClient.post(cluster.member(0), "/v3/kv/put", PUT).startsWith("HTTP/1.1 200"));
       List<URI> ports = new ArrayList<>(cluster.clientEndpoints());
       ports.addAll(cluster.peerEndpoints());
       return ports;
     }
   }
 
-  private static void assertNothingIsLeft(JvmTraces before, int files) {
-    JvmTraces.await(
-        "threads left: " + JvmTraces.threadsSince(before),
-        () -> JvmTraces.threadsSince(before).isEmpty());
-    JvmTraces.await(
-        "files left: " + JvmTraces.openFiles() + " after " + files,
-        () -> JvmTraces.openFiles() <= files);
-    JvmTraces after = JvmTraces.now();
+  private static void assertNothingIsLeft(JvmResourceSnapshot before, int files) {
+    JvmResourceSnapshot.await(
+        "threads left: " + JvmResourceSnapshot.threadsSince(before),
+        () -> JvmResourceSnapshot.threadsSince(before).isEmpty());
+    JvmResourceSnapshot.await(
+        "files left: " + JvmResourceSnapshot.openFiles() + " after " + files,
+        () -> JvmResourceSnapshot.openFiles() <= files);
+    JvmResourceSnapshot after = JvmResourceSnapshot.now();
     assertEquals(before.hooks(), after.hooks());
     assertEquals(before.properties(), after.properties());
     assertEquals(Set.of(), after.beans());
@@ -51,7 +52,7 @@ class NothingIsLeftTest {
   @Test
   @Timeout(120)
   void tenClustersLeaveNoThreadNoPortAndNoHandle() throws IOException {
-    JvmTraces before = JvmTraces.now();
+    JvmResourceSnapshot before = JvmResourceSnapshot.now();
     List<URI> ports = new ArrayList<>();
     for (int i = 0; i < 9; i++) {
       ports.addAll(comeAndGo(1));
@@ -73,29 +74,32 @@ class NothingIsLeftTest {
     for (int i = 0; i < 20; i++) {
       comeAndGo(3);
     }
-    JvmTraces before = JvmTraces.now();
-    long heap = JvmTraces.heapMib();
-    long direct = JvmTraces.directMib();
-    long resident = JvmTraces.residentMib();
+    JvmResourceSnapshot before = JvmResourceSnapshot.now();
+    long heap = JvmResourceSnapshot.heapMib();
+    long direct = JvmResourceSnapshot.directMib();
+    long resident = JvmResourceSnapshot.residentMib();
     for (int i = 0; i < 100; i++) {
       comeAndGo(i % 10 == 0 ? 3 : 1);
       if (i % 10 == 9) {
         System.out.printf(
             "after %d clusters: heap %d MiB, direct %d MiB, resident %d MiB, %d threads, %d files%n",
             i + 1,
-            JvmTraces.heapMib(),
-            JvmTraces.directMib(),
-            JvmTraces.residentMib(),
+            JvmResourceSnapshot.heapMib(),
+            JvmResourceSnapshot.directMib(),
+            JvmResourceSnapshot.residentMib(),
             Thread.activeCount(),
-            JvmTraces.openFiles());
+            JvmResourceSnapshot.openFiles());
       }
     }
     assertNothingIsLeft(before, before.files());
-    assertTrue(JvmTraces.heapMib() <= heap + 8, "heap " + heap + " then " + JvmTraces.heapMib());
     assertTrue(
-        JvmTraces.directMib() <= direct + 8, "direct " + direct + " then " + JvmTraces.directMib());
+        JvmResourceSnapshot.heapMib() <= heap + 8,
+        "heap " + heap + " then " + JvmResourceSnapshot.heapMib());
     assertTrue(
-        JvmTraces.residentMib() <= resident + 64,
-        "resident " + resident + " then " + JvmTraces.residentMib());
+        JvmResourceSnapshot.directMib() <= direct + 8,
+        "direct " + direct + " then " + JvmResourceSnapshot.directMib());
+    assertTrue(
+        JvmResourceSnapshot.residentMib() <= resident + 64,
+        "resident " + resident + " then " + JvmResourceSnapshot.residentMib());
   }
 }

@@ -11,10 +11,10 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.Supplier;
 
 /** Texts as bytes, and answers within ten seconds. */
-final class Texts {
+final class JetcdSupport {
   private static final long PATIENCE_SECONDS = 10;
 
-  private Texts() {}
+  private JetcdSupport() {}
 
   static ByteSequence bytes(String text) {
     return ByteSequence.from(text, StandardCharsets.UTF_8);
@@ -34,16 +34,16 @@ final class Texts {
   }
 
   /**
-   * Whether a call that waits failed for good. Any other failure is one of the member that it waited
-   * at: waiting again under the same lease keeps the place in the queue.
+   * Whether a call that waits failed for good. Any other failure is one of the member that it
+   * waited at: waiting again under the same lease keeps the place in the queue.
    */
   static boolean leaseIsGone(Throwable failure) {
     return failure.toString().contains("requested lease not found");
   }
 
   /**
-   * The answer to a call that may be made again: a member that has just lost its leader says so, and
-   * the next attempt goes to another one.
+   * The answer to a call that may be made again: a member that has just lost its leader says so,
+   * and the next attempt goes to another one.
    */
   static <T> T answerInTheEnd(Supplier<CompletableFuture<T>> call) {
     long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(PATIENCE_SECONDS);

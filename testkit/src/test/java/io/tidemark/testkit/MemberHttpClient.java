@@ -7,8 +7,8 @@ import java.net.URI;
 import java.nio.charset.StandardCharsets;
 
 /** HTTP without a client that keeps threads or connections. */
-final class Pages {
-  private Pages() {}
+final class MemberHttpClient {
+  private MemberHttpClient() {}
 
   static String get(TidemarkMember member, String path) throws IOException {
     return exchange(member.clientEndpoint(), "GET " + path + " HTTP/1.1\r\n", "");

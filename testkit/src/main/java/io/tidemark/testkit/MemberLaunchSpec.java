@@ -1,6 +1,6 @@
 package io.tidemark.testkit;
 
-import io.tidemark.testkit.network.Network;
+import io.tidemark.testkit.network.RelayNetwork;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -16,19 +16,19 @@ import org.jspecify.annotations.Nullable;
  * @param directory its data directory
  * @param flags its command line
  */
-record MemberPlan(String name, String scheme, Path directory, List<String> flags) {
+record MemberLaunchSpec(String name, String scheme, Path directory, List<String> flags) {
   private static final String ANY_PORT = "127.0.0.1:0";
 
-  MemberPlan {
+  MemberLaunchSpec {
     flags = List.copyOf(flags);
   }
 
   /** The plan of member {@code index}. */
-  static MemberPlan of(
+  static MemberLaunchSpec of(
       ClusterBuilder builder,
       int index,
       Path directory,
-      Network network,
+      RelayNetwork network,
       @Nullable TestCertificates certificates) {
     String name = name(builder, index);
     String scheme = certificates == null ? "http" : "https";
@@ -58,7 +58,7 @@ record MemberPlan(String name, String scheme, Path directory, List<String> flags
       }
     }
     flags.addAll(builder.additionalArgs());
-    return new MemberPlan(name, scheme, data, flags);
+    return new MemberLaunchSpec(name, scheme, data, flags);
   }
 
   /** An authority for clients alone would make every client need a certificate, as in etcd. */
@@ -70,7 +70,7 @@ record MemberPlan(String name, String scheme, Path directory, List<String> flags
     return builder.prefix() + "-" + index;
   }
 
-  private static String peer(Network network, int index) {
+  private static String peer(RelayNetwork network, int index) {
     return "http://" + TidemarkMember.text(network.peerAddresses().get(index));
   }
 }

@@ -13,7 +13,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /** Each Java snippet of docs/embedding.md stands, word for word, in a test that runs. */
-class EmbeddingPageTest {
+class EmbeddingDocSnippetsTest {
   private static final Pattern SNIPPET = Pattern.compile("```java\n(.*?)```", Pattern.DOTALL);
 
   @Test

@@ -12,8 +12,8 @@ import java.util.List;
  * What the peer URLs of a cluster say whose data is kept: one address a line. The members' ids
  * follow from them, so they stay when the ports are others.
  */
-final class PeersFile {
-  private PeersFile() {}
+final class PeerAddressFile {
+  private PeerAddressFile() {}
 
   /** None if the cluster is new. */
   static List<HostPort> read(Path file, int members) {

@@ -15,7 +15,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** One extension, several classes: JUnit tells it of the start and the end of each. */
 @Timeout(120)
-class SharedClusterTest {
+class TidemarkClusterExtensionTest {
   @RegisterExtension
   static final TidemarkClusterExtension extension =
       new TidemarkClusterExtension(TidemarkCluster.builder().withPrefix("shared"));
@@ -28,18 +28,18 @@ class SharedClusterTest {
   }
 
   @Nested
-  class Inside {
+  class FirstNestedClass {
     @Test
     void theClusterIsThatOfTheOuterClass() throws Exception {
       assertSame(outermost, extension.cluster());
-      try (Keys keys = Keys.at(extension.cluster())) {
+      try (StringKvClient keys = StringKvClient.at(extension.cluster())) {
         assertEquals(List.of(), keys.get("a"));
       }
     }
   }
 
   @Nested
-  class InsideAfterwards extends Inside {}
+  class SecondNestedClass extends FirstNestedClass {}
 
   @Test
   void classesSideBySideKeepItUntilTheLastHasEnded() {
@@ -59,7 +59,7 @@ class SharedClusterTest {
   private static ExtensionContext context(String id) {
     return (ExtensionContext)
         Proxy.newProxyInstance(
-            SharedClusterTest.class.getClassLoader(),
+            TidemarkClusterExtensionTest.class.getClassLoader(),
             new Class<?>[] {ExtensionContext.class},
             (proxy, method, arguments) -> {
               assertEquals("getUniqueId", method.getName());

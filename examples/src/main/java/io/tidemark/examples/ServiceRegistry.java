@@ -1,8 +1,8 @@
 package io.tidemark.examples;
 
-import static io.tidemark.examples.Texts.answer;
-import static io.tidemark.examples.Texts.bytes;
-import static io.tidemark.examples.Texts.end;
+import static io.tidemark.examples.JetcdSupport.answer;
+import static io.tidemark.examples.JetcdSupport.bytes;
+import static io.tidemark.examples.JetcdSupport.end;
 
 import io.etcd.jetcd.Client;
 import io.etcd.jetcd.lease.LeaseKeepAliveResponse;
@@ -15,13 +15,13 @@ import java.util.List;
  * Service discovery: who offers a service says so under a lease and keeps the lease alive; who dies
  * is gone when it runs out, and who leaves is gone at once. Thread-safe.
  */
-public final class ServiceDirectory implements AutoCloseable {
+public final class ServiceRegistry implements AutoCloseable {
   private final Client client;
   private final String prefix;
   private final ListWatchCache instances;
 
   /** The directory of one service. */
-  public ServiceDirectory(Client client, String service) {
+  public ServiceRegistry(Client client, String service) {
     this.client = client;
     this.prefix = "services/" + service + "/";
     this.instances = new ListWatchCache(client, prefix, () -> {});
@@ -37,7 +37,7 @@ public final class ServiceDirectory implements AutoCloseable {
    *
    * @param ttlSeconds how long others believe in an instance that isn't heard of
    */
-  public Offer offer(String instance, String address, long ttlSeconds) {
+  public Registration offer(String instance, String address, long ttlSeconds) {
     long lease = answer(client.getLeaseClient().grant(ttlSeconds)).getID();
     answer(
         client
@@ -46,7 +46,8 @@ public final class ServiceDirectory implements AutoCloseable {
                 bytes(prefix + instance),
                 bytes(address),
                 PutOption.builder().withLeaseId(lease).build()));
-    return new Offer(client, lease, client.getLeaseClient().keepAlive(lease, new Unheard()));
+    return new Registration(
+        client, lease, client.getLeaseClient().keepAlive(lease, new NoOpObserver()));
   }
 
   @Override
@@ -55,7 +56,8 @@ public final class ServiceDirectory implements AutoCloseable {
   }
 
   /** An instance that others can see. */
-  public record Offer(Client client, long lease, CloseableClient renewals) implements AutoCloseable {
+  public record Registration(Client client, long lease, CloseableClient renewals)
+      implements AutoCloseable {
     /** Withdraws it at once. */
     @Override
     public void close() {
@@ -65,7 +67,7 @@ public final class ServiceDirectory implements AutoCloseable {
   }
 
   /** The client renews by itself; there is nothing to do about an answer. */
-  private static final class Unheard implements StreamObserver<LeaseKeepAliveResponse> {
+  private static final class NoOpObserver implements StreamObserver<LeaseKeepAliveResponse> {
     @Override
     public void onNext(LeaseKeepAliveResponse answer) {}
 

@@ -10,19 +10,19 @@ import java.net.InetAddress;
 import org.jspecify.annotations.Nullable;
 
 /** One connection through a relay. All state belongs to the event loop. */
-final class Pipe {
+final class RelayConnection {
   private static final int CONNECT_MILLIS = 2_000;
 
   private final Channel dialer;
-  private final Side fromDialer;
-  private final Side fromTarget;
+  private final RelayHandler fromDialer;
+  private final RelayHandler fromTarget;
   private @Nullable Channel target;
 
   /** A connection whose dialer isn't connected on yet. */
-  Pipe(Channel dialer, boolean forwardOpen, boolean backwardOpen) {
+  RelayConnection(Channel dialer, boolean forwardOpen, boolean backwardOpen) {
     this.dialer = dialer;
-    this.fromDialer = new Side(forwardOpen);
-    this.fromTarget = new Side(backwardOpen);
+    this.fromDialer = new RelayHandler(forwardOpen);
+    this.fromTarget = new RelayHandler(backwardOpen);
   }
 
   /** Thread: the loop. */
@@ -42,7 +42,7 @@ final class Pipe {
                   if (connected.isSuccess()) {
                     join(connected.channel());
                   } else {
-                    Side.breakOff(dialer);
+                    RelayHandler.breakOff(dialer);
                   }
                 });
   }
@@ -79,8 +79,8 @@ final class Pipe {
         .eventLoop()
         .execute(
             () -> {
-              Side.breakOff(dialer);
-              Side.breakOff(target);
+              RelayHandler.breakOff(dialer);
+              RelayHandler.breakOff(target);
             });
   }
 }

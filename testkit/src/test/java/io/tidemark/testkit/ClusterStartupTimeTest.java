@@ -9,7 +9,7 @@ import org.junit.jupiter.api.Timeout;
 
 /** The best of some rounds: what a cluster costs when classes are loaded and nobody else runs. */
 @Timeout(120)
-class StartUpTest {
+class ClusterStartupTimeTest {
   private static final int ROUNDS = 4;
 
   private static long bestMillis(int nodes) {

@@ -16,14 +16,14 @@ import org.jspecify.annotations.Nullable;
  * included. It reads a buffer only when the last one has left, and holds what it has read while its
  * gate is closed, which is one buffer. Thread: the event loop, for everything.
  */
-final class Side extends ChannelInboundHandlerAdapter {
+final class RelayHandler extends ChannelInboundHandlerAdapter {
   private final Queue<Object> held = new ArrayDeque<>();
   private boolean open;
   private boolean ended;
   private @Nullable Channel channel;
   private @Nullable Channel other;
 
-  Side(boolean open) {
+  RelayHandler(boolean open) {
     this.open = open;
   }
 
