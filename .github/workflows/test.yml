@@ -25,7 +25,7 @@ jobs:
           - lint verify
           - simulation kv security
           - chaos
-          - clients drills console
+          - clients operations console
           - budgets conformance
     steps:
       - uses: actions/checkout@v4

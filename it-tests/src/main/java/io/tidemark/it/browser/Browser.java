@@ -4,8 +4,8 @@ import com.google.gson.JsonArray;
 import com.google.gson.JsonElement;
 import com.google.gson.JsonParser;
 import io.tidemark.it.process.Await;
-import io.tidemark.it.process.Command;
-import io.tidemark.it.process.Command.Running;
+import io.tidemark.it.process.ExternalCommand;
+import io.tidemark.it.process.ExternalCommand.Running;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.URI;
@@ -47,7 +47,7 @@ public final class Browser implements AutoCloseable {
   public static Browser start(Path directory) {
     Path profile = directory.resolve("profile");
     Running running =
-        Command.of(program().orElseThrow())
+        ExternalCommand.of(program().orElseThrow())
             .with(
                 "--headless=new",
                 // It visits pages of this test only; and root can't have the sandbox.
@@ -70,7 +70,7 @@ public final class Browser implements AutoCloseable {
   }
 
   /** A new page of this size; nothing is loaded yet. */
-  public Page open(int width, int height) {
+  public BrowserPage open(int width, int height) {
     try {
       HttpResponse<String> made =
           HttpClient.newHttpClient()
@@ -78,7 +78,7 @@ public final class Browser implements AutoCloseable {
                   HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + port + "/json/list"))
                       .build(),
                   HttpResponse.BodyHandlers.ofString());
-      return new Page(new DevTools(firstPage(made.body())), width, height);
+      return new BrowserPage(new DevToolsClient(firstPage(made.body())), width, height);
     } catch (IOException failed) {
       throw new UncheckedIOException(failed);
     } catch (InterruptedException interrupted) {

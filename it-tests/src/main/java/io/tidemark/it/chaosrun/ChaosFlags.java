@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  * @param soak whether to look at what members hold, which then are never ended
  * @param help whether only to say what there is
  */
-record ChaosFlags(ChaosPlan plan, @Nullable Path recheck, boolean soak, boolean help) {
+record ChaosFlags(ChaosConfig plan, @Nullable Path recheck, boolean soak, boolean help) {
   static final String USAGE =
       """
       Usage: scripts/chaos [--minutes M] [--seed S] [--members 3|5] [--faults KIND,...] [--soak] [--out DIR]
@@ -83,8 +83,8 @@ record ChaosFlags(ChaosPlan plan, @Nullable Path recheck, boolean soak, boolean 
     Path directory = out != null ? out : defaultDirectory(recheck, seed);
     Duration time = Duration.ofMillis((long) (minutes * 60_000));
     return new ChaosFlags(
-        new ChaosPlan(
-            time, seed, members, kinds, Integer.MAX_VALUE, 1_000, ChaosPlan.FULL_LOAD, directory),
+        new ChaosConfig(
+            time, seed, members, kinds, Integer.MAX_VALUE, 1_000, ChaosConfig.FULL_LOAD, directory),
         recheck,
         soak,
         help);

@@ -1,13 +1,13 @@
 package io.tidemark.it.chaosrun;
 
 import io.tidemark.checker.Violation;
+import io.tidemark.it.checker.RecordingChecker;
+import io.tidemark.it.checker.RecordingFile;
+import io.tidemark.it.checker.RunRecording;
+import io.tidemark.it.harness.ProcessCluster;
 import io.tidemark.it.nemesis.FaultKind;
 import io.tidemark.it.report.HtmlReport;
-import io.tidemark.it.report.JsonResult;
-import io.tidemark.it.rig.ProcessCluster;
-import io.tidemark.it.verdict.Judges;
-import io.tidemark.it.verdict.Recording;
-import io.tidemark.it.verdict.RecordingFile;
+import io.tidemark.it.report.JsonReport;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -40,10 +40,10 @@ public final class ChaosMain {
       return 0;
     }
     if (flags.recheck() != null) {
-      Recording recording = RecordingFile.read(flags.recheck());
+      RunRecording recording = RecordingFile.read(flags.recheck());
       return judge(recording, flags.plan().directory()) ? 0 : 1;
     }
-    ChaosPlan plan = flags.plan();
+    ChaosConfig plan = flags.plan();
     Files.createDirectories(plan.directory());
     System.out.printf(
         "seed %d, %d members, %d s, faults %s%n",
@@ -59,11 +59,11 @@ public final class ChaosMain {
     if (!unavailable.isEmpty()) {
       System.out.println("unavailable on this machine: " + unavailable);
     }
-    Footprints footprints = new Footprints();
-    Recording recording;
+    ResourceLeakChecker footprints = new ResourceLeakChecker();
+    RunRecording recording;
     try {
       Consumer<ProcessCluster> healed = flags.soak() ? footprints::look : cluster -> {};
-      recording = new ChaosRun(plan, System.out::println, healed).run();
+      recording = new ChaosRunner(plan, System.out::println, healed).run();
     } catch (AssertionError | RuntimeException broken) {
       broken.printStackTrace(System.out);
       System.out.println("FAILED: seed " + plan.seed() + ": the run broke off: " + first(broken));
@@ -76,7 +76,7 @@ public final class ChaosMain {
     return judge(recording, plan.directory()) && flat ? 0 : 1;
   }
 
-  private static boolean isFlat(Footprints footprints) {
+  private static boolean isFlat(ResourceLeakChecker footprints) {
     List<String> lines = new ArrayList<>();
     boolean flat = footprints.judge(lines);
     System.out.println("held, in the three thirds of the run:");
@@ -89,16 +89,16 @@ public final class ChaosMain {
     return String.valueOf(broken.getMessage()).lines().findFirst().orElse("");
   }
 
-  private static boolean judge(Recording recording, Path directory) throws IOException {
-    List<Violation> violations = Judges.check(recording);
+  private static boolean judge(RunRecording recording, Path directory) throws IOException {
+    List<Violation> violations = RecordingChecker.check(recording);
     violations.stream().limit(SHOWN).forEach(System.out::println);
-    Verdict verdict = Verdict.of(recording, violations);
+    ChaosResult verdict = ChaosResult.of(recording, violations);
     Files.createDirectories(directory);
     Path page = directory.resolve("report.html");
     Files.writeString(page, HtmlReport.of(recording, violations, verdict.line()));
     Files.writeString(
         directory.resolve("result.json"),
-        JsonResult.of(recording, violations, verdict.passed(), verdict));
+        JsonReport.of(recording, violations, verdict.passed(), verdict));
     System.out.println("report: " + page);
     System.out.println(verdict.line());
     return verdict.passed();

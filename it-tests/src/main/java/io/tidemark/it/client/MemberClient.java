@@ -120,11 +120,11 @@ public final class MemberClient implements AutoCloseable {
     channel.resetConnectBackoff();
   }
 
-  public Attempt<PutResponse> put(PutRequest request) {
+  public CallResult<PutResponse> put(PutRequest request) {
     return attempt(() -> kv().put(request));
   }
 
-  public Attempt<PutResponse> put(String key, String value) {
+  public CallResult<PutResponse> put(String key, String value) {
     return put(
         PutRequest.newBuilder()
             .setKey(ByteString.copyFromUtf8(key))
@@ -132,17 +132,17 @@ public final class MemberClient implements AutoCloseable {
             .build());
   }
 
-  public Attempt<RangeResponse> range(RangeRequest request) {
+  public CallResult<RangeResponse> range(RangeRequest request) {
     return attempt(() -> kv().range(request));
   }
 
   /** One key, linearizable. */
-  public Attempt<RangeResponse> get(String key) {
+  public CallResult<RangeResponse> get(String key) {
     return range(RangeRequest.newBuilder().setKey(ByteString.copyFromUtf8(key)).build());
   }
 
   /** One key from the member's own state. */
-  public Attempt<RangeResponse> getLocal(String key) {
+  public CallResult<RangeResponse> getLocal(String key) {
     return range(
         RangeRequest.newBuilder()
             .setKey(ByteString.copyFromUtf8(key))
@@ -150,59 +150,59 @@ public final class MemberClient implements AutoCloseable {
             .build());
   }
 
-  public Attempt<DeleteRangeResponse> delete(DeleteRangeRequest request) {
+  public CallResult<DeleteRangeResponse> delete(DeleteRangeRequest request) {
     return attempt(() -> kv().deleteRange(request));
   }
 
-  public Attempt<DeleteRangeResponse> delete(String key) {
+  public CallResult<DeleteRangeResponse> delete(String key) {
     return delete(DeleteRangeRequest.newBuilder().setKey(ByteString.copyFromUtf8(key)).build());
   }
 
-  public Attempt<TxnResponse> txn(TxnRequest request) {
+  public CallResult<TxnResponse> txn(TxnRequest request) {
     return attempt(() -> kv().txn(request));
   }
 
-  public Attempt<CompactionResponse> compact(long revision) {
+  public CallResult<CompactionResponse> compact(long revision) {
     return attempt(
         () -> kv().compact(CompactionRequest.newBuilder().setRevision(revision).build()));
   }
 
-  public Attempt<StatusResponse> status() {
+  public CallResult<StatusResponse> status() {
     return attempt(() -> maintenance().status(StatusRequest.getDefaultInstance()));
   }
 
-  public Attempt<AlarmResponse> alarm(AlarmRequest request) {
+  public CallResult<AlarmResponse> alarm(AlarmRequest request) {
     return attempt(() -> maintenance().alarm(request));
   }
 
-  public Attempt<HashKVResponse> hashKv(long revision) {
+  public CallResult<HashKVResponse> hashKv(long revision) {
     return attempt(
         () -> maintenance().hashKV(HashKVRequest.newBuilder().setRevision(revision).build()));
   }
 
-  public Attempt<MemberAddResponse> memberAdd(URI peerUrl, boolean learner) {
+  public CallResult<MemberAddResponse> memberAdd(URI peerUrl, boolean learner) {
     MemberAddRequest request =
         MemberAddRequest.newBuilder().addPeerURLs(peerUrl.toString()).setIsLearner(learner).build();
     return attempt(() -> cluster().memberAdd(request));
   }
 
-  public Attempt<MemberRemoveResponse> memberRemove(long id) {
+  public CallResult<MemberRemoveResponse> memberRemove(long id) {
     MemberRemoveRequest request = MemberRemoveRequest.newBuilder().setID(id).build();
     return attempt(() -> cluster().memberRemove(request));
   }
 
-  public Attempt<MemberUpdateResponse> memberUpdate(long id, URI peerUrl) {
+  public CallResult<MemberUpdateResponse> memberUpdate(long id, URI peerUrl) {
     MemberUpdateRequest request =
         MemberUpdateRequest.newBuilder().setID(id).addPeerURLs(peerUrl.toString()).build();
     return attempt(() -> cluster().memberUpdate(request));
   }
 
-  public Attempt<MemberPromoteResponse> memberPromote(long id) {
+  public CallResult<MemberPromoteResponse> memberPromote(long id) {
     MemberPromoteRequest request = MemberPromoteRequest.newBuilder().setID(id).build();
     return attempt(() -> cluster().memberPromote(request));
   }
 
-  public Attempt<MemberListResponse> memberList() {
+  public CallResult<MemberListResponse> memberList() {
     return attempt(
         () -> cluster().memberList(MemberListRequest.newBuilder().setLinearizable(true).build()));
   }
@@ -239,11 +239,11 @@ public final class MemberClient implements AutoCloseable {
         .withDeadlineAfter(patience.toNanos(), TimeUnit.NANOSECONDS);
   }
 
-  private static <T> Attempt<T> attempt(Supplier<T> call) {
+  private static <T> CallResult<T> attempt(Supplier<T> call) {
     try {
-      return new Attempt.Answered<>(call.get());
+      return new CallResult.Success<>(call.get());
     } catch (StatusRuntimeException refused) {
-      return new Attempt.Refused<>(refused.getStatus());
+      return new CallResult.Failure<>(refused.getStatus());
     }
   }
 }

@@ -19,7 +19,7 @@ import io.tidemark.api.mvccpb.Event;
 import io.tidemark.api.mvccpb.KeyValue;
 import io.tidemark.checker.EventLog;
 import io.tidemark.checker.Violation;
-import io.tidemark.it.history.Outcome.Done;
+import io.tidemark.it.history.KvResult.Success;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -56,16 +56,19 @@ import org.jspecify.annotations.Nullable;
  */
 public final class HistoryChecker {
   private final EventLog log;
-  private final List<Operation> operations;
+  private final List<KvOperation> operations;
   private final String scope;
-  private final List<Compaction> compactions;
+  private final List<CompactionRecord> compactions;
   private final RevisionFloor floor;
   private final Map<Long, RevisionFloor> memberFloors;
-  private final Map<Long, Operation> causes = new HashMap<>();
+  private final Map<Long, KvOperation> causes = new HashMap<>();
   private final List<Violation> violations = new ArrayList<>();
 
   private HistoryChecker(
-      EventLog log, List<Operation> operations, String scope, List<Compaction> compactions) {
+      EventLog log,
+      List<KvOperation> operations,
+      String scope,
+      List<CompactionRecord> compactions) {
     this.log = log;
     this.compactions = List.copyOf(compactions);
     this.scope = scope;
@@ -81,25 +84,28 @@ public final class HistoryChecker {
   }
 
   /** Everything that is wrong; empty means the history is fine. */
-  public static List<Violation> check(EventLog log, List<Operation> operations) {
+  public static List<Violation> check(EventLog log, List<KvOperation> operations) {
     return check(log, operations, "");
   }
 
   /**
    * The same for keys that begin with {@code scope}; others are none of these operations' business.
    */
-  public static List<Violation> check(EventLog log, List<Operation> operations, String scope) {
+  public static List<Violation> check(EventLog log, List<KvOperation> operations, String scope) {
     return check(log, operations, scope, List.of());
   }
 
   /** The same for a store that was compacted meanwhile. */
   public static List<Violation> check(
-      EventLog log, List<Operation> operations, String scope, List<Compaction> compactions) {
+      EventLog log,
+      List<KvOperation> operations,
+      String scope,
+      List<CompactionRecord> compactions) {
     HistoryChecker checker = new HistoryChecker(log, operations, scope, compactions);
     checker.violations.addAll(log.faults());
     checker.explainPuts();
     checker.explainDeletes();
-    for (Operation operation : checker.operations) {
+    for (KvOperation operation : checker.operations) {
       operation.outcome().done().ifPresent(done -> checker.judge(operation, done));
       checker.checkRequestedRevision(operation);
     }
@@ -110,8 +116,8 @@ public final class HistoryChecker {
 
   /** Puts name their attempt by its unique value. */
   private void explainPuts() {
-    Map<String, Operation> byValue = new HashMap<>();
-    for (Operation operation : operations) {
+    Map<String, KvOperation> byValue = new HashMap<>();
+    for (KvOperation operation : operations) {
       for (String value : operation.action().puts().values()) {
         if (byValue.put(value, operation) != null) {
           throw new IllegalArgumentException("value used twice: " + value);
@@ -121,13 +127,13 @@ public final class HistoryChecker {
     Map<String, Long> seen = new HashMap<>();
     for (Event event : log.events()) {
       if (event.getType() == Event.EventType.PUT && isInScope(event)) {
-        Operation cause = byValue.get(event.getKv().getValue().toStringUtf8());
+        KvOperation cause = byValue.get(event.getKv().getValue().toStringUtf8());
         explain(event, cause, seen);
       }
     }
   }
 
-  private void explain(Event event, @Nullable Operation cause, Map<String, Long> seen) {
+  private void explain(Event event, @Nullable KvOperation cause, Map<String, Long> seen) {
     long revision = event.getKv().getModRevision();
     String value = event.getKv().getValue().toStringUtf8();
     if (cause == null || !value.equals(cause.action().puts().get(key(event.getKv())))) {
@@ -149,14 +155,14 @@ public final class HistoryChecker {
 
   /** Deletes are named by their revision, or else go to attempts that nobody answered. */
   private void explainDeletes() {
-    Map<Long, Operation> answered = new HashMap<>();
-    Map<String, Deque<Operation>> unanswered = new HashMap<>();
+    Map<Long, KvOperation> answered = new HashMap<>();
+    Map<String, Deque<KvOperation>> unanswered = new HashMap<>();
     operations.stream()
         .filter(operation -> isDelete(operation.action()))
-        .sorted(Comparator.comparingLong(Operation::beganNanos))
+        .sorted(Comparator.comparingLong(KvOperation::beganNanos))
         .forEach(
             operation -> {
-              Optional<Done> done = operation.outcome().done();
+              Optional<Success> done = operation.outcome().done();
               if (done.isPresent() && done.get().changed()) {
                 answered.putIfAbsent(done.get().revision(), operation);
               } else if (done.isEmpty() && !operation.outcome().isRejected()) {
@@ -173,14 +179,14 @@ public final class HistoryChecker {
   }
 
   private void explainDelete(
-      Event event, Map<Long, Operation> answered, Map<String, Deque<Operation>> unanswered) {
+      Event event, Map<Long, KvOperation> answered, Map<String, Deque<KvOperation>> unanswered) {
     long revision = event.getKv().getModRevision();
-    Operation writer = causes.get(revision);
-    if (writer != null && writer.action() instanceof Action.Txn) {
+    KvOperation writer = causes.get(revision);
+    if (writer != null && writer.action() instanceof KvRequest.Txn) {
       return; // See checkTxnEffect.
     }
     String key = key(event.getKv());
-    Operation cause = answered.get(revision);
+    KvOperation cause = answered.get(revision);
     if (cause == null || !cause.action().key().equals(key)) {
       cause = unanswered.getOrDefault(key, new ArrayDeque<>()).pollFirst();
     }
@@ -192,7 +198,7 @@ public final class HistoryChecker {
   }
 
   /** An effect never has a revision that was known before its attempt began. */
-  private void judgeOrder(long revision, Operation cause) {
+  private void judgeOrder(long revision, KvOperation cause) {
     long known = floor.before(cause.beganNanos());
     if (revision <= known) {
       violations.add(
@@ -205,8 +211,8 @@ public final class HistoryChecker {
   }
 
   /** Checks the revision at which a transaction wrote, whatever its client was told. */
-  private void checkTxnEffect(long revision, Operation cause) {
-    if (!(cause.action() instanceof Action.Txn txn)) {
+  private void checkTxnEffect(long revision, KvOperation cause) {
+    if (!(cause.action() instanceof KvRequest.Txn txn)) {
       return;
     }
     if (!comparisonsHold(txn, revision - 1)) {
@@ -234,7 +240,7 @@ public final class HistoryChecker {
     return type + " " + key + "=" + value;
   }
 
-  private boolean comparisonsHold(Action.Txn txn, long revision) {
+  private boolean comparisonsHold(KvRequest.Txn txn, long revision) {
     return txn.expectedMods().entrySet().stream()
         .allMatch(
             expected ->
@@ -245,19 +251,20 @@ public final class HistoryChecker {
   }
 
   /** Checks that a read at a revision was served or rejected as that revision demands. */
-  private void checkRequestedRevision(Operation operation) {
-    if (!(operation.action() instanceof Action.Read read) || read.revision() == 0) {
+  private void checkRequestedRevision(KvOperation operation) {
+    if (!(operation.action() instanceof KvRequest.Read read) || read.revision() == 0) {
       return;
     }
-    Stream<Compaction> beyond = compactions.stream().filter(c -> c.revision() > read.revision());
-    if (operation.outcome() instanceof Done done) {
+    Stream<CompactionRecord> beyond =
+        compactions.stream().filter(c -> c.revision() > read.revision());
+    if (operation.outcome() instanceof Success done) {
       if (read.revision() > done.revision()) {
         fault(FUTURE, operation, read);
       } else if (!read.local()
           && beyond.anyMatch(c -> c.acknowledgedNanos() < operation.beganNanos())) {
         fault(WRONG_COMPACTION, operation, read);
       }
-    } else if (operation.outcome() instanceof Outcome.Rejected rejected) {
+    } else if (operation.outcome() instanceof KvResult.Rejected rejected) {
       if (rejected.is(EtcdError.COMPACTED)
           && beyond.noneMatch(c -> c.beganNanos() < operation.endedNanos())) {
         fault(WRONG_COMPACTION, operation, read);
@@ -269,8 +276,8 @@ public final class HistoryChecker {
     }
   }
 
-  private void judge(Operation operation, Done done) {
-    Operation writer = causes.get(done.revision());
+  private void judge(KvOperation operation, Success done) {
+    KvOperation writer = causes.get(done.revision());
     if (done.revision() > log.lastRevision()
         || (writer != null && writer.beganNanos() >= operation.endedNanos())) {
       fault(
@@ -297,46 +304,47 @@ public final class HistoryChecker {
           operation,
           done);
     }
-    violations.addAll(operation.action().on(new Answer(operation, done)));
+    violations.addAll(operation.action().on(new ResponseChecker(operation, done)));
   }
 
   /** Compares an answer with the log. */
-  private final class Answer implements Action.Cases<List<Violation>> {
-    private final Operation operation;
-    private final Done done;
+  private final class ResponseChecker implements KvRequest.Visitor<List<Violation>> {
+    private final KvOperation operation;
+    private final Success done;
 
-    Answer(Operation operation, Done done) {
+    ResponseChecker(KvOperation operation, Success done) {
       this.operation = operation;
       this.done = done;
     }
 
     @Override
-    public List<Violation> put(Action.Put put) {
-      return expectPrevious(Stream.of(KeyRange.of(put.key())));
+    public List<Violation> put(KvRequest.Put put) {
+      return expectPrevious(Stream.of(StringKeyRange.of(put.key())));
     }
 
     @Override
-    public List<Violation> delete(Action.Delete delete) {
+    public List<Violation> delete(KvRequest.Delete delete) {
       return done.changed()
-          ? expectPrevious(Stream.of(KeyRange.of(delete.key())))
+          ? expectPrevious(Stream.of(StringKeyRange.of(delete.key())))
           : expect(WRONG_READ, List.of(), log.rangeAt(delete.key(), "", done.revision()));
     }
 
     @Override
-    public List<Violation> txn(Action.Txn txn) {
+    public List<Violation> txn(KvRequest.Txn txn) {
       if (done.changed()) {
         return expectPrevious(
-            Stream.concat(txn.puts().keySet().stream().map(KeyRange::of), txn.deletes().stream()));
+            Stream.concat(
+                txn.puts().keySet().stream().map(StringKeyRange::of), txn.deletes().stream()));
       }
       List<KeyValue> compared =
-          rangesAt(txn.expectedMods().keySet().stream().map(KeyRange::of), done.revision());
+          rangesAt(txn.expectedMods().keySet().stream().map(StringKeyRange::of), done.revision());
       return comparisonsHold(txn, done.revision())
           ? List.of(about(WRONG_BRANCH, operation + " on " + compared, operation, done))
           : expect(WRONG_READ, done.found(), compared);
     }
 
     @Override
-    public List<Violation> read(Action.Read read) {
+    public List<Violation> read(KvRequest.Read read) {
       long revision = read.revision() == 0 ? done.revision() : read.revision();
       List<KeyValue> all = rangesAt(Stream.of(read.range()), revision);
       if (done.count() != all.size()) {
@@ -346,7 +354,7 @@ public final class HistoryChecker {
       return expect(WRONG_READ, done.found(), all.subList(0, returned));
     }
 
-    private List<Violation> expectPrevious(Stream<KeyRange> written) {
+    private List<Violation> expectPrevious(Stream<StringKeyRange> written) {
       return expect(WRONG_PREVIOUS, done.found(), rangesAt(written, done.revision() - 1));
     }
 
@@ -359,9 +367,9 @@ public final class HistoryChecker {
   }
 
   /** The key-value pairs of disjoint ranges as of a revision, sorted by key. */
-  private List<KeyValue> rangesAt(Stream<KeyRange> ranges, long revision) {
+  private List<KeyValue> rangesAt(Stream<StringKeyRange> ranges, long revision) {
     return ranges
-        .sorted(Comparator.comparing(KeyRange::key))
+        .sorted(Comparator.comparing(StringKeyRange::key))
         .flatMap(range -> log.rangeAt(range.key(), range.end(), revision).stream())
         .toList();
   }
@@ -380,24 +388,24 @@ public final class HistoryChecker {
             kind, detail, event.getKv().getKey().toStringUtf8(), event.getKv().getModRevision()));
   }
 
-  private void fault(Violation.Kind kind, String detail, Operation operation, Done done) {
+  private void fault(Violation.Kind kind, String detail, KvOperation operation, Success done) {
     violations.add(about(kind, detail, operation, done));
   }
 
-  private void fault(Violation.Kind kind, Operation operation, Action.Read read) {
+  private void fault(Violation.Kind kind, KvOperation operation, KvRequest.Read read) {
     violations.add(new Violation(kind, operation.toString(), read.key(), read.revision()));
   }
 
   private static Violation about(
-      Violation.Kind kind, String detail, Operation operation, Done done) {
+      Violation.Kind kind, String detail, KvOperation operation, Success done) {
     return new Violation(kind, detail, operation.action().key(), done.revision());
   }
 
-  private static boolean isDelete(Action action) {
-    return action instanceof Action.Delete;
+  private static boolean isDelete(KvRequest action) {
+    return action instanceof KvRequest.Delete;
   }
 
-  private static boolean isLocal(Action action) {
-    return action instanceof Action.Read read && read.local();
+  private static boolean isLocal(KvRequest action) {
+    return action instanceof KvRequest.Read read && read.local();
   }
 }

@@ -10,14 +10,14 @@ import java.util.TreeMap;
 final class RevisionFloor {
   private final NavigableMap<Long, Long> knownByEnd = new TreeMap<>();
 
-  RevisionFloor(List<Operation> operations) {
-    List<Operation> byEnd =
+  RevisionFloor(List<KvOperation> operations) {
+    List<KvOperation> byEnd =
         operations.stream()
             .filter(operation -> operation.outcome().done().isPresent())
-            .sorted(Comparator.comparingLong(Operation::endedNanos))
+            .sorted(Comparator.comparingLong(KvOperation::endedNanos))
             .toList();
     long known = 0;
-    for (Operation operation : byEnd) {
+    for (KvOperation operation : byEnd) {
       known = Math.max(known, operation.outcome().done().orElseThrow().revision());
       knownByEnd.put(operation.endedNanos(), known);
     }

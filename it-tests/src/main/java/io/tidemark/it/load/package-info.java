@@ -3,7 +3,7 @@
  * compactions, backups, changes of members. Those of keys are in {@code history}.
  *
  * <p>Each kind has threads of its own, is started once and stopped once; what it recorded is judged
- * afterwards by {@code verdict}. Used by tests.
+ * afterwards by {@code checker}. Used by tests.
  */
 @NullMarked
 package io.tidemark.it.load;

@@ -1,8 +1,8 @@
 package io.tidemark.it.nemesis;
 
-import io.tidemark.it.rig.MemberClock;
-import io.tidemark.it.rig.PowerSwitch;
-import io.tidemark.it.rig.SmallDisk;
+import io.tidemark.it.harness.MemberClock;
+import io.tidemark.it.harness.PowerLossSimulator;
+import io.tidemark.it.harness.TmpfsDisk;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
@@ -66,10 +66,10 @@ public enum FaultKind {
   /** Whether this machine can do it: some need a program, or the right to mount file systems. */
   public boolean isAvailable() {
     return switch (this) {
-      case DISK_FULL -> SmallDisk.available();
-      case POWER_LOSS, POWER_OUTAGE -> PowerSwitch.available();
+      case DISK_FULL -> TmpfsDisk.available();
+      case POWER_LOSS, POWER_OUTAGE -> PowerLossSimulator.available();
       case CLOCK_JUMP -> MemberClock.available();
-      case FSYNC_ERROR, SLOW_DISK, DISK_STALL -> Tracer.available();
+      case FSYNC_ERROR, SLOW_DISK, DISK_STALL -> StraceInjector.available();
       default -> true;
     };
   }

@@ -13,7 +13,7 @@ package io.tidemark.it.nemesis;
  * @param proof what shows that it took effect; empty if nothing does
  */
 public record FaultRecord(
-    Step step,
+    ScheduledFault step,
     String members,
     long beganNanos,
     long healedNanos,

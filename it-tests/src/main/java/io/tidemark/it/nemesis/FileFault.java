@@ -1,8 +1,8 @@
 package io.tidemark.it.nemesis;
 
+import io.tidemark.it.harness.ProcessCluster;
 import io.tidemark.it.process.MemberProcess;
-import io.tidemark.it.process.Patience;
-import io.tidemark.it.rig.ProcessCluster;
+import io.tidemark.it.process.TimeoutScale;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -18,10 +18,10 @@ import java.util.Set;
  * say what to do; then the files are put back. A torn end of the log it has to mend by itself.
  */
 final class FileFault implements Fault {
-  private static final Duration REFUSES = Patience.stretch(Duration.ofSeconds(60));
+  private static final Duration REFUSES = TimeoutScale.stretch(Duration.ofSeconds(60));
 
   /** What is done to the files. */
-  private enum Way {
+  private enum Damage {
     MISSING,
     CORRUPT,
     TORN
@@ -30,13 +30,13 @@ final class FileFault implements Fault {
   private final ProcessCluster cluster;
   private final int victim;
   private final Random random;
-  private final Way way;
+  private final Damage way;
   private String what = "";
   private int exit = -1;
   private Path damaged = Path.of("");
   private byte[] original = {};
 
-  private FileFault(ProcessCluster cluster, int victim, Random random, Way way) {
+  private FileFault(ProcessCluster cluster, int victim, Random random, Damage way) {
     this.cluster = cluster;
     this.victim = victim;
     this.random = random;
@@ -44,15 +44,15 @@ final class FileFault implements Fault {
   }
 
   static Fault missing(ProcessCluster cluster, int victim, Random random) {
-    return new FileFault(cluster, victim, random, Way.MISSING);
+    return new FileFault(cluster, victim, random, Damage.MISSING);
   }
 
   static Fault corrupt(ProcessCluster cluster, int victim, Random random) {
-    return new FileFault(cluster, victim, random, Way.CORRUPT);
+    return new FileFault(cluster, victim, random, Damage.CORRUPT);
   }
 
   static Fault torn(ProcessCluster cluster, int victim, Random random) {
-    return new FileFault(cluster, victim, random, Way.TORN);
+    return new FileFault(cluster, victim, random, Damage.TORN);
   }
 
   @Override
@@ -60,7 +60,7 @@ final class FileFault implements Fault {
     MemberProcess process = cluster.member(victim);
     process.kill();
     Path data = process.spec().dataDir();
-    LogFiles log = new LogFiles(data);
+    RaftLogFiles log = new RaftLogFiles(data);
     try {
       damaged = choose(data, log);
       original = Files.readAllBytes(damaged);
@@ -68,9 +68,9 @@ final class FileFault implements Fault {
       switch (way) {
         case MISSING -> Files.delete(damaged);
         case CORRUPT -> corrupt();
-        case TORN -> LogFiles.tear(damaged);
+        case TORN -> RaftLogFiles.tear(damaged);
       }
-      if (way != Way.TORN) {
+      if (way != Damage.TORN) {
         process.start();
         exit = process.awaitExit(REFUSES);
         Files.write(damaged, original);
@@ -80,7 +80,7 @@ final class FileFault implements Fault {
     }
   }
 
-  private Path choose(Path data, LogFiles log) {
+  private Path choose(Path data, RaftLogFiles log) {
     List<Path> closed = log.closed();
     List<Path> choice = new ArrayList<>();
     switch (way) {
@@ -103,7 +103,7 @@ final class FileFault implements Fault {
 
   private void corrupt() throws IOException {
     byte[] bytes = original.clone();
-    int end = LogFiles.endOfRecords(bytes);
+    int end = RaftLogFiles.endOfRecords(bytes);
     int at = 16 + random.nextInt(Math.max(1, end - 32));
     bytes[at] ^= (byte) (1 << random.nextInt(8));
     Files.write(damaged, bytes);
@@ -122,7 +122,7 @@ final class FileFault implements Fault {
 
   @Override
   public String proof() {
-    if (way == Way.TORN) {
+    if (way == Damage.TORN) {
       return "torn: " + what;
     }
     String output = cluster.member(victim).recentOutput();
@@ -139,6 +139,6 @@ final class FileFault implements Fault {
   @Override
   public String confirm(String proof) {
     boolean cut = cluster.member(victim).recentOutput().contains("repairing a torn write");
-    return way != Way.TORN || cut ? proof : "";
+    return way != Damage.TORN || cut ? proof : "";
   }
 }

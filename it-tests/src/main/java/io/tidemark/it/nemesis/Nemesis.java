@@ -1,10 +1,10 @@
 package io.tidemark.it.nemesis;
 
 import io.tidemark.it.client.MemberClient;
+import io.tidemark.it.harness.ProcessCluster;
+import io.tidemark.it.harness.ReplicaStates;
 import io.tidemark.it.process.Await;
-import io.tidemark.it.process.Patience;
-import io.tidemark.it.rig.ProcessCluster;
-import io.tidemark.it.rig.Replicas;
+import io.tidemark.it.process.TimeoutScale;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -38,10 +38,10 @@ public final class Nemesis {
    * @return what happened; nothing is thrown for a fault without effect or a cluster that isn't
    *     ready
    */
-  public FaultRecord strike(Step step) {
+  public FaultRecord strike(ScheduledFault step) {
     int leader = cluster.awaitLeader();
     Random random = new Random(step.seed());
-    int victim = step.role() == Step.Role.LEADER ? leader : follower(leader, random);
+    int victim = step.role() == ScheduledFault.Role.LEADER ? leader : follower(leader, random);
     // A leader in the middle is heard by all: the bridge has to be somebody else.
     boolean bridge = step.kind() == FaultKind.BRIDGE && victim == leader;
     Fault fault = fault(step, bridge ? follower(leader, random) : victim, random);
@@ -73,30 +73,30 @@ public final class Nemesis {
     return IntStream.range(0, cluster.size()).boxed().collect(Collectors.toSet());
   }
 
-  private Fault fault(Step step, int victim, Random random) {
+  private Fault fault(ScheduledFault step, int victim, Random random) {
     return switch (step.kind()) {
       case KILL -> ProcessFault.kill(cluster, Set.of(victim));
       case BLACKOUT -> ProcessFault.kill(cluster, everybody());
-      case POWER_LOSS -> new PowerLoss(cluster, Set.of(victim), random);
-      case POWER_OUTAGE -> new PowerLoss(cluster, everybody(), random);
+      case POWER_LOSS -> new PowerLossFault(cluster, Set.of(victim), random);
+      case POWER_OUTAGE -> new PowerLossFault(cluster, everybody(), random);
       case PAUSE -> ProcessFault.pause(cluster, victim);
-      case CLOCK_JUMP -> new ClockJump(cluster, victim, random);
-      case ISOLATE -> LinkFault.isolate(cluster, victim);
-      case ONE_WAY -> LinkFault.oneWay(cluster, victim, random);
-      case BLOCK_INBOUND -> LinkFault.blockInbound(cluster, victim);
-      case BLOCK_OUTBOUND -> LinkFault.blockOutbound(cluster, victim);
-      case BRIDGE -> LinkFault.bridge(cluster, victim, random);
-      case SPLIT -> LinkFault.split(cluster, victim, random);
-      case DELAY -> LinkFault.delay(cluster, victim, random);
-      case LOSS -> LinkFault.loss(cluster, random);
-      case ROLLING_RESTART -> new RollingRestart(cluster, random);
-      case REPLACE -> new Replacement(cluster, victim);
-      case INSTALL -> new ForcedInstall(cluster, victim);
-      case DISK_FULL -> new FullDisk(cluster, SMALL_DISK);
-      case FSYNC_ERROR -> SyncFault.error(cluster, victim);
+      case CLOCK_JUMP -> new ClockJumpFault(cluster, victim, random);
+      case ISOLATE -> NetworkFault.isolate(cluster, victim);
+      case ONE_WAY -> NetworkFault.oneWay(cluster, victim, random);
+      case BLOCK_INBOUND -> NetworkFault.blockInbound(cluster, victim);
+      case BLOCK_OUTBOUND -> NetworkFault.blockOutbound(cluster, victim);
+      case BRIDGE -> NetworkFault.bridge(cluster, victim, random);
+      case SPLIT -> NetworkFault.split(cluster, victim, random);
+      case DELAY -> NetworkFault.delay(cluster, victim, random);
+      case LOSS -> NetworkFault.loss(cluster, random);
+      case ROLLING_RESTART -> new RollingRestartFault(cluster, random);
+      case REPLACE -> new MemberReplacementFault(cluster, victim);
+      case INSTALL -> new SnapshotInstallFault(cluster, victim);
+      case DISK_FULL -> new DiskFullFault(cluster, SMALL_DISK);
+      case FSYNC_ERROR -> FsyncFault.error(cluster, victim);
       case SLOW_DISK ->
-          SyncFault.delay(cluster, victim, Duration.ofMillis(10 + random.nextInt(100)));
-      case DISK_STALL -> SyncFault.delay(cluster, victim, Duration.ofSeconds(3));
+          FsyncFault.delay(cluster, victim, Duration.ofMillis(10 + random.nextInt(100)));
+      case DISK_STALL -> FsyncFault.delay(cluster, victim, Duration.ofSeconds(3));
       case TORN_TAIL -> FileFault.torn(cluster, victim, random);
       case MISSING_FILES -> FileFault.missing(cluster, victim, random);
       case CORRUPT_LOG -> FileFault.corrupt(cluster, victim, random);
@@ -117,7 +117,7 @@ public final class Nemesis {
 
   /** Whether every member served, and held what had been written by then, within the bound. */
   private boolean awaitReady() {
-    long deadline = System.nanoTime() + Patience.stretch(READY_MAX).toNanos();
+    long deadline = System.nanoTime() + TimeoutScale.stretch(READY_MAX).toNanos();
     List<CompletableFuture<Boolean>> all = new ArrayList<>();
     for (MemberClient client : cluster.clients()) {
       all.add(
@@ -133,7 +133,7 @@ public final class Nemesis {
       brief.redial();
       var read = brief.get("health");
       if (read.answered()
-          && Replicas.localRevision(brief) >= read.answer().getHeader().getRevision()) {
+          && ReplicaStates.localRevision(brief) >= read.answer().getHeader().getRevision()) {
         return true;
       }
       LockSupport.parkNanos(10_000_000);

@@ -1,7 +1,7 @@
 package io.tidemark.it.nemesis;
 
+import io.tidemark.it.harness.ProcessCluster;
 import io.tidemark.it.process.MemberProcess;
-import io.tidemark.it.rig.ProcessCluster;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -43,7 +43,7 @@ public final class Await {
 
   private static <T> T value(
       String what, Duration limit, long pollNanos, Supplier<@Nullable T> source) {
-    long deadline = System.nanoTime() + Patience.stretch(limit).toNanos();
+    long deadline = System.nanoTime() + TimeoutScale.stretch(limit).toNanos();
     while (true) {
       T value = source.get();
       if (value != null) {

@@ -31,17 +31,17 @@ public final class EtcdBinaries {
   }
 
   /** etcdctl with the given arguments. */
-  public static Command etcdctl(String... arguments) {
+  public static ExternalCommand etcdctl(String... arguments) {
     return binary(release(), "etcdctl").with(arguments);
   }
 
   /** etcdutl with the given arguments; in 3.4, etcdctl has the offline commands. */
-  public static Command etcdutl(String... arguments) {
+  public static ExternalCommand etcdutl(String... arguments) {
     return binary(release(), hasReference() ? "etcdutl" : "etcdctl").with(arguments);
   }
 
   /** etcdctl 3.4, as an old client, with the given arguments. */
-  public static Command legacyEtcdctl(String... arguments) {
+  public static ExternalCommand legacyEtcdctl(String... arguments) {
     return binary(LEGACY, "etcdctl").with(arguments);
   }
 
@@ -53,8 +53,8 @@ public final class EtcdBinaries {
     return Product.checkout().resolve(".tools").resolve(release);
   }
 
-  private static Command binary(String release, String name) {
-    return Command.of(path(release, name));
+  private static ExternalCommand binary(String release, String name) {
+    return ExternalCommand.of(path(release, name));
   }
 
   private static String path(String release, String name) {

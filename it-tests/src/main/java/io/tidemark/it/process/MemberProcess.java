@@ -127,7 +127,8 @@ public final class MemberProcess implements AutoCloseable {
   public void pause() {
     signal("STOP");
     Duration timeout = Duration.ofSeconds(30);
-    Command threadStates = Command.of("ps", "-L", "-o", "state=", "-p", Long.toString(pid()));
+    ExternalCommand threadStates =
+        ExternalCommand.of("ps", "-L", "-o", "state=", "-p", Long.toString(pid()));
     Await.until(
         "all threads of " + spec.name() + " to stop",
         timeout,

@@ -30,8 +30,8 @@ final class LinkProxy implements AutoCloseable {
   private final String name;
   private final ServerSocket listener;
   private final InetSocketAddress target;
-  private final Gate forward = new Gate();
-  private final Gate backward = new Gate();
+  private final TrafficShaper forward = new TrafficShaper();
+  private final TrafficShaper backward = new TrafficShaper();
   private final Set<Socket> sockets = ConcurrentHashMap.newKeySet();
   private volatile boolean closed;
 
@@ -51,18 +51,18 @@ final class LinkProxy implements AutoCloseable {
   }
 
   /** From the member that dials to the member that listens. */
-  Gate forward() {
+  TrafficShaper forward() {
     return forward;
   }
 
   /** Answers, on connections that the dialing member opened. */
-  Gate backward() {
+  TrafficShaper backward() {
     return backward;
   }
 
   /** Opens both ways, without delay or loss. */
   void healGates() {
-    for (Gate gate : new Gate[] {forward, backward}) {
+    for (TrafficShaper gate : new TrafficShaper[] {forward, backward}) {
       gate.delay(Duration.ZERO);
       gate.lose(0, Duration.ZERO, 0);
       gate.open(true);
@@ -112,7 +112,7 @@ final class LinkProxy implements AutoCloseable {
     }
   }
 
-  private void pump(String direction, Socket from, Socket to, Gate gate) {
+  private void pump(String direction, Socket from, Socket to, TrafficShaper gate) {
     BlockingQueue<Chunk> held = new ArrayBlockingQueue<>(CHUNKS_MAX);
     Thread writer = thread(direction + "-write", () -> writeAll(held, from, to, gate));
     thread(direction + "-read", () -> readAll(from, held, writer));
@@ -134,7 +134,7 @@ final class LinkProxy implements AutoCloseable {
     }
   }
 
-  private void writeAll(BlockingQueue<Chunk> held, Socket from, Socket to, Gate gate) {
+  private void writeAll(BlockingQueue<Chunk> held, Socket from, Socket to, TrafficShaper gate) {
     try {
       OutputStream out = to.getOutputStream();
       for (Chunk chunk = held.take(); !chunk.bytes().isEmpty(); chunk = held.take()) {

@@ -1,6 +1,6 @@
 package io.tidemark.it.proxy;
 
-import io.tidemark.it.process.Ports;
+import io.tidemark.it.process.PortAllocator;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -26,7 +26,7 @@ public final class PeerLinks implements AutoCloseable {
           String name = dialer + "-" + listener;
           proxies.put(
               new Pair(dialer, listener),
-              new LinkProxy(name, Ports.free(), peerPorts.get(listener)));
+              new LinkProxy(name, PortAllocator.free(), peerPorts.get(listener)));
         }
       }
     }
@@ -123,7 +123,7 @@ public final class PeerLinks implements AutoCloseable {
     proxies.values().forEach(LinkProxy::close);
   }
 
-  private void oneWay(int from, int to, Consumer<Gate> change) {
+  private void oneWay(int from, int to, Consumer<TrafficShaper> change) {
     change.accept(link(from, to).forward());
     change.accept(link(to, from).backward());
   }

@@ -1,9 +1,9 @@
 package io.tidemark.it.report;
 
 import io.tidemark.checker.Violation;
-import io.tidemark.it.load.LeaderWatch;
+import io.tidemark.it.checker.RunRecording;
+import io.tidemark.it.load.LeaderPoller;
 import io.tidemark.it.nemesis.FaultRecord;
-import io.tidemark.it.verdict.Recording;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
@@ -35,12 +35,12 @@ public final class HtmlReport {
       .passed { color: #1b7f4b } .failed { color: #c53030 }
       """;
 
-  private final Recording recording;
+  private final RunRecording recording;
   private final List<Violation> violations;
   private final Timeline timeline;
-  private final Svg svg = new Svg();
+  private final SvgBuilder svg = new SvgBuilder();
 
-  private HtmlReport(Recording recording, List<Violation> violations) {
+  private HtmlReport(RunRecording recording, List<Violation> violations) {
     this.recording = recording;
     this.violations = violations;
     this.timeline = new Timeline(recording);
@@ -51,7 +51,7 @@ public final class HtmlReport {
    *
    * @param verdict one line that begins with PASSED or FAILED
    */
-  public static String of(Recording recording, List<Violation> violations, String verdict) {
+  public static String of(RunRecording recording, List<Violation> violations, String verdict) {
     HtmlReport report = new HtmlReport(recording, violations);
     return report.page(verdict);
   }
@@ -89,7 +89,7 @@ public final class HtmlReport {
     marks(GAP, bottom);
     int seconds = (int) (timeline.slices() * timeline.sliceSeconds());
     for (int tick = 0; tick <= 10; tick++) {
-      svg.text(Svg.x(tick / 10.0) - 8, bottom + 16, "tick", tick * seconds / 10 + " s");
+      svg.text(SvgBuilder.x(tick / 10.0) - 8, bottom + 16, "tick", tick * seconds / 10 + " s");
     }
     return svg.drawing(bottom + 24);
   }
@@ -104,12 +104,12 @@ public final class HtmlReport {
       double ready = fault.readyNanos() == 0 ? 1 : timeline.share(fault.readyNanos());
       svg.rectangle(healed, ready, top, height, "mending", name + " healed, not all ready");
       int row = fault.step().number() % 2 == 0 ? 12 : 24;
-      svg.text(Svg.x(began), row, "name", fault.step().kind().text());
+      svg.text(SvgBuilder.x(began), row, "name", fault.step().kind().text());
     }
   }
 
   private void pane(int top, String title, double max, String unit) {
-    svg.text(Svg.LEFT + 4, top + 12, "title", title);
+    svg.text(SvgBuilder.LEFT + 4, top + 12, "title", title);
     svg.text(4, top + 10, "tick", String.format(Locale.ROOT, "%.0f %s", max, unit));
     svg.text(4, top + PANE, "tick", "0");
   }
@@ -141,16 +141,17 @@ public final class HtmlReport {
 
   /** A row for each member; the colour says whom it takes for the leader. */
   private int leadership(int top) {
-    svg.text(Svg.LEFT + 4, top + 12, "title", "whom each member takes for the leader (colour)");
+    svg.text(
+        SvgBuilder.LEFT + 4, top + 12, "title", "whom each member takes for the leader (colour)");
     int height = (PANE - 20) / recording.members();
     for (int member = 0; member < recording.members(); member++) {
       int row = top + 18 + member * height;
       int number = member;
       svg.text(4, row + height / 2 + 4, "m" + member, "m" + member);
-      List<LeaderWatch.Said> said =
+      List<LeaderPoller.Sample> said =
           recording.leaders().stream()
               .filter(s -> s.member() == number)
-              .sorted(Comparator.comparingLong(LeaderWatch.Said::nanos))
+              .sorted(Comparator.comparingLong(LeaderPoller.Sample::nanos))
               .toList();
       for (int i = 0; i < said.size(); i = stretch(said, i, row, height)) {}
     }
@@ -158,8 +159,8 @@ public final class HtmlReport {
   }
 
   /** Draws from one answer to the first that differs or comes late; gives that one's number. */
-  private int stretch(List<LeaderWatch.Said> said, int from, int row, int height) {
-    LeaderWatch.Said first = said.get(from);
+  private int stretch(List<LeaderPoller.Sample> said, int from, int row, int height) {
+    LeaderPoller.Sample first = said.get(from);
     int to = from;
     while (to + 1 < said.size()
         && said.get(to + 1).leader() == first.leader()
@@ -167,7 +168,7 @@ public final class HtmlReport {
       to++;
     }
     String style = "none";
-    for (LeaderWatch.Said other : recording.leaders()) {
+    for (LeaderPoller.Sample other : recording.leaders()) {
       if (other.own() == first.leader()) {
         style = "m" + other.member();
         break;
@@ -197,7 +198,7 @@ public final class HtmlReport {
 
   private void marks(int top, int bottom) {
     for (Violation violation : violations.stream().limit(VIOLATIONS_MAX).toList()) {
-      OptionalLong moment = Excerpt.moment(recording, violation);
+      OptionalLong moment = ViolationExcerpt.moment(recording, violation);
       if (moment.isPresent()) {
         svg.line(
             timeline.share(moment.getAsLong()),
@@ -215,7 +216,7 @@ public final class HtmlReport {
         "<h2>What faults cost</h2>\n<p>Milliseconds, median / worst: until another member led; from healing"
             + " until every member served again; the longest time without an acknowledged change.</p>\n"
             + "<table><tr><th>fault<th>count<th>new leader<th>ready<th>no changes</tr>\n");
-    for (FaultTable.Row row : FaultTable.of(recording)) {
+    for (FaultStatistics.Row row : FaultStatistics.of(recording)) {
       table.append(
           String.format(
               Locale.ROOT,
@@ -229,7 +230,7 @@ public final class HtmlReport {
     return table.append("</table>\n").toString();
   }
 
-  private static String spread(FaultTable.Spread millis) {
+  private static String spread(FaultStatistics.MedianMax millis) {
     return millis.median() < 0 ? "" : millis.median() + " / " + millis.worst();
   }
 
@@ -254,7 +255,8 @@ public final class HtmlReport {
     for (Violation violation : violations.stream().limit(VIOLATIONS_MAX).toList()) {
       list.append("<h3 class='failed'>").append(violation.kind()).append("</h3>\n<p>");
       list.append(Html.text(violation.detail())).append("</p>\n<pre>");
-      Excerpt.of(recording, violation).forEach(line -> list.append(Html.text(line)).append('\n'));
+      ViolationExcerpt.of(recording, violation)
+          .forEach(line -> list.append(Html.text(line)).append('\n'));
       list.append("</pre>\n");
     }
     return list.toString();

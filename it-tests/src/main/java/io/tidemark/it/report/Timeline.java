@@ -1,9 +1,9 @@
 package io.tidemark.it.report;
 
-import io.tidemark.it.history.Operation;
-import io.tidemark.it.history.Outcome;
-import io.tidemark.it.tape.Tape;
-import io.tidemark.it.verdict.Recording;
+import io.tidemark.it.checker.RunRecording;
+import io.tidemark.it.history.KvOperation;
+import io.tidemark.it.history.KvResult;
+import io.tidemark.it.recording.WatchRecording;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
@@ -20,11 +20,11 @@ final class Timeline {
 
   private static final long SLICE_MIN_NANOS = 500_000_000;
 
-  private final Recording recording;
+  private final RunRecording recording;
   private final long sliceNanos;
   private final int slices;
 
-  Timeline(Recording recording) {
+  Timeline(RunRecording recording) {
     this.recording = recording;
     long length = Math.max(1, recording.endedNanos() - recording.beganNanos());
     this.sliceNanos = Math.max(SLICE_MIN_NANOS, length / SLICES_MAX);
@@ -54,7 +54,7 @@ final class Timeline {
   /** Attempts per second that ended in the given way. */
   double[] rate(Kind kind) {
     double[] rate = new double[slices];
-    for (Operation operation : recording.operations()) {
+    for (KvOperation operation : recording.operations()) {
       if (Kind.of(operation.outcome()) == kind) {
         rate[slice(operation.endedNanos())] += 1 / sliceSeconds();
       }
@@ -69,21 +69,21 @@ final class Timeline {
     UNKNOWN,
     REJECTED;
 
-    static Kind of(Outcome outcome) {
+    static Kind of(KvResult outcome) {
       return outcome.on(
-          new Outcome.Cases<>() {
+          new KvResult.Visitor<>() {
             @Override
-            public Kind done(Outcome.Done done) {
+            public Kind done(KvResult.Success done) {
               return done.changed() ? CHANGED : READ;
             }
 
             @Override
-            public Kind rejected(Outcome.Rejected rejected) {
+            public Kind rejected(KvResult.Rejected rejected) {
               return REJECTED;
             }
 
             @Override
-            public Kind unknown(Outcome.Unknown unknown) {
+            public Kind unknown(KvResult.Unknown unknown) {
               return UNKNOWN;
             }
           });
@@ -96,7 +96,7 @@ final class Timeline {
     for (int i = 0; i < slices; i++) {
       all.add(new ArrayList<>());
     }
-    for (Operation operation : recording.operations()) {
+    for (KvOperation operation : recording.operations()) {
       all.get(slice(operation.endedNanos()))
           .add((operation.endedNanos() - operation.beganNanos()) / 1e6);
     }
@@ -113,17 +113,17 @@ final class Timeline {
    */
   double[] watchLag(int member) {
     Map<Long, Long> acknowledged = new HashMap<>();
-    for (Operation operation : recording.operations()) {
+    for (KvOperation operation : recording.operations()) {
       operation
           .outcome()
           .done()
-          .filter(Outcome.Done::changed)
+          .filter(KvResult.Success::changed)
           .ifPresent(done -> acknowledged.put(done.revision(), operation.endedNanos()));
     }
     double[] lag = new double[slices];
-    for (Tape tape : recording.tapes()) {
-      if (tape.member() == member && tape.purpose() == Tape.Purpose.ACCOUNT) {
-        for (Tape.Arrival arrival : tape.arrivals()) {
+    for (WatchRecording tape : recording.tapes()) {
+      if (tape.member() == member && tape.purpose() == WatchRecording.Purpose.ACCOUNT) {
+        for (WatchRecording.TimedResponse arrival : tape.arrivals()) {
           int slice = slice(arrival.nanos());
           arrival.response().getEventsList().stream()
               .map(event -> acknowledged.get(event.getKv().getModRevision()))

@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Test;
 
 /**
  * An exception in a callback of a future is lost if the dependent stage is discarded. Such a chain
- * must end in {@code exceptionally}, {@code Futures} or {@code Reply.faultOn}.
+ * must end in {@code exceptionally}, {@code Futures} or {@code RawResponse.faultOn}.
  */
 final class DiscardedFuturesTest {
   /** A statement that begins so, up to the next line that is indented no deeper. */

@@ -1,6 +1,6 @@
 package io.tidemark.it.chaos;
 
-import io.tidemark.it.chaosrun.ChaosPlan;
+import io.tidemark.it.chaosrun.ChaosConfig;
 import io.tidemark.it.nemesis.FaultKind;
 import io.tidemark.it.support.ResourceIntensive;
 import java.io.IOException;
@@ -45,7 +45,7 @@ class ChaosIT {
   @Tag("chaos")
   @Timeout(value = 8, unit = TimeUnit.MINUTES)
   void commonFaultsWithAFixedSeed() throws IOException {
-    CheckedChaosRun.run(Long.getLong("it.seed", 1), 3, GATE_FAULTS, LIGHT_LOAD, directory);
+    ChaosTestRunner.run(Long.getLong("it.seed", 1), 3, GATE_FAULTS, LIGHT_LOAD, directory);
   }
 
   @ParameterizedTest(name = "{0} members")
@@ -54,6 +54,7 @@ class ChaosIT {
   @Timeout(value = 20, unit = TimeUnit.MINUTES)
   void everyFaultWithAFreshSeed(int members) throws IOException {
     List<FaultKind> all = List.of(FaultKind.values());
-    CheckedChaosRun.run(CheckedChaosRun.freshSeed(), members, all, ChaosPlan.FULL_LOAD, directory);
+    ChaosTestRunner.run(
+        ChaosTestRunner.freshSeed(), members, all, ChaosConfig.FULL_LOAD, directory);
   }
 }

@@ -8,14 +8,14 @@ import io.tidemark.api.etcdserverpb.AlarmRequest;
 import io.tidemark.api.etcdserverpb.AlarmType;
 import io.tidemark.api.etcdserverpb.HashKVResponse;
 import io.tidemark.api.etcdserverpb.PutResponse;
-import io.tidemark.it.client.Attempt;
+import io.tidemark.it.client.CallResult;
 import io.tidemark.it.client.MemberClient;
+import io.tidemark.it.harness.ClusterSpec;
+import io.tidemark.it.harness.ProcessCluster;
+import io.tidemark.it.harness.ReplicaStates;
 import io.tidemark.it.process.Await;
 import io.tidemark.it.process.MemberProcess;
-import io.tidemark.it.rig.ClusterPlan;
-import io.tidemark.it.rig.ProcessCluster;
-import io.tidemark.it.rig.Replicas;
-import io.tidemark.it.support.Clusters;
+import io.tidemark.it.support.ClustersExtension;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -32,13 +32,13 @@ class CorruptMemberIT {
   private static final int KILLED_BY_TERM = 143;
   private static final String AGREE = "successfully checked hash on whole cluster";
 
-  @RegisterExtension final Clusters clusters = Clusters.perTest();
+  @RegisterExtension final ClustersExtension clusters = ClustersExtension.perTest();
 
   @Test
   void oneAlteredValueIsFoundAfterACompaction() throws Exception {
     ProcessCluster cluster =
         clusters.start(
-            ClusterPlan.of(3)
+            ClusterSpec.of(3)
                 .flags(
                     "--compact-hash-check-time=200ms",
                     "--corrupt-check-time=500ms",
@@ -49,7 +49,7 @@ class CorruptMemberIT {
     int altered = cluster.otherThan(leader);
     MemberProcess process = cluster.member(altered);
     stop(process);
-    StoreFiles.flipBit(process.spec().dataDir(), "k7");
+    StoreCorruptor.flipBit(process.spec().dataDir(), "k7");
     cluster.restart(altered);
 
     long id = cluster.client(altered).status().answer().getHeader().getMemberId();
@@ -89,8 +89,8 @@ class CorruptMemberIT {
     Set<Long> compacted = new HashSet<>();
     Set<Integer> hashes = new HashSet<>();
     for (MemberClient client : cluster.clients()) {
-      Await.until("no lag", SOON, () -> Replicas.localRevision(client) >= revision);
-      Attempt<HashKVResponse> answer = client.hashKv(revision);
+      Await.until("no lag", SOON, () -> ReplicaStates.localRevision(client) >= revision);
+      CallResult<HashKVResponse> answer = client.hashKv(revision);
       compacted.add(answer.answered() ? answer.answer().getCompactRevision() : Long.MAX_VALUE);
       hashes.add(answer.answered() ? answer.answer().getHash() : 0);
     }

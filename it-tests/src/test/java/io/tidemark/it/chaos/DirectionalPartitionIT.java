@@ -9,12 +9,12 @@ import io.tidemark.api.etcdserverpb.LeaseGrpc;
 import io.tidemark.api.etcdserverpb.LeaseKeepAliveRequest;
 import io.tidemark.api.etcdserverpb.LeaseKeepAliveResponse;
 import io.tidemark.it.client.MemberClient;
+import io.tidemark.it.harness.ClusterSpec;
+import io.tidemark.it.harness.ProcessCluster;
 import io.tidemark.it.process.Await;
-import io.tidemark.it.process.Ports;
+import io.tidemark.it.process.PortAllocator;
 import io.tidemark.it.process.Product;
-import io.tidemark.it.rig.ClusterPlan;
-import io.tidemark.it.rig.ProcessCluster;
-import io.tidemark.it.support.Clusters;
+import io.tidemark.it.support.ClustersExtension;
 import java.net.URI;
 import java.time.Duration;
 import java.util.Set;
@@ -38,7 +38,7 @@ class DirectionalPartitionIT {
   private static final Set<Integer> ALL = Set.of(0, 1, 2);
   private static final long TTL_SECONDS = 600;
 
-  @RegisterExtension static final Clusters CLUSTERS = Clusters.perClass();
+  @RegisterExtension static final ClustersExtension CLUSTERS = ClustersExtension.perClass();
 
   private static ProcessCluster cluster;
 
@@ -50,7 +50,7 @@ class DirectionalPartitionIT {
   static void start() {
     assumeTrue(Product.underTest() == Product.TIDEMARK, "etcd has no hook for links");
     // Otherwise MemberAdd is rejected during the health interval after connections are reset.
-    cluster = CLUSTERS.start(ClusterPlan.of(3).onLinks().flags("--strict-reconfig-check=false"));
+    cluster = CLUSTERS.start(ClusterSpec.of(3).onLinks().flags("--strict-reconfig-check=false"));
   }
 
   @BeforeEach
@@ -77,7 +77,7 @@ class DirectionalPartitionIT {
 
     // A change of the members needs the leader's permission.
     MemberClient client = cluster.client(follower);
-    URI peerUrl = URI.create("http://127.0.0.1:" + Ports.free());
+    URI peerUrl = URI.create("http://127.0.0.1:" + PortAllocator.free());
     client.memberRemove(client.memberAdd(peerUrl, true).answer().getMember().getID()).answer();
     assertEquals(term, term());
   }

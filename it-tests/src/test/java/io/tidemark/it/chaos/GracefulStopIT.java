@@ -4,13 +4,13 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 
 import io.tidemark.checker.EventLog;
-import io.tidemark.it.history.Operation;
-import io.tidemark.it.history.Workload;
-import io.tidemark.it.rig.ClusterPlan;
-import io.tidemark.it.rig.ProcessCluster;
-import io.tidemark.it.rig.Replicas;
-import io.tidemark.it.support.Clusters;
-import io.tidemark.it.support.Judged;
+import io.tidemark.it.harness.ClusterSpec;
+import io.tidemark.it.harness.ProcessCluster;
+import io.tidemark.it.harness.ReplicaStates;
+import io.tidemark.it.history.KvOperation;
+import io.tidemark.it.history.KvWorkload;
+import io.tidemark.it.support.ClustersExtension;
+import io.tidemark.it.support.HistoryAssertions;
 import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
@@ -27,14 +27,14 @@ class GracefulStopIT {
   private static final Duration THINK = Duration.ofMillis(5);
   private static final int KILLED_BY_TERM = 128 + 15;
 
-  @RegisterExtension final Clusters clusters = Clusters.perTest();
+  @RegisterExtension final ClustersExtension clusters = ClustersExtension.perTest();
 
   @Test
   void leaderEndsAndHandsOver() {
-    ProcessCluster cluster = clusters.start(ClusterPlan.of(3));
+    ProcessCluster cluster = clusters.start(ClusterSpec.of(3));
     int leader = cluster.awaitLeader();
-    List<Operation> history;
-    try (Workload load = Workload.start("t", cluster.clients(), 6, 5, 1).think(THINK)) {
+    List<KvOperation> history;
+    try (KvWorkload load = KvWorkload.start("t", cluster.clients(), 6, 5, 1).think(THINK)) {
       load.awaitChanges(100, FLOWS_AGAIN);
       cluster.member(leader).terminate();
       assertEquals(KILLED_BY_TERM, cluster.member(leader).awaitExit(EXIT));
@@ -43,6 +43,6 @@ class GracefulStopIT {
       history = load.stop();
     }
     cluster.restart(leader);
-    Judged.assertHistory(new EventLog(Replicas.agreed(cluster).events()), history);
+    HistoryAssertions.assertHistory(new EventLog(ReplicaStates.agreed(cluster).events()), history);
   }
 }

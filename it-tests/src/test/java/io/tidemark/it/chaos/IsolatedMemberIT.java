@@ -9,18 +9,18 @@ import io.grpc.Status;
 import io.tidemark.api.etcdserverpb.StatusResponse;
 import io.tidemark.api.etcdserverpb.WatchCreateRequest;
 import io.tidemark.checker.EventLog;
-import io.tidemark.it.client.Attempt;
+import io.tidemark.it.client.CallResult;
 import io.tidemark.it.client.MemberClient;
 import io.tidemark.it.client.MemberMetrics;
 import io.tidemark.it.client.WatchProbe;
+import io.tidemark.it.harness.ClusterSpec;
+import io.tidemark.it.harness.ProcessCluster;
+import io.tidemark.it.harness.ReplicaStates;
 import io.tidemark.it.process.Await;
-import io.tidemark.it.process.Command;
+import io.tidemark.it.process.ExternalCommand;
 import io.tidemark.it.process.Product;
-import io.tidemark.it.rig.ClusterPlan;
-import io.tidemark.it.rig.ProcessCluster;
-import io.tidemark.it.rig.Replicas;
-import io.tidemark.it.support.Clusters;
-import io.tidemark.it.support.Judged;
+import io.tidemark.it.support.ClustersExtension;
+import io.tidemark.it.support.HistoryAssertions;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
@@ -66,14 +66,14 @@ class IsolatedMemberIT {
           "\"Lag\":\\{\"appliedRevision\":(\\d+),\"dispatchedRevision\":(\\d+),"
               + "\"leaderCommit\":(\\d+),\"entries\":\\d+,\"ageMillis\":(\\d+)}");
 
-  @RegisterExtension static final Clusters CLUSTERS = Clusters.perClass();
+  @RegisterExtension static final ClustersExtension CLUSTERS = ClustersExtension.perClass();
 
   private static ProcessCluster cluster;
 
   @BeforeAll
   static void start() {
     assumeTrue(Product.underTest() == Product.TIDEMARK, "etcd has no hook for links");
-    cluster = CLUSTERS.start(ClusterPlan.of(3).onLinks());
+    cluster = CLUSTERS.start(ClusterSpec.of(3).onLinks());
   }
 
   @Test
@@ -90,7 +90,7 @@ class IsolatedMemberIT {
     MemberClient isolated = cluster.client(member);
     MemberClient other = cluster.client(cluster.otherThan(member));
     long before = isolated.put("key", "before").answer().getHeader().getRevision();
-    WatchCreateRequest everything = Replicas.everythingFrom(before);
+    WatchCreateRequest everything = ReplicaStates.everythingFrom(before);
     WatchProbe watch = CLUSTERS.closing(isolated.watch()).create(everything);
     watch.awaitRevision(0, before);
     WatchProbe demanding = CLUSTERS.closing(isolated.wantingLeader().watch()).create(everything);
@@ -128,8 +128,8 @@ class IsolatedMemberIT {
                 && cluster.metrics(member).get("tidemark_leader_commit_index") > 0);
     long last = isolated.put("key", "after").answer().getHeader().getRevision();
     watch.awaitRevision(0, last);
-    Replicas.State state = Replicas.agreed(cluster);
-    Judged.assertWatch(new EventLog(state.events()), everything, 0, watch, last);
+    ReplicaStates.State state = ReplicaStates.agreed(cluster);
+    HistoryAssertions.assertWatch(new EventLog(state.events()), everything, 0, watch, last);
     assertEquals("after", state.pairs().get(0).getValue().toStringUtf8());
   }
 
@@ -141,10 +141,10 @@ class IsolatedMemberIT {
 
   /** Side by side: each may wait for the whole request timeout. */
   @SafeVarargs
-  private static void refusesAll(Supplier<Attempt<?>>... calls) {
-    List<CompletableFuture<Attempt<?>>> attempts =
+  private static void refusesAll(Supplier<CallResult<?>>... calls) {
+    List<CompletableFuture<CallResult<?>>> attempts =
         Arrays.stream(calls).map(call -> CompletableFuture.supplyAsync(call, CALLERS)).toList();
-    for (CompletableFuture<Attempt<?>> attempt : attempts) {
+    for (CompletableFuture<CallResult<?>> attempt : attempts) {
       String outcome = attempt.join().outcome();
       assertTrue(CUT_OFF.contains(outcome), outcome);
     }
@@ -157,8 +157,8 @@ class IsolatedMemberIT {
     assertTrue(age >= 1_000, () -> "age " + age);
     assertEquals(revision, first.get("tidemark_applied_revision"));
     assertEquals(revision, first.get("tidemark_watch_dispatched_revision"));
-    Command.Ended status =
-        Command.of(Product.script("tidemarkctl").toString())
+    ExternalCommand.Result status =
+        ExternalCommand.of(Product.script("tidemarkctl").toString())
             .with("--endpoints=" + cluster.endpoint(member), "-w", "json", "endpoint", "status")
             .run(PATIENCE);
     Matcher lag = LAG.matcher(status.out());

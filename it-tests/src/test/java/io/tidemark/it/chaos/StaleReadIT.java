@@ -5,19 +5,19 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.tidemark.checker.EventLog;
 import io.tidemark.it.client.MemberClient;
-import io.tidemark.it.history.Action;
-import io.tidemark.it.history.Operation;
-import io.tidemark.it.history.Recorder;
-import io.tidemark.it.history.Workload;
-import io.tidemark.it.history.Workload.Mix;
+import io.tidemark.it.harness.ClusterSpec;
+import io.tidemark.it.harness.ProcessCluster;
+import io.tidemark.it.harness.ReplicaStates;
+import io.tidemark.it.history.KvOperation;
+import io.tidemark.it.history.KvRequest;
+import io.tidemark.it.history.KvWorkload;
+import io.tidemark.it.history.KvWorkload.Mix;
+import io.tidemark.it.history.RecordingClient;
 import io.tidemark.it.process.Await;
 import io.tidemark.it.process.Product;
 import io.tidemark.it.proxy.PeerLinks;
-import io.tidemark.it.rig.ClusterPlan;
-import io.tidemark.it.rig.ProcessCluster;
-import io.tidemark.it.rig.Replicas;
-import io.tidemark.it.support.Clusters;
-import io.tidemark.it.support.Judged;
+import io.tidemark.it.support.ClustersExtension;
+import io.tidemark.it.support.HistoryAssertions;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -41,14 +41,14 @@ class StaleReadIT {
   private static final Duration READ_THINK = Duration.ofMillis(2);
   private static final Duration WRITE_THINK = Duration.ofMillis(10);
 
-  @RegisterExtension static final Clusters CLUSTERS = Clusters.perClass();
+  @RegisterExtension static final ClustersExtension CLUSTERS = ClustersExtension.perClass();
 
   /** Of all tests so far: the checker needs the cause of every event in the shared cluster. */
-  private static final List<Operation> HISTORY = new ArrayList<>();
+  private static final List<KvOperation> HISTORY = new ArrayList<>();
 
   private static ProcessCluster cluster;
 
-  private final List<Operation> history = new ArrayList<>();
+  private final List<KvOperation> history = new ArrayList<>();
 
   /** Makes the values of each test unique. */
   private String name;
@@ -57,7 +57,7 @@ class StaleReadIT {
 
   @BeforeAll
   static void start() {
-    ClusterPlan plan = ClusterPlan.of(3);
+    ClusterSpec plan = ClusterSpec.of(3);
     cluster = CLUSTERS.start(plan.product() == Product.TIDEMARK ? plan.onLinks() : plan);
   }
 
@@ -65,12 +65,12 @@ class StaleReadIT {
   void writeThroughTheLeader(TestInfo test) {
     name = test.getDisplayName();
     leader = cluster.awaitLeader();
-    Recorder recorder = new Recorder(name, cluster.client(leader), HISTORY::add);
-    assertTrue(recorder.perform(new Action.Put("key0", name)).done().isPresent());
+    RecordingClient recorder = new RecordingClient(name, cluster.client(leader), HISTORY::add);
+    assertTrue(recorder.perform(new KvRequest.Put("key0", name)).done().isPresent());
   }
 
   /** Cuts the leader's network in some way. */
-  private interface Cut {
+  private interface Partition {
     void apply(PeerLinks links, int leader);
   }
 
@@ -84,15 +84,15 @@ class StaleReadIT {
     readsThroughACutLeader(PeerLinks::deafen);
   }
 
-  private void readsThroughACutLeader(Cut cut) {
+  private void readsThroughACutLeader(Partition cut) {
     assumeTrue(Product.underTest() == Product.TIDEMARK, "etcd has no hook for links");
     MemberClient brief = cluster.client(leader).patient(Duration.ofSeconds(2));
-    try (Workload reads =
-        Workload.start("r", Mix.READS, List.of(brief), 8, KEYS, 1).think(READ_THINK)) {
+    try (KvWorkload reads =
+        KvWorkload.start("r", Mix.READS, List.of(brief), 8, KEYS, 1).think(READ_THINK)) {
       reads.awaitAttempts(50, PATIENCE);
       cut.apply(cluster.links(), leader);
       cluster.awaitLeader(cluster.allBut(leader));
-      try (Workload writes = startWrites()) {
+      try (KvWorkload writes = startWrites()) {
         writes.awaitChanges(100, PATIENCE);
         reads.awaitAttempts(20, PATIENCE);
         writes.awaitChanges(100, PATIENCE);
@@ -109,13 +109,13 @@ class StaleReadIT {
   @Test
   void leaderStoppedUnderReads() {
     List<MemberClient> paused = List.of(cluster.client(leader));
-    try (Workload before = Workload.start("b", Mix.READS, paused, 16, KEYS, 1)) {
+    try (KvWorkload before = KvWorkload.start("b", Mix.READS, paused, 16, KEYS, 1)) {
       before.awaitAttempts(100, PATIENCE);
       long pausedAt = System.nanoTime();
       cluster.member(leader).pause();
       cluster.awaitLeader(cluster.allBut(leader));
-      try (Workload writes = startWrites();
-          Workload during = Workload.start("d", Mix.READS, paused, 16, KEYS, 2)) {
+      try (KvWorkload writes = startWrites();
+          KvWorkload during = KvWorkload.start("d", Mix.READS, paused, 16, KEYS, 2)) {
         writes.awaitChanges(150, PATIENCE);
         Await.until(
             "three seconds of pause",
@@ -133,14 +133,14 @@ class StaleReadIT {
     checkHistory();
   }
 
-  private Workload startWrites() {
+  private KvWorkload startWrites() {
     List<MemberClient> others = cluster.allBut(leader).stream().map(cluster::client).toList();
-    return Workload.start(name, Mix.PUTS, others, 4, KEYS, 3).think(WRITE_THINK);
+    return KvWorkload.start(name, Mix.PUTS, others, 4, KEYS, 3).think(WRITE_THINK);
   }
 
   private void checkHistory() {
     HISTORY.addAll(history);
-    Judged.assertHistory(new EventLog(Replicas.agreed(cluster).events()), HISTORY);
+    HistoryAssertions.assertHistory(new EventLog(ReplicaStates.agreed(cluster).events()), HISTORY);
     long reads = history.stream().filter(o -> o.outcome().done().isPresent()).count();
     assertTrue(reads >= 150, () -> "only " + reads + " answers");
   }

@@ -4,13 +4,13 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.tidemark.it.process.Command;
-import io.tidemark.it.process.Command.Ended;
-import io.tidemark.it.process.Command.Running;
+import io.tidemark.it.harness.ClusterSpec;
+import io.tidemark.it.harness.ProcessCluster;
 import io.tidemark.it.process.EtcdBinaries;
-import io.tidemark.it.rig.ClusterPlan;
-import io.tidemark.it.rig.ProcessCluster;
-import io.tidemark.it.support.Clusters;
+import io.tidemark.it.process.ExternalCommand;
+import io.tidemark.it.process.ExternalCommand.Result;
+import io.tidemark.it.process.ExternalCommand.Running;
+import io.tidemark.it.support.ClustersExtension;
 import io.tidemark.it.support.RequiresEtcd37;
 import java.io.PrintStream;
 import java.time.Duration;
@@ -27,27 +27,27 @@ import org.junit.jupiter.params.provider.ValueSource;
 class EtcdctlIT {
   private static final Duration LIMIT = Duration.ofSeconds(30);
 
-  @RegisterExtension static final Clusters CLUSTERS = Clusters.perClass();
+  @RegisterExtension static final ClustersExtension CLUSTERS = ClustersExtension.perClass();
 
   private static ProcessCluster cluster;
 
   @BeforeAll
   static void start() {
-    cluster = CLUSTERS.start(ClusterPlan.of(3));
+    cluster = CLUSTERS.start(ClusterSpec.of(3));
   }
 
-  private static Command etcdctl(int member) {
+  private static ExternalCommand etcdctl(int member) {
     return EtcdBinaries.etcdctl("--endpoints=" + cluster.endpoint(member));
   }
 
-  private static void prints(String expected, Command command) {
-    Ended ended = command.run(LIMIT);
+  private static void prints(String expected, ExternalCommand command) {
+    Result ended = command.run(LIMIT);
     assertEquals(0, ended.code(), ended::all);
     assertEquals(expected, ended.out(), ended::all);
   }
 
-  private static void fails(String error, Command command) {
-    Ended ended = command.run(LIMIT);
+  private static void fails(String error, ExternalCommand command) {
+    Result ended = command.run(LIMIT);
     assertEquals(1, ended.code(), ended::all);
     assertTrue(ended.err().contains(error), ended::all);
   }
@@ -172,7 +172,7 @@ class EtcdctlIT {
   @ParameterizedTest
   @ValueSource(ints = {0, 1, 2})
   void memberList(int member) {
-    Ended ended = etcdctl(member).with("member", "list").run(LIMIT);
+    Result ended = etcdctl(member).with("member", "list").run(LIMIT);
     assertEquals(0, ended.code(), ended::all);
     List<String> shown =
         ended.out().lines().map(line -> line.substring(line.indexOf(',') + 2)).sorted().toList();
@@ -193,7 +193,7 @@ class EtcdctlIT {
   @ValueSource(ints = {0, 1, 2})
   @RequiresEtcd37
   void endpointStatus(int member) {
-    Ended ended = etcdctl(member).with("endpoint", "status").run(LIMIT);
+    Result ended = etcdctl(member).with("endpoint", "status").run(LIMIT);
     assertEquals(0, ended.code(), ended::all);
     boolean leads = cluster.awaitLeader() == member;
     assertTrue(
@@ -208,7 +208,7 @@ class EtcdctlIT {
   @ParameterizedTest
   @ValueSource(ints = {0, 1, 2})
   void endpointHealth(int member) {
-    Ended ended = etcdctl(member).with("endpoint", "health").run(LIMIT);
+    Result ended = etcdctl(member).with("endpoint", "health").run(LIMIT);
     assertEquals(0, ended.code(), ended::all);
     assertTrue(
         (ended.out() + ended.err())

@@ -3,14 +3,14 @@ package io.tidemark.it.clients;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.tidemark.it.harness.ClusterSpec;
+import io.tidemark.it.harness.ProcessCluster;
 import io.tidemark.it.process.Await;
-import io.tidemark.it.process.Command;
-import io.tidemark.it.process.Command.Ended;
-import io.tidemark.it.process.Command.Running;
 import io.tidemark.it.process.EtcdBinaries;
-import io.tidemark.it.rig.ClusterPlan;
-import io.tidemark.it.rig.ProcessCluster;
-import io.tidemark.it.support.Clusters;
+import io.tidemark.it.process.ExternalCommand;
+import io.tidemark.it.process.ExternalCommand.Result;
+import io.tidemark.it.process.ExternalCommand.Running;
+import io.tidemark.it.support.ClustersExtension;
 import java.time.Duration;
 import java.util.List;
 import java.util.regex.Matcher;
@@ -28,33 +28,33 @@ class EtcdctlLeaseIT {
   private static final Pattern GRANTED =
       Pattern.compile("lease ([0-9a-f]{16}) granted with TTL\\(60s\\)\n");
 
-  @RegisterExtension static final Clusters CLUSTERS = Clusters.perClass();
+  @RegisterExtension static final ClustersExtension CLUSTERS = ClustersExtension.perClass();
 
   private static ProcessCluster cluster;
 
   @BeforeAll
   static void start() {
-    cluster = CLUSTERS.start(ClusterPlan.of(3));
+    cluster = CLUSTERS.start(ClusterSpec.of(3));
   }
 
-  private static Command etcdctl(int member) {
+  private static ExternalCommand etcdctl(int member) {
     return EtcdBinaries.etcdctl("--endpoints=" + cluster.endpoint(member));
   }
 
-  private static void prints(String expected, Command command) {
-    Ended ended = command.run(LIMIT);
+  private static void prints(String expected, ExternalCommand command) {
+    Result ended = command.run(LIMIT);
     assertEquals(0, ended.code(), ended::all);
     assertEquals(expected, ended.out(), ended::all);
   }
 
-  private static void matches(String expected, Command command) {
-    Ended ended = command.run(LIMIT);
+  private static void matches(String expected, ExternalCommand command) {
+    Result ended = command.run(LIMIT);
     assertEquals(0, ended.code(), ended::all);
     assertTrue(ended.out().matches(expected), ended::all);
   }
 
   private static String grant(int member) {
-    Ended ended = etcdctl(member).with("lease", "grant", "60").run(LIMIT);
+    Result ended = etcdctl(member).with("lease", "grant", "60").run(LIMIT);
     Matcher granted = GRANTED.matcher(ended.out());
     assertTrue(granted.matches(), ended::all);
     return granted.group(1);
@@ -75,15 +75,15 @@ class EtcdctlLeaseIT {
     prints(
         "lease " + id + " keepalived with TTL(60)\n",
         etcdctl(member).with("lease", "keep-alive", "--once", id));
-    Ended listed = etcdctl(member).with("lease", "list").run(LIMIT);
+    Result listed = etcdctl(member).with("lease", "list").run(LIMIT);
     assertTrue(listed.out().lines().anyMatch(id::equals), listed::all);
     prints("lease " + id + " revoked\n", etcdctl(other).with("lease", "revoke", id));
     prints("", etcdctl(member).with("get", key));
     prints("lease " + id + " already expired\n", etcdctl(member).with("lease", "timetolive", id));
-    Ended gone = etcdctl(member).with("lease", "keep-alive", "--once", id).run(LIMIT);
+    Result gone = etcdctl(member).with("lease", "keep-alive", "--once", id).run(LIMIT);
     assertEquals(2, gone.code(), gone::all);
     assertTrue(gone.err().contains("etcdserver: requested lease not found"), gone::all);
-    Ended refused = etcdctl(member).with("lease", "revoke", id).run(LIMIT);
+    Result refused = etcdctl(member).with("lease", "revoke", id).run(LIMIT);
     assertEquals(1, refused.code(), refused::all);
     assertTrue(refused.err().contains("etcdserver: requested lease not found"), refused::all);
   }
@@ -141,7 +141,7 @@ class EtcdctlLeaseIT {
   private static void awaitKeys(int member, String prefix, int wanted) {
     String counted = "";
     while (!counted.equals("" + wanted)) {
-      Ended ended = etcdctl(member).with("get", "--prefix", "--keys-only", prefix).run(LIMIT);
+      Result ended = etcdctl(member).with("get", "--prefix", "--keys-only", prefix).run(LIMIT);
       counted = "" + ended.out().lines().filter(line -> line.startsWith(prefix)).count();
     }
   }

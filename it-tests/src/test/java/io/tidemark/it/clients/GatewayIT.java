@@ -6,12 +6,12 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
-import io.tidemark.it.process.Command;
+import io.tidemark.it.harness.ClusterSpec;
+import io.tidemark.it.harness.ProcessCluster;
 import io.tidemark.it.process.EtcdBinaries;
+import io.tidemark.it.process.ExternalCommand;
 import io.tidemark.it.process.Product;
-import io.tidemark.it.rig.ClusterPlan;
-import io.tidemark.it.rig.ProcessCluster;
-import io.tidemark.it.support.Clusters;
+import io.tidemark.it.support.ClustersExtension;
 import io.tidemark.it.support.RequiresEtcd37;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse.BodyHandlers;
@@ -39,7 +39,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 @RequiresEtcd37
 class GatewayIT {
-  @RegisterExtension static final Clusters CLUSTERS = Clusters.perClass();
+  @RegisterExtension static final ClustersExtension CLUSTERS = ClustersExtension.perClass();
 
   private static ProcessCluster etcd;
   private static ProcessCluster ours;
@@ -47,7 +47,7 @@ class GatewayIT {
   /** Sent with every request once logged in. */
   private static Map<ProcessCluster, String> tokens = Map.of();
 
-  private record Answer(int status, JsonElement body) {}
+  private record JsonResponse(int status, JsonElement body) {}
 
   /** Every path of etcd 3.7. */
   private static final Set<String> PATHS =
@@ -76,8 +76,8 @@ class GatewayIT {
 
   @BeforeAll
   static void start() {
-    etcd = CLUSTERS.start(ClusterPlan.of(1, Product.ETCD));
-    ours = CLUSTERS.start(ClusterPlan.of(1, Product.TIDEMARK));
+    etcd = CLUSTERS.start(ClusterSpec.of(1, Product.ETCD));
+    ours = CLUSTERS.start(ClusterSpec.of(1, Product.TIDEMARK));
   }
 
   private static HttpRequest request(ProcessCluster cluster, String path, String body) {
@@ -96,15 +96,16 @@ class GatewayIT {
     return GatewayRequests.HTTP.send(request(cluster, path, body), BodyHandlers.ofString()).body();
   }
 
-  private static Answer answer(ProcessCluster cluster, String path, String body) throws Exception {
+  private static JsonResponse answer(ProcessCluster cluster, String path, String body)
+      throws Exception {
     var response = GatewayRequests.HTTP.send(request(cluster, path, body), BodyHandlers.ofString());
     assertEquals("application/json", response.headers().firstValue("content-type").orElse(""));
-    return new Answer(response.statusCode(), GatewayRequests.blanked(response.body()));
+    return new JsonResponse(response.statusCode(), GatewayRequests.blanked(response.body()));
   }
 
   private static void same(int status, String path, String body) throws Exception {
-    Answer expected = answer(etcd, path, body);
-    Answer actual = answer(ours, path, body);
+    JsonResponse expected = answer(etcd, path, body);
+    JsonResponse actual = answer(ours, path, body);
     if (actual.status() != 200) {
       // For clients of etcd 3.5 and older, an error also has its message under "error".
       JsonObject error = actual.body().getAsJsonObject();
@@ -307,7 +308,7 @@ class GatewayIT {
     JsonObject expected = answer(etcd, "/v3/maintenance/hashkv", body).body().getAsJsonObject();
     JsonObject actual = answer(ours, "/v3/maintenance/hashkv", body).body().getAsJsonObject();
     List<String> login = tokens.isEmpty() ? List.of() : List.of("--user=root:p");
-    Command.Ended grpc =
+    ExternalCommand.Result grpc =
         EtcdBinaries.etcdctl("--endpoints=" + ours.endpoint(0), "endpoint", "hashkv")
             .with("--rev=" + expected.get("hash_revision").getAsString())
             .with(login.toArray(String[]::new))
@@ -339,7 +340,7 @@ class GatewayIT {
     same(200, path, "{'action':'CANCEL'}");
     same(200, path, "{'action':'ENABLE','version':'3.6'}");
     // From here on etcd's responses depend on how far its downgrade has come.
-    Answer again = answer(ours, path, "{'action':'ENABLE','version':'3.6'}");
+    JsonResponse again = answer(ours, path, "{'action':'ENABLE','version':'3.6'}");
     assertEquals(400, again.status());
     assertEquals(
         "etcdserver: cluster has a downgrade job in progress",

@@ -11,15 +11,15 @@ import io.etcd.jetcd.Cluster;
 import io.etcd.jetcd.cluster.Member;
 import io.etcd.jetcd.cluster.MemberAddResponse;
 import io.tidemark.checker.EventLog;
+import io.tidemark.it.harness.ClusterSpec;
+import io.tidemark.it.harness.ProcessCluster;
+import io.tidemark.it.harness.ReplicaStates;
 import io.tidemark.it.history.HistoryChecker;
-import io.tidemark.it.history.Operation;
-import io.tidemark.it.history.Workload;
+import io.tidemark.it.history.KvOperation;
+import io.tidemark.it.history.KvWorkload;
 import io.tidemark.it.process.Await;
-import io.tidemark.it.process.Patience;
-import io.tidemark.it.rig.ClusterPlan;
-import io.tidemark.it.rig.ProcessCluster;
-import io.tidemark.it.rig.Replicas;
-import io.tidemark.it.support.Clusters;
+import io.tidemark.it.process.TimeoutScale;
+import io.tidemark.it.support.ClustersExtension;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -36,10 +36,10 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 class JetcdClusterIT {
   private static final Duration LIMIT = Duration.ofSeconds(30);
 
-  @RegisterExtension final Clusters clusters = Clusters.perTest();
+  @RegisterExtension final ClustersExtension clusters = ClustersExtension.perTest();
 
   private static <T> T answer(CompletableFuture<T> future) throws Exception {
-    return future.get(Patience.stretch(LIMIT).toMillis(), TimeUnit.MILLISECONDS);
+    return future.get(TimeoutScale.stretch(LIMIT).toMillis(), TimeUnit.MILLISECONDS);
   }
 
   private static void refused(String why, CompletableFuture<?> future) {
@@ -67,18 +67,18 @@ class JetcdClusterIT {
   void aMembersLife() throws Exception {
     // Otherwise the new voter cannot be removed during its health interval.
     ProcessCluster cluster =
-        clusters.start(ClusterPlan.of(1).flags("--strict-reconfig-check=false"));
+        clusters.start(ClusterSpec.of(1).flags("--strict-reconfig-check=false"));
     Client client =
         clusters.closing(Client.builder().endpoints("http://" + cluster.endpoint(0)).build());
     ByteSequence key = ByteSequence.from("jetcd", StandardCharsets.UTF_8);
     answer(client.getKVClient().put(key, key));
-    try (Workload load = Workload.start("life", List.of(cluster.client(0)), 2, 5, 1)) {
+    try (KvWorkload load = KvWorkload.start("life", List.of(cluster.client(0)), 2, 5, 1)) {
       load.awaitChanges(20, LIMIT);
       live(cluster, client, key);
       load.awaitChanges(20, LIMIT);
-      List<Operation> history = load.stop();
+      List<KvOperation> history = load.stop();
       long revision = cluster.client(0).get("health").answer().getHeader().getRevision();
-      EventLog log = new EventLog(Replicas.history(cluster.client(0), revision));
+      EventLog log = new EventLog(ReplicaStates.history(cluster.client(0), revision));
       assertEquals(List.of(), HistoryChecker.check(log, history, "key"));
     }
   }
@@ -128,7 +128,7 @@ class JetcdClusterIT {
     }
     assertEquals(1, answer(members.removeMember(id)).getMembers().size());
     refused("etcdserver: member not found", members.removeMember(id));
-    assertEquals(0, cluster.member(fresh).awaitExit(Patience.stretch(LIMIT)));
+    assertEquals(0, cluster.member(fresh).awaitExit(TimeoutScale.stretch(LIMIT)));
     assertEquals(List.of("m0"), list(members).stream().map(Member::getName).toList());
     answer(client.getKVClient().put(key, key));
   }

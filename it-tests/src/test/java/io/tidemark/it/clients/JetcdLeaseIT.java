@@ -23,9 +23,9 @@ import io.etcd.jetcd.options.LeaseOption;
 import io.etcd.jetcd.options.PutOption;
 import io.etcd.jetcd.support.CloseableClient;
 import io.etcd.jetcd.support.Observers;
-import io.tidemark.it.rig.ClusterPlan;
-import io.tidemark.it.rig.ProcessCluster;
-import io.tidemark.it.support.Clusters;
+import io.tidemark.it.harness.ClusterSpec;
+import io.tidemark.it.harness.ProcessCluster;
+import io.tidemark.it.support.ClustersExtension;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.ArrayBlockingQueue;
@@ -44,13 +44,13 @@ import org.junit.jupiter.params.provider.ValueSource;
 class JetcdLeaseIT {
   private static final long LIMIT_SECONDS = 30;
 
-  @RegisterExtension static final Clusters CLUSTERS = Clusters.perClass();
+  @RegisterExtension static final ClustersExtension CLUSTERS = ClustersExtension.perClass();
 
   private static final List<Client> CLIENTS = new ArrayList<>();
 
   @BeforeAll
   static void start() {
-    ProcessCluster cluster = CLUSTERS.start(ClusterPlan.of(3));
+    ProcessCluster cluster = CLUSTERS.start(ClusterSpec.of(3));
     for (int i = 0; i < cluster.size(); i++) {
       CLIENTS.add(
           CLUSTERS.closing(Client.builder().endpoints("http://" + cluster.endpoint(i)).build()));

@@ -3,13 +3,13 @@ package io.tidemark.it.clients;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.tidemark.it.process.Command;
-import io.tidemark.it.process.Command.Ended;
-import io.tidemark.it.process.Command.Running;
+import io.tidemark.it.harness.ClusterSpec;
+import io.tidemark.it.harness.ProcessCluster;
 import io.tidemark.it.process.EtcdBinaries;
-import io.tidemark.it.rig.ClusterPlan;
-import io.tidemark.it.rig.ProcessCluster;
-import io.tidemark.it.support.Clusters;
+import io.tidemark.it.process.ExternalCommand;
+import io.tidemark.it.process.ExternalCommand.Result;
+import io.tidemark.it.process.ExternalCommand.Running;
+import io.tidemark.it.support.ClustersExtension;
 import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
@@ -21,12 +21,12 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 class LegacyEtcdctlIT {
   private static final Duration LIMIT = Duration.ofSeconds(30);
 
-  @RegisterExtension final Clusters clusters = Clusters.perTest();
+  @RegisterExtension final ClustersExtension clusters = ClustersExtension.perTest();
 
   @Test
   void usesEveryService() {
-    ProcessCluster cluster = clusters.start(ClusterPlan.of(1).flags("--bcrypt-cost=4"));
-    Command etcdctl = EtcdBinaries.legacyEtcdctl("--endpoints=" + cluster.endpoint(0));
+    ProcessCluster cluster = clusters.start(ClusterSpec.of(1).flags("--bcrypt-cost=4"));
+    ExternalCommand etcdctl = EtcdBinaries.legacyEtcdctl("--endpoints=" + cluster.endpoint(0));
     assertTrue(out(etcdctl.with("version")).startsWith("etcdctl version: 3.4."));
 
     assertEquals("OK\n", out(etcdctl.with("put", "k", "1")));
@@ -50,12 +50,12 @@ class LegacyEtcdctlIT {
     out(etcdctl.with("user", "add", "root:secret"));
     assertEquals("Authentication Enabled\n", out(etcdctl.with("auth", "enable")));
     assertEquals("k\n2\n", out(etcdctl.with("--user=root:secret", "get", "k")));
-    Ended anonymous = etcdctl.with("get", "k").run(LIMIT);
+    Result anonymous = etcdctl.with("get", "k").run(LIMIT);
     assertTrue(anonymous.err().contains("etcdserver: user name is empty"), anonymous::all);
   }
 
-  private static String out(Command command) {
-    Ended ended = command.run(LIMIT);
+  private static String out(ExternalCommand command) {
+    Result ended = command.run(LIMIT);
     assertEquals(0, ended.code(), ended::all);
     return ended.out();
   }

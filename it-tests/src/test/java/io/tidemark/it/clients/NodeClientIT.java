@@ -2,10 +2,10 @@ package io.tidemark.it.clients;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.tidemark.it.process.Command.Ended;
-import io.tidemark.it.rig.ClusterPlan;
-import io.tidemark.it.rig.ProcessCluster;
-import io.tidemark.it.support.Clusters;
+import io.tidemark.it.harness.ClusterSpec;
+import io.tidemark.it.harness.ProcessCluster;
+import io.tidemark.it.process.ExternalCommand.Result;
+import io.tidemark.it.support.ClustersExtension;
 import io.tidemark.it.support.NodeScripts;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -16,19 +16,19 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** The Node client etcd3 against each member; the steps are in {@code src/test/node/check.js}. */
 @Tag("clients")
 class NodeClientIT {
-  @RegisterExtension static final Clusters CLUSTERS = Clusters.perClass();
+  @RegisterExtension static final ClustersExtension CLUSTERS = ClustersExtension.perClass();
 
   private static ProcessCluster cluster;
 
   @BeforeAll
   static void start() {
-    cluster = CLUSTERS.start(ClusterPlan.of(3));
+    cluster = CLUSTERS.start(ClusterSpec.of(3));
   }
 
   @ParameterizedTest
   @ValueSource(ints = {0, 1, 2})
   void everydayOperations(int member) {
-    Ended ended = NodeScripts.run("check.js", cluster.endpoint(member));
+    Result ended = NodeScripts.run("check.js", cluster.endpoint(member));
     assertEquals(0, ended.code(), ended::all);
     assertEquals(
         "putGetDelete ok\ntxn ok\nwatch ok\ncompaction ok\nlease ok\nlock ok\nelection ok\n"

@@ -10,16 +10,16 @@ import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
 import io.tidemark.it.client.WatchProbe;
+import io.tidemark.it.harness.ClusterSpec;
+import io.tidemark.it.harness.ProcessCluster;
 import io.tidemark.it.process.Await;
-import io.tidemark.it.process.Command;
-import io.tidemark.it.process.Command.Ended;
-import io.tidemark.it.process.Command.Running;
 import io.tidemark.it.process.EtcdBinaries;
+import io.tidemark.it.process.ExternalCommand;
+import io.tidemark.it.process.ExternalCommand.Result;
+import io.tidemark.it.process.ExternalCommand.Running;
 import io.tidemark.it.process.Product;
-import io.tidemark.it.rig.ClusterPlan;
-import io.tidemark.it.rig.ProcessCluster;
-import io.tidemark.it.support.Clusters;
-import io.tidemark.it.support.Tidemarkctl;
+import io.tidemark.it.support.ClustersExtension;
+import io.tidemark.it.support.TidemarkctlRunner;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -39,7 +39,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class TidemarkctlIT {
   private static final Duration LIMIT = Duration.ofSeconds(30);
 
-  @RegisterExtension static final Clusters CLUSTERS = Clusters.perClass();
+  @RegisterExtension static final ClustersExtension CLUSTERS = ClustersExtension.perClass();
 
   private static ProcessCluster cluster;
 
@@ -47,19 +47,19 @@ class TidemarkctlIT {
   static void start() {
     assumeTrue(Product.underTest() == Product.TIDEMARK, "ours only");
     // Otherwise member add is rejected during the health interval after a start.
-    cluster = CLUSTERS.start(ClusterPlan.of(3).flags("--strict-reconfig-check=false"));
+    cluster = CLUSTERS.start(ClusterSpec.of(3).flags("--strict-reconfig-check=false"));
   }
 
-  private static Tidemarkctl ctl(String... words) {
-    return Tidemarkctl.of(words);
+  private static TidemarkctlRunner ctl(String... words) {
+    return TidemarkctlRunner.of(words);
   }
 
-  private static Tidemarkctl ctl(int member, String... words) {
+  private static TidemarkctlRunner ctl(int member, String... words) {
     return ctl("--endpoints=" + cluster.endpoint(member)).with(words);
   }
 
-  private static void prints(String expected, Tidemarkctl command) {
-    Ended ended = command.run();
+  private static void prints(String expected, TidemarkctlRunner command) {
+    Result ended = command.run();
     assertEquals(0, ended.code(), ended::all);
     assertEquals(expected, ended.out(), ended::all);
   }
@@ -78,7 +78,7 @@ class TidemarkctlIT {
   @Test
   void endpointStatusOfTheWholeCluster() {
     int leader = cluster.awaitLeader();
-    Ended ended = ctl("--endpoints=" + cluster.endpoints(), "endpoint", "status").run();
+    Result ended = ctl("--endpoints=" + cluster.endpoints(), "endpoint", "status").run();
     assertEquals(0, ended.code(), ended::all);
     List<String> lines = ended.out().lines().toList();
     assertEquals(cluster.size(), lines.size(), ended::all);
@@ -99,7 +99,7 @@ class TidemarkctlIT {
     cluster.client(leader).put(key, "1").answer();
     try (WatchProbe watch = cluster.client(leader).watch()) {
       watch.create(key, "", 0).awaitCreated(0);
-      Ended ended = ctl(0, "top", "--cluster", "--once", "--interval=500ms", "-w", "json").run();
+      Result ended = ctl(0, "top", "--cluster", "--once", "--interval=500ms", "-w", "json").run();
       assertEquals(0, ended.code(), ended::all);
       JsonArray members =
           JsonParser.parseString(ended.out()).getAsJsonObject().getAsJsonArray("members");
@@ -119,11 +119,11 @@ class TidemarkctlIT {
       }
       assertEquals(1, leaders, ended::all);
     }
-    Ended plain =
+    Result plain =
         ctl("--endpoints=" + cluster.endpoints(), "top", "--once", "--interval=1ms").run();
     assertEquals(4, plain.out().lines().count(), plain::all);
     assertTrue(plain.out().startsWith("ENDPOINT"), plain::all);
-    Ended nobody = ctl("--endpoints=127.0.0.1:1", "top", "--once", "--interval=1ms").run();
+    Result nobody = ctl("--endpoints=127.0.0.1:1", "top", "--once", "--interval=1ms").run();
     assertEquals(1, nobody.code(), nobody::all);
     assertTrue(nobody.out().contains(" down "), nobody::all);
   }
@@ -147,7 +147,7 @@ class TidemarkctlIT {
 
   @Test
   void refusalIsPrintedAndFails() {
-    Ended ended = ctl(0, "put", "", "v").process().run(LIMIT);
+    Result ended = ctl(0, "put", "", "v").process().run(LIMIT);
     assertEquals(1, ended.code(), ended::all);
     assertTrue(ended.err().contains("etcdserver: key is not provided"), ended::all);
   }
@@ -155,20 +155,20 @@ class TidemarkctlIT {
   @ParameterizedTest
   @ValueSource(ints = {0, 1, 2})
   void leasesLocksAndElections(int member) {
-    Ended granted = ctl(member, "lease", "grant", "60").run();
+    Result granted = ctl(member, "lease", "grant", "60").run();
     assertTrue(
         granted.out().matches("lease [0-9a-f]{16} granted with TTL\\(60s\\)\n"), granted::all);
     String id = granted.out().substring(6, 22);
     String key = "ctl-leased" + member;
     prints("OK\n", ctl(member, "put", "--lease=" + id, key, "v"));
-    Ended left = ctl((member + 1) % 3, "lease", "timetolive", "--keys", id).run();
+    Result left = ctl((member + 1) % 3, "lease", "timetolive", "--keys", id).run();
     assertTrue(left.out().endsWith("), attached keys([" + key + "])\n"), left::all);
     prints(
         "lease " + id + " keepalived with TTL(60)\n",
         ctl((member + 2) % 3, "lease", "keep-alive", "--once", id));
     prints("lease " + id + " revoked\n", ctl(member, "lease", "revoke", id));
     prints("lease " + id + " already expired\n", ctl(member, "lease", "timetolive", id));
-    Ended locked = ctl(member, "lock", "ctl-lock" + member, "echo", "mine").process().run(LIMIT);
+    Result locked = ctl(member, "lock", "ctl-lock" + member, "echo", "mine").process().run(LIMIT);
     assertEquals(0, locked.code(), locked::all);
     assertEquals("mine\n", locked.out(), locked::all);
     String election = "ctl-election" + member;
@@ -268,7 +268,7 @@ class TidemarkctlIT {
   /** One of them follows the queue itself, the other one has the member follow it. */
   @Test
   void contendsWithEtcdctlForOneLock() {
-    Command theirs =
+    ExternalCommand theirs =
         EtcdBinaries.etcdctl("--endpoints=" + cluster.endpoint(0)).with("lock", "both", "--ttl=60");
     try (Running etcdctl = theirs.start(cluster.directory().resolve("both-etcdctl.log"))) {
       etcdctl.output().awaitLine("the lock", line -> line.startsWith("both/"), LIMIT);
@@ -286,7 +286,7 @@ class TidemarkctlIT {
 
   @Test
   void memberAddUpdatePromoteRemove() {
-    Ended added =
+    Result added =
         ctl(0, "member", "add", "fresh", "--learner", "--peer-urls=http://127.0.0.1:1").run();
     assertEquals(0, added.code(), added::all);
     Matcher id = Pattern.compile("Member +([0-9a-f]+) added to cluster.*").matcher(added.out());
@@ -301,18 +301,18 @@ class TidemarkctlIT {
         added::all);
     String hex = id.group(1);
     changes("updated in", hex, "update", hex, "--peer-urls=http://127.0.0.1:3");
-    Ended early = ctl(1, "member", "promote", hex).run();
+    Result early = ctl(1, "member", "promote", hex).run();
     assertEquals(1, early.code(), early::all);
     assertEquals(
         "Error: etcdserver: can only promote a learner member which is in sync with leader\n",
         early.err());
     changes("removed from", hex, "remove", hex);
-    Ended twice = ctl(2, "member", "remove", hex).run();
+    Result twice = ctl(2, "member", "remove", hex).run();
     assertEquals("Error: etcdserver: member not found\n", twice.err(), twice::all);
   }
 
   private static void changes(String what, String id, String... words) {
-    Ended ended = ctl(1, "member").with(words).run();
+    Result ended = ctl(1, "member").with(words).run();
     assertEquals(0, ended.code(), ended::all);
     assertTrue(ended.out().startsWith("Member %16s %s cluster ".formatted(id, what)), ended::all);
   }

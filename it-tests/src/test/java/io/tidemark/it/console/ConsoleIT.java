@@ -10,11 +10,11 @@ import io.tidemark.api.etcdserverpb.AlarmRequest;
 import io.tidemark.api.etcdserverpb.AlarmType;
 import io.tidemark.api.etcdserverpb.MaintenanceGrpc;
 import io.tidemark.it.browser.Browser;
-import io.tidemark.it.browser.Page;
+import io.tidemark.it.browser.BrowserPage;
+import io.tidemark.it.harness.ClusterSpec;
+import io.tidemark.it.harness.ProcessCluster;
 import io.tidemark.it.process.Product;
-import io.tidemark.it.rig.ClusterPlan;
-import io.tidemark.it.rig.ProcessCluster;
-import io.tidemark.it.support.Clusters;
+import io.tidemark.it.support.ClustersExtension;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.Base64;
@@ -39,23 +39,23 @@ class ConsoleIT {
 
   private static final String ROW = ".tree [role=treeitem]";
 
-  @RegisterExtension static final Clusters CLUSTERS = Clusters.perClass();
+  @RegisterExtension static final ClustersExtension CLUSTERS = ClustersExtension.perClass();
   @TempDir static Path directory;
 
   private static ProcessCluster cluster;
   private static Browser browser;
-  private static Demo demo;
+  private static ConsoleFixture demo;
 
-  private Page page;
+  private BrowserPage page;
   private int self;
 
   @BeforeAll
   static void start() {
     assumeTrue(Product.underTest() == Product.TIDEMARK, "ours only");
     assumeTrue(Browser.isInstalled(), "no Chromium on this machine");
-    cluster = CLUSTERS.start(ClusterPlan.of(3));
+    cluster = CLUSTERS.start(ClusterSpec.of(3));
     browser = CLUSTERS.closing(Browser.start(directory));
-    demo = new Demo(cluster.client(0));
+    demo = new ConsoleFixture(cluster.client(0));
     demo.fill();
   }
 
@@ -138,8 +138,8 @@ class ConsoleIT {
     page.press("ArrowRight");
     page.awaitTexts(
         ROW + "[aria-level='2']", "▸\nconfig/\n10", "▸\nregistry/\n900", "▸\nservices/\n18");
-    chooseKey(Demo.FLAGS);
-    page.awaitTexts(".headline h2", Demo.FLAGS);
+    chooseKey(ConsoleFixture.FLAGS);
+    page.awaitTexts(".headline h2", ConsoleFixture.FLAGS);
     page.awaitText(".json", "\"budget\": 12345678901234567890");
     page.awaitTexts(
         ".versions button span:first-of-type", "changed", "changed", "changed", "created");
@@ -241,7 +241,8 @@ class ConsoleIT {
   private void watchers() {
     page.press("5");
     page.awaitText("main .empty", "Nobody is behind");
-    try (StuckWatcher stuck = StuckWatcher.open(cluster.member(0).spec().clientUrl(), "/big/")) {
+    try (StalledWatchClient stuck =
+        StalledWatchClient.open(cluster.member(0).spec().clientUrl(), "/big/")) {
       String value = "x".repeat(500_000);
       for (int i = 0; i < 60; i++) {
         demo.put("/big/" + i % 3, value);

@@ -13,10 +13,10 @@ import io.tidemark.api.etcdserverpb.WatchCreateRequest;
 import io.tidemark.api.mvccpb.Event;
 import io.tidemark.it.client.MemberClient;
 import io.tidemark.it.client.WatchProbe;
+import io.tidemark.it.harness.ClusterSpec;
+import io.tidemark.it.harness.ProcessCluster;
 import io.tidemark.it.process.Product;
-import io.tidemark.it.rig.ClusterPlan;
-import io.tidemark.it.rig.ProcessCluster;
-import io.tidemark.it.support.Clusters;
+import io.tidemark.it.support.ClustersExtension;
 import io.tidemark.it.support.RequiresEtcd37;
 import java.util.ArrayList;
 import java.util.List;
@@ -30,7 +30,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 
 /**
  * Random requests to a real etcd and to a cluster of ours: each pair of answers is equal byte by
- * byte, or its difference is an {@link Allowance}. {@code -Dit.seed=N} runs a seed again.
+ * byte, or its difference is an {@link KnownDifference}. {@code -Dit.seed=N} runs a seed again.
  */
 @RequiresEtcd37
 class DifferentialIT {
@@ -55,7 +55,7 @@ class DifferentialIT {
           EtcdError.REQUEST_TOO_LARGE,
           EtcdError.CORRUPT);
 
-  @RegisterExtension final Clusters clusters = Clusters.perTest();
+  @RegisterExtension final ClustersExtension clusters = ClustersExtension.perTest();
 
   @Test
   @Tag("kv")
@@ -79,12 +79,12 @@ class DifferentialIT {
       "--max-txn-ops=" + DifferentialRun.TXN_OPS_MAX,
       "--max-request-bytes=" + DifferentialRun.REQUEST_BYTES_MAX
     };
-    ProcessCluster etcd = clusters.start(ClusterPlan.of(1, Product.ETCD).flags(limits));
-    ProcessCluster ours = clusters.start(ClusterPlan.of(members, Product.TIDEMARK).flags(limits));
+    ProcessCluster etcd = clusters.start(ClusterSpec.of(1, Product.ETCD).flags(limits));
+    ProcessCluster ours = clusters.start(ClusterSpec.of(members, Product.TIDEMARK).flags(limits));
     List<WatchProbe> watches = new ArrayList<>();
     watches.add(watch(etcd.client(0)));
     ours.clients().forEach(client -> watches.add(watch(client)));
-    Pair pair = new Pair(connections(etcd).get(0), connections(ours));
+    ClusterPair pair = new ClusterPair(connections(etcd).get(0), connections(ours));
     DifferentialRun run =
         new DifferentialRun(
             pair,
@@ -104,10 +104,10 @@ class DifferentialIT {
     return run;
   }
 
-  private List<RawMember> connections(ProcessCluster cluster) {
-    List<RawMember> members = new ArrayList<>();
+  private List<RawGrpcClient> connections(ProcessCluster cluster) {
+    List<RawGrpcClient> members = new ArrayList<>();
     for (int i = 0; i < cluster.size(); i++) {
-      members.add(clusters.closing(RawMember.at(cluster.endpoint(i))));
+      members.add(clusters.closing(RawGrpcClient.at(cluster.endpoint(i))));
     }
     return members;
   }
@@ -117,8 +117,8 @@ class DifferentialIT {
     // A future start revision: etcd's watcher is synced at once, so no compaction can cancel it.
     probe.create(
         WatchCreateRequest.newBuilder()
-            .setKey(World.OPEN_END)
-            .setRangeEnd(World.OPEN_END)
+            .setKey(GeneratorState.OPEN_END)
+            .setRangeEnd(GeneratorState.OPEN_END)
             .setStartRevision(2)
             .build());
     probe.awaitCreated(0);

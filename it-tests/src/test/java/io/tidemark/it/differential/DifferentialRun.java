@@ -35,14 +35,14 @@ final class DifferentialRun {
   private static final int ALARM_EVERY = 1000;
   private static final int ALARM_LASTS = 50;
 
-  private final Pair pair;
-  private final Alarms alarms;
-  private final World world;
-  private final KvRequests kv;
-  private final TxnRequests txns;
-  private final LeaseRequests leases;
-  private final FieldCounts fields =
-      new FieldCounts(
+  private final ClusterPair pair;
+  private final AlarmSetter alarms;
+  private final GeneratorState world;
+  private final RandomKvRequests kv;
+  private final RandomTxnRequests txns;
+  private final RandomLeaseRequests leases;
+  private final FieldCoverage fields =
+      new FieldCoverage(
           List.of(
               RangeRequest.getDescriptor(),
               PutRequest.getDescriptor(),
@@ -55,22 +55,22 @@ final class DifferentialRun {
               LeaseTimeToLiveRequest.getDescriptor(),
               LeaseLeasesRequest.getDescriptor()));
   private final Map<String, Integer> errors = new TreeMap<>();
-  private final Map<Allowance, Integer> allowed = new EnumMap<>(Allowance.class);
+  private final Map<KnownDifference, Integer> allowed = new EnumMap<>(KnownDifference.class);
   private final List<String> differences = new ArrayList<>();
   private int asked;
 
   /** Raises and takes back an alarm in both clusters. */
-  interface Alarms {
+  interface AlarmSetter {
     void set(AlarmAction action, AlarmType type);
   }
 
-  DifferentialRun(Pair pair, Alarms alarms, long seed) {
+  DifferentialRun(ClusterPair pair, AlarmSetter alarms, long seed) {
     this.pair = pair;
     this.alarms = alarms;
-    this.world = new World(seed);
-    this.kv = new KvRequests(world);
-    this.txns = new TxnRequests(world, kv);
-    this.leases = new LeaseRequests(world);
+    this.world = new GeneratorState(seed);
+    this.kv = new RandomKvRequests(world);
+    this.txns = new RandomTxnRequests(world, kv);
+    this.leases = new RandomLeaseRequests(world);
   }
 
   /** Asks so much; stops early after some differences. */
@@ -105,7 +105,8 @@ final class DifferentialRun {
             .setID(chosen ? 0 : 1 + world.below(5))
             .setTTL(world.below(7) - 3L)
             .build();
-    Pair.Replies replies = compare(new Ask(Call.LEASE_GRANT, grant));
+    ClusterPair.ResponsePair replies =
+        compare(new DifferentialRequest(DifferentialRpc.LEASE_GRANT, grant));
     if (replies.etcd().isOk() && replies.ours().isOk()) {
       pair.revoke(replies);
     }
@@ -118,42 +119,42 @@ final class DifferentialRun {
     for (long revision = oldest; revision <= newest; revision++) {
       RangeRequest all =
           RangeRequest.newBuilder()
-              .setKey(World.OPEN_END)
-              .setRangeEnd(World.OPEN_END)
+              .setKey(GeneratorState.OPEN_END)
+              .setRangeEnd(GeneratorState.OPEN_END)
               .setRevision(revision)
               .build();
-      compare(new Ask(Call.RANGE, all));
+      compare(new DifferentialRequest(DifferentialRpc.RANGE, all));
     }
   }
 
-  private Ask next() {
+  private DifferentialRequest next() {
     int draw = world.below(1000);
     if (draw < 250) {
-      return new Ask(Call.RANGE, kv.range());
+      return new DifferentialRequest(DifferentialRpc.RANGE, kv.range());
     }
     if (draw < 450) {
-      return new Ask(Call.PUT, kv.put());
+      return new DifferentialRequest(DifferentialRpc.PUT, kv.put());
     }
     if (draw < 550) {
-      return new Ask(Call.DELETE_RANGE, kv.deleteRange());
+      return new DifferentialRequest(DifferentialRpc.DELETE_RANGE, kv.deleteRange());
     }
     if (draw < 840) {
-      return new Ask(Call.TXN, txns.txn());
+      return new DifferentialRequest(DifferentialRpc.TXN, txns.txn());
     }
     if (draw < 870) {
-      return new Ask(Call.COMPACT, kv.compact());
+      return new DifferentialRequest(DifferentialRpc.COMPACT, kv.compact());
     }
     if (draw < 874) {
-      return new Ask(Call.RANGE, kv.strangelyOrdered());
+      return new DifferentialRequest(DifferentialRpc.RANGE, kv.strangelyOrdered());
     }
-    return draw < 878 ? new Ask(Call.PUT, kv.tooLarge()) : leases.any();
+    return draw < 878 ? new DifferentialRequest(DifferentialRpc.PUT, kv.tooLarge()) : leases.any();
   }
 
   @CanIgnoreReturnValue
-  private Pair.Replies compare(Ask ask) {
+  private ClusterPair.ResponsePair compare(DifferentialRequest ask) {
     asked++;
     fields.add(ask.request());
-    Pair.Replies replies = pair.ask(ask, world.below(pair.size()));
+    ClusterPair.ResponsePair replies = pair.ask(ask, world.below(pair.size()));
     world.learn(ask, replies.etcd());
     if (!replies.ours().isOk()) {
       errors.merge(replies.ours().code() + " " + replies.ours().text(), 1, Integer::sum);
@@ -161,7 +162,7 @@ final class DifferentialRun {
     if (replies.agree(ask)) {
       return replies;
     }
-    Optional<Allowance> allowance = Allowance.of(ask, replies.etcd(), replies.ours());
+    Optional<KnownDifference> allowance = KnownDifference.of(ask, replies.etcd(), replies.ours());
     if (allowance.isPresent()) {
       allowed.merge(allowance.get(), 1, Integer::sum);
     } else {
@@ -216,7 +217,7 @@ final class DifferentialRun {
     errors.forEach(
         (error, count) ->
             report.append("  error   ").append(count).append(' ').append(error).append('\n'));
-    for (Allowance allowance : Allowance.values()) {
+    for (KnownDifference allowance : KnownDifference.values()) {
       report
           .append("  allowed ")
           .append(allowed.getOrDefault(allowance, 0))

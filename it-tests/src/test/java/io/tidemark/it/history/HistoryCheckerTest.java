@@ -1,14 +1,14 @@
 package io.tidemark.it.history;
 
-import static io.tidemark.it.history.Story.changed;
-import static io.tidemark.it.history.Story.delete;
-import static io.tidemark.it.history.Story.kv;
-import static io.tidemark.it.history.Story.log;
-import static io.tidemark.it.history.Story.op;
-import static io.tidemark.it.history.Story.put;
-import static io.tidemark.it.history.Story.rejected;
-import static io.tidemark.it.history.Story.seen;
-import static io.tidemark.it.history.Story.unknown;
+import static io.tidemark.it.history.HistoryFixtures.changed;
+import static io.tidemark.it.history.HistoryFixtures.delete;
+import static io.tidemark.it.history.HistoryFixtures.kv;
+import static io.tidemark.it.history.HistoryFixtures.log;
+import static io.tidemark.it.history.HistoryFixtures.op;
+import static io.tidemark.it.history.HistoryFixtures.put;
+import static io.tidemark.it.history.HistoryFixtures.rejected;
+import static io.tidemark.it.history.HistoryFixtures.seen;
+import static io.tidemark.it.history.HistoryFixtures.unknown;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
@@ -16,10 +16,10 @@ import io.tidemark.api.mvccpb.KeyValue;
 import io.tidemark.checker.EventLog;
 import io.tidemark.checker.Violation;
 import io.tidemark.checker.Violation.Kind;
-import io.tidemark.it.history.Action.Delete;
-import io.tidemark.it.history.Action.Put;
-import io.tidemark.it.history.Action.Read;
-import io.tidemark.it.history.Action.Txn;
+import io.tidemark.it.history.KvRequest.Delete;
+import io.tidemark.it.history.KvRequest.Put;
+import io.tidemark.it.history.KvRequest.Read;
+import io.tidemark.it.history.KvRequest.Txn;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
@@ -28,14 +28,14 @@ class HistoryCheckerTest {
   private static final KeyValue A2 = kv("a", "1", 2, 2, 1);
   private static final KeyValue A3 = kv("a", "2", 2, 3, 2);
   private static final EventLog TWO_PUTS = log(put(A2), put(A3, A2));
-  private static final Operation FIRST = op(0, 10, new Put("a", "1"), changed(2));
-  private static final Operation SECOND = op(20, 30, new Put("a", "2"), changed(3, A2));
+  private static final KvOperation FIRST = op(0, 10, new Put("a", "1"), changed(2));
+  private static final KvOperation SECOND = op(20, 30, new Put("a", "2"), changed(3, A2));
 
-  private static void accepts(EventLog log, Operation... operations) {
+  private static void accepts(EventLog log, KvOperation... operations) {
     assertEquals(List.of(), HistoryChecker.check(log, List.of(operations)));
   }
 
-  private static void rejects(Kind kind, EventLog log, Operation... operations) {
+  private static void rejects(Kind kind, EventLog log, KvOperation... operations) {
     List<Kind> found =
         HistoryChecker.check(log, List.of(operations)).stream().map(Violation::kind).toList();
     assertEquals(List.of(kind), found.stream().distinct().toList());
@@ -53,7 +53,7 @@ class HistoryCheckerTest {
         op(41, 50, new Delete("a"), seen(4)),
         op(51, 60, Txn.swap("b", 0, "3"), changed(5)),
         op(61, 70, Txn.swap("b", 4, "4"), seen(5, b5)),
-        op(61, 70, new Read("a", true), Story.fromOtherMember(seen(2, A2))));
+        op(61, 70, new Read("a", true), HistoryFixtures.fromOtherMember(seen(2, A2))));
   }
 
   @Test
@@ -230,7 +230,7 @@ class HistoryCheckerTest {
 
   @Test
   void readFromTheFuture() {
-    List<Operation> story = List.of(FIRST, SECOND, op(11, 15, new Read("a", false), seen(3, A3)));
+    List<KvOperation> story = List.of(FIRST, SECOND, op(11, 15, new Read("a", false), seen(3, A3)));
     assertEquals(
         List.of(Kind.FUTURE, Kind.ORDER),
         HistoryChecker.check(TWO_PUTS, story).stream().map(Violation::kind).toList());
@@ -269,8 +269,8 @@ class HistoryCheckerTest {
         TWO_PUTS,
         FIRST,
         SECOND,
-        op(31, 40, new Read("a", true), Story.fromOtherMember(seen(3, A3))),
-        op(41, 50, new Read("a", true), Story.fromOtherMember(seen(2, A2))));
+        op(31, 40, new Read("a", true), HistoryFixtures.fromOtherMember(seen(3, A3))),
+        op(41, 50, new Read("a", true), HistoryFixtures.fromOtherMember(seen(2, A2))));
   }
 
   @Test
@@ -280,7 +280,11 @@ class HistoryCheckerTest {
         TWO_PUTS,
         FIRST,
         SECOND,
-        op(31, 40, new Read("a", true), Story.fromOtherMember(seen(2, kv("a", "1", 2, 2, 9)))));
+        op(
+            31,
+            40,
+            new Read("a", true),
+            HistoryFixtures.fromOtherMember(seen(2, kv("a", "1", 2, 2, 9)))));
   }
 
   @Test

@@ -1,13 +1,13 @@
 package io.tidemark.it.history;
 
-import static io.tidemark.it.history.Story.changed;
-import static io.tidemark.it.history.Story.delete;
-import static io.tidemark.it.history.Story.kv;
-import static io.tidemark.it.history.Story.op;
-import static io.tidemark.it.history.Story.put;
-import static io.tidemark.it.history.Story.rejected;
-import static io.tidemark.it.history.Story.seen;
-import static io.tidemark.it.history.Story.unknown;
+import static io.tidemark.it.history.HistoryFixtures.changed;
+import static io.tidemark.it.history.HistoryFixtures.delete;
+import static io.tidemark.it.history.HistoryFixtures.kv;
+import static io.tidemark.it.history.HistoryFixtures.op;
+import static io.tidemark.it.history.HistoryFixtures.put;
+import static io.tidemark.it.history.HistoryFixtures.rejected;
+import static io.tidemark.it.history.HistoryFixtures.seen;
+import static io.tidemark.it.history.HistoryFixtures.unknown;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.tidemark.api.errors.EtcdError;
@@ -16,9 +16,9 @@ import io.tidemark.api.mvccpb.KeyValue;
 import io.tidemark.checker.EventLog;
 import io.tidemark.checker.Violation;
 import io.tidemark.checker.Violation.Kind;
-import io.tidemark.it.history.Action.Put;
-import io.tidemark.it.history.Action.Read;
-import io.tidemark.it.history.Action.Txn;
+import io.tidemark.it.history.KvRequest.Put;
+import io.tidemark.it.history.KvRequest.Read;
+import io.tidemark.it.history.KvRequest.Txn;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -34,7 +34,7 @@ class MultiKeyHistoryTest {
   private static final KeyValue A4 = kv("a", "3", 2, 4, 2);
   private static final KeyValue A5 = kv("a", "4", 2, 5, 3);
   private static final KeyValue C5 = kv("c", "5", 5, 5, 1);
-  private static final KeyRange ALL = new KeyRange("a", "z");
+  private static final StringKeyRange ALL = new StringKeyRange("a", "z");
 
   /** Its comparisons hold at revision 4. */
   private static final Txn TXN = txn(Map.of("a", 4L, "b", 3L, "c", 0L));
@@ -43,30 +43,30 @@ class MultiKeyHistoryTest {
   private static final Txn STALE_TXN = txn(Map.of("a", 2L, "b", 3L));
 
   private static final Event[] TXN_EVENTS = {put(A5, A4), put(C5), delete("b", 5, B3)};
-  private static final Outcome COMPACTED = error(EtcdError.COMPACTED);
+  private static final KvResult COMPACTED = error(EtcdError.COMPACTED);
 
-  private final List<Compaction> compactions = new ArrayList<>();
+  private final List<CompactionRecord> compactions = new ArrayList<>();
 
   private static Txn txn(Map<String, Long> expectedMods) {
-    return new Txn(expectedMods, Map.of("a", "4", "c", "5"), List.of(new KeyRange("b", "c")));
+    return new Txn(expectedMods, Map.of("a", "4", "c", "5"), List.of(new StringKeyRange("b", "c")));
   }
 
   private static Read range(int limit, long revision) {
     return new Read(ALL, limit, revision, false);
   }
 
-  private static Outcome limited(long count, KeyValue... found) {
-    return new Outcome.Done(1, 4, false, List.of(found), count);
+  private static KvResult limited(long count, KeyValue... found) {
+    return new KvResult.Success(1, 4, false, List.of(found), count);
   }
 
-  private static Outcome error(EtcdError error) {
-    return new Outcome.Rejected("OUT_OF_RANGE " + error.message());
+  private static KvResult error(EtcdError error) {
+    return new KvResult.Rejected("OUT_OF_RANGE " + error.message());
   }
 
-  private List<Kind> check(Action action, Outcome outcome, Event... effects) {
+  private List<Kind> check(KvRequest action, KvResult outcome, Event... effects) {
     List<Event> events = new ArrayList<>(List.of(put(A2), put(B3), put(A4, A2)));
     events.addAll(List.of(effects));
-    List<Operation> history =
+    List<KvOperation> history =
         List.of(
             op(0, 10, new Put("a", "1"), changed(2)),
             op(20, 30, new Put("b", "2"), changed(3)),
@@ -78,11 +78,11 @@ class MultiKeyHistoryTest {
         .toList();
   }
 
-  private void accepts(Action action, Outcome outcome, Event... effects) {
+  private void accepts(KvRequest action, KvResult outcome, Event... effects) {
     assertEquals(List.of(), check(action, outcome, effects));
   }
 
-  private void rejects(Kind kind, Action action, Outcome outcome, Event... effects) {
+  private void rejects(Kind kind, KvRequest action, KvResult outcome, Event... effects) {
     assertEquals(List.of(kind), check(action, outcome, effects));
   }
 
@@ -118,7 +118,7 @@ class MultiKeyHistoryTest {
 
   @Test
   void transactionDeletesTheEndOfItsRange() {
-    Txn txn = new Txn(Map.of(), Map.of("c", "5"), List.of(new KeyRange("a", "b")));
+    Txn txn = new Txn(Map.of(), Map.of("c", "5"), List.of(new StringKeyRange("a", "b")));
     rejects(Kind.NOT_ATOMIC, txn, changed(5, A4), put(C5), delete("a", 5, A4), delete("b", 5, B3));
   }
 
@@ -184,7 +184,7 @@ class MultiKeyHistoryTest {
 
   @Test
   void rangeIncludesItsEnd() {
-    rejects(Kind.WRONG_READ, new Read(new KeyRange("a", "b"), 0, 0, false), seen(4, A4, B3));
+    rejects(Kind.WRONG_READ, new Read(new StringKeyRange("a", "b"), 0, 0, false), seen(4, A4, B3));
   }
 
   @Test
@@ -226,28 +226,28 @@ class MultiKeyHistoryTest {
 
   @Test
   void acceptsEitherResultDuringACompaction() {
-    compactions.add(new Compaction(3, 60, Long.MAX_VALUE));
+    compactions.add(new CompactionRecord(3, 60, Long.MAX_VALUE));
     accepts(range(0, 2), COMPACTED);
     accepts(range(0, 2), seen(4, A2));
   }
 
   @Test
   void readSucceedsBelowAnAcknowledgedCompaction() {
-    compactions.add(new Compaction(3, 60, 70));
+    compactions.add(new CompactionRecord(3, 60, 70));
     accepts(new Read(ALL, 0, 2, true), seen(4, A2));
     rejects(Kind.WRONG_COMPACTION, range(0, 2), seen(4, A2));
   }
 
   @Test
   void readFailsAtTheCompactRevision() {
-    compactions.add(new Compaction(3, 60, 70));
+    compactions.add(new CompactionRecord(3, 60, 70));
     accepts(range(0, 3), seen(4, A2, B3));
     rejects(Kind.WRONG_COMPACTION, range(0, 3), COMPACTED);
   }
 
   @Test
   void readFailsBeforeTheCompactionIsRequested() {
-    compactions.add(new Compaction(3, 120, 130));
+    compactions.add(new CompactionRecord(3, 120, 130));
     rejects(Kind.WRONG_COMPACTION, range(0, 2), COMPACTED);
   }
 }

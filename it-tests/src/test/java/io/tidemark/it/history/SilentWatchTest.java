@@ -1,15 +1,15 @@
 package io.tidemark.it.history;
 
-import static io.tidemark.it.history.Story.bookmark;
-import static io.tidemark.it.history.Story.created;
-import static io.tidemark.it.history.Story.kv;
-import static io.tidemark.it.history.Story.list;
-import static io.tidemark.it.history.Story.put;
+import static io.tidemark.it.history.HistoryFixtures.bookmark;
+import static io.tidemark.it.history.HistoryFixtures.created;
+import static io.tidemark.it.history.HistoryFixtures.kv;
+import static io.tidemark.it.history.HistoryFixtures.list;
+import static io.tidemark.it.history.HistoryFixtures.put;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.tidemark.api.etcdserverpb.WatchCreateRequest;
 import io.tidemark.api.etcdserverpb.WatchResponse;
-import io.tidemark.it.tape.Tape;
+import io.tidemark.it.recording.WatchRecording;
 import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -30,8 +30,11 @@ class SilentWatchTest {
 
   private static List<WatchCreateRequest> silent(
       WatchCreateRequest request, String end, WatchResponse... responses) {
-    List<Tape.Arrival> arrivals = Stream.of(responses).map(r -> new Tape.Arrival(0, r)).toList();
-    return new Tape(0, Tape.Purpose.CLIENT, List.of(request), arrivals, end, DUE).pendingWatches();
+    List<WatchRecording.TimedResponse> arrivals =
+        Stream.of(responses).map(r -> new WatchRecording.TimedResponse(0, r)).toList();
+    return new WatchRecording(
+            0, WatchRecording.Purpose.CLIENT, List.of(request), arrivals, end, DUE)
+        .pendingWatches();
   }
 
   private static void accepts(WatchCreateRequest request, WatchResponse... responses) {

@@ -1,13 +1,13 @@
 package io.tidemark.it.history;
 
-import static io.tidemark.it.history.Story.bookmark;
-import static io.tidemark.it.history.Story.canceled;
-import static io.tidemark.it.history.Story.created;
-import static io.tidemark.it.history.Story.delete;
-import static io.tidemark.it.history.Story.kv;
-import static io.tidemark.it.history.Story.list;
-import static io.tidemark.it.history.Story.log;
-import static io.tidemark.it.history.Story.put;
+import static io.tidemark.it.history.HistoryFixtures.bookmark;
+import static io.tidemark.it.history.HistoryFixtures.canceled;
+import static io.tidemark.it.history.HistoryFixtures.created;
+import static io.tidemark.it.history.HistoryFixtures.delete;
+import static io.tidemark.it.history.HistoryFixtures.kv;
+import static io.tidemark.it.history.HistoryFixtures.list;
+import static io.tidemark.it.history.HistoryFixtures.log;
+import static io.tidemark.it.history.HistoryFixtures.put;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import com.google.protobuf.ByteString;

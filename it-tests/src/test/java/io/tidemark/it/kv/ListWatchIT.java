@@ -13,11 +13,11 @@ import io.tidemark.checker.EventLog;
 import io.tidemark.checker.WatchChecker;
 import io.tidemark.it.client.MemberClient;
 import io.tidemark.it.client.WatchProbe;
+import io.tidemark.it.harness.ClusterSpec;
+import io.tidemark.it.harness.ProcessCluster;
+import io.tidemark.it.harness.ReplicaStates;
 import io.tidemark.it.process.Await;
-import io.tidemark.it.rig.ClusterPlan;
-import io.tidemark.it.rig.ProcessCluster;
-import io.tidemark.it.rig.Replicas;
-import io.tidemark.it.support.Clusters;
+import io.tidemark.it.support.ClustersExtension;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -44,9 +44,9 @@ class ListWatchIT {
   private static final int BOOKMARKS = 10;
   private static final long PROGRESS_MILLIS = 100;
 
-  @RegisterExtension final Clusters clusters = Clusters.perTest();
+  @RegisterExtension final ClustersExtension clusters = ClustersExtension.perTest();
 
-  private final List<ListWatchCache> caches = new ArrayList<>();
+  private final List<ListWatchReflector> caches = new ArrayList<>();
 
   private Duration patience = Duration.ofSeconds(30);
 
@@ -66,19 +66,20 @@ class ListWatchIT {
   }
 
   private void listWatch(Duration compaction) {
-    ProcessCluster cluster = clusters.start(ClusterPlan.of(3));
+    ProcessCluster cluster = clusters.start(ClusterSpec.of(3));
     WatchProbe witness =
-        clusters.closing(cluster.client(0).watch()).create(Replicas.everythingFrom(1));
+        clusters.closing(cluster.client(0).watch()).create(ReplicaStates.everythingFrom(1));
     createAll(cluster.client(0));
-    Compactor compactor = new Compactor(cluster.client(1), witness);
+    CompactionDriver compactor = new CompactionDriver(cluster.client(1), witness);
     for (MemberClient member : cluster.clients()) {
-      caches.add(clusters.closing(new ListWatchCache(member, PREFIX)));
+      caches.add(clusters.closing(new ListWatchReflector(member, PREFIX)));
     }
     ScheduledExecutorService clock = Executors.newScheduledThreadPool(2);
-    List<GuardedWriters.Change> changes;
-    try (GuardedWriters writers = GuardedWriters.start(PREFIX, OBJECTS, cluster.clients())) {
+    List<CompareAndSwapWriters.Change> changes;
+    try (CompareAndSwapWriters writers =
+        CompareAndSwapWriters.start(PREFIX, OBJECTS, cluster.clients())) {
       clock.scheduleWithFixedDelay(
-          () -> caches.forEach(ListWatchCache::requestProgress),
+          () -> caches.forEach(ListWatchReflector::requestProgress),
           PROGRESS_MILLIS,
           PROGRESS_MILLIS,
           TimeUnit.MILLISECONDS);
@@ -87,7 +88,7 @@ class ListWatchIT {
       for (int round = 0; round < ROUNDS; round++) {
         caches.forEach(ListWatchIT::listAndWatch);
         caches.forEach(cache -> awaitBookmarksAndCompaction(cache, compactor));
-        caches.forEach(ListWatchCache::drop);
+        caches.forEach(ListWatchReflector::drop);
         for (int i = 0; i < caches.size(); i++) {
           missTooMuch(caches.get(i), cluster.client(i), compactor);
         }
@@ -103,7 +104,7 @@ class ListWatchIT {
     EventLog log = new EventLog(witness.events(0));
     assertEquals(List.of(), log.faults());
     assertGuardsHeld(log, changes);
-    for (ListWatchCache cache : caches) {
+    for (ListWatchReflector cache : caches) {
       judge(cache, log, end);
     }
     for (MemberClient member : cluster.clients()) {
@@ -115,20 +116,21 @@ class ListWatchIT {
     for (int from = 0; from < OBJECTS; from += TXN_OPERATIONS) {
       TxnRequest.Builder create = TxnRequest.newBuilder();
       for (int i = from; i < Math.min(from + TXN_OPERATIONS, OBJECTS); i++) {
-        ByteString key = GuardedWriters.key(PREFIX, i);
-        create.mergeFrom(GuardedWriters.guarded(key, 0, GuardedWriters.put(key, (byte) 0)));
+        ByteString key = CompareAndSwapWriters.key(PREFIX, i);
+        create.mergeFrom(
+            CompareAndSwapWriters.guarded(key, 0, CompareAndSwapWriters.put(key, (byte) 0)));
       }
       assertTrue(member.txn(create.build()).answer().getSucceeded(), "created once");
     }
   }
 
-  private static void listAndWatch(ListWatchCache cache) {
+  private static void listAndWatch(ListWatchReflector cache) {
     cache.list();
     cache.watch();
   }
 
   /** Live watches don't mind compaction; one that lags behind it has to list again. */
-  private void awaitBookmarksAndCompaction(ListWatchCache cache, Compactor compactor) {
+  private void awaitBookmarksAndCompaction(ListWatchReflector cache, CompactionDriver compactor) {
     Await.until(
         BOOKMARKS + " bookmarks, and a compaction beyond the list",
         patience,
@@ -139,7 +141,7 @@ class ListWatchIT {
         });
   }
 
-  private static void listAgainIfCanceled(ListWatchCache cache) {
+  private static void listAgainIfCanceled(ListWatchReflector cache) {
     if (cache.isCanceled()) {
       cache.drop();
       listAndWatch(cache);
@@ -151,12 +153,13 @@ class ListWatchIT {
   }
 
   /** Comes back after a compaction of what it has not seen, and is told. */
-  private void missTooMuch(ListWatchCache cache, MemberClient member, Compactor compactor) {
+  private void missTooMuch(
+      ListWatchReflector cache, MemberClient member, CompactionDriver compactor) {
     long needed = cache.revision() + 1;
     Await.until(
         "a compaction of what the cache has not seen",
         patience,
-        () -> compactor.compacted() > needed && !Replicas.readableLocally(member, needed));
+        () -> compactor.compacted() > needed && !ReplicaStates.readableLocally(member, needed));
     cache.watch();
     Await.until("a cancel", patience, cache::isCanceled);
     WatchResponse cancel =
@@ -170,7 +173,7 @@ class ListWatchIT {
   /** The last change that caches wait for. */
   private long finish(MemberClient member) {
     long end = member.put(PREFIX + "last", "").answer().getHeader().getRevision();
-    for (ListWatchCache cache : caches) {
+    for (ListWatchReflector cache : caches) {
       Await.until(
           "the last event",
           patience,
@@ -192,9 +195,9 @@ class ListWatchIT {
   }
 
   /** Every acknowledged change is the event at its revision, of the object it was guarded by. */
-  private static void assertGuardsHeld(EventLog log, List<GuardedWriters.Change> changes) {
+  private static void assertGuardsHeld(EventLog log, List<CompareAndSwapWriters.Change> changes) {
     assertTrue(changes.size() > 100, () -> "only " + changes.size() + " changes");
-    for (GuardedWriters.Change change : changes) {
+    for (CompareAndSwapWriters.Change change : changes) {
       List<Event> events = log.at(change.revision());
       assertEquals(1, events.size());
       assertEquals(change.key(), events.get(0).getKv().getKey());
@@ -204,13 +207,13 @@ class ListWatchIT {
     }
   }
 
-  private static void judge(ListWatchCache cache, EventLog log, long end) {
+  private static void judge(ListWatchReflector cache, EventLog log, long end) {
     assertEquals(List.of(), cache.faults());
     assertTrue(cache.listings().size() > ROUNDS, "a list for each time it was away");
-    for (ListWatchCache.Listing listing : cache.listings()) {
+    for (ListWatchReflector.Listing listing : cache.listings()) {
       assertEquals(stateAt(log, listing.revision()), listing.objects());
     }
-    for (ListWatchCache.Watched watched : cache.watches()) {
+    for (ListWatchReflector.CompletedWatch watched : cache.watches()) {
       assertEquals(
           List.of(), WatchChecker.check(log, watched.request(), 0, watched.responses(), 0));
     }
@@ -235,7 +238,8 @@ class ListWatchIT {
   }
 
   private Map<ByteString, KeyValue> stored(MemberClient member, long revision) {
-    Await.until("revision " + revision, patience, () -> Replicas.localRevision(member) >= revision);
+    Await.until(
+        "revision " + revision, patience, () -> ReplicaStates.localRevision(member) >= revision);
     Map<ByteString, KeyValue> objects = new HashMap<>();
     member
         .range(

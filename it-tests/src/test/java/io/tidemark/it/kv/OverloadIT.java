@@ -14,12 +14,12 @@ import io.grpc.netty.NettyChannelBuilder;
 import io.tidemark.api.etcdserverpb.KVGrpc;
 import io.tidemark.api.etcdserverpb.PutRequest;
 import io.tidemark.api.etcdserverpb.RangeRequest;
-import io.tidemark.it.client.Attempt;
+import io.tidemark.it.client.CallResult;
 import io.tidemark.it.client.MemberClient;
+import io.tidemark.it.harness.ClusterSpec;
+import io.tidemark.it.harness.ProcessCluster;
 import io.tidemark.it.process.Await;
-import io.tidemark.it.rig.ClusterPlan;
-import io.tidemark.it.rig.ProcessCluster;
-import io.tidemark.it.support.Clusters;
+import io.tidemark.it.support.ClustersExtension;
 import java.net.InetAddress;
 import java.net.Socket;
 import java.net.http.HttpClient;
@@ -54,14 +54,14 @@ class OverloadIT {
   /** Enough to wait for one stalled client to be disconnected, but not for many in turn. */
   private static final Duration UNDELAYED = Duration.ofSeconds(20);
 
-  @RegisterExtension static final Clusters CLUSTERS = Clusters.perClass();
+  @RegisterExtension static final ClustersExtension CLUSTERS = ClustersExtension.perClass();
 
   @SuppressWarnings("NullAway.Init")
   private static ProcessCluster cluster;
 
   @BeforeAll
   static void start() {
-    cluster = CLUSTERS.start(ClusterPlan.of(1));
+    cluster = CLUSTERS.start(ClusterSpec.of(1));
   }
 
   @Test
@@ -212,7 +212,7 @@ class OverloadIT {
     }
   }
 
-  private static String outcome(Attempt<?> attempt) {
+  private static String outcome(CallResult<?> attempt) {
     return attempt.answered() ? "OK" : attempt.outcome();
   }
 

@@ -7,12 +7,12 @@ import io.tidemark.api.etcdserverpb.WatchResponse;
 import io.tidemark.api.mvccpb.Event;
 import io.tidemark.it.client.MemberClient;
 import io.tidemark.it.client.WatchProbe;
+import io.tidemark.it.harness.ClusterSpec;
+import io.tidemark.it.harness.ProcessCluster;
+import io.tidemark.it.harness.ReplicaStates;
 import io.tidemark.it.process.Await;
 import io.tidemark.it.process.Product;
-import io.tidemark.it.rig.ClusterPlan;
-import io.tidemark.it.rig.ProcessCluster;
-import io.tidemark.it.rig.Replicas;
-import io.tidemark.it.support.Clusters;
+import io.tidemark.it.support.ClustersExtension;
 import java.util.List;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
@@ -25,7 +25,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Watches that start below, at and above the compact revision, on each member. */
 @Tag("kv")
 class WatchCompactionIT {
-  @RegisterExtension static final Clusters CLUSTERS = Clusters.perClass();
+  @RegisterExtension static final ClustersExtension CLUSTERS = ClustersExtension.perClass();
 
   private static ProcessCluster cluster;
   private static long deleted;
@@ -34,7 +34,7 @@ class WatchCompactionIT {
   /** The compact revision is that of a delete. */
   @BeforeAll
   static void start() {
-    cluster = CLUSTERS.start(ClusterPlan.of(3));
+    cluster = CLUSTERS.start(ClusterSpec.of(3));
     MemberClient client = cluster.client(0);
     client.put("a", "1").answer();
     client.put("b", "1").answer();
@@ -45,7 +45,7 @@ class WatchCompactionIT {
       Await.until(
           "the compaction on every member",
           WatchProbe.PATIENCE,
-          () -> !Replicas.readableLocally(member, deleted - 1));
+          () -> !ReplicaStates.readableLocally(member, deleted - 1));
     }
   }
 

@@ -9,13 +9,13 @@ import io.tidemark.api.mvccpb.Event;
 import io.tidemark.checker.EventLog;
 import io.tidemark.it.client.MemberClient;
 import io.tidemark.it.client.WatchProbe;
-import io.tidemark.it.history.Workload;
+import io.tidemark.it.harness.ClusterSpec;
+import io.tidemark.it.harness.ProcessCluster;
+import io.tidemark.it.harness.ReplicaStates;
+import io.tidemark.it.history.KvWorkload;
 import io.tidemark.it.process.Await;
-import io.tidemark.it.rig.ClusterPlan;
-import io.tidemark.it.rig.ProcessCluster;
-import io.tidemark.it.rig.Replicas;
-import io.tidemark.it.support.Clusters;
-import io.tidemark.it.support.Judged;
+import io.tidemark.it.support.ClustersExtension;
+import io.tidemark.it.support.HistoryAssertions;
 import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.BeforeAll;
@@ -27,7 +27,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** What watches deliver on each member, live and from history; judged against the event log. */
 @Tag("kv")
 class WatchDeliveryIT {
-  @RegisterExtension static final Clusters CLUSTERS = Clusters.perClass();
+  @RegisterExtension static final ClustersExtension CLUSTERS = ClustersExtension.perClass();
 
   private static final Duration PATIENCE = WatchProbe.PATIENCE;
 
@@ -35,7 +35,7 @@ class WatchDeliveryIT {
 
   @BeforeAll
   static void start() {
-    cluster = CLUSTERS.start(ClusterPlan.of(3));
+    cluster = CLUSTERS.start(ClusterSpec.of(3));
     cluster.client(0).put("key0", "before").answer();
   }
 
@@ -53,14 +53,15 @@ class WatchDeliveryIT {
             .setPrevKv(true)
             .build(),
         WatchProbe.request("key0", "", history + 20).build(),
-        Replicas.everythingFrom(2));
+        ReplicaStates.everythingFrom(2));
   }
 
   @ParameterizedTest
   @ValueSource(ints = {0, 1, 2})
   void everyShapeOnOneStream(int member) {
     try (WatchProbe probe = cluster.client(member).watch();
-        Workload load = Workload.start("shape" + member + "-", cluster.clients(), 3, 5, member)) {
+        KvWorkload load =
+            KvWorkload.start("shape" + member + "-", cluster.clients(), 3, 5, member)) {
       load.awaitChanges(50, PATIENCE);
       List<WatchCreateRequest> requests = shapes(newest());
       for (int i = 0; i < requests.size(); i++) {
@@ -81,13 +82,13 @@ class WatchDeliveryIT {
     }
     int everything = requests.size() - 1;
     probe.awaitRevision(everything, end);
-    EventLog log = new EventLog(Replicas.history(cluster.client(0), end));
+    EventLog log = new EventLog(ReplicaStates.history(cluster.client(0), end));
     for (int i = 0; i < requests.size(); i++) {
       long due = lastDue(log, requests.get(i), end);
       if (due > 0) {
         probe.awaitRevision(i, due);
       }
-      Judged.assertWatch(log, requests.get(i), i, probe, end);
+      HistoryAssertions.assertWatch(log, requests.get(i), i, probe, end);
     }
   }
 
@@ -117,9 +118,10 @@ class WatchDeliveryIT {
   @ParameterizedTest
   @ValueSource(ints = {0, 1, 2})
   void bookmarksUnderWrites(int member) {
-    WatchCreateRequest request = Replicas.everythingFrom(2);
+    WatchCreateRequest request = ReplicaStates.everythingFrom(2);
     try (WatchProbe probe = cluster.client(member).watch();
-        Workload load = Workload.start("mark" + member + "-", cluster.clients(), 3, 5, member)) {
+        KvWorkload load =
+            KvWorkload.start("mark" + member + "-", cluster.clients(), 3, 5, member)) {
       probe.create(request).create("key1", "", 0);
       probe.awaitCreated(1);
       probe.awaitRevision(0, newest());
@@ -129,8 +131,8 @@ class WatchDeliveryIT {
       load.stop();
       long end = cluster.client(0).put("key1", "marked").answer().getHeader().getRevision();
       probe.awaitRevision(0, end);
-      EventLog log = new EventLog(Replicas.history(cluster.client(0), end));
-      Judged.assertWatch(log, request, 0, probe, end);
+      EventLog log = new EventLog(ReplicaStates.history(cluster.client(0), end));
+      HistoryAssertions.assertWatch(log, request, 0, probe, end);
     }
   }
 

@@ -7,15 +7,15 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.tidemark.it.client.MemberClient;
 import io.tidemark.it.client.MemberMetrics;
-import io.tidemark.it.process.Authority;
+import io.tidemark.it.harness.ClusterSpec;
+import io.tidemark.it.harness.ProcessCluster;
+import io.tidemark.it.harness.ReplicaStates;
 import io.tidemark.it.process.Await;
 import io.tidemark.it.process.MemberSpec;
 import io.tidemark.it.process.OutputLog;
 import io.tidemark.it.process.Product;
-import io.tidemark.it.rig.ClusterPlan;
-import io.tidemark.it.rig.ProcessCluster;
-import io.tidemark.it.rig.Replicas;
-import io.tidemark.it.support.Clusters;
+import io.tidemark.it.process.TestCertificateAuthority;
+import io.tidemark.it.support.ClustersExtension;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.Socket;
@@ -48,24 +48,24 @@ class PeerTlsIT {
   private static final byte[] PREFACE =
       "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n".getBytes(StandardCharsets.US_ASCII);
 
-  @RegisterExtension static final Clusters CLUSTERS = Clusters.perClass();
+  @RegisterExtension static final ClustersExtension CLUSTERS = ClustersExtension.perClass();
 
   @TempDir static Path directory;
 
-  private static Authority authority;
-  private static Authority.Identity revoked;
+  private static TestCertificateAuthority authority;
+  private static TestCertificateAuthority.Identity revoked;
   private static ProcessCluster cluster;
 
   /** Each rejected certificate in the tests fails exactly one check: CA, common name or CRL. */
   @BeforeAll
   static void start() {
     assumeTrue(Product.underTest() == Product.TIDEMARK, "reads messages of ours");
-    authority = new Authority(directory.resolve("ours"), "ours");
-    Authority.Identity member = authority.sign("member");
+    authority = new TestCertificateAuthority(directory.resolve("ours"), "ours");
+    TestCertificateAuthority.Identity member = authority.sign("member");
     revoked = authority.sign("member");
     cluster =
         CLUSTERS.start(
-            ClusterPlan.of(3)
+            ClusterSpec.of(3)
                 .overTls()
                 .flags(flags(authority, member).toArray(String[]::new))
                 .flags(
@@ -85,14 +85,15 @@ class PeerTlsIT {
     assertThrows(IOException.class, () -> handshake(peerPort), "no certificate");
     assertTrue(speaksNothingInPlainText(peerPort));
 
-    Authority foreign = new Authority(directory.resolve("foreign"), "ours");
+    TestCertificateAuthority foreign =
+        new TestCertificateAuthority(directory.resolve("foreign"), "ours");
     MemberSpec genuine = cluster.member(victim).spec();
     intrude(cluster, victim, flags(foreign, foreign.sign("member")));
-    assertEquals(revision + 1, Replicas.localRevision(other));
+    assertEquals(revision + 1, ReplicaStates.localRevision(other));
     cluster.member(victim).respec(genuine);
     cluster.restart(victim);
     write(cluster, "after");
-    Replicas.agreed(cluster);
+    ReplicaStates.agreed(cluster);
   }
 
   @Test
@@ -105,27 +106,28 @@ class PeerTlsIT {
     assertRejected(revoked);
   }
 
-  private static void assertRejected(Authority.Identity shown) {
+  private static void assertRejected(TestCertificateAuthority.Identity shown) {
     int victim = cluster.otherThan(cluster.awaitLeader());
     cluster.kill(victim);
     MemberSpec genuine = cluster.member(victim).spec();
     intrude(cluster, victim, flags(authority, shown));
     cluster.member(victim).respec(genuine);
     cluster.restart(victim);
-    Replicas.agreed(cluster);
+    ReplicaStates.agreed(cluster);
   }
 
   @Test
   void membersSignForThemselves() throws Exception {
-    ProcessCluster auto = CLUSTERS.start(ClusterPlan.of(2).overTls().flags("--peer-auto-tls"));
+    ProcessCluster auto = CLUSTERS.start(ClusterSpec.of(2).overTls().flags("--peer-auto-tls"));
     write(auto, "key");
-    Replicas.agreed(auto);
+    ReplicaStates.agreed(auto);
     int peerPort = auto.member(0).spec().peerPort();
     assertTrue(speaksNothingInPlainText(peerPort));
     assertEquals("O=tidemark", handshake(peerPort).getSubjectX500Principal().getName());
   }
 
-  private static List<String> flags(Authority trusted, Authority.Identity shown) {
+  private static List<String> flags(
+      TestCertificateAuthority trusted, TestCertificateAuthority.Identity shown) {
     return List.of(
         "--peer-cert-file=" + shown.certificate(),
         "--peer-key-file=" + shown.key(),
@@ -181,7 +183,7 @@ class PeerTlsIT {
   /** Shows nothing and believes anything; the certificate that the port shows. */
   private static X509Certificate handshake(int port) throws Exception {
     SSLContext context = SSLContext.getInstance("TLS");
-    context.init(null, new TrustManager[] {new Gullible()}, new SecureRandom());
+    context.init(null, new TrustManager[] {new TrustAllManager()}, new SecureRandom());
     try (SSLSocket socket =
         (SSLSocket) context.getSocketFactory().createSocket("127.0.0.1", port)) {
       socket.setSoTimeout((int) LIMIT.toMillis());
@@ -198,7 +200,7 @@ class PeerTlsIT {
     }
   }
 
-  private static final class Gullible extends X509ExtendedTrustManager {
+  private static final class TrustAllManager extends X509ExtendedTrustManager {
     @Override
     public void checkClientTrusted(X509Certificate[] chain, String type, Socket socket) {}
 

@@ -7,15 +7,15 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.grpc.ConnectivityState;
 import io.grpc.Status;
 import io.tidemark.api.etcdserverpb.WatchResponse;
-import io.tidemark.it.client.Attempt;
+import io.tidemark.it.client.CallResult;
 import io.tidemark.it.client.MemberClient;
 import io.tidemark.it.client.WatchProbe;
+import io.tidemark.it.harness.ClusterSpec;
+import io.tidemark.it.harness.ProcessCluster;
 import io.tidemark.it.process.Await;
-import io.tidemark.it.process.Patience;
 import io.tidemark.it.process.Product;
-import io.tidemark.it.rig.ClusterPlan;
-import io.tidemark.it.rig.ProcessCluster;
-import io.tidemark.it.support.Clusters;
+import io.tidemark.it.process.TimeoutScale;
+import io.tidemark.it.support.ClustersExtension;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -39,21 +39,21 @@ class StartWithoutLeaderIT {
   private static final String NOT_READY =
       "etcdserver: member is not ready: it has not caught up with a leader since it started";
 
-  @RegisterExtension final Clusters clusters = Clusters.perTest();
+  @RegisterExtension final ClustersExtension clusters = ClustersExtension.perTest();
   private final HttpClient http =
       HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
 
   @Test
   void nothingIsServedUntilTheMemberHasCaughtUp() throws Exception {
     ProcessCluster cluster =
-        clusters.start(ClusterPlan.of(2, Product.TIDEMARK).flags("--bcrypt-cost=4"));
+        clusters.start(ClusterSpec.of(2, Product.TIDEMARK).flags("--bcrypt-cost=4"));
     cluster.client(0).put("secret", "old").answer();
     cluster.member(0).terminate(); // flushes the store
     cluster.member(0).awaitExit(LIMIT);
     cluster.restart(0);
     long served = cluster.client(0).put("secret", "new").answer().getHeader().getRevision();
-    Accounts.user(cluster.client(0), "root", "root");
-    Accounts.enable(cluster.client(0));
+    AuthFixtures.user(cluster.client(0), "root", "root");
+    AuthFixtures.enable(cluster.client(0));
     cluster.kill(0);
     cluster.kill(1);
 
@@ -94,9 +94,10 @@ class StartWithoutLeaderIT {
     assertEquals("new", root.getLocal("secret").answer().getKvs(0).getValue().toStringUtf8());
   }
 
-  private static void assertTimesOut(Attempt<?> attempt) {
+  private static void assertTimesOut(CallResult<?> attempt) {
     assertFalse(attempt.answered(), attempt::outcome);
-    assertEquals(Status.Code.DEADLINE_EXCEEDED, ((Attempt.Refused<?>) attempt).status().getCode());
+    assertEquals(
+        Status.Code.DEADLINE_EXCEEDED, ((CallResult.Failure<?>) attempt).status().getCode());
   }
 
   private boolean isLive(String url) {
@@ -121,6 +122,6 @@ class StartWithoutLeaderIT {
   }
 
   private static HttpRequest.Builder request(String url) {
-    return HttpRequest.newBuilder(URI.create(url)).timeout(Patience.stretch(LIMIT));
+    return HttpRequest.newBuilder(URI.create(url)).timeout(TimeoutScale.stretch(LIMIT));
   }
 }

@@ -9,14 +9,14 @@ import io.etcd.jetcd.ByteSequence;
 import io.etcd.jetcd.Client;
 import io.etcd.jetcd.ClientBuilder;
 import io.tidemark.it.client.MemberClient;
-import io.tidemark.it.process.Authority;
-import io.tidemark.it.process.Command;
-import io.tidemark.it.process.Command.Ended;
+import io.tidemark.it.harness.ClusterSpec;
+import io.tidemark.it.harness.ProcessCluster;
 import io.tidemark.it.process.EtcdBinaries;
-import io.tidemark.it.process.Ports;
-import io.tidemark.it.rig.ClusterPlan;
-import io.tidemark.it.rig.ProcessCluster;
-import io.tidemark.it.support.Clusters;
+import io.tidemark.it.process.ExternalCommand;
+import io.tidemark.it.process.ExternalCommand.Result;
+import io.tidemark.it.process.PortAllocator;
+import io.tidemark.it.process.TestCertificateAuthority;
+import io.tidemark.it.support.ClustersExtension;
 import io.tidemark.it.support.NodeScripts;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -39,25 +39,25 @@ import org.junit.jupiter.api.io.TempDir;
 class TlsClientsIT {
   private static final Duration LIMIT = Duration.ofSeconds(60);
 
-  @RegisterExtension static final Clusters CLUSTERS = Clusters.perClass();
+  @RegisterExtension static final ClustersExtension CLUSTERS = ClustersExtension.perClass();
 
   @TempDir static Path directory;
 
-  private static Authority authority;
-  private static Authority.Identity known;
-  private static Authority.Identity stranger;
+  private static TestCertificateAuthority authority;
+  private static TestCertificateAuthority.Identity known;
+  private static TestCertificateAuthority.Identity stranger;
   private static String endpoint;
 
   /** One member; besides the rig's own plain port it listens on one that demands certificates. */
   @BeforeAll
   static void start() throws IOException {
-    authority = new Authority(directory.resolve("ours"), "ours");
-    Authority.Identity server = authority.sign("server");
+    authority = new TestCertificateAuthority(directory.resolve("ours"), "ours");
+    TestCertificateAuthority.Identity server = authority.sign("server");
     known = authority.sign("alice");
-    stranger = new Authority(directory.resolve("theirs"), "ours").sign("alice");
-    endpoint = "127.0.0.1:" + Ports.free();
-    ClusterPlan plan =
-        ClusterPlan.of(1)
+    stranger = new TestCertificateAuthority(directory.resolve("theirs"), "ours").sign("alice");
+    endpoint = "127.0.0.1:" + PortAllocator.free();
+    ClusterSpec plan =
+        ClusterSpec.of(1)
             .flags(
                 "--bcrypt-cost=4",
                 "--cert-file=" + server.certificate(),
@@ -73,14 +73,15 @@ class TlsClientsIT {
                     spec.withFlags(
                         "--listen-client-urls=" + spec.clientUrl() + ",https://" + endpoint)));
     MemberClient client = cluster.client(0);
-    Accounts.user(client, "root", "root");
-    Accounts.role(client, "as", "a", "b");
-    Accounts.user(client, "alice", "as");
-    Accounts.enable(client);
+    AuthFixtures.user(client, "root", "root");
+    AuthFixtures.role(client, "as", "a", "b");
+    AuthFixtures.user(client, "alice", "as");
+    AuthFixtures.enable(client);
   }
 
-  private static Ended etcdctl(Authority.@Nullable Identity shown, String user, String... words) {
-    Command command =
+  private static Result etcdctl(
+      TestCertificateAuthority.@Nullable Identity shown, String user, String... words) {
+    ExternalCommand command =
         EtcdBinaries.etcdctl(
             "--endpoints=https://" + endpoint, "--cacert=" + authority.certificate());
     if (shown != null) {
@@ -96,9 +97,9 @@ class TlsClientsIT {
   void etcdctlWithCertificateAndUser() {
     assertEquals("OK\n", etcdctl(known, "alice:alice", "put", "a", "1").out());
     assertEquals("a\n1\n", etcdctl(known, "alice:alice", "get", "a").out());
-    Ended denied = etcdctl(known, "alice:alice", "put", "b", "1");
+    Result denied = etcdctl(known, "alice:alice", "put", "b", "1");
     assertTrue(denied.err().contains("etcdserver: permission denied"), denied::all);
-    Ended wrong = etcdctl(known, "alice:wrong", "get", "a");
+    Result wrong = etcdctl(known, "alice:wrong", "get", "a");
     assertTrue(
         wrong.err().contains("authentication failed, invalid user ID or password"), wrong::all);
   }
@@ -106,16 +107,17 @@ class TlsClientsIT {
   /** The common name is a user's name, when no other user is named. */
   @Test
   void theCertificateNamesTheUser() {
-    Ended named = etcdctl(known, "", "put", "a-named", "1");
+    Result named = etcdctl(known, "", "put", "a-named", "1");
     assertEquals("OK\n", named.out(), named::all);
-    Ended denied = etcdctl(known, "", "put", "b", "1");
+    Result denied = etcdctl(known, "", "put", "b", "1");
     assertTrue(denied.err().contains("etcdserver: permission denied"), denied::all);
   }
 
   @Test
   void etcdctlWithoutAKnownCertificateGetsNoAnswer() {
-    for (Authority.Identity shown : new Authority.Identity[] {null, stranger}) {
-      Ended refused = etcdctl(shown, "", "get", "a");
+    for (TestCertificateAuthority.Identity shown :
+        new TestCertificateAuthority.Identity[] {null, stranger}) {
+      Result refused = etcdctl(shown, "", "get", "a");
       assertEquals(1, refused.code(), refused::all);
       assertEquals("", refused.out());
       assertTrue(refused.err().contains("context deadline exceeded"), refused::all);
@@ -137,7 +139,7 @@ class TlsClientsIT {
 
   @Test
   void nodeWithCertificateAndUser() {
-    Ended ended =
+    Result ended =
         NodeScripts.run(
             "check-tls.js",
             endpoint,
@@ -148,7 +150,8 @@ class TlsClientsIT {
     assertEquals("known ok\nstranger ok\n", ended.out(), ended::all);
   }
 
-  private static Client jetcd(Authority.Identity shown, String user) throws Exception {
+  private static Client jetcd(TestCertificateAuthority.Identity shown, String user)
+      throws Exception {
     ClientBuilder builder =
         Client.builder()
             .endpoints("https://" + endpoint)

@@ -8,16 +8,16 @@ import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
 import io.tidemark.it.client.MemberClient;
-import io.tidemark.it.process.Authority;
-import io.tidemark.it.process.Command;
-import io.tidemark.it.process.Command.Ended;
+import io.tidemark.it.harness.ClusterSpec;
+import io.tidemark.it.harness.ProcessCluster;
+import io.tidemark.it.process.ExternalCommand;
+import io.tidemark.it.process.ExternalCommand.Result;
 import io.tidemark.it.process.MemberSpec;
-import io.tidemark.it.process.Ports;
+import io.tidemark.it.process.PortAllocator;
 import io.tidemark.it.process.Product;
-import io.tidemark.it.rig.ClusterPlan;
-import io.tidemark.it.rig.ProcessCluster;
-import io.tidemark.it.support.Clusters;
-import io.tidemark.it.support.Tidemarkctl;
+import io.tidemark.it.process.TestCertificateAuthority;
+import io.tidemark.it.support.ClustersExtension;
+import io.tidemark.it.support.TidemarkctlRunner;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -39,12 +39,12 @@ import org.junit.jupiter.api.io.TempDir;
 class TopOverTlsIT {
   private static final Duration LIMIT = Duration.ofSeconds(60);
 
-  @RegisterExtension static final Clusters CLUSTERS = Clusters.perClass();
+  @RegisterExtension static final ClustersExtension CLUSTERS = ClustersExtension.perClass();
 
   @TempDir static Path directory;
 
-  private static Authority authority;
-  private static Authority.Identity operator;
+  private static TestCertificateAuthority authority;
+  private static TestCertificateAuthority.Identity operator;
   private static ProcessCluster cluster;
   private static List<String> endpoints;
 
@@ -52,13 +52,13 @@ class TopOverTlsIT {
   @BeforeAll
   static void start() {
     assumeTrue(Product.underTest() == Product.TIDEMARK, "ours only");
-    authority = new Authority(directory.resolve("ours"), "ours");
+    authority = new TestCertificateAuthority(directory.resolve("ours"), "ours");
     operator = authority.sign("operator");
-    Authority.Identity server = authority.sign("server");
-    endpoints = Ports.free(3).stream().map(port -> "https://127.0.0.1:" + port).toList();
+    TestCertificateAuthority.Identity server = authority.sign("server");
+    endpoints = PortAllocator.free(3).stream().map(port -> "https://127.0.0.1:" + port).toList();
     Iterator<String> urls = endpoints.iterator();
-    ClusterPlan plan =
-        ClusterPlan.of(3)
+    ClusterSpec plan =
+        ClusterSpec.of(3)
             .flags(
                 "--bcrypt-cost=4",
                 "--cert-file=" + server.certificate(),
@@ -67,10 +67,10 @@ class TopOverTlsIT {
                 "--client-cert-auth");
     cluster = CLUSTERS.closing(plan.start(spec -> advertising(spec, urls.next())));
     MemberClient client = cluster.client(0);
-    Accounts.user(client, "root", "root");
-    Accounts.user(client, "viewer");
-    Accounts.user(client, "operator");
-    Accounts.enable(client);
+    AuthFixtures.user(client, "root", "root");
+    AuthFixtures.user(client, "viewer");
+    AuthFixtures.user(client, "operator");
+    AuthFixtures.enable(client);
   }
 
   private static MemberSpec advertising(MemberSpec spec, String url) {
@@ -78,8 +78,8 @@ class TopOverTlsIT {
         "--listen-client-urls=" + spec.clientUrl() + "," + url, "--advertise-client-urls=" + url);
   }
 
-  private static Tidemarkctl top(String... words) {
-    return Tidemarkctl.of("--cert=" + operator.certificate(), "--key=" + operator.key())
+  private static TidemarkctlRunner top(String... words) {
+    return TidemarkctlRunner.of("--cert=" + operator.certificate(), "--key=" + operator.key())
         .with("--command-timeout=30s")
         .with(words)
         .with("top", "--once", "--interval=200ms", "-w", "json");
@@ -93,8 +93,8 @@ class TopOverTlsIT {
     return "--cacert=" + authority.certificate();
   }
 
-  private static List<JsonObject> members(int code, Tidemarkctl command) {
-    Ended ended = command.run();
+  private static List<JsonObject> members(int code, TidemarkctlRunner command) {
+    Result ended = command.run();
     assertEquals(code, ended.code(), ended::all);
     List<JsonObject> rows = new ArrayList<>();
     for (JsonElement row :
@@ -156,8 +156,8 @@ class TopOverTlsIT {
   @Test
   @Order(1)
   void statusKnowsTheLag() {
-    Ended ended =
-        Command.of(Product.script("tidemarkctl").toString())
+    Result ended =
+        ExternalCommand.of(Product.script("tidemarkctl").toString())
             .with("--cert=" + operator.certificate(), "--key=" + operator.key(), trusted())
             .with("--user=viewer:viewer", everywhere(), "endpoint", "status")
             .run(LIMIT);
@@ -173,7 +173,7 @@ class TopOverTlsIT {
   @Test
   @Order(2)
   void aMemberThatIsDownIsARow() {
-    Tidemarkctl top = top(trusted(), "--user=viewer:viewer", everywhere());
+    TidemarkctlRunner top = top(trusted(), "--user=viewer:viewer", everywhere());
     int gone = told(members(0, top), "role").indexOf("follower");
     cluster.kill(gone);
     List<JsonObject> rows = members(0, top(trusted(), "--user=viewer:viewer", everywhere()));

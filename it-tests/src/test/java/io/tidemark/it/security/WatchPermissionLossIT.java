@@ -20,9 +20,9 @@ import io.tidemark.api.v3electionpb.LeaderRequest;
 import io.tidemark.api.v3electionpb.LeaderResponse;
 import io.tidemark.it.client.MemberClient;
 import io.tidemark.it.client.WatchProbe;
+import io.tidemark.it.harness.ClusterSpec;
 import io.tidemark.it.process.Product;
-import io.tidemark.it.rig.ClusterPlan;
-import io.tidemark.it.support.Clusters;
+import io.tidemark.it.support.ClustersExtension;
 import java.util.Iterator;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
@@ -37,23 +37,23 @@ class WatchPermissionLossIT {
   private static final String DENIED =
       "rpc error: code = PermissionDenied desc = etcdserver: permission denied";
 
-  @RegisterExtension static final Clusters CLUSTERS = Clusters.perClass();
+  @RegisterExtension static final ClustersExtension CLUSTERS = ClustersExtension.perClass();
   private static MemberClient anonymous;
   private static MemberClient root;
 
   @BeforeAll
   static void start() {
     anonymous =
-        CLUSTERS.start(ClusterPlan.of(1, Product.TIDEMARK).flags("--bcrypt-cost=4")).client(0);
-    Accounts.user(anonymous, "root", "root");
-    Accounts.enable(anonymous);
+        CLUSTERS.start(ClusterSpec.of(1, Product.TIDEMARK).flags("--bcrypt-cost=4")).client(0);
+    AuthFixtures.user(anonymous, "root", "root");
+    AuthFixtures.enable(anonymous);
     root = anonymous.login("root", "root");
   }
 
   /** Creates a user and a role of this name, which may read the keys below {@code name/}. */
   private static WatchProbe watchAs(String name) {
-    Accounts.role(root, name, name + "/", name + "0");
-    Accounts.user(root, name, name);
+    AuthFixtures.role(root, name, name + "/", name + "0");
+    AuthFixtures.user(root, name, name);
     return watch(anonymous.login(name, name), name);
   }
 
@@ -104,9 +104,9 @@ class WatchPermissionLossIT {
 
   @Test
   void authenticationIsEnabled() {
-    Accounts.disable(root);
+    AuthFixtures.disable(root);
     WatchProbe watch = watch(anonymous, "open");
-    Accounts.enable(anonymous);
+    AuthFixtures.enable(anonymous);
     root = anonymous.login("root", "root");
     assertCancelled(watch, "open");
   }
@@ -114,7 +114,7 @@ class WatchPermissionLossIT {
   @Test
   void otherWatchersOfTheStreamContinue() {
     WatchProbe watch = watchAs("partly");
-    Accounts.grant(root, "partly", "kept/", "kept0");
+    AuthFixtures.grant(root, "partly", "kept/", "kept0");
     assertFalse(watch.create("kept/", "kept0", 0).awaitCreated(1).getCanceled());
     var unused =
         root.auth()
@@ -150,8 +150,8 @@ class WatchPermissionLossIT {
 
   @Test
   void electionObserverIsEndedToo() {
-    Accounts.role(root, "observer", "election/", "election0");
-    Accounts.user(root, "observer", "observer");
+    AuthFixtures.role(root, "observer", "election/", "election0");
+    AuthFixtures.user(root, "observer", "observer");
     root.put("election/1", "first").answer();
     Metadata token = new Metadata();
     token.put(

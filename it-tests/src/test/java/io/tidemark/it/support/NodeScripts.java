@@ -5,8 +5,8 @@ import static java.nio.file.StandardOpenOption.CREATE;
 import static java.nio.file.StandardOpenOption.WRITE;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.tidemark.it.process.Command;
-import io.tidemark.it.process.Command.Ended;
+import io.tidemark.it.process.ExternalCommand;
+import io.tidemark.it.process.ExternalCommand.Result;
 import io.tidemark.it.process.Product;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -28,13 +28,13 @@ public final class NodeScripts {
   private NodeScripts() {}
 
   /** Runs a script to its end. */
-  public static Ended run(String script, String... arguments) {
+  public static Result run(String script, String... arguments) {
     try {
       install();
     } catch (IOException failed) {
       throw new UncheckedIOException("cannot install npm packages into " + PACKAGES, failed);
     }
-    return Command.of("node", SOURCES.resolve(script).toString())
+    return ExternalCommand.of("node", SOURCES.resolve(script).toString())
         .with(arguments)
         .env(Map.of("NODE_PATH", PACKAGES.resolve("node_modules").toString()))
         .run(Duration.ofSeconds(60));
@@ -52,8 +52,8 @@ public final class NodeScripts {
       for (String file : new String[] {"package.json", LOCKFILE}) {
         Files.copy(SOURCES.resolve(file), PACKAGES.resolve(file), REPLACE_EXISTING);
       }
-      Ended npm =
-          Command.of("npm", "ci", "--no-audit", "--no-fund", "--ignore-scripts")
+      Result npm =
+          ExternalCommand.of("npm", "ci", "--no-audit", "--no-fund", "--ignore-scripts")
               .in(PACKAGES)
               .run(Duration.ofMinutes(3));
       assertEquals(0, npm.code(), npm::all);

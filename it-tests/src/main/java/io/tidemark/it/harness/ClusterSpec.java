@@ -1,0 +1,144 @@
+package io.tidemark.it.harness;
+
+import io.tidemark.it.process.MemberSpec;
+import io.tidemark.it.process.Product;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.UnaryOperator;
+
+/**
+ * What a cluster is to look like. Each method gives a changed copy.
+ *
+ * @param members how many
+ * @param product what they run
+ * @param flags further flags of every member
+ * @param linked whether proxies stand between members (ours only: etcd has no hook for it)
+ * @param peerScheme of the URLs between members
+ * @param jdks members that run on a JDK of their own
+ * @param smallDisks members whose data directory is a small file system of its own
+ * @param clocked whether each member has a clock that can be set
+ * @param powered whether each member has a switch that takes its power
+ * @param snapshot file that every member is restored from before its first start
+ */
+public record ClusterSpec(
+    int members,
+    Product product,
+    List<String> flags,
+    boolean linked,
+    String peerScheme,
+    Map<Integer, Path> jdks,
+    Set<Integer> smallDisks,
+    boolean clocked,
+    boolean powered,
+    Optional<Path> snapshot) {
+  public ClusterSpec {
+    flags = List.copyOf(flags);
+    jdks = Map.copyOf(jdks);
+    smallDisks = Set.copyOf(smallDisks);
+  }
+
+  /** Members of the product under test with default flags. */
+  public static ClusterSpec of(int members) {
+    return of(members, Product.underTest());
+  }
+
+  /** Members of this product with default flags. */
+  public static ClusterSpec of(int members, Product product) {
+    return new ClusterSpec(
+        members,
+        product,
+        List.of(),
+        false,
+        "http",
+        Map.of(),
+        Set.of(),
+        false,
+        false,
+        Optional.empty());
+  }
+
+  public ClusterSpec flags(String... more) {
+    List<String> all = new ArrayList<>(flags);
+    all.addAll(List.of(more));
+    return new ClusterSpec(
+        members, product, all, linked, peerScheme, jdks, smallDisks, clocked, powered, snapshot);
+  }
+
+  /** The same with a proxy on every link. */
+  public ClusterSpec onLinks() {
+    return new ClusterSpec(
+        members, product, flags, true, peerScheme, jdks, smallDisks, clocked, powered, snapshot);
+  }
+
+  /** The same with members that talk under TLS; the flags say with which certificates. */
+  public ClusterSpec overTls() {
+    return new ClusterSpec(
+        members, product, flags, linked, "https", jdks, smallDisks, clocked, powered, snapshot);
+  }
+
+  /** The same with one member on another JDK. */
+  public ClusterSpec jdk(int member, Path home) {
+    Map<Integer, Path> all = new HashMap<>(jdks);
+    all.put(member, home);
+    return new ClusterSpec(
+        members, product, flags, linked, peerScheme, all, smallDisks, clocked, powered, snapshot);
+  }
+
+  /** The same with a small disk for some members; needs the right to mount. */
+  public ClusterSpec smallDisks(Set<Integer> on) {
+    return new ClusterSpec(
+        members, product, flags, linked, peerScheme, jdks, on, clocked, powered, snapshot);
+  }
+
+  /** The same with a clock of its own for every member; needs {@link MemberClock#available}. */
+  public ClusterSpec ownClocks() {
+    return new ClusterSpec(
+        members, product, flags, linked, peerScheme, jdks, smallDisks, true, powered, snapshot);
+  }
+
+  /** The same with a switch for every member; needs {@link PowerLossSimulator#available}. */
+  public ClusterSpec powerSwitches() {
+    return new ClusterSpec(
+        members, product, flags, linked, peerScheme, jdks, smallDisks, clocked, true, snapshot);
+  }
+
+  /** The same, restored from a snapshot file. */
+  public ClusterSpec restoredFrom(Path file) {
+    return new ClusterSpec(
+        members,
+        product,
+        flags,
+        linked,
+        peerScheme,
+        jdks,
+        smallDisks,
+        clocked,
+        powered,
+        Optional.of(file));
+  }
+
+  /** Starts it and waits until every member serves. */
+  public ProcessCluster start() {
+    return start(UnaryOperator.identity());
+  }
+
+  /** As {@link #start()}, with each member's spec adjusted first, in the order of the members. */
+  public ProcessCluster start(UnaryOperator<MemberSpec> adjust) {
+    return ProcessCluster.start(this, adjust);
+  }
+
+  /** The home of an installed JDK of this feature version. */
+  public static Optional<Path> installedJdk(int feature) {
+    return InstalledJdks.find(feature);
+  }
+
+  /** The home of the JDK that {@code scripts/tidemark} takes by itself. */
+  public static Path newestJdk() {
+    return InstalledJdks.newest();
+  }
+}

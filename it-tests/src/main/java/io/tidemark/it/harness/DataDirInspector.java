@@ -1,0 +1,122 @@
+package io.tidemark.it.harness;
+
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.FileVisitResult;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.SimpleFileVisitor;
+import java.nio.file.attribute.BasicFileAttributes;
+import java.util.List;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+
+/**
+ * What a member's files tell from outside, while it runs or after it died. Read-only; whatever
+ * moves during a look counts as not there.
+ */
+public final class DataDirInspector {
+  private static final Pattern SEGMENT = Pattern.compile("log_(?:inprogress_)?(\\d+)(?:-\\d+)?");
+  private static final Pattern SNAPSHOT = Pattern.compile("cp-\\d+_(\\d+)");
+
+  private final Path member;
+  private final Path raft;
+  private final Path stores;
+
+  private DataDirInspector(Path member) {
+    this.member = member;
+    this.raft = member.resolve("raft");
+    this.stores = member.resolve("kv");
+  }
+
+  /** The directory of one member. */
+  public static DataDirInspector of(ProcessCluster cluster, int member) {
+    return new DataDirInspector(cluster.member(member).spec().dataDir().resolve("member"));
+  }
+
+  /** Number of the live store. A member replaces its store only when it takes in a snapshot. */
+  public int liveStore() {
+    try {
+      return storeNumber(Files.readString(stores.resolve("CURRENT"), StandardCharsets.UTF_8));
+    } catch (IOException failed) {
+      throw new UncheckedIOException(failed);
+    }
+  }
+
+  /** The highest number of a store that is there, live or in the making; 0 when there is none. */
+  public int newestStore() {
+    return names(stores).stream()
+        .filter(name -> name.startsWith("store-"))
+        .mapToInt(DataDirInspector::storeNumber)
+        .max()
+        .orElse(0);
+  }
+
+  /** What the log still begins with; what is older the member has only as a snapshot. */
+  public long oldestLogEntry() {
+    try (Stream<Path> files = Files.walk(raft)) {
+      return files
+          .map(file -> SEGMENT.matcher(file.getFileName().toString()))
+          .filter(Matcher::matches)
+          .mapToLong(segment -> Long.parseLong(segment.group(1)))
+          .min()
+          .orElseThrow();
+    } catch (IOException | UncheckedIOException purging) {
+      return 0;
+    }
+  }
+
+  /** Whether files of a snapshot from another member have begun to come. */
+  public boolean isReceiving() {
+    return names(raft).stream().anyMatch(group -> !names(raft.resolve(group + "/tmp")).isEmpty());
+  }
+
+  /** The index of the newest complete snapshot, the member's own or a received one; 0 for none. */
+  public long newestSnapshot() {
+    return names(raft).stream()
+        .flatMap(group -> names(raft.resolve(group + "/sm")).stream())
+        .map(SNAPSHOT::matcher)
+        .filter(Matcher::matches)
+        .mapToLong(snapshot -> Long.parseLong(snapshot.group(1)))
+        .max()
+        .orElse(0);
+  }
+
+  /** Size of all files; one with several names counts as often. */
+  public long bytes() {
+    long[] bytes = new long[1];
+    try {
+      Files.walkFileTree(
+          member,
+          new SimpleFileVisitor<>() {
+            @Override
+            public FileVisitResult visitFile(Path file, BasicFileAttributes attributes) {
+              bytes[0] += attributes.size();
+              return FileVisitResult.CONTINUE;
+            }
+
+            @Override
+            public FileVisitResult visitFileFailed(Path moving, IOException gone) {
+              return FileVisitResult.CONTINUE;
+            }
+          });
+    } catch (IOException failed) {
+      throw new UncheckedIOException(failed);
+    }
+    return bytes[0];
+  }
+
+  private static int storeNumber(String name) {
+    return Integer.parseInt(name.trim().substring(name.indexOf('-') + 1));
+  }
+
+  private static List<String> names(Path directory) {
+    try (Stream<Path> files = Files.list(directory)) {
+      return files.map(file -> file.getFileName().toString()).toList();
+    } catch (IOException | UncheckedIOException moving) {
+      return List.of();
+    }
+  }
+}

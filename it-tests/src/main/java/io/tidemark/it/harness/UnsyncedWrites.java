@@ -1,0 +1,190 @@
+package io.tidemark.it.harness;
+
+import java.io.BufferedInputStream;
+import java.io.EOFException;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.UncheckedIOException;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
+import java.nio.channels.FileChannel;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Collections;
+import java.util.Deque;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Random;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.stream.Stream;
+
+/**
+ * What a process wrote and never synced, from the journal that {@code powerloss.c} kept. Names of
+ * files stay as they are: a file that was never synced is empty afterwards, or as long as it was.
+ */
+public final class UnsyncedWrites {
+  private static final int WORDS = 6;
+  private static final long WRITE = 1;
+  private static final int SECTOR = 512;
+
+  /**
+   * One write.
+   *
+   * @param offset where
+   * @param size of the file before
+   * @param kept what stood there before, as far as the file went
+   */
+  private record Write(long offset, long size, byte[] kept) {}
+
+  /**
+   * What was taken away.
+   *
+   * @param bytes cut off, or put back to what they were
+   * @param files that had any
+   * @param logBytes those of the log among all
+   */
+  public record Loss(long bytes, Set<String> files, long logBytes) {}
+
+  /** By inode; the newest first. */
+  private final Map<Long, Deque<Write>> writes = new HashMap<>();
+
+  private UnsyncedWrites() {}
+
+  /** Reads a journal, of a process that is gone. */
+  static UnsyncedWrites of(Path journal) throws IOException {
+    Map<Long, Long> safe = new HashMap<>();
+    read(
+        journal,
+        (at, words, kept) -> {
+          if (words[0] != WRITE) {
+            safe.merge(words[1], words[2], Math::max);
+          }
+        });
+    UnsyncedWrites unsynced = new UnsyncedWrites();
+    read(
+        journal,
+        (at, words, kept) -> {
+          if (words[0] == WRITE && at >= safe.getOrDefault(words[1], 0L)) {
+            unsynced.add(words[1], new Write(words[2], words[4], kept));
+          }
+        });
+    return unsynced;
+  }
+
+  private void add(long inode, Write write) {
+    Deque<Write> all = writes.computeIfAbsent(inode, i -> new ArrayDeque<>());
+    if (write.size() == 0) {
+      all.clear(); // a new file, maybe with the number of one that was deleted
+    }
+    all.addFirst(write);
+  }
+
+  /** One record of a journal. */
+  private interface RecordVisitor {
+    void take(long at, long[] words, byte[] kept);
+  }
+
+  private static void read(Path journal, RecordVisitor taker) throws IOException {
+    try (InputStream in = new BufferedInputStream(Files.newInputStream(journal), 1 << 16)) {
+      long at = 0;
+      while (true) {
+        ByteBuffer head = ByteBuffer.wrap(exactly(in, WORDS * Long.BYTES));
+        head.order(ByteOrder.nativeOrder());
+        long[] words = new long[WORDS];
+        head.asLongBuffer().get(words);
+        byte[] kept = exactly(in, Math.toIntExact(words[WORDS - 1]));
+        taker.take(at, words, kept);
+        at += WORDS * Long.BYTES + kept.length;
+      }
+    } catch (EOFException end) {
+      // What the last record is about, if it isn't whole, was never done.
+    }
+  }
+
+  private static byte[] exactly(InputStream in, int length) throws IOException {
+    byte[] bytes = in.readNBytes(length);
+    if (bytes.length < length) {
+      throw new EOFException();
+    }
+    return bytes;
+  }
+
+  /**
+   * Takes them away from the files below a directory. A disk writes sectors in any order, so the
+   * open log segment keeps some of its unsynced ones, but never all.
+   */
+  Loss takeAway(Path directory, Random random) throws IOException {
+    long bytes = 0;
+    long logBytes = 0;
+    Set<String> files = new TreeSet<>();
+    Set<Long> done = new TreeSet<>();
+    for (Path file : files(directory)) {
+      long inode = ((Number) Files.getAttribute(file, "unix:ino")).longValue();
+      Deque<Write> all = writes.get(inode);
+      if (all == null || !done.add(inode)) { // a file may have several names
+        continue;
+      }
+      long lost = undo(file, all, random);
+      if (lost > 0) {
+        String name = file.getFileName().toString();
+        files.add(name);
+        bytes += lost;
+        logBytes += name.startsWith("log_") ? lost : 0;
+      }
+    }
+    return new Loss(bytes, files, logBytes);
+  }
+
+  private static List<Path> files(Path directory) {
+    try (Stream<Path> all = Files.walk(directory)) {
+      return all.filter(Files::isRegularFile).sorted().toList();
+    } catch (IOException failed) {
+      throw new UncheckedIOException(failed);
+    }
+  }
+
+  private static long undo(Path file, Deque<Write> newestFirst, Random random) throws IOException {
+    byte[] before = Files.readAllBytes(file);
+    try (FileChannel channel = FileChannel.open(file, StandardOpenOption.WRITE)) {
+      for (Write write : newestFirst) {
+        if (channel.size() > write.size()) {
+          channel.truncate(write.size());
+        }
+        long room = Math.min(write.kept().length, channel.size() - write.offset());
+        if (room > 0) {
+          channel.write(ByteBuffer.wrap(write.kept(), 0, (int) room), write.offset());
+        }
+      }
+    }
+    byte[] after = Files.readAllBytes(file);
+    if (file.getFileName().toString().startsWith("log_inprogress_")) {
+      keepSomeSectors(before, after, random);
+      Files.write(file, after);
+    }
+    long lost = before.length - after.length;
+    for (int i = 0; i < after.length; i++) {
+      lost += before[i] == after[i] ? 0 : 1;
+    }
+    return lost;
+  }
+
+  private static void keepSomeSectors(byte[] written, byte[] synced, Random random) {
+    List<Integer> unsynced = new ArrayList<>();
+    for (int at = 0; at < synced.length; at += SECTOR) {
+      int end = Math.min(at + SECTOR, synced.length);
+      if (!Arrays.equals(written, at, end, synced, at, end)) {
+        unsynced.add(at);
+      }
+    }
+    Collections.shuffle(unsynced, random);
+    for (int at : unsynced.subList(0, unsynced.size() / 2)) {
+      System.arraycopy(written, at, synced, at, Math.min(SECTOR, synced.length - at));
+    }
+  }
+}

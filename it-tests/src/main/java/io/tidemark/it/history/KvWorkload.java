@@ -1,0 +1,174 @@
+package io.tidemark.it.history;
+
+import io.tidemark.it.client.MemberClient;
+import io.tidemark.it.process.Await;
+import io.tidemark.it.process.TimeoutScale;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.Random;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.locks.LockSupport;
+
+/**
+ * Clients that read and write a few keys through given members until they are stopped, and the
+ * history of what they tried. A thread per client; a client whose attempt failed pauses before the
+ * next, so that a dead member doesn't fill the history.
+ */
+public final class KvWorkload implements AutoCloseable {
+  /** What the clients of a workload do. */
+  public enum Mix {
+    /** Puts, deletes, transactions, and reads of keys and ranges, also at past revisions. */
+    EVERYTHING,
+    /** Linearizable reads. */
+    READS,
+    /** Puts. */
+    PUTS
+  }
+
+  private static final Duration LAST_ATTEMPT = Duration.ofSeconds(30);
+  private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
+
+  private final ConcurrentLinkedQueue<KvOperation> history = new ConcurrentLinkedQueue<>();
+  private final AtomicLong acknowledged = new AtomicLong();
+  private final AtomicInteger attempts = new AtomicInteger();
+  private final List<Thread> clients = new ArrayList<>();
+  private final CompareRevisionChooser compareRevisions = new CompareRevisionChooser();
+  private final String name;
+  private final Mix mix;
+  private final int keys;
+  private final long seed;
+  private volatile long thinkNanos;
+  private volatile boolean stopped;
+
+  private KvWorkload(String name, Mix mix, int keys, long seed) {
+    this.name = name;
+    this.mix = mix;
+    this.keys = keys;
+    this.seed = seed;
+  }
+
+  /**
+   * Starts clients that do everything, in turn on the given members.
+   *
+   * @param name prefix of all values; unique within a cluster
+   * @param keys how many keys they share; at least 4
+   */
+  public static KvWorkload start(
+      String name, List<MemberClient> members, int clients, int keys, long seed) {
+    return start(name, Mix.EVERYTHING, members, clients, keys, seed);
+  }
+
+  /** Starts clients that do what the mix says. */
+  public static KvWorkload start(
+      String name, Mix mix, List<MemberClient> members, int clients, int keys, long seed) {
+    KvWorkload workload = new KvWorkload(name, mix, keys, seed);
+    for (int i = 0; i < clients; i++) {
+      int client = i;
+      MemberClient member = members.get(i % members.size());
+      RecordingClient recorder = new RecordingClient(name + client, member, workload::record);
+      Thread thread =
+          new Thread(() -> workload.run(client, member, recorder), "it-client-" + name + client);
+      thread.setDaemon(true);
+      thread.start();
+      workload.clients.add(thread);
+    }
+    return workload;
+  }
+
+  /** From now on each client waits this long after an answer, at random up to twice as long. */
+  public KvWorkload think(Duration mean) {
+    thinkNanos = mean.toNanos();
+    return this;
+  }
+
+  private void record(KvOperation operation) {
+    history.add(operation);
+    attempts.incrementAndGet();
+    Optional<KvResult.Success> done = operation.outcome().done();
+    if (done.isPresent()) {
+      compareRevisions.observe(operation.action(), done.get());
+      if (done.get().changed()) {
+        acknowledged.incrementAndGet();
+      }
+    }
+  }
+
+  private void run(int client, MemberClient member, RecordingClient recorder) {
+    Random random = new Random(seed * 31 + client);
+    KvRequestGenerator actions =
+        new KvRequestGenerator(keys, name + client, random, compareRevisions);
+    long revision = 0;
+    boolean failed = false;
+    while (!stopped) {
+      KvRequest action =
+          switch (mix) {
+            case READS -> actions.get(false);
+            case PUTS -> actions.put();
+            // After a failure the member may have restarted: a serializable read sees its first
+            // state.
+            case EVERYTHING -> failed ? actions.get(true) : actions.any(revision);
+          };
+      Optional<KvResult.Success> done = recorder.perform(action).done();
+      revision = done.map(KvResult.Success::revision).orElse(revision);
+      failed = done.isEmpty();
+      if (failed && !stopped) {
+        LockSupport.parkNanos(Math.max(PAUSE_NANOS, thinkNanos));
+        member.redial();
+      } else if (thinkNanos > 0) {
+        LockSupport.parkNanos((long) (2 * thinkNanos * random.nextDouble()));
+      }
+    }
+  }
+
+  /** How many attempts have ended so far. */
+  public int attempts() {
+    return attempts.get();
+  }
+
+  /** Blocks until this many more attempts have ended, however. */
+  public KvWorkload awaitAttempts(int more, Duration limit) {
+    int target = attempts() + more;
+    Await.until(more + " more attempts of " + name, limit, () -> attempts() >= target);
+    return this;
+  }
+
+  /** Blocks until this many more changes were acknowledged. */
+  public KvWorkload awaitChanges(int more, Duration limit) {
+    long target = acknowledged() + more;
+    Await.until(more + " more changes of " + name, limit, () -> acknowledged() >= target);
+    return this;
+  }
+
+  /** How many changes were acknowledged so far. */
+  public long acknowledged() {
+    return acknowledged.get();
+  }
+
+  /** Stops the clients and waits until their last attempts have ended. */
+  public List<KvOperation> stop() {
+    stopped = true;
+    clients.forEach(LockSupport::unpark);
+    for (Thread client : clients) {
+      try {
+        client.join(TimeoutScale.stretch(LAST_ATTEMPT).toMillis());
+      } catch (InterruptedException interrupted) {
+        Thread.currentThread().interrupt();
+        throw new AssertionError("interrupted while stopping clients", interrupted);
+      }
+      if (client.isAlive()) {
+        throw new AssertionError(client.getName() + " does not end");
+      }
+    }
+    return List.copyOf(history);
+  }
+
+  @Override
+  public void close() {
+    stopped = true;
+  }
+}

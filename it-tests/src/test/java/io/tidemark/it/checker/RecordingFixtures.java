@@ -1,0 +1,363 @@
+package io.tidemark.it.checker;
+
+import com.google.protobuf.ByteString;
+import io.tidemark.api.etcdserverpb.ResponseHeader;
+import io.tidemark.api.etcdserverpb.WatchCreateRequest;
+import io.tidemark.api.etcdserverpb.WatchResponse;
+import io.tidemark.api.mvccpb.Event;
+import io.tidemark.api.mvccpb.KeyValue;
+import io.tidemark.checker.Violation;
+import io.tidemark.it.history.CompactionRecord;
+import io.tidemark.it.history.KvOperation;
+import io.tidemark.it.history.KvRequest;
+import io.tidemark.it.history.KvResult;
+import io.tidemark.it.history.StringKeyRange;
+import io.tidemark.it.load.BackupRecord;
+import io.tidemark.it.load.LeaderPoller;
+import io.tidemark.it.load.LeaseLifetimeRecord;
+import io.tidemark.it.load.LockHoldRecord;
+import io.tidemark.it.load.MemberChangeRecord;
+import io.tidemark.it.nemesis.FaultKind;
+import io.tidemark.it.nemesis.FaultRecord;
+import io.tidemark.it.nemesis.ScheduledFault;
+import io.tidemark.it.recording.WatchRecording;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+
+/** A small run by hand, one that is good and several that aren't. Times are milliseconds. */
+final class RecordingFixtures {
+  private static final KeyValue FIRST = kv("key1", "a", 2, 2, 1);
+  private static final KeyValue SECOND = kv("key1", "b", 2, 3, 2);
+  private static final KeyValue LOCK = kv("lock/contended/1", "", 4, 4, 1);
+  private static final KeyValue LIFE = kv("life/1", "", 6, 6, 1);
+  private static final KeyValue LAST = kv("key2", "c", 8, 8, 1);
+  private static final List<Event> EVENTS =
+      List.of(
+          put(FIRST),
+          Event.newBuilder().setKv(SECOND).setPrevKv(FIRST).build(),
+          put(LOCK),
+          gone("lock/contended/1", 5, LOCK),
+          put(LIFE),
+          gone("life/1", 7, LIFE),
+          put(LAST));
+  private static final String TABLE = "a m0 [http://h:1]\nb m1 [http://h:2]";
+  private static final List<MemberChangeRecord> CHANGES =
+      List.of(
+          change(MemberChangeRecord.ADD, 0, MemberChangeRecord.DONE),
+          change(MemberChangeRecord.LIST, 12, MemberChangeRecord.DONE),
+          change(MemberChangeRecord.REMOVE, 12, "UNAVAILABLE null"),
+          change(MemberChangeRecord.REMOVE, 12, MemberChangeRecord.DONE));
+  private static final List<BackupRecord> BACKUPS =
+      List.of(backup(2, 3, 4, BackupRecord.WHOLE), backup(4, 0, 0, "UNAVAILABLE null"));
+  private static final List<MemberLeaseState> LEASES =
+      List.of(
+          new MemberLeaseState(0, 5, 600, 580, "", nanos(19_000), nanos(19_001)),
+          new MemberLeaseState(1, 5, 600, 580, "", nanos(19_002), nanos(19_003)));
+  private static final List<KvOperation> OPERATIONS =
+      List.of(
+          op(1, 10, new KvRequest.Put("key1", "a"), done(2, true)),
+          op(11, 20, KvRequest.Txn.swap("key1", 2, "b"), done(3, true, FIRST)),
+          op(21, 30, new KvRequest.Read("key1", false), done(3, false, SECOND)),
+          op(31, 40, new KvRequest.Delete("key3"), new KvResult.Unknown("DEADLINE_EXCEEDED null")),
+          op(10_000, 10_010, new KvRequest.Put("key2", "c"), done(8, true)),
+          op(
+              10_020,
+              10_030,
+              new KvRequest.Read(new StringKeyRange("key1", "key3"), 1, 8, false),
+              new KvResult.Success(1, 8, false, List.of(SECOND), 2)),
+          op(
+              10_040,
+              10_050,
+              new KvRequest.Txn(
+                  Map.of("key1", 2L, "key2", 8L),
+                  Map.of("key3", "e", "key4", "f"),
+                  List.of(new StringKeyRange("key1", "key3"))),
+              done(8, false, SECOND, LAST)));
+
+  static final RunRecording GOOD = recording(OPERATIONS, EVENTS, EVENTS, states("1", "1"));
+
+  /**
+   * A member tells of revision 3 after it was compacted there, and has no previous pair any more.
+   */
+  static final RunRecording COMPACTED =
+      recording(OPERATIONS, EVENTS, replaced(EVENTS, 1, put(SECOND)), states("1", "1"));
+
+  /** Here it is the one that is asked first. */
+  static final RunRecording COMPACTED_FIRST =
+      recording(OPERATIONS, replaced(EVENTS, 1, put(SECOND)), EVENTS, states("1", "1"));
+
+  /** One that breaks a promise. */
+  record Bad(String name, Violation.Kind kind, RunRecording recording) {}
+
+  static final List<Bad> BAD =
+      List.of(
+          new Bad(
+              "a read that shows the past",
+              Violation.Kind.WRONG_READ,
+              recording(
+                  with(2, op(21, 30, new KvRequest.Read("key1", false), done(3, false, FIRST))),
+                  EVENTS,
+                  EVENTS,
+                  states("1", "1"))),
+          new Bad(
+              "an acknowledged write that is lost",
+              Violation.Kind.LOST_WRITE,
+              recording(
+                  with(3, op(31, 40, new KvRequest.Put("key3", "x"), done(4, true))),
+                  EVENTS,
+                  EVENTS,
+                  states("1", "1"))),
+          new Bad(
+              "members that tell different things",
+              Violation.Kind.MEMBERS_DIFFER,
+              recording(
+                  OPERATIONS,
+                  EVENTS,
+                  replaced(EVENTS, 6, put(kv("key2", "d", 8, 8, 1))),
+                  states("1", "1"))),
+          new Bad(
+              "members whose stores differ",
+              Violation.Kind.MEMBERS_DIFFER,
+              recording(OPERATIONS, EVENTS, EVENTS, states("1", "2"))),
+          new Bad(
+              "a previous pair that is missing without a compaction",
+              Violation.Kind.MEMBERS_DIFFER,
+              recording(
+                  OPERATIONS,
+                  EVENTS,
+                  replaced(EVENTS, 3, EVENTS.get(3).toBuilder().clearPrevKv().build()),
+                  states("1", "1"))),
+          new Bad(
+              "a member with another table",
+              Violation.Kind.MEMBERS_DIFFER,
+              with(
+                  CHANGES,
+                  BACKUPS,
+                  List.of(
+                      GOOD.states().get(0),
+                      new MemberState(1, 8, 3, "1", TABLE + " learner", pairs())))),
+          new Bad(
+              "a learner that stayed",
+              Violation.Kind.MEMBERS_DIFFER,
+              with(
+                  CHANGES,
+                  BACKUPS,
+                  List.of(
+                      new MemberState(0, 8, 3, "1", TABLE + "\nc  [http://h:3] learner", pairs()),
+                      new MemberState(
+                          1, 8, 3, "1", TABLE + "\nc  [http://h:3] learner", pairs())))),
+          new Bad(
+              "a list without an acknowledged learner",
+              Violation.Kind.WRONG_MEMBERS,
+              with(
+                  replaced(
+                      CHANGES, 1, change(MemberChangeRecord.LIST, 12, MemberChangeRecord.WRONG)),
+                  BACKUPS,
+                  GOOD.states())),
+          new Bad(
+              "a backup of the past",
+              Violation.Kind.WRONG_BACKUP,
+              with(
+                  CHANGES,
+                  replaced(BACKUPS, 0, backup(4, 3, 5, BackupRecord.WHOLE)),
+                  GOOD.states())),
+          new Bad(
+              "a backup of what nobody has",
+              Violation.Kind.WRONG_BACKUP,
+              with(
+                  CHANGES,
+                  replaced(BACKUPS, 0, backup(4, 7, 6, BackupRecord.WHOLE)),
+                  GOOD.states())),
+          new Bad(
+              "a backup with another digest",
+              Violation.Kind.WRONG_BACKUP,
+              with(
+                  CHANGES,
+                  replaced(BACKUPS, 0, backup(4, 0, 6, BackupRecord.DAMAGED + ": sha256")),
+                  GOOD.states())),
+          new Bad(
+              "a watch that falls silent before the last event",
+              Violation.Kind.SILENT_WATCH,
+              with(
+                  replaced(
+                      GOOD.tapes(), 2, tape(1, WatchRecording.Purpose.CLIENT, without(EVENTS, 6))),
+                  CHANGES,
+                  BACKUPS,
+                  GOOD.states(),
+                  LEASES)),
+          new Bad(
+              "a lease that one member lacks",
+              Violation.Kind.LEASES_DIFFER,
+              with(GOOD.tapes(), CHANGES, BACKUPS, GOOD.states(), without(LEASES, 1))),
+          new Bad(
+              "a revision that nobody told of",
+              Violation.Kind.REVISION_GAP,
+              recording(OPERATIONS, without(EVENTS, 3), without(EVENTS, 3), states("1", "1"))));
+
+  private RecordingFixtures() {}
+
+  private static RunRecording recording(
+      List<KvOperation> operations,
+      List<Event> first,
+      List<Event> second,
+      List<MemberState> states) {
+    ScheduledFault step =
+        new ScheduledFault(
+            1, FaultKind.KILL, ScheduledFault.Role.LEADER, Duration.ofSeconds(2), 99);
+    return new RunRecording(
+        7,
+        2,
+        0,
+        nanos(20_000),
+        operations,
+        List.of(
+            tape(0, WatchRecording.Purpose.ACCOUNT, first),
+            tape(1, WatchRecording.Purpose.ACCOUNT, second),
+            tape(1, WatchRecording.Purpose.CLIENT, first)),
+        List.of(new LockHoldRecord(1, "lock/contended/1", 4, nanos(42), nanos(48))),
+        List.of(new LeaseLifetimeRecord("life/1", 3, nanos(100), nanos(200), 0)),
+        List.of(new CompactionRecord(3, nanos(50), nanos(60))),
+        CHANGES,
+        BACKUPS,
+        List.of(new LeaderPoller.Sample(nanos(1), 0, 11, 11, 2)),
+        List.of(
+            new FaultRecord(
+                step, "m1", nanos(4_000), nanos(6_000), nanos(7_000), 900, "gone: process [1]")),
+        states,
+        LEASES);
+  }
+
+  /** The good one with other changes, backups and states. */
+  private static RunRecording with(
+      List<MemberChangeRecord> changes, List<BackupRecord> backups, List<MemberState> states) {
+    return with(GOOD.tapes(), changes, backups, states, LEASES);
+  }
+
+  private static RunRecording with(
+      List<WatchRecording> tapes,
+      List<MemberChangeRecord> changes,
+      List<BackupRecord> backups,
+      List<MemberState> states,
+      List<MemberLeaseState> leaseStates) {
+    return new RunRecording(
+        GOOD.seed(),
+        GOOD.members(),
+        GOOD.beganNanos(),
+        GOOD.endedNanos(),
+        GOOD.operations(),
+        tapes,
+        GOOD.holds(),
+        GOOD.leases(),
+        GOOD.compactions(),
+        changes,
+        backups,
+        GOOD.leaders(),
+        GOOD.faults(),
+        states,
+        leaseStates);
+  }
+
+  private static MemberChangeRecord change(String what, long learner, String outcome) {
+    return new MemberChangeRecord(what, 1, learner, outcome, nanos(70), nanos(80));
+  }
+
+  private static BackupRecord backup(long floor, long revision, long ceiling, String outcome) {
+    return new BackupRecord(1, floor, revision, ceiling, outcome, nanos(70), nanos(80));
+  }
+
+  private static List<KeyValue> pairs() {
+    return List.of(SECOND, LAST);
+  }
+
+  private static List<MemberState> states(String one, String other) {
+    List<KeyValue> pairs = pairs();
+    return List.of(
+        new MemberState(0, 8, 3, one, TABLE, pairs), new MemberState(1, 8, 3, other, TABLE, pairs));
+  }
+
+  /** Events arrive one by one; that of the lease's end late enough. */
+  private static WatchRecording tape(
+      int member, WatchRecording.Purpose purpose, List<Event> events) {
+    List<WatchRecording.TimedResponse> arrivals = new ArrayList<>();
+    arrivals.add(
+        new WatchRecording.TimedResponse(
+            nanos(0), response(0).setWatchId(1).setCreated(true).build()));
+    for (Event event : events) {
+      long revision = event.getKv().getModRevision();
+      long at = revision < 7 ? revision * 10 : revision * 1_000;
+      arrivals.add(
+          new WatchRecording.TimedResponse(
+              nanos(at), response(revision).setWatchId(1).addEvents(event).build()));
+    }
+    return new WatchRecording(
+        member,
+        purpose,
+        List.of(
+            WatchCreateRequest.newBuilder()
+                .setKey(ByteString.copyFrom(new byte[] {0}))
+                .setRangeEnd(ByteString.copyFrom(new byte[] {0}))
+                .setStartRevision(1)
+                .setPrevKv(true)
+                .setWatchId(1)
+                .build()),
+        arrivals,
+        "",
+        purpose == WatchRecording.Purpose.CLIENT ? 8 : 0);
+  }
+
+  private static WatchResponse.Builder response(long revision) {
+    return WatchResponse.newBuilder().setHeader(ResponseHeader.newBuilder().setRevision(revision));
+  }
+
+  private static List<KvOperation> with(int index, KvOperation other) {
+    return replaced(OPERATIONS, index, other);
+  }
+
+  private static <T> List<T> replaced(List<T> list, int index, T other) {
+    List<T> changed = new ArrayList<>(list);
+    changed.set(index, other);
+    return changed;
+  }
+
+  private static <T> List<T> without(List<T> list, int index) {
+    List<T> changed = new ArrayList<>(list);
+    changed.remove(index);
+    return changed;
+  }
+
+  private static KvOperation op(long began, long ended, KvRequest action, KvResult outcome) {
+    return new KvOperation("c1", action, nanos(began), nanos(ended), outcome);
+  }
+
+  private static KvResult done(long revision, boolean changed, KeyValue... found) {
+    return new KvResult.Success(1, revision, changed, List.of(found));
+  }
+
+  private static long nanos(long millis) {
+    return millis * 1_000_000;
+  }
+
+  private static KeyValue kv(String key, String value, long create, long mod, long version) {
+    return KeyValue.newBuilder()
+        .setKey(ByteString.copyFromUtf8(key))
+        .setValue(ByteString.copyFromUtf8(value))
+        .setCreateRevision(create)
+        .setModRevision(mod)
+        .setVersion(version)
+        .build();
+  }
+
+  private static Event put(KeyValue kv) {
+    return Event.newBuilder().setKv(kv).build();
+  }
+
+  private static Event gone(String key, long mod, KeyValue previous) {
+    return Event.newBuilder()
+        .setType(Event.EventType.DELETE)
+        .setKv(KeyValue.newBuilder().setKey(ByteString.copyFromUtf8(key)).setModRevision(mod))
+        .setPrevKv(previous)
+        .build();
+  }
+}

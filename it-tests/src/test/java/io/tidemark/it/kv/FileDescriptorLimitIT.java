@@ -1,0 +1,109 @@
+package io.tidemark.it.kv;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNotNull;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import com.google.protobuf.ByteString;
+import io.tidemark.api.etcdserverpb.PutRequest;
+import io.tidemark.it.client.MemberClient;
+import io.tidemark.it.process.Await;
+import io.tidemark.it.process.MemberProcess;
+import io.tidemark.it.process.MemberSpec;
+import io.tidemark.it.process.PortAllocator;
+import io.tidemark.it.process.Product;
+import io.tidemark.it.support.ClustersExtension;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.Socket;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Idle connections cannot take the file descriptors that storage needs. */
+@Tag("kv")
+class FileDescriptorLimitIT {
+  private static final int CONNECTIONS = 1100;
+  private static final Duration TIMEOUT = Duration.ofSeconds(60);
+
+  @TempDir static Path home;
+
+  @RegisterExtension final ClustersExtension clusters = ClustersExtension.perTest();
+
+  @Test
+  void aMemberOutlivesMoreConnectionsThanItHasDescriptors() throws Exception {
+    int clientPort = PortAllocator.free();
+    int peerPort = PortAllocator.free();
+    int metricsPort = PortAllocator.free();
+    // The launcher is a bash script, and bash sources this file first.
+    Path limit = Files.writeString(home.resolve("limit.sh"), "ulimit -n 1024\n");
+    MemberSpec spec =
+        new MemberSpec(
+            "m0",
+            clientPort,
+            peerPort,
+            "http",
+            home,
+            "m0=http://127.0.0.1:" + peerPort,
+            List.of("--listen-metrics-urls=http://127.0.0.1:" + metricsPort),
+            Map.of("BASH_ENV", limit.toString()));
+    MemberProcess member = clusters.closing(new MemberProcess(Product.TIDEMARK, spec));
+    member.start();
+    member.awaitReadyLine(TIMEOUT);
+    MemberClient client = clusters.closing(MemberClient.connect(clientPort)).patient(TIMEOUT);
+    client.put("connected", "").answer();
+
+    for (int port : List.of(clientPort, peerPort, metricsPort)) {
+      for (int i = 0; i < CONNECTIONS; i++) {
+        clusters.closing(new Socket(InetAddress.getLoopbackAddress(), port));
+      }
+    }
+    // Enough to roll a log segment and to flush a memtable.
+    ByteString value = ByteString.copyFrom(new byte[1_000_000]);
+    for (int i = 0; i < 40; i++) {
+      ByteString key = ByteString.copyFromUtf8("k" + i);
+      client.put(PutRequest.newBuilder().setKey(key).setValue(value).build()).answer();
+    }
+
+    for (int port : List.of(clientPort, metricsPort)) {
+      for (String probe : List.of("/livez", "/readyz", "/health")) {
+        String response = Await.value(probe, TIMEOUT, () -> get(port, probe));
+        assertEquals("HTTP/1.1 200 OK", response.lines().findFirst().orElseThrow());
+      }
+    }
+    // Silent connections have just taken all overflow slots; the first attempt has to succeed.
+    for (int i = 0; i < 50; i++) {
+      clusters.closing(new Socket(InetAddress.getLoopbackAddress(), clientPort));
+    }
+    assertNotNull(get(clientPort, "/livez"));
+
+    String metrics = Await.value("metrics", TIMEOUT, () -> get(metricsPort, "/metrics"));
+    for (String listener : List.of("client", "peer", "metrics")) {
+      String sample = "tidemark_connections_rejected_total{listener=\"" + listener + "\"} ";
+      String line = metrics.lines().filter(l -> l.startsWith(sample)).findFirst().orElseThrow();
+      assertTrue(Double.parseDouble(line.substring(sample.length())) > CONNECTIONS / 2.0, line);
+    }
+    member.output().awaitLine("a rejection", l -> l.contains("rejected connection"), TIMEOUT);
+  }
+
+  /** The response, or null if the connection was closed without one. */
+  private static @Nullable String get(int port, String path) {
+    try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), port)) {
+      socket.setSoTimeout((int) TIMEOUT.toMillis());
+      String request = "GET " + path + " HTTP/1.1\r\nHost: a\r\nConnection: close\r\n\r\n";
+      socket.getOutputStream().write(request.getBytes(StandardCharsets.US_ASCII));
+      byte[] response = socket.getInputStream().readAllBytes();
+      return response.length == 0 ? null : new String(response, StandardCharsets.UTF_8);
+    } catch (IOException rejected) {
+      return null;
+    }
+  }
+}

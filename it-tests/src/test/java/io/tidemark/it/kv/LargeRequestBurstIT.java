@@ -1,0 +1,117 @@
+package io.tidemark.it.kv;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import com.google.protobuf.ByteString;
+import io.tidemark.api.etcdserverpb.PutRequest;
+import io.tidemark.it.client.MemberClient;
+import io.tidemark.it.harness.ClusterSpec;
+import io.tidemark.it.harness.ProcessCluster;
+import io.tidemark.it.process.Await;
+import io.tidemark.it.process.TimeoutScale;
+import io.tidemark.it.support.ClustersExtension;
+import io.tidemark.it.support.ResourceIntensive;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Many requests of the largest size at once depose no leader and leave nothing blocked. */
+@ResourceIntensive
+class LargeRequestBurstIT {
+  /**
+   * What callers send at once, whatever the size of a request. 64 requests of 8 MiB are too much
+   * for three members on two slow cores: a follower hears nothing for seconds and stands for
+   * election. etcd keeps its leader under them, so that is a gap of ours, not a bound to be proud
+   * of.
+   */
+  private static final int BYTES_AT_ONCE = 96 << 20;
+
+  private static final int DEFAULT_LIMIT_BYTES = 1_572_864;
+
+  /** Room for the request's other fields below the limit. */
+  private static final int OVERHEAD_BYTES = 1024;
+
+  private static final Duration DRAINED = Duration.ofSeconds(60);
+
+  private static final Set<String> ALLOWED_REFUSALS =
+      Set.of("UNAVAILABLE etcdserver: request timed out");
+
+  @RegisterExtension final ClustersExtension clusters = ClustersExtension.perTest();
+
+  /** Other tests share the cores, so the election timeout is stretched like other timeouts. */
+  @Tag("kv")
+  @Test
+  void largestPutsAtOnce() {
+    long electionMillis = TimeoutScale.stretch(Duration.ofSeconds(1)).toMillis();
+    check(ClusterSpec.of(3).flags("--election-timeout=" + electionMillis), DEFAULT_LIMIT_BYTES);
+  }
+
+  @Tag("long")
+  @ParameterizedTest
+  @ValueSource(ints = {DEFAULT_LIMIT_BYTES, 8 << 20})
+  void largestPutsAtOnceWithTheDefaultElectionTimeout(int requestBytesMax) {
+    check(ClusterSpec.of(3), requestBytesMax);
+  }
+
+  private void check(ClusterSpec plan, int requestBytesMax) {
+    ProcessCluster cluster = clusters.start(plan.flags("--max-request-bytes=" + requestBytesMax));
+    cluster.awaitLeader();
+    List<Long> terms = terms(cluster);
+    for (String outcome : putAtOnce(cluster, requestBytesMax - OVERHEAD_BYTES)) {
+      assertTrue(outcome.startsWith("OK") || ALLOWED_REFUSALS.contains(outcome), outcome);
+    }
+    for (MemberClient client : cluster.clients()) {
+      Await.until("the backlog to drain", DRAINED, () -> client.put("drained", "").answered());
+    }
+    for (int i = 0; i < 200; i++) {
+      cluster.client(i % 3).put("small" + i, "v").answer();
+    }
+    assertEquals(terms, terms(cluster));
+    ByteString over = ByteString.copyFrom(new byte[requestBytesMax]);
+    for (MemberClient client : cluster.clients()) {
+      assertEquals(
+          "INVALID_ARGUMENT etcdserver: request is too large",
+          client.put(request("over", over)).outcome());
+    }
+  }
+
+  private static List<String> putAtOnce(ProcessCluster cluster, int valueBytes) {
+    ByteString value = ByteString.copyFrom(new byte[valueBytes]);
+    int parallel = BYTES_AT_ONCE / valueBytes;
+    ExecutorService callers = Executors.newFixedThreadPool(parallel);
+    try {
+      List<CompletableFuture<String>> calls = new ArrayList<>();
+      for (int i = 0; i < parallel; i++) {
+        MemberClient client = cluster.client(i % 3).patient(Duration.ofSeconds(60));
+        PutRequest request = request("large" + i, value);
+        calls.add(
+            CompletableFuture.supplyAsync(() -> shortened(client.put(request).outcome()), callers));
+      }
+      return calls.stream().map(CompletableFuture::join).toList();
+    } finally {
+      callers.shutdownNow();
+    }
+  }
+
+  private static String shortened(String outcome) {
+    return outcome.startsWith("OK") ? "OK" : outcome;
+  }
+
+  private static PutRequest request(String key, ByteString value) {
+    return PutRequest.newBuilder().setKey(ByteString.copyFromUtf8(key)).setValue(value).build();
+  }
+
+  private static List<Long> terms(ProcessCluster cluster) {
+    return cluster.clients().stream().map(c -> c.status().answer().getRaftTerm()).toList();
+  }
+}

@@ -1,0 +1,264 @@
+package io.tidemark.it.operations;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import com.google.protobuf.ByteString;
+import io.tidemark.api.etcdserverpb.Member;
+import io.tidemark.api.etcdserverpb.PutResponse;
+import io.tidemark.api.etcdserverpb.RangeResponse;
+import io.tidemark.api.etcdserverpb.ResponseHeader;
+import io.tidemark.it.harness.ClusterSpec;
+import io.tidemark.it.harness.ProcessCluster;
+import io.tidemark.it.harness.ReplicaStates;
+import io.tidemark.it.process.ExternalCommand;
+import io.tidemark.it.process.ExternalCommand.Result;
+import io.tidemark.it.process.MemberSpec;
+import io.tidemark.it.process.PortAllocator;
+import io.tidemark.it.process.Product;
+import io.tidemark.it.process.TimeoutScale;
+import io.tidemark.it.support.ClustersExtension;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * Two of three members are lost with their disks. What {@code docs/disaster-recovery.md} says to do
+ * then is done here.
+ */
+@Tag("operations")
+class DisasterRecoveryIT {
+  private static final Duration LIMIT = Duration.ofSeconds(60);
+
+  @RegisterExtension final ClustersExtension clusters = ClustersExtension.perTest();
+
+  @Test
+  void theSurvivorsBackupBringsAllBack() throws IOException {
+    assumeTrue(Product.underTest() == Product.TIDEMARK, "ours only");
+    ProcessCluster cluster = clusters.start(ClusterSpec.of(3));
+    for (int i = 0; i < 50; i++) {
+      cluster.client(i % 3).put("key" + i % 20, "value" + i).answer();
+    }
+    ReplicaStates.State before = ReplicaStates.agreed(cluster);
+
+    for (int lost = 1; lost < 3; lost++) {
+      cluster.kill(lost);
+      deleteTree(cluster.member(lost).spec().dataDir());
+    }
+    // The survivor can't write, but it can still be saved.
+    Path file = cluster.directory().resolve("survivor.db");
+    ends(ctl("--endpoints=" + cluster.endpoint(0), "snapshot", "save", file.toString()));
+    cluster.kill(0);
+    Path kept = cluster.directory().resolve("kept");
+    Files.move(cluster.member(0).spec().dataDir(), kept);
+
+    // One founder comes without the file and is sent what the others have.
+    cluster.restoreFrom(0, file);
+    cluster.restoreFrom(1, file);
+    cluster.restartAll(Set.of(0, 1, 2));
+
+    ReplicaStates.State after = ReplicaStates.agreed(cluster);
+    assertEquals(before.revision(), after.revision());
+    assertEquals(before.pairs(), after.pairs());
+    assertEquals(before.events(), after.events());
+    long next = cluster.client(2).put("key0", "again").answer().getHeader().getRevision();
+    assertEquals(before.revision() + 1, next);
+
+    // And it goes on as any cluster: a member may be lost and come back.
+    cluster.kill(cluster.awaitLeader());
+    Set<Integer> alive = Set.copyOf(aliveIn(cluster));
+    cluster.awaitLeader(alive);
+    RangeResponse read = cluster.client(alive.iterator().next()).get("key0").answer();
+    assertEquals("again", read.getKvs(0).getValue().toStringUtf8());
+    for (int i = 0; i < 3; i++) {
+      if (!alive.contains(i)) {
+        cluster.restart(i);
+      }
+    }
+    assertEquals(next, ReplicaStates.agreed(cluster).revision());
+  }
+
+  /** A restarted survivor serves nothing without a leader, so its directory is read instead. */
+  @Test
+  void aStoppedMembersDirectoryGivesABackup() throws IOException {
+    assumeTrue(Product.underTest() == Product.TIDEMARK, "ours only");
+    ProcessCluster cluster = clusters.start(ClusterSpec.of(1));
+    for (int i = 0; i < 50; i++) {
+      cluster.client(0).put("key" + i % 20, "value" + i).answer();
+    }
+    ReplicaStates.State before = ReplicaStates.agreed(cluster);
+    Path data = cluster.member(0).spec().dataDir();
+    Path backups = Files.createDirectory(cluster.directory().resolve("backups"));
+    Path file = backups.resolve("offline.db");
+    ExternalCommand save = ctl("snapshot", "save", "--data-dir=" + data, file.toString());
+    assertEquals(
+        "Error: the member in "
+            + data
+            + " is running; stop it, or use --endpoints instead of --data-dir\n",
+        save.run(LIMIT).err());
+    assertEquals(Map.of(), contents(backups));
+
+    cluster.kill(0); // the store was never flushed: all writes are in the log only
+    Map<Path, ByteString> stopped = contents(data);
+    Result saved = save.run(LIMIT);
+    assertEquals(0, saved.code(), saved::all);
+    assertTrue(saved.out().startsWith("Read " + data + ": revision 51, "), saved::all);
+    assertEquals(stopped, contents(data));
+    assertEquals(Set.of(file), contents(backups).keySet());
+
+    deleteTree(data);
+    cluster.restoreFrom(0, file);
+    cluster.restart(0);
+    assertEquals(before, ReplicaStates.state(cluster.client(0), before.revision()));
+  }
+
+  private static Map<Path, ByteString> contents(Path tree) throws IOException {
+    Map<Path, ByteString> contents = new TreeMap<>();
+    try (Stream<Path> paths = Files.walk(tree)) {
+      for (Path file : paths.filter(Files::isRegularFile).toList()) {
+        contents.put(file, ByteString.copyFrom(Files.readAllBytes(file)));
+      }
+    }
+    return contents;
+  }
+
+  /** No store was flushed: what the members know is in their logs. */
+  @Test
+  void theSurvivorGoesOnAsAClusterOfOne() throws IOException {
+    assumeTrue(Product.underTest() == Product.TIDEMARK, "ours only");
+    ProcessCluster cluster = clusters.start(ClusterSpec.of(3));
+    for (int i = 0; i < 50; i++) {
+      cluster.client(i % 3).put("key" + i % 20, "value" + i).answer();
+    }
+    ReplicaStates.State before = ReplicaStates.agreed(cluster);
+    ResponseHeader known = cluster.client(0).status().answer().getHeader();
+    for (int i = 0; i < 3; i++) {
+      cluster.kill(i);
+    }
+    deleteTree(cluster.member(1).spec().dataDir());
+
+    MemberSpec usual = cluster.member(0).spec();
+    recover(usual);
+    cluster.restart(0);
+    assertEquals(before, ReplicaStates.state(cluster.client(0), before.revision()));
+    ResponseHeader alone = cluster.client(0).status().answer().getHeader();
+    assertEquals(known.getClusterId(), alone.getClusterId());
+    assertEquals(List.of(known.getMemberId()), members(cluster, 0));
+
+    cluster.member(2).start(); // with the data that it had
+    assertEquals(0, cluster.member(2).awaitExit(TimeoutScale.stretch(LIMIT)), cluster::logs);
+    String last = cluster.member(2).recentOutput();
+    assertTrue(last.contains("has been permanently removed from the cluster"), last);
+
+    PutResponse next = cluster.client(0).put("key0", "alone").answer();
+    assertEquals(before.revision() + 1, next.getHeader().getRevision());
+
+    int fresh = cluster.newcomer();
+    MemberSpec spec = cluster.member(fresh).spec();
+    String urls = "--peer-urls=" + spec.peerUrl();
+    ends(ctl("--endpoints=" + cluster.endpoint(0), "member", "add", spec.name(), urls));
+    cluster.join(fresh, "m0=" + usual.peerUrl() + "," + spec.name() + "=" + spec.peerUrl());
+    cluster.awaitServing(fresh);
+    long revision = next.getHeader().getRevision();
+    assertEquals(
+        ReplicaStates.state(cluster.client(0), revision),
+        ReplicaStates.state(cluster.client(fresh), revision));
+    assertEquals(members(cluster, 0), members(cluster, fresh));
+    cluster.client(fresh).put("key1", "two").answer();
+  }
+
+  /** Its log goes to a file, so that is where it tells most. */
+  private static void recover(MemberSpec member) throws IOException {
+    Path log = member.home().resolve("recovery.log");
+    Result ended =
+        ExternalCommand.of(Product.script("recover").toString())
+            .with(member.allFlags().toArray(String[]::new))
+            .with("--log-outputs=" + log)
+            .run(LIMIT);
+    assertEquals(0, ended.code(), ended::all);
+    assertTrue(Files.readString(log).contains("forced to be a new cluster of one"), ended::all);
+  }
+
+  /** Without its data it would found an empty cluster. */
+  @Test
+  void nothingIsRecoveredFromAnEmptyDirectory(@TempDir Path home) {
+    assumeTrue(Product.underTest() == Product.TIDEMARK, "ours only");
+    int peer = PortAllocator.free();
+    String initial = "m0=http://127.0.0.1:" + peer;
+    MemberSpec member =
+        new MemberSpec(
+            "m0", PortAllocator.free(), peer, "http", home, initial, List.of(), Map.of());
+    ExternalCommand script = ExternalCommand.of(Product.script("recover").toString());
+    Result ended = script.with(member.allFlags().toArray(String[]::new)).run(LIMIT);
+    assertEquals(1, ended.code(), ended::all);
+    assertEquals(
+        "recover: " + member.dataDir() + " holds no member; is --data-dir right?\n", ended.err());
+    assertFalse(Files.exists(member.dataDir()));
+  }
+
+  private static List<Long> members(ProcessCluster cluster, int through) {
+    return cluster.client(through).memberList().answer().getMembersList().stream()
+        .map(Member::getID)
+        .toList();
+  }
+
+  @Test
+  void aBumpedRevisionIsNewToEverybody() {
+    assumeTrue(Product.underTest() == Product.TIDEMARK, "ours only");
+    ProcessCluster lost = clusters.start(ClusterSpec.of(1));
+    long revision = lost.client(0).put("key", "value").answer().getHeader().getRevision();
+    Path file = lost.directory().resolve("backup.db");
+    ends(ctl("--endpoints=" + lost.endpoint(0), "snapshot", "save", file.toString()));
+    lost.kill(0);
+    deleteTree(lost.member(0).spec().dataDir());
+    ends(
+        ctl("snapshot", "restore", file.toString(), "--bump-revision=1000000", "--mark-compacted")
+            .with(lost.member(0).spec().founderFlags().toArray(String[]::new)));
+    lost.restart(0);
+
+    RangeResponse read = lost.client(0).get("key").answer();
+    assertEquals(revision + 1_000_000, read.getHeader().getRevision());
+    assertEquals("value", read.getKvs(0).getValue().toStringUtf8());
+    assertEquals(revision, read.getKvs(0).getModRevision());
+    assertFalse(ReplicaStates.readableLocally(lost.client(0), revision));
+    assertEquals(
+        revision + 1_000_001, lost.client(0).put("key", "next").answer().getHeader().getRevision());
+  }
+
+  private static List<Integer> aliveIn(ProcessCluster cluster) {
+    return Stream.of(0, 1, 2).filter(i -> cluster.member(i).isAlive()).toList();
+  }
+
+  private static ExternalCommand ctl(String... words) {
+    return ExternalCommand.of(Product.script("tidemarkctl").toString()).with(words);
+  }
+
+  private static void ends(ExternalCommand command) {
+    Result ended = command.run(LIMIT);
+    assertEquals(0, ended.code(), ended::all);
+  }
+
+  private static void deleteTree(Path tree) {
+    try (Stream<Path> paths = Files.walk(tree)) {
+      for (Path path : paths.sorted(Comparator.reverseOrder()).toList()) {
+        Files.delete(path);
+      }
+    } catch (IOException failed) {
+      throw new UncheckedIOException(failed);
+    }
+  }
+}

@@ -1,0 +1,371 @@
+package io.tidemark.it.operations;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.junit.jupiter.api.Assumptions.abort;
+
+import com.google.protobuf.ByteString;
+import io.tidemark.api.etcdserverpb.KVGrpc;
+import io.tidemark.api.etcdserverpb.PutRequest;
+import io.tidemark.it.client.MemberClient;
+import io.tidemark.it.harness.ClusterSpec;
+import io.tidemark.it.process.ExternalCommand;
+import io.tidemark.it.process.ExternalCommand.Result;
+import io.tidemark.it.process.ExternalCommand.Running;
+import io.tidemark.it.process.MemberProcess;
+import io.tidemark.it.process.PortAllocator;
+import io.tidemark.it.process.Product;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.FileTime;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.TimeUnit;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** The launcher and {@code java -jar}, as a service manager uses them. */
+@Tag("operations")
+class LauncherIT {
+  private static final Duration LIMIT = Duration.ofSeconds(60);
+  private static final Duration BUILD = Duration.ofMinutes(10);
+  private static final long MIB = 1 << 20;
+  private static final String READY = "ready to serve client requests";
+
+  @TempDir Path directory;
+
+  private static ExternalCommand tidemark(String... flags) {
+    return ExternalCommand.of(Product.script("tidemark").toString()).with(flags);
+  }
+
+  /** The launcher as it is distributed, without the checkout's choice of JDK. */
+  private static ExternalCommand installed() {
+    return ExternalCommand.of(Product.installation().resolve("bin/tidemark").toString());
+  }
+
+  @BeforeAll
+  static void build() {
+    Result ended = ExternalCommand.of(Product.script("cluster").toString(), "build").run(BUILD);
+    assertEquals(0, ended.code(), ended::all);
+  }
+
+  @Test
+  void versionComesFromTheBuildAndNeedsNoJvm() throws IOException {
+    Matcher pom =
+        Pattern.compile("<version>(.*?)</version>")
+            .matcher(Files.readString(Product.checkout().resolve("pom.xml")));
+    assertTrue(pom.find());
+    Result ended = tidemark("--version").env(Map.of("TIDEMARK_JAVA_HOME", "/nowhere")).run(LIMIT);
+    assertEquals(0, ended.code(), ended::all);
+    List<String> expected = List.of("etcd Version: 3.7.1", "Tidemark Version: " + pom.group(1));
+    assertEquals(expected, ended.out().lines().toList());
+    assertEquals(expected, plainJar().with("--version").run(LIMIT).out().lines().limit(2).toList());
+    Result older = tidemark("-version").env(Map.of("ETCD_COMPAT_VERSION", "3.6.14")).run(LIMIT);
+    assertEquals("etcd Version: 3.6.14", older.out().lines().findFirst().orElseThrow());
+  }
+
+  @Test
+  void everyMistakeIsNamedAndNothingIsMade() {
+    Path data = directory.resolve("data");
+    Result ended =
+        tidemark(
+                "--data-dir",
+                data.toString(),
+                "--no-such-flag=1",
+                "--heartbeat-interval=fast",
+                "--discovery-srv=example.com",
+                "-listen-client-urls",
+                "ftp://127.0.0.1:1")
+            .run(LIMIT);
+    assertEquals(2, ended.code(), ended::all);
+    for (String mistake :
+        List.of(
+            "no-such-flag",
+            "heartbeat-interval",
+            "--discovery-srv is not supported yet",
+            "ftp://127.0.0.1:1")) {
+      assertTrue(ended.err().contains(mistake), () -> mistake + " in " + ended.all());
+    }
+    assertFalse(Files.exists(data), "data directory");
+  }
+
+  @Test
+  void runsThroughSymbolicLinksFromTheCache() throws IOException {
+    Path launcher = Product.installation().resolve("bin/tidemark");
+    Files.createSymbolicLink(directory.resolve("absolute link"), launcher);
+    Files.createSymbolicLink(directory.resolve("etcd"), Path.of("absolute link"));
+    Result help = ExternalCommand.of("./etcd", "--help").in(directory).run(LIMIT);
+    assertEquals(0, help.code(), help::all);
+    assertTrue(help.out().contains("listen-client-urls"), help::all);
+
+    Path ctl = Files.createSymbolicLink(directory.resolve("ctl"), Product.script("tidemarkctl"));
+    Result version =
+        ExternalCommand.of(ctl.toString(), "version")
+            .env(Map.of("TIDEMARKCTL_JVM_FLAGS", "-Xlog:class+load"))
+            .run(LIMIT);
+    assertTrue(version.out().contains("tidemarkctl version: "), version::err);
+    assertTrue(version.out().contains("io.tidemark.ctl.CtlMain source: shared objects file"));
+
+    Path member = Files.createSymbolicLink(directory.resolve("member"), Product.script("tidemark"));
+    Result loaded =
+        ExternalCommand.of(member.toString(), "--help")
+            .env(Map.of("TIDEMARK_JVM_FLAGS", "-Xlog:class+load"))
+            .run(LIMIT);
+    assertTrue(loaded.out().contains("io.tidemark.server.Main source: shared objects file"));
+  }
+
+  @Test
+  void javaComesFromTidemarkJavaHomeThenJavaHomeThenPath() throws IOException {
+    Map<String, String> unset = Map.of("TIDEMARK_JAVA_HOME", "", "JAVA_HOME", "");
+    ExternalCommand launcher = installed().env(unset).env(Map.of("JAVA_HOME", "/second"));
+    Result first = launcher.env(Map.of("TIDEMARK_JAVA_HOME", "/first")).run(LIMIT);
+    assertEquals(1, first.code());
+    assertTrue(first.err().contains("no java in /first; install Java 17"), first::all);
+    assertTrue(launcher.run(LIMIT).err().contains("no java in /second;"));
+
+    Path bin = Files.createDirectories(directory.resolve("old/bin"));
+    assertTrue(Files.createFile(bin.resolve("java")).toFile().setExecutable(true));
+    Files.writeString(bin.resolveSibling("release"), "JAVA_VERSION=\"11.0.2\"\n");
+    Result old =
+        installed().env(unset).env(Map.of("PATH", bin + ":" + System.getenv("PATH"))).run(LIMIT);
+    assertEquals(1, old.code());
+    assertTrue(old.err().contains(bin.resolve("java") + " is too old"), old::all);
+  }
+
+  @Test
+  void extraFlagsOverrideJvmOptions() {
+    Map<String, String> small = jvmFlags(tidemark(), "-XX:ActiveProcessorCount=1");
+    assertEquals("true", small.get("UseG1GC"));
+    assertEquals("true", small.get("ExitOnOutOfMemoryError"));
+    Map<String, String> changed =
+        jvmFlags(tidemark(), "-Xmx3g  -XX:+UseSerialGC -XX:MaxTenuringThreshold=5");
+    assertEquals("true", changed.get("UseSerialGC"));
+    assertEquals(3072 * MIB, Long.parseLong(changed.get("MaxHeapSize")));
+    assertEquals("5", changed.get("MaxTenuringThreshold"));
+  }
+
+  @Test
+  void theHeapFollowsTheMemoryLimitOfTheCgroup() throws IOException {
+    Path limit = newCgroupMemoryLimit();
+    try {
+      ExternalCommand inCgroup =
+          ExternalCommand.of("sh", "-c", "echo $$ >\"$0\" && exec \"$1\"")
+              .with(limit.resolveSibling("cgroup.procs").toString())
+              .with(Product.script("tidemark").toString());
+      for (var mib : Map.of(512, 192, 1600, 400).entrySet()) {
+        Files.writeString(limit, Long.toString(mib.getKey() * MIB));
+        assertEquals(
+            mib.getValue() * MIB, Long.parseLong(jvmFlags(inCgroup, "").get("MaxHeapSize")));
+      }
+    } finally {
+      Files.delete(limit.getParent());
+    }
+  }
+
+  /** Creates a cgroup (v1 or v2) below this JVM's, and returns the file with its memory limit. */
+  private Path newCgroupMemoryLimit() {
+    try {
+      String own = Files.readString(Path.of("/proc/self/cgroup"));
+      Matcher v1 = Pattern.compile("(?m)^\\d+:memory:(.*)$").matcher(own);
+      boolean isV1 = v1.find();
+      String parent = isV1 ? "memory" + v1.group(1) : own.strip().replaceFirst("^0::", "");
+      Path group = Path.of("/sys/fs/cgroup", parent, "tidemark-" + directory.getFileName());
+      Path limit =
+          Files.createDirectory(group).resolve(isV1 ? "memory.limit_in_bytes" : "memory.max");
+      if (Files.exists(limit)) {
+        return limit;
+      }
+      Files.delete(group);
+      return abort("the memory controller is not delegated to this cgroup");
+    } catch (IOException e) {
+      return abort("cannot create a cgroup: " + e);
+    }
+  }
+
+  /** JDK 25 may load classes from an AOT cache without checking the jars that they came from. */
+  @Test
+  void theCacheOfOtherJarsIsNotUsed() throws IOException {
+    Path home = Product.installation();
+    Path copy = directory.resolve("copy");
+    Files.createDirectories(copy.resolve("lib"));
+    String commands = "cp -Rp bin conf \"$0\" && cp -p lib/tidemark*.jar \"$0/lib\"";
+    assertEquals(
+        0, ExternalCommand.of("sh", "-c", commands, copy.toString()).in(home).run(LIMIT).code());
+    Files.createSymbolicLink(copy.resolve("cache"), home.resolve("cache"));
+    ExternalCommand launcher =
+        ExternalCommand.of(copy.resolve("bin/tidemark").toString())
+            .env(Map.of("TIDEMARK_JAVA_HOME", ClusterSpec.newestJdk().toString()));
+    assertTrue(usesCache(launcher));
+
+    // The same name, size and time.
+    Path jar =
+        list(copy.resolve("lib")).stream()
+            .filter(file -> file.getFileName().toString().startsWith("tidemark-server-"))
+            .findFirst()
+            .orElseThrow();
+    FileTime time = Files.getLastModifiedTime(jar);
+    byte[] bytes = Files.readAllBytes(jar);
+    bytes[bytes.length / 2] ^= 1;
+    Files.setLastModifiedTime(Files.write(jar, bytes), time);
+    assertFalse(usesCache(launcher));
+  }
+
+  private static boolean usesCache(ExternalCommand launcher) {
+    Map<String, String> flags = Map.of("TIDEMARK_JVM_FLAGS", "-XX:+PrintVMOptions -version");
+    return launcher.env(flags).run(LIMIT).out().matches("(?s).*(AOTCache|SharedArchiveFile)=.*");
+  }
+
+  /** The values that the JVM settles on. It exits before it runs a member. */
+  private static Map<String, String> jvmFlags(ExternalCommand launcher, String extra) {
+    Result ended =
+        launcher
+            .env(Map.of("TIDEMARK_JVM_FLAGS", extra + " -XX:+PrintFlagsFinal -version"))
+            .run(LIMIT);
+    assertEquals(0, ended.code(), ended::all);
+    Map<String, String> flags = new HashMap<>();
+    Pattern.compile("(\\w+) += (\\S*)")
+        .matcher(ended.out())
+        .results()
+        .forEach(flag -> flags.put(flag.group(1), flag.group(2)));
+    return flags;
+  }
+
+  @Test
+  void aRequestLimitThatExceedsTheMemoryIsRejected() {
+    Result ended =
+        lone(tidemark("--max-request-bytes=8388608"), PortAllocator.free())
+            .env(Map.of("TIDEMARK_JVM_FLAGS", "-Xmx512m"))
+            .run(LIMIT);
+    assertEquals(2, ended.code(), ended::all);
+    assertEquals(
+        "tidemark: --max-request-bytes=8388608 needs 1024 MiB of heap and 768 MiB of direct memory,"
+            + " but the JVM has 512 MiB and 512 MiB; lower the flag, or run the JVM with -Xmx1152m"
+            + " -XX:MaxDirectMemorySize=768m (in TIDEMARK_JVM_FLAGS or conf/jvm.options)\n",
+        ended.err());
+    assertFalse(Files.exists(directory.resolve("m")), "data directory");
+  }
+
+  /** Libraries catch the error, so without a check the member would run on with parts missing. */
+  @Test
+  void withoutJvmFlagsAnExhaustedHeapEndsTheMember() throws Exception {
+    int port = PortAllocator.free();
+    ExternalCommand small = plainJar("-Xmx48m", "-XX:MaxDirectMemorySize=1g");
+    PutRequest put =
+        PutRequest.newBuilder()
+            .setKey(ByteString.copyFromUtf8("k"))
+            .setValue(ByteString.copyFrom(new byte[1_500_000]))
+            .build();
+    try (Running member = lone(small, port).start(directory.resolve("member.log"));
+        MemberClient client = MemberClient.connect(port)) {
+      member.output().awaitLine("warning", line -> line.contains("needs 192 MiB of heap"), LIMIT);
+      member.output().awaitLine("ready", line -> line.contains(READY), LIMIT);
+      for (int i = 0; i < 100; i++) {
+        var unused = KVGrpc.newFutureStub(client.channel()).put(put);
+      }
+      member.output().awaitLine("cause", line -> line.contains("raise the heap limit"), LIMIT);
+      assertTrue(member.process().waitFor(LIMIT.toSeconds(), TimeUnit.SECONDS), "ends");
+      assertEquals(3, member.process().exitValue());
+    }
+  }
+
+  /** Runs {@code java -jar}. Its two JVM flags only save CPU time and avoid a temporary file. */
+  private static ExternalCommand plainJar(String... jvmFlags) {
+    return ExternalCommand.of(Path.of(System.getProperty("java.home"), "bin", "java").toString())
+        .with("-XX:TieredStopAtLevel=1", "-XX:-UsePerfData")
+        .with(jvmFlags)
+        .with("-jar", Product.installation().resolve("lib/tidemark.jar").toString());
+  }
+
+  private static List<Path> list(Path directory) {
+    try (Stream<Path> files = Files.list(directory)) {
+      return files.toList();
+    } catch (IOException failed) {
+      throw new UncheckedIOException(failed);
+    }
+  }
+
+  /** The file rules: flags and environment beside it are passed over. */
+  @Test
+  void fileConfiguresAMember() throws Exception {
+    List<Integer> ports = PortAllocator.free(2);
+    String client = "http://127.0.0.1:" + ports.get(0);
+    String peer = "http://127.0.0.1:" + ports.get(1);
+    Path temporary = Files.createDirectory(directory.resolve("tmp"));
+    Path file = directory.resolve("member.yaml");
+    Files.writeString(
+        file,
+        """
+        name: filed
+        data-dir: %s
+        listen-client-urls: %s
+        advertise-client-urls: %s
+        listen-peer-urls: %s
+        initial-advertise-peer-urls: %s
+        initial-cluster: filed=%s
+        """
+            .formatted(directory.resolve("data"), client, client, peer, peer, peer));
+    try (Running member =
+        tidemark("--config-file=" + file, "--name=passed-over")
+            .env(
+                Map.of(
+                    "ETCD_DATA_DIR",
+                    directory.resolve("passed-over").toString(),
+                    "TIDEMARK_JVM_FLAGS",
+                    MemberProcess.JVM_FLAGS + " -Djava.io.tmpdir=" + temporary))
+            .start(directory.resolve("member.log"))) {
+      member.output().awaitLine("ready", line -> line.contains(READY), LIMIT);
+      assertFalse(Files.exists(directory.resolve("passed-over")));
+      assertEquals(List.of(), list(temporary), "what a killed member would leave behind");
+      member.process().destroy();
+      assertTrue(member.process().waitFor(LIMIT.toSeconds(), TimeUnit.SECONDS), "ends");
+      assertEquals(143, member.process().exitValue());
+    }
+  }
+
+  /** A cluster of one. */
+  private ExternalCommand lone(ExternalCommand launcher, int clientPort) {
+    String client = "http://127.0.0.1:" + clientPort;
+    String peer = "http://127.0.0.1:" + PortAllocator.free();
+    return launcher.with(
+        "--name=m",
+        "--data-dir=" + directory.resolve("m"),
+        "--listen-client-urls=" + client,
+        "--advertise-client-urls=" + client,
+        "--listen-peer-urls=" + peer,
+        "--initial-advertise-peer-urls=" + peer,
+        "--initial-cluster=m=" + peer);
+  }
+
+  /** What a former member wrote is put aside under etcd's name for it; the log goes on. */
+  @Test
+  void aFullLogIsPutAside() throws Exception {
+    Path logs = Files.createDirectory(directory.resolve("logs"));
+    Path log = Files.writeString(logs.resolve("m.log"), "x".repeat(1 << 20));
+    try (Running member =
+        lone(tidemark(), PortAllocator.free())
+            .env(Map.of("TIDEMARK_JVM_FLAGS", MemberProcess.JVM_FLAGS))
+            .with(
+                "--log-outputs=" + log + ",stderr",
+                "--enable-log-rotation",
+                "--log-rotation-config-json={\"maxsize\": 1}")
+            .start(directory.resolve("member.log"))) {
+      member.output().awaitLine("ready", line -> line.contains(READY), LIMIT);
+      assertTrue(Files.readString(log).contains(READY), "the line stands in the file too");
+      List<Path> aside = list(logs).stream().filter(file -> !file.equals(log)).toList();
+      assertEquals(1, aside.size(), aside::toString);
+      String name = aside.get(0).getFileName().toString();
+      assertTrue(name.matches("m-\\d{4}-\\d\\d-\\d\\dT\\d\\d-\\d\\d-\\d\\d\\.\\d{3}\\.log"), name);
+      assertEquals(1 << 20, Files.size(aside.get(0)));
+    }
+  }
+}

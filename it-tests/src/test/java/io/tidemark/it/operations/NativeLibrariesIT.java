@@ -1,0 +1,134 @@
+package io.tidemark.it.operations;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import io.tidemark.it.process.ExternalCommand;
+import io.tidemark.it.process.ExternalCommand.Result;
+import io.tidemark.it.process.ExternalCommand.Running;
+import io.tidemark.it.process.MemberProcess;
+import io.tidemark.it.process.PortAllocator;
+import io.tidemark.it.process.Product;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * A member loads its native libraries whatever the mount options of the temporary directory, and
+ * leaves no file for a SIGKILL to strand. The mounts are made in a namespace of the member's own.
+ */
+@Tag("operations")
+class NativeLibrariesIT {
+  private static final Duration LIMIT = Duration.ofSeconds(90);
+
+  /**
+   * Makes the installation in $0 read-only, mounts {@code tmp} and {@code data} with the options in
+   * $1 and $2, then runs the rest.
+   */
+  private static final String MOUNT =
+      "mount --bind \"$0\" \"$0\" && mount -o remount,bind,ro \"$0\""
+          + " && mount -t tmpfs -o \"$1\" none tmp && mount -t tmpfs -o \"$2\" none data"
+          + " && shift 2 && exec \"$@\"";
+
+  @TempDir Path directory;
+
+  @Test
+  void plainJavaStartsWithAReadOnlyTemporaryDirectory() throws IOException {
+    loadsAllLibraries(directory, "ro,noexec", "rw", plainJava());
+  }
+
+  @Test
+  void plainJavaStartsWithANoexecDataDirectory() throws IOException {
+    loadsAllLibraries(directory, "rw", "noexec", plainJava());
+  }
+
+  @Test
+  void theLauncherNeedsNoExecutableDirectoryAndNoWritableInstallation() throws IOException {
+    loadsAllLibraries(
+        directory, "noexec", "noexec", List.of(Product.script("tidemark").toString()));
+  }
+
+  @Test
+  void plainJavaNamesTheCauseIfNoDirectoryWorks() throws IOException {
+    Result ended = member(directory, "ro", "noexec", plainJava()).run(LIMIT);
+    assertEquals(1, ended.code(), ended::all);
+    assertTrue(ended.err().contains("cannot load RocksDB's native library"), ended::all);
+    assertTrue(ended.err().contains("Read-only file system"), ended::all);
+    assertFalse(ended.all().contains("damaged"), ended::all);
+  }
+
+  /** Starts a member with the mount options for its temporary directory and its data directory. */
+  static void loadsAllLibraries(Path home, String tmp, String data, List<String> launcher)
+      throws IOException {
+    try (Running running = member(home, tmp, data, launcher).start(home.resolve("member.log"))) {
+      running.output().awaitLine("ready", line -> line.contains("ready to serve client"), LIMIT);
+      Path process = Path.of("/proc", Long.toString(running.process().pid()));
+      String maps = Files.readString(process.resolve("maps"));
+      for (String library :
+          List.of(
+              "/librocksdbjni",
+              "/libnetty_transport_native_epoll",
+              "/liborg_apache_ratis_thirdparty_netty_transport_native_epoll")) {
+        assertTrue(maps.contains(library), library);
+      }
+      assertEquals(List.of(), names(process.resolve("cwd/tmp")));
+      assertEquals(List.of("member"), names(process.resolve("cwd/data")));
+    }
+  }
+
+  private static ExternalCommand member(Path home, String tmp, String data, List<String> launcher)
+      throws IOException {
+    Path temporary = Files.createDirectory(home.resolve("tmp"));
+    Files.createDirectory(home.resolve("data"));
+    String installation = Product.installation().toString();
+    ExternalCommand mounted =
+        ExternalCommand.of("unshare", "-rm", "sh", "-c", MOUNT, installation, tmp, data).in(home);
+    assumeTrue(
+        ExternalCommand.of("sh", "-c", "command -v unshare").run(LIMIT).code() == 0
+            && mounted.with("true").run(LIMIT).code() == 0,
+        "mount options need a mount namespace");
+    String client = "http://127.0.0.1:" + PortAllocator.free();
+    String peer = "http://127.0.0.1:" + PortAllocator.free();
+    return mounted
+        .with(launcher.toArray(String[]::new))
+        .with(
+            "--data-dir=data",
+            "--listen-client-urls=" + client,
+            "--advertise-client-urls=" + client,
+            "--listen-peer-urls=" + peer,
+            "--initial-advertise-peer-urls=" + peer)
+        .env(
+            Map.of(
+                "TIDEMARK_JVM_FLAGS",
+                MemberProcess.JVM_FLAGS,
+                "TMPDIR",
+                temporary.toString(),
+                "JAVA_TOOL_OPTIONS",
+                "-Djava.io.tmpdir=" + temporary));
+  }
+
+  /** The libraries are only in the jars. */
+  private static List<String> plainJava() {
+    return List.of(
+        Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+        "-XX:TieredStopAtLevel=1",
+        "-XX:-UsePerfData",
+        "-jar",
+        Product.installation().resolve("lib/tidemark.jar").toString());
+  }
+
+  private static List<String> names(Path directory) throws IOException {
+    try (Stream<Path> files = Files.list(directory)) {
+      return files.map(file -> file.getFileName().toString()).toList();
+    }
+  }
+}

@@ -1,0 +1,67 @@
+package io.tidemark.it.operations;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.tidemark.it.process.EtcdBinaries;
+import io.tidemark.it.process.ExternalCommand;
+import io.tidemark.it.process.PortAllocator;
+import io.tidemark.it.process.Product;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * The launchers under {@code env -i}, where the locale is C. Commands are written to a script,
+ * because this JVM's own locale may be unable to encode them as arguments.
+ */
+@Tag("operations")
+final class NonAsciiSettingsIT {
+  private static final Duration LIMIT = Duration.ofSeconds(60);
+
+  @TempDir Path home;
+
+  @Test
+  void argumentsAndVariablesAreUtf8() throws Exception {
+    String client = "http://127.0.0.1:" + PortAllocator.free();
+    String peer = "http://127.0.0.1:" + PortAllocator.free();
+    String ctl = "env -i " + Product.script("tidemarkctl") + " --endpoints=" + client;
+    String etcdctl = EtcdBinaries.directory().resolve("etcdctl") + " --endpoints=" + client;
+    String start =
+        """
+        exec env -i ETCD_WAL_DIR=wäl %s --name nöde --data-dir dätä \
+          --warning-unary-request-duration=1µs --log-outputs=stderr,lög \
+          --listen-client-urls %2$s --advertise-client-urls %2$s \
+          --listen-peer-urls %3$s --initial-advertise-peer-urls %3$s
+        """
+            .formatted(Product.script("tidemark"), client, peer);
+    try (ExternalCommand.Running member = script(start).start(home.resolve("member.log"))) {
+      member.output().awaitLine("ready line", line -> line.contains("ready to serve"), LIMIT);
+      run("test -d dätä/member && test -d wäl && grep -q nöde lög");
+      assertTrue(run(etcdctl + " member list").contains(", nöde, "));
+      run(ctl + " put schlüssel wért🌊");
+      assertEquals("schlüssel\nwért🌊\n", run(etcdctl + " get schlüssel"));
+      assertEquals("ä unset\n", run(ctl + " lock l sh -c 'echo ä ${LC_ALL-unset}'"));
+
+      ExternalCommand.Result binary = script(ctl + " put \"$(printf '\\377')\" v").run(LIMIT);
+      assertEquals(128, binary.code(), binary::all);
+      assertTrue(binary.err().contains("is not valid UTF-8"), binary::all);
+      member.process().destroyForcibly().waitFor();
+    }
+  }
+
+  private String run(String commands) throws IOException {
+    ExternalCommand.Result ended = script(commands).run(LIMIT);
+    assertEquals(0, ended.code(), ended::all);
+    return ended.out();
+  }
+
+  private ExternalCommand script(String commands) throws IOException {
+    Path file = Files.writeString(Files.createTempFile(home, "commands", ".sh"), commands);
+    return ExternalCommand.of("sh", file.toString()).in(home);
+  }
+}

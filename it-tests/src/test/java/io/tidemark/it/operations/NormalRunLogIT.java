@@ -1,0 +1,49 @@
+package io.tidemark.it.operations;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import com.google.gson.JsonObject;
+import com.google.gson.JsonParser;
+import io.tidemark.it.harness.ClusterSpec;
+import io.tidemark.it.harness.ProcessCluster;
+import io.tidemark.it.process.MemberProcess;
+import io.tidemark.it.process.Product;
+import io.tidemark.it.support.ClustersExtension;
+import java.time.Duration;
+import java.util.List;
+import java.util.Set;
+import org.junit.jupiter.api.Assumptions;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+
+/** What a member writes when nothing goes wrong. */
+@Tag("operations")
+class NormalRunLogIT {
+  private static final int TERMINATED = 128 + 15;
+
+  @RegisterExtension final ClustersExtension clusters = ClustersExtension.perTest();
+
+  /** One JSON object a line, and nothing that would wake anybody. */
+  @Test
+  void startAndStopWriteNoErrors() {
+    Assumptions.assumeTrue(Product.underTest() == Product.TIDEMARK);
+    // How fast this machine is just now is no question here.
+    ProcessCluster cluster =
+        clusters.start(
+            ClusterSpec.of(1)
+                .flags("--warning-apply-duration=1m", "--warning-unary-request-duration=1m"));
+    MemberProcess member = cluster.member(0);
+    assertTrue(cluster.client(0).put("quiet", "1").answered());
+    member.terminate();
+    assertEquals(TERMINATED, member.awaitExit(Duration.ofSeconds(20)));
+    List<String> lines = member.output().lines();
+    assertTrue(lines.size() >= 3, () -> String.join("\n", lines));
+    for (String line : lines) {
+      JsonObject entry = JsonParser.parseString(line).getAsJsonObject();
+      assertTrue(entry.keySet().containsAll(Set.of("level", "ts", "caller", "msg")), line);
+      assertEquals("info", entry.get("level").getAsString(), line);
+    }
+  }
+}

@@ -1,0 +1,41 @@
+package io.tidemark.it.security;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import io.tidemark.it.client.MemberClient;
+import io.tidemark.it.harness.ClusterSpec;
+import io.tidemark.it.harness.ProcessCluster;
+import io.tidemark.it.process.ExternalCommand.Result;
+import io.tidemark.it.support.ClustersExtension;
+import io.tidemark.it.support.NodeScripts;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** The Node client etcd3 with users and passwords; the steps are in {@code check-users.js}. */
+@Tag("security")
+class NodeClientAuthIT {
+  @RegisterExtension static final ClustersExtension CLUSTERS = ClustersExtension.perClass();
+
+  private static ProcessCluster cluster;
+
+  @BeforeAll
+  static void start() {
+    cluster = CLUSTERS.start(ClusterSpec.of(3).flags("--bcrypt-cost=4"));
+    MemberClient client = cluster.client(0);
+    AuthFixtures.role(client, "keys", "n", "o");
+    AuthFixtures.user(client, "node", "keys");
+    AuthFixtures.user(client, "root", "root");
+    AuthFixtures.enable(client);
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {0, 1, 2})
+  void usersAndKeys(int member) {
+    Result ended = NodeScripts.run("check-users.js", cluster.endpoint(member));
+    assertEquals(0, ended.code(), ended::all);
+    assertEquals("keys ok\nusers ok\nwrongPassword ok\n", ended.out(), ended::all);
+  }
+}

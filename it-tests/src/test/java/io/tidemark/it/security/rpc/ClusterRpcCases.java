@@ -1,0 +1,172 @@
+package io.tidemark.it.security.rpc;
+
+import static io.tidemark.it.security.rpc.RpcCases.OK;
+import static io.tidemark.it.security.rpc.RpcCases.bytes;
+import static io.tidemark.it.security.rpc.RpcCases.text;
+
+import io.tidemark.api.errors.EtcdError;
+import io.tidemark.api.etcdserverpb.AlarmRequest;
+import io.tidemark.api.etcdserverpb.AlarmType;
+import io.tidemark.api.etcdserverpb.ClusterGrpc;
+import io.tidemark.api.etcdserverpb.DefragmentRequest;
+import io.tidemark.api.etcdserverpb.DowngradeRequest;
+import io.tidemark.api.etcdserverpb.HashKVRequest;
+import io.tidemark.api.etcdserverpb.HashRequest;
+import io.tidemark.api.etcdserverpb.MaintenanceGrpc;
+import io.tidemark.api.etcdserverpb.MemberAddRequest;
+import io.tidemark.api.etcdserverpb.MemberListRequest;
+import io.tidemark.api.etcdserverpb.MemberPromoteRequest;
+import io.tidemark.api.etcdserverpb.MemberRemoveRequest;
+import io.tidemark.api.etcdserverpb.MemberUpdateRequest;
+import io.tidemark.api.etcdserverpb.MoveLeaderRequest;
+import io.tidemark.api.etcdserverpb.SnapshotRequest;
+import io.tidemark.api.etcdserverpb.StatusRequest;
+import io.tidemark.api.healthpb.HealthCheckRequest;
+import io.tidemark.api.healthpb.HealthGrpc;
+import io.tidemark.api.tidemarkpb.ChildrenRequest;
+import io.tidemark.api.tidemarkpb.ConsoleGrpc;
+import io.tidemark.api.tidemarkpb.HistoryRequest;
+import io.tidemark.api.tidemarkpb.MembersRequest;
+import io.tidemark.it.security.rpc.RpcCases.RequiredAccess;
+import io.tidemark.it.security.rpc.RpcCases.RpcCase;
+import java.util.List;
+
+/** Calls about members and what they keep, and the console's. */
+final class ClusterRpcCases {
+  private ClusterRpcCases() {}
+
+  static List<RpcCase> all(String peerUrl) {
+    AlarmRequest activate =
+        AlarmRequest.newBuilder()
+            .setAction(AlarmRequest.AlarmAction.ACTIVATE)
+            .setAlarm(AlarmType.NONE)
+            .build();
+    return List.of(
+        new RpcCase(
+            "MemberList",
+            ClusterGrpc.getMemberListMethod(),
+            MemberListRequest.getDefaultInstance(),
+            RequiredAccess.ANY_USER,
+            OK),
+        new RpcCase(
+            "MemberList linearizable",
+            ClusterGrpc.getMemberListMethod(),
+            MemberListRequest.newBuilder().setLinearizable(true).build(),
+            RequiredAccess.ANY_USER,
+            OK),
+        new RpcCase(
+            "MemberAdd",
+            ClusterGrpc.getMemberAddMethod(),
+            MemberAddRequest.newBuilder().addPeerURLs(peerUrl).setIsLearner(true).build(),
+            RequiredAccess.ROOT,
+            text(EtcdError.PEER_URL_EXIST)),
+        new RpcCase(
+            "MemberRemove",
+            ClusterGrpc.getMemberRemoveMethod(),
+            MemberRemoveRequest.newBuilder().setID(7).build(),
+            RequiredAccess.ROOT,
+            text(EtcdError.MEMBER_NOT_FOUND)),
+        new RpcCase(
+            "MemberUpdate",
+            ClusterGrpc.getMemberUpdateMethod(),
+            MemberUpdateRequest.newBuilder().setID(7).build(),
+            RequiredAccess.ROOT,
+            text(EtcdError.MEMBER_NOT_FOUND)),
+        new RpcCase(
+            "MemberPromote",
+            ClusterGrpc.getMemberPromoteMethod(),
+            MemberPromoteRequest.newBuilder().setID(7).build(),
+            RequiredAccess.ROOT,
+            text(EtcdError.MEMBER_NOT_FOUND)),
+        new RpcCase(
+            "Downgrade",
+            MaintenanceGrpc.getDowngradeMethod(),
+            DowngradeRequest.newBuilder().setVersion("x").build(),
+            RequiredAccess.ROOT,
+            text(EtcdError.WRONG_DOWNGRADE_VERSION_FORMAT)),
+        new RpcCase(
+            "Check",
+            HealthGrpc.getCheckMethod(),
+            HealthCheckRequest.getDefaultInstance(),
+            RequiredAccess.NOTHING,
+            OK),
+        new RpcCase(
+            "Watch of health",
+            HealthGrpc.getWatchMethod(),
+            HealthCheckRequest.getDefaultInstance(),
+            RequiredAccess.NOTHING,
+            OK),
+        new RpcCase(
+            "Status",
+            MaintenanceGrpc.getStatusMethod(),
+            StatusRequest.getDefaultInstance(),
+            RequiredAccess.ANY_USER,
+            OK),
+        new RpcCase(
+            "Alarm get",
+            MaintenanceGrpc.getAlarmMethod(),
+            AlarmRequest.getDefaultInstance(),
+            RequiredAccess.ANY_USER,
+            OK),
+        new RpcCase(
+            "Alarm set", MaintenanceGrpc.getAlarmMethod(), activate, RequiredAccess.ROOT, OK),
+        new RpcCase(
+            "Hash",
+            MaintenanceGrpc.getHashMethod(),
+            HashRequest.getDefaultInstance(),
+            RequiredAccess.ROOT,
+            OK),
+        new RpcCase(
+            "Defragment",
+            MaintenanceGrpc.getDefragmentMethod(),
+            DefragmentRequest.getDefaultInstance(),
+            RequiredAccess.ROOT,
+            OK),
+        new RpcCase(
+            "Snapshot",
+            MaintenanceGrpc.getSnapshotMethod(),
+            SnapshotRequest.getDefaultInstance(),
+            RequiredAccess.ROOT,
+            OK),
+        new RpcCase(
+            "MoveLeader",
+            MaintenanceGrpc.getMoveLeaderMethod(),
+            MoveLeaderRequest.newBuilder().setTargetID(7).build(),
+            RequiredAccess.ROOT,
+            text(EtcdError.BAD_LEADER_TRANSFEREE)),
+        new RpcCase(
+            "HashKV",
+            MaintenanceGrpc.getHashKVMethod(),
+            HashKVRequest.getDefaultInstance(),
+            RequiredAccess.ROOT,
+            OK));
+  }
+
+  static List<RpcCase> console() {
+    return List.of(
+        new RpcCase(
+            "Members",
+            ConsoleGrpc.getMembersMethod(),
+            MembersRequest.getDefaultInstance(),
+            RequiredAccess.ANY_USER,
+            OK),
+        new RpcCase(
+            "Children",
+            ConsoleGrpc.getChildrenMethod(),
+            ChildrenRequest.newBuilder().setPrefix(bytes("k")).setSeparator(bytes("/")).build(),
+            RequiredAccess.KEYS,
+            OK),
+        new RpcCase(
+            "History",
+            ConsoleGrpc.getHistoryMethod(),
+            HistoryRequest.newBuilder().setKey(bytes("k")).build(),
+            RequiredAccess.KEYS,
+            OK),
+        new RpcCase(
+            "Children of all",
+            ConsoleGrpc.getChildrenMethod(),
+            ChildrenRequest.newBuilder().setSeparator(bytes("/")).build(),
+            RequiredAccess.ROOT,
+            OK));
+  }
+}

@@ -1,0 +1,48 @@
+package io.tidemark.it.support;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.tidemark.ctl.CtlMain;
+import io.tidemark.it.process.ExternalCommand;
+import io.tidemark.it.process.ExternalCommand.Result;
+import io.tidemark.it.process.Product;
+import java.io.ByteArrayOutputStream;
+import java.io.InputStream;
+import java.io.PrintStream;
+import java.util.List;
+import java.util.stream.Stream;
+
+/**
+ * A {@code tidemarkctl} command line. It runs in the test's JVM, which saves a JVM start for each
+ * command, or as a process where signals, child processes or the launcher matter.
+ */
+public record TidemarkctlRunner(List<String> arguments) {
+  public static TidemarkctlRunner of(String... arguments) {
+    return new TidemarkctlRunner(List.of(arguments));
+  }
+
+  /** The same command with more arguments. */
+  public TidemarkctlRunner with(String... more) {
+    return new TidemarkctlRunner(Stream.concat(arguments.stream(), Stream.of(more)).toList());
+  }
+
+  /** Runs the command in this JVM and blocks until it ends. */
+  public Result run() {
+    ByteArrayOutputStream out = new ByteArrayOutputStream();
+    ByteArrayOutputStream err = new ByteArrayOutputStream();
+    int code =
+        CtlMain.run(
+            arguments.toArray(String[]::new),
+            ExternalCommand.TIDEMARKCTL_TIMEOUTS,
+            InputStream.nullInputStream(),
+            new PrintStream(out, true, UTF_8),
+            new PrintStream(err, true, UTF_8));
+    return new Result(code, out.toString(UTF_8), err.toString(UTF_8));
+  }
+
+  /** The command as a process, started through {@code scripts/tidemarkctl}. */
+  public ExternalCommand process() {
+    return ExternalCommand.of(Product.script("tidemarkctl").toString())
+        .with(arguments.toArray(String[]::new));
+  }
+}
