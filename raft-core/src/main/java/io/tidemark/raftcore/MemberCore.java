@@ -265,11 +265,11 @@ final class MemberCore implements ApplyListener, RaftEventListener {
     long endedNanos = System.nanoTime();
     applyTimes.applied(bytes, index, beganNanos, endedNanos);
     if (!entry.batches().isEmpty()) {
-      watch.publish(entry.batches());
+      watch.notify(entry.batches());
     }
     if (entry.compactRevision() != 0) {
       Failpoint.AFTER_COMPACT.hit();
-      watch.compacted(entry.compactRevision());
+      watch.onCompaction(entry.compactRevision());
       compactions.scheduled(replica.store(), entry.compactRevision());
     }
     if (entry.membersChanged()) {
@@ -322,10 +322,10 @@ final class MemberCore implements ApplyListener, RaftEventListener {
   /** Thread: apply. */
   @Override
   public void restored(long index) {
-    watch.restored();
+    watch.restore();
     leaseClock.heard(replica.leases().clock());
     LOG.atInfo()
-        .addKeyValue("watchers", watch.gauges().watchers())
+        .addKeyValue("watchers", watch.stats().watchers())
         .log("resuming watchers on the restored store");
     membership.read();
     appliedIndex.advance(index);

@@ -39,7 +39,7 @@ final class StatusReporter {
         heard.commitIndex(),
         heard.age(),
         core.replica.revision(),
-        core.watch.dispatchedRevision(),
+        core.watch.notifiedRevision(),
         core.replica.logicalBytes(),
         core.replica.logicalBytesInUse());
   }
@@ -47,7 +47,7 @@ final class StatusReporter {
   /** The same and its watchers, the slowest by name. Never completes exceptionally. */
   CompletableFuture<MemberFigures> own() {
     return core.watch
-        .slowest()
+        .slowestWatchers()
         .copy() // others may wait for the same answer
         .completeOnTimeout(List.of(), SLOWEST_MILLIS, TimeUnit.MILLISECONDS)
         .thenApplyAsync(this::own, core.threads.complete);
@@ -73,7 +73,7 @@ final class StatusReporter {
   }
 
   private WatcherFigures watchers(RaftStatus status, List<SlowWatcherInfo> slowest) {
-    WatchStats gauges = core.watch.gauges();
+    WatchStats gauges = core.watch.stats();
     return WatcherFigures.newBuilder()
         .setStreams(gauges.streams())
         .setSynced(gauges.synced())
@@ -94,7 +94,7 @@ final class StatusReporter {
         .setKey(slow.range().key())
         .setRangeEnd(slow.range().rangeEnd())
         .setVictim(slow.victim())
-        .setNextRevision(slow.nextRevision())
+        .setNextRevision(slow.minRev())
         .build();
   }
 

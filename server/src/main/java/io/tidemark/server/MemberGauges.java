@@ -24,7 +24,7 @@ final class MemberGauges {
 
   void addTo(MetricFamilies lines) {
     RaftStatus status = replica.status();
-    WatchStats watch = replica.watch().gauges();
+    WatchStats watch = replica.watch().stats();
     lines.gauge("etcd_server_has_leader", status.leaderId() == 0 ? 0 : 1);
     lines.gauge("etcd_server_is_leader", status.leaderId() == status.memberId() ? 1 : 0);
     lines.gauge("etcd_server_is_learner", status.isLearner() ? 1 : 0);
@@ -59,10 +59,10 @@ final class MemberGauges {
     lines.gauge("tidemark_watch_ring_revisions", watch.ringRevisions());
     lines.gauge("tidemark_watch_ring_bytes", watch.ringBytes());
     lines.counter("tidemark_watch_compact_cancels_total", watch.compactCancels());
-    lines.counter("tidemark_watch_overflows_total", watch.overflows());
-    lines.counter("tidemark_watch_disk_revisions_total", watch.diskRevisions());
-    lines.counter("tidemark_watch_progress_answered_total", watch.progressAnswered());
-    lines.counter("tidemark_watch_progress_silent_total", watch.progressSilent());
+    lines.counter("tidemark_watch_overflows_total", watch.queueOverflows());
+    lines.counter("tidemark_watch_disk_revisions_total", watch.revisionsReadFromDisk());
+    lines.counter("tidemark_watch_progress_answered_total", watch.progressAllSent());
+    lines.counter("tidemark_watch_progress_silent_total", watch.progressAllSkipped());
     // Before the member has caught up, its revisions may be below those it reported earlier.
     if (ready.getAsBoolean()) {
       lines.gauge("etcd_debugging_mvcc_current_revision", status.appliedRevision());

@@ -39,17 +39,17 @@ import org.openjdk.jmh.annotations.Warmup;
 public class WatchBench {
   private static final int STREAMS = 1_000;
   private static final int IDLE_WATCHERS = 100_000;
-  private static final int HISTORY = 100_000;
-  private static final int RARE = 100;
+  private static final int HISTORY_REVISIONS = 100_000;
+  private static final int MATCH_INTERVAL = 100;
   private static final int COMMANDS = 64;
   private static final ByteString VALUE = bytes("v".repeat(256));
-  private static final ByteString LIVE = bytes("/live/key");
-  private static final ByteString WANTED = bytes("/past/wanted/key");
-  private static final ByteString NOBODYS = bytes("/nobody/key");
+  private static final ByteString LIVE_KEY = bytes("/live/key");
+  private static final ByteString REPLAYED_KEY = bytes("/past/wanted/key");
+  private static final ByteString UNWATCHED_KEY = bytes("/nobody/key");
 
   private final MvccStore store;
   private final WatchableStore watch;
-  private final CatchUpWorker cursor;
+  private final CatchUpWorker catchUpWorker;
   private final List<WatchStream> streams;
   private long index;
 
@@ -59,13 +59,13 @@ public class WatchBench {
             Path.of(System.getProperty("java.io.tmpdir"), "watch-" + ProcessHandle.current().pid()),
             MvccLimits.defaults());
     watch = new WatchableStore("bench", new Source(store), WatchLimits.defaults());
-    cursor = watch.newCursor();
-    for (int i = 0; i < HISTORY / RARE; i++) {
-      write(NOBODYS, RARE - 1);
-      write(WANTED, 1);
+    catchUpWorker = watch.newCatchUpWorker();
+    for (int i = 0; i < HISTORY_REVISIONS / MATCH_INTERVAL; i++) {
+      write(UNWATCHED_KEY, MATCH_INTERVAL - 1);
+      write(REPLAYED_KEY, 1);
     }
     store.flush();
-    streams = IntStream.range(0, STREAMS).mapToObj(i -> watch.open(() -> {})).toList();
+    streams = IntStream.range(0, STREAMS).mapToObj(i -> watch.newWatchStream(() -> {})).toList();
     streams.forEach(stream -> stream.create(WatchSpec.of(KeyRange.prefix(bytes("/live/")), 0)));
     for (int i = 0; i < IDLE_WATCHERS; i++) {
       streams.get(i % STREAMS).create(WatchSpec.of(KeyRange.single(bytes("/idle/" + i)), 0));
@@ -83,25 +83,25 @@ public class WatchBench {
   @Benchmark
   @OperationsPerInvocation(STREAMS)
   public void fanOut() {
-    write(LIVE, 1);
+    write(LIVE_KEY, 1);
     expect(STREAMS, deliver(streams));
   }
 
   /** For one put, with what the store does for it. */
   @Benchmark
   @OperationsPerInvocation(COMMANDS)
-  public void putThatNobodyWatches() {
-    write(NOBODYS, COMMANDS);
+  public void putWithoutWatchers() {
+    write(UNWATCHED_KEY, COMMANDS);
     expect(0, deliver(List.of()));
   }
 
   /** For one revision that is passed, one in a hundred wanted. */
   @Benchmark
-  @OperationsPerInvocation(HISTORY)
+  @OperationsPerInvocation(HISTORY_REVISIONS)
   public void replay() {
-    try (WatchStream stream = watch.open(() -> {})) {
+    try (WatchStream stream = watch.newWatchStream(() -> {})) {
       stream.create(WatchSpec.of(KeyRange.prefix(bytes("/past/wanted/")), 1));
-      expect(HISTORY / RARE, deliver(List.of(stream)));
+      expect(HISTORY_REVISIONS / MATCH_INTERVAL, deliver(List.of(stream)));
     }
   }
 
@@ -111,14 +111,14 @@ public class WatchBench {
         batch.put(key, VALUE, 0);
         batch.finishCommand();
       }
-      watch.publish(batch.commit());
+      watch.notify(batch.commit());
     }
   }
 
   /** Runs until nothing is left to do; returns how many events the readers got. */
   private int deliver(List<WatchStream> readers) {
     int events = 0;
-    while (watch.dispatcher().doWork() + cursor.doWork() > 0) {
+    while (watch.dispatcher().doWork() + catchUpWorker.doWork() > 0) {
       for (WatchStream stream : readers) {
         for (WatchMessage message = stream.poll(); message != null; message = stream.poll()) {
           events += message instanceof WatchMessage.Events list ? list.events().size() : 0;
@@ -128,9 +128,9 @@ public class WatchBench {
     return events;
   }
 
-  private static void expect(int wanted, int events) {
-    if (events != wanted) {
-      throw new IllegalStateException(events + " events instead of " + wanted);
+  private static void expect(int expected, int events) {
+    if (events != expected) {
+      throw new IllegalStateException(events + " events instead of " + expected);
     }
   }
 

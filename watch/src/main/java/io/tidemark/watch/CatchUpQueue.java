@@ -8,37 +8,37 @@ import org.jspecify.annotations.Nullable;
  * Carries catch-up jobs from the dispatcher to the cursor threads and back. There are never more
  * jobs than cursor threads, so both queues always have room.
  *
- * <p>Thread: {@link #hand} and {@link #finished} dispatcher, {@link #take} and {@link #done}
- * cursor.
+ * <p>Thread: {@link #submit} and {@link #pollCompleted} dispatcher, {@link #pollSubmitted} and
+ * {@link #completed} cursor.
  */
 final class CatchUpQueue {
-  private final int jobsMax;
-  private final Queue<CatchUpTask> handed;
-  private final Queue<CatchUpTask> done;
+  private final int maxTasks;
+  private final Queue<CatchUpTask> submitted;
+  private final Queue<CatchUpTask> completed;
 
-  CatchUpQueue(int cursorThreads) {
-    this.jobsMax = cursorThreads;
-    this.handed = new ArrayBlockingQueue<>(cursorThreads);
-    this.done = new ArrayBlockingQueue<>(cursorThreads);
+  CatchUpQueue(int workerThreads) {
+    this.maxTasks = workerThreads;
+    this.submitted = new ArrayBlockingQueue<>(workerThreads);
+    this.completed = new ArrayBlockingQueue<>(workerThreads);
   }
 
-  int jobsMax() {
-    return jobsMax;
+  int maxTasks() {
+    return maxTasks;
   }
 
-  void hand(CatchUpTask job) {
-    handed.add(job);
+  void submit(CatchUpTask task) {
+    submitted.add(task);
   }
 
-  @Nullable CatchUpTask take() {
-    return handed.poll();
+  @Nullable CatchUpTask pollSubmitted() {
+    return submitted.poll();
   }
 
-  void done(CatchUpTask job) {
-    done.add(job);
+  void complete(CatchUpTask task) {
+    completed.add(task);
   }
 
-  @Nullable CatchUpTask finished() {
-    return done.poll();
+  @Nullable CatchUpTask pollCompleted() {
+    return completed.poll();
   }
 }

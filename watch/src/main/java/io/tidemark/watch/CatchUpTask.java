@@ -30,33 +30,33 @@ import org.jspecify.annotations.Nullable;
  * watcher.
  */
 final class CatchUpTask {
-  private static final int SCAN_REVISIONS_MAX = 16_384;
-  private static final long SCAN_BYTES_MAX = 8L << 20;
+  private static final int MAX_SCAN_REVISIONS = 16_384;
+  private static final long MAX_SCAN_BYTES = 8L << 20;
 
   private final RevisionRing ring;
-  private final WatchHistory history;
+  private final WatchHistory watchHistory;
   private final WatchLimits limits;
   private final WatchCounters counters;
   private final List<Watcher> watchers;
-  private final long[] cursors;
-  private final List<EventBatch> lists = new ArrayList<>();
-  private final WatcherGroup<Watcher> index = new WatcherGroup<>();
-  private final Map<WatcherSet<Watcher>, EventBatch> listOf = new HashMap<>();
+  private final long[] minRevs;
+  private final List<EventBatch> eventBatches = new ArrayList<>();
+  private final WatcherGroup<Watcher> group = new WatcherGroup<>();
+  private final Map<WatcherSet<Watcher>, EventBatch> eventBatchBySet = new HashMap<>();
   private long scannedRevisions;
   private long scannedBytes;
   private long matches;
-  private long covered;
-  private long compactedBelow;
-  private long tooLarge;
+  private long lastRevision;
+  private long compactRevision;
+  private long oversizedRevision;
   private @Nullable RuntimeException failure;
 
-  CatchUpTask(List<Watcher> watchers, UnsyncedWatcherSyncer.Dependencies work) {
+  CatchUpTask(List<Watcher> watchers, UnsyncedWatcherSyncer.Dependencies dependencies) {
     this.watchers = watchers;
-    this.ring = work.ring();
-    this.history = work.history();
-    this.limits = work.limits();
-    this.counters = work.counters();
-    this.cursors = watchers.stream().mapToLong(Watcher::nextRevision).toArray();
+    this.ring = dependencies.ring();
+    this.watchHistory = dependencies.watchHistory();
+    this.limits = dependencies.limits();
+    this.counters = dependencies.counters();
+    this.minRevs = watchers.stream().mapToLong(Watcher::minRev).toArray();
   }
 
   List<Watcher> watchers() {
@@ -64,40 +64,40 @@ final class CatchUpTask {
   }
 
   /** Everything up to here is in the lists. */
-  long covered() {
-    return covered;
+  long lastRevision() {
+    return lastRevision;
   }
 
   /** Watchers with a cursor below this revision came too late; 0 when there is none. */
-  long compactedBelow() {
-    return compactedBelow;
+  long compactRevision() {
+    return compactRevision;
   }
 
   /** The revision of which the watchers together want too much; 0 when there is none. */
-  long tooLarge() {
-    return tooLarge;
+  long oversizedRevision() {
+    return oversizedRevision;
   }
 
   /**
    * Whether the watcher can never go on: it alone, with those that want the same, wants more of its
    * next revision than the member can hold.
    */
-  boolean isStuck(int watcher) {
-    return listOf.size() == 1 && cursors[watcher] <= tooLarge;
+  boolean exceedsMemoryLimit(int watcherIndex) {
+    return eventBatchBySet.size() == 1 && minRevs[watcherIndex] <= oversizedRevision;
   }
 
   /**
    * When the watchers together want too much of a revision: those of half the interests, which may
    * read on without the others. Else nobody.
    */
-  List<Watcher> half() {
-    Set<EventBatch> half = new HashSet<>();
+  List<Watcher> watchersToSplitOff() {
+    Set<EventBatch> selectedBatches = new HashSet<>();
     List<Watcher> found = new ArrayList<>();
-    for (int i = 0; tooLarge > 0 && i < lists.size(); i++) {
-      if (half.size() < listOf.size() / 2) {
-        half.add(lists.get(i));
+    for (int i = 0; oversizedRevision > 0 && i < eventBatches.size(); i++) {
+      if (selectedBatches.size() < eventBatchBySet.size() / 2) {
+        selectedBatches.add(eventBatches.get(i));
       }
-      if (half.contains(lists.get(i))) {
+      if (selectedBatches.contains(eventBatches.get(i))) {
         found.add(watchers.get(i));
       }
     }
@@ -109,119 +109,122 @@ final class CatchUpTask {
   }
 
   /** What one watcher gets; its cursor must be where it was. */
-  List<EncodedEvent> events(int watcher) {
-    return lists.get(watcher).from(cursors[watcher]);
+  List<EncodedEvent> events(int watcherIndex) {
+    return eventBatches.get(watcherIndex).eventsFrom(minRevs[watcherIndex]);
   }
 
   /** Reads. A failure is kept for the dispatcher. */
   void run() {
     try {
-      long from = begin();
+      long from = prepare();
       if (ring.get(from) != null) {
         readRing(from);
       } else {
         readStore(from);
       }
-    } catch (RuntimeException broken) {
-      failure = broken;
+    } catch (RuntimeException e) {
+      failure = e;
     }
   }
 
   /** Reads without blocking: nothing, if the ring has lost the first revision meanwhile. */
-  void runInMemory() {
-    readRing(begin());
+  void runFromRing() {
+    readRing(prepare());
   }
 
   /** The lowest cursor. */
-  private long begin() {
+  private long prepare() {
     long from = Long.MAX_VALUE;
-    for (int i = 0; i < cursors.length; i++) {
+    for (int i = 0; i < minRevs.length; i++) {
       WatchSpec spec = watchers.get(i).spec;
-      EventBatch list = listOf.computeIfAbsent(index.group(spec), group -> new EventBatch());
-      list.member(cursors[i]);
-      lists.add(list);
-      from = Math.min(from, cursors[i]);
+      EventBatch eventBatch =
+          eventBatchBySet.computeIfAbsent(group.getOrCreateSet(spec), set -> new EventBatch());
+      eventBatch.registerWatcher(minRevs[i]);
+      eventBatches.add(eventBatch);
+      from = Math.min(from, minRevs[i]);
     }
-    covered = from - 1;
+    lastRevision = from - 1;
     return from;
   }
 
   private void readRing(long from) {
-    long compactRevision = history.compactRevision();
+    long compactRevision = watchHistory.compactRevision();
     RevisionBatch batch = ring.get(from);
     // As on disk and in etcd: what the compact revision replaced is compacted.
     while (batch != null
-        && accept(batch.revision() > compactRevision ? batch : batch.withoutPrevious())) {
-      covered = batch.revision();
-      batch = ring.get(covered + 1);
+        && tryAddRevision(batch.revision() > compactRevision ? batch : batch.withoutPrevious())) {
+      lastRevision = batch.revision();
+      batch = ring.get(lastRevision + 1);
     }
   }
 
   /** The order matters: the compact revision is that of the snapshot that is read. */
   private void readStore(long from) {
-    try (WatchHistory.Snapshot snapshot = history.open()) {
+    try (WatchHistory.Snapshot snapshot = watchHistory.openSnapshot()) {
       long first = from;
       if (from < snapshot.compactRevision()) {
-        compactedBelow = snapshot.compactRevision();
-        first = lowestCursorFrom(compactedBelow);
+        compactRevision = snapshot.compactRevision();
+        first = lowestMinRevAtOrAbove(compactRevision);
       }
       if (first > snapshot.revision()) {
         return;
       }
-      covered = first - 1;
-      try (WatchHistory.BatchIterator batches = snapshot.from(first, index)) {
-        RevisionBatch batch = batches.next();
+      lastRevision = first - 1;
+      try (WatchHistory.BatchIterator batchIterator = snapshot.readFrom(first, group)) {
+        RevisionBatch batch = batchIterator.next();
         if (batch != null && !batch.isHeld()) {
-          tooLarge = batch.revision();
+          oversizedRevision = batch.revision();
           return;
         }
-        while (batch != null && accept(batch)) {
-          covered = batch.revision();
-          batch = batches.next();
+        while (batch != null && tryAddRevision(batch)) {
+          lastRevision = batch.revision();
+          batch = batchIterator.next();
         }
         if (batch == null) {
-          covered = Math.max(covered, snapshot.revision());
+          lastRevision = Math.max(lastRevision, snapshot.revision());
         }
-        counters.diskRevisions.add(covered - first + 1);
+        counters.revisionsReadFromDisk.add(lastRevision - first + 1);
       }
     }
   }
 
-  private long lowestCursorFrom(long bound) {
+  private long lowestMinRevAtOrAbove(long bound) {
     long lowest = Long.MAX_VALUE;
-    for (long cursor : cursors) {
-      lowest = cursor >= bound ? Math.min(lowest, cursor) : lowest;
+    for (long minRev : minRevs) {
+      lowest = minRev >= bound ? Math.min(lowest, minRev) : lowest;
     }
     return lowest;
   }
 
   /** Adds a whole revision to the lists, or nothing when the stretch ends before it. */
-  private boolean accept(RevisionBatch batch) {
+  private boolean tryAddRevision(RevisionBatch batch) {
     if (scannedRevisions > 0
-        && (scannedRevisions >= SCAN_REVISIONS_MAX
-            || scannedBytes + batch.bytes() > SCAN_BYTES_MAX)) {
+        && (scannedRevisions >= MAX_SCAN_REVISIONS
+            || scannedBytes + batch.bytes() > MAX_SCAN_BYTES)) {
       return false;
     }
-    List<WatcherSet<Watcher>> touched = match(batch);
-    if (touched == null) {
-      tooLarge = scannedRevisions == 0 ? batch.revision() : 0;
+    List<WatcherSet<Watcher>> matchedSets = match(batch);
+    if (matchedSets == null) {
+      oversizedRevision = scannedRevisions == 0 ? batch.revision() : 0;
       return false;
     }
     boolean fits = true;
-    for (WatcherSet<Watcher> group : touched) {
-      EventBatch list = list(group);
-      fits &= !list.wants(batch.revision()) || list.fits(group.pendingBytes(), limits);
+    for (WatcherSet<Watcher> set : matchedSets) {
+      EventBatch eventBatch = eventBatchOf(set);
+      fits &=
+          !eventBatch.includesRevision(batch.revision())
+              || eventBatch.fits(set.pendingBytes(), limits);
     }
-    for (WatcherSet<Watcher> group : touched) {
-      long bytes = group.pendingBytes();
-      List<EncodedEvent> events = group.takePending();
-      EventBatch list = list(group);
-      if (fits && list.wants(batch.revision())) {
-        list.add(events, bytes);
+    for (WatcherSet<Watcher> set : matchedSets) {
+      long bytes = set.pendingBytes();
+      List<EncodedEvent> events = set.takePending();
+      EventBatch eventBatch = eventBatchOf(set);
+      if (fits && eventBatch.includesRevision(batch.revision())) {
+        eventBatch.add(events, bytes);
       }
     }
     if (fits) {
-      scannedRevisions += batch.revision() - covered;
+      scannedRevisions += batch.revision() - lastRevision;
       scannedBytes += batch.bytes();
     }
     return fits;
@@ -232,13 +235,13 @@ final class CatchUpTask {
     if (batch.changes().isEmpty()) {
       return List.of();
     }
-    List<WatcherSet<Watcher>> touched =
-        index.match(new RevisionEvents(batch), limits.matchesMax() - matches);
-    matches += index.matches();
-    return touched;
+    List<WatcherSet<Watcher>> matchedSets =
+        group.match(new RevisionEvents(batch), limits.maxMatches() - matches);
+    matches += group.matches();
+    return matchedSets;
   }
 
-  private EventBatch list(WatcherSet<Watcher> group) {
-    return Objects.requireNonNull(listOf.get(group));
+  private EventBatch eventBatchOf(WatcherSet<Watcher> set) {
+    return Objects.requireNonNull(eventBatchBySet.get(set));
   }
 }

@@ -4,23 +4,23 @@ import io.tidemark.watch.runtime.WorkerLoop;
 
 /** Reads the past for watchers that are behind, one stretch per turn. Thread: cursor. */
 final class CatchUpWorker implements WorkerLoop.Worker {
-  private final CatchUpQueue handoff;
-  private final Runnable onDone;
+  private final CatchUpQueue catchUpQueue;
+  private final Runnable onTaskCompleted;
 
-  CatchUpWorker(CatchUpQueue handoff, Runnable onDone) {
-    this.handoff = handoff;
-    this.onDone = onDone;
+  CatchUpWorker(CatchUpQueue catchUpQueue, Runnable onTaskCompleted) {
+    this.catchUpQueue = catchUpQueue;
+    this.onTaskCompleted = onTaskCompleted;
   }
 
   @Override
   public int doWork() {
-    CatchUpTask job = handoff.take();
-    if (job == null) {
+    CatchUpTask task = catchUpQueue.pollSubmitted();
+    if (task == null) {
       return 0;
     }
-    job.run();
-    handoff.done(job);
-    onDone.run();
+    task.run();
+    catchUpQueue.complete(task);
+    onTaskCompleted.run();
     return 1;
   }
 

@@ -20,14 +20,17 @@ final class EventSender {
   /**
    * Queues one list for a watcher, whose cursor the caller moves.
    *
-   * @param header last revision that the list covers
+   * @param headerRevision last revision that the list covers
    * @return false when the stream's queue is full; then nothing was queued
    */
-  boolean offer(Watcher watcher, List<EncodedEvent> events, long header) {
+  boolean trySend(Watcher watcher, List<EncodedEvent> events, long headerRevision) {
     EncodedEvent last = events.get(events.size() - 1);
-    WatchInvariants.atLeast(events.get(0).revision(), watcher.nextRevision(), "I2: event too old");
-    WatchInvariants.atLeast(header, last.revision(), "I6: header behind its events");
-    if (!watcher.stream.outbox().offer(watcher.queue(), pieces(watcher, events, header))) {
+    WatchInvariants.checkAtLeast(events.get(0).revision(), watcher.minRev(), "I2: event too old");
+    WatchInvariants.checkAtLeast(headerRevision, last.revision(), "I6: header behind its events");
+    if (!watcher
+        .stream
+        .sendQueue()
+        .offer(watcher.queue(), toFragments(watcher, events, headerRevision))) {
       return false;
     }
     counters.events.add(events.size());
@@ -36,30 +39,30 @@ final class EventSender {
   }
 
   /** Each piece is a list of its own, so that those sent don't stay for the sake of the others. */
-  private List<WatchMessage.Events> pieces(
-      Watcher watcher, List<EncodedEvent> events, long header) {
-    if (!watcher.spec.fragment() || events.size() == 1 || size(events) < fragmentBytes) {
-      return List.of(new WatchMessage.Events(watcher.id, header, events, false));
+  private List<WatchMessage.Events> toFragments(
+      Watcher watcher, List<EncodedEvent> events, long headerRevision) {
+    if (!watcher.spec.fragment() || events.size() == 1 || totalBytes(events) < fragmentBytes) {
+      return List.of(new WatchMessage.Events(watcher.id, headerRevision, events, false));
     }
-    List<WatchMessage.Events> pieces = new ArrayList<>();
+    List<WatchMessage.Events> fragments = new ArrayList<>();
     int first = 0;
     long bytes = 0;
     for (int i = 0; i < events.size(); i++) {
       long size = events.get(i).size();
       if (i > first && bytes + size >= fragmentBytes) {
-        List<EncodedEvent> piece = List.copyOf(events.subList(first, i));
-        pieces.add(new WatchMessage.Events(watcher.id, header, piece, true));
+        List<EncodedEvent> fragment = List.copyOf(events.subList(first, i));
+        fragments.add(new WatchMessage.Events(watcher.id, headerRevision, fragment, true));
         first = i;
         bytes = 0;
       }
       bytes += size;
     }
     List<EncodedEvent> rest = List.copyOf(events.subList(first, events.size()));
-    pieces.add(new WatchMessage.Events(watcher.id, header, rest, false));
-    return pieces;
+    fragments.add(new WatchMessage.Events(watcher.id, headerRevision, rest, false));
+    return fragments;
   }
 
-  private static long size(List<EncodedEvent> events) {
+  private static long totalBytes(List<EncodedEvent> events) {
     long sum = 0;
     for (EncodedEvent event : events) {
       sum += event.size();

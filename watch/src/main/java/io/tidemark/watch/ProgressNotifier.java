@@ -11,21 +11,22 @@ import java.util.TreeSet;
  * <p>Thread: dispatcher.
  */
 final class ProgressNotifier {
-  private static final int JITTER_PART = 10;
+  private static final int JITTER_DIVISOR = 10;
 
   private final TreeSet<Tick> ticks =
       new TreeSet<>(
           // Differences, as nanosecond clocks may overflow.
-          Comparator.<Tick, Tick>comparing(tick -> tick, (a, b) -> Long.signum(a.at - b.at))
-              .thenComparingLong(tick -> tick.serial));
+          Comparator.<Tick, Tick>comparing(
+                  tick -> tick, (a, b) -> Long.signum(a.deadlineNanos - b.deadlineNanos))
+              .thenComparingLong(tick -> tick.sequence));
 
-  private final WatcherRegistry roster;
+  private final WatcherRegistry registry;
   private final long intervalNanos;
   private final SplittableRandom random;
-  private long serials;
+  private long nextSequence;
 
-  ProgressNotifier(WatcherRegistry roster, long intervalNanos, long seed) {
-    this.roster = roster;
+  ProgressNotifier(WatcherRegistry registry, long intervalNanos, long seed) {
+    this.registry = registry;
     this.intervalNanos = intervalNanos;
     this.random = new SplittableRandom(seed);
   }
@@ -33,64 +34,64 @@ final class ProgressNotifier {
   /** One stream's next tick. */
   static final class Tick {
     private final WatchStream stream;
-    private final long serial;
-    private final long at;
+    private final long sequence;
+    private final long deadlineNanos;
 
-    private Tick(WatchStream stream, long serial, long at) {
+    private Tick(WatchStream stream, long sequence, long deadlineNanos) {
       this.stream = stream;
-      this.serial = serial;
-      this.at = at;
+      this.sequence = sequence;
+      this.deadlineNanos = deadlineNanos;
     }
   }
 
   void add(WatchStream stream, long nowNanos) {
-    if (stream.tick == null) {
-      plan(stream, nowNanos);
+    if (stream.progressTick == null) {
+      schedule(stream, nowNanos);
     }
   }
 
   void remove(WatchStream stream) {
-    Tick tick = stream.tick;
+    Tick tick = stream.progressTick;
     if (tick != null) {
       ticks.remove(tick);
-      stream.tick = null;
+      stream.progressTick = null;
     }
   }
 
   /** Nanoseconds until the next tick. */
   long idleNanos(long nowNanos) {
-    return ticks.isEmpty() ? Long.MAX_VALUE : Math.max(0, ticks.first().at - nowNanos);
+    return ticks.isEmpty() ? Long.MAX_VALUE : Math.max(0, ticks.first().deadlineNanos - nowNanos);
   }
 
-  int run(long nowNanos) {
+  int runDueTicks(long nowNanos) {
     int work = 0;
-    while (!ticks.isEmpty() && ticks.first().at - nowNanos <= 0) {
+    while (!ticks.isEmpty() && ticks.first().deadlineNanos - nowNanos <= 0) {
       WatchStream stream = ticks.first().stream;
       remove(stream);
-      if (!stream.watchers.notified().isEmpty()) {
-        tick(stream);
-        plan(stream, nowNanos);
+      if (!stream.watchers.progressNotifyWatchers().isEmpty()) {
+        progress(stream);
+        schedule(stream, nowNanos);
       }
       work++;
     }
     return work;
   }
 
-  private void tick(WatchStream stream) {
-    long dispatched = roster.dispatched();
-    for (Watcher watcher : stream.watchers.notified()) {
+  private void progress(WatchStream stream) {
+    long notifiedRevision = registry.notifiedRevision();
+    for (Watcher watcher : stream.watchers.progressNotifyWatchers()) {
       boolean idle = !watcher.eventsSinceTick;
       watcher.eventsSinceTick = false;
-      if (idle && watcher.progressHolds(dispatched)) {
-        stream.outbox().progress(watcher.queue(), dispatched);
+      if (idle && watcher.canReportProgress(notifiedRevision)) {
+        stream.sendQueue().enqueueProgress(watcher.queue(), notifiedRevision);
       }
     }
   }
 
-  private void plan(WatchStream stream, long nowNanos) {
-    long jitter = random.nextLong(intervalNanos / JITTER_PART + 1);
-    Tick tick = new Tick(stream, serials++, nowNanos + intervalNanos + jitter);
-    stream.tick = tick;
+  private void schedule(WatchStream stream, long nowNanos) {
+    long jitter = random.nextLong(intervalNanos / JITTER_DIVISOR + 1);
+    Tick tick = new Tick(stream, nextSequence++, nowNanos + intervalNanos + jitter);
+    stream.progressTick = tick;
     ticks.add(tick);
   }
 }

@@ -12,52 +12,54 @@ final class StreamWatchers {
   private static final long RESERVED_ID = -1;
 
   private final WatcherIdMap byId;
-  private final Set<Watcher> notified = new LinkedHashSet<>(2);
+  private final Set<Watcher> progressNotifyWatchers = new LinkedHashSet<>(2);
   private final Set<Watcher> victims = new LinkedHashSet<>(2);
 
   private long nextId;
   private long bytes;
-  private int active;
-  private int synced;
+  private int activeCount;
+  private int syncedCount;
 
   /** Highest revision a created message of this stream named. */
   private long createdRevision;
 
-  /** Upper bound of the watchers' ready revisions; exact unless {@link #readyStale}. */
-  private long readyRevision;
+  /**
+   * Upper bound of the watchers' ready revisions; exact unless {@link #minProgressRevisionStale}.
+   */
+  private long minProgressRevision;
 
-  private boolean readyStale;
-  private long ownProgressNotBefore = Long.MIN_VALUE;
+  private boolean minProgressRevisionStale;
+  private long nextPerWatcherProgressNanos = Long.MIN_VALUE;
 
-  /** Without watchers; {@code secret} is the table's. */
-  StreamWatchers(long secret) {
-    this.byId = new WatcherIdMap(secret);
+  /** Without watchers; {@code hashSeed} is the table's. */
+  StreamWatchers(long hashSeed) {
+    this.byId = new WatcherIdMap(hashSeed);
   }
 
   /** An unused id for a client that didn't choose one. */
-  long freeId() {
+  long allocateId() {
     while (byId.contains(nextId) || nextId == RESERVED_ID) {
       nextId++;
     }
     return nextId++;
   }
 
-  boolean used(long id) {
+  boolean isIdInUse(long id) {
     return byId.contains(id) || id == RESERVED_ID;
   }
 
   void add(Watcher watcher, long revision) {
     byId.put(watcher);
     bytes += watcher.bytes();
-    createdAt(revision);
+    recordCreatedRevision(revision);
     if (watcher.spec.progressNotify()) {
-      notified.add(watcher);
+      progressNotifyWatchers.add(watcher);
     }
-    ready(watcher);
+    updateMinProgressRevision(watcher);
   }
 
   /** Remembers the revision of a created message, which no progress may undercut. */
-  void createdAt(long revision) {
+  void recordCreatedRevision(long revision) {
     createdRevision = Math.max(createdRevision, revision);
   }
 
@@ -67,14 +69,14 @@ final class StreamWatchers {
     return removed;
   }
 
-  void ready(Watcher watcher) {
-    readyRevision = Math.max(readyRevision, watcher.readyRevision());
+  void updateMinProgressRevision(Watcher watcher) {
+    minProgressRevision = Math.max(minProgressRevision, watcher.minProgressRevision());
   }
 
   /** Keeps the counts while a watcher changes its state. */
-  void moved(Watcher watcher, WatcherState from, WatcherState to) {
-    active += one(to != WatcherState.ENDED) - one(from != WatcherState.ENDED);
-    synced += one(to == WatcherState.SYNCED) - one(from == WatcherState.SYNCED);
+  void onStateChange(Watcher watcher, WatcherState from, WatcherState to) {
+    activeCount += toInt(to != WatcherState.ENDED) - toInt(from != WatcherState.ENDED);
+    syncedCount += toInt(to == WatcherState.SYNCED) - toInt(from == WatcherState.SYNCED);
     if (from == WatcherState.VICTIM) {
       victims.remove(watcher);
     }
@@ -82,46 +84,49 @@ final class StreamWatchers {
       victims.add(watcher);
     }
     if (to == WatcherState.ENDED) {
-      notified.remove(watcher);
-      readyStale |= watcher.readyRevision() >= readyRevision;
+      progressNotifyWatchers.remove(watcher);
+      minProgressRevisionStale |= watcher.minProgressRevision() >= minProgressRevision;
     }
   }
 
   /** The stream is closed: says what its watchers took, once. */
-  long release() {
-    long taken = bytes;
+  long releaseBytes() {
+    long released = bytes;
     bytes = 0;
-    return taken;
+    return released;
   }
 
-  int active() {
-    return active;
+  int activeCount() {
+    return activeCount;
   }
 
   /** Whether one answer can speak for every watcher of the stream. */
-  boolean progressHolds(long dispatched) {
-    if (synced != active || dispatched < createdRevision) {
+  boolean canReportProgress(long notifiedRevision) {
+    if (syncedCount != activeCount || notifiedRevision < createdRevision) {
       return false;
     }
-    if (dispatched < readyRevision && readyStale) {
-      readyRevision = 0;
-      readyStale = false;
+    if (notifiedRevision < minProgressRevision && minProgressRevisionStale) {
+      minProgressRevision = 0;
+      minProgressRevisionStale = false;
       byId.forEach(
           watcher -> {
-            if (watcher.active()) {
-              ready(watcher);
+            if (watcher.isActive()) {
+              updateMinProgressRevision(watcher);
             }
           });
     }
-    return dispatched >= readyRevision;
+    return notifiedRevision >= minProgressRevision;
   }
 
-  /** Takes the turn for answers by single watchers, which come at most once per {@code pause}. */
-  boolean takeOwnProgressTurn(long now, long pause) {
-    if (now < ownProgressNotBefore) {
+  /**
+   * Takes the turn for answers by single watchers, which come at most once per {@code
+   * intervalNanos}.
+   */
+  boolean tryAcquirePerWatcherProgress(long now, long intervalNanos) {
+    if (now < nextPerWatcherProgressNanos) {
       return false;
     }
-    ownProgressNotBefore = now + pause;
+    nextPerWatcherProgressNanos = now + intervalNanos;
     return true;
   }
 
@@ -130,8 +135,8 @@ final class StreamWatchers {
   }
 
   /** Watchers that asked for progress notifications. */
-  Set<Watcher> notified() {
-    return notified;
+  Set<Watcher> progressNotifyWatchers() {
+    return progressNotifyWatchers;
   }
 
   /** A copy, as the caller changes their state. */
@@ -139,7 +144,7 @@ final class StreamWatchers {
     return List.copyOf(victims);
   }
 
-  private static int one(boolean condition) {
+  private static int toInt(boolean condition) {
     return condition ? 1 : 0;
   }
 }

@@ -20,62 +20,63 @@ import java.util.List;
  * <p>Thread: dispatcher.
  */
 final class SyncedWatcherNotifier {
-  private static final int REVISIONS_MAX = 64;
+  private static final int MAX_REVISIONS_PER_ITERATION = 64;
 
   private final RevisionRing ring;
-  private final WatcherRegistry roster;
-  private final EventSender delivery;
-  private final WatchPermissionChecker permissions;
+  private final WatcherRegistry registry;
+  private final EventSender sender;
+  private final WatchPermissionChecker permissionChecker;
   private final WatchLimits limits;
-  private final List<WatcherSet<Watcher>> touched = new ArrayList<>();
+  private final List<WatcherSet<Watcher>> matchedSets = new ArrayList<>();
 
   SyncedWatcherNotifier(
       RevisionRing ring,
-      WatcherRegistry roster,
-      EventSender delivery,
-      WatchPermissionChecker permissions,
+      WatcherRegistry registry,
+      EventSender sender,
+      WatchPermissionChecker permissionChecker,
       WatchLimits limits) {
     this.ring = ring;
-    this.roster = roster;
-    this.delivery = delivery;
-    this.permissions = permissions;
+    this.registry = registry;
+    this.sender = sender;
+    this.permissionChecker = permissionChecker;
     this.limits = limits;
   }
 
   /** One bounded turn; says how many revisions were dispatched. */
-  int run() {
-    long from = roster.dispatched() + 1;
-    long newest = ring.newest();
-    permissions.run(); // also without new revisions: an idle watcher is cancelled at once
+  int notifySynced() {
+    long from = registry.notifiedRevision() + 1;
+    long newest = ring.newestRevision();
+    permissionChecker
+        .checkIfRequested(); // also without new revisions: an idle watcher is cancelled at once
     if (from > newest) {
       return 0;
     }
-    long covered = collect(from, newest);
-    if (covered < from) {
-      KeyRange span = ring.spanOf(from);
-      if (span == null) {
+    long lastRevision = matchRevisions(from, newest);
+    if (lastRevision < from) {
+      KeyRange changedKeys = ring.keyRangeOf(from);
+      if (changedKeys == null) {
         // Evicted before it was read, or a snapshot brought it: the store has it.
-        roster.loseLive(newest, KeyRange.ALL);
+        registry.markUnsynced(newest, KeyRange.ALL);
       } else {
-        roster.loseLive(from, span);
+        registry.markUnsynced(from, changedKeys);
       }
       return 1;
     }
-    for (WatcherSet<Watcher> group : touched) {
-      hand(group, covered);
+    for (WatcherSet<Watcher> set : matchedSets) {
+      send(set, lastRevision);
     }
-    touched.clear();
-    roster.dispatchedTo(covered);
-    ring.handed(covered);
-    return (int) (covered - from + 1);
+    matchedSets.clear();
+    registry.advanceNotifiedRevision(lastRevision);
+    ring.markNotified(lastRevision);
+    return (int) (lastRevision - from + 1);
   }
 
   /** Matches what fits into one turn; the last revision of it. */
-  private long collect(long from, long newest) {
-    int revisionsMax = Math.min(REVISIONS_MAX, limits.listRevisionsMax());
-    long last = Math.min(newest, from + revisionsMax - 1);
+  private long matchRevisions(long from, long newest) {
+    int maxRevisions = Math.min(MAX_REVISIONS_PER_ITERATION, limits.maxBatchRevisions());
+    long last = Math.min(newest, from + maxRevisions - 1);
     long bytes = 0;
-    long matchesLeft = limits.matchesMax();
+    long matchesLeft = limits.maxMatches();
     long revision = from;
     while (revision <= last) {
       RevisionBatch batch = ring.get(revision);
@@ -83,52 +84,52 @@ final class SyncedWatcherNotifier {
         break;
       }
       bytes += batch.bytes();
-      if (revision > from && bytes > limits.listBytesMax()) {
+      if (revision > from && bytes > limits.maxBatchBytes()) {
         break;
       }
       List<WatcherSet<Watcher>> matched =
-          roster.index().match(new RevisionEvents(batch), matchesLeft);
+          registry.synced().match(new RevisionEvents(batch), matchesLeft);
       if (matched == null) {
         break;
       }
-      matchesLeft -= roster.index().matches();
-      keep(matched);
+      matchesLeft -= registry.synced().matches();
+      accumulate(matched);
       revision++;
     }
     return revision - 1;
   }
 
-  private void keep(List<WatcherSet<Watcher>> matched) {
-    for (WatcherSet<Watcher> group : matched) {
-      EventBatch run = group.turn;
-      if (run == null) {
-        run = new EventBatch();
-        group.turn = run;
-        touched.add(group);
+  private void accumulate(List<WatcherSet<Watcher>> matched) {
+    for (WatcherSet<Watcher> set : matched) {
+      EventBatch eventBatch = set.eventBatch;
+      if (eventBatch == null) {
+        eventBatch = new EventBatch();
+        set.eventBatch = eventBatch;
+        matchedSets.add(set);
       }
-      long bytes = group.pendingBytes();
-      run.add(group.takePending(), bytes);
+      long bytes = set.pendingBytes();
+      eventBatch.add(set.takePending(), bytes);
     }
   }
 
-  private void hand(WatcherSet<Watcher> group, long covered) {
-    EventBatch run = group.turn;
-    group.turn = null;
-    if (run == null) {
+  private void send(WatcherSet<Watcher> set, long lastRevision) {
+    EventBatch eventBatch = set.eventBatch;
+    set.eventBatch = null;
+    if (eventBatch == null) {
       return;
     }
     // Backwards, as a member that leaves is replaced by the last one.
-    for (int i = group.size() - 1; i >= 0; i--) {
-      Watcher watcher = group.member(i);
-      List<EncodedEvent> events = run.from(watcher.nextRevision());
+    for (int i = set.size() - 1; i >= 0; i--) {
+      Watcher watcher = set.get(i);
+      List<EncodedEvent> events = eventBatch.eventsFrom(watcher.minRev());
       if (events.isEmpty()) {
         continue;
       }
-      if (delivery.offer(watcher, events, covered)) {
-        watcher.moveTo(covered + 1);
+      if (sender.trySend(watcher, events, lastRevision)) {
+        watcher.advanceMinRev(lastRevision + 1);
       } else {
         // Nothing before the first of them is wanted.
-        roster.park(watcher, events.get(0).revision());
+        registry.markVictim(watcher, events.get(0).revision());
       }
     }
   }

@@ -17,35 +17,35 @@ import org.jspecify.annotations.Nullable;
  * <p>Thread: dispatcher. A watcher's cursor must not move while it is in here.
  */
 final class UnsyncedWatcherGroup {
-  private static final Comparator<Watcher> BY_CURSOR =
-      Comparator.comparingLong(Watcher::nextRevision).thenComparingLong(watcher -> watcher.serial);
+  private static final Comparator<Watcher> BY_MIN_REV =
+      Comparator.comparingLong(Watcher::minRev).thenComparingLong(watcher -> watcher.sequence);
 
-  private final TreeSet<Watcher> all = new TreeSet<>(BY_CURSOR);
-  private final TreeMap<Long, Set<Watcher>> readyByCursor = new TreeMap<>();
-  private final LinkedHashSet<Watcher> line = new LinkedHashSet<>();
+  private final TreeSet<Watcher> all = new TreeSet<>(BY_MIN_REV);
+  private final TreeMap<Long, Set<Watcher>> readyByMinRev = new TreeMap<>();
+  private final LinkedHashSet<Watcher> readyQueue = new LinkedHashSet<>();
 
   void add(Watcher watcher, boolean ready) {
     all.add(watcher);
     if (ready) {
-      line.add(watcher);
-      readyByCursor
-          .computeIfAbsent(watcher.nextRevision(), cursor -> new LinkedHashSet<>(2))
+      readyQueue.add(watcher);
+      readyByMinRev
+          .computeIfAbsent(watcher.minRev(), minRev -> new LinkedHashSet<>(2))
           .add(watcher);
     }
   }
 
   void remove(Watcher watcher) {
     all.remove(watcher);
-    if (line.remove(watcher)) {
+    if (readyQueue.remove(watcher)) {
       removeReady(watcher);
     }
   }
 
   /** Watchers that still need a revision below this one. */
-  List<Watcher> below(long revision) {
+  List<Watcher> watchersBelow(long revision) {
     List<Watcher> found = new ArrayList<>();
     for (Watcher watcher : all) {
-      if (watcher.nextRevision() >= revision) {
+      if (watcher.minRev() >= revision) {
         break;
       }
       found.add(watcher);
@@ -59,38 +59,38 @@ final class UnsyncedWatcherGroup {
   }
 
   /** The watcher that waits longest, or null when none is ready. */
-  @Nullable Watcher first() {
-    return line.isEmpty() ? null : line.iterator().next();
+  @Nullable Watcher peekReady() {
+    return readyQueue.isEmpty() ? null : readyQueue.iterator().next();
   }
 
   /** The cursor nearest to the present among the ready ones; 0 when none is ready. */
-  long highestReadyCursor() {
-    return readyByCursor.isEmpty() ? 0 : readyByCursor.lastKey();
+  long highestReadyMinRev() {
+    return readyByMinRev.isEmpty() ? 0 : readyByMinRev.lastKey();
   }
 
   /** Takes ready watchers out of the line, with cursors between the two, lowest first. */
-  List<Watcher> take(long lowest, long highest, int max) {
-    List<Watcher> taken = new ArrayList<>();
-    for (Set<Watcher> sameCursor : readyByCursor.subMap(lowest, true, highest, true).values()) {
-      for (Watcher watcher : sameCursor) {
-        if (taken.size() < max) {
-          taken.add(watcher);
+  List<Watcher> choose(long lowest, long highest, int max) {
+    List<Watcher> chosen = new ArrayList<>();
+    for (Set<Watcher> sameMinRev : readyByMinRev.subMap(lowest, true, highest, true).values()) {
+      for (Watcher watcher : sameMinRev) {
+        if (chosen.size() < max) {
+          chosen.add(watcher);
         }
       }
     }
-    for (Watcher watcher : taken) {
-      line.remove(watcher);
+    for (Watcher watcher : chosen) {
+      readyQueue.remove(watcher);
       removeReady(watcher);
     }
-    return taken;
+    return chosen;
   }
 
   private void removeReady(Watcher watcher) {
-    Set<Watcher> sameCursor = readyByCursor.get(watcher.nextRevision());
-    if (sameCursor != null) {
-      sameCursor.remove(watcher);
-      if (sameCursor.isEmpty()) {
-        readyByCursor.remove(watcher.nextRevision());
+    Set<Watcher> sameMinRev = readyByMinRev.get(watcher.minRev());
+    if (sameMinRev != null) {
+      sameMinRev.remove(watcher);
+      if (sameMinRev.isEmpty()) {
+        readyByMinRev.remove(watcher.minRev());
       }
     }
   }

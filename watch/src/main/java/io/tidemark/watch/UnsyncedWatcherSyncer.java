@@ -7,154 +7,163 @@ import io.tidemark.watch.model.WatchLimits;
 import java.util.List;
 
 /**
- * Brings lagging watchers back to the present. Those within {@link #NEAR_REVISIONS} of it are read
- * for inside the dispatcher's turn, so that they go live with nothing missed and nothing repeated;
- * the others by the cursor threads, stretch by stretch, in the order in which they got in line.
+ * Brings lagging watchers back to the present. Those within {@link #MAX_INLINE_LAG_REVISIONS} of it
+ * are read for inside the dispatcher's turn, so that they go live with nothing missed and nothing
+ * repeated; the others by the cursor threads, stretch by stretch, in the order in which they got in
+ * line.
  *
  * <p>Thread: dispatcher.
  */
 final class UnsyncedWatcherSyncer {
-  private static final long NEAR_REVISIONS = 256;
+  private static final long MAX_INLINE_LAG_REVISIONS = 256;
 
   /** Watchers this far around the first in line are read for together. */
-  private static final long GROUP_REVISIONS = 4_096;
+  private static final long TASK_REVISION_WINDOW = 4_096;
 
-  private static final int GROUP_WATCHERS_MAX = 8_192;
+  private static final int MAX_WATCHERS_PER_SYNC = 8_192;
 
   /** What catching up works with. */
   record Dependencies(
-      RevisionRing ring, WatchHistory history, WatchLimits limits, WatchCounters counters) {}
+      RevisionRing ring, WatchHistory watchHistory, WatchLimits limits, WatchCounters counters) {}
 
-  private final WatcherRegistry roster;
-  private final EventSender delivery;
-  private final WatchPermissionChecker permissions;
-  private final Dependencies work;
-  private final CatchUpQueue handoff;
-  private final Runnable onHanded;
-  private int jobs;
+  private final WatcherRegistry registry;
+  private final EventSender sender;
+  private final WatchPermissionChecker permissionChecker;
+  private final Dependencies dependencies;
+  private final CatchUpQueue catchUpQueue;
+  private final Runnable onTaskSubmitted;
+  private int tasksInFlight;
 
   /** The newest revision that had to be read in portions, which takes the cursor threads. */
-  private long tooLarge;
+  private long oversizedRevision;
 
   UnsyncedWatcherSyncer(
-      WatcherRegistry roster,
-      EventSender delivery,
-      WatchPermissionChecker permissions,
-      Dependencies work,
-      CatchUpQueue handoff,
-      Runnable onHanded) {
-    this.roster = roster;
-    this.delivery = delivery;
-    this.permissions = permissions;
-    this.work = work;
-    this.handoff = handoff;
-    this.onHanded = onHanded;
+      WatcherRegistry registry,
+      EventSender sender,
+      WatchPermissionChecker permissionChecker,
+      Dependencies dependencies,
+      CatchUpQueue catchUpQueue,
+      Runnable onTaskSubmitted) {
+    this.registry = registry;
+    this.sender = sender;
+    this.permissionChecker = permissionChecker;
+    this.dependencies = dependencies;
+    this.catchUpQueue = catchUpQueue;
+    this.onTaskSubmitted = onTaskSubmitted;
   }
 
   /** Starts what can be started now. */
-  int start() {
-    UnsyncedWatcherGroup lagging = roster.lagging();
-    if (lagging.first() == null) {
+  int syncWatchers() {
+    UnsyncedWatcherGroup unsynced = registry.unsynced();
+    if (unsynced.peekReady() == null) {
       return 0;
     }
-    return startNear(lagging) + startFar(lagging);
+    return syncInline(unsynced) + submitBackgroundTasks(unsynced);
   }
 
-  private int startNear(UnsyncedWatcherGroup lagging) {
-    long near = Math.max(work.ring().wholeFrom(), roster.dispatched() + 1 - NEAR_REVISIONS);
-    near = Math.max(near, tooLarge + 1);
+  private int syncInline(UnsyncedWatcherGroup unsynced) {
+    long inlineFrom =
+        Math.max(
+            dependencies.ring().loadedFromRevision(),
+            registry.notifiedRevision() + 1 - MAX_INLINE_LAG_REVISIONS);
+    inlineFrom = Math.max(inlineFrom, oversizedRevision + 1);
     // Only as far back as the ring still reaches: the dispatcher never reads the disk.
-    while (near <= roster.dispatched() && work.ring().get(near) == null) {
-      near++;
+    while (inlineFrom <= registry.notifiedRevision()
+        && dependencies.ring().get(inlineFrom) == null) {
+      inlineFrom++;
     }
-    if (lagging.highestReadyCursor() < near) {
+    if (unsynced.highestReadyMinRev() < inlineFrom) {
       return 0;
     }
-    CatchUpTask job = job(lagging.take(near, Long.MAX_VALUE, GROUP_WATCHERS_MAX));
-    job.runInMemory();
-    complete(job);
+    CatchUpTask task = newTask(unsynced.choose(inlineFrom, Long.MAX_VALUE, MAX_WATCHERS_PER_SYNC));
+    task.runFromRing();
+    complete(task);
     return 1;
   }
 
-  private int startFar(UnsyncedWatcherGroup lagging) {
+  private int submitBackgroundTasks(UnsyncedWatcherGroup unsynced) {
     int started = 0;
-    while (jobs < handoff.jobsMax()) {
-      Watcher first = lagging.first();
+    while (tasksInFlight < catchUpQueue.maxTasks()) {
+      Watcher first = unsynced.peekReady();
       if (first == null) {
         break;
       }
-      long cursor = first.nextRevision();
-      long lowest = Math.max(1, cursor - GROUP_REVISIONS);
-      CatchUpTask job = job(lagging.take(lowest, cursor + GROUP_REVISIONS, GROUP_WATCHERS_MAX));
-      hand(job);
+      long minRev = first.minRev();
+      long lowest = Math.max(1, minRev - TASK_REVISION_WINDOW);
+      CatchUpTask task =
+          newTask(unsynced.choose(lowest, minRev + TASK_REVISION_WINDOW, MAX_WATCHERS_PER_SYNC));
+      submit(task);
       started++;
     }
     return started;
   }
 
-  private void hand(CatchUpTask job) {
-    jobs++;
-    handoff.hand(job);
-    onHanded.run();
+  private void submit(CatchUpTask task) {
+    tasksInFlight++;
+    catchUpQueue.submit(task);
+    onTaskSubmitted.run();
   }
 
   /** Takes in what the cursor threads finished. */
-  int finish() {
+  int processCompletedTasks() {
     int finished = 0;
-    for (CatchUpTask job = handoff.finished(); job != null; job = handoff.finished()) {
-      jobs--;
-      complete(job);
+    for (CatchUpTask task = catchUpQueue.pollCompleted();
+        task != null;
+        task = catchUpQueue.pollCompleted()) {
+      tasksInFlight--;
+      complete(task);
       finished++;
     }
     return finished;
   }
 
-  private CatchUpTask job(List<Watcher> watchers) {
-    CatchUpTask job = new CatchUpTask(watchers, work);
+  private CatchUpTask newTask(List<Watcher> watchers) {
+    CatchUpTask task = new CatchUpTask(watchers, dependencies);
     for (Watcher watcher : watchers) {
-      watcher.job = job;
+      watcher.catchUpTask = task;
     }
-    return job;
+    return task;
   }
 
-  private void complete(CatchUpTask job) {
-    RuntimeException failure = job.failure();
+  private void complete(CatchUpTask task) {
+    RuntimeException failure = task.failure();
     if (failure != null) {
       throw failure;
     }
-    permissions.run();
-    roster.compact(job.compactedBelow());
-    tooLarge = Math.max(tooLarge, job.tooLarge());
-    List<Watcher> half = job.half().stream().filter(watcher -> watcher.job == job).toList();
-    if (!half.isEmpty() && jobs < handoff.jobsMax()) {
-      hand(job(half)); // at once: in line they would meet the others again
+    permissionChecker.checkIfRequested();
+    registry.compact(task.compactRevision());
+    oversizedRevision = Math.max(oversizedRevision, task.oversizedRevision());
+    List<Watcher> half =
+        task.watchersToSplitOff().stream().filter(watcher -> watcher.catchUpTask == task).toList();
+    if (!half.isEmpty() && tasksInFlight < catchUpQueue.maxTasks()) {
+      submit(newTask(half)); // at once: in line they would meet the others again
     }
-    List<Watcher> watchers = job.watchers();
+    List<Watcher> watchers = task.watchers();
     for (int i = 0; i < watchers.size(); i++) {
       Watcher watcher = watchers.get(i);
-      if (watcher.job != job) {
+      if (watcher.catchUpTask != task) {
         continue; // it ended meanwhile, or reads on
       }
-      if (job.isStuck(i)) {
-        roster.fail(watcher, WatcherRegistry.TOO_LARGE);
+      if (task.exceedsMemoryLimit(i)) {
+        registry.cancelWithReason(watcher, WatcherRegistry.RESPONSE_TOO_LARGE);
       } else {
-        complete(watcher, job.events(i), job.covered());
+        complete(watcher, task.events(i), task.lastRevision());
       }
     }
   }
 
-  private void complete(Watcher watcher, List<EncodedEvent> events, long covered) {
-    long next = Math.max(watcher.nextRevision(), covered + 1);
+  private void complete(Watcher watcher, List<EncodedEvent> events, long lastRevision) {
+    long next = Math.max(watcher.minRev(), lastRevision + 1);
     if (events.isEmpty()) {
-      roster.settle(watcher, next);
+      registry.placeWatcher(watcher, next);
       return;
     }
-    if (!delivery.offer(watcher, events, covered)) {
-      roster.park(watcher, watcher.nextRevision());
+    if (!sender.trySend(watcher, events, lastRevision)) {
+      registry.markVictim(watcher, watcher.minRev());
       return;
     }
-    watcher.readyFrom(covered);
-    watcher.stream.watchers.ready(watcher);
-    roster.settle(watcher, next);
+    watcher.raiseMinProgressRevision(lastRevision);
+    watcher.stream.watchers.updateMinProgressRevision(watcher);
+    registry.placeWatcher(watcher, next);
   }
 }

@@ -18,21 +18,21 @@ final class WatchCounters {
   final AtomicInteger streams = new AtomicInteger();
   final LongAdder events = new LongAdder();
   final LongAdder compactCancels = new LongAdder();
-  final LongAdder progressAnswered = new LongAdder();
-  final LongAdder progressSilent = new LongAdder();
-  final LongAdder overflows = new LongAdder();
-  final LongAdder diskRevisions = new LongAdder();
+  final LongAdder progressAllSent = new LongAdder();
+  final LongAdder progressAllSkipped = new LongAdder();
+  final LongAdder queueOverflows = new LongAdder();
+  final LongAdder revisionsReadFromDisk = new LongAdder();
 
-  void moved(WatcherState from, WatcherState to) {
+  void onStateChange(WatcherState from, WatcherState to) {
     add(from, -1);
     add(to, 1);
   }
 
-  private void add(WatcherState state, int change) {
+  private void add(WatcherState state, int delta) {
     switch (state) {
-      case SYNCED -> synced.addAndGet(change);
-      case UNSYNCED -> unsynced.addAndGet(change);
-      case VICTIM -> victims.addAndGet(change);
+      case SYNCED -> synced.addAndGet(delta);
+      case UNSYNCED -> unsynced.addAndGet(delta);
+      case VICTIM -> victims.addAndGet(delta);
       case ENDED -> {}
     }
   }

@@ -18,159 +18,165 @@ import org.jspecify.annotations.Nullable;
  * jobs, hands new revisions to the synced watchers in order, starts new jobs and runs due ticks;
  * everything bounded, so that nothing waits long for anything else.
  *
- * <p>Thread: dispatcher; {@link #announce}, {@link #slowest}, {@link #compacted} and {@link
- * #restored} any.
+ * <p>Thread: dispatcher; {@link #schedule}, {@link #slowestWatchers}, {@link #onCompaction} and
+ * {@link #restore} any.
  */
 final class WatchDispatcher implements WorkerLoop.Worker {
-  private static final int STREAMS_PER_TURN = 256;
-  private static final int REQUESTS_PER_STREAM = 64;
-  private static final int SLOWEST_SHOWN = 20;
+  private static final int MAX_STREAMS_PER_ITERATION = 256;
+  private static final int MAX_REQUESTS_PER_STREAM = 64;
+  private static final int MAX_SLOW_WATCHERS_REPORTED = 20;
 
   private final RevisionRing ring;
-  private final WatchHistory history;
-  private final WatcherRegistry roster;
-  private final WatchPermissionChecker permissions;
-  private final SyncedWatcherNotifier live;
-  private final UnsyncedWatcherSyncer catchUps;
-  private final WatchRequestHandler requests;
-  private final ProgressNotifier ticks;
+  private final WatchHistory watchHistory;
+  private final WatcherRegistry registry;
+  private final WatchPermissionChecker permissionChecker;
+  private final SyncedWatcherNotifier notifier;
+  private final UnsyncedWatcherSyncer syncer;
+  private final WatchRequestHandler requestHandler;
+  private final ProgressNotifier progressNotifier;
   private final LongSupplier nanoClock;
 
   /** Streams to look at; each is in here at most once. */
-  private final Queue<WatchStream> announced = new ConcurrentLinkedQueue<>();
+  private final Queue<WatchStream> readyStreams = new ConcurrentLinkedQueue<>();
 
   /** The open question for the slowest watchers; whoever asks meanwhile shares its answer. */
-  private final AtomicReference<@Nullable CompletableFuture<List<SlowWatcherInfo>>> inspection =
-      new AtomicReference<>();
+  private final AtomicReference<@Nullable CompletableFuture<List<SlowWatcherInfo>>>
+      slowWatchersRequest = new AtomicReference<>();
 
-  private volatile long compactedAt;
-  private volatile long restores;
+  private volatile long compactRevision;
+  private volatile long restoresRequested;
   private volatile long restoresHandled;
 
   WatchDispatcher(
-      UnsyncedWatcherSyncer.Dependencies work,
+      UnsyncedWatcherSyncer.Dependencies dependencies,
       LongSupplier nanoClock,
-      CatchUpQueue handoff,
-      Runnable onHanded) {
-    this.ring = work.ring();
-    this.history = work.history();
+      CatchUpQueue catchUpQueue,
+      Runnable onTaskSubmitted) {
+    this.ring = dependencies.ring();
+    this.watchHistory = dependencies.watchHistory();
     this.nanoClock = nanoClock;
-    this.roster = new WatcherRegistry(history, work.counters(), ring.newest());
-    EventSender delivery = new EventSender(work.limits(), work.counters());
-    this.permissions = new WatchPermissionChecker(roster);
-    this.live = new SyncedWatcherNotifier(ring, roster, delivery, permissions, work.limits());
-    this.catchUps =
-        new UnsyncedWatcherSyncer(roster, delivery, permissions, work, handoff, onHanded);
+    this.registry =
+        new WatcherRegistry(watchHistory, dependencies.counters(), ring.newestRevision());
+    EventSender sender = new EventSender(dependencies.limits(), dependencies.counters());
+    this.permissionChecker = new WatchPermissionChecker(registry);
+    this.notifier =
+        new SyncedWatcherNotifier(ring, registry, sender, permissionChecker, dependencies.limits());
+    this.syncer =
+        new UnsyncedWatcherSyncer(
+            registry, sender, permissionChecker, dependencies, catchUpQueue, onTaskSubmitted);
     long seed = nanoClock.getAsLong();
-    this.ticks = new ProgressNotifier(roster, work.limits().progressInterval().toNanos(), seed);
-    this.requests = new WatchRequestHandler(roster, work, ticks, permissions);
+    this.progressNotifier =
+        new ProgressNotifier(registry, dependencies.limits().progressInterval().toNanos(), seed);
+    this.requestHandler =
+        new WatchRequestHandler(registry, dependencies, progressNotifier, permissionChecker);
   }
 
   /** A stream has requests, drained or closed. */
-  void announce(WatchStream stream) {
-    announced.add(stream);
+  void schedule(WatchStream stream) {
+    readyStreams.add(stream);
   }
 
   /** Answered in the next turn, by this thread. */
-  CompletableFuture<List<SlowWatcherInfo>> slowest() {
-    CompletableFuture<List<SlowWatcherInfo>> mine = new CompletableFuture<>();
-    CompletableFuture<List<SlowWatcherInfo>> open = inspection.compareAndExchange(null, mine);
-    return open == null ? mine : open;
+  CompletableFuture<List<SlowWatcherInfo>> slowestWatchers() {
+    CompletableFuture<List<SlowWatcherInfo>> created = new CompletableFuture<>();
+    CompletableFuture<List<SlowWatcherInfo>> pending =
+        slowWatchersRequest.compareAndExchange(null, created);
+    return pending == null ? created : pending;
   }
 
   /** Thread: apply. */
-  void compacted(long revision) {
-    compactedAt = Math.max(compactedAt, revision);
+  void onCompaction(long revision) {
+    compactRevision = Math.max(compactRevision, revision);
   }
 
   /** Thread: apply. */
   void permissionsChanged() {
-    permissions.request();
+    permissionChecker.requestCheck();
   }
 
   /** Thread: apply; the ring was reset before. */
   @SuppressWarnings("NonAtomicVolatileUpdate") // one writer
-  void restored() {
-    restores++;
+  void restore() {
+    restoresRequested++;
   }
 
   /** The store was swapped and the watchers were not moved yet: none of them is fed live. */
-  boolean restorePending() {
-    return restores != restoresHandled;
+  boolean isRestorePending() {
+    return restoresRequested != restoresHandled;
   }
 
-  long dispatched() {
-    return roster.dispatched();
+  long notifiedRevision() {
+    return registry.notifiedRevision();
   }
 
   @Override
   public long idleNanos() {
-    return ticks.idleNanos(nanoClock.getAsLong());
+    return progressNotifier.idleNanos(nanoClock.getAsLong());
   }
 
   @Override
   public int doWork() {
     long now = nanoClock.getAsLong();
-    int work = takeRestore();
-    roster.compact(compactedAt);
-    work += serveStreams(now);
-    work += catchUps.finish();
-    work += live.run();
-    work += catchUps.start();
-    work += ticks.run(now);
-    work += inspect();
+    int work = handleRestore();
+    registry.compact(compactRevision);
+    work += processStreams(now);
+    work += syncer.processCompletedTasks();
+    work += notifier.notifySynced();
+    work += syncer.syncWatchers();
+    work += progressNotifier.runDueTicks(now);
+    work += reportSlowWatchers();
     return work;
   }
 
-  private int inspect() {
-    CompletableFuture<List<SlowWatcherInfo>> open = inspection.getAndSet(null);
-    if (open == null) {
+  private int reportSlowWatchers() {
+    CompletableFuture<List<SlowWatcherInfo>> pending = slowWatchersRequest.getAndSet(null);
+    if (pending == null) {
       return 0;
     }
-    open.complete(roster.lagging().slowest(SLOWEST_SHOWN));
+    pending.complete(registry.unsynced().slowest(MAX_SLOW_WATCHERS_REPORTED));
     return 1;
   }
 
-  private int takeRestore() {
-    long count = restores;
+  private int handleRestore() {
+    long count = restoresRequested;
     if (count == restoresHandled) {
       return 0;
     }
-    roster.compact(history.compactRevision());
-    roster.loseLive(ring.newest(), KeyRange.ALL);
+    registry.compact(watchHistory.compactRevision());
+    registry.markUnsynced(ring.newestRevision(), KeyRange.ALL);
     restoresHandled = count;
     return 1;
   }
 
-  private int serveStreams(long now) {
-    int served = 0;
-    while (served < STREAMS_PER_TURN) {
-      WatchStream stream = announced.poll();
+  private int processStreams(long now) {
+    int processed = 0;
+    while (processed < MAX_STREAMS_PER_ITERATION) {
+      WatchStream stream = readyStreams.poll();
       if (stream == null) {
         break;
       }
-      served++;
-      stream.heard();
-      serve(stream, now);
+      processed++;
+      stream.clearScheduled();
+      processStream(stream, now);
     }
-    return served;
+    return processed;
   }
 
-  private void serve(WatchStream stream, long now) {
-    if (stream.closed()) {
-      requests.close(stream);
+  private void processStream(WatchStream stream, long now) {
+    if (stream.isClosed()) {
+      requestHandler.closeStream(stream);
       return;
     }
-    if (stream.takeDrained()) {
-      roster.unpark(stream.watchers);
+    if (stream.getAndClearDrained()) {
+      registry.moveVictims(stream.watchers);
     }
-    for (int i = 0; i < REQUESTS_PER_STREAM; i++) {
-      WatchStreamRequest request = stream.nextRequest();
+    for (int i = 0; i < MAX_REQUESTS_PER_STREAM; i++) {
+      WatchStreamRequest request = stream.pollRequest();
       if (request == null) {
         return;
       }
-      requests.handle(stream, request, now);
+      requestHandler.handle(stream, request, now);
     }
-    stream.announceIfRequests();
+    stream.rescheduleIfRequestsPending();
   }
 }

@@ -7,18 +7,19 @@ import java.util.Set;
  * Cancels the watchers whose owners have lost read permission.
  *
  * <p>A change of permissions is announced before any later revision becomes readable. The
- * dispatcher calls {@link #run} after it has fixed which revisions it delivers and before it
- * delivers them, so no event that follows the change reaches a watcher that the change excludes.
+ * dispatcher calls {@link #checkIfRequested} after it has fixed which revisions it delivers and
+ * before it delivers them, so no event that follows the change reaches a watcher that the change
+ * excludes.
  *
- * <p>Thread: dispatcher; {@link #request} any.
+ * <p>Thread: dispatcher; {@link #requestCheck} any.
  */
 final class WatchPermissionChecker {
-  private final WatcherRegistry roster;
+  private final WatcherRegistry registry;
   private final Set<WatchStream> streams = new LinkedHashSet<>();
   private volatile boolean requested;
 
-  WatchPermissionChecker(WatcherRegistry roster) {
-    this.roster = roster;
+  WatchPermissionChecker(WatcherRegistry registry) {
+    this.registry = registry;
   }
 
   void add(WatchStream stream) {
@@ -29,12 +30,12 @@ final class WatchPermissionChecker {
     streams.remove(stream);
   }
 
-  void request() {
+  void requestCheck() {
     requested = true;
   }
 
   /** Checks every watcher if permissions have changed since the last call. */
-  void run() {
+  void checkIfRequested() {
     if (!requested) {
       return;
     }
@@ -45,10 +46,10 @@ final class WatchPermissionChecker {
   }
 
   private void check(Watcher watcher) {
-    String denial =
-        watcher.active() ? watcher.stream.authorizer.denial(watcher.spec.range()) : null;
-    if (denial != null) {
-      roster.fail(watcher, denial);
+    String denialReason =
+        watcher.isActive() ? watcher.stream.authorizer.denialReason(watcher.spec.range()) : null;
+    if (denialReason != null) {
+      registry.cancelWithReason(watcher, denialReason);
     }
   }
 }

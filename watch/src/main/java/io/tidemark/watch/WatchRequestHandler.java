@@ -12,58 +12,58 @@ import org.jspecify.annotations.Nullable;
 final class WatchRequestHandler {
   static final String EMPTY_RANGE = "mvcc: watcher range is empty";
   static final String DUPLICATE_ID = "mvcc: duplicate watch ID provided on the WatchStream";
-  static final String TOO_MANY = "etcdserver: too many requests";
+  static final String TOO_MANY_REQUESTS = "etcdserver: too many requests";
   static final String COMPACTED = "etcdserver: mvcc: required revision has been compacted";
 
   /** Pause between two answers by single watchers of one stream. */
-  private static final long OWN_PROGRESS_PAUSE_NANOS = 100_000_000;
+  private static final long MIN_PER_WATCHER_PROGRESS_INTERVAL_NANOS = 100_000_000;
 
-  private final WatcherRegistry roster;
-  private final WatchHistory history;
+  private final WatcherRegistry registry;
+  private final WatchHistory watchHistory;
   private final WatchCounters counters;
-  private final ProgressNotifier ticks;
-  private final WatchPermissionChecker permissions;
-  private final long watcherBytesMax;
-  private long serials;
+  private final ProgressNotifier progressNotifier;
+  private final WatchPermissionChecker permissionChecker;
+  private final long maxWatcherBytes;
+  private long nextSequence;
 
   /** Of all watchers whose ids are taken, ended ones included. */
   private long watcherBytes;
 
   WatchRequestHandler(
-      WatcherRegistry roster,
-      UnsyncedWatcherSyncer.Dependencies work,
-      ProgressNotifier ticks,
-      WatchPermissionChecker permissions) {
-    this.roster = roster;
-    this.history = work.history();
-    this.counters = work.counters();
-    this.watcherBytesMax = work.limits().watcherBytesMax();
-    this.ticks = ticks;
-    this.permissions = permissions;
+      WatcherRegistry registry,
+      UnsyncedWatcherSyncer.Dependencies dependencies,
+      ProgressNotifier progressNotifier,
+      WatchPermissionChecker permissionChecker) {
+    this.registry = registry;
+    this.watchHistory = dependencies.watchHistory();
+    this.counters = dependencies.counters();
+    this.maxWatcherBytes = dependencies.limits().maxWatcherBytes();
+    this.progressNotifier = progressNotifier;
+    this.permissionChecker = permissionChecker;
   }
 
   void handle(WatchStream stream, WatchStreamRequest request, long nowNanos) {
-    request.on(new RequestVisitor(stream, nowNanos));
+    request.accept(new RequestVisitor(stream, nowNanos));
   }
 
   /** Ends a closed stream's watchers. */
-  void close(WatchStream stream) {
-    stream.watchers.forEach(roster::end);
-    watcherBytes -= stream.watchers.release();
-    ticks.remove(stream);
-    permissions.remove(stream);
+  void closeStream(WatchStream stream) {
+    stream.watchers.forEach(registry::cancel);
+    watcherBytes -= stream.watchers.releaseBytes();
+    progressNotifier.remove(stream);
+    permissionChecker.remove(stream);
   }
 
   private final class RequestVisitor implements WatchStreamRequest.Visitor {
     private final WatchStream stream;
     private final StreamWatchers watchers;
-    private final WatchSendQueue outbox;
+    private final WatchSendQueue sendQueue;
     private final long nowNanos;
 
     RequestVisitor(WatchStream stream, long nowNanos) {
       this.stream = stream;
       this.watchers = stream.watchers;
-      this.outbox = stream.outbox();
+      this.sendQueue = stream.sendQueue();
       this.nowNanos = nowNanos;
     }
 
@@ -71,33 +71,33 @@ final class WatchRequestHandler {
     public void create(WatchStreamRequest.Create request) {
       WatchSpec spec = request.spec();
       // One reading serves the header and the start: the watcher covers exactly what comes after.
-      long revision = history.revision();
-      String refusal = refusal(spec);
-      if (refusal != null) {
-        outbox.control(new WatchMessage.Rejected(refusal, revision));
+      long revision = watchHistory.revision();
+      String rejectionReason = rejectionReason(spec);
+      if (rejectionReason != null) {
+        sendQueue.enqueueControl(new WatchMessage.Rejected(rejectionReason, revision));
         return;
       }
       long start = spec.startRevision();
-      long id = spec.watchId() == 0 ? watchers.freeId() : spec.watchId();
-      long next = start == 0 ? revision + 1 : start;
-      Watcher watcher = new Watcher(stream, id, spec, serials++, next);
-      watcher.readyFrom(Math.max(start, revision));
-      outbox.created(new WatchMessage.Created(id, revision));
+      long id = spec.watchId() == 0 ? watchers.allocateId() : spec.watchId();
+      long minRev = start == 0 ? revision + 1 : start;
+      Watcher watcher = new Watcher(stream, id, spec, nextSequence++, minRev);
+      watcher.raiseMinProgressRevision(Math.max(start, revision));
+      sendQueue.enqueueCreated(new WatchMessage.Created(id, revision));
       watchers.add(watcher, revision);
-      permissions.add(stream);
+      permissionChecker.add(stream);
       watcherBytes += watcher.bytes();
-      roster.compact(history.compactRevision());
-      if (start > 0 && start < roster.compacted()) {
-        roster.endCompacted(watcher);
+      registry.compact(watchHistory.compactRevision());
+      if (start > 0 && start < registry.compactRevision()) {
+        registry.cancelCompacted(watcher);
         return;
       }
-      roster.settle(watcher, next);
+      registry.placeWatcher(watcher, minRev);
       if (spec.progressNotify()) {
-        ticks.add(stream, nowNanos);
+        progressNotifier.add(stream, nowNanos);
       }
     }
 
-    private @Nullable String refusal(WatchSpec spec) {
+    private @Nullable String rejectionReason(WatchSpec spec) {
       KeyRange range = spec.range();
       if (spec.startRevision() < 0) {
         return COMPACTED;
@@ -105,19 +105,20 @@ final class WatchRequestHandler {
       if (range.isEmpty()) {
         return EMPTY_RANGE;
       }
-      if (spec.watchId() != 0 && watchers.used(spec.watchId())) {
+      if (spec.watchId() != 0 && watchers.isIdInUse(spec.watchId())) {
         return DUPLICATE_ID;
       }
-      if (watcherBytes + Watcher.bytes(range) > watcherBytesMax) {
-        return TOO_MANY;
+      if (watcherBytes + Watcher.bytes(range) > maxWatcherBytes) {
+        return TOO_MANY_REQUESTS;
       }
       // Permissions may have changed while the request was queued.
-      return stream.authorizer.denial(range);
+      return stream.authorizer.denialReason(range);
     }
 
     @Override
     public void reject(WatchStreamRequest.Reject request) {
-      outbox.control(new WatchMessage.Rejected(request.reason(), history.revision()));
+      sendQueue.enqueueControl(
+          new WatchMessage.Rejected(request.reason(), watchHistory.revision()));
     }
 
     @Override
@@ -125,26 +126,28 @@ final class WatchRequestHandler {
       Watcher watcher = watchers.remove(request.watchId());
       if (watcher != null) {
         watcherBytes -= watcher.bytes();
-        roster.end(watcher);
-        outbox.canceled(
-            new WatchMessage.Canceled(watcher.id, history.revision()), watcher.queueIfMade());
+        registry.cancel(watcher);
+        sendQueue.enqueueCanceled(
+            new WatchMessage.Canceled(watcher.id, watchHistory.revision()),
+            watcher.queueIfPresent());
       }
     }
 
     @Override
-    public void progress(WatchStreamRequest.Progress request) {
-      long dispatched = roster.dispatched();
-      if (watchers.active() > 0 && watchers.progressHolds(dispatched)) {
-        counters.progressAnswered.increment();
-        outbox.progressOfAll(dispatched);
+    public void progressAll(WatchStreamRequest.Progress request) {
+      long notifiedRevision = registry.notifiedRevision();
+      if (watchers.activeCount() > 0 && watchers.canReportProgress(notifiedRevision)) {
+        counters.progressAllSent.increment();
+        sendQueue.enqueueProgressAll(notifiedRevision);
         return;
       }
-      counters.progressSilent.increment();
-      if (watchers.takeOwnProgressTurn(nowNanos, OWN_PROGRESS_PAUSE_NANOS)) {
+      counters.progressAllSkipped.increment();
+      if (watchers.tryAcquirePerWatcherProgress(
+          nowNanos, MIN_PER_WATCHER_PROGRESS_INTERVAL_NANOS)) {
         watchers.forEach(
             watcher -> {
-              if (watcher.progressHolds(dispatched)) {
-                outbox.progress(watcher.queue(), dispatched);
+              if (watcher.canReportProgress(notifiedRevision)) {
+                sendQueue.enqueueProgress(watcher.queue(), notifiedRevision);
               }
             });
       }

@@ -26,10 +26,10 @@ import org.jspecify.annotations.Nullable;
  * #poll()}.
  */
 public final class WatchStream implements AutoCloseable {
-  private static final int REQUESTS_MAX = 1024;
+  private static final int MAX_PENDING_REQUESTS = 1024;
 
   private final String owner;
-  private final WatchSendQueue outbox;
+  private final WatchSendQueue sendQueue;
   private final WatchCounters counters;
   private final Consumer<WatchStream> dispatcher;
 
@@ -39,14 +39,14 @@ public final class WatchStream implements AutoCloseable {
   final WatchAuthorizer authorizer;
 
   /** The next progress tick, if one is planned. Thread: dispatcher. */
-  ProgressNotifier.@Nullable Tick tick;
+  ProgressNotifier.@Nullable Tick progressTick;
 
   @GuardedBy("this")
-  private final ArrayDeque<WatchStreamRequest> inbox = new ArrayDeque<>(2);
+  private final ArrayDeque<WatchStreamRequest> requestQueue = new ArrayDeque<>(2);
 
   /** The dispatcher was told to look at this stream and hasn't yet. */
   @GuardedBy("this")
-  private boolean announced;
+  private boolean scheduled;
 
   @GuardedBy("this")
   private boolean drained;
@@ -57,50 +57,50 @@ public final class WatchStream implements AutoCloseable {
   WatchStream(
       String owner,
       WatchAuthorizer authorizer,
-      WatchSendQueue.Limits bounds,
+      WatchSendQueue.Limits limits,
       WatchCounters counters,
-      long secret,
+      long hashSeed,
       Runnable onOutbound,
       Consumer<WatchStream> dispatcher) {
     this.owner = owner;
     this.authorizer = authorizer;
-    this.watchers = new StreamWatchers(secret);
+    this.watchers = new StreamWatchers(hashSeed);
     this.counters = counters;
     this.dispatcher = dispatcher;
-    this.outbox = new WatchSendQueue(bounds, onOutbound, this::announceDrained);
+    this.sendQueue = new WatchSendQueue(limits, onOutbound, this::onDrained);
     counters.streams.incrementAndGet();
   }
 
   /** Asks for a watcher. Answered by created, or refused; never ends the stream. */
   public void create(WatchSpec spec) {
-    request(new WatchStreamRequest.Create(spec));
+    enqueueRequest(new WatchStreamRequest.Create(spec));
   }
 
   /** Answers a create request that was refused before it came here, for example by permissions. */
   public void reject(String cancelReason) {
-    request(new WatchStreamRequest.Reject(cancelReason));
+    enqueueRequest(new WatchStreamRequest.Reject(cancelReason));
   }
 
   /** Ends a watcher. An unknown id gets no answer. */
   public void cancel(long watchId) {
-    request(new WatchStreamRequest.Cancel(watchId));
+    enqueueRequest(new WatchStreamRequest.Cancel(watchId));
   }
 
   /**
    * Asks how far the stream is. Answered at once by one progress message if all watchers are
    * synced, else by those that are (at most every 100 ms) or not at all; never later.
    */
-  public void requestProgress() {
-    request(new WatchStreamRequest.Progress());
+  public void requestProgressAll() {
+    enqueueRequest(new WatchStreamRequest.Progress());
   }
 
   /** Whether the owner may pass on another request now. */
   public boolean acceptsRequests() {
     int waiting;
     synchronized (this) {
-      waiting = inbox.size();
+      waiting = requestQueue.size();
     }
-    return waiting + outbox.controlMessages() < REQUESTS_MAX;
+    return waiting + sendQueue.controlMessageCount() < MAX_PENDING_REQUESTS;
   }
 
   /**
@@ -114,96 +114,96 @@ public final class WatchStream implements AutoCloseable {
   /**
    * As above, for an owner that can't take every list of events now.
    *
-   * @param room asked with the bytes of the next list, and before that with as many as joined lists
-   *     may have, if there are some to join; under a lock, so it must not block. A list that it
-   *     refuses stays first in its queue, null is returned, and the owner has to come back by
-   *     itself
+   * @param hasCapacity asked with the bytes of the next list, and before that with as many as
+   *     joined lists may have, if there are some to join; under a lock, so it must not block. A
+   *     list that it refuses stays first in its queue, null is returned, and the owner has to come
+   *     back by itself
    */
-  public @Nullable WatchMessage poll(LongPredicate room) {
-    return outbox.poll(room);
+  public @Nullable WatchMessage poll(LongPredicate hasCapacity) {
+    return sendQueue.poll(hasCapacity);
   }
 
   /** Whether events wait to be polled. */
-  public boolean hasQueued() {
-    return outbox.bytes() > 0;
+  public boolean hasQueuedEvents() {
+    return sendQueue.bytes() > 0;
   }
 
   /** Ends the stream with all its watchers. Queued messages are freed at once. */
   @Override
   public void close() {
-    outbox.close();
+    sendQueue.close();
     synchronized (this) {
       if (closed) {
         return;
       }
       closed = true;
-      inbox.clear();
+      requestQueue.clear();
     }
     counters.streams.decrementAndGet();
-    announce();
+    schedule();
   }
 
   String owner() {
     return owner;
   }
 
-  WatchSendQueue outbox() {
-    return outbox;
+  WatchSendQueue sendQueue() {
+    return sendQueue;
   }
 
-  private void request(WatchStreamRequest request) {
+  private void enqueueRequest(WatchStreamRequest request) {
     synchronized (this) {
       if (closed) {
         return;
       }
-      inbox.add(request);
+      requestQueue.add(request);
     }
-    announce();
+    schedule();
   }
 
-  private void announceDrained() {
+  private void onDrained() {
     synchronized (this) {
       drained = true;
     }
-    announce();
+    schedule();
   }
 
-  private void announce() {
+  private void schedule() {
     synchronized (this) {
-      if (announced) {
+      if (scheduled) {
         return;
       }
-      announced = true;
+      scheduled = true;
     }
     dispatcher.accept(this);
   }
 
   /** The dispatcher starts to look at this stream; later announcements reach it again. */
-  synchronized void heard() {
-    announced = false;
+  synchronized void clearScheduled() {
+    scheduled = false;
   }
 
-  synchronized @Nullable WatchStreamRequest nextRequest() {
-    return inbox.poll();
+  synchronized @Nullable WatchStreamRequest pollRequest() {
+    return requestQueue.poll();
   }
 
-  synchronized boolean takeDrained() {
-    boolean was = drained;
+  synchronized boolean getAndClearDrained() {
+    boolean wasDrained = drained;
     drained = false;
-    return was;
+    return wasDrained;
   }
 
-  synchronized boolean closed() {
+  synchronized boolean isClosed() {
     return closed;
   }
 
   /** Has the dispatcher come back for requests that it left for later. */
-  void announceIfRequests() {
+  void rescheduleIfRequestsPending() {
     synchronized (this) {
-      if (inbox.isEmpty()) {
+      if (requestQueue.isEmpty()) {
         return;
       }
     }
-    announce();
+    schedule();
   }
 }

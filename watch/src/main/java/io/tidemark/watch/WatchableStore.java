@@ -22,35 +22,35 @@ import org.slf4j.LoggerFactory;
 /**
  * Pushes what happens in a store to any number of watchers.
  *
- * <p>The apply thread feeds it through {@link #publish}, {@link #compacted} and {@link #restored};
+ * <p>The apply thread feeds it through {@link #notify}, {@link #onCompaction} and {@link #restore};
  * none of them blocks, takes a lock or costs more with more watchers. Nothing is delivered before
  * {@link #start()}.
  */
 public final class WatchableStore implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(WatchableStore.class);
-  private static final int CURSOR_THREADS = 2;
+  private static final int CATCH_UP_THREADS = 2;
 
-  private final WatchHistory history;
+  private final WatchHistory watchHistory;
   private final WatchLimits limits;
   private final RevisionRing ring;
-  private final SendQueueBudget queues;
+  private final SendQueueBudget queueBudget;
   private final WatchCounters counters = new WatchCounters();
-  private final WatchDispatcher dispatcher;
+  private final WatchDispatcher watchDispatcher;
   private final WorkerLoop dispatcherLoop;
-  private final List<WorkerLoop> cursorLoops = new ArrayList<>();
-  private final CatchUpQueue handoff = new CatchUpQueue(CURSOR_THREADS);
+  private final List<WorkerLoop> catchUpLoops = new ArrayList<>();
+  private final CatchUpQueue catchUpQueue = new CatchUpQueue(CATCH_UP_THREADS);
 
   /** Of the tables of watch ids. From the clock, so that a simulation repeats itself. */
-  private final long secret;
+  private final long hashSeed;
 
   /**
    * Builds the machinery on the store's present revision; the first batch published must be the one
    * after it. A fault is logged and left to the thread's uncaught exception handler.
    *
-   * @param member names the threads
+   * @param memberName names the threads
    */
-  public WatchableStore(String member, HistorySource source, WatchLimits limits) {
-    this(member, source, limits, WatchableStore::rethrow);
+  public WatchableStore(String memberName, HistorySource source, WatchLimits limits) {
+    this(memberName, source, limits, WatchableStore::rethrow);
   }
 
   /**
@@ -58,46 +58,51 @@ public final class WatchableStore implements AutoCloseable {
    * has to stop.
    */
   public WatchableStore(
-      String member, HistorySource source, WatchLimits limits, Consumer<Throwable> onFault) {
-    this(member, new MvccWatchHistory(source), limits, System::nanoTime, onFault);
+      String memberName,
+      HistorySource source,
+      WatchLimits limits,
+      Consumer<Throwable> onFatalError) {
+    this(memberName, new MvccWatchHistory(source), limits, System::nanoTime, onFatalError);
   }
 
   WatchableStore(
-      String member,
-      WatchHistory history,
+      String memberName,
+      WatchHistory watchHistory,
       WatchLimits limits,
       LongSupplier nanoClock,
-      Consumer<Throwable> onFault) {
-    this.history = history;
+      Consumer<Throwable> onFatalError) {
+    this.watchHistory = watchHistory;
     this.limits = limits;
-    this.secret = nanoClock.getAsLong();
+    this.hashSeed = nanoClock.getAsLong();
     this.ring =
-        new RevisionRing(limits.ringBytesMax(), limits.ringRevisionsMax(), history.revision());
-    this.queues = new SendQueueBudget(limits.serverQueueBytesMax());
-    UnsyncedWatcherSyncer.Dependencies work =
-        new UnsyncedWatcherSyncer.Dependencies(ring, history, limits, counters);
-    this.dispatcher = new WatchDispatcher(work, nanoClock, handoff, this::signalCursors);
-    Consumer<Throwable> logged =
-        fault -> {
-          LOG.error("watch dispatcher failed", fault);
-          onFault.accept(fault);
+        new RevisionRing(limits.maxRingBytes(), limits.maxRingRevisions(), watchHistory.revision());
+    this.queueBudget = new SendQueueBudget(limits.maxTotalQueueBytes());
+    UnsyncedWatcherSyncer.Dependencies dependencies =
+        new UnsyncedWatcherSyncer.Dependencies(ring, watchHistory, limits, counters);
+    this.watchDispatcher =
+        new WatchDispatcher(dependencies, nanoClock, catchUpQueue, this::signalCatchUpWorkers);
+    Consumer<Throwable> loggingHandler =
+        cause -> {
+          LOG.error("watch dispatcher failed", cause);
+          onFatalError.accept(cause);
         };
-    String prefix = "tidemark-" + member + "-watch-";
-    this.dispatcherLoop = new WorkerLoop(prefix + "dispatch", dispatcher, logged);
-    for (int i = 0; i < CURSOR_THREADS; i++) {
-      CatchUpWorker cursor = new CatchUpWorker(handoff, dispatcherLoop::signal);
-      cursorLoops.add(new WorkerLoop("tidemark-cursor-" + member + "-" + i, cursor, logged));
+    String prefix = "tidemark-" + memberName + "-watch-";
+    this.dispatcherLoop = new WorkerLoop(prefix + "dispatch", watchDispatcher, loggingHandler);
+    for (int i = 0; i < CATCH_UP_THREADS; i++) {
+      CatchUpWorker worker = new CatchUpWorker(catchUpQueue, dispatcherLoop::signal);
+      catchUpLoops.add(
+          new WorkerLoop("tidemark-cursor-" + memberName + "-" + i, worker, loggingHandler));
     }
   }
 
   /** Starts the threads; call once. */
   public void start() {
     dispatcherLoop.start();
-    cursorLoops.forEach(WorkerLoop::start);
+    catchUpLoops.forEach(WorkerLoop::start);
   }
 
   /** New revisions in order, readable already. Thread: apply; O(1) per revision. */
-  public void publish(List<RevisionBatch> batches) {
+  public void notify(List<RevisionBatch> batches) {
     for (RevisionBatch batch : batches) {
       ring.append(batch);
     }
@@ -107,8 +112,8 @@ public final class WatchableStore implements AutoCloseable {
   }
 
   /** The store was compacted. Thread: apply; O(1). */
-  public void compacted(long compactRevision) {
-    dispatcher.compacted(compactRevision);
+  public void onCompaction(long compactRevision) {
+    watchDispatcher.onCompaction(compactRevision);
     dispatcherLoop.signal();
   }
 
@@ -118,7 +123,7 @@ public final class WatchableStore implements AutoCloseable {
    * O(1).
    */
   public void permissionsChanged() {
-    dispatcher.permissionsChanged();
+    watchDispatcher.permissionsChanged();
     dispatcherLoop.signal();
   }
 
@@ -126,9 +131,9 @@ public final class WatchableStore implements AutoCloseable {
    * The store was replaced by a newer one, which the source already shows. From now on no watcher
    * counts as synced until it has read what it missed. Thread: apply; O(1).
    */
-  public void restored() {
-    ring.reset(history.revision());
-    dispatcher.restored();
+  public void restore() {
+    ring.reset(watchHistory.revision());
+    watchDispatcher.restore();
     dispatcherLoop.signal();
   }
 
@@ -138,101 +143,104 @@ public final class WatchableStore implements AutoCloseable {
    * @param onOutbound called from any thread when {@link WatchStream#poll} may have something after
    *     having returned null (or before its first call); must neither block nor throw
    */
-  public WatchStream open(Runnable onOutbound) {
-    return open("", WatchAuthorizer.ALLOW_ALL, onOutbound);
+  public WatchStream newWatchStream(Runnable onOutbound) {
+    return newWatchStream("", WatchAuthorizer.ALLOW_ALL, onOutbound);
   }
 
   /**
    * Opens a stream for a client.
    *
-   * @param owner names the stream's owner to {@link #slowest}
+   * @param owner names the stream's owner to {@link #slowestWatchers}
    * @param authorizer decides which ranges the client may watch
    */
-  public WatchStream open(String owner, WatchAuthorizer authorizer, Runnable onOutbound) {
+  public WatchStream newWatchStream(String owner, WatchAuthorizer authorizer, Runnable onOutbound) {
     return new WatchStream(
         owner,
         authorizer,
         new WatchSendQueue.Limits(
-            limits.streamQueueBytesMax(), limits.listBytesMax(), queues, history::compactRevision),
+            limits.chanBufBytes(),
+            limits.maxBatchBytes(),
+            queueBudget,
+            watchHistory::compactRevision),
         counters,
-        secret,
+        hashSeed,
         onOutbound,
-        this::announce);
+        this::schedule);
   }
 
   /** Everything up to here was handed to the watchers that are synced. Thread: any. */
-  public long dispatchedRevision() {
-    return dispatcher.dispatched();
+  public long notifiedRevision() {
+    return watchDispatcher.notifiedRevision();
   }
 
   /**
    * The watchers that are furthest behind, slowest first, twenty at most. Completes on the
    * dispatcher's thread, which must not be blocked; never once this is closed. Thread: any.
    */
-  public CompletableFuture<List<SlowWatcherInfo>> slowest() {
-    CompletableFuture<List<SlowWatcherInfo>> answer = dispatcher.slowest();
+  public CompletableFuture<List<SlowWatcherInfo>> slowestWatchers() {
+    CompletableFuture<List<SlowWatcherInfo>> result = watchDispatcher.slowestWatchers();
     dispatcherLoop.signal();
-    return answer;
+    return result;
   }
 
   /** Whether a stream waits for room that the queues of others hold. Thread: any. */
-  public boolean isShortOfRoom() {
-    return queues.isShort();
+  public boolean isQueueBudgetExhausted() {
+    return queueBudget.hasWaiters();
   }
 
   /** Counts of this moment. Thread: any. */
-  public WatchStats gauges() {
+  public WatchStats stats() {
     int synced = counters.synced();
     int unsynced = counters.unsynced();
     int victims = counters.victims();
-    int swapped = dispatcher.restorePending() ? synced : 0;
+    int pendingUnsynced = watchDispatcher.isRestorePending() ? synced : 0;
     return new WatchStats(
         counters.streams.get(),
         synced + unsynced + victims,
-        synced - swapped,
-        unsynced + swapped,
+        synced - pendingUnsynced,
+        unsynced + pendingUnsynced,
         victims,
-        queues.bytes(),
-        queues.events(),
+        queueBudget.bytes(),
+        queueBudget.events(),
         ring.revisions(),
         ring.bytes(),
         counters.events.sum(),
         counters.compactCancels.sum(),
-        counters.progressAnswered.sum(),
-        counters.progressSilent.sum(),
-        counters.overflows.sum(),
-        counters.diskRevisions.sum());
+        counters.progressAllSent.sum(),
+        counters.progressAllSkipped.sum(),
+        counters.queueOverflows.sum(),
+        counters.revisionsReadFromDisk.sum());
   }
 
   /** Stops the threads. Streams get nothing any more; their owners close them. */
   @Override
   public void close() {
     dispatcherLoop.close();
-    cursorLoops.forEach(WorkerLoop::close);
+    catchUpLoops.forEach(WorkerLoop::close);
   }
 
   /** For tests that step instead of starting the threads. */
   WatchDispatcher dispatcher() {
-    return dispatcher;
+    return watchDispatcher;
   }
 
-  CatchUpWorker newCursor() {
-    return new CatchUpWorker(handoff, () -> {});
+  CatchUpWorker newCatchUpWorker() {
+    return new CatchUpWorker(catchUpQueue, () -> {});
   }
 
-  private void announce(WatchStream stream) {
-    dispatcher.announce(stream);
+  private void schedule(WatchStream stream) {
+    watchDispatcher.schedule(stream);
     dispatcherLoop.signal();
   }
 
-  private void signalCursors() {
-    cursorLoops.forEach(WorkerLoop::signal);
+  private void signalCatchUpWorkers() {
+    catchUpLoops.forEach(WorkerLoop::signal);
   }
 
-  private static void rethrow(Throwable fault) {
-    if (fault instanceof Error error) {
+  private static void rethrow(Throwable cause) {
+    if (cause instanceof Error error) {
       throw error;
     }
-    throw new IllegalStateException("watch stopped by a fault", fault);
+    throw new IllegalStateException("watch stopped by a fault", cause);
   }
 }

@@ -15,14 +15,14 @@ import org.jspecify.annotations.Nullable;
  */
 final class Watcher {
   /** Heap cost besides the keys: that of an idle one, and its places in line when it lags. */
-  private static final int BYTES = 450;
+  private static final int OVERHEAD_BYTES = 450;
 
   final WatchStream stream;
   final long id;
   final WatchSpec spec;
 
   /** Order of creation; tells watchers with equal cursors apart. */
-  final long serial;
+  final long sequence;
 
   /** Made when first needed: most watchers are idle. */
   private @Nullable WatcherQueue queue;
@@ -31,38 +31,38 @@ final class Watcher {
    * Everything below was queued. While the watcher is synced, the dispatched revision counts as
    * well: nobody visits all watchers on each revision.
    */
-  private long nextRevision;
+  private long minRev;
 
   /** Progress may be reported from this revision on. */
-  private long readyRevision;
+  private long minProgressRevision;
 
   /** A new watcher is nowhere yet, which counts like ended. */
   WatcherState state = WatcherState.ENDED;
 
-  private boolean placed;
+  private boolean registered;
 
   /** The job that reads for this watcher now. */
-  @Nullable CatchUpTask job;
+  @Nullable CatchUpTask catchUpTask;
 
   /** Place in the index while synced. */
-  @Nullable WatcherSet<Watcher> group;
+  @Nullable WatcherSet<Watcher> watcherSet;
 
   int slot;
 
   /** Whether events were queued since the last progress tick. */
   boolean eventsSinceTick;
 
-  Watcher(WatchStream stream, long id, WatchSpec spec, long serial, long nextRevision) {
+  Watcher(WatchStream stream, long id, WatchSpec spec, long sequence, long minRev) {
     this.stream = stream;
     this.id = id;
     this.spec = spec;
-    this.serial = serial;
-    this.nextRevision = nextRevision;
+    this.sequence = sequence;
+    this.minRev = minRev;
   }
 
   /** What a watcher of this takes of the heap. */
   static long bytes(KeyRange range) {
-    return (long) BYTES + range.key().size() + range.rangeEnd().size();
+    return (long) OVERHEAD_BYTES + range.key().size() + range.rangeEnd().size();
   }
 
   long bytes() {
@@ -70,54 +70,55 @@ final class Watcher {
   }
 
   WatcherQueue queue() {
-    WatcherQueue made = queue;
-    if (made == null) {
-      made = new WatcherQueue(id);
-      queue = made;
+    WatcherQueue existing = queue;
+    if (existing == null) {
+      existing = new WatcherQueue(id);
+      queue = existing;
     }
-    return made;
+    return existing;
   }
 
   /** The queue, or null when nothing was ever queued. */
-  @Nullable WatcherQueue queueIfMade() {
+  @Nullable WatcherQueue queueIfPresent() {
     return queue;
   }
 
-  long nextRevision() {
-    return nextRevision;
+  long minRev() {
+    return minRev;
   }
 
   /** Moves the cursor, which never goes back (I1). */
-  void moveTo(long next) {
-    WatchInvariants.atLeast(next, nextRevision, "I1: a cursor went back");
-    nextRevision = next;
+  void advanceMinRev(long revision) {
+    WatchInvariants.checkAtLeast(revision, minRev, "I1: a cursor went back");
+    minRev = revision;
   }
 
-  long readyRevision() {
-    return readyRevision;
+  long minProgressRevision() {
+    return minProgressRevision;
   }
 
-  void readyFrom(long revision) {
-    readyRevision = Math.max(readyRevision, revision);
+  void raiseMinProgressRevision(long revision) {
+    minProgressRevision = Math.max(minProgressRevision, revision);
   }
 
   /** Puts the watcher into a state; nothing leaves {@link WatcherState#ENDED} (I7). */
-  void place(WatcherState to) {
-    WatchInvariants.check(state != WatcherState.ENDED || !placed, "I7: watcher %s came back", id);
-    placed = true;
+  void setState(WatcherState to) {
+    WatchInvariants.check(
+        state != WatcherState.ENDED || !registered, "I7: watcher %s came back", id);
+    registered = true;
     state = to;
   }
 
-  boolean unplaced() {
-    return !placed;
+  boolean isNew() {
+    return !registered;
   }
 
-  boolean active() {
+  boolean isActive() {
     return state != WatcherState.ENDED;
   }
 
   /** Whether a progress message of this revision is true for the watcher (I4). */
-  boolean progressHolds(long dispatched) {
-    return state == WatcherState.SYNCED && dispatched >= readyRevision;
+  boolean canReportProgress(long notifiedRevision) {
+    return state == WatcherState.SYNCED && notifiedRevision >= minProgressRevision;
   }
 }

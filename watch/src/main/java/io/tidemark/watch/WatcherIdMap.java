@@ -21,10 +21,10 @@ final class WatcherIdMap {
   /**
    * An empty table.
    *
-   * @param secret not known to clients; also decides in which order watchers are visited
+   * @param hashSeed not known to clients; also decides in which order watchers are visited
    */
-  WatcherIdMap(long secret) {
-    this.multiplier = new SplittableRandom(secret).nextLong() | 1;
+  WatcherIdMap(long hashSeed) {
+    this.multiplier = new SplittableRandom(hashSeed).nextLong() | 1;
   }
 
   @Nullable Watcher get(long id) {
@@ -74,7 +74,7 @@ final class WatcherIdMap {
   }
 
   /** For tests: the most slots in a row that are taken, none of which a look-up may skip. */
-  int longestRun() {
+  int longestProbeSequence() {
     int longest = 0;
     int run = 0;
     for (Watcher watcher : slots) {
@@ -100,7 +100,9 @@ final class WatcherIdMap {
     long mixed = id * multiplier;
     mixed = (mixed ^ (mixed >>> 32)) * multiplier;
     int slot = (int) (mixed >>> 32) & mask;
-    for (Watcher at = slots[slot]; at != null && at.id != id; at = slots[slot]) {
+    for (Watcher occupant = slots[slot];
+        occupant != null && occupant.id != id;
+        occupant = slots[slot]) {
       slot = (slot + 1) & mask;
     }
     return slot;

@@ -11,56 +11,57 @@ import io.tidemark.watch.runtime.WatchInvariants;
  * Every watcher's state, and the moves between states. This is the only place that changes one, so
  * index, lagging set and gauges always agree.
  *
- * <p>Thread: dispatcher; {@link #dispatched()} any.
+ * <p>Thread: dispatcher; {@link #notifiedRevision()} any.
  */
 final class WatcherRegistry {
-  static final String TOO_LARGE = "etcdserver: response is too large";
+  static final String RESPONSE_TOO_LARGE = "etcdserver: response is too large";
 
-  private final WatchHistory history;
+  private final WatchHistory watchHistory;
   private final WatchCounters counters;
-  private final WatcherGroup<Watcher> index = new WatcherGroup<>();
-  private final UnsyncedWatcherGroup lagging = new UnsyncedWatcherGroup();
+  private final WatcherGroup<Watcher> synced = new WatcherGroup<>();
+  private final UnsyncedWatcherGroup unsynced = new UnsyncedWatcherGroup();
 
-  private volatile long dispatched;
-  private long compacted;
+  private volatile long notifiedRevision;
+  private long compactRevision;
 
-  WatcherRegistry(WatchHistory history, WatchCounters counters, long dispatched) {
-    this.history = history;
+  WatcherRegistry(WatchHistory watchHistory, WatchCounters counters, long notifiedRevision) {
+    this.watchHistory = watchHistory;
     this.counters = counters;
-    this.dispatched = dispatched;
-    this.compacted = history.compactRevision();
+    this.notifiedRevision = notifiedRevision;
+    this.compactRevision = watchHistory.compactRevision();
   }
 
-  WatcherGroup<Watcher> index() {
-    return index;
+  WatcherGroup<Watcher> synced() {
+    return synced;
   }
 
-  UnsyncedWatcherGroup lagging() {
-    return lagging;
+  UnsyncedWatcherGroup unsynced() {
+    return unsynced;
   }
 
   /** Everything up to here went to the synced watchers. */
-  long dispatched() {
-    return dispatched;
+  long notifiedRevision() {
+    return notifiedRevision;
   }
 
-  void dispatchedTo(long revision) {
-    WatchInvariants.atLeast(revision, dispatched, "I5: the dispatched revision went back");
-    dispatched = revision;
+  void advanceNotifiedRevision(long revision) {
+    WatchInvariants.checkAtLeast(
+        revision, notifiedRevision, "I5: the dispatched revision went back");
+    notifiedRevision = revision;
   }
 
-  long compacted() {
-    return compacted;
+  long compactRevision() {
+    return compactRevision;
   }
 
   /** Ends every lagging watcher that needs something older. Synced ones need nothing old. */
   void compact(long revision) {
-    if (revision <= compacted) {
+    if (revision <= compactRevision) {
       return;
     }
-    compacted = revision;
-    for (Watcher watcher : lagging.below(revision)) {
-      endCompacted(watcher);
+    compactRevision = revision;
+    for (Watcher watcher : unsynced.watchersBelow(revision)) {
+      cancelCompacted(watcher);
     }
   }
 
@@ -68,124 +69,126 @@ final class WatcherRegistry {
    * Moves a watcher's cursor and puts it where it belongs then: live if it has seen everything that
    * was dispatched, else behind; ended if its next revision is compacted.
    */
-  void settle(Watcher watcher, long next) {
-    if (next > dispatched) {
-      move(watcher, WatcherState.SYNCED, next);
-    } else if (next < compacted) {
-      endCompacted(watcher);
-    } else if (watcher.stream.outbox().waitUnlessDrained(watcher.queue())) {
-      park(watcher, next);
+  void placeWatcher(Watcher watcher, long minRev) {
+    if (minRev > notifiedRevision) {
+      transition(watcher, WatcherState.SYNCED, minRev);
+    } else if (minRev < compactRevision) {
+      cancelCompacted(watcher);
+    } else if (watcher.stream.sendQueue().applyBackpressure(watcher.queue())) {
+      markVictim(watcher, minRev);
     } else {
-      move(watcher, WatcherState.UNSYNCED, next);
+      transition(watcher, WatcherState.UNSYNCED, minRev);
     }
   }
 
   /** The stream's queue is full: the watcher waits at its cursor. */
-  void park(Watcher watcher, long next) {
-    if (next < compacted) {
-      endCompacted(watcher);
+  void markVictim(Watcher watcher, long minRev) {
+    if (minRev < compactRevision) {
+      cancelCompacted(watcher);
       return;
     }
-    counters.overflows.increment();
-    move(watcher, WatcherState.VICTIM, next);
+    counters.queueOverflows.increment();
+    transition(watcher, WatcherState.VICTIM, minRev);
   }
 
   /** The stream drained: its waiting watchers get in line. */
-  void unpark(StreamWatchers watchers) {
+  void moveVictims(StreamWatchers watchers) {
     for (Watcher watcher : watchers.victims()) {
-      move(watcher, WatcherState.UNSYNCED, watcher.nextRevision());
+      transition(watcher, WatcherState.UNSYNCED, watcher.minRev());
     }
   }
 
   /**
    * The ring doesn't have what follows the dispatched revision; goes on from {@code revision}.
    *
-   * @param span what is missing is about keys in here: the others' watchers stay synced
+   * @param changedKeys what is missing is about keys in here: the others' watchers stay synced
    */
-  void loseLive(long revision, KeyRange span) {
-    long from = dispatched + 1;
-    dispatchedTo(Math.max(dispatched, revision));
-    for (Watcher watcher : index.members()) {
-      long next = Math.max(watcher.nextRevision(), from);
-      if (next <= dispatched && watcher.spec.range().meets(span)) {
-        settle(watcher, next);
+  void markUnsynced(long revision, KeyRange changedKeys) {
+    long from = notifiedRevision + 1;
+    advanceNotifiedRevision(Math.max(notifiedRevision, revision));
+    for (Watcher watcher : synced.watchers()) {
+      long minRev = Math.max(watcher.minRev(), from);
+      if (minRev <= notifiedRevision && watcher.spec.range().meets(changedKeys)) {
+        placeWatcher(watcher, minRev);
       }
     }
   }
 
   /** Ends a watcher for its client's sake. */
-  void end(Watcher watcher) {
-    if (watcher.active()) {
-      move(watcher, WatcherState.ENDED, watcher.nextRevision());
+  void cancel(Watcher watcher) {
+    if (watcher.isActive()) {
+      transition(watcher, WatcherState.ENDED, watcher.minRev());
     }
   }
 
   /** Ends a watcher that needs a compacted revision; tells its client, exactly once. */
-  void endCompacted(Watcher watcher) {
+  void cancelCompacted(Watcher watcher) {
     WatchInvariants.check(
-        watcher.state != WatcherState.ENDED || watcher.unplaced(), "I7: ended twice");
-    move(watcher, WatcherState.ENDED, watcher.nextRevision());
+        watcher.state != WatcherState.ENDED || watcher.isNew(), "I7: ended twice");
+    transition(watcher, WatcherState.ENDED, watcher.minRev());
     counters.compactCancels.increment();
     watcher
         .stream
-        .outbox()
-        .ended(
-            watcher.queue(), new WatchMessage.Compacted(watcher.id, compacted, history.revision()));
+        .sendQueue()
+        .enqueueTerminal(
+            watcher.queue(),
+            new WatchMessage.Compacted(watcher.id, compactRevision, watchHistory.revision()));
   }
 
   /** Cancels a watcher; its client gets the reason after the events that are already queued. */
-  void fail(Watcher watcher, String reason) {
-    move(watcher, WatcherState.ENDED, watcher.nextRevision());
+  void cancelWithReason(Watcher watcher, String reason) {
+    transition(watcher, WatcherState.ENDED, watcher.minRev());
     watcher
         .stream
-        .outbox()
-        .ended(watcher.queue(), new WatchMessage.Failed(watcher.id, reason, history.revision()));
+        .sendQueue()
+        .enqueueTerminal(
+            watcher.queue(), new WatchMessage.Failed(watcher.id, reason, watchHistory.revision()));
   }
 
-  private void move(Watcher watcher, WatcherState to, long next) {
+  private void transition(Watcher watcher, WatcherState to, long minRev) {
     WatcherState from = watcher.state;
-    leave(watcher);
-    watcher.moveTo(next);
-    watcher.job = null;
-    watcher.place(to);
-    counters.moved(from, to);
-    watcher.stream.watchers.moved(watcher, from, to);
-    enter(watcher);
+    removeFromGroup(watcher);
+    watcher.advanceMinRev(minRev);
+    watcher.catchUpTask = null;
+    watcher.setState(to);
+    counters.onStateChange(from, to);
+    watcher.stream.watchers.onStateChange(watcher, from, to);
+    addToGroup(watcher);
   }
 
-  private void leave(Watcher watcher) {
+  private void removeFromGroup(Watcher watcher) {
     switch (watcher.state) {
-      case SYNCED -> leaveIndex(watcher);
-      case UNSYNCED, VICTIM -> lagging.remove(watcher);
+      case SYNCED -> removeFromSynced(watcher);
+      case UNSYNCED, VICTIM -> unsynced.remove(watcher);
       case ENDED -> {}
     }
   }
 
-  private void enter(Watcher watcher) {
+  private void addToGroup(Watcher watcher) {
     switch (watcher.state) {
       case SYNCED -> {
-        WatcherSet<Watcher> group = index.group(watcher.spec);
-        watcher.group = group;
-        watcher.slot = group.add(watcher);
+        WatcherSet<Watcher> set = synced.getOrCreateSet(watcher.spec);
+        watcher.watcherSet = set;
+        watcher.slot = set.add(watcher);
       }
-      case UNSYNCED -> lagging.add(watcher, true);
-      case VICTIM -> lagging.add(watcher, false);
+      case UNSYNCED -> unsynced.add(watcher, true);
+      case VICTIM -> unsynced.add(watcher, false);
       case ENDED -> {}
     }
   }
 
   /** The last member takes the freed slot, so that leaving costs the same in any group. */
-  private void leaveIndex(Watcher watcher) {
-    WatcherSet<Watcher> group = watcher.group;
-    if (group == null) {
+  private void removeFromSynced(Watcher watcher) {
+    WatcherSet<Watcher> set = watcher.watcherSet;
+    if (set == null) {
       return;
     }
-    Watcher last = group.removeLast();
+    Watcher last = set.removeLast();
     if (last != watcher) {
-      group.set(watcher.slot, last);
+      set.set(watcher.slot, last);
       last.slot = watcher.slot;
     }
-    watcher.group = null;
-    index.dropIfEmpty(group);
+    watcher.watcherSet = null;
+    synced.removeIfEmpty(set);
   }
 }

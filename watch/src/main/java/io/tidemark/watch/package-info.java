@@ -1,15 +1,150 @@
 /**
- * Watchers and how they are fed: the ring of recent revisions, the dispatcher, cursors over history
- * and progress notifications.
+ * Delivers the events of the MVCC store to watchers; the counterpart of etcd's {@code
+ * watchableStore}. The entry points are {@link io.tidemark.watch.WatchableStore}, which {@code
+ * raft-core} feeds with new revisions, and {@link io.tidemark.watch.WatchStream}, which {@code
+ * server} polls for responses. The module depends on {@code mvcc} and on the {@code mvccpb}
+ * messages. It must not depend on gRPC, Raft or the state machine.
  *
- * <p>Must not know a transport, Raft, the state machine or the client API's messages: a stream's
- * owner pulls {@link io.tidemark.watch.model.WatchMessage}s and writes them where it likes. Depends
- * on {@code mvcc} only; {@code raft-core} feeds it, {@code server} reads from it.
+ * <p>An active watcher is in one of three states. A <em>synced</em> watcher receives new revisions
+ * as they are dispatched. An <em>unsynced</em> watcher is behind and is catching up from the
+ * revision ring or from disk. A <em>victim</em> is blocked by backpressure from its stream's send
+ * queue or from the budget that all streams share. {@code WatcherRegistry} makes every state
+ * transition.
  *
- * <p>Threads. The apply thread publishes in constant time and never touches a watcher. The
- * dispatcher thread owns every watcher, the index of live watchers and the set of lagging ones;
- * requests reach it through each stream's inbox. Cursor threads own one catch-up job at a time and
- * hand it back. A stream's outbox is the only thing shared with the transport, under its own lock.
+ * <h2>Threads</h2>
+ *
+ * <ul>
+ *   <li>The <b>apply thread</b> calls {@code notify(batches)}, {@code onCompaction}, {@code
+ *       permissionsChanged} and {@code restore}. These calls take no lock and touch no watcher, so
+ *       their cost does not depend on the number of watchers.
+ *   <li>One <b>dispatcher thread</b> ({@code WatchDispatcher}) owns all watchers. Each iteration
+ *       handles stream requests, collects completed catch-up tasks, notifies synced watchers,
+ *       starts new catch-up tasks and sends periodic progress notifications. It never reads from
+ *       disk.
+ *   <li>Two <b>catch-up threads</b> ({@code CatchUpWorker}) each run one {@code CatchUpTask} at a
+ *       time, which reads the ring or the store, and return it to the dispatcher.
+ *   <li><b>Transport threads</b> submit requests to a {@code WatchStream} and poll its {@code
+ *       WatchSendQueue}. The request queue and the send queue each have their own lock.
+ * </ul>
+ *
+ * <h2>Subpackages</h2>
+ *
+ * <ul>
+ *   <li>{@code model}: requests, responses, limits and statistics.
+ *   <li>{@code index}: matching of events to watchers, by key and by interval tree.
+ *   <li>{@code queue}: the per-stream send queue and the memory budget that all streams share.
+ *   <li>{@code history}: the ring of recent revisions, and access to older ones in the store.
+ *   <li>{@code runtime}: the thread loop and the invariant checks.
+ * </ul>
+ *
+ * <h2>Mapping to etcd</h2>
+ *
+ * <table>
+ *   <caption>Names in etcd's {@code watchableStore} and their counterparts here</caption>
+ *   <tr><th>etcd</th><th>here</th><th>difference and why</th></tr>
+ *   <tr>
+ *     <td>{@code watchableStore}</td>
+ *     <td>{@code WatchableStore}</td>
+ *     <td>Does not wrap the store, and has no store-wide mutex: one thread owns all watchers, so
+ *         that no watcher can delay a write.</td>
+ *   </tr>
+ *   <tr>
+ *     <td>{@code notify}</td>
+ *     <td>{@code WatchableStore.notify(batches)}, {@code SyncedWatcherNotifier.notifySynced()}</td>
+ *     <td>etcd matches and sends at the end of the write transaction. Here the apply thread only
+ *         appends to {@code RevisionRing}. The dispatcher matches up to 64 revisions per iteration
+ *         and queues one batch per watcher, which reduces the number of responses under load.
+ *         If a revision has left the ring, the synced watchers that it may affect become
+ *         unsynced.</td>
+ *   </tr>
+ *   <tr>
+ *     <td>{@code watcherGroup}</td>
+ *     <td>{@code WatcherGroup}, {@code WatcherSet}</td>
+ *     <td>Also a map of single keys plus an interval tree. Watchers with the same range, filters
+ *         and {@code prev_kv} option share a {@code WatcherSet}, so an event is matched once for
+ *         all of them.</td>
+ *   </tr>
+ *   <tr>
+ *     <td>{@code synced}</td>
+ *     <td>{@code WatcherRegistry.synced}</td>
+ *     <td>Synced means caught up with {@code notifiedRevision}, which can trail the store's
+ *         revision because notification is asynchronous.</td>
+ *   </tr>
+ *   <tr>
+ *     <td>{@code unsynced}</td>
+ *     <td>{@code WatcherRegistry.unsynced}, an {@code UnsyncedWatcherGroup}</td>
+ *     <td>Ordered by {@code minRev} instead of by key, and includes the victims, so that a
+ *         compaction finds the watchers it cancels without visiting the others.</td>
+ *   </tr>
+ *   <tr>
+ *     <td>{@code victims}</td>
+ *     <td>{@code StreamWatchers.victims}, {@code WatcherRegistry.markVictim}</td>
+ *     <td>etcd keeps the undelivered events with the victim. Here a victim keeps only its {@code
+ *         minRev} and reads the events again, which bounds the memory of a slow client. A compaction
+ *         can therefore cancel a victim.</td>
+ *   </tr>
+ *   <tr>
+ *     <td>{@code moveVictims}, {@code syncVictimsLoop}</td>
+ *     <td>{@code WatcherRegistry.moveVictims}</td>
+ *     <td>There is no retry timer. When a send queue has drained to its low watermark, or the
+ *         shared budget has capacity again, the dispatcher moves that stream's victims to the unsynced state.</td>
+ *   </tr>
+ *   <tr>
+ *     <td>{@code syncWatchers}</td>
+ *     <td>{@code UnsyncedWatcherSyncer.syncWatchers()}, {@code CatchUpTask}</td>
+ *     <td>A task serves up to 8,192 watchers with similar {@code minRev} in one bounded scan, and
+ *         holds no lock that a write needs. Watchers at most 256 revisions behind are served from
+ *         the ring, if it has those revisions, on the dispatcher thread, so that they can become
+ *         synced while writes continue.</td>
+ *   </tr>
+ *   <tr>
+ *     <td>{@code syncWatchersLoop}</td>
+ *     <td>{@code WatchDispatcher}, {@code CatchUpWorker}</td>
+ *     <td>etcd polls every 100 ms. Here the dispatcher calls {@code syncWatchers()} in every
+ *         iteration and wakes the workers when it submits a task, so catching up starts as soon as
+ *         a worker is free.</td>
+ *   </tr>
+ *   <tr>
+ *     <td>{@code minRev}</td>
+ *     <td>{@code Watcher.minRev}</td>
+ *     <td>The same meaning: the lowest revision that the watcher still accepts. It never decreases.
+ *         For a synced watcher it advances only when the watcher receives events, so that a revision
+ *         costs nothing for the watchers it does not match.</td>
+ *   </tr>
+ *   <tr>
+ *     <td>{@code progress}</td>
+ *     <td>{@code ProgressNotifier.progress}, {@code WatchSendQueue.enqueueProgress}</td>
+ *     <td>The periodic notification for idle, synced watchers. The dispatcher keeps the timers,
+ *         instead of the gRPC stream, and reports {@code notifiedRevision}, so that progress is
+ *         never ahead of events.</td>
+ *   </tr>
+ *   <tr>
+ *     <td>{@code progressAll}</td>
+ *     <td>{@code WatchStream.requestProgressAll()}, {@code WatchRequestHandler}, {@code
+ *         WatchSendQueue.enqueueProgressAll}</td>
+ *     <td>Also sent only if every watcher of the stream is synced, and {@code notifiedRevision} has
+ *         reached both its start revision and the revision at which it was created.
+ *         It is a barrier in the send queue ({@code ProgressBarriers}), because watchers
+ *         are served round-robin. If the condition fails, the watchers that do meet it get
+ *         individual progress responses, at most once per 100 ms; etcd sends nothing.</td>
+ *   </tr>
+ *   <tr>
+ *     <td>{@code chanBufLen}</td>
+ *     <td>{@code WatchLimits.chanBufBytes}, {@code WatchSendQueue}</td>
+ *     <td>etcd limits the number of responses per stream. Here the limit is in bytes (8 MiB by
+ *         default), and {@code SendQueueBudget} also limits the total of all streams, because
+ *         responses vary widely in size. Both limits are soft: an empty queue can accept one batch
+ *         above them.</td>
+ *   </tr>
+ *   <tr>
+ *     <td>{@code Restore}</td>
+ *     <td>{@code WatchableStore.restore()}, {@code WatcherRegistry.markUnsynced}</td>
+ *     <td>Called after a snapshot has replaced the store; it does not replace the store itself. It
+ *         resets the ring, and the dispatcher then moves the synced watchers that missed revisions
+ *         to the unsynced state, or cancels them if those revisions are compacted. Watchers of a
+ *         future revision stay synced.</td>
+ *   </tr>
+ * </table>
  */
 @NullMarked
 package io.tidemark.watch;

@@ -19,44 +19,44 @@ final class EtcdWatchRegressionTest {
   private static final KeyRange A = WatchTestHarness.key("a");
   private static final KeyRange ALL = KeyRange.from(WatchTestHarness.bytes("\0"));
 
-  private final WatchTestHarness rig = new WatchTestHarness(WatchTestHarness.SMALL);
-  private final VerifyingWatchClient stream = rig.open();
+  private final WatchTestHarness harness = new WatchTestHarness(WatchTestHarness.SMALL_LIMITS);
+  private final VerifyingWatchClient stream = harness.newClient();
 
   /** Requested progress overtook queued events. */
   @Test
   void bug15220() {
-    rig.puts("a", 3_000);
-    rig.run();
+    harness.putRepeatedly("a", 3_000);
+    harness.runUntilIdle();
     stream.create(WatchTestHarness.watch(A, 1));
-    int answers = 0;
+    int progressResponses = 0;
     for (int i = 0; i < 5_000; i++) {
       stream.progress(); // the probe objects to an answer ahead of an event
-      rig.turn();
-      rig.cursorTurn();
+      harness.stepDispatcher();
+      harness.stepCatchUpWorker();
       String message = stream.read();
-      answers += message != null && message.equals("progress -1 @3001") ? 1 : 0;
+      progressResponses += message != null && message.equals("progress -1 @3001") ? 1 : 0;
     }
-    assertEquals(3_000, stream.seen(0).events.size());
-    assertTrue(answers > 0, "never answered");
+    assertEquals(3_000, stream.watcher(0).events.size());
+    assertTrue(progressResponses > 0, "never answered");
   }
 
   /** After a snapshot install a watcher went back in time. */
   @Test
   void bug15271() {
     stream.create(WatchTestHarness.watch(A, 0));
-    rig.puts("a", 5);
-    rig.runAndRead();
-    VerifyingWatchClient behind = rig.open();
+    harness.putRepeatedly("a", 5);
+    harness.runAndRead();
+    VerifyingWatchClient behind = harness.newClient();
     behind.create(WatchTestHarness.watch(A, 2));
-    rig.turn();
-    rig.restoreAhead("a", 500);
-    assertEquals(0, rig.store.gauges().synced());
-    rig.runAndRead();
-    rig.puts("a", 5);
-    rig.checkComplete();
+    harness.stepDispatcher();
+    harness.restoreNewerSnapshot("a", 500);
+    assertEquals(0, harness.store.stats().synced());
+    harness.runAndRead();
+    harness.putRepeatedly("a", 5);
+    harness.checkComplete();
     // The first watcher was created at revision 6, when the five puts were readable.
-    assertEquals(505, stream.seen(0).events.size());
-    assertEquals(510, behind.seen(0).events.size());
+    assertEquals(505, stream.watcher(0).events.size());
+    assertEquals(510, behind.watcher(0).events.size());
   }
 
   /** A synced watcher whose position the new store compacted is told so, once. */
@@ -64,37 +64,37 @@ final class EtcdWatchRegressionTest {
   void bug15271WithCompaction() {
     stream.create(WatchTestHarness.watch(A, 0));
     stream.create(WatchTestHarness.watch(A, 1_000));
-    rig.runAndRead();
+    harness.runAndRead();
     for (int i = 0; i < 100; i++) {
-      rig.model.write(List.of(new InMemoryWatchHistory.Op("a", "s" + i)));
+      harness.model.write(List.of(new InMemoryWatchHistory.Op("a", "s" + i)));
     }
-    rig.model.compact(50);
-    rig.store.restored();
-    rig.runAndRead();
-    assertEquals(50, stream.seen(0).compacted);
-    assertEquals(0, stream.seen(1).compacted);
+    harness.model.compact(50);
+    harness.store.restore();
+    harness.runAndRead();
+    assertEquals(50, stream.watcher(0).compactRevision);
+    assertEquals(0, stream.watcher(1).compactRevision);
     assertEquals(1, stream.compactCancels);
-    rig.puts("a", 1_000);
-    rig.checkComplete();
-    assertEquals(1_000, stream.seen(1).events.get(0).getKv().getModRevision());
+    harness.putRepeatedly("a", 1_000);
+    harness.checkComplete();
+    assertEquals(1_000, stream.watcher(1).events.get(0).getKv().getModRevision());
   }
 
   /** An event was delivered twice. */
   @Test
   void bug17247() {
     stream.create(WatchTestHarness.watch(ALL, 0));
-    rig.runAndRead();
+    harness.runAndRead();
     for (int i = 0; i < 50; i++) {
-      rig.write(
+      harness.write(
           new InMemoryWatchHistory.Op("a", "1"),
           new InMemoryWatchHistory.Op("missing", null),
           new InMemoryWatchHistory.Op("b", i % 3 == 0 ? null : "2"),
           new InMemoryWatchHistory.Op("c", "3"));
-      rig.write(new InMemoryWatchHistory.Op("missing", null)); // no revision
+      harness.write(new InMemoryWatchHistory.Op("missing", null)); // no revision
     }
-    rig.checkComplete();
+    harness.checkComplete();
     List<String> seen = new ArrayList<>();
-    for (Event event : stream.seen(0).events) {
+    for (Event event : stream.watcher(0).events) {
       seen.add(event.getKv().getModRevision() + event.getKv().getKey().toStringUtf8());
     }
     assertEquals(seen.size(), seen.stream().distinct().count());
@@ -104,19 +104,19 @@ final class EtcdWatchRegressionTest {
   @Test
   void bug17529() {
     for (int watchers : new int[] {400, 600, 1_500}) {
-      WatchTestHarness crowd = new WatchTestHarness(WatchTestHarness.SMALL);
-      VerifyingWatchClient unread = crowd.open();
-      crowd.puts("a", 100);
-      crowd.compact(50);
+      WatchTestHarness manyWatchers = new WatchTestHarness(WatchTestHarness.SMALL_LIMITS);
+      VerifyingWatchClient unread = manyWatchers.newClient();
+      manyWatchers.putRepeatedly("a", 100);
+      manyWatchers.compact(50);
       for (int i = 0; i < watchers; i++) {
         unread.create(WatchTestHarness.watch(A, 10));
       }
-      crowd.run();
-      crowd.compact(60);
-      crowd.runAndRead();
-      assertEquals(watchers, unread.all().size());
+      manyWatchers.runUntilIdle();
+      manyWatchers.compact(60);
+      manyWatchers.runAndRead();
+      assertEquals(watchers, unread.watchers().size());
       assertEquals(watchers, unread.compactCancels);
-      assertEquals(0, crowd.store.gauges().watchers());
+      assertEquals(0, manyWatchers.store.stats().watchers());
     }
   }
 
@@ -126,37 +126,37 @@ final class EtcdWatchRegressionTest {
     for (int i = 0; i < 600; i++) {
       stream.create(WatchTestHarness.watch(A, 0));
     }
-    rig.runAndRead();
-    rig.puts("a", 100);
-    rig.run();
-    assertTrue(rig.store.gauges().victims() > 0);
-    rig.compact(101);
-    rig.run();
-    assertEquals(0, rig.store.gauges().victims());
-    rig.runAndRead();
+    harness.runAndRead();
+    harness.putRepeatedly("a", 100);
+    harness.runUntilIdle();
+    assertTrue(harness.store.stats().victims() > 0);
+    harness.compact(101);
+    harness.runUntilIdle();
+    assertEquals(0, harness.store.stats().victims());
+    harness.runAndRead();
     long silent =
-        stream.all().values().stream()
-            .filter(watcher -> watcher.compacted == 0 && watcher.next <= 101)
+        stream.watchers().values().stream()
+            .filter(watcher -> watcher.compactRevision == 0 && watcher.nextRevision <= 101)
             .count();
     assertEquals(0, silent);
-    rig.checkComplete();
+    harness.checkComplete();
   }
 
   /** The DELETE at the compact revision vanished. */
   @Test
   void bug18089() {
-    rig.put("a", "1");
-    rig.delete("a");
-    rig.puts("b", 40);
-    rig.run();
-    rig.compact(3);
+    harness.put("a", "1");
+    harness.delete("a");
+    harness.putRepeatedly("b", 40);
+    harness.runUntilIdle();
+    harness.compact(3);
     stream.create(new WatchSpec(A, 3, 0, false, false, false, false, false));
-    rig.runAndRead();
-    Event only = stream.seen(0).events.get(0);
-    assertEquals(1, stream.seen(0).events.size());
+    harness.runAndRead();
+    Event only = stream.watcher(0).events.get(0);
+    assertEquals(1, stream.watcher(0).events.size());
     assertEquals(Event.EventType.DELETE, only.getType());
     assertEquals(3, only.getKv().getModRevision());
-    assertTrue(rig.store.gauges().diskRevisions() > 0);
+    assertTrue(harness.store.stats().revisionsReadFromDisk() > 0);
   }
 
   /** A watcher of a future revision got progress below its start. */
@@ -164,26 +164,26 @@ final class EtcdWatchRegressionTest {
   void bug20221a() {
     stream.create(new WatchSpec(A, 50, 0, true, false, false, false, false));
     for (int i = 0; i < 60; i++) {
-      rig.put("b", "1");
+      harness.put("b", "1");
       stream.progress();
-      rig.advance(Duration.ofMillis(600));
-      rig.runAndRead(); // the probe objects to progress below 50
+      harness.advanceClock(Duration.ofMillis(600));
+      harness.runAndRead(); // the probe objects to progress below 50
     }
-    rig.checkComplete();
+    harness.checkComplete();
   }
 
   /** ... and old events after a snapshot install. */
   @Test
   void bug20221b() {
     stream.create(WatchTestHarness.watch(A, 50));
-    rig.puts("a", 5);
-    rig.runAndRead();
-    rig.restoreAhead("a", 20);
-    rig.runAndRead();
-    assertEquals(List.of(), stream.seen(0).events);
-    rig.restoreAhead("a", 60);
-    rig.checkComplete();
-    assertEquals(50, stream.seen(0).events.get(0).getKv().getModRevision());
-    assertEquals(86 - 50 + 1, stream.seen(0).events.size());
+    harness.putRepeatedly("a", 5);
+    harness.runAndRead();
+    harness.restoreNewerSnapshot("a", 20);
+    harness.runAndRead();
+    assertEquals(List.of(), stream.watcher(0).events);
+    harness.restoreNewerSnapshot("a", 60);
+    harness.checkComplete();
+    assertEquals(50, stream.watcher(0).events.get(0).getKv().getModRevision());
+    assertEquals(86 - 50 + 1, stream.watcher(0).events.size());
   }
 }

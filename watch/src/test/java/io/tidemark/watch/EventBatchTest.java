@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Test;
 final class EventBatchTest {
   private static EncodedEvent event(long revision) {
     KeyValue pair = KeyValue.newBuilder().setModRevision(revision).build();
-    return EncodedEvent.plain(new Change(false, pair, null), revision);
+    return EncodedEvent.withoutPrevKv(new Change(false, pair, null), revision);
   }
 
   private static void assertCollected(WeakReference<?> reference) {
@@ -32,7 +32,7 @@ final class EventBatchTest {
   }
 
   @Test
-  void aPartOfARunKeepsNothingElseOfIt() {
+  void suffixOfBatchDoesNotRetainEarlierEvents() {
     List<WeakReference<EncodedEvent>> all = new ArrayList<>();
     List<EncodedEvent> part = lastOfThree(all);
     assertCollected(all.get(0));
@@ -41,33 +41,33 @@ final class EventBatchTest {
   }
 
   private static List<EncodedEvent> lastOfThree(List<WeakReference<EncodedEvent>> all) {
-    EventBatch run = new EventBatch();
+    EventBatch batch = new EventBatch();
     for (long revision = 2; revision <= 4; revision++) {
-      run.add(List.of(event(revision)), 10);
+      batch.add(List.of(event(revision)), 10);
     }
-    assertSame(run.from(1), run.from(2), "all of it is one list for everybody");
-    run.from(2).forEach(event -> all.add(new WeakReference<>(event)));
-    return run.from(4);
+    assertSame(batch.eventsFrom(1), batch.eventsFrom(2), "all of it is one list for everybody");
+    batch.eventsFrom(2).forEach(event -> all.add(new WeakReference<>(event)));
+    return batch.eventsFrom(4);
   }
 
   @Test
-  void aPieceOfAListKeepsNoneOfThoseBeforeIt() {
-    WatchTestHarness rig = new WatchTestHarness(WatchTestHarness.SMALL);
-    WatchStream stream = rig.store.open(() -> {});
+  void fragmentDoesNotRetainEarlierFragments() {
+    WatchTestHarness harness = new WatchTestHarness(WatchTestHarness.SMALL_LIMITS);
+    WatchStream stream = harness.store.newWatchStream(() -> {});
     stream.create(
         new WatchSpec(WatchTestHarness.range("a", "c"), 0, 1, false, false, false, false, true));
-    rig.run();
+    harness.runUntilIdle();
     assertNotNull(stream.poll());
-    rig.write(
+    harness.write(
         new InMemoryWatchHistory.Op("a", "x".repeat(500)),
         new InMemoryWatchHistory.Op("b", "x".repeat(500)));
-    rig.run();
+    harness.runUntilIdle();
     assertCollected(firstEvent(stream));
-    assertEquals(1, rig.store.gauges().pendingEvents());
+    assertEquals(1, harness.store.stats().pendingEvents());
   }
 
   private static WeakReference<EncodedEvent> firstEvent(WatchStream stream) {
-    WatchMessage.Events piece = assertInstanceOf(WatchMessage.Events.class, stream.poll());
-    return new WeakReference<>(piece.events().get(0));
+    WatchMessage.Events fragment = assertInstanceOf(WatchMessage.Events.class, stream.poll());
+    return new WeakReference<>(fragment.events().get(0));
   }
 }

@@ -16,15 +16,15 @@ import org.junit.jupiter.api.Test;
 final class IdleWatcherMemoryTest {
   private static final int STREAMS = 20;
   private static final int WATCHERS = 100_000;
-  private static final long BYTES_MAX = 350;
+  private static final long MAX_BYTES_PER_WATCHER = 350;
 
   @Test
-  void ofAKeyOfItsOwn() {
+  void watcherOnDistinctKeyStaysWithinLimit() {
     check(i -> WatchTestHarness.key(text(i)));
   }
 
   @Test
-  void ofARangeThatOthersWatchToo() {
+  void watcherOnSharedRangeStaysWithinLimit() {
     check(i -> WatchTestHarness.range(text(i % 10), text(i % 10 + 1)));
   }
 
@@ -33,27 +33,29 @@ final class IdleWatcherMemoryTest {
   }
 
   private static void check(IntFunction<KeyRange> ranges) {
-    WatchTestHarness rig = new WatchTestHarness(WatchLimits.defaults());
+    WatchTestHarness harness = new WatchTestHarness(WatchLimits.defaults());
     List<WatchStream> streams = new ArrayList<>();
     for (int i = 0; i < STREAMS; i++) {
-      streams.add(rig.store.open(() -> {}));
+      streams.add(harness.store.newWatchStream(() -> {}));
     }
-    long before = used();
+    long before = usedHeapBytes();
     for (int i = 0; i < WATCHERS; i++) {
       streams.get(i % STREAMS).create(WatchTestHarness.watch(ranges.apply(i), 0));
     }
-    rig.run();
+    harness.runUntilIdle();
     for (WatchStream stream : streams) {
       for (WatchMessage message = stream.poll(); message != null; message = stream.poll()) {
         assertTrue(message instanceof WatchMessage.Created);
       }
     }
-    long each = (used() - before) / WATCHERS;
-    assertEquals(WATCHERS, rig.store.gauges().synced());
-    assertTrue(each <= BYTES_MAX, () -> "bytes of an idle watcher: " + each);
+    long bytesPerWatcher = (usedHeapBytes() - before) / WATCHERS;
+    assertEquals(WATCHERS, harness.store.stats().synced());
+    assertTrue(
+        bytesPerWatcher <= MAX_BYTES_PER_WATCHER,
+        () -> "bytes of an idle watcher: " + bytesPerWatcher);
   }
 
-  private static long used() {
+  private static long usedHeapBytes() {
     System.gc();
     System.gc();
     return ManagementFactory.getMemoryMXBean().getHeapMemoryUsage().getUsed();

@@ -32,7 +32,7 @@ final class InMemoryWatchHistory implements WatchHistory {
           KeyRange.from(ByteString.copyFromUtf8("\0")), 1, 0, false, false, false, true, false);
 
   /** One revision in so many is shown to a reader in whose span it changed nothing. */
-  private static final int NEVER_LEFT_OUT = 5;
+  private static final int EMPTY_BATCH_INTERVAL = 5;
 
   private final List<RevisionBatch> batches = Collections.synchronizedList(new ArrayList<>());
   private final Map<ByteString, KeyValue> current = new TreeMap<>(KeyComparator::compare);
@@ -41,7 +41,7 @@ final class InMemoryWatchHistory implements WatchHistory {
   private int openSnapshots;
 
   /** Bytes of values that may be wanted of one revision of the past. */
-  long valueBytesMax = Long.MAX_VALUE;
+  long maxValueBytes = Long.MAX_VALUE;
 
   @Override
   public long revision() {
@@ -74,8 +74,8 @@ final class InMemoryWatchHistory implements WatchHistory {
           continue;
         }
         current.remove(key);
-        KeyValue gone = KeyValue.newBuilder().setKey(key).setModRevision(next).build();
-        changes.add(new Change(true, gone, previous));
+        KeyValue tombstone = KeyValue.newBuilder().setKey(key).setModRevision(next).build();
+        changes.add(new Change(true, tombstone, previous));
       } else {
         KeyValue put =
             KeyValue.newBuilder()
@@ -122,12 +122,12 @@ final class InMemoryWatchHistory implements WatchHistory {
   }
 
   /** Everything that ever happened, for the judge. */
-  EventLog log() {
+  EventLog eventLog() {
     return new EventLog(events(EVERYTHING, 1, revision));
   }
 
   @Override
-  public Snapshot open() {
+  public Snapshot openSnapshot() {
     openSnapshots++;
     long at = revision;
     long compactedAt = compactRevision;
@@ -143,12 +143,12 @@ final class InMemoryWatchHistory implements WatchHistory {
       }
 
       @Override
-      public BatchIterator from(long first, EventFilter interest) {
+      public BatchIterator readFrom(long first, EventFilter filter) {
         if (first < compactedAt || first > at) {
           throw new IllegalStateException(
               "history from " + first + " of " + compactedAt + ".." + at);
         }
-        return read(first, at, interest);
+        return read(first, at, filter);
       }
 
       @Override
@@ -158,21 +158,22 @@ final class InMemoryWatchHistory implements WatchHistory {
     };
   }
 
-  private RevisionBatch wanted(RevisionBatch batch, EventFilter interest) {
+  private RevisionBatch applyFilter(RevisionBatch batch, EventFilter filter) {
     List<Change> changes = new ArrayList<>();
     long valueBytes = 0;
     for (Change change : batch.changes()) {
       ByteString key = change.current().getKey();
       boolean deletion = change.deletion();
-      if (interest.inChange(key, deletion)) {
-        boolean kept = batch.revision() > compactRevision;
-        KeyValue previous = kept && interest.inPrevious(key, deletion) ? change.previous() : null;
+      if (filter.inChange(key, deletion)) {
+        boolean prevKvRetained = batch.revision() > compactRevision;
+        KeyValue previous =
+            prevKvRetained && filter.inPrevious(key, deletion) ? change.previous() : null;
         valueBytes += change.current().getValue().size();
         valueBytes += previous == null ? 0 : previous.getValue().size();
         changes.add(new Change(deletion, change.current(), previous));
       }
     }
-    return valueBytes > valueBytesMax
+    return valueBytes > maxValueBytes
         ? RevisionBatch.notHeld(batch.revision(), KeyRange.ALL)
         : new RevisionBatch(batch.revision(), changes, batch.bytes());
   }
@@ -181,22 +182,22 @@ final class InMemoryWatchHistory implements WatchHistory {
     return batch.changes().stream().anyMatch(change -> span.contains(change.current().getKey()));
   }
 
-  private BatchIterator read(long first, long last, EventFilter interest) {
+  private BatchIterator read(long first, long last, EventFilter filter) {
     int from = (int) Math.max(0, first - 2);
-    List<RevisionBatch> stretch;
+    List<RevisionBatch> slice;
     // The list's own lock: a writer that adds meanwhile would break the copy off.
     synchronized (batches) {
-      stretch = List.copyOf(batches.subList(from, Math.max(from, (int) last - 1)));
+      slice = List.copyOf(batches.subList(from, Math.max(from, (int) last - 1)));
     }
-    KeyRange span = interest.span();
-    Iterator<RevisionBatch> rest =
-        stretch.stream()
-            .filter(batch -> batch.revision() % NEVER_LEFT_OUT == 0 || touches(batch, span))
+    KeyRange span = filter.span();
+    Iterator<RevisionBatch> remaining =
+        slice.stream()
+            .filter(batch -> batch.revision() % EMPTY_BATCH_INTERVAL == 0 || touches(batch, span))
             .iterator();
     return new BatchIterator() {
       @Override
       public @Nullable RevisionBatch next() {
-        return rest.hasNext() ? wanted(rest.next(), interest) : null;
+        return remaining.hasNext() ? applyFilter(remaining.next(), filter) : null;
       }
 
       @Override

@@ -38,13 +38,13 @@ final class KeyHashCollisionTest {
                     WatchTestHarness.watch(
                         WatchTestHarness.key(bits.replace("0", "Aa").replace("1", block)), 0))
             .toList();
-    WatchTestHarness rig = new WatchTestHarness(WatchLimits.defaults());
-    VerifyingWatchClient probe = rig.open();
+    WatchTestHarness harness = new WatchTestHarness(WatchLimits.defaults());
+    VerifyingWatchClient client = harness.newClient();
     long before = ManagementFactory.getThreadMXBean().getCurrentThreadCpuTime();
-    specs.forEach(spec -> probe.stream().create(spec));
-    rig.run();
+    specs.forEach(spec -> client.stream().create(spec));
+    harness.runUntilIdle();
     long nanos = ManagementFactory.getThreadMXBean().getCurrentThreadCpuTime() - before;
-    assertEquals(WATCHERS, rig.store.gauges().synced());
+    assertEquals(WATCHERS, harness.store.stats().synced());
     return nanos;
   }
 }

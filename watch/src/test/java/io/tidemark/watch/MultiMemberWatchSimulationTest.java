@@ -34,139 +34,142 @@ final class MultiMemberWatchSimulationTest {
   @Test
   @Tag("simulation")
   void watchesResumeOnAnyMember() {
-    play(Integer.getInteger("watch.seeds", 15));
+    simulate(Integer.getInteger("watch.seeds", 15));
   }
 
   @Test
   @Tag("long")
-  void watchesResumeOnAnyMemberForLong() {
-    play(700);
+  void watchesResumeOnAnyMemberWithManySeeds() {
+    simulate(700);
   }
 
-  private void play(int seeds) {
-    Long only = Long.getLong("watch.seed");
-    long[] met = new long[5];
-    for (long seed = only == null ? 1 : only; seed <= (only == null ? seeds : only); seed++) {
-      try (Simulation run = new Simulation(seed, directory.resolve("seed" + seed))) {
-        run.play();
-        run.count(met);
-      } catch (AssertionError | RuntimeException broken) {
-        throw new AssertionError("-Dwatch.seed=" + seed, broken);
+  private void simulate(int seeds) {
+    Long fixedSeed = Long.getLong("watch.seed");
+    long[] coverage = new long[5];
+    for (long seed = fixedSeed == null ? 1 : fixedSeed;
+        seed <= (fixedSeed == null ? seeds : fixedSeed);
+        seed++) {
+      try (Simulation simulation = new Simulation(seed, directory.resolve("seed" + seed))) {
+        simulation.simulate();
+        simulation.addCoverage(coverage);
+      } catch (AssertionError | RuntimeException failure) {
+        throw new AssertionError("-Dwatch.seed=" + seed, failure);
       }
     }
     assertTrue(
-        only != null || Arrays.stream(met).allMatch(count -> count > 0),
-        MultiMemberWatchSimulationTest::notMet);
+        fixedSeed != null || Arrays.stream(coverage).allMatch(count -> count > 0),
+        MultiMemberWatchSimulationTest::missingCoverageMessage);
   }
 
-  private static String notMet() {
+  private static String missingCoverageMessage() {
     return "a simulation without disk reads, overflows, compacted watches, progress or installs";
   }
 
   private static final class Simulation implements AutoCloseable {
     private final Random random;
-    private final RandomWatchWorkload work;
+    private final RandomWatchWorkload workload;
     private final Path directory;
     private final InMemoryWatchHistory model = new InMemoryWatchHistory();
     private final List<SimulatedWatchMember.Entry> log = new ArrayList<>();
     private final List<SimulatedWatchMember> members = new ArrayList<>();
-    private final List<ResumingWatch> roaming = new ArrayList<>();
+    private final List<ResumingWatch> resumingWatches = new ArrayList<>();
     private final int readPercent;
     private long now = Long.MAX_VALUE - 1_000; // close to where nanosecond clocks wrap
 
     Simulation(long seed, Path directory) {
       this.random = new Random(seed);
-      this.work = new RandomWatchWorkload(random);
+      this.workload = new RandomWatchWorkload(random);
       this.directory = directory;
       this.readPercent = 5 + random.nextInt(60);
       for (int i = 0; i < MEMBERS; i++) {
-        Path place = directory.resolve("m" + i);
-        createDirectories(place);
-        members.add(new SimulatedWatchMember(place, log, work.limits(), () -> now));
+        Path memberDirectory = directory.resolve("m" + i);
+        createDirectories(memberDirectory);
+        members.add(new SimulatedWatchMember(memberDirectory, log, workload.limits(), () -> now));
       }
       for (int i = 0; i < 4; i++) {
-        roaming.add(new ResumingWatch(work.spec(random.nextInt(2), 0, random.nextBoolean())));
+        resumingWatches.add(
+            new ResumingWatch(workload.spec(random.nextInt(2), 0, random.nextBoolean())));
       }
     }
 
-    private static void createDirectories(Path place) {
+    private static void createDirectories(Path memberDirectory) {
       try {
-        Files.createDirectories(place);
+        Files.createDirectories(memberDirectory);
       } catch (IOException e) {
         throw new UncheckedIOException(e);
       }
     }
 
-    void play() {
+    void simulate() {
       for (int step = 0; step < STEPS; step++) {
         step();
-        members.forEach(SimulatedWatchMember::checkGauges);
+        members.forEach(SimulatedWatchMember::checkStats);
       }
-      roaming.forEach(watch -> watch.move(any().open(model)));
-      members.forEach(SimulatedWatchMember::settle);
-      EventLog events = model.log();
+      resumingWatches.forEach(watch -> watch.resumeOn(randomMember().newClient(model)));
+      members.forEach(SimulatedWatchMember::applyAndDrainAll);
+      EventLog events = model.eventLog();
       for (SimulatedWatchMember member : members) {
         assertEquals(model.revision(), member.revision());
-        for (VerifyingWatchClient probe : member.probes()) {
-          probe.checkComplete();
-          probe.judge(events, model.revision());
+        for (VerifyingWatchClient client : member.clients()) {
+          client.checkComplete();
+          client.verifyAgainstLog(events, model.revision());
         }
       }
-      roaming.forEach(watch -> watch.check(model));
+      resumingWatches.forEach(watch -> watch.check(model));
       for (SimulatedWatchMember member : members) {
-        List.copyOf(member.probes()).forEach(member::forget);
-        member.run();
-        member.checkNothingLeft();
+        List.copyOf(member.clients()).forEach(member::removeClient);
+        member.runUntilIdle();
+        member.checkNoLeaks();
       }
     }
 
-    void count(long[] met) {
+    void addCoverage(long[] coverage) {
       for (SimulatedWatchMember member : members) {
-        WatchStats gauges = member.watch().gauges();
-        met[0] += gauges.diskRevisions();
-        met[1] += gauges.overflows();
-        met[2] += gauges.compactCancels();
-        met[3] += gauges.progressAnswered();
-        met[4] += member.installs();
+        WatchStats stats = member.watch().stats();
+        coverage[0] += stats.revisionsReadFromDisk();
+        coverage[1] += stats.queueOverflows();
+        coverage[2] += stats.compactCancels();
+        coverage[3] += stats.progressAllSent();
+        coverage[4] += member.snapshotInstalls();
       }
     }
 
     private void step() {
-      int dice = random.nextInt(1_000);
-      if (dice < 200) {
+      int roll = random.nextInt(1_000);
+      if (roll < 200) {
         write();
-      } else if (dice < 400) {
+      } else if (roll < 400) {
         apply();
-      } else if (dice < 550) {
-        any().turn();
-      } else if (dice < 620) {
-        any().cursorTurn();
-      } else if (dice < 820) {
+      } else if (roll < 550) {
+        randomMember().stepDispatcher();
+      } else if (roll < 620) {
+        randomMember().stepCatchUpWorker();
+      } else if (roll < 820) {
         readSome();
-      } else if (dice < 880) {
+      } else if (roll < 880) {
         create();
-      } else if (dice < 920) {
+      } else if (roll < 920) {
         cancel();
-      } else if (dice < 950) {
-        ask();
+      } else if (roll < 950) {
+        requestProgress();
       } else {
-        rare(dice - 950);
+        rareStep(roll - 950);
       }
     }
 
-    private void rare(int dice) {
-      if (dice < 8) {
+    private void rareStep(int roll) {
+      if (roll < 8) {
         compact();
-      } else if (dice < 11) {
-        any().install(any());
-      } else if (dice < 13) {
-        any().restart();
-      } else if (dice < 25) {
-        roam();
-      } else if (dice < 32) {
+      } else if (roll < 11) {
+        randomMember().installSnapshotFrom(randomMember());
+      } else if (roll < 13) {
+        randomMember().restart();
+      } else if (roll < 25) {
+        reconnectWatch();
+      } else if (roll < 32) {
         now += Duration.ofMillis(random.nextInt(400)).toNanos();
-      } else if (dice < 36) {
-        any().run();
+      } else if (roll < 36) {
+        randomMember().runUntilIdle();
       } else {
         openOrClose();
       }
@@ -177,7 +180,7 @@ final class MultiMemberWatchSimulationTest {
       List<List<InMemoryWatchHistory.Op>> commands = new ArrayList<>();
       int count = 1 + random.nextInt(4);
       for (int i = 0; i < count; i++) {
-        List<InMemoryWatchHistory.Op> ops = work.ops();
+        List<InMemoryWatchHistory.Op> ops = workload.ops();
         RevisionBatch batch = model.write(ops);
         commands.add(ops);
         if (batch != null) {
@@ -198,7 +201,7 @@ final class MultiMemberWatchSimulationTest {
     }
 
     private void apply() {
-      SimulatedWatchMember member = any();
+      SimulatedWatchMember member = randomMember();
       int entries = 1 + random.nextInt(8);
       for (int i = 0; i < entries; i++) {
         member.apply();
@@ -207,11 +210,11 @@ final class MultiMemberWatchSimulationTest {
 
     private void readSome() {
       for (SimulatedWatchMember member : members) {
-        for (VerifyingWatchClient probe : member.probes()) {
+        for (VerifyingWatchClient client : member.clients()) {
           if (random.nextInt(100) < readPercent) {
             int count = random.nextInt(8);
             for (int i = 0; i < count; i++) {
-              probe.read();
+              client.read();
             }
           }
         }
@@ -219,64 +222,64 @@ final class MultiMemberWatchSimulationTest {
     }
 
     private void create() {
-      SimulatedWatchMember member = any();
-      stream(member).create(work.spec(member.history()));
+      SimulatedWatchMember member = randomMember();
+      randomClient(member).create(workload.spec(member.history()));
     }
 
     private void cancel() {
-      VerifyingWatchClient probe = stream(any());
-      List<Long> ids = new ArrayList<>(probe.all().keySet());
-      if (!ids.isEmpty() && !roams(probe)) {
+      VerifyingWatchClient client = randomClient(randomMember());
+      List<Long> ids = new ArrayList<>(client.watchers().keySet());
+      if (!ids.isEmpty() && !hasResumingWatch(client)) {
         long id = ids.get(random.nextInt(ids.size()));
-        probe.cancel(id);
+        client.cancel(id);
         if (random.nextBoolean()) {
-          probe.create(WatchTestHarness.watch(WatchTestHarness.key("kz"), 0, id == 0 ? 7 : id));
+          client.create(WatchTestHarness.watch(WatchTestHarness.key("kz"), 0, id == 0 ? 7 : id));
         }
       }
     }
 
-    private void ask() {
-      stream(any()).progress();
+    private void requestProgress() {
+      randomClient(randomMember()).progress();
     }
 
     /** Somebody's connection breaks, or its stream ended with a restart, and it goes elsewhere. */
-    private void roam() {
-      ResumingWatch watch = roaming.get(random.nextInt(roaming.size()));
+    private void reconnectWatch() {
+      ResumingWatch watch = resumingWatches.get(random.nextInt(resumingWatches.size()));
       for (SimulatedWatchMember member : members) {
-        VerifyingWatchClient probe = watch.probe();
-        if (probe != null && member.serves(probe)) {
-          watch.takeIn();
-          member.forget(probe);
+        VerifyingWatchClient client = watch.client();
+        if (client != null && member.hasClient(client)) {
+          watch.collectEvents();
+          member.removeClient(client);
         }
       }
-      watch.move(any().open(model));
+      watch.resumeOn(randomMember().newClient(model));
     }
 
     private void openOrClose() {
-      SimulatedWatchMember member = any();
-      if (member.probes().size() < 5) {
-        member.open(model);
+      SimulatedWatchMember member = randomMember();
+      if (member.clients().size() < 5) {
+        member.newClient(model);
         return;
       }
-      VerifyingWatchClient probe = member.probes().get(random.nextInt(member.probes().size()));
-      if (!roams(probe)) {
-        member.forget(probe);
+      VerifyingWatchClient client = member.clients().get(random.nextInt(member.clients().size()));
+      if (!hasResumingWatch(client)) {
+        member.removeClient(client);
       }
     }
 
-    private boolean roams(VerifyingWatchClient probe) {
-      return roaming.stream().anyMatch(watch -> watch.probe() == probe);
+    private boolean hasResumingWatch(VerifyingWatchClient client) {
+      return resumingWatches.stream().anyMatch(watch -> watch.client() == client);
     }
 
-    private SimulatedWatchMember any() {
+    private SimulatedWatchMember randomMember() {
       return members.get(random.nextInt(members.size()));
     }
 
     /** One of the member's streams; a roaming watch's own stream is left to it. */
-    private VerifyingWatchClient stream(SimulatedWatchMember member) {
+    private VerifyingWatchClient randomClient(SimulatedWatchMember member) {
       List<VerifyingWatchClient> shared =
-          member.probes().stream().filter(probe -> !roams(probe)).toList();
-      return shared.isEmpty() ? member.open(model) : shared.get(random.nextInt(shared.size()));
+          member.clients().stream().filter(client -> !hasResumingWatch(client)).toList();
+      return shared.isEmpty() ? member.newClient(model) : shared.get(random.nextInt(shared.size()));
     }
 
     @Override

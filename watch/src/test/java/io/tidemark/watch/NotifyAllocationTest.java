@@ -18,7 +18,7 @@ final class NotifyAllocationTest {
   private static final int ROUNDS = 5;
 
   @Test
-  void publishingAllocatesTheSameWithManyWatchers() {
+  void notifyAllocationIsIndependentOfWatcherCount() {
     long none = bytesAllocated(0);
     long many = bytesAllocated(20_000);
     assertTrue(none < BATCHES * 200L, () -> "bytes for " + BATCHES + " batches: " + none);
@@ -28,24 +28,24 @@ final class NotifyAllocationTest {
 
   /** Bytes that this thread allocates to publish, when nothing was dispatched meanwhile. */
   private static long bytesAllocated(int watchers) {
-    WatchTestHarness rig = new WatchTestHarness(WatchLimits.defaults());
-    VerifyingWatchClient stream = rig.open();
+    WatchTestHarness harness = new WatchTestHarness(WatchLimits.defaults());
+    VerifyingWatchClient stream = harness.newClient();
     for (int i = 0; i < watchers; i++) {
       stream.stream().create(WatchTestHarness.watch(WatchTestHarness.key("k" + i % 100), 0));
     }
-    rig.run();
-    assertEquals(watchers, rig.store.gauges().synced());
+    harness.runUntilIdle();
+    assertEquals(watchers, harness.store.stats().synced());
     ThreadMXBean threads = (ThreadMXBean) ManagementFactory.getThreadMXBean();
     long least = Long.MAX_VALUE; // the first round also loads classes
     for (int round = 0; round < ROUNDS; round++) {
       List<List<RevisionBatch>> entries = new ArrayList<>();
       for (int i = 0; i < BATCHES; i++) {
         InMemoryWatchHistory.Op op = new InMemoryWatchHistory.Op("k" + i % 100, "v");
-        entries.add(List.of(Objects.requireNonNull(rig.model.write(List.of(op)))));
+        entries.add(List.of(Objects.requireNonNull(harness.model.write(List.of(op)))));
       }
       long before = threads.getThreadAllocatedBytes(Thread.currentThread().getId());
       for (List<RevisionBatch> entry : entries) {
-        rig.store.publish(entry);
+        harness.store.notify(entry);
       }
       long after = threads.getThreadAllocatedBytes(Thread.currentThread().getId());
       least = Math.min(least, after - before);

@@ -17,49 +17,50 @@ final class ResumingWatch {
 
   private final WatchSpec spec;
   private final List<Event> delivered = new ArrayList<>();
-  private @Nullable VerifyingWatchClient probe;
+  private @Nullable VerifyingWatchClient client;
 
   /** First revision not known to be delivered; 0 before the first created message. */
-  private long next;
+  private long nextRevision;
 
   /** Where the unbroken part begins that {@link #delivered} holds. */
-  private long begin;
+  private long firstRevision;
 
   ResumingWatch(WatchSpec spec) {
     this.spec = spec;
   }
 
-  @Nullable VerifyingWatchClient probe() {
-    return probe;
+  @Nullable VerifyingWatchClient client() {
+    return client;
   }
 
   /**
    * Takes in what the present stream showed; after a compaction only a part from there on counts.
    */
-  void takeIn() {
-    VerifyingWatchClient read = probe;
-    VerifyingWatchClient.ObservedWatcher seen = read == null ? null : read.all().get(ID);
-    if (seen == null) {
+  void collectEvents() {
+    VerifyingWatchClient current = client;
+    VerifyingWatchClient.ObservedWatcher observed =
+        current == null ? null : current.watchers().get(ID);
+    if (observed == null) {
       return;
     }
-    if (begin == 0) {
-      begin = seen.begin();
+    if (firstRevision == 0) {
+      firstRevision = observed.firstRevision();
     }
-    delivered.addAll(seen.events);
-    seen.events.clear();
-    next = seen.next;
-    if (seen.compacted > 0) {
+    delivered.addAll(observed.events);
+    observed.events.clear();
+    nextRevision = observed.nextRevision;
+    if (observed.compactRevision > 0) {
       delivered.clear();
-      begin = seen.compacted;
-      next = seen.compacted;
+      firstRevision = observed.compactRevision;
+      nextRevision = observed.compactRevision;
     }
   }
 
   /** Leaves the present stream, which may be dead already, for one of this member's. */
-  void move(VerifyingWatchClient to) {
-    takeIn();
-    probe = to;
-    long start = next == 0 ? spec.startRevision() : next;
+  void resumeOn(VerifyingWatchClient to) {
+    collectEvents();
+    client = to;
+    long start = nextRevision == 0 ? spec.startRevision() : nextRevision;
     to.create(
         new WatchSpec(
             spec.range(),
@@ -74,8 +75,8 @@ final class ResumingWatch {
 
   /** Resumable: whatever happened to the streams, nothing is missing and nothing came twice. */
   void check(InMemoryWatchHistory model) {
-    takeIn();
-    List<Event> expected = model.events(spec, begin, next - 1);
+    collectEvents();
+    List<Event> expected = model.events(spec, firstRevision, nextRevision - 1);
     assertEquals(expected.size(), delivered.size(), "events over all streams");
     for (int i = 0; i < expected.size(); i++) {
       assertEquals(expected.get(i).getKv(), delivered.get(i).getKv());

@@ -34,11 +34,11 @@ final class SimulatedWatchMember implements HistorySource, AutoCloseable {
   private final List<Entry> log;
   private final WatchLimits limits;
   private final LongSupplier nanoClock;
-  private final List<VerifyingWatchClient> probes = new ArrayList<>();
+  private final List<VerifyingWatchClient> clients = new ArrayList<>();
   private MvccStore store;
   private WatchableStore watch;
-  private CatchUpWorker cursor;
-  private int copies;
+  private CatchUpWorker catchUpWorker;
+  private int snapshotInstalls;
 
   SimulatedWatchMember(
       Path directory, List<Entry> log, WatchLimits limits, LongSupplier nanoClock) {
@@ -48,7 +48,7 @@ final class SimulatedWatchMember implements HistorySource, AutoCloseable {
     this.nanoClock = nanoClock;
     this.store = MvccStore.open(directory.resolve("0"), MvccLimits.defaults());
     this.watch = newWatch();
-    this.cursor = watch.newCursor();
+    this.catchUpWorker = watch.newCatchUpWorker();
   }
 
   private WatchableStore newWatch() {
@@ -85,56 +85,56 @@ final class SimulatedWatchMember implements HistorySource, AutoCloseable {
     return watch;
   }
 
-  VerifyingWatchClient open(InMemoryWatchHistory model) {
-    VerifyingWatchClient probe = new VerifyingWatchClient(model, history(), watch, () -> {});
-    probes.add(probe);
-    return probe;
+  VerifyingWatchClient newClient(InMemoryWatchHistory model) {
+    VerifyingWatchClient client = new VerifyingWatchClient(model, history(), watch, () -> {});
+    clients.add(client);
+    return client;
   }
 
-  List<VerifyingWatchClient> probes() {
-    return probes;
+  List<VerifyingWatchClient> clients() {
+    return clients;
   }
 
-  void forget(VerifyingWatchClient probe) {
-    probes.remove(probe);
-    probe.stream().close();
-    assertTrue(probe.readAll().isEmpty(), "a closed stream speaks");
+  void removeClient(VerifyingWatchClient client) {
+    clients.remove(client);
+    client.stream().close();
+    assertTrue(client.readAll().isEmpty(), "a closed stream speaks");
   }
 
-  private int applied() {
+  private int appliedCount() {
     return (int) store.applied().index() + 1;
   }
 
-  boolean behind() {
-    return applied() < log.size();
+  boolean isBehind() {
+    return appliedCount() < log.size();
   }
 
   /** Applies the next entry, if there is one. */
   void apply() {
-    int index = applied();
+    int index = appliedCount();
     if (index >= log.size()) {
       return;
     }
     Entry entry = log.get(index);
     try (WriteTxn batch = store.begin(1, index)) {
-      entry.commands().forEach(ops -> run(batch, ops));
+      entry.commands().forEach(ops -> runUntilIdle(batch, ops));
       if (entry.compact() > 0) {
         batch.compact(entry.compact());
       }
       List<RevisionBatch> batches = batch.commit();
       checkSame(entry.expected(), batches);
-      watch.publish(batches);
+      watch.notify(batches);
     }
     if (entry.compact() > 0) {
-      watch.compacted(entry.compact());
-      sweep(entry.compact());
+      watch.onCompaction(entry.compact());
+      awaitPhysicalCompaction(entry.compact());
     }
   }
 
-  private static void run(WriteTxn batch, List<InMemoryWatchHistory.Op> ops) {
+  private static void runUntilIdle(WriteTxn batch, List<InMemoryWatchHistory.Op> ops) {
     for (InMemoryWatchHistory.Op op : ops) {
       if (op.value() == null) {
-        batch.deleteRange(KeyRange.single(WatchTestHarness.bytes(op.key())), pair -> {});
+        batch.deleteRange(KeyRange.single(WatchTestHarness.bytes(op.key())), kv -> {});
       } else {
         batch.put(WatchTestHarness.bytes(op.key()), WatchTestHarness.bytes(op.value()), 0);
       }
@@ -151,7 +151,7 @@ final class SimulatedWatchMember implements HistorySource, AutoCloseable {
   }
 
   /** Removes at once what was compacted: when the store's thread gets to it isn't in the seed. */
-  private void sweep(long revision) {
+  private void awaitPhysicalCompaction(long revision) {
     try {
       store.physicalCompaction(revision).get();
     } catch (InterruptedException | ExecutionException failed) {
@@ -160,73 +160,73 @@ final class SimulatedWatchMember implements HistorySource, AutoCloseable {
   }
 
   /** Replaces the store by a copy of another member's, if that one is ahead. */
-  void install(SimulatedWatchMember other) {
-    if (other.applied() <= applied()) {
+  void installSnapshotFrom(SimulatedWatchMember other) {
+    if (other.appliedCount() <= appliedCount()) {
       return;
     }
-    Path copy = directory.resolve(Integer.toString(++copies));
+    Path copy = directory.resolve(Integer.toString(++snapshotInstalls));
     other.store.checkpoint(copy);
     MvccStore old = store;
     store = MvccStore.open(copy, MvccLimits.defaults());
-    watch.restored();
-    assertEquals(0, watch.gauges().synced(), "synced at the swap");
+    watch.restore();
+    assertEquals(0, watch.stats().synced(), "synced at the swap");
     old.close();
   }
 
-  int installs() {
-    return copies;
+  int snapshotInstalls() {
+    return snapshotInstalls;
   }
 
   /** Stops and starts again; all streams end. */
   void restart() {
-    List.copyOf(probes).forEach(this::forget);
-    run();
-    checkNothingLeft();
+    List.copyOf(clients).forEach(this::removeClient);
+    runUntilIdle();
+    checkNoLeaks();
     watch.close();
     store.close();
-    Path newest = directory.resolve(Integer.toString(copies));
+    Path newest = directory.resolve(Integer.toString(snapshotInstalls));
     store = MvccStore.open(newest, MvccLimits.defaults());
     watch = newWatch();
-    cursor = watch.newCursor();
+    catchUpWorker = watch.newCatchUpWorker();
   }
 
-  int turn() {
+  int stepDispatcher() {
     return watch.dispatcher().doWork();
   }
 
-  int cursorTurn() {
-    return cursor.doWork();
+  int stepCatchUpWorker() {
+    return catchUpWorker.doWork();
   }
 
   /** Lets everything run without anybody reading. */
-  void run() {
-    while (turn() + cursorTurn() > 0) {}
+  void runUntilIdle() {
+    while (stepDispatcher() + stepCatchUpWorker() > 0) {}
   }
 
   /** Applies everything; everybody reads until nothing happens any more. */
-  void settle() {
-    while (behind()) {
+  void applyAndDrainAll() {
+    while (isBehind()) {
       apply();
     }
     boolean more = true;
     while (more) {
-      run();
+      runUntilIdle();
       more = false;
-      for (VerifyingWatchClient probe : probes) {
-        more |= !probe.readAll().isEmpty();
+      for (VerifyingWatchClient client : clients) {
+        more |= !client.readAll().isEmpty();
       }
     }
   }
 
-  void checkGauges() {
-    WatchStats now = watch.gauges();
+  void checkStats() {
+    WatchStats now = watch.stats();
     assertEquals(now.watchers(), now.synced() + now.unsynced() + now.victims());
-    long queued = probes.stream().mapToLong(probe -> probe.stream().outbox().bytes()).sum();
+    long queued = clients.stream().mapToLong(client -> client.stream().sendQueue().bytes()).sum();
     assertEquals(queued, now.queuedBytes(), "I8: accounted bytes");
   }
 
-  void checkNothingLeft() {
-    WatchStats end = watch.gauges();
+  void checkNoLeaks() {
+    WatchStats end = watch.stats();
     assertEquals(
         List.of(0, 0, 0, 0, 0),
         List.of(end.streams(), end.watchers(), end.synced(), end.unsynced(), end.victims()),
@@ -242,7 +242,7 @@ final class SimulatedWatchMember implements HistorySource, AutoCloseable {
   }
 
   /** The stream this probe reads is one of this member's, and wasn't ended by a restart. */
-  boolean serves(@Nullable VerifyingWatchClient probe) {
-    return probe != null && probes.contains(probe);
+  boolean hasClient(@Nullable VerifyingWatchClient client) {
+    return client != null && clients.contains(client);
   }
 }

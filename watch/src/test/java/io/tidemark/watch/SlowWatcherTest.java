@@ -44,20 +44,20 @@ final class SlowWatcherTest {
   }
 
   @Test
-  void catchUpListsEndAtRevisionBordersWithinTheirBounds() {
-    WatchTestHarness rig = new WatchTestHarness(limits(16, 1 << 20, 1 << 20));
-    VerifyingWatchClient stream = rig.open();
+  void catchUpBatchesEndAtRevisionBoundariesWithinLimits() {
+    WatchTestHarness harness = new WatchTestHarness(limits(16, 1 << 20, 1 << 20));
+    VerifyingWatchClient stream = harness.newClient();
     for (int i = 0; i < 9; i++) {
-      rig.write(new InMemoryWatchHistory.Op("a", "1"), new InMemoryWatchHistory.Op("aa", "1"));
+      harness.write(new InMemoryWatchHistory.Op("a", "1"), new InMemoryWatchHistory.Op("aa", "1"));
     }
-    rig.put("a", "x".repeat(900));
-    rig.put("a", "x".repeat(900));
-    rig.put("a", "x".repeat(5_000)); // larger than a list may be: goes alone
-    rig.put("a", "1");
-    rig.puts("z", 40);
-    rig.turn();
+    harness.put("a", "x".repeat(900));
+    harness.put("a", "x".repeat(900));
+    harness.put("a", "x".repeat(5_000)); // larger than a list may be: goes alone
+    harness.put("a", "1");
+    harness.putRepeatedly("z", 40);
+    harness.stepDispatcher();
     stream.create(WatchTestHarness.watch(WatchTestHarness.range("a", "b"), 1));
-    rig.run();
+    harness.runUntilIdle();
     assertEquals(
         List.of(
             "created 0 @54",
@@ -72,471 +72,476 @@ final class SlowWatcherTest {
   }
 
   @Test
-  void revisionsOfOneTurnAreOneList() {
-    WatchTestHarness rig = new WatchTestHarness(limits(16, 1 << 20, 1 << 20));
-    VerifyingWatchClient stream = rig.open();
+  void revisionsOfOneIterationFormOneBatch() {
+    WatchTestHarness harness = new WatchTestHarness(limits(16, 1 << 20, 1 << 20));
+    VerifyingWatchClient stream = harness.newClient();
     stream.create(WatchTestHarness.watch(A, 0));
     stream.create(WatchTestHarness.watch(A, 4));
-    rig.runAndRead();
-    rig.puts("a", 3);
-    rig.put("b", "1");
-    rig.turn();
+    harness.runAndRead();
+    harness.putRepeatedly("a", 3);
+    harness.put("b", "1");
+    harness.stepDispatcher();
     assertEquals("events 1 @5 x1", stream.read());
     assertEquals("events 0 @5 x3", stream.read());
-    rig.checkComplete();
+    harness.checkComplete();
   }
 
   @Test
-  void listsThatWaitTogetherGoOutAsOneUpToABound() {
-    WatchTestHarness roomy = new WatchTestHarness(WatchLimits.defaults());
-    VerifyingWatchClient probe = roomy.open();
-    probe.create(WatchTestHarness.watch(A, 0));
-    roomy.runAndRead();
+  void queuedBatchesAreCoalescedUpToLimit() {
+    WatchTestHarness harness = new WatchTestHarness(WatchLimits.defaults());
+    VerifyingWatchClient client = harness.newClient();
+    client.create(WatchTestHarness.watch(A, 0));
+    harness.runAndRead();
     for (int i = 0; i < 5; i++) {
-      roomy.put("a", "x".repeat(10_000)); // three of them are below 32 KiB, four are not
-      roomy.run();
+      harness.put("a", "x".repeat(10_000)); // three of them are below 32 KiB, four are not
+      harness.runUntilIdle();
     }
-    probe.progress();
-    roomy.run();
-    roomy.put("a", "1");
-    roomy.run();
-    roomy.put("a", "2");
-    roomy.run();
+    client.progress();
+    harness.runUntilIdle();
+    harness.put("a", "1");
+    harness.runUntilIdle();
+    harness.put("a", "2");
+    harness.runUntilIdle();
     assertEquals(
         List.of("events 0 @4 x3", "events 0 @6 x2", "progress -1 @6", "events 0 @8 x2"),
-        probe.readAll());
+        client.readAll());
   }
 
   @Test
-  void aVictimComesBackThroughTheRingAlone() {
-    WatchTestHarness rig = new WatchTestHarness(limits(1_024, 4_096, 1 << 20));
-    VerifyingWatchClient stream = rig.open();
+  void victimCatchesUpFromRingWithoutDiskReads() {
+    WatchTestHarness harness = new WatchTestHarness(limits(1_024, 4_096, 1 << 20));
+    VerifyingWatchClient stream = harness.newClient();
     stream.create(WatchTestHarness.watch(A, 0));
-    rig.runAndRead();
-    rig.puts("a", 200);
-    rig.run();
-    WatchStats full = rig.store.gauges();
+    harness.runAndRead();
+    harness.putRepeatedly("a", 200);
+    harness.runUntilIdle();
+    WatchStats full = harness.store.stats();
     assertEquals(List.of(0, 0, 1), List.of(full.synced(), full.unsynced(), full.victims()));
     assertTrue(full.queuedBytes() <= 4_096);
-    while (rig.store.gauges().queuedBytes() > 2_048) {
-      assertEquals(0, rig.turn(), "nothing to do before the queue is below half");
+    while (harness.store.stats().queuedBytes() > 2_048) {
+      assertEquals(0, harness.stepDispatcher(), "nothing to do before the queue is below half");
       stream.read();
     }
-    rig.checkComplete();
-    assertEquals(200, stream.seen(0).events.size());
-    assertEquals(0, rig.store.gauges().diskRevisions());
-    assertEquals(1, rig.store.gauges().synced());
+    harness.checkComplete();
+    assertEquals(200, stream.watcher(0).events.size());
+    assertEquals(0, harness.store.stats().revisionsReadFromDisk());
+    assertEquals(1, harness.store.stats().synced());
   }
 
   @Test
-  void theSlowestAreNamedOldestFirst() {
-    WatchTestHarness rig = new WatchTestHarness(limits(1_024, 4_096, 1 << 20));
-    VerifyingWatchClient stream = rig.open();
+  void reportsSlowestWatchersOldestFirst() {
+    WatchTestHarness harness = new WatchTestHarness(limits(1_024, 4_096, 1 << 20));
+    VerifyingWatchClient stream = harness.newClient();
     stream.create(WatchTestHarness.watch(A, 0));
     stream.create(WatchTestHarness.watch(B, 0));
-    rig.runAndRead();
-    rig.puts("a", 200);
-    rig.run(); // nobody reads: the stream is full
-    var first = rig.store.slowest();
-    var second = rig.store.slowest();
-    rig.turn();
+    harness.runAndRead();
+    harness.putRepeatedly("a", 200);
+    harness.runUntilIdle(); // nobody reads: the stream is full
+    var first = harness.store.slowestWatchers();
+    var second = harness.store.slowestWatchers();
+    harness.stepDispatcher();
     assertSame(first, second, "one question is open at a time");
     SlowWatcherInfo victim = first.join().get(0);
     assertEquals(1, first.join().size());
-    assertEquals(new SlowWatcherInfo(0, "test", A, true, victim.nextRevision()), victim);
-    assertTrue(victim.nextRevision() > 1 && victim.nextRevision() < 202, victim::toString);
-    rig.runAndRead();
-    var nobody = rig.store.slowest();
-    rig.turn();
-    assertEquals(List.of(), nobody.join());
+    assertEquals(new SlowWatcherInfo(0, "test", A, true, victim.minRev()), victim);
+    assertTrue(victim.minRev() > 1 && victim.minRev() < 202, victim::toString);
+    harness.runAndRead();
+    var empty = harness.store.slowestWatchers();
+    harness.stepDispatcher();
+    assertEquals(List.of(), empty.join());
   }
 
   @Test
-  void aHeavyWatcherDoesNotPushOutALightOne() {
-    WatchTestHarness rig = new WatchTestHarness(limits(16, 4_096, 1 << 20));
-    VerifyingWatchClient stream = rig.open();
+  void heavyWatcherDoesNotStarveLightWatcher() {
+    WatchTestHarness harness = new WatchTestHarness(limits(16, 4_096, 1 << 20));
+    VerifyingWatchClient stream = harness.newClient();
     stream.create(WatchTestHarness.watch(A, 0));
     stream.create(WatchTestHarness.watch(B, 0));
-    rig.runAndRead();
-    rig.puts("a", 100);
-    rig.run();
-    rig.put("b", "1");
-    rig.run();
-    WatchStats now = rig.store.gauges();
+    harness.runAndRead();
+    harness.putRepeatedly("a", 100);
+    harness.runUntilIdle();
+    harness.put("b", "1");
+    harness.runUntilIdle();
+    WatchStats now = harness.store.stats();
     assertEquals(List.of(1, 1), List.of(now.victims(), now.synced()));
-    rig.checkComplete();
+    harness.checkComplete();
   }
 
   @Test
-  void watchersTakeTurnsOfSomeBytes() {
-    WatchTestHarness rig = new WatchTestHarness(limits(1_024, 1 << 20, 1 << 20));
-    VerifyingWatchClient stream = rig.open();
+  void watchersAreServedRoundRobinByByteQuantum() {
+    WatchTestHarness harness = new WatchTestHarness(limits(1_024, 1 << 20, 1 << 20));
+    VerifyingWatchClient stream = harness.newClient();
     stream.create(WatchTestHarness.watch(A, 0));
     stream.create(WatchTestHarness.watch(B, 0));
-    rig.runAndRead();
+    harness.runAndRead();
     for (int i = 0; i < 50; i++) {
-      rig.put("a", "x".repeat(10_000));
+      harness.put("a", "x".repeat(10_000));
     }
-    rig.put("b", "1");
-    rig.run();
+    harness.put("b", "1");
+    harness.runUntilIdle();
     List<String> read = stream.readAll();
     assertEquals(7, read.indexOf("events 1 @52 x1"), "after 64 KiB of the other");
     assertEquals(51, read.size());
   }
 
   @Test
-  void aFullServerStillServesStreamsWithNothingQueued() {
-    WatchTestHarness rig = new WatchTestHarness(limits(16, 4_096, 8_192));
+  void exhaustedBudgetStillAdmitsStreamsWithEmptyQueues() {
+    WatchTestHarness harness = new WatchTestHarness(limits(16, 4_096, 8_192));
     List<VerifyingWatchClient> stalled = new ArrayList<>();
     for (int i = 0; i < 20; i++) {
-      stalled.add(rig.open());
+      stalled.add(harness.newClient());
       stalled.get(i).create(WatchTestHarness.watch(A, 0));
     }
-    rig.runAndRead();
-    rig.puts("a", 100);
-    rig.run();
-    long bound = 8_192 + 20 * (1_024 + WatchSendQueue.MESSAGE_BYTES);
-    assertTrue(rig.store.gauges().queuedBytes() <= bound, () -> rig.store.gauges().toString());
-    VerifyingWatchClient healthy = rig.open();
+    harness.runAndRead();
+    harness.putRepeatedly("a", 100);
+    harness.runUntilIdle();
+    long bound = 8_192 + 20 * (1_024 + WatchSendQueue.MESSAGE_OVERHEAD_BYTES);
+    assertTrue(
+        harness.store.stats().queuedBytes() <= bound, () -> harness.store.stats().toString());
+    VerifyingWatchClient healthy = harness.newClient();
     healthy.create(WatchTestHarness.watch(B, 0));
-    rig.run();
+    harness.runUntilIdle();
     assertEquals(List.of("created 0 @101"), healthy.readAll());
-    rig.put("b", "1");
-    rig.run();
+    harness.put("b", "1");
+    harness.runUntilIdle();
     assertEquals(List.of("events 0 @102 x1"), healthy.readAll());
-    rig.checkComplete();
+    harness.checkComplete();
   }
 
   @Test
-  void aFullServerQueuesNothingMoreForClientsThatHaveStoppedReading() {
-    WatchTestHarness rig = new WatchTestHarness(limits(64, 4_096, 8_192));
+  void exhaustedBudgetQueuesNothingForStalledClients() {
+    WatchTestHarness harness = new WatchTestHarness(limits(64, 4_096, 8_192));
     List<VerifyingWatchClient> stopped = new ArrayList<>();
     for (int i = 0; i < 20; i++) {
-      stopped.add(rig.open());
+      stopped.add(harness.newClient());
       stopped.get(i).create(WatchTestHarness.watch(A, 0));
     }
-    rig.runAndRead();
-    rig.put("a", "x".repeat(900));
-    rig.run();
+    harness.runAndRead();
+    harness.put("a", "x".repeat(900));
+    harness.runUntilIdle();
     // Each transport takes one more message and then no other.
     stopped.forEach(stream -> assertEquals("events 0 @2 x1", stream.read()));
     for (int i = 0; i < 20; i++) {
-      rig.put("a", "x".repeat(900));
-      rig.run();
+      harness.put("a", "x".repeat(900));
+      harness.runUntilIdle();
     }
-    assertTrue(rig.store.gauges().queuedBytes() <= 8_192, () -> rig.store.gauges().toString());
-    rig.checkComplete();
-    stopped.forEach(stream -> assertEquals(21, stream.seen(0).events.size()));
+    assertTrue(
+        harness.store.stats().queuedBytes() <= 8_192, () -> harness.store.stats().toString());
+    harness.checkComplete();
+    stopped.forEach(stream -> assertEquals(21, stream.watcher(0).events.size()));
   }
 
   /** Their transports are ready, but have no room for so large a list. */
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
-  void listsThatOwnersLeaveWaitingAreBounded(boolean holdersEnd) {
-    WatchTestHarness rig = new WatchTestHarness(limits(16, 1 << 20, 40_000));
-    rig.put("a", "x".repeat(10_000));
-    rig.run();
+  void batchesDeferredByTransportAreBounded(boolean closeHolders) {
+    WatchTestHarness harness = new WatchTestHarness(limits(16, 1 << 20, 40_000));
+    harness.put("a", "x".repeat(10_000));
+    harness.runUntilIdle();
     List<VerifyingWatchClient> holders = new ArrayList<>();
     for (int i = 0; i < 50; i++) {
-      VerifyingWatchClient holder = rig.open();
+      VerifyingWatchClient holder = harness.newClient();
       holders.add(holder);
       holder.create(WatchTestHarness.watch(A, 1));
-      rig.turn();
+      harness.stepDispatcher();
       while (holder.read(size -> false) != null) {}
-      rig.run();
+      harness.runUntilIdle();
     }
-    assertTrue(rig.store.gauges().queuedBytes() < 71_000, () -> rig.store.gauges().toString());
-    assertTrue(rig.store.isShortOfRoom());
-    VerifyingWatchClient healthy = rig.open();
+    assertTrue(
+        harness.store.stats().queuedBytes() < 71_000, () -> harness.store.stats().toString());
+    assertTrue(harness.store.isQueueBudgetExhausted());
+    VerifyingWatchClient healthy = harness.newClient();
     healthy.create(WatchTestHarness.watch(B, 0));
-    rig.run();
+    harness.runUntilIdle();
     assertEquals(List.of("created 0 @2"), healthy.readAll());
-    rig.put("b", "small");
-    rig.run();
+    harness.put("b", "small");
+    harness.runUntilIdle();
     assertEquals(List.of("events 0 @3 x1"), healthy.readAll());
-    rig.put("b", "x".repeat(10_000));
-    rig.run();
+    harness.put("b", "x".repeat(10_000));
+    harness.runUntilIdle();
     assertEquals(List.of(), healthy.readAll());
 
-    if (holdersEnd) {
+    if (closeHolders) {
       holders.forEach(holder -> holder.stream().close());
-      holders.forEach(rig::forget);
+      holders.forEach(harness::removeClient);
     }
 
-    rig.checkComplete();
-    assertEquals(2, healthy.seen(0).events.size());
-    assertFalse(rig.store.isShortOfRoom());
+    harness.checkComplete();
+    assertEquals(2, healthy.watcher(0).events.size());
+    assertFalse(harness.store.isQueueBudgetExhausted());
   }
 
   @Test
-  void smallEventsCountWithWhatTheyCostOnTheHeap() {
-    WatchTestHarness rig = new WatchTestHarness(limits(1_024, 1 << 20, 20_000));
-    VerifyingWatchClient stream = rig.open();
+  void budgetIncludesPerEventHeapOverhead() {
+    WatchTestHarness harness = new WatchTestHarness(limits(1_024, 1 << 20, 20_000));
+    VerifyingWatchClient stream = harness.newClient();
     stream.create(WatchTestHarness.watch(A, 0));
-    rig.runAndRead();
-    rig.puts("a", 1_000);
-    rig.run();
-    WatchStats full = rig.store.gauges();
-    long heap = full.queuedBytes() + full.pendingEvents() * SendQueueBudget.EVENT_BYTES;
+    harness.runAndRead();
+    harness.putRepeatedly("a", 1_000);
+    harness.runUntilIdle();
+    WatchStats full = harness.store.stats();
+    long heap = full.queuedBytes() + full.pendingEvents() * SendQueueBudget.EVENT_OVERHEAD_BYTES;
     assertTrue(heap > 18_000 && heap <= 20_000, full::toString);
-    rig.checkComplete();
+    harness.checkComplete();
   }
 
   @Test
   void queuesGetAShareOfTheHeap() {
-    assertEquals(64 << 20, WatchLimits.ofHeap(256 << 20).serverQueueBytesMax());
-    assertEquals(256 << 20, WatchLimits.ofHeap(8L << 30).serverQueueBytesMax());
+    assertEquals(64 << 20, WatchLimits.forHeapSize(256 << 20).maxTotalQueueBytes());
+    assertEquals(256 << 20, WatchLimits.forHeapSize(8L << 30).maxTotalQueueBytes());
     long million = 1_000_000 * Watcher.bytes(WatchTestHarness.key("registry/pods/123456"));
-    assertTrue(million <= WatchLimits.ofHeap(1 << 30).watcherBytesMax());
+    assertTrue(million <= WatchLimits.forHeapSize(1 << 30).maxWatcherBytes());
   }
 
   @Test
-  void aLargeListIsNotKeptOutByBusySiblings() {
+  void largeBatchIsNotStarvedByOtherWatchers() {
     for (int bytes : List.of(1_500, 3_500, 5_000)) {
-      WatchTestHarness rig = new WatchTestHarness(limits(1_024, 4_096, 1 << 20));
-      VerifyingWatchClient stream = rig.open();
+      WatchTestHarness harness = new WatchTestHarness(limits(1_024, 4_096, 1 << 20));
+      VerifyingWatchClient stream = harness.newClient();
       stream.create(WatchTestHarness.watch(A, 0));
       stream.create(WatchTestHarness.watch(B, 0));
-      rig.runAndRead();
+      harness.runAndRead();
       for (int i = 0; i < 6; i++) {
-        rig.put("b", "x".repeat(400));
-        rig.run();
+        harness.put("b", "x".repeat(400));
+        harness.runUntilIdle();
       }
-      rig.put("a", "x".repeat(bytes));
+      harness.put("a", "x".repeat(bytes));
       int rounds = 0;
-      while (stream.seen(0).events.isEmpty()) {
-        rig.put("b", "x".repeat(400));
-        rig.run();
+      while (stream.watcher(0).events.isEmpty()) {
+        harness.put("b", "x".repeat(400));
+        harness.runUntilIdle();
         stream.read();
         rounds++;
         assertTrue(rounds < 20, bytes + " bytes starve");
       }
-      rig.checkComplete();
-      assertEquals(6 + rounds, stream.seen(1).events.size());
+      harness.checkComplete();
+      assertEquals(6 + rounds, stream.watcher(1).events.size());
     }
   }
 
   @Test
-  void aCancelledWatcherWithALargeListMakesWay() {
-    WatchTestHarness rig = new WatchTestHarness(limits(1_024, 4_096, 1 << 20));
-    VerifyingWatchClient stream = rig.open();
+  void cancelReleasesReservationForLargeBatch() {
+    WatchTestHarness harness = new WatchTestHarness(limits(1_024, 4_096, 1 << 20));
+    VerifyingWatchClient stream = harness.newClient();
     stream.create(WatchTestHarness.watch(A, 0));
     stream.create(WatchTestHarness.watch(B, 0));
-    rig.runAndRead();
-    rig.put("b", "1");
-    rig.run();
-    rig.put("a", "x".repeat(5_000));
-    rig.run();
-    rig.put("b", "2");
-    rig.run();
+    harness.runAndRead();
+    harness.put("b", "1");
+    harness.runUntilIdle();
+    harness.put("a", "x".repeat(5_000));
+    harness.runUntilIdle();
+    harness.put("b", "2");
+    harness.runUntilIdle();
     stream.cancel(0);
-    rig.checkComplete();
-    assertEquals(2, stream.seen(1).events.size());
+    harness.checkComplete();
+    assertEquals(2, stream.watcher(1).events.size());
   }
 
   @Test
   void aRevisionLargerThanTheRingIsReadFromTheStore() {
-    WatchTestHarness rig = withRing(2_000);
-    VerifyingWatchClient stream = rig.open();
+    WatchTestHarness harness = withRing(2_000);
+    VerifyingWatchClient stream = harness.newClient();
     stream.create(WatchTestHarness.watch(A, 0));
-    rig.runAndRead();
-    rig.put("a", "1");
-    rig.put("a", "x".repeat(5_000));
-    assertTrue(rig.store.gauges().ringBytes() < 2_000);
-    rig.put("a", "2");
-    rig.checkComplete();
-    assertEquals(3, stream.seen(0).events.size());
-    assertEquals(1, rig.store.gauges().synced());
+    harness.runAndRead();
+    harness.put("a", "1");
+    harness.put("a", "x".repeat(5_000));
+    assertTrue(harness.store.stats().ringBytes() < 2_000);
+    harness.put("a", "2");
+    harness.checkComplete();
+    assertEquals(3, stream.watcher(0).events.size());
+    assertEquals(1, harness.store.stats().synced());
   }
 
   @Test
-  void aRevisionLargerThanTheRingConcernsThoseAloneThatWatchItsKeys() {
-    WatchTestHarness rig = withRing(2_000);
-    VerifyingWatchClient stream = rig.open();
+  void revisionLargerThanRingAffectsOnlyWatchersOfItsKeys() {
+    WatchTestHarness harness = withRing(2_000);
+    VerifyingWatchClient stream = harness.newClient();
     stream.create(WatchTestHarness.watch(A, 0));
     stream.create(WatchTestHarness.watch(B, 0));
     stream.create(WatchTestHarness.watch(WatchTestHarness.range("aa", "c"), 0));
-    rig.runAndRead();
-    rig.put("b", "1");
-    rig.put("a", "x".repeat(5_000));
-    rig.put("a", "1");
-    rig.compact(4); // before the dispatcher had its turn
-    rig.run();
+    harness.runAndRead();
+    harness.put("b", "1");
+    harness.put("a", "x".repeat(5_000));
+    harness.put("a", "1");
+    harness.compact(4); // before the dispatcher had its turn
+    harness.runUntilIdle();
     assertEquals(
         List.of("compacted 0 4", "events 1 @2 x1", "events 2 @2 x1"),
         stream.readAll().stream().sorted().toList());
-    rig.put("b", "2");
-    rig.checkComplete();
-    assertEquals(2, rig.store.gauges().synced());
+    harness.put("b", "2");
+    harness.checkComplete();
+    assertEquals(2, harness.store.stats().synced());
   }
 
   /** One deletion of ten keys, of whose values a member can hold one. */
   @Test
-  void aRevisionTooLargeForTheMemberEndsThoseAloneThatWantTooMuchOfIt() {
-    WatchTestHarness rig = withRing(300);
-    VerifyingWatchClient stream = rig.open();
+  void oversizedRevisionCancelsOnlyWatchersThatExceedMemoryLimit() {
+    WatchTestHarness harness = withRing(300);
+    VerifyingWatchClient stream = harness.newClient();
     KeyRange all = WatchTestHarness.range("a", "z");
     stream.create(WatchTestHarness.watch(all, 0));
-    stream.create(withPrevious(all, false));
-    stream.create(withPrevious(all, false));
-    stream.create(withPrevious(all, true));
-    stream.create(withPrevious(A, false));
-    stream.create(withPrevious(B, false));
-    stream.create(withPrevious(WatchTestHarness.key("z"), false));
-    rig.runAndRead();
+    stream.create(withPrevKv(all, false));
+    stream.create(withPrevKv(all, false));
+    stream.create(withPrevKv(all, true));
+    stream.create(withPrevKv(A, false));
+    stream.create(withPrevKv(B, false));
+    stream.create(withPrevKv(WatchTestHarness.key("z"), false));
+    harness.runAndRead();
     InMemoryWatchHistory.Op[] deletions = new InMemoryWatchHistory.Op[10];
     for (int i = 0; i < deletions.length; i++) {
       String key = Character.toString('a' + i);
-      rig.put(key, "x".repeat(100));
+      harness.put(key, "x".repeat(100));
       deletions[i] = new InMemoryWatchHistory.Op(key, null);
     }
-    rig.runAndRead();
-    rig.model.valueBytesMax = 150;
-    rig.write(deletions);
-    rig.run();
+    harness.runAndRead();
+    harness.model.maxValueBytes = 150;
+    harness.write(deletions);
+    harness.runUntilIdle();
     List<String> read = stream.readAll();
     String reason = " @12 etcdserver: response is too large";
     assertEquals(
         List.of("failed 1" + reason, "failed 2" + reason),
         read.stream().filter(message -> message.startsWith("failed")).sorted().toList());
-    rig.put("b", "1");
-    rig.checkComplete();
-    assertEquals(21, stream.seen(0).events.size());
-    assertEquals(11, stream.seen(3).events.size());
-    assertEquals(2, stream.seen(4).events.size());
-    assertEquals(3, stream.seen(5).events.size());
-    assertEquals(5, rig.store.gauges().synced());
+    harness.put("b", "1");
+    harness.checkComplete();
+    assertEquals(21, stream.watcher(0).events.size());
+    assertEquals(11, stream.watcher(3).events.size());
+    assertEquals(2, stream.watcher(4).events.size());
+    assertEquals(3, stream.watcher(5).events.size());
+    assertEquals(5, harness.store.stats().synced());
     stream.cancel(1);
-    rig.run();
+    harness.runUntilIdle();
     assertEquals(List.of("canceled 1 @13"), stream.readAll());
   }
 
   /** Of the revisions before it, some are left out by the history and some come empty. */
   @ParameterizedTest
   @ValueSource(ints = {1, 3, 4, 12})
-  void aRevisionTooLargeBehindNobodysEndsItsWatcherAfterAllBeforeIt(int nobodys) {
-    WatchTestHarness rig = withRing(300);
-    rig.put("a", "1");
-    rig.puts("z", nobodys);
-    rig.put("a", "x".repeat(400));
-    rig.put("b", "1");
-    rig.model.valueBytesMax = 150;
-    VerifyingWatchClient stream = rig.open();
+  void oversizedRevisionCancelsWatcherAfterDeliveringEarlierEvents(int unwatchedRevisions) {
+    WatchTestHarness harness = withRing(300);
+    harness.put("a", "1");
+    harness.putRepeatedly("z", unwatchedRevisions);
+    harness.put("a", "x".repeat(400));
+    harness.put("b", "1");
+    harness.model.maxValueBytes = 150;
+    VerifyingWatchClient stream = harness.newClient();
     stream.create(WatchTestHarness.watch(A, 2));
     stream.create(WatchTestHarness.watch(B, 2));
-    rig.run();
+    harness.runUntilIdle();
     assertEquals(
-        List.of("failed 0 @" + (nobodys + 4) + " etcdserver: response is too large"),
+        List.of("failed 0 @" + (unwatchedRevisions + 4) + " etcdserver: response is too large"),
         stream.readAll().stream().filter(message -> message.startsWith("failed")).toList());
-    rig.checkComplete();
-    assertEquals(1, stream.seen(0).events.size());
-    assertEquals(1, stream.seen(1).events.size());
+    harness.checkComplete();
+    assertEquals(1, stream.watcher(0).events.size());
+    assertEquals(1, stream.watcher(1).events.size());
   }
 
   /** Each range has all thirty keys; a turn may take 1,024 matches. */
   @ParameterizedTest
   @ValueSource(ints = {34, 35, 200})
-  void overlappingRangesAreMatchedInPortions(int ranges) {
-    WatchTestHarness rig = new WatchTestHarness(limits(16, 1 << 20, 1 << 24));
-    VerifyingWatchClient stream = rig.open();
+  void overlappingRangesAreMatchedIncrementally(int ranges) {
+    WatchTestHarness harness = new WatchTestHarness(limits(16, 1 << 20, 1 << 24));
+    VerifyingWatchClient stream = harness.newClient();
     for (int i = 0; i < ranges; i++) {
       stream.create(WatchTestHarness.watch(WatchTestHarness.range("k", "l" + i), 0));
     }
     stream.create(WatchTestHarness.watch(A, 0));
-    rig.runAndRead();
+    harness.runAndRead();
     InMemoryWatchHistory.Op[] puts = new InMemoryWatchHistory.Op[30];
     Arrays.setAll(puts, i -> new InMemoryWatchHistory.Op("k" + i, "v"));
-    rig.write(puts);
-    rig.put("a", "1");
-    rig.write(puts);
-    long largestTurn = 0;
-    for (long before = 0; rig.turn() + rig.cursorTurn() > 0; ) {
-      long queued = rig.store.gauges().pendingEvents();
-      largestTurn = Math.max(largestTurn, queued - before);
+    harness.write(puts);
+    harness.put("a", "1");
+    harness.write(puts);
+    long maxEventsPerIteration = 0;
+    for (long before = 0; harness.stepDispatcher() + harness.stepCatchUpWorker() > 0; ) {
+      long queued = harness.store.stats().pendingEvents();
+      maxEventsPerIteration = Math.max(maxEventsPerIteration, queued - before);
       before = queued;
     }
     // A turn finishes one stretch, goes on live, and reads one stretch itself.
-    assertTrue(largestTurn <= 3 * 1_024, "events in one turn: " + largestTurn);
-    rig.checkComplete();
+    assertTrue(maxEventsPerIteration <= 3 * 1_024, "events in one turn: " + maxEventsPerIteration);
+    harness.checkComplete();
     for (int i = 0; i < ranges; i++) {
-      assertEquals(60, stream.seen(i).events.size());
+      assertEquals(60, stream.watcher(i).events.size());
     }
-    assertEquals(1, stream.seen(ranges).events.size());
-    assertEquals(ranges + 1, rig.store.gauges().synced());
+    assertEquals(1, stream.watcher(ranges).events.size());
+    assertEquals(ranges + 1, harness.store.stats().synced());
   }
 
-  private static WatchSpec withPrevious(KeyRange range, boolean noDelete) {
+  private static WatchSpec withPrevKv(KeyRange range, boolean noDelete) {
     return new WatchSpec(range, 0, 0, false, false, noDelete, true, false);
   }
 
   @Test
-  void watchersWithNearCursorsShareOneScan() {
-    WatchTestHarness rig = new WatchTestHarness(limits(16, 1 << 20, 1 << 24));
+  void watchersWithCloseMinRevsShareOneScan() {
+    WatchTestHarness harness = new WatchTestHarness(limits(16, 1 << 20, 1 << 24));
     List<VerifyingWatchClient> streams = new ArrayList<>();
-    rig.puts("a", 1_000);
-    rig.turn();
-    while (rig.turn() > 0) {}
+    harness.putRepeatedly("a", 1_000);
+    harness.stepDispatcher();
+    while (harness.stepDispatcher() > 0) {}
     for (int i = 0; i < 100; i++) {
-      VerifyingWatchClient stream = rig.open();
+      VerifyingWatchClient stream = harness.newClient();
       streams.add(stream);
       stream.create(WatchTestHarness.watch(A, 2 + i % 3));
     }
-    rig.checkComplete();
+    harness.checkComplete();
     // The first stretch is handed out for whoever is in line; from then on they go together.
-    assertTrue(rig.store.gauges().diskRevisions() < 1_100, () -> rig.store.gauges().toString());
-    streams.forEach(stream -> assertTrue(stream.seen(0).events.size() >= 998));
+    assertTrue(
+        harness.store.stats().revisionsReadFromDisk() < 1_100,
+        () -> harness.store.stats().toString());
+    streams.forEach(stream -> assertTrue(stream.watcher(0).events.size() >= 998));
   }
 
   @Test
-  void aWatcherThatIsFarBehindDoesNotHoldUpLiveOnes() {
-    WatchTestHarness rig = new WatchTestHarness(limits(16, 1 << 20, 1 << 24));
-    VerifyingWatchClient behind = rig.open();
-    VerifyingWatchClient live = rig.open();
+  void unsyncedWatcherDoesNotDelaySyncedWatchers() {
+    WatchTestHarness harness = new WatchTestHarness(limits(16, 1 << 20, 1 << 24));
+    VerifyingWatchClient behind = harness.newClient();
+    VerifyingWatchClient live = harness.newClient();
     live.create(WatchTestHarness.watch(B, 0));
-    rig.run();
+    harness.runUntilIdle();
     live.readAll();
-    rig.puts("a", 500);
-    rig.run();
+    harness.putRepeatedly("a", 500);
+    harness.runUntilIdle();
     behind.create(WatchTestHarness.watch(A, 1));
-    rig.turn(); // handed to a cursor thread, which doesn't run
-    rig.put("b", "1");
-    rig.turn();
+    harness.stepDispatcher(); // handed to a cursor thread, which doesn't run
+    harness.put("b", "1");
+    harness.stepDispatcher();
     assertEquals("events 0 @502 x1", live.read());
-    rig.checkComplete();
+    harness.checkComplete();
   }
 
   @Test
   void overrunOfTheRingIsReadFromTheStore() {
-    WatchTestHarness rig = new WatchTestHarness(limits(16, 1 << 20, 1 << 20));
-    VerifyingWatchClient stream = rig.open();
+    WatchTestHarness harness = new WatchTestHarness(limits(16, 1 << 20, 1 << 20));
+    VerifyingWatchClient stream = harness.newClient();
     stream.create(WatchTestHarness.watch(A, 0));
-    rig.runAndRead();
-    rig.puts("a", 100); // the dispatcher had no turn meanwhile
-    rig.turn();
-    assertEquals(1, rig.store.gauges().unsynced());
-    rig.checkComplete();
-    assertEquals(100, stream.seen(0).events.size());
-    assertTrue(rig.store.gauges().diskRevisions() > 80);
+    harness.runAndRead();
+    harness.putRepeatedly("a", 100); // the dispatcher had no turn meanwhile
+    harness.stepDispatcher();
+    assertEquals(1, harness.store.stats().unsynced());
+    harness.checkComplete();
+    assertEquals(100, stream.watcher(0).events.size());
+    assertTrue(harness.store.stats().revisionsReadFromDisk() > 80);
   }
 
   @Test
-  void compactionLooksAtLaggingWatchersOnly() {
-    WatchTestHarness rig = new WatchTestHarness(limits(16, 4_096, 1 << 20));
-    VerifyingWatchClient live = rig.open();
+  void compactionCancelsOnlyUnsyncedWatchers() {
+    WatchTestHarness harness = new WatchTestHarness(limits(16, 4_096, 1 << 20));
+    VerifyingWatchClient live = harness.newClient();
     live.create(WatchTestHarness.watch(B, 0));
-    VerifyingWatchClient slow = rig.open();
+    VerifyingWatchClient slow = harness.newClient();
     slow.create(WatchTestHarness.watch(A, 0));
-    rig.runAndRead();
-    rig.puts("a", 100);
-    rig.run();
-    rig.compact(101);
-    rig.run();
-    assertEquals(1, rig.store.gauges().watchers());
+    harness.runAndRead();
+    harness.putRepeatedly("a", 100);
+    harness.runUntilIdle();
+    harness.compact(101);
+    harness.runUntilIdle();
+    assertEquals(1, harness.store.stats().watchers());
     // What was queued before stays true and is delivered, then the end.
     List<String> read = slow.readAll();
     assertEquals("compacted 0 101", read.get(read.size() - 1));
-    rig.put("b", "1");
-    rig.run();
+    harness.put("b", "1");
+    harness.runUntilIdle();
     assertEquals(List.of("events 0 @102 x1"), live.readAll());
   }
 }

@@ -33,23 +33,23 @@ final class VerifyingWatchClient implements WatchMessage.Visitor<String> {
     final List<Event> events = new ArrayList<>();
 
     /** For each event, whether it arrived with a previous value. */
-    final List<Boolean> hadPrevious = new ArrayList<>();
+    final List<Boolean> hadPrevKv = new ArrayList<>();
 
-    private final List<Event> pieces = new ArrayList<>();
+    private final List<Event> fragments = new ArrayList<>();
     private long lastProgress;
-    long next;
+    long nextRevision;
 
     /** The compact revision that ended it; the highest number when something else did. */
-    long compacted;
+    long compactRevision;
 
     ObservedWatcher(WatchSpec spec, long createdRevision) {
       this.spec = spec;
       this.createdRevision = createdRevision;
-      this.next = begin();
+      this.nextRevision = firstRevision();
     }
 
     /** The first revision that the watcher covers. */
-    long begin() {
+    long firstRevision() {
       return spec.startRevision() == 0 ? createdRevision + 1 : spec.startRevision();
     }
   }
@@ -60,16 +60,16 @@ final class VerifyingWatchClient implements WatchMessage.Visitor<String> {
   private final InMemoryWatchHistory model;
   private final WatchHistory member;
   private final WatchStream stream;
-  private final WatchResponseRecorder transcript = new WatchResponseRecorder();
-  private final Deque<PendingCreate> created = new ArrayDeque<>();
-  private final Deque<Long> canceled = new ArrayDeque<>();
-  private final Map<Long, ObservedWatcher> seen = new HashMap<>();
+  private final WatchResponseRecorder recorder = new WatchResponseRecorder();
+  private final Deque<PendingCreate> pendingCreates = new ArrayDeque<>();
+  private final Deque<Long> pendingCancels = new ArrayDeque<>();
+  private final Map<Long, ObservedWatcher> watchers = new HashMap<>();
 
   /** There may be something to read: the stream called, or gave something the last time. */
-  private volatile boolean called;
+  private volatile boolean readable;
 
-  private long expectedPieceOf = -1;
-  private long lastOfAll;
+  private long fragmentedWatchId = -1;
+  private long lastProgressAll;
   private long highestProgress;
   int compactCancels;
 
@@ -85,11 +85,11 @@ final class VerifyingWatchClient implements WatchMessage.Visitor<String> {
     this.model = model;
     this.member = member;
     this.stream =
-        store.open(
+        store.newWatchStream(
             "test",
             WatchAuthorizer.ALLOW_ALL,
             () -> {
-              called = true;
+              readable = true;
               onOutbound.run();
             });
   }
@@ -99,25 +99,25 @@ final class VerifyingWatchClient implements WatchMessage.Visitor<String> {
   }
 
   void create(WatchSpec spec) {
-    created.add(new PendingCreate(spec, member.revision()));
+    pendingCreates.add(new PendingCreate(spec, member.revision()));
     stream.create(spec);
   }
 
   void cancel(long id) {
-    canceled.add(id);
+    pendingCancels.add(id);
     stream.cancel(id);
   }
 
   void progress() {
-    stream.requestProgress();
+    stream.requestProgressAll();
   }
 
-  ObservedWatcher seen(long id) {
-    return present(seen.get(id), "no watcher " + id);
+  ObservedWatcher watcher(long id) {
+    return requirePresent(watchers.get(id), "no watcher " + id);
   }
 
-  Map<Long, ObservedWatcher> all() {
-    return seen;
+  Map<Long, ObservedWatcher> watchers() {
+    return watchers;
   }
 
   /** Reads one message and says what it was; null when there is none or nobody called. */
@@ -126,25 +126,25 @@ final class VerifyingWatchClient implements WatchMessage.Visitor<String> {
   }
 
   /** As above, with room for some lists only; those refused are asked for again the next time. */
-  @Nullable String read(LongPredicate room) {
-    if (!called) {
+  @Nullable String read(LongPredicate hasCapacity) {
+    if (!readable) {
       return null;
     }
-    called = false;
+    readable = false;
     WatchMessage message =
         stream.poll(
             size -> {
-              boolean taken = room.test(size);
-              if (!taken) {
-                called = true;
+              boolean accepted = hasCapacity.test(size);
+              if (!accepted) {
+                readable = true;
               }
-              return taken;
+              return accepted;
             });
     if (message == null) {
       return null;
     }
-    called = true;
-    return message.on(this);
+    readable = true;
+    return message.accept(this);
   }
 
   /** Reads all there is. */
@@ -158,136 +158,137 @@ final class VerifyingWatchClient implements WatchMessage.Visitor<String> {
 
   /** Nothing may be missing once everything is quiet. */
   void checkComplete() {
-    assertTrue(created.isEmpty(), () -> "I7: unanswered creates " + created);
-    seen.forEach(
+    assertTrue(pendingCreates.isEmpty(), () -> "I7: unanswered creates " + pendingCreates);
+    watchers.forEach(
         (id, watcher) -> {
-          if (watcher.compacted == 0) {
-            List<Event> missing = model.events(watcher.spec, watcher.next, Long.MAX_VALUE);
+          if (watcher.compactRevision == 0) {
+            List<Event> missing = model.events(watcher.spec, watcher.nextRevision, Long.MAX_VALUE);
             assertEquals(List.of(), missing, () -> "missing at the end by watcher " + id);
           }
         });
   }
 
   /** What the judge of real clusters says about this stream. */
-  void judge(EventLog log, long until) {
-    assertEquals(List.of(), transcript.violations(log, until), "violations");
+  void verifyAgainstLog(EventLog log, long until) {
+    assertEquals(List.of(), recorder.violations(log, until), "violations");
   }
 
   @Override
   public String created(WatchMessage.Created message) {
-    checkNoPieceOpen(-1);
-    PendingCreate asked = nextCreate();
-    WatchSpec spec = asked.spec();
-    assertTrue(message.revision() >= asked.revision(), "created before what was readable");
+    checkNoFragmentPending(-1);
+    PendingCreate pending = nextCreate();
+    WatchSpec spec = pending.spec();
+    assertTrue(message.revision() >= pending.revision(), "created before what was readable");
     if (spec.watchId() != 0) {
       assertEquals(spec.watchId(), message.watchId());
     }
     assertTrue(message.watchId() != -1, "id -1 was handed out");
     ObservedWatcher old =
-        seen.put(message.watchId(), new ObservedWatcher(spec, message.revision()));
+        watchers.put(message.watchId(), new ObservedWatcher(spec, message.revision()));
     assertTrue(old == null, () -> "id " + message.watchId() + " is taken");
-    transcript.created(spec, message);
+    recorder.created(spec, message);
     return "created " + message.watchId() + " @" + message.revision();
   }
 
   @Override
-  public String refused(WatchMessage.Rejected message) {
-    checkNoPieceOpen(-1);
+  public String rejected(WatchMessage.Rejected message) {
+    checkNoFragmentPending(-1);
     nextCreate();
     return "refused @" + message.revision() + " " + message.reason();
   }
 
   @Override
   public String canceled(WatchMessage.Canceled message) {
-    expectedPieceOf = -1;
-    assertTrue(canceled.remove(message.watchId()), "canceled without being asked");
-    seen.remove(message.watchId());
-    transcript.canceled(message);
+    fragmentedWatchId = -1;
+    assertTrue(pendingCancels.remove(message.watchId()), "canceled without being asked");
+    watchers.remove(message.watchId());
+    recorder.canceled(message);
     return "canceled " + message.watchId() + " @" + message.revision();
   }
 
   @Override
   public String compacted(WatchMessage.Compacted message) {
-    checkNoPieceOpen(-1);
-    ObservedWatcher watcher = live(message.watchId());
+    checkNoFragmentPending(-1);
+    ObservedWatcher watcher = activeWatcher(message.watchId());
     assertTrue(
-        watcher.next < message.compactRevision(),
-        () -> "ended at " + watcher.next + " by compaction " + message.compactRevision());
+        watcher.nextRevision < message.compactRevision(),
+        () -> "ended at " + watcher.nextRevision + " by compaction " + message.compactRevision());
     assertTrue(message.revision() > 0, "header 0");
     assertEquals(member.compactRevision(), message.compactRevision(), "not the present compaction");
-    watcher.compacted = message.compactRevision();
+    watcher.compactRevision = message.compactRevision();
     compactCancels++;
-    transcript.compacted(message);
+    recorder.compacted(message);
     return "compacted " + message.watchId() + " " + message.compactRevision();
   }
 
   @Override
   public String failed(WatchMessage.Failed message) {
-    checkNoPieceOpen(-1);
-    live(message.watchId()).compacted = Long.MAX_VALUE;
-    transcript.failed(message);
+    checkNoFragmentPending(-1);
+    activeWatcher(message.watchId()).compactRevision = Long.MAX_VALUE;
+    recorder.failed(message);
     return "failed " + message.watchId() + " @" + message.revision() + " " + message.reason();
   }
 
   @Override
   public String events(WatchMessage.Events message) {
     long id = message.watchId();
-    checkNoPieceOpen(id);
-    ObservedWatcher watcher = live(id);
+    checkNoFragmentPending(id);
+    ObservedWatcher watcher = activeWatcher(id);
     for (EncodedEvent event : message.events()) {
-      watcher.pieces.add(parse(event));
+      watcher.fragments.add(parse(event));
     }
     if (message.fragment()) {
       assertTrue(watcher.spec.fragment(), "a piece nobody asked for");
-      expectedPieceOf = id;
+      fragmentedWatchId = id;
       return "piece " + id + " x" + message.events().size();
     }
-    expectedPieceOf = -1;
-    List<Event> expected = model.events(watcher.spec, watcher.next, message.revision());
-    watcher.pieces.forEach(event -> watcher.hadPrevious.add(event.hasPrevKv()));
-    restorePrevious(expected, watcher.pieces);
+    fragmentedWatchId = -1;
+    List<Event> expected = model.events(watcher.spec, watcher.nextRevision, message.revision());
+    watcher.fragments.forEach(event -> watcher.hadPrevKv.add(event.hasPrevKv()));
+    restoreCompactedPrevKv(expected, watcher.fragments);
     assertEquals(
         expected,
-        watcher.pieces,
-        () -> "watcher " + id + " from " + watcher.next + " to header " + message.revision());
+        watcher.fragments,
+        () ->
+            "watcher " + id + " from " + watcher.nextRevision + " to header " + message.revision());
     assertTrue(!expected.isEmpty(), "an empty list");
-    transcript.events(message, watcher.pieces);
-    watcher.events.addAll(watcher.pieces);
-    watcher.pieces.clear();
-    watcher.next = message.revision() + 1;
+    recorder.events(message, watcher.fragments);
+    watcher.events.addAll(watcher.fragments);
+    watcher.fragments.clear();
+    watcher.nextRevision = message.revision() + 1;
     return "events " + id + " @" + message.revision() + " x" + expected.size();
   }
 
   @Override
   public String progress(WatchMessage.Progress message) {
-    checkNoPieceOpen(-1);
+    checkNoFragmentPending(-1);
     long revision = message.revision();
     assertTrue(revision > 0, "progress 0");
-    assertTrue(revision >= lastOfAll, "I5: progress behind that of the whole stream");
+    assertTrue(revision >= lastProgressAll, "I5: progress behind that of the whole stream");
     highestProgress = Math.max(highestProgress, revision);
-    if (message.watchId() == WatchMessage.WHOLE_STREAM) {
+    if (message.watchId() == WatchMessage.ALL_WATCHERS_ID) {
       assertEquals(highestProgress, revision, "I5: progress of the whole stream went back");
-      lastOfAll = revision;
-      seen.values().stream()
-          .filter(watcher -> watcher.compacted == 0)
+      lastProgressAll = revision;
+      watchers.values().stream()
+          .filter(watcher -> watcher.compactRevision == 0)
           .forEach(watcher -> checkBookmark(watcher, revision));
     } else {
-      checkBookmark(live(message.watchId()), revision);
+      checkBookmark(activeWatcher(message.watchId()), revision);
     }
-    transcript.progress(message);
+    recorder.progress(message);
     return "progress " + message.watchId() + " @" + revision;
   }
 
   /** Compaction may have removed a previous value, and nothing else. */
-  private void restorePrevious(List<Event> expected, List<Event> pieces) {
-    if (expected.size() != pieces.size()) {
+  private void restoreCompactedPrevKv(List<Event> expected, List<Event> fragments) {
+    if (expected.size() != fragments.size()) {
       return;
     }
-    for (int i = 0; i < pieces.size(); i++) {
+    for (int i = 0; i < fragments.size(); i++) {
       Event want = expected.get(i);
       boolean compacted = want.getKv().getModRevision() <= member.compactRevision();
-      if (compacted && want.hasPrevKv() && !pieces.get(i).hasPrevKv()) {
-        pieces.set(i, pieces.get(i).toBuilder().setPrevKv(want.getPrevKv()).build());
+      if (compacted && want.hasPrevKv() && !fragments.get(i).hasPrevKv()) {
+        fragments.set(i, fragments.get(i).toBuilder().setPrevKv(want.getPrevKv()).build());
       }
     }
   }
@@ -295,37 +296,37 @@ final class VerifyingWatchClient implements WatchMessage.Visitor<String> {
   private void checkBookmark(ObservedWatcher watcher, long revision) {
     assertTrue(revision >= watcher.lastProgress, "I5: progress went back");
     watcher.lastProgress = revision;
-    assertTrue(revision >= watcher.next - 1, "I5: progress behind what was delivered");
+    assertTrue(revision >= watcher.nextRevision - 1, "I5: progress behind what was delivered");
     assertTrue(revision >= watcher.createdRevision, "progress behind created");
     assertTrue(
         revision >= watcher.spec.startRevision(),
         () -> "20221: progress " + revision + " before the start of " + watcher.spec);
     assertEquals(
         List.of(),
-        model.events(watcher.spec, watcher.next, revision),
+        model.events(watcher.spec, watcher.nextRevision, revision),
         () -> "15220: progress " + revision + " ahead of events");
-    watcher.next = Math.max(watcher.next, revision + 1);
+    watcher.nextRevision = Math.max(watcher.nextRevision, revision + 1);
   }
 
-  private void checkNoPieceOpen(long id) {
-    if (canceled.contains(expectedPieceOf)) {
-      expectedPieceOf = -1; // the rest went with the watcher
+  private void checkNoFragmentPending(long id) {
+    if (pendingCancels.contains(fragmentedWatchId)) {
+      fragmentedWatchId = -1; // the rest went with the watcher
     }
     assertTrue(
-        expectedPieceOf == -1 || expectedPieceOf == id, "something between pieces of a list");
+        fragmentedWatchId == -1 || fragmentedWatchId == id, "something between pieces of a list");
   }
 
-  private ObservedWatcher live(long id) {
-    ObservedWatcher watcher = present(seen.get(id), "message of unknown watcher " + id);
-    assertEquals(0, watcher.compacted, "I7: message after the end");
+  private ObservedWatcher activeWatcher(long id) {
+    ObservedWatcher watcher = requirePresent(watchers.get(id), "message of unknown watcher " + id);
+    assertEquals(0, watcher.compactRevision, "I7: message after the end");
     return watcher;
   }
 
   private PendingCreate nextCreate() {
-    return present(created.poll(), "created without being asked");
+    return requirePresent(pendingCreates.poll(), "created without being asked");
   }
 
-  private static <T> T present(@Nullable T value, String message) {
+  private static <T> T requirePresent(@Nullable T value, String message) {
     assertNotNull(value, message);
     return value;
   }
@@ -333,8 +334,8 @@ final class VerifyingWatchClient implements WatchMessage.Visitor<String> {
   private static Event parse(EncodedEvent event) {
     try {
       return Event.parseFrom(event.bytes());
-    } catch (InvalidProtocolBufferException broken) {
-      throw new AssertionError(broken);
+    } catch (InvalidProtocolBufferException failure) {
+      throw new AssertionError(failure);
     }
   }
 }

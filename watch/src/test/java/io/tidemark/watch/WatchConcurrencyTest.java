@@ -36,11 +36,11 @@ final class WatchConcurrencyTest {
       for (int i = 0; i < 8; i++) {
         Reader reader = new Reader(model, store, transport);
         readers.add(reader);
-        reader.probe.create(WatchTestHarness.watch(WatchTestHarness.key("k" + i % 4), 1));
-        reader.probe.create(WatchTestHarness.watch(WatchTestHarness.range("k", "l"), i % 2));
+        reader.client.create(WatchTestHarness.watch(WatchTestHarness.key("k" + i % 4), 1));
+        reader.client.create(WatchTestHarness.watch(WatchTestHarness.range("k", "l"), i % 2));
       }
       for (int i = 0; i < WRITES; i++) {
-        store.publish(
+        store.notify(
             List.of(
                 Objects.requireNonNull(
                     model.write(List.of(new InMemoryWatchHistory.Op("k" + i % 7, "v" + i))))));
@@ -48,11 +48,11 @@ final class WatchConcurrencyTest {
           for (int lost = 0; lost < 1_000; lost++) {
             model.write(List.of(new InMemoryWatchHistory.Op("k0", "lost" + lost)));
           }
-          store.restored();
+          store.restore();
         }
       }
       // The last write ends each reader.
-      store.publish(
+      store.notify(
           List.of(
               Objects.requireNonNull(
                   model.write(
@@ -66,20 +66,20 @@ final class WatchConcurrencyTest {
         reader.awaitRevision(last, fault);
       }
       readers.forEach(reader -> assertNull(reader.failure.get()));
-      readers.forEach(reader -> reader.probe.checkComplete());
-      readers.forEach(reader -> reader.probe.stream().close());
+      readers.forEach(reader -> reader.client.checkComplete());
+      readers.forEach(reader -> reader.client.stream().close());
     } finally {
       transport.shutdown();
       assertTrue(transport.awaitTermination(10, TimeUnit.SECONDS));
     }
     assertNull(fault.get());
-    assertEquals(0, store.gauges().queuedBytes());
-    assertEquals(0, store.gauges().streams());
+    assertEquals(0, store.stats().queuedBytes());
+    assertEquals(0, store.stats().streams());
   }
 
   /** Polls on the transport's threads, one task at a time, whenever it is called back. */
   private static final class Reader {
-    private final VerifyingWatchClient probe;
+    private final VerifyingWatchClient client;
     private final ExecutorService transport;
     private final AtomicReference<Throwable> failure = new AtomicReference<>();
     private final CountDownLatch done = new CountDownLatch(1);
@@ -87,7 +87,7 @@ final class WatchConcurrencyTest {
 
     Reader(InMemoryWatchHistory model, WatchableStore store, ExecutorService transport) {
       this.transport = transport;
-      this.probe = new VerifyingWatchClient(model, store, this::onOutbound);
+      this.client = new VerifyingWatchClient(model, store, this::onOutbound);
     }
 
     private void onOutbound() {
@@ -97,27 +97,28 @@ final class WatchConcurrencyTest {
     }
 
     private void drain() {
-      synchronized (probe) {
+      synchronized (client) {
         try {
-          probe.readAll();
+          client.readAll();
           checkDone();
-        } catch (AssertionError | RuntimeException broken) {
-          failure.compareAndSet(null, broken);
+        } catch (AssertionError | RuntimeException e) {
+          failure.compareAndSet(null, e);
           done.countDown();
         }
       }
     }
 
     private void checkDone() {
-      if (probe.all().size() == 2
-          && probe.all().values().stream().allMatch(watcher -> watcher.next > until)) {
+      if (client.watchers().size() == 2
+          && client.watchers().values().stream()
+              .allMatch(watcher -> watcher.nextRevision > until)) {
         done.countDown();
       }
     }
 
     void awaitRevision(long revision, AtomicReference<Throwable> fault)
         throws InterruptedException {
-      synchronized (probe) {
+      synchronized (client) {
         until = revision;
         checkDone();
       }

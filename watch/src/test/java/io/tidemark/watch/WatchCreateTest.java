@@ -17,11 +17,11 @@ final class WatchCreateTest {
   private static final KeyRange A = WatchTestHarness.key("a");
   private static final KeyRange ALL = KeyRange.from(WatchTestHarness.bytes("\0"));
 
-  private final WatchTestHarness rig = new WatchTestHarness(WatchTestHarness.SMALL);
-  private final VerifyingWatchClient stream = rig.open();
+  private final WatchTestHarness harness = new WatchTestHarness(WatchTestHarness.SMALL_LIMITS);
+  private final VerifyingWatchClient stream = harness.newClient();
 
-  private List<String> answers() {
-    rig.run();
+  private List<String> responses() {
+    harness.runUntilIdle();
     return stream.readAll();
   }
 
@@ -34,7 +34,7 @@ final class WatchCreateTest {
     stream.create(WatchTestHarness.watch(A, 0));
     assertEquals(
         List.of("created 0 @1", "created 1 @1", "created 2 @1", "created 3 @1", "created 4 @1"),
-        answers());
+        responses());
   }
 
   @Test
@@ -42,7 +42,7 @@ final class WatchCreateTest {
     stream.create(WatchTestHarness.watch(A, 0));
     stream.cancel(0);
     stream.create(WatchTestHarness.watch(A, 0));
-    rig.run();
+    harness.runUntilIdle();
     assertEquals(new WatchMessage.Created(0, 1), stream.stream().poll());
     assertEquals(new WatchMessage.Canceled(0, 1), stream.stream().poll());
     assertEquals(new WatchMessage.Created(1, 1), stream.stream().poll());
@@ -50,7 +50,7 @@ final class WatchCreateTest {
   }
 
   @Test
-  void refusalsKeepTheirPlaceAndTheStreamLives() {
+  void rejectionsKeepRequestOrderAndLeaveStreamOpen() {
     stream.create(WatchTestHarness.watch(WatchTestHarness.range("b", "a"), 0));
     stream.create(WatchTestHarness.watch(WatchTestHarness.range("b", "b"), 0));
     stream.create(WatchTestHarness.watch(A, 0, 5));
@@ -67,19 +67,19 @@ final class WatchCreateTest {
             "refused @1 etcdserver: mvcc: required revision has been compacted",
             "refused @1 mvcc: duplicate watch ID provided on the WatchStream",
             "created 0 @1"),
-        answers());
-    rig.put("a", "1");
-    rig.run();
+        responses());
+    harness.put("a", "1");
+    harness.runUntilIdle();
     assertEquals(2, stream.readAll().size());
     stream.checkComplete();
   }
 
   @Test
-  void aRejectionFromOutsideKeepsItsPlace() {
+  void externalRejectionKeepsRequestOrder() {
     stream.stream().create(WatchTestHarness.watch(A, 0));
     stream.stream().reject("no");
     stream.stream().create(WatchTestHarness.watch(A, 0));
-    rig.run();
+    harness.runUntilIdle();
     assertEquals(new WatchMessage.Created(0, 1), stream.stream().poll());
     assertEquals(new WatchMessage.Rejected("no", 1), stream.stream().poll());
     assertEquals(new WatchMessage.Created(1, 1), stream.stream().poll());
@@ -87,51 +87,51 @@ final class WatchCreateTest {
 
   @Test
   void startZeroCoversExactlyWhatComesAfterTheHeader() {
-    rig.puts("a", 3); // not dispatched yet: registration counts, not dispatch
+    harness.putRepeatedly("a", 3); // not dispatched yet: registration counts, not dispatch
     stream.create(WatchTestHarness.watch(A, 0));
-    rig.put("a", "next");
+    harness.put("a", "next");
     // The request is carried out when revision 5 is readable.
-    assertEquals(List.of("created 0 @5"), answers());
-    rig.put("a", "6");
-    assertEquals(List.of("events 0 @6 x1"), answers());
+    assertEquals(List.of("created 0 @5"), responses());
+    harness.put("a", "6");
+    assertEquals(List.of("events 0 @6 x1"), responses());
   }
 
   @Test
   void aStartInThePastIsReplayedThenLive() {
-    rig.puts("a", 3);
-    rig.run();
+    harness.putRepeatedly("a", 3);
+    harness.runUntilIdle();
     stream.create(WatchTestHarness.watch(A, 2));
-    assertEquals(List.of("created 0 @4", "events 0 @4 x3"), answers());
-    rig.put("a", "5");
-    assertEquals(List.of("events 0 @5 x1"), answers());
-    assertEquals(0, rig.store.gauges().diskRevisions());
+    assertEquals(List.of("created 0 @4", "events 0 @4 x3"), responses());
+    harness.put("a", "5");
+    assertEquals(List.of("events 0 @5 x1"), responses());
+    assertEquals(0, harness.store.stats().revisionsReadFromDisk());
   }
 
   @Test
   void aStartInTheFutureIsSilentTillThen() {
     stream.create(WatchTestHarness.watch(A, 5));
-    rig.puts("a", 3);
-    assertEquals(List.of("created 0 @4"), answers());
-    rig.puts("a", 2);
-    assertEquals(List.of("events 0 @6 x2"), answers());
+    harness.putRepeatedly("a", 3);
+    assertEquals(List.of("created 0 @4"), responses());
+    harness.putRepeatedly("a", 2);
+    assertEquals(List.of("events 0 @6 x2"), responses());
   }
 
   @Test
   void aStartAtTheCompactRevisionIsAllowedAndBelowItIsNot() {
-    rig.puts("a", 5);
-    rig.run();
-    rig.compact(4);
+    harness.putRepeatedly("a", 5);
+    harness.runUntilIdle();
+    harness.compact(4);
     stream.create(WatchTestHarness.watch(A, 4));
     stream.create(WatchTestHarness.watch(A, 3));
     assertEquals(
-        List.of("created 0 @6", "created 1 @6", "compacted 1 4", "events 0 @6 x3"), answers());
-    assertEquals(1, rig.store.gauges().watchers());
+        List.of("created 0 @6", "created 1 @6", "compacted 1 4", "events 0 @6 x3"), responses());
+    assertEquals(1, harness.store.stats().watchers());
   }
 
   @Test
   void aCompactedWatcherKeepsItsIdUntilItIsCancelled() {
-    rig.puts("a", 5);
-    rig.compact(4);
+    harness.putRepeatedly("a", 5);
+    harness.compact(4);
     stream.create(WatchTestHarness.watch(A, 1, 9));
     stream.create(WatchTestHarness.watch(A, 0, 9));
     assertEquals(
@@ -139,188 +139,189 @@ final class WatchCreateTest {
             "created 9 @6",
             "refused @6 mvcc: duplicate watch ID provided on the WatchStream",
             "compacted 9 4"),
-        answers());
+        responses());
     stream.cancel(9);
     stream.create(WatchTestHarness.watch(A, 0, 9));
-    assertEquals(List.of("canceled 9 @6", "created 9 @6"), answers());
+    assertEquals(List.of("canceled 9 @6", "created 9 @6"), responses());
   }
 
   @Test
-  void watchersBeyondTheBudgetOfTheMemberAreRefused() {
-    String refused = "refused @2 etcdserver: too many requests";
-    WatchTestHarness full = new WatchTestHarness(WatchLimits.ofHeap(6 * Watcher.bytes(A)));
+  void rejectsWatchersBeyondMemoryLimit() {
+    String rejected = "refused @2 etcdserver: too many requests";
+    WatchTestHarness full = new WatchTestHarness(WatchLimits.forHeapSize(6 * Watcher.bytes(A)));
     full.put("a", "1");
-    VerifyingWatchClient first = full.open();
+    VerifyingWatchClient first = full.newClient();
     first.create(WatchTestHarness.watch(A, 0));
     first.create(WatchTestHarness.watch(A, 0));
-    full.run();
-    VerifyingWatchClient second = full.open();
+    full.runUntilIdle();
+    VerifyingWatchClient second = full.newClient();
     second.create(WatchTestHarness.watch(A, 0));
     second.create(WatchTestHarness.watch(A, 0));
-    full.run();
-    assertEquals(List.of("created 0 @2", refused), second.readAll());
+    full.runUntilIdle();
+    assertEquals(List.of("created 0 @2", rejected), second.readAll());
     first.cancel(0);
-    full.run();
+    full.runUntilIdle();
     second.create(WatchTestHarness.watch(A, 0));
     second.create(WatchTestHarness.watch(A, 0));
-    full.run();
-    assertEquals(List.of("created 1 @2", refused), second.readAll());
+    full.runUntilIdle();
+    assertEquals(List.of("created 1 @2", rejected), second.readAll());
     for (VerifyingWatchClient stream : List.of(first, second)) {
-      full.forget(stream);
+      full.removeClient(stream);
       stream.stream().close();
-      full.run();
+      full.runUntilIdle();
     }
-    VerifyingWatchClient third = full.open();
+    VerifyingWatchClient third = full.newClient();
     for (int i = 0; i < 4; i++) {
       third.create(WatchTestHarness.watch(A, 0));
     }
-    full.run();
-    assertEquals(List.of("created 0 @2", "created 1 @2", "created 2 @2", refused), third.readAll());
+    full.runUntilIdle();
+    assertEquals(
+        List.of("created 0 @2", "created 1 @2", "created 2 @2", rejected), third.readAll());
     full.put("a", "2");
     full.checkComplete();
   }
 
   @Test
-  void aCancelOfAnUnknownIdGetsNoAnswer() {
+  void cancelOfUnknownIdGetsNoResponse() {
     stream.stream().cancel(3);
-    assertEquals(List.of(), answers());
+    assertEquals(List.of(), responses());
     stream.create(WatchTestHarness.watch(A, 0));
     stream.cancel(0);
     stream.stream().cancel(0);
-    assertEquals(List.of("created 0 @1", "canceled 0 @1"), answers());
+    assertEquals(List.of("created 0 @1", "canceled 0 @1"), responses());
   }
 
   @Test
   void cancelPurgesWhatIsQueuedSoThatAReusedIdStartsClean() {
     stream.create(WatchTestHarness.watch(A, 0, 7));
-    assertEquals(List.of("created 7 @1"), answers());
-    rig.puts("a", 3);
-    rig.run();
+    assertEquals(List.of("created 7 @1"), responses());
+    harness.putRepeatedly("a", 3);
+    harness.runUntilIdle();
     stream.cancel(7);
     stream.create(WatchTestHarness.watch(WatchTestHarness.key("b"), 0, 7));
-    assertEquals(List.of("canceled 7 @4", "created 7 @4"), answers());
-    rig.put("a", "x");
-    rig.put("b", "y");
-    assertEquals(List.of("events 7 @6 x1"), answers());
-    assertEquals(0, rig.store.gauges().queuedBytes());
+    assertEquals(List.of("canceled 7 @4", "created 7 @4"), responses());
+    harness.put("a", "x");
+    harness.put("b", "y");
+    assertEquals(List.of("events 7 @6 x1"), responses());
+    assertEquals(0, harness.store.stats().queuedBytes());
   }
 
   @Test
   void cancelFindsAWatcherInTheMiddleOfACatchUp() {
-    WatchTestHarness disk = new WatchTestHarness(WatchTestHarness.SMALL);
-    VerifyingWatchClient reader = disk.open();
-    disk.puts("a", 60);
-    disk.turn();
+    WatchTestHarness disk = new WatchTestHarness(WatchTestHarness.SMALL_LIMITS);
+    VerifyingWatchClient reader = disk.newClient();
+    disk.putRepeatedly("a", 60);
+    disk.stepDispatcher();
     reader.create(WatchTestHarness.watch(A, 1, 7));
-    disk.turn(); // handed to a cursor thread
-    disk.cursorTurn(); // read, not taken in yet
+    disk.stepDispatcher(); // handed to a cursor thread
+    disk.stepCatchUpWorker(); // read, not taken in yet
     reader.cancel(7);
     reader.create(WatchTestHarness.watch(WatchTestHarness.key("b"), 0, 7));
     disk.runAndRead();
-    assertEquals(List.of(), reader.seen(7).events);
-    assertTrue(disk.store.gauges().diskRevisions() > 0);
+    assertEquals(List.of(), reader.watcher(7).events);
+    assertTrue(disk.store.stats().revisionsReadFromDisk() > 0);
   }
 
   @Test
   void createdIsNotStuckBehindEvents() {
     stream.create(WatchTestHarness.watch(ALL, 0));
-    answers();
-    rig.puts("a", 8);
-    rig.run();
+    responses();
+    harness.putRepeatedly("a", 8);
+    harness.runUntilIdle();
     stream.create(WatchTestHarness.watch(A, 0));
-    rig.run();
+    harness.runUntilIdle();
     assertEquals("created 1 @9", stream.read());
     assertEquals("events 0 @9 x8", stream.read());
   }
 
   @Test
-  void filtersDropEventsAndEmptyListsAreNotSent() {
+  void filtersDropEventsAndEmptyBatchesAreNotSent() {
     stream.create(new WatchSpec(A, 0, 1, false, true, false, false, false));
     stream.create(new WatchSpec(A, 0, 2, false, false, true, false, false));
     stream.create(new WatchSpec(A, 0, 3, false, true, true, false, false));
-    answers();
-    rig.put("a", "1");
-    assertEquals(List.of("events 2 @2 x1"), answers());
-    rig.delete("a");
-    assertEquals(List.of("events 1 @3 x1"), answers());
+    responses();
+    harness.put("a", "1");
+    assertEquals(List.of("events 2 @2 x1"), responses());
+    harness.delete("a");
+    assertEquals(List.of("events 1 @3 x1"), responses());
   }
 
   @Test
   void twoWatchersOnOneKeyDifferInPreviousValuesOnly() {
     stream.create(new WatchSpec(A, 0, 1, false, false, false, true, false));
     stream.create(new WatchSpec(A, 0, 2, false, false, false, false, false));
-    answers();
-    rig.put("a", "1");
-    rig.put("a", "2");
-    rig.delete("a");
-    rig.put("a", "3");
-    rig.runAndRead();
-    assertEquals(List.of(false, true, true, false), hasPrevious(stream.seen(1)));
-    assertEquals(List.of(false, false, false, false), hasPrevious(stream.seen(2)));
+    responses();
+    harness.put("a", "1");
+    harness.put("a", "2");
+    harness.delete("a");
+    harness.put("a", "3");
+    harness.runAndRead();
+    assertEquals(List.of(false, true, true, false), hasPrevKv(stream.watcher(1)));
+    assertEquals(List.of(false, false, false, false), hasPrevKv(stream.watcher(2)));
   }
 
   /** The previous version is below the compact revision, although the ring still has it. */
   @Test
   void noPreviousValueAtTheCompactRevision() {
-    rig.put("a", "1");
-    rig.put("a", "2");
-    rig.put("a", "3");
-    rig.run();
-    rig.compact(3);
+    harness.put("a", "1");
+    harness.put("a", "2");
+    harness.put("a", "3");
+    harness.runUntilIdle();
+    harness.compact(3);
     stream.create(new WatchSpec(A, 3, 1, false, false, false, true, false));
-    rig.runAndRead();
-    assertEquals(List.of(false, true), hasPrevious(stream.seen(1)));
+    harness.runAndRead();
+    assertEquals(List.of(false, true), hasPrevKv(stream.watcher(1)));
   }
 
-  private static List<Boolean> hasPrevious(VerifyingWatchClient.ObservedWatcher watcher) {
-    return watcher.hadPrevious;
+  private static List<Boolean> hasPrevKv(VerifyingWatchClient.ObservedWatcher watcher) {
+    return watcher.hadPrevKv;
   }
 
   @Test
-  void oneRevisionIsOneListUnlessPiecesAreAllowed() {
+  void revisionIsOneResponseUnlessFragmentationIsEnabled() {
     stream.create(new WatchSpec(ALL, 0, 1, false, false, false, false, true));
     stream.create(new WatchSpec(ALL, 0, 2, false, false, false, false, false));
-    answers();
+    responses();
     String big = "x".repeat(180);
-    rig.write(
+    harness.write(
         new InMemoryWatchHistory.Op("a", big),
         new InMemoryWatchHistory.Op("b", big),
         new InMemoryWatchHistory.Op("c", big),
         new InMemoryWatchHistory.Op("d", big),
         new InMemoryWatchHistory.Op("e", big));
-    rig.run();
+    harness.runUntilIdle();
     // 5 events of 201 bytes against pieces below 600 bytes.
     assertEquals(
-        List.of("events 2 @2 x5", "piece 1 x2", "piece 1 x2", "events 1 @2 x5"), answers());
+        List.of("events 2 @2 x5", "piece 1 x2", "piece 1 x2", "events 1 @2 x5"), responses());
   }
 
   @Test
   void closingFreesEverything() {
     stream.create(WatchTestHarness.watch(A, 0));
     stream.create(WatchTestHarness.watch(ALL, 0));
-    answers();
-    rig.puts("a", 3);
-    rig.run();
-    assertTrue(rig.store.gauges().queuedBytes() > 0);
+    responses();
+    harness.putRepeatedly("a", 3);
+    harness.runUntilIdle();
+    assertTrue(harness.store.stats().queuedBytes() > 0);
     stream.stream().close();
-    assertEquals(0, rig.store.gauges().queuedBytes());
+    assertEquals(0, harness.store.stats().queuedBytes());
     stream.stream().close();
-    rig.puts("a", 3);
-    rig.run();
-    WatchStats end = rig.store.gauges();
+    harness.putRepeatedly("a", 3);
+    harness.runUntilIdle();
+    WatchStats end = harness.store.stats();
     assertEquals(0, end.watchers() + end.streams() + end.queuedBytes() + end.pendingEvents());
     assertNull(stream.stream().poll());
   }
 
   @Test
-  void theOwnerIsAskedToWaitWithTooManyUnansweredRequests() {
+  void appliesBackpressureWhenTooManyRequestsArePending() {
     for (int i = 0; i < 1_023; i++) {
       stream.create(WatchTestHarness.watch(A, 0));
       assertTrue(stream.stream().acceptsRequests());
     }
     stream.create(WatchTestHarness.watch(A, 0));
     assertEquals(false, stream.stream().acceptsRequests());
-    rig.run();
+    harness.runUntilIdle();
     assertEquals(false, stream.stream().acceptsRequests(), "answers are bounded as well");
     stream.read();
     assertTrue(stream.stream().acceptsRequests());

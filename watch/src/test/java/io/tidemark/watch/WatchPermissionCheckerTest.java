@@ -9,18 +9,18 @@ import org.junit.jupiter.api.Test;
 
 /** No event that follows a loss of permission is delivered, whichever path it would take. */
 final class WatchPermissionCheckerTest {
-  private final WatchTestHarness rig = new WatchTestHarness(WatchTestHarness.SMALL);
+  private final WatchTestHarness harness = new WatchTestHarness(WatchTestHarness.SMALL_LIMITS);
   private boolean permitted = true;
   private final WatchStream stream =
-      rig.store.open("client", range -> permitted ? null : "denied", () -> {});
+      harness.store.newWatchStream("client", range -> permitted ? null : "denied", () -> {});
 
   private void revoke() {
     permitted = false;
-    rig.store.permissionsChanged();
+    harness.store.permissionsChanged();
   }
 
   private List<String> received() {
-    rig.run();
+    harness.runUntilIdle();
     List<String> messages = new ArrayList<>();
     for (WatchMessage message = stream.poll(); message != null; message = stream.poll()) {
       messages.add(message.getClass().getSimpleName());
@@ -29,45 +29,45 @@ final class WatchPermissionCheckerTest {
   }
 
   @Test
-  void syncedWatcher() {
+  void revocationCancelsSyncedWatcher() {
     stream.create(WatchTestHarness.watch(WatchTestHarness.key("a"), 0));
-    rig.put("b", "other key");
-    rig.run();
-    rig.put("a", "before");
-    rig.run();
+    harness.put("b", "other key");
+    harness.runUntilIdle();
+    harness.put("a", "before");
+    harness.runUntilIdle();
     revoke();
-    rig.put("a", "after");
+    harness.put("a", "after");
     assertEquals(List.of("Created", "Events", "Failed"), received());
-    assertEquals(0, rig.store.gauges().watchers());
+    assertEquals(0, harness.store.stats().watchers());
   }
 
   /** The catch-up reads the store, which can be ahead of what the dispatcher has seen. */
   @Test
-  void unsyncedWatcherWhoseCatchUpIsInFlight() {
-    rig.puts("b", 40);
-    rig.run();
+  void revocationCancelsUnsyncedWatcherDuringCatchUp() {
+    harness.putRepeatedly("b", 40);
+    harness.runUntilIdle();
     stream.create(WatchTestHarness.watch(WatchTestHarness.key("a"), 1));
-    rig.turn();
+    harness.stepDispatcher();
     revoke();
-    rig.put("a", "after");
-    assertEquals(1, rig.cursorTurn());
+    harness.put("a", "after");
+    assertEquals(1, harness.stepCatchUpWorker());
     assertEquals(List.of("Created", "Failed"), received());
   }
 
   @Test
-  void createRequestThatWasQueuedBeforeTheChange() {
+  void revocationRejectsQueuedCreateRequest() {
     stream.create(WatchTestHarness.watch(WatchTestHarness.key("a"), 0));
     revoke();
-    rig.put("a", "after");
+    harness.put("a", "after");
     assertEquals(List.of("Rejected"), received());
   }
 
   @Test
-  void watcherThatKeepsItsPermission() {
+  void permittedWatcherSurvivesPermissionChange() {
     stream.create(WatchTestHarness.watch(WatchTestHarness.key("a"), 0));
-    rig.run();
-    rig.store.permissionsChanged();
-    rig.put("a", "after");
+    harness.runUntilIdle();
+    harness.store.permissionsChanged();
+    harness.put("a", "after");
     assertEquals(List.of("Created", "Events"), received());
   }
 }

@@ -14,232 +14,233 @@ final class WatchProgressTest {
   private static final KeyRange A = WatchTestHarness.key("a");
   private static final KeyRange B = WatchTestHarness.key("b");
 
-  private final WatchTestHarness rig = new WatchTestHarness(WatchTestHarness.SMALL);
-  private final VerifyingWatchClient stream = rig.open();
+  private final WatchTestHarness harness = new WatchTestHarness(WatchTestHarness.SMALL_LIMITS);
+  private final VerifyingWatchClient stream = harness.newClient();
 
-  private List<String> answers() {
-    rig.run();
+  private List<String> responses() {
+    harness.runUntilIdle();
     return stream.readAll();
   }
 
-  private static WatchSpec notified(KeyRange range, long start, long id) {
+  private static WatchSpec withProgressNotify(KeyRange range, long start, long id) {
     return new WatchSpec(range, start, id, true, false, false, false, false);
   }
 
   @Test
-  void anEmptyStreamIsSilent() {
+  void streamWithoutWatchersGetsNoProgress() {
     stream.progress();
-    assertEquals(List.of(), answers());
+    assertEquals(List.of(), responses());
   }
 
   @Test
-  void allSyncedIsOneAnswerForTheWholeStreamBehindTheEvents() {
+  void progressAllFollowsQueuedEventsWhenAllWatchersAreSynced() {
     stream.create(WatchTestHarness.watch(A, 0));
     stream.create(WatchTestHarness.watch(B, 0));
-    answers();
-    rig.put("a", "1");
-    rig.put("c", "1");
-    rig.turn();
+    responses();
+    harness.put("a", "1");
+    harness.put("c", "1");
+    harness.stepDispatcher();
     stream.progress();
-    assertEquals(List.of("events 0 @3 x1", "progress -1 @3"), answers());
+    assertEquals(List.of("events 0 @3 x1", "progress -1 @3"), responses());
   }
 
   @Test
-  void theAnswerNamesTheDispatchedRevisionEvenWhileMoreIsWritten() {
+  void progressReportsNotifiedRevisionDuringWrites() {
     stream.create(WatchTestHarness.watch(A, 0));
-    answers();
-    rig.put("b", "1");
-    rig.turn();
+    responses();
+    harness.put("b", "1");
+    harness.stepDispatcher();
     stream.progress();
-    rig.put("b", "2"); // readable and published, not dispatched when the request is carried out
-    rig.turn();
+    harness.put("b", "2"); // readable and published, not dispatched when the request is carried out
+    harness.stepDispatcher();
     assertEquals("progress -1 @2", stream.read());
   }
 
   @Test
-  void aNewWatcherHoldsTheAnswerUntilItsCreatedRevisionIsDispatched() {
-    rig.model.write(List.of(new InMemoryWatchHistory.Op("a", "1"))); // readable, not published yet
+  void noProgressUntilCreatedRevisionIsNotified() {
+    harness.model.write(
+        List.of(new InMemoryWatchHistory.Op("a", "1"))); // readable, not published yet
     stream.create(WatchTestHarness.watch(A, 0));
     stream.progress();
-    assertEquals(List.of("created 0 @2"), answers());
+    assertEquals(List.of("created 0 @2"), responses());
   }
 
   @Test
-  void aFutureWatcherMutesTheStreamButNotItsSiblings() {
+  void futureWatcherSuppressesProgressAllButNotPerWatcherProgress() {
     stream.create(WatchTestHarness.watch(A, 0));
     stream.create(WatchTestHarness.watch(A, 4));
-    answers();
+    responses();
     stream.progress();
-    assertEquals(List.of("progress 0 @1"), answers());
-    rig.put("b", "1");
-    rig.put("b", "2");
-    rig.advance(Duration.ofMillis(100));
-    rig.run();
+    assertEquals(List.of("progress 0 @1"), responses());
+    harness.put("b", "1");
+    harness.put("b", "2");
+    harness.advanceClock(Duration.ofMillis(100));
+    harness.runUntilIdle();
     stream.progress();
-    assertEquals(List.of("progress 0 @3"), answers());
-    rig.put("b", "3");
-    rig.run();
+    assertEquals(List.of("progress 0 @3"), responses());
+    harness.put("b", "3");
+    harness.runUntilIdle();
     stream.progress();
-    assertEquals(List.of("progress -1 @4"), answers());
+    assertEquals(List.of("progress -1 @4"), responses());
   }
 
   @Test
-  void answersBySingleWatchersAreRateLimited() {
+  void perWatcherProgressIsRateLimited() {
     stream.create(WatchTestHarness.watch(A, 0));
     stream.create(WatchTestHarness.watch(A, 100));
-    answers();
+    responses();
     stream.progress();
     stream.progress();
-    assertEquals(List.of("progress 0 @1"), answers());
-    rig.advance(Duration.ofMillis(99));
+    assertEquals(List.of("progress 0 @1"), responses());
+    harness.advanceClock(Duration.ofMillis(99));
     stream.progress();
-    assertEquals(List.of(), answers());
-    rig.advance(Duration.ofMillis(1));
+    assertEquals(List.of(), responses());
+    harness.advanceClock(Duration.ofMillis(1));
     stream.progress();
-    assertEquals(List.of("progress 0 @1"), answers());
+    assertEquals(List.of("progress 0 @1"), responses());
   }
 
   @Test
-  void aCancelledFutureWatcherMutesNoLonger() {
+  void canceledFutureWatcherDoesNotSuppressProgressAll() {
     stream.create(WatchTestHarness.watch(A, 0));
     stream.create(WatchTestHarness.watch(A, 100));
     stream.cancel(1);
-    answers();
+    responses();
     stream.progress();
-    assertEquals(List.of("progress -1 @1"), answers());
+    assertEquals(List.of("progress -1 @1"), responses());
   }
 
   @Test
-  void aCompactedWatcherMutesNobodyAndAloneIsSilent() {
-    rig.puts("b", 5);
-    rig.compact(4);
+  void compactedWatcherNeitherGetsNorSuppressesProgress() {
+    harness.putRepeatedly("b", 5);
+    harness.compact(4);
     stream.create(WatchTestHarness.watch(A, 2));
-    answers();
+    responses();
     stream.progress();
-    assertEquals(List.of(), answers());
+    assertEquals(List.of(), responses());
     stream.create(WatchTestHarness.watch(A, 0));
-    answers();
+    responses();
     stream.progress();
-    assertEquals(List.of("progress -1 @6"), answers());
+    assertEquals(List.of("progress -1 @6"), responses());
   }
 
   @Test
-  void unreadAnswersDontPileUp() {
+  void unreadProgressResponsesAreCoalesced() {
     stream.create(WatchTestHarness.watch(A, 0));
-    answers();
+    responses();
     for (int i = 0; i < 50; i++) {
-      rig.put("b", "1");
-      rig.turn();
+      harness.put("b", "1");
+      harness.stepDispatcher();
       stream.progress();
-      rig.turn();
+      harness.stepDispatcher();
     }
-    assertEquals(List.of("progress -1 @51"), answers());
+    assertEquals(List.of("progress -1 @51"), responses());
   }
 
   @Test
-  void unreadAnswersBehindEventsDontPileUp() {
+  void unreadProgressResponsesBehindEventsAreCoalesced() {
     stream.create(WatchTestHarness.watch(A, 0));
-    answers();
-    rig.put("a", "1");
+    responses();
+    harness.put("a", "1");
     for (int i = 0; i < 50; i++) {
-      rig.put("b", "1");
-      rig.turn();
+      harness.put("b", "1");
+      harness.stepDispatcher();
       stream.progress();
-      rig.turn();
+      harness.stepDispatcher();
     }
-    assertEquals(List.of("events 0 @3 x1", "progress -1 @52"), answers());
+    assertEquals(List.of("events 0 @3 x1", "progress -1 @52"), responses());
   }
 
   @Test
-  void anAnswerForAllIsNotTakenForAWatcherCreatedMeanwhile() {
-    rig.put("b", "old");
-    rig.run();
+  void queuedProgressAllIsDroppedWhenWatcherIsCreated() {
+    harness.put("b", "old");
+    harness.runUntilIdle();
     stream.create(WatchTestHarness.watch(A, 0));
-    answers();
-    rig.put("a", "1");
-    rig.turn();
+    responses();
+    harness.put("a", "1");
+    harness.stepDispatcher();
     stream.progress();
     stream.create(WatchTestHarness.watch(B, 1)); // its event 2 comes after its created message
-    assertEquals(List.of("created 1 @3", "events 0 @3 x1", "events 1 @3 x1"), answers());
+    assertEquals(List.of("created 1 @3", "events 0 @3 x1", "events 1 @3 x1"), responses());
   }
 
   @Test
-  void anAnswerWithNothingAheadGoesBeforeTheNextCreated() {
+  void progressAllAtHeadOfQueuePrecedesNextCreated() {
     stream.create(WatchTestHarness.watch(A, 0));
-    answers();
+    responses();
     stream.progress();
     stream.create(WatchTestHarness.watch(B, 1));
-    assertEquals(List.of("progress -1 @1", "created 1 @1"), answers());
+    assertEquals(List.of("progress -1 @1", "created 1 @1"), responses());
   }
 
   @Test
-  void timedProgressComesWithinTheIntervalPlusATenthToThoseWhoAskedForIt() {
-    stream.create(notified(A, 0, 1));
+  void periodicProgressArrivesWithinIntervalPlusJitterIfRequested() {
+    stream.create(withProgressNotify(A, 0, 1));
     stream.create(WatchTestHarness.watch(A, 0, 2));
-    answers();
-    rig.put("b", "1");
-    rig.advance(Duration.ofMillis(999));
-    assertEquals(List.of(), answers());
-    rig.advance(Duration.ofMillis(102));
-    assertEquals(List.of("progress 1 @2"), answers());
-    rig.advance(Duration.ofMillis(1_101));
-    assertEquals(List.of("progress 1 @2"), answers());
+    responses();
+    harness.put("b", "1");
+    harness.advanceClock(Duration.ofMillis(999));
+    assertEquals(List.of(), responses());
+    harness.advanceClock(Duration.ofMillis(102));
+    assertEquals(List.of("progress 1 @2"), responses());
+    harness.advanceClock(Duration.ofMillis(1_101));
+    assertEquals(List.of("progress 1 @2"), responses());
   }
 
   @Test
-  void timedProgressDoesNotMoveUpBeforeAnOlderAnswerForAll() {
-    stream.create(notified(A, 0, 1));
-    answers();
-    rig.put("a", "1");
-    rig.run();
+  void periodicProgressDoesNotOvertakeOlderProgressAll() {
+    stream.create(withProgressNotify(A, 0, 1));
+    responses();
+    harness.put("a", "1");
+    harness.runUntilIdle();
     for (int i = 0; i < 2; i++) { // the event makes up for the first tick
-      rig.advance(Duration.ofMillis(1_101));
-      rig.run();
+      harness.advanceClock(Duration.ofMillis(1_101));
+      harness.runUntilIdle();
     }
     stream.progress();
-    rig.run();
-    rig.put("b", "1");
-    rig.advance(Duration.ofMillis(1_101));
+    harness.runUntilIdle();
+    harness.put("b", "1");
+    harness.advanceClock(Duration.ofMillis(1_101));
     assertEquals(
-        List.of("events 1 @2 x1", "progress 1 @2", "progress -1 @2", "progress 1 @3"), answers());
+        List.of("events 1 @2 x1", "progress 1 @2", "progress -1 @2", "progress 1 @3"), responses());
   }
 
   @Test
   void eventsSinceTheLastTickSkipOneTick() {
-    stream.create(notified(A, 0, 1));
-    answers();
-    rig.put("a", "1");
-    answers();
-    rig.advance(Duration.ofMillis(1_101));
-    assertEquals(List.of(), answers());
-    rig.advance(Duration.ofMillis(1_101));
-    assertEquals(List.of("progress 1 @2"), answers());
+    stream.create(withProgressNotify(A, 0, 1));
+    responses();
+    harness.put("a", "1");
+    responses();
+    harness.advanceClock(Duration.ofMillis(1_101));
+    assertEquals(List.of(), responses());
+    harness.advanceClock(Duration.ofMillis(1_101));
+    assertEquals(List.of("progress 1 @2"), responses());
   }
 
   @Test
-  void timedProgressIgnoresFiltersAndWaitsForTheStart() {
+  void periodicProgressIgnoresFiltersAndWaitsForStartRevision() {
     stream.create(new WatchSpec(A, 0, 1, true, true, true, false, false));
-    stream.create(notified(A, 3, 2));
-    answers();
-    rig.put("a", "1");
-    rig.advance(Duration.ofMillis(1_101));
-    assertEquals(List.of("progress 1 @2"), answers());
-    rig.put("b", "2");
-    rig.advance(Duration.ofMillis(1_101));
-    assertEquals(List.of("progress 1 @3", "progress 2 @3"), answers());
+    stream.create(withProgressNotify(A, 3, 2));
+    responses();
+    harness.put("a", "1");
+    harness.advanceClock(Duration.ofMillis(1_101));
+    assertEquals(List.of("progress 1 @2"), responses());
+    harness.put("b", "2");
+    harness.advanceClock(Duration.ofMillis(1_101));
+    assertEquals(List.of("progress 1 @3", "progress 2 @3"), responses());
   }
 
   @Test
-  void aSlowWatcherGetsNoTimedProgress() {
-    stream.create(notified(A, 0, 1));
-    answers();
-    rig.puts("a", 200);
-    rig.run();
-    assertEquals(1, rig.store.gauges().victims());
-    rig.advance(Duration.ofMillis(2_500));
-    rig.run();
-    rig.advance(Duration.ofMillis(2_500));
-    rig.run();
+  void victimGetsNoPeriodicProgress() {
+    stream.create(withProgressNotify(A, 0, 1));
+    responses();
+    harness.putRepeatedly("a", 200);
+    harness.runUntilIdle();
+    assertEquals(1, harness.store.stats().victims());
+    harness.advanceClock(Duration.ofMillis(2_500));
+    harness.runUntilIdle();
+    harness.advanceClock(Duration.ofMillis(2_500));
+    harness.runUntilIdle();
     assertTrue(stream.readAll().stream().allMatch(message -> message.startsWith("events")));
   }
 }

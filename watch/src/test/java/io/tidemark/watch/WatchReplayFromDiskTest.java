@@ -34,7 +34,7 @@ final class WatchReplayFromDiskTest {
   @TempDir Path directory;
   private MvccStore store;
   private WatchableStore watch;
-  private CatchUpWorker cursor;
+  private CatchUpWorker catchUpWorker;
   private long index;
 
   @BeforeEach
@@ -61,12 +61,12 @@ final class WatchReplayFromDiskTest {
         new WatchableStore(
             "test",
             new MvccWatchHistory(source),
-            WatchTestHarness.SMALL,
+            WatchTestHarness.SMALL_LIMITS,
             () -> 0,
             fault -> {
               throw new AssertionError(fault);
             });
-    cursor = watch.newCursor();
+    catchUpWorker = watch.newCatchUpWorker();
   }
 
   @AfterEach
@@ -84,14 +84,14 @@ final class WatchReplayFromDiskTest {
     try (WriteTxn entry = store.begin(1, ++index)) {
       commands.accept(entry);
       List<RevisionBatch> batches = entry.commit();
-      watch.publish(batches);
+      watch.notify(batches);
       return batches;
     }
   }
 
   private void compact(long revision) {
     apply(entry -> entry.compact(revision));
-    watch.compacted(revision);
+    watch.onCompaction(revision);
   }
 
   /** Random commands over few keys; several in one entry. */
@@ -113,7 +113,7 @@ final class WatchReplayFromDiskTest {
     for (int k = first; k < first + 1 + random.nextInt(3); k++) {
       ByteString key = WatchTestHarness.bytes("key" + k);
       if (random.nextInt(3) == 0) {
-        entry.deleteRange(KeyRange.single(key), pair -> {});
+        entry.deleteRange(KeyRange.single(key), kv -> {});
       } else {
         entry.put(key, WatchTestHarness.bytes("v" + random.nextInt()), 0);
       }
@@ -124,7 +124,7 @@ final class WatchReplayFromDiskTest {
     List<Event> events = new ArrayList<>();
     boolean more = true;
     while (more) {
-      while (watch.dispatcher().doWork() + cursor.doWork() > 0) {}
+      while (watch.dispatcher().doWork() + catchUpWorker.doWork() > 0) {}
       more = false;
       for (WatchMessage message = stream.poll(); message != null; message = stream.poll()) {
         more = true;
@@ -139,7 +139,7 @@ final class WatchReplayFromDiskTest {
   }
 
   private List<Event> replay(WatchSpec spec) throws InvalidProtocolBufferException {
-    try (WatchStream stream = watch.open(() -> {})) {
+    try (WatchStream stream = watch.newWatchStream(() -> {})) {
       stream.create(spec);
       return readAll(stream);
     }
@@ -155,7 +155,7 @@ final class WatchReplayFromDiskTest {
         List.of(ALL, WatchTestHarness.key("key3"), WatchTestHarness.range("key2", "key5"))) {
       for (boolean prevKv : List.of(false, true)) {
         long start = store.revision() + 1;
-        WatchStream live = watch.open(() -> {});
+        WatchStream live = watch.newWatchStream(() -> {});
         live.create(spec(range, 0, prevKv));
         readAll(live);
         write(new Random(7), 40);
@@ -164,7 +164,7 @@ final class WatchReplayFromDiskTest {
         assertEquals(seen, replay(spec(range, start, prevKv)));
       }
     }
-    assertTrue(watch.gauges().diskRevisions() > 50);
+    assertTrue(watch.stats().revisionsReadFromDisk() > 50);
   }
 
   @Test
@@ -187,7 +187,7 @@ final class WatchReplayFromDiskTest {
         entry -> {
           entry.put(key, WatchTestHarness.bytes("1"), 0);
           entry.finishCommand();
-          entry.deleteRange(KeyRange.single(key), pair -> {});
+          entry.deleteRange(KeyRange.single(key), kv -> {});
           entry.finishCommand();
         });
     write(new Random(5), 60);
@@ -202,19 +202,19 @@ final class WatchReplayFromDiskTest {
   }
 
   @Test
-  void aStartBelowTheCompactRevisionEndsAlsoWithTheCompactionUnannounced() {
+  void cancelsCompactedWatcherBeforeCompactionIsSignaled() {
     write(new Random(5), 60);
     while (watch.dispatcher().doWork() > 0) {}
-    WatchStream stream = watch.open(() -> {});
+    WatchStream stream = watch.newWatchStream(() -> {});
     stream.create(spec(ALL, 5, false));
     watch.dispatcher().doWork(); // handed to a cursor thread
     apply(entry -> entry.compact(10));
-    cursor.doWork();
+    catchUpWorker.doWork();
     watch.dispatcher().doWork();
     assertEquals(new WatchMessage.Created(0, store.revision()), stream.poll());
     assertEquals(new WatchMessage.Compacted(0, 10, store.revision()), stream.poll());
-    watch.compacted(10);
-    while (watch.dispatcher().doWork() + cursor.doWork() > 0) {}
+    watch.onCompaction(10);
+    while (watch.dispatcher().doWork() + catchUpWorker.doWork() > 0) {}
     assertEquals(null, stream.poll());
   }
 }

@@ -36,7 +36,7 @@ final class WatchResponseRecorder {
   }
 
   void progress(WatchMessage.Progress message) {
-    if (message.watchId() == WatchMessage.WHOLE_STREAM) {
+    if (message.watchId() == WatchMessage.ALL_WATCHERS_ID) {
       open.keySet().forEach(id -> add(id, response(message)));
     } else {
       add(message.watchId(), response(message));

@@ -24,98 +24,100 @@ final class WatchSimulationTest {
 
   @Test
   @Tag("simulation")
-  void everyStreamKeepsThePromisesWhateverTheSchedule() {
-    play(Integer.getInteger("watch.seeds", 300));
+  void watchGuaranteesHoldUnderRandomSchedules() {
+    simulate(Integer.getInteger("watch.seeds", 300));
   }
 
   @Test
   @Tag("long")
-  void everyStreamKeepsThePromisesForThreeMillionSteps() {
-    play(3_000_000 / STEPS);
+  void watchGuaranteesHoldForThreeMillionSteps() {
+    simulate(3_000_000 / STEPS);
   }
 
-  private static void play(int seeds) {
-    Long only = Long.getLong("watch.seed");
-    for (long seed = only == null ? 1 : only; seed <= (only == null ? seeds : only); seed++) {
+  private static void simulate(int seeds) {
+    Long fixedSeed = Long.getLong("watch.seed");
+    for (long seed = fixedSeed == null ? 1 : fixedSeed;
+        seed <= (fixedSeed == null ? seeds : fixedSeed);
+        seed++) {
       try {
-        new Simulation(seed).play();
-      } catch (AssertionError | RuntimeException broken) {
-        throw new AssertionError("-Dwatch.seed=" + seed, broken);
+        new Simulation(seed).simulate();
+      } catch (AssertionError | RuntimeException failure) {
+        throw new AssertionError("-Dwatch.seed=" + seed, failure);
       }
     }
   }
 
   private static final class Simulation {
     private final Random random;
-    private final RandomWatchWorkload work;
-    private final WatchTestHarness rig;
-    private final List<VerifyingWatchClient> open = new ArrayList<>();
+    private final RandomWatchWorkload workload;
+    private final WatchTestHarness harness;
+    private final List<VerifyingWatchClient> clients = new ArrayList<>();
     private final int readPercent;
 
     Simulation(long seed) {
       this.random = new Random(seed);
-      this.work = new RandomWatchWorkload(random);
-      this.rig = new WatchTestHarness(work.limits());
+      this.workload = new RandomWatchWorkload(random);
+      this.harness = new WatchTestHarness(workload.limits());
       this.readPercent = 5 + random.nextInt(60);
     }
 
-    void play() {
+    void simulate() {
       for (int step = 0; step < STEPS; step++) {
         step();
-        checkGauges();
+        checkStats();
       }
-      rig.checkComplete();
-      assertEquals(0, rig.store.gauges().queuedBytes(), "I8: bytes of empty queues");
-      WatchStats quiet = rig.store.gauges();
+      harness.checkComplete();
+      assertEquals(0, harness.store.stats().queuedBytes(), "I8: bytes of empty queues");
+      WatchStats quiet = harness.store.stats();
       assertEquals(quiet.watchers(), quiet.synced(), () -> "behind though quiet: " + quiet);
-      open.forEach(probe -> probe.stream().close());
-      rig.run();
-      WatchStats end = rig.store.gauges();
+      clients.forEach(client -> client.stream().close());
+      harness.runUntilIdle();
+      WatchStats end = harness.store.stats();
       assertEquals(
           List.of(0, 0, 0, 0, 0),
           List.of(end.streams(), end.watchers(), end.synced(), end.unsynced(), end.victims()),
           () -> "I8: drifted " + end);
       assertEquals(0, end.queuedBytes());
       assertEquals(0, end.pendingEvents());
-      assertEquals(0, rig.model.openSnapshots());
+      assertEquals(0, harness.model.openSnapshots());
     }
 
-    private void checkGauges() {
-      WatchStats now = rig.store.gauges();
+    private void checkStats() {
+      WatchStats now = harness.store.stats();
       assertEquals(now.watchers(), now.synced() + now.unsynced() + now.victims());
-      long queued = open.stream().mapToLong(probe -> probe.stream().outbox().bytes()).sum();
+      long queued = clients.stream().mapToLong(client -> client.stream().sendQueue().bytes()).sum();
       assertEquals(queued, now.queuedBytes(), "I8: accounted bytes");
     }
 
     private void step() {
-      int dice = random.nextInt(100);
-      if (dice < 30) {
+      int roll = random.nextInt(100);
+      if (roll < 30) {
         write();
-      } else if (dice < 50) {
-        rig.turn();
-      } else if (dice < 58) {
-        rig.cursorTurn();
-      } else if (dice < 80) {
+      } else if (roll < 50) {
+        harness.stepDispatcher();
+      } else if (roll < 58) {
+        harness.stepCatchUpWorker();
+      } else if (roll < 80) {
         readSome();
-      } else if (dice < 88) {
+      } else if (roll < 88) {
         create();
-      } else if (dice < 92) {
+      } else if (roll < 92) {
         cancel();
-      } else if (dice < 95) {
-        any().progress();
+      } else if (roll < 95) {
+        randomClient().progress();
       } else {
-        rare();
+        rareStep();
       }
     }
 
-    private void rare() {
+    private void rareStep() {
       switch (random.nextInt(6)) {
         case 0 -> compact();
         case 1 -> restore();
-        case 2 -> rig.advance(Duration.ofMillis(random.nextInt(400)));
+        case 2 -> harness.advanceClock(Duration.ofMillis(random.nextInt(400)));
         case 3 -> openStream();
         case 4 -> close();
-        default -> rig.run();
+        default -> harness.runUntilIdle();
       }
     }
 
@@ -123,84 +125,84 @@ final class WatchSimulationTest {
       List<RevisionBatch> entry = new ArrayList<>();
       int commands = 1 + random.nextInt(4);
       for (int i = 0; i < commands; i++) {
-        RevisionBatch batch = rig.model.write(work.ops());
+        RevisionBatch batch = harness.model.write(workload.ops());
         if (batch != null) {
           entry.add(batch);
         }
       }
-      rig.store.publish(entry);
+      harness.store.notify(entry);
     }
 
     private void readSome() {
-      for (VerifyingWatchClient probe : open) {
+      for (VerifyingWatchClient client : clients) {
         if (random.nextInt(100) < readPercent) {
           int count = random.nextInt(8);
           for (int i = 0; i < count; i++) {
-            probe.read(size -> random.nextInt(5) > 0);
+            client.read(size -> random.nextInt(5) > 0);
           }
         }
       }
     }
 
     private void create() {
-      any().create(work.spec(rig.model));
+      randomClient().create(workload.spec(harness.model));
     }
 
     private void cancel() {
-      VerifyingWatchClient probe = any();
-      List<Long> ids = new ArrayList<>(probe.all().keySet());
+      VerifyingWatchClient client = randomClient();
+      List<Long> ids = new ArrayList<>(client.watchers().keySet());
       if (!ids.isEmpty()) {
         long id = ids.get(random.nextInt(ids.size()));
-        probe.cancel(id);
+        client.cancel(id);
         if (random.nextBoolean()) {
           // The same id at once for something else: nothing of the old watcher may show up.
           WatchSpec reuse = WatchTestHarness.watch(WatchTestHarness.key("kz"), 0, id == 0 ? 7 : id);
-          probe.create(reuse);
+          client.create(reuse);
         }
       }
     }
 
     private void compact() {
-      long now = rig.model.revision();
-      long low = Math.max(1, rig.model.compactRevision() + 1);
+      long now = harness.model.revision();
+      long low = Math.max(1, harness.model.compactRevision() + 1);
       if (low <= now) {
-        rig.compact(low + (long) (random.nextDouble() * (now - low + 1)));
+        harness.compact(low + (long) (random.nextDouble() * (now - low + 1)));
       }
     }
 
     private void restore() {
       int ahead = random.nextInt(40);
       for (int i = 0; i < ahead; i++) {
-        rig.model.write(work.ops());
+        harness.model.write(workload.ops());
       }
       if (random.nextBoolean()) {
-        long now = rig.model.revision();
-        rig.model.compact(Math.max(rig.model.compactRevision(), now - random.nextInt(30)));
+        long now = harness.model.revision();
+        harness.model.compact(Math.max(harness.model.compactRevision(), now - random.nextInt(30)));
       }
-      rig.store.restored();
-      assertEquals(0, rig.store.gauges().synced(), "synced at the swap");
+      harness.store.restore();
+      assertEquals(0, harness.store.stats().synced(), "synced at the swap");
     }
 
     private void openStream() {
-      if (open.size() < 5) {
-        open.add(rig.open());
+      if (clients.size() < 5) {
+        clients.add(harness.newClient());
       }
     }
 
     private void close() {
-      if (open.size() > 1) {
-        VerifyingWatchClient probe = open.remove(random.nextInt(open.size()));
-        rig.forget(probe);
-        probe.stream().close();
-        assertTrue(probe.readAll().isEmpty(), "a closed stream speaks");
+      if (clients.size() > 1) {
+        VerifyingWatchClient client = clients.remove(random.nextInt(clients.size()));
+        harness.removeClient(client);
+        client.stream().close();
+        assertTrue(client.readAll().isEmpty(), "a closed stream speaks");
       }
     }
 
-    private VerifyingWatchClient any() {
-      if (open.isEmpty()) {
+    private VerifyingWatchClient randomClient() {
+      if (clients.isEmpty()) {
         openStream();
       }
-      return open.get(random.nextInt(open.size()));
+      return clients.get(random.nextInt(clients.size()));
     }
   }
 }

@@ -13,14 +13,14 @@ import java.util.List;
 
 /** A watchable store without threads: tests decide who takes the next turn and what time it is. */
 final class WatchTestHarness {
-  static final WatchLimits SMALL =
+  static final WatchLimits SMALL_LIMITS =
       new WatchLimits(1 << 20, 16, 4_096, 1 << 20, 1 << 24, 1_024, 5, 600, Duration.ofSeconds(1));
 
   final InMemoryWatchHistory model;
   final WatchableStore store;
-  final WatchDispatcher dispatcher;
-  private final CatchUpWorker cursor;
-  private final List<VerifyingWatchClient> probes = new ArrayList<>();
+  final WatchDispatcher watchDispatcher;
+  private final CatchUpWorker catchUpWorker;
+  private final List<VerifyingWatchClient> clients = new ArrayList<>();
   private long now = Long.MAX_VALUE - 1_000; // close to where nanosecond clocks wrap
 
   WatchTestHarness(WatchLimits limits) {
@@ -38,19 +38,19 @@ final class WatchTestHarness {
             fault -> {
               throw new AssertionError(fault);
             });
-    this.dispatcher = store.dispatcher();
-    this.cursor = store.newCursor();
+    this.watchDispatcher = store.dispatcher();
+    this.catchUpWorker = store.newCatchUpWorker();
   }
 
-  VerifyingWatchClient open() {
-    VerifyingWatchClient probe = new VerifyingWatchClient(model, store, () -> {});
-    probes.add(probe);
-    return probe;
+  VerifyingWatchClient newClient() {
+    VerifyingWatchClient client = new VerifyingWatchClient(model, store, () -> {});
+    clients.add(client);
+    return client;
   }
 
   /** The stream is closed: nothing more is expected of it. */
-  void forget(VerifyingWatchClient probe) {
-    probes.remove(probe);
+  void removeClient(VerifyingWatchClient client) {
+    clients.remove(client);
   }
 
   void put(String key, String value) {
@@ -65,12 +65,12 @@ final class WatchTestHarness {
   void write(InMemoryWatchHistory.Op... ops) {
     RevisionBatch batch = model.write(Arrays.asList(ops));
     if (batch != null) {
-      store.publish(List.of(batch));
+      store.notify(List.of(batch));
     }
   }
 
   /** Puts the same key over and over. */
-  void puts(String key, int times) {
+  void putRepeatedly(String key, int times) {
     for (int i = 0; i < times; i++) {
       put(key, "v" + i);
     }
@@ -78,55 +78,55 @@ final class WatchTestHarness {
 
   void compact(long revision) {
     model.compact(revision);
-    store.compacted(revision);
+    store.onCompaction(revision);
   }
 
   /** The member installs a snapshot that is ahead by some revisions of one key. */
-  void restoreAhead(String key, int revisions) {
+  void restoreNewerSnapshot(String key, int revisions) {
     for (int i = 0; i < revisions; i++) {
       model.write(List.of(new InMemoryWatchHistory.Op(key, "s" + i)));
     }
-    store.restored();
+    store.restore();
   }
 
-  void advance(Duration time) {
+  void advanceClock(Duration time) {
     now += time.toNanos();
   }
 
   /** One turn of the dispatcher. */
-  int turn() {
-    return dispatcher.doWork();
+  int stepDispatcher() {
+    return watchDispatcher.doWork();
   }
 
   /** One turn of a cursor thread. */
-  int cursorTurn() {
-    return cursor.doWork();
+  int stepCatchUpWorker() {
+    return catchUpWorker.doWork();
   }
 
   /** Lets everything run without anybody reading. */
-  void run() {
-    while (turn() + cursorTurn() > 0) {}
+  void runUntilIdle() {
+    while (stepDispatcher() + stepCatchUpWorker() > 0) {}
   }
 
   /** Lets everything run with everybody reading, until nothing happens any more. */
   void runAndRead() {
     boolean more = true;
     while (more) {
-      run();
+      runUntilIdle();
       more = false;
-      for (VerifyingWatchClient probe : probes) {
-        more |= !probe.readAll().isEmpty();
+      for (VerifyingWatchClient client : clients) {
+        more |= !client.readAll().isEmpty();
       }
     }
   }
 
   void checkComplete() {
     runAndRead();
-    EventLog log = model.log();
-    probes.forEach(
-        probe -> {
-          probe.checkComplete();
-          probe.judge(log, model.revision());
+    EventLog log = model.eventLog();
+    clients.forEach(
+        client -> {
+          client.checkComplete();
+          client.verifyAgainstLog(log, model.revision());
         });
   }
 

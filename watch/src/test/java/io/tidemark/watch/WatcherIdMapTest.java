@@ -17,9 +17,9 @@ import org.junit.jupiter.api.Test;
 final class WatcherIdMapTest {
   /** Ids in which a fixed way to spread them would see no difference. */
   @Test
-  void chosenIdsAreSpread() {
-    WatchTestHarness rig = new WatchTestHarness(WatchTestHarness.SMALL);
-    WatchStream stream = rig.store.open(() -> {});
+  void clientChosenIdsAreEvenlyDistributed() {
+    WatchTestHarness harness = new WatchTestHarness(WatchTestHarness.SMALL_LIMITS);
+    WatchStream stream = harness.store.newWatchStream(() -> {});
     WatchSpec spec = WatchTestHarness.watch(WatchTestHarness.key("a"), 0);
     List<LongUnaryOperator> choices =
         List.of(x -> x, x -> x << 32, x -> (x << 32) | x, x -> x * 0x9E3779B97F4A7C15L);
@@ -28,14 +28,15 @@ final class WatcherIdMapTest {
       for (long x = 1; x <= 20_000; x++) {
         table.put(new Watcher(stream, choice.applyAsLong(x), spec, x, 1));
       }
-      assertTrue(table.longestRun() < 300, () -> "in a row: " + table.longestRun());
+      assertTrue(
+          table.longestProbeSequence() < 300, () -> "in a row: " + table.longestProbeSequence());
     }
   }
 
   @Test
-  void holdsWhatAMapHolds() {
-    WatchTestHarness rig = new WatchTestHarness(WatchTestHarness.SMALL);
-    WatchStream stream = rig.store.open(() -> {});
+  void behavesLikeHashMap() {
+    WatchTestHarness harness = new WatchTestHarness(WatchTestHarness.SMALL_LIMITS);
+    WatchStream stream = harness.store.newWatchStream(() -> {});
     WatchSpec spec = WatchTestHarness.watch(WatchTestHarness.key("a"), 0);
     for (int seed = 1; seed <= 50; seed++) {
       Random random = new Random(seed);

@@ -71,7 +71,7 @@ class WatchAcrossSnapshotRestoreTest {
       both(WATCHED);
     }
     await("five events", () -> live.revisions().size() == 5);
-    await("all in step", () -> watch.gauges().synced() == 3);
+    await("all in step", () -> watch.stats().synced() == 3);
   }
 
   @AfterEach
@@ -86,8 +86,8 @@ class WatchAcrossSnapshotRestoreTest {
   @Test
   void noWatcherIsSyncedAtTheSwapAndNoneMissesOrRepeatsAnything() {
     long last = restoreWhileTheDispatcherIsHeld(499, 0);
-    assertEquals(0, watch.gauges().synced());
-    assertEquals(3, watch.gauges().unsynced());
+    assertEquals(0, watch.stats().synced());
+    assertEquals(3, watch.stats().unsynced());
     assertEquals(1, metrics.meter("tidemark_snapshot_installs").getCount());
 
     doorman.open();
@@ -96,7 +96,7 @@ class WatchAcrossSnapshotRestoreTest {
     }
     long end = last;
     await("the last event", () -> live.last() == end);
-    await("all in step again", () -> watch.gauges().synced() == 3);
+    await("all in step again", () -> watch.stats().synced() == 3);
     // Revision 7 was the doorman's.
     assertEquals(
         LongStream.rangeClosed(2, end).filter(r -> r != 7).boxed().toList(), live.revisions());
@@ -108,7 +108,7 @@ class WatchAcrossSnapshotRestoreTest {
   @Test
   void whoeverNeedsWhatIsCompactedIsToldOnceAndFutureWatchersStaySilent() {
     long last = restoreWhileTheDispatcherIsHeld(499, 300);
-    assertEquals(0, watch.gauges().synced());
+    assertEquals(0, watch.stats().synced());
     doorman.open();
     await("a cancel", () -> !live.cancels().isEmpty());
     while (last < FUTURE - 1) {
@@ -161,7 +161,7 @@ class WatchAcrossSnapshotRestoreTest {
     ahead.replica.checkpoint(snapshot);
     behind.replica.restore(snapshot);
     behind.index = ahead.index;
-    watch.restored();
+    watch.restore();
     return last;
   }
 
@@ -198,7 +198,7 @@ class WatchAcrossSnapshotRestoreTest {
 
     long publish(ByteString key) {
       AppliedEntry entry = run(new Command.Put(PutRequest.newBuilder().setKey(key).build()));
-      watch.publish(entry.batches());
+      watch.notify(entry.batches());
       return replica.revision();
     }
 
@@ -221,7 +221,7 @@ class WatchAcrossSnapshotRestoreTest {
     private boolean created;
 
     WatchReader(WatchSpec spec) {
-      stream = watch.open(() -> {});
+      stream = watch.newWatchStream(() -> {});
       stream.create(spec);
       WatchAcrossSnapshotRestoreTest.await(
           "created",
@@ -267,7 +267,7 @@ class WatchAcrossSnapshotRestoreTest {
     private volatile boolean shut;
 
     DispatcherBlocker() {
-      stream = watch.open(this::pass);
+      stream = watch.newWatchStream(this::pass);
       stream.create(WatchSpec.of(KeyRange.single(DOOR), 0));
     }
 

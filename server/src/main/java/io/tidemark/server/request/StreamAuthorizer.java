@@ -55,7 +55,7 @@ public final class StreamAuthorizer implements WatchAuthorizer {
   }
 
   @Override
-  public @Nullable String denial(KeyRange range) {
+  public @Nullable String denialReason(KeyRange range) {
     String known = user;
     if (known == null) {
       return admit(range) == null ? null : DENIED;

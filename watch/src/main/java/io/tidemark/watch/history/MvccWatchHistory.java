@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
 /** The past as the member's store has it. */
 public final class MvccWatchHistory implements WatchHistory {
   /** Heap for one revision, read and encoded. */
-  private static final long REVISION_BYTES_MAX = Runtime.getRuntime().maxMemory() / 4;
+  private static final long MAX_REVISION_BYTES = Runtime.getRuntime().maxMemory() / 4;
 
   private final HistorySource source;
 
@@ -28,7 +28,7 @@ public final class MvccWatchHistory implements WatchHistory {
   }
 
   @Override
-  public Snapshot open() {
+  public Snapshot openSnapshot() {
     return new ViewSnapshot(source.view());
   }
 
@@ -44,8 +44,8 @@ public final class MvccWatchHistory implements WatchHistory {
     }
 
     @Override
-    public BatchIterator from(long revision, EventFilter interest) {
-      return new CursorBatchIterator(view.history(revision, interest, REVISION_BYTES_MAX));
+    public BatchIterator readFrom(long revision, EventFilter filter) {
+      return new CursorBatchIterator(view.history(revision, filter, MAX_REVISION_BYTES));
     }
 
     @Override

@@ -19,30 +19,30 @@ import org.jspecify.annotations.Nullable;
  */
 public final class RevisionRing {
   /** Heap cost of a revision that is left to the store, besides its span. */
-  private static final long LEFT_BYTES = 200;
+  private static final long PLACEHOLDER_BYTES = 200;
 
-  private static final int HANDED_SHARE = 8;
+  private static final int NOTIFIED_CAPACITY_DIVISOR = 8;
 
-  private final long bytesMax;
-  private final int revisionsMax;
+  private final long maxBytes;
+  private final int maxRevisions;
   private final int mask;
 
   private volatile AtomicReferenceArray<@Nullable RevisionBatch> slots;
-  private volatile long newest;
-  private volatile long oldest;
+  private volatile long newestRevision;
+  private volatile long oldestRevision;
   private volatile long bytes;
-  private volatile long wholeFrom;
-  private volatile long handed;
+  private volatile long loadedFromRevision;
+  private volatile long notifiedRevision;
 
-  public RevisionRing(long bytesMax, int revisionsMax, long revision) {
-    this.bytesMax = bytesMax;
-    this.revisionsMax = revisionsMax;
-    int size = Integer.highestOneBit(Math.max(2, revisionsMax) - 1) << 1;
+  public RevisionRing(long maxBytes, int maxRevisions, long revision) {
+    this.maxBytes = maxBytes;
+    this.maxRevisions = maxRevisions;
+    int size = Integer.highestOneBit(Math.max(2, maxRevisions) - 1) << 1;
     this.mask = size - 1;
     this.slots = new AtomicReferenceArray<>(size);
-    this.newest = revision;
-    this.oldest = revision + 1;
-    this.wholeFrom = revision + 1;
+    this.newestRevision = revision;
+    this.oldestRevision = revision + 1;
+    this.loadedFromRevision = revision + 1;
   }
 
   /**
@@ -50,41 +50,42 @@ public final class RevisionRing {
    * store.
    */
   @SuppressWarnings("NonAtomicVolatileUpdate") // one writer
-  public void append(RevisionBatch published) {
-    RevisionBatch batch = published.bytes() > bytesMax ? published.left() : published;
+  public void append(RevisionBatch appended) {
+    RevisionBatch batch = appended.bytes() > maxBytes ? appended.left() : appended;
     long revision = batch.revision();
-    WatchInvariants.check(revision == newest + 1, "ring: %s published after %s", revision, newest);
-    AtomicReferenceArray<@Nullable RevisionBatch> into = slots;
+    WatchInvariants.check(
+        revision == newestRevision + 1, "ring: %s published after %s", revision, newestRevision);
+    AtomicReferenceArray<@Nullable RevisionBatch> currentSlots = slots;
     long total = bytes + bytesOf(batch);
-    long first = oldest;
+    long first = oldestRevision;
     while (first < revision
-        && (total > (first <= handed ? bytesMax / HANDED_SHARE : bytesMax)
-            || revision - first >= revisionsMax)) {
-      RevisionBatch evicted = into.getAndSet((int) (first & mask), null);
+        && (total > (first <= notifiedRevision ? maxBytes / NOTIFIED_CAPACITY_DIVISOR : maxBytes)
+            || revision - first >= maxRevisions)) {
+      RevisionBatch evicted = currentSlots.getAndSet((int) (first & mask), null);
       total -= evicted == null ? 0 : bytesOf(evicted);
       first++;
     }
-    oldest = first;
-    into.set((int) (revision & mask), batch);
+    oldestRevision = first;
+    currentSlots.set((int) (revision & mask), batch);
     bytes = total;
     if (!batch.isHeld()) {
-      wholeFrom = revision + 1;
+      loadedFromRevision = revision + 1;
     }
-    newest = revision;
+    newestRevision = revision;
   }
 
   /** The synced watchers have got everything up to here. Thread: dispatcher. */
-  public void handed(long revision) {
-    handed = revision;
+  public void markNotified(long revision) {
+    notifiedRevision = revision;
   }
 
   /** Forgets everything; the next revision appended is the one after {@code revision}. */
   public void reset(long revision) {
     slots = new AtomicReferenceArray<>(mask + 1);
     bytes = 0;
-    oldest = revision + 1;
-    wholeFrom = revision + 1;
-    newest = revision;
+    oldestRevision = revision + 1;
+    loadedFromRevision = revision + 1;
+    newestRevision = revision;
   }
 
   /** The batch of a revision with its changes, or null when they are not or no longer here. */
@@ -94,7 +95,7 @@ public final class RevisionRing {
   }
 
   /** Where the changes of a revision are, here or not; null when there is no word of it. */
-  public @Nullable KeyRange spanOf(long revision) {
+  public @Nullable KeyRange keyRangeOf(long revision) {
     RevisionBatch batch = find(revision);
     return batch == null ? null : batch.left().span();
   }
@@ -106,21 +107,23 @@ public final class RevisionRing {
 
   private static long bytesOf(RevisionBatch batch) {
     KeyRange span = batch.span();
-    return batch.isHeld() ? batch.bytes() : LEFT_BYTES + span.key().size() + span.rangeEnd().size();
+    return batch.isHeld()
+        ? batch.bytes()
+        : PLACEHOLDER_BYTES + span.key().size() + span.rangeEnd().size();
   }
 
   /** From here on no revision was too large. */
-  public long wholeFrom() {
-    return wholeFrom;
+  public long loadedFromRevision() {
+    return loadedFromRevision;
   }
 
   /** The newest revision published, kept or not. */
-  public long newest() {
-    return newest;
+  public long newestRevision() {
+    return newestRevision;
   }
 
   public int revisions() {
-    return (int) Math.max(0, newest - oldest + 1);
+    return (int) Math.max(0, newestRevision - oldestRevision + 1);
   }
 
   public long bytes() {

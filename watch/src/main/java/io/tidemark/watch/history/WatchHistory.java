@@ -8,7 +8,7 @@ import org.jspecify.annotations.Nullable;
  * What the watch machinery needs to know of the past; the port behind which {@link HistorySource}
  * stands.
  *
- * <p>Thread: any; {@link #open()} and everything below it may block on the disk.
+ * <p>Thread: any; {@link #openSnapshot()} and everything below it may block on the disk.
  */
 public interface WatchHistory {
   /** The newest readable revision. */
@@ -16,7 +16,7 @@ public interface WatchHistory {
 
   long compactRevision();
 
-  Snapshot open();
+  Snapshot openSnapshot();
 
   /** One consistent state. Used by one thread. */
   interface Snapshot extends AutoCloseable {
@@ -28,7 +28,7 @@ public interface WatchHistory {
      * The revisions from {@code revision} on, which is not below the compact revision, with their
      * wanted changes.
      */
-    BatchIterator from(long revision, EventFilter interest);
+    BatchIterator readFrom(long revision, EventFilter filter);
 
     @Override
     void close();

@@ -12,30 +12,31 @@ import java.util.List;
  */
 public final class EventBatch {
   private final ArrayList<EncodedEvent> events = new ArrayList<>(4);
-  private final List<EncodedEvent> all = Collections.unmodifiableList(events);
+  private final List<EncodedEvent> unmodifiableEvents = Collections.unmodifiableList(events);
   private long bytes;
   private int revisions;
 
   /** Lowest cursor of the members: nobody wants anything older. */
-  private long lowestCursor = Long.MAX_VALUE;
+  private long minRev = Long.MAX_VALUE;
 
-  public void member(long cursor) {
-    lowestCursor = Math.min(lowestCursor, cursor);
+  public void registerWatcher(long watcherMinRev) {
+    minRev = Math.min(minRev, watcherMinRev);
   }
 
-  public boolean wants(long revision) {
-    return revision >= lowestCursor;
+  public boolean includesRevision(long revision) {
+    return revision >= minRev;
   }
 
   /** Whether a further revision stays within bounds; an empty list takes any revision whole. */
-  public boolean fits(long moreBytes, WatchLimits limits) {
+  public boolean fits(long additionalBytes, WatchLimits limits) {
     return revisions == 0
-        || (bytes + moreBytes <= limits.listBytesMax() && revisions < limits.listRevisionsMax());
+        || (bytes + additionalBytes <= limits.maxBatchBytes()
+            && revisions < limits.maxBatchRevisions());
   }
 
-  public void add(List<EncodedEvent> revision, long moreBytes) {
-    events.addAll(revision);
-    bytes += moreBytes;
+  public void add(List<EncodedEvent> revisionEvents, long additionalBytes) {
+    events.addAll(revisionEvents);
+    bytes += additionalBytes;
     revisions++;
   }
 
@@ -43,17 +44,19 @@ public final class EventBatch {
    * The part from a revision on; starts at a revision border. The same list for all of it, else a
    * copy: what waits in a queue must not hold events that nobody waits for.
    */
-  public List<EncodedEvent> from(long cursor) {
+  public List<EncodedEvent> eventsFrom(long watcherMinRev) {
     int first = 0;
     int end = events.size();
     while (first < end) {
       int middle = (first + end) >>> 1;
-      if (events.get(middle).revision() < cursor) {
+      if (events.get(middle).revision() < watcherMinRev) {
         first = middle + 1;
       } else {
         end = middle;
       }
     }
-    return first == 0 ? all : List.copyOf(all.subList(first, events.size()));
+    return first == 0
+        ? unmodifiableEvents
+        : List.copyOf(unmodifiableEvents.subList(first, events.size()));
   }
 }

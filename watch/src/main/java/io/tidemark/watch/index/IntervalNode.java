@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class IntervalNode<M> {
   final KeyRange range;
-  @Nullable WatcherSet<M> groups;
+  @Nullable WatcherSet<M> sets;
 
   /** Exclusive end; null reaches over all keys. */
   final @Nullable ByteString end;
@@ -21,12 +21,12 @@ final class IntervalNode<M> {
   @Nullable IntervalNode<M> right;
 
   /** The furthest end in this subtree; null reaches over all keys. */
-  @Nullable ByteString furthestEnd;
+  @Nullable ByteString maxEnd;
 
   IntervalNode(KeyRange range, int priority) {
     this.range = range;
     this.end = range.isUnbounded() ? null : range.rangeEnd();
-    this.furthestEnd = end;
+    this.maxEnd = end;
     this.priority = priority;
   }
 }

@@ -34,8 +34,8 @@ final class IntervalTree<M> {
     return added;
   }
 
-  void remove(IntervalNode<M> span) {
-    root = remove(root, span);
+  void remove(IntervalNode<M> target) {
+    root = remove(root, target);
   }
 
   boolean isEmpty() {
@@ -43,35 +43,35 @@ final class IntervalTree<M> {
   }
 
   /** Adds every span that contains the key. */
-  void find(ByteString key, List<IntervalNode<M>> found) {
-    find(root, key, found);
+  void stab(ByteString key, List<IntervalNode<M>> found) {
+    stab(root, key, found);
   }
 
   /** Adds every span. */
-  void all(List<IntervalNode<M>> spans) {
-    all(root, spans);
+  void collectAll(List<IntervalNode<M>> nodes) {
+    collectAll(root, nodes);
   }
 
-  private static <M> void all(@Nullable IntervalNode<M> node, List<IntervalNode<M>> spans) {
+  private static <M> void collectAll(@Nullable IntervalNode<M> node, List<IntervalNode<M>> nodes) {
     if (node != null) {
-      all(node.left, spans);
-      spans.add(node);
-      all(node.right, spans);
+      collectAll(node.left, nodes);
+      nodes.add(node);
+      collectAll(node.right, nodes);
     }
   }
 
-  private static <M> void find(
+  private static <M> void stab(
       @Nullable IntervalNode<M> node, ByteString key, List<IntervalNode<M>> found) {
-    IntervalNode<M> at = node;
-    while (at != null && reaches(at.furthestEnd, key)) {
-      find(at.left, key, found);
-      if (KeyComparator.compare(at.range.key(), key) > 0) {
+    IntervalNode<M> current = node;
+    while (current != null && isBeforeEnd(current.maxEnd, key)) {
+      stab(current.left, key, found);
+      if (KeyComparator.compare(current.range.key(), key) > 0) {
         return;
       }
-      if (reaches(at.end, key)) {
-        found.add(at);
+      if (isBeforeEnd(current.end, key)) {
+        found.add(current);
       }
-      at = at.right;
+      current = current.right;
     }
   }
 
@@ -95,25 +95,25 @@ final class IntervalTree<M> {
         top.left = node;
       }
     }
-    update(node);
-    update(top);
+    updateMaxEnd(node);
+    updateMaxEnd(top);
     return top;
   }
 
   private static <M> @Nullable IntervalNode<M> remove(
-      @Nullable IntervalNode<M> node, IntervalNode<M> span) {
+      @Nullable IntervalNode<M> node, IntervalNode<M> target) {
     if (node == null) {
       return null;
     }
-    if (node == span) {
+    if (node == target) {
       return merge(node.left, node.right);
     }
-    if (compare(span.range, node) < 0) {
-      node.left = remove(node.left, span);
+    if (compare(target.range, node) < 0) {
+      node.left = remove(node.left, target);
     } else {
-      node.right = remove(node.right, span);
+      node.right = remove(node.right, target);
     }
-    update(node);
+    updateMaxEnd(node);
     return node;
   }
 
@@ -127,28 +127,28 @@ final class IntervalTree<M> {
     }
     if (left.priority < right.priority) {
       left.right = merge(left.right, right);
-      update(left);
+      updateMaxEnd(left);
       return left;
     }
     right.left = merge(left, right.left);
-    update(right);
+    updateMaxEnd(right);
     return right;
   }
 
-  private static <M> void update(IntervalNode<M> node) {
-    node.furthestEnd = further(further(node.end, node.left), node.right);
+  private static <M> void updateMaxEnd(IntervalNode<M> node) {
+    node.maxEnd = maxEndOf(maxEndOf(node.end, node.left), node.right);
   }
 
-  private static <M> @Nullable ByteString further(
+  private static <M> @Nullable ByteString maxEndOf(
       @Nullable ByteString end, @Nullable IntervalNode<M> child) {
     if (child == null || end == null) {
       return end;
     }
-    ByteString other = child.furthestEnd;
+    ByteString other = child.maxEnd;
     return other == null || KeyComparator.compare(other, end) > 0 ? other : end;
   }
 
-  private static boolean reaches(@Nullable ByteString end, ByteString key) {
+  private static boolean isBeforeEnd(@Nullable ByteString end, ByteString key) {
     return end == null || KeyComparator.compare(key, end) < 0;
   }
 

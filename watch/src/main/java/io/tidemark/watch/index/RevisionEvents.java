@@ -11,14 +11,14 @@ import org.jspecify.annotations.Nullable;
 public final class RevisionEvents {
   private final long revision;
   private final List<Change> changes;
-  private final @Nullable EncodedEvent[] plain;
-  private final @Nullable EncodedEvent[] withPrevious;
+  private final @Nullable EncodedEvent[] withoutPrevKv;
+  private final @Nullable EncodedEvent[] withPrevKv;
 
   public RevisionEvents(RevisionBatch batch) {
     this.revision = batch.revision();
     this.changes = batch.changes();
-    this.plain = new @Nullable EncodedEvent[changes.size()];
-    this.withPrevious = new @Nullable EncodedEvent[changes.size()];
+    this.withoutPrevKv = new @Nullable EncodedEvent[changes.size()];
+    this.withPrevKv = new @Nullable EncodedEvent[changes.size()];
   }
 
   int size() {
@@ -29,28 +29,28 @@ public final class RevisionEvents {
     return changes.get(index).current().getKey();
   }
 
-  boolean deletion(int index) {
+  boolean isDeletion(int index) {
     return changes.get(index).deletion();
   }
 
-  EncodedEvent plain(int index) {
-    EncodedEvent event = plain[index];
+  EncodedEvent withoutPrevKv(int index) {
+    EncodedEvent event = withoutPrevKv[index];
     if (event == null) {
-      event = EncodedEvent.plain(changes.get(index), revision);
-      plain[index] = event;
+      event = EncodedEvent.withoutPrevKv(changes.get(index), revision);
+      withoutPrevKv[index] = event;
     }
     return event;
   }
 
-  EncodedEvent withPrevious(int index) {
+  EncodedEvent withPrevKv(int index) {
     Change change = changes.get(index);
     if (change.previous() == null) {
-      return plain(index);
+      return withoutPrevKv(index);
     }
-    EncodedEvent event = withPrevious[index];
+    EncodedEvent event = withPrevKv[index];
     if (event == null) {
-      event = EncodedEvent.withPrevious(change, revision);
-      withPrevious[index] = event;
+      event = EncodedEvent.withPrevKv(change, revision);
+      withPrevKv[index] = event;
     }
     return event;
   }

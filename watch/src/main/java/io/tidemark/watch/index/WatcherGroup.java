@@ -21,82 +21,82 @@ import org.jspecify.annotations.Nullable;
  * @param <M> who is interested
  */
 public final class WatcherGroup<M> implements EventFilter {
-  private final NavigableMap<ByteString, WatcherSet<M>> keys =
+  private final NavigableMap<ByteString, WatcherSet<M>> keyWatchers =
       new TreeMap<>(KeyComparator::compare);
   private final IntervalTree<M> ranges = new IntervalTree<>();
   private final List<IntervalNode<M>> found = new ArrayList<>();
   private long matches;
 
   /** The group for this interest; the caller adds its member. */
-  public WatcherSet<M> group(WatchSpec spec) {
+  public WatcherSet<M> getOrCreateSet(WatchSpec spec) {
     boolean single = spec.range().isSingle();
-    IntervalNode<M> span = single ? null : ranges.getOrAdd(spec.range());
-    WatcherSet<M> chain = span == null ? keys.get(spec.range().key()) : span.groups;
-    WatcherSet<M> group = WatcherSet.find(chain, spec);
-    if (group == null) {
-      group = new WatcherSet<>(spec, span, chain);
-      keep(group, group);
+    IntervalNode<M> node = single ? null : ranges.getOrAdd(spec.range());
+    WatcherSet<M> chain = node == null ? keyWatchers.get(spec.range().key()) : node.sets;
+    WatcherSet<M> set = WatcherSet.find(chain, spec);
+    if (set == null) {
+      set = new WatcherSet<>(spec, node, chain);
+      setChain(set, set);
     }
-    return group;
+    return set;
   }
 
   /** Drops a group that lost its last member. */
-  public void dropIfEmpty(WatcherSet<M> group) {
-    if (group.size() > 0) {
+  public void removeIfEmpty(WatcherSet<M> set) {
+    if (set.size() > 0) {
       return;
     }
-    IntervalNode<M> span = group.span;
-    WatcherSet<M> chain = span == null ? keys.get(group.range.key()) : span.groups;
+    IntervalNode<M> node = set.node;
+    WatcherSet<M> chain = node == null ? keyWatchers.get(set.range.key()) : node.sets;
     if (chain != null) {
-      keep(group, WatcherSet.without(chain, group));
+      setChain(set, WatcherSet.without(chain, set));
     }
   }
 
-  /** Makes {@code chain} the groups of the keys that {@code of} is about. */
-  private void keep(WatcherSet<M> of, @Nullable WatcherSet<M> chain) {
-    IntervalNode<M> span = of.span;
-    if (span == null) {
+  /** Makes {@code chain} the groups of the keys that {@code owner} is about. */
+  private void setChain(WatcherSet<M> owner, @Nullable WatcherSet<M> chain) {
+    IntervalNode<M> node = owner.node;
+    if (node == null) {
       if (chain == null) {
-        keys.remove(of.range.key());
+        keyWatchers.remove(owner.range.key());
       } else {
-        keys.put(chain.range.key(), chain);
+        keyWatchers.put(chain.range.key(), chain);
       }
       return;
     }
-    span.groups = chain;
+    node.sets = chain;
     if (chain == null) {
-      ranges.remove(span);
+      ranges.remove(node);
     }
   }
 
   /**
    * Collects the events of one batch in the groups they belong to, in operation order.
    *
-   * @param matchesMax pairs of a change and a group, which overlapping ranges multiply; as many as
+   * @param maxMatches pairs of a change and a group, which overlapping ranges multiply; as many as
    *     the batch has changes are always allowed, so that it is never too much for one group
    * @return the groups that got events; their pending lists must be taken before the next match.
    *     Null if there are more pairs, and then nothing is collected
    */
-  public @Nullable List<WatcherSet<M>> match(RevisionEvents batch, long matchesMax) {
-    List<WatcherSet<M>> touched = new ArrayList<>();
-    long allowed = Math.max(matchesMax, batch.size());
+  public @Nullable List<WatcherSet<M>> match(RevisionEvents batch, long maxMatches) {
+    List<WatcherSet<M>> matchedSets = new ArrayList<>();
+    long allowed = Math.max(maxMatches, batch.size());
     matches = 0;
     for (int i = 0; i < batch.size(); i++) {
       ByteString key = batch.key(i);
-      collect(keys.get(key), batch, i, touched);
+      collect(keyWatchers.get(key), batch, i, matchedSets);
       if (!ranges.isEmpty()) {
         found.clear();
-        ranges.find(key, found);
-        for (IntervalNode<M> span : found) {
-          collect(span.groups, batch, i, touched);
+        ranges.stab(key, found);
+        for (IntervalNode<M> node : found) {
+          collect(node.sets, batch, i, matchedSets);
         }
       }
       if (matches > allowed) {
-        touched.forEach(WatcherSet::takePending);
+        matchedSets.forEach(WatcherSet::takePending);
         return null;
       }
     }
-    return touched;
+    return matchedSets;
   }
 
   /** The pairs of the last {@link #match}. */
@@ -115,31 +115,32 @@ public final class WatcherGroup<M> implements EventFilter {
 
   @Override
   public boolean inChange(ByteString key, boolean deletion) {
-    return isWanted(key, group -> group.takes(deletion));
+    return anySetMatches(key, set -> set.passesFilters(deletion));
   }
 
   @Override
   public boolean inPrevious(ByteString key, boolean deletion) {
-    return isWanted(key, group -> group.wantsPrevious() && group.takes(deletion));
+    return anySetMatches(key, set -> set.wantsPrevKv() && set.passesFilters(deletion));
   }
 
-  private boolean isWanted(ByteString key, Predicate<WatcherSet<M>> wants) {
-    if (anyOf(keys.get(key), wants)) {
+  private boolean anySetMatches(ByteString key, Predicate<WatcherSet<M>> predicate) {
+    if (anyOf(keyWatchers.get(key), predicate)) {
       return true;
     }
     found.clear();
-    ranges.find(key, found);
-    for (IntervalNode<M> span : found) {
-      if (anyOf(span.groups, wants)) {
+    ranges.stab(key, found);
+    for (IntervalNode<M> node : found) {
+      if (anyOf(node.sets, predicate)) {
         return true;
       }
     }
     return false;
   }
 
-  private static <M> boolean anyOf(@Nullable WatcherSet<M> chain, Predicate<WatcherSet<M>> wants) {
-    for (WatcherSet<M> group = chain; group != null; group = group.next) {
-      if (wants.test(group)) {
+  private static <M> boolean anyOf(
+      @Nullable WatcherSet<M> chain, Predicate<WatcherSet<M>> predicate) {
+    for (WatcherSet<M> set = chain; set != null; set = set.next) {
+      if (predicate.test(set)) {
         return true;
       }
     }
@@ -147,35 +148,38 @@ public final class WatcherGroup<M> implements EventFilter {
   }
 
   /** Every member of every group. */
-  public List<M> members() {
-    List<M> members = new ArrayList<>();
-    chains().forEach(chain -> addMembers(chain, members));
-    return members;
+  public List<M> watchers() {
+    List<M> watchers = new ArrayList<>();
+    chains().forEach(chain -> addWatchers(chain, watchers));
+    return watchers;
   }
 
   /** The first group of each key and of each range. */
   private List<WatcherSet<M>> chains() {
-    List<WatcherSet<M>> chains = new ArrayList<>(keys.values());
-    List<IntervalNode<M>> spans = new ArrayList<>();
-    ranges.all(spans);
-    spans.forEach(span -> chains.add(Objects.requireNonNull(span.groups)));
+    List<WatcherSet<M>> chains = new ArrayList<>(keyWatchers.values());
+    List<IntervalNode<M>> nodes = new ArrayList<>();
+    ranges.collectAll(nodes);
+    nodes.forEach(node -> chains.add(Objects.requireNonNull(node.sets)));
     return chains;
   }
 
-  private static <M> void addMembers(WatcherSet<M> chain, List<M> members) {
-    for (WatcherSet<M> group = chain; group != null; group = group.next) {
-      for (int i = 0; i < group.size(); i++) {
-        members.add(group.member(i));
+  private static <M> void addWatchers(WatcherSet<M> chain, List<M> watchers) {
+    for (WatcherSet<M> set = chain; set != null; set = set.next) {
+      for (int i = 0; i < set.size(); i++) {
+        watchers.add(set.get(i));
       }
     }
   }
 
   private void collect(
-      @Nullable WatcherSet<M> chain, RevisionEvents batch, int index, List<WatcherSet<M>> touched) {
-    for (WatcherSet<M> group = chain; group != null; group = group.next) {
+      @Nullable WatcherSet<M> chain,
+      RevisionEvents batch,
+      int index,
+      List<WatcherSet<M>> matchedSets) {
+    for (WatcherSet<M> set = chain; set != null; set = set.next) {
       matches++;
-      if (group.offer(batch, index)) {
-        touched.add(group);
+      if (set.offer(batch, index)) {
+        matchedSets.add(set);
       }
     }
   }

@@ -21,54 +21,54 @@ public final class WatcherSet<M> {
   private final boolean noPut;
   private final boolean noDelete;
   private final boolean prevKv;
-  private @Nullable Object[] members = new @Nullable Object[1];
+  private @Nullable Object[] watchers = new @Nullable Object[1];
   private int size;
 
   final KeyRange range;
 
   /** Place in the tree of ranges; null for a single key. */
-  final @Nullable IntervalNode<M> span;
+  final @Nullable IntervalNode<M> node;
 
   /** The next group of the same keys. */
   @Nullable WatcherSet<M> next;
 
   /** What the dispatcher hands to all members at the end of its turn. */
-  public @Nullable EventBatch turn;
+  public @Nullable EventBatch eventBatch;
 
   private List<EncodedEvent> pending = List.of();
   private long pendingBytes;
 
-  WatcherSet(WatchSpec spec, @Nullable IntervalNode<M> span, @Nullable WatcherSet<M> next) {
+  WatcherSet(WatchSpec spec, @Nullable IntervalNode<M> node, @Nullable WatcherSet<M> next) {
     this.range = spec.range();
     this.noPut = spec.noPut();
     this.noDelete = spec.noDelete();
     this.prevKv = spec.prevKv();
-    this.span = span;
+    this.node = node;
     this.next = next;
   }
 
-  boolean serves(WatchSpec spec) {
+  boolean hasSameOptions(WatchSpec spec) {
     return noPut == spec.noPut() && noDelete == spec.noDelete() && prevKv == spec.prevKv();
   }
 
   /** The group of this chain that serves these wishes. */
   static <M> @Nullable WatcherSet<M> find(@Nullable WatcherSet<M> chain, WatchSpec spec) {
-    for (WatcherSet<M> group = chain; group != null; group = group.next) {
-      if (group.serves(spec)) {
-        return group;
+    for (WatcherSet<M> set = chain; set != null; set = set.next) {
+      if (set.hasSameOptions(spec)) {
+        return set;
       }
     }
     return null;
   }
 
   /** The chain without one of its groups. */
-  static <M> @Nullable WatcherSet<M> without(WatcherSet<M> chain, WatcherSet<M> gone) {
-    if (chain == gone) {
-      return gone.next;
+  static <M> @Nullable WatcherSet<M> without(WatcherSet<M> chain, WatcherSet<M> removed) {
+    if (chain == removed) {
+      return removed.next;
     }
-    for (WatcherSet<M> group = chain; group.next != null; group = group.next) {
-      if (group.next == gone) {
-        group.next = gone.next;
+    for (WatcherSet<M> set = chain; set.next != null; set = set.next) {
+      if (set.next == removed) {
+        set.next = removed.next;
         break;
       }
     }
@@ -80,48 +80,48 @@ public final class WatcherSet<M> {
   }
 
   @SuppressWarnings("unchecked") // nothing else is ever put in
-  public M member(int slot) {
+  public M get(int slot) {
     if (slot >= size) {
       throw new IndexOutOfBoundsException(slot);
     }
-    return (M) members[slot];
+    return (M) watchers[slot];
   }
 
   /** Adds a member; says its slot. */
-  public int add(M member) {
-    if (size == members.length) {
-      members = Arrays.copyOf(members, size + Math.max(1, size / 2));
+  public int add(M watcher) {
+    if (size == watchers.length) {
+      watchers = Arrays.copyOf(watchers, size + Math.max(1, size / 2));
     }
-    members[size] = member;
+    watchers[size] = watcher;
     return size++;
   }
 
   public M removeLast() {
-    M last = member(size - 1);
+    M last = get(size - 1);
     size--;
-    members[size] = null;
+    watchers[size] = null;
     return last;
   }
 
-  public void set(int slot, M member) {
-    members[slot] = member;
+  public void set(int slot, M watcher) {
+    watchers[slot] = watcher;
   }
 
   /** Whether the filters let a change through. */
-  boolean takes(boolean deletion) {
+  boolean passesFilters(boolean deletion) {
     return deletion ? !noDelete : !noPut;
   }
 
-  boolean wantsPrevious() {
+  boolean wantsPrevKv() {
     return prevKv;
   }
 
   /** Takes change {@code index} of a batch unless it is filtered out; says if it was the first. */
   boolean offer(RevisionEvents batch, int index) {
-    if (!takes(batch.deletion(index))) {
+    if (!passesFilters(batch.isDeletion(index))) {
       return false;
     }
-    EncodedEvent event = prevKv ? batch.withPrevious(index) : batch.plain(index);
+    EncodedEvent event = prevKv ? batch.withPrevKv(index) : batch.withoutPrevKv(index);
     pendingBytes += event.size();
     if (pending.isEmpty()) {
       pending = List.of(event);

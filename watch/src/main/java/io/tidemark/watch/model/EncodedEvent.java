@@ -37,11 +37,11 @@ public final class EncodedEvent {
     return (long) bytes.size() + ENVELOPE_BYTES;
   }
 
-  public static EncodedEvent plain(Change change, long revision) {
+  public static EncodedEvent withoutPrevKv(Change change, long revision) {
     return encode(change, null, revision);
   }
 
-  public static EncodedEvent withPrevious(Change change, long revision) {
+  public static EncodedEvent withPrevKv(Change change, long revision) {
     return encode(change, change.previous(), revision);
   }
 

@@ -20,5 +20,5 @@ public interface WatchAuthorizer {
    *
    * @return the cancel reason for the client, or null if the range may be read
    */
-  @Nullable String denial(KeyRange range);
+  @Nullable String denialReason(KeyRange range);
 }

@@ -15,10 +15,10 @@ package io.tidemark.watch.model;
  * @param ringBytes bytes kept in memory
  * @param events total of events handed to streams
  * @param compactCancels total of watchers ended by a compaction
- * @param progressAnswered total of progress requests answered for a whole stream
- * @param progressSilent total of progress requests not answered for a whole stream
- * @param overflows total of times a watcher had to wait for its stream to drain
- * @param diskRevisions total of revisions read from disk for watchers that were behind
+ * @param progressAllSent total of progress requests answered for a whole stream
+ * @param progressAllSkipped total of progress requests not answered for a whole stream
+ * @param queueOverflows total of times a watcher had to wait for its stream to drain
+ * @param revisionsReadFromDisk total of revisions read from disk for watchers that were behind
  */
 public record WatchStats(
     int streams,
@@ -32,7 +32,7 @@ public record WatchStats(
     long ringBytes,
     long events,
     long compactCancels,
-    long progressAnswered,
-    long progressSilent,
-    long overflows,
-    long diskRevisions) {}
+    long progressAllSent,
+    long progressAllSkipped,
+    long queueOverflows,
+    long revisionsReadFromDisk) {}

@@ -16,38 +16,38 @@ import org.jspecify.annotations.Nullable;
  */
 final class EventLane {
   /** Lists up to this size together go out as one: a message costs more than an event. */
-  private static final long JOINED_BYTES_MAX = 32 << 10;
+  private static final long MAX_COALESCED_BYTES = 32 << 10;
 
-  private final long bytesMax;
-  private final long joinedBytesMax;
-  private final SendQueueBudget server;
-  private final Runnable onRoom;
-  private final ProgressBarriers barriers = new ProgressBarriers();
+  private final long maxBytes;
+  private final long maxCoalescedBytes;
+  private final SendQueueBudget budget;
+  private final Runnable onCapacity;
+  private final ProgressBarriers progressBarriers = new ProgressBarriers();
   private long bytes;
   private int events;
   private int items;
 
   /** Queues that hold something, to know each one's fair share. */
-  private int busyQueues;
+  private int nonEmptyQueues;
 
   /** The rest of a split list must follow before anything else. */
-  private boolean midList;
+  private boolean sendingFragments;
 
   /** The watcher whose large list was refused: it is the next to be queued, whoever comes first. */
-  private @Nullable WatcherQueue claimant;
+  private @Nullable WatcherQueue reservedFor;
 
-  private long claimedBytes;
+  private long reservedBytes;
 
   /**
    * An empty lane.
    *
-   * @param onRoom called when the server may lend again what it has refused
+   * @param onCapacity called when the server may lend again what it has refused
    */
-  EventLane(WatchSendQueue.Limits bounds, Runnable onRoom) {
-    this.onRoom = onRoom;
-    this.bytesMax = bounds.bytesMax();
-    this.joinedBytesMax = Math.min(JOINED_BYTES_MAX, bounds.listBytesMax());
-    this.server = bounds.server();
+  EventLane(WatchSendQueue.Limits limits, Runnable onCapacity) {
+    this.onCapacity = onCapacity;
+    this.maxBytes = limits.maxBytes();
+    this.maxCoalescedBytes = Math.min(MAX_COALESCED_BYTES, limits.maxBatchBytes());
+    this.budget = limits.budget();
   }
 
   long bytes() {
@@ -55,70 +55,75 @@ final class EventLane {
   }
 
   /** No messages; there may be barriers. */
-  boolean holdsNothing() {
+  boolean hasNoMessages() {
     return items == 0;
   }
 
   /** The next message has to come from here. */
-  boolean midList() {
-    return midList;
+  boolean isSendingFragments() {
+    return sendingFragments;
   }
 
   /**
    * Whether a list may be queued now.
    *
-   * @param ownerWaits whether the stream's owner has found nothing to take
+   * @param consumerWaiting whether the stream's owner has found nothing to take
    */
-  boolean admits(WatcherQueue queue, long more, int moreEvents, boolean ownerWaits) {
-    if (claimant != null && claimant != queue) {
+  boolean admits(
+      WatcherQueue queue, long batchBytes, int additionalEvents, boolean consumerWaiting) {
+    if (reservedFor != null && reservedFor != queue) {
       return false;
     }
-    if (fits(queue, more, moreEvents, ownerWaits)) {
+    if (fits(queue, batchBytes, additionalEvents, consumerWaiting)) {
       return true;
     }
     // A smaller one finds room once the queue has drained; a large one only if others stay out.
-    claimant = more > bytesMax / 4 ? queue : null;
-    claimedBytes = more;
+    reservedFor = batchBytes > maxBytes / 4 ? queue : null;
+    reservedBytes = batchBytes;
     return false;
   }
 
   /** Whether those that were refused may try again. */
   boolean hasDrained() {
     return items == 0
-        || (claimant == null ? bytes <= bytesMax / 2 : bytes + claimedBytes <= bytesMax / 4 * 3);
+        || (reservedFor == null
+            ? bytes <= maxBytes / 2
+            : bytes + reservedBytes <= maxBytes / 4 * 3);
   }
 
-  private boolean fits(WatcherQueue queue, long more, int moreEvents, boolean ownerWaits) {
+  private boolean fits(
+      WatcherQueue queue, long batchBytes, int additionalEvents, boolean consumerWaiting) {
     if (items == 0) {
       // A list larger than every bound must pass some time: into a full server when it's read.
       // An owner takes a tiny one at once, but may have to leave any other here.
-      return server.fits(more, moreEvents)
-          || (ownerWaits && (more <= WatchLimits.TINY_BYTES || server.lends(onRoom)));
+      return budget.fits(batchBytes, additionalEvents)
+          || (consumerWaiting
+              && (batchBytes <= WatchLimits.SMALL_BATCH_BYTES || budget.tryOvercommit(onCapacity)));
     }
-    if (bytes + more > bytesMax || !server.fits(more, moreEvents)) {
+    if (bytes + batchBytes > maxBytes || !budget.fits(batchBytes, additionalEvents)) {
       return false;
     }
     // The last quarter is kept for watchers with little queued: a heavy one can't push them out.
-    long fairShare = bytesMax / 4 / Math.max(1, busyQueues);
-    return bytes + more <= bytesMax / 4 * 3 || queue.bytes + more <= fairShare;
+    long fairShare = maxBytes / 4 / Math.max(1, nonEmptyQueues);
+    return bytes + batchBytes <= maxBytes / 4 * 3 || queue.bytes + batchBytes <= fairShare;
   }
 
   void append(WatcherQueue queue, WatchMessage message, long size, int count) {
-    if (claimant == queue) {
-      claimant = null; // it has its list, or its end
+    if (reservedFor == queue) {
+      reservedFor = null; // it has its list, or its end
     }
-    LaneSegment open = barriers.open();
+    LaneSegment open = progressBarriers.openSegment();
     if (queue.head == null) {
-      busyQueues++;
+      nonEmptyQueues++;
     }
     if (queue.add(new Item(message, size, count, open))) {
-      open.round.addLast(queue);
+      open.roundRobin.addLast(queue);
     }
     open.items++;
     items++;
     bytes += size;
     events += count;
-    server.add(size, count);
+    budget.add(size, count);
   }
 
   /** Takes the place of the watcher's last message if that is progress as well. */
@@ -126,7 +131,7 @@ final class EventLane {
     Item last = queue.tail;
     // One ahead of a barrier stays: a newer revision there would make the barrier's go back.
     if (last == null
-        || last.segment != barriers.open()
+        || last.laneSegment != progressBarriers.openSegment()
         || !(last.message instanceof WatchMessage.Progress)) {
       return false;
     }
@@ -136,91 +141,93 @@ final class EventLane {
 
   /** Puts progress for the whole stream behind everything; false when nothing is here. */
   boolean addBarrier(long revision) {
-    if (items == 0 && barriers.isEmpty()) {
+    if (items == 0 && progressBarriers.isEmpty()) {
       return false;
     }
-    barriers.add(revision);
+    progressBarriers.add(revision);
     return true;
   }
 
   /**
    * Takes away all progress for the whole stream; the revision of what nothing is ahead of, or 0.
    */
-  long settleBarriers() {
-    return barriers.settle();
+  long flushOrDropBarriers() {
+    return progressBarriers.flushOrDrop();
   }
 
-  /** The next message, or null when there is none or {@code room} refuses its bytes. */
-  @Nullable WatchMessage next(LongPredicate room) {
+  /** The next message, or null when there is none or {@code hasCapacity} refuses its bytes. */
+  @Nullable WatchMessage next(LongPredicate hasCapacity) {
     while (true) {
-      LaneSegment first = barriers.first();
-      WatcherQueue queue = first.round.peekFirst();
+      LaneSegment first = progressBarriers.firstSegment();
+      WatcherQueue queue = first.roundRobin.peekFirst();
       if (queue == null) {
         if (!first.closed) {
           return null;
         }
-        long revision = barriers.pass();
+        long revision = progressBarriers.removeFirst();
         if (revision > 0) {
-          return new WatchMessage.Progress(WatchMessage.WHOLE_STREAM, revision);
+          return new WatchMessage.Progress(WatchMessage.ALL_WATCHERS_ID, revision);
         }
         continue;
       }
       Item item = queue.headIn(first);
       if (item == null) {
-        first.round.removeFirst(); // purged
+        first.roundRobin.removeFirst(); // purged
         continue;
       }
-      boolean several = !midList && joins(item, 0) && joins(item.next, item.bytes);
-      if (several && room.test(joinedBytesMax)) {
+      boolean coalesce =
+          !sendingFragments && canCoalesce(item, 0) && canCoalesce(item.next, item.bytes);
+      if (coalesce && hasCapacity.test(maxCoalescedBytes)) {
         return take(first, queue, item, true);
       }
-      return room.test(item.bytes) ? take(first, queue, item, false) : null;
+      return hasCapacity.test(item.bytes) ? take(first, queue, item, false) : null;
     }
   }
 
-  private WatchMessage take(LaneSegment segment, WatcherQueue queue, Item item, boolean join) {
+  private WatchMessage take(
+      LaneSegment laneSegment, WatcherQueue queue, Item item, boolean coalesce) {
     remove(queue, item);
-    midList = item.message instanceof WatchMessage.Events list && list.fragment();
-    long taken = item.bytes;
+    sendingFragments = item.message instanceof WatchMessage.Events batch && batch.fragment();
+    long takenBytes = item.bytes;
     WatchMessage message = item.message;
-    Item next = queue.headIn(segment);
-    if (join && joins(next, taken)) {
-      List<WatchMessage.Events> lists = new ArrayList<>();
-      lists.add((WatchMessage.Events) message);
-      while (next != null && joins(next, taken)) {
+    Item next = queue.headIn(laneSegment);
+    if (coalesce && canCoalesce(next, takenBytes)) {
+      List<WatchMessage.Events> batches = new ArrayList<>();
+      batches.add((WatchMessage.Events) message);
+      while (next != null && canCoalesce(next, takenBytes)) {
         remove(queue, next);
-        taken += next.bytes;
-        lists.add((WatchMessage.Events) next.message);
-        next = queue.headIn(segment);
+        takenBytes += next.bytes;
+        batches.add((WatchMessage.Events) next.message);
+        next = queue.headIn(laneSegment);
       }
-      message = WatchMessage.Events.joined(lists);
+      message = WatchMessage.Events.coalesce(batches);
     }
-    segment.served(queue, taken, !midList);
+    laneSegment.onMessageSent(queue, takenBytes, !sendingFragments);
     return message;
   }
 
   /** Whether an item is a whole list and small enough to go out with what is taken already. */
-  private boolean joins(@Nullable Item item, long taken) {
+  private boolean canCoalesce(@Nullable Item item, long takenBytes) {
     return item != null
-        && taken + item.bytes <= joinedBytesMax
-        && item.message instanceof WatchMessage.Events list
-        && !list.fragment();
+        && takenBytes + item.bytes <= maxCoalescedBytes
+        && item.message instanceof WatchMessage.Events batch
+        && !batch.fragment();
   }
 
   /** Forgets what one watcher has queued. */
   void purge(WatcherQueue queue) {
-    if (claimant == queue) {
-      claimant = null;
+    if (reservedFor == queue) {
+      reservedFor = null;
     }
     if (queue.head == null) {
       return;
     }
-    if (midList && barriers.first().round.peekFirst() == queue) {
-      midList = false;
+    if (sendingFragments && progressBarriers.firstSegment().roundRobin.peekFirst() == queue) {
+      sendingFragments = false;
     }
-    busyQueues--;
+    nonEmptyQueues--;
     for (Item item = queue.head; item != null; item = item.next) {
-      forget(item);
+      release(item);
     }
     queue.head = null;
     queue.tail = null;
@@ -229,26 +236,26 @@ final class EventLane {
 
   /** Forgets everything. */
   void clear() {
-    server.add(-bytes, -events);
+    budget.add(-bytes, -events);
     bytes = 0;
     events = 0;
     items = 0;
-    barriers.clear();
+    progressBarriers.clear();
   }
 
   private void remove(WatcherQueue queue, Item item) {
     queue.removeHead();
     if (queue.head == null) {
-      busyQueues--;
+      nonEmptyQueues--;
     }
-    forget(item);
+    release(item);
   }
 
-  private void forget(Item item) {
-    item.segment.items--;
+  private void release(Item item) {
+    item.laneSegment.items--;
     items--;
     bytes -= item.bytes;
     events -= item.events;
-    server.add(-item.bytes, -item.events);
+    budget.add(-item.bytes, -item.events);
   }
 }

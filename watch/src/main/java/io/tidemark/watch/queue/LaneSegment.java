@@ -10,10 +10,10 @@ import java.util.ArrayDeque;
  */
 final class LaneSegment {
   /** What one watcher may send before the next one's turn. */
-  static final long TURN_BYTES = 64 << 10;
+  static final long QUANTUM_BYTES = 64 << 10;
 
   /** Queues with something in this segment; one that was purged is skipped when its turn comes. */
-  final ArrayDeque<WatcherQueue> round = new ArrayDeque<>(4);
+  final ArrayDeque<WatcherQueue> roundRobin = new ArrayDeque<>(4);
 
   int items;
   boolean closed;
@@ -26,14 +26,14 @@ final class LaneSegment {
    *
    * @param mayYield whether another queue may go on from here
    */
-  void served(WatcherQueue queue, long bytes, boolean mayYield) {
-    queue.servedBytes += bytes;
+  void onMessageSent(WatcherQueue queue, long bytes, boolean mayYield) {
+    queue.sentBytes += bytes;
     if (queue.headIn(this) == null) {
-      round.removeFirst();
-      queue.servedBytes = 0;
-    } else if (queue.servedBytes >= TURN_BYTES && mayYield) {
-      round.addLast(round.removeFirst());
-      queue.servedBytes = 0;
+      roundRobin.removeFirst();
+      queue.sentBytes = 0;
+    } else if (queue.sentBytes >= QUANTUM_BYTES && mayYield) {
+      roundRobin.addLast(roundRobin.removeFirst());
+      queue.sentBytes = 0;
     }
   }
 }

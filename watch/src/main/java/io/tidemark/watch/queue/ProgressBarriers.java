@@ -16,12 +16,12 @@ final class ProgressBarriers {
   }
 
   /** Where to append. */
-  LaneSegment open() {
+  LaneSegment openSegment() {
     return segments.getLast();
   }
 
   /** Where to take from; the open one when there is no barrier. */
-  LaneSegment first() {
+  LaneSegment firstSegment() {
     return segments.getFirst();
   }
 
@@ -46,7 +46,7 @@ final class ProgressBarriers {
   }
 
   /** Removes the first barrier; its progress revision, or 0 when it has no message any more. */
-  long pass() {
+  long removeFirst() {
     return segments.removeFirst().progressRevision;
   }
 
@@ -55,13 +55,13 @@ final class ProgressBarriers {
    *
    * @return the newest revision of those removed, or 0
    */
-  long settle() {
+  long flushOrDrop() {
     long newest = 0;
     while (!isEmpty() && segments.getFirst().items == 0) {
-      newest = Math.max(newest, pass());
+      newest = Math.max(newest, removeFirst());
     }
-    for (LaneSegment segment : segments) {
-      segment.progressRevision = 0;
+    for (LaneSegment laneSegment : segments) {
+      laneSegment.progressRevision = 0;
     }
     return newest;
   }

@@ -12,69 +12,70 @@ import java.util.concurrent.atomic.AtomicLong;
  */
 public final class SendQueueBudget {
   /** Heap cost of an event beside its encoded bytes: three objects and a place in a list. */
-  public static final int EVENT_BYTES = 68;
+  public static final int EVENT_OVERHEAD_BYTES = 68;
 
-  private final long bytesMax;
+  private final long maxBytes;
   private final AtomicLong bytes = new AtomicLong();
   private final AtomicLong events = new AtomicLong();
 
   /** At most one for each stream. */
-  private final Set<Runnable> refused = ConcurrentHashMap.newKeySet();
+  private final Set<Runnable> waiters = ConcurrentHashMap.newKeySet();
 
-  public SendQueueBudget(long bytesMax) {
-    this.bytesMax = bytesMax;
+  public SendQueueBudget(long maxBytes) {
+    this.maxBytes = maxBytes;
   }
 
-  boolean fits(long moreBytes, long moreEvents) {
-    return heapBytes() + moreBytes + EVENT_BYTES * moreEvents <= bytesMax;
+  boolean fits(long additionalBytes, long additionalEvents) {
+    return heapBytes() + additionalBytes + EVENT_OVERHEAD_BYTES * additionalEvents <= maxBytes;
   }
 
   /**
    * Whether one more list may be queued, of any size.
    *
-   * @param onRoom called when it is worth asking again, if not, and perhaps anyway; doesn't block
+   * @param onCapacity called when it is worth asking again, if not, and perhaps anyway; doesn't
+   *     block
    */
-  boolean lends(Runnable onRoom) {
+  boolean tryOvercommit(Runnable onCapacity) {
     // While some wait, others mustn't keep the loans above where those are called.
-    if (heapBytes() <= (isShort() ? halfPaidBack() : bytesMax + bytesMax / 2)) {
+    if (heapBytes() <= (hasWaiters() ? lowWatermark() : maxBytes + maxBytes / 2)) {
       return true;
     }
-    refused.add(onRoom);
-    return heapBytes() <= halfPaidBack(); // who freed that meanwhile may have found nobody to call
+    waiters.add(onCapacity);
+    return heapBytes() <= lowWatermark(); // who freed that meanwhile may have found nobody to call
   }
 
   /** After bytes were freed, under no lock. */
-  void callRefused() {
-    if (isShort() && heapBytes() <= halfPaidBack()) {
-      for (Runnable onRoom : refused) {
-        if (refused.remove(onRoom)) {
-          onRoom.run();
+  void notifyWaiters() {
+    if (hasWaiters() && heapBytes() <= lowWatermark()) {
+      for (Runnable onCapacity : waiters) {
+        if (waiters.remove(onCapacity)) {
+          onCapacity.run();
         }
       }
     }
   }
 
   /** Its stream has ended. */
-  void forget(Runnable onRoom) {
-    refused.remove(onRoom);
+  void removeWaiter(Runnable onCapacity) {
+    waiters.remove(onCapacity);
   }
 
   /** Whether a stream waits for what others hold. */
-  public boolean isShort() {
-    return !refused.isEmpty();
+  public boolean hasWaiters() {
+    return !waiters.isEmpty();
   }
 
-  private long halfPaidBack() {
-    return bytesMax + bytesMax / 4;
+  private long lowWatermark() {
+    return maxBytes + maxBytes / 4;
   }
 
   private long heapBytes() {
-    return bytes.get() + EVENT_BYTES * events.get();
+    return bytes.get() + EVENT_OVERHEAD_BYTES * events.get();
   }
 
-  void add(long moreBytes, long moreEvents) {
-    bytes.addAndGet(moreBytes);
-    events.addAndGet(moreEvents);
+  void add(long additionalBytes, long additionalEvents) {
+    bytes.addAndGet(additionalBytes);
+    events.addAndGet(additionalEvents);
   }
 
   public long bytes() {

@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>The <b>control lane</b> (created, refused, canceled) is never stuck behind events. The
  * <b>event lane</b> (events, compaction cancels, progress) is first in first out for each watcher;
- * watchers take turns of {@link LaneSegment#TURN_BYTES}, and a progress message for the whole
+ * watchers take turns of {@link LaneSegment#QUANTUM_BYTES}, and a progress message for the whole
  * stream is a barrier that nobody passes.
  *
  * <p>Full policy: {@link #offer} refuses and the watcher waits at its cursor; the drained callback
@@ -26,21 +26,21 @@ import org.jspecify.annotations.Nullable;
  */
 public final class WatchSendQueue {
   /** Heap cost of a queued message beside its events. */
-  public static final long MESSAGE_BYTES = 96;
+  public static final long MESSAGE_OVERHEAD_BYTES = 96;
 
   /**
    * What an outbox keeps to.
    *
-   * @param bytesMax bytes queued for this stream
-   * @param listBytesMax bytes of lists that are put together into one
-   * @param server bytes queued for all streams
+   * @param maxBytes bytes queued for this stream
+   * @param maxBatchBytes bytes of lists that are put together into one
+   * @param budget bytes queued for all streams
    * @param compactRevision the store's compact revision of the moment
    */
   public record Limits(
-      long bytesMax, long listBytesMax, SendQueueBudget server, LongSupplier compactRevision) {}
+      long maxBytes, long maxBatchBytes, SendQueueBudget budget, LongSupplier compactRevision) {}
 
-  private final long bytesMax;
-  private final SendQueueBudget server;
+  private final long maxBytes;
+  private final SendQueueBudget budget;
   private final LongSupplier compactRevision;
   private final Runnable onOutbound;
   private final Runnable onDrained;
@@ -53,59 +53,60 @@ public final class WatchSendQueue {
 
   /** The last poll found nothing, so that the owner waits to be called. */
   @GuardedBy("this")
-  private boolean ownerWaits = true;
+  private boolean consumerWaiting = true;
 
   /** A watcher waits until the queue has drained. */
   @GuardedBy("this")
-  private boolean watcherWaits;
+  private boolean victimWaiting;
 
   @GuardedBy("this")
   private boolean closed;
 
-  public WatchSendQueue(Limits bounds, Runnable onOutbound, Runnable onDrained) {
-    this.bytesMax = bounds.bytesMax();
-    this.server = bounds.server();
-    this.lane = new EventLane(bounds, onDrained);
-    this.compactRevision = bounds.compactRevision();
+  public WatchSendQueue(Limits limits, Runnable onOutbound, Runnable onDrained) {
+    this.maxBytes = limits.maxBytes();
+    this.budget = limits.budget();
+    this.lane = new EventLane(limits, onDrained);
+    this.compactRevision = limits.compactRevision();
     this.onOutbound = onOutbound;
     this.onDrained = onDrained;
   }
 
   /** Puts a created message before everything that is queued as events. */
-  public void created(WatchMessage message) {
+  public void enqueueCreated(WatchMessage message) {
     // A progress message for the whole stream would be taken to speak for the new watcher as well,
     // of which it knows nothing: it either still goes ahead of the created message or is dropped
     // (an unanswered request is asked again).
-    enqueueControl(message, true, null);
+    addControlMessage(message, true, null);
   }
 
   /** A control message that concerns no watcher. */
-  public void control(WatchMessage message) {
-    enqueueControl(message, false, null);
+  public void enqueueControl(WatchMessage message) {
+    addControlMessage(message, false, null);
   }
 
   /** Forgets what the watcher has queued and confirms its end. */
-  public void canceled(WatchMessage message, @Nullable WatcherQueue queue) {
-    enqueueControl(message, false, queue);
-    server.callRefused();
+  public void enqueueCanceled(WatchMessage message, @Nullable WatcherQueue queue) {
+    addControlMessage(message, false, queue);
+    budget.notifyWaiters();
   }
 
-  private void enqueueControl(WatchMessage message, boolean settle, @Nullable WatcherQueue purged) {
-    boolean call;
+  private void addControlMessage(
+      WatchMessage message, boolean flushBarriers, @Nullable WatcherQueue queueToPurge) {
+    boolean wakeConsumer;
     synchronized (this) {
       if (closed) {
         return;
       }
-      if (purged != null) {
-        lane.purge(purged);
+      if (queueToPurge != null) {
+        lane.purge(queueToPurge);
       }
-      if (settle) {
-        addProgressToControl(lane.settleBarriers());
+      if (flushBarriers) {
+        addProgressToControl(lane.flushOrDropBarriers());
       }
       control.add(message);
-      call = takeOwnerWaits();
+      wakeConsumer = getAndClearConsumerWaiting();
     }
-    if (call) {
+    if (wakeConsumer) {
       onOutbound.run();
     }
   }
@@ -116,52 +117,52 @@ public final class WatchSendQueue {
    * @return false when the queue is full; nothing was queued, and the drained callback comes once
    *     it has drained
    */
-  public boolean offer(WatcherQueue queue, List<WatchMessage.Events> pieces) {
-    long listBytes = 0;
-    int listEvents = 0;
-    for (WatchMessage.Events piece : pieces) {
-      listBytes += bytesOf(piece);
-      listEvents += piece.events().size();
+  public boolean offer(WatcherQueue queue, List<WatchMessage.Events> fragments) {
+    long batchBytes = 0;
+    int batchEvents = 0;
+    for (WatchMessage.Events fragment : fragments) {
+      batchBytes += bytesOf(fragment);
+      batchEvents += fragment.events().size();
     }
-    boolean call;
+    boolean wakeConsumer;
     synchronized (this) {
       if (closed) {
         return true;
       }
-      if (!lane.admits(queue, listBytes, listEvents, ownerWaits)) {
-        watcherWaits = true;
+      if (!lane.admits(queue, batchBytes, batchEvents, consumerWaiting)) {
+        victimWaiting = true;
         return false;
       }
-      for (WatchMessage.Events piece : pieces) {
-        lane.append(queue, piece, bytesOf(piece), piece.events().size());
+      for (WatchMessage.Events fragment : fragments) {
+        lane.append(queue, fragment, bytesOf(fragment), fragment.events().size());
       }
-      call = takeOwnerWaits();
+      wakeConsumer = getAndClearConsumerWaiting();
     }
-    if (call) {
+    if (wakeConsumer) {
       onOutbound.run();
     }
     return true;
   }
 
   /** Queues the end of a watcher behind its events, whatever the queue's size. */
-  public void ended(WatcherQueue queue, WatchMessage message) {
-    boolean call;
+  public void enqueueTerminal(WatcherQueue queue, WatchMessage message) {
+    boolean wakeConsumer;
     synchronized (this) {
       if (closed) {
         return;
       }
-      lane.append(queue, message, MESSAGE_BYTES, 0);
-      call = takeOwnerWaits();
+      lane.append(queue, message, MESSAGE_OVERHEAD_BYTES, 0);
+      wakeConsumer = getAndClearConsumerWaiting();
     }
-    if (call) {
+    if (wakeConsumer) {
       onOutbound.run();
     }
   }
 
   /** Queues a watcher's own progress behind its events; a full queue drops it. */
-  public void progress(WatcherQueue queue, long revision) {
+  public void enqueueProgress(WatcherQueue queue, long revision) {
     WatchMessage.Progress message = new WatchMessage.Progress(queue.watchId, revision);
-    boolean call;
+    boolean wakeConsumer;
     synchronized (this) {
       if (closed) {
         return;
@@ -169,20 +170,20 @@ public final class WatchSendQueue {
       if (lane.replaceProgress(queue, message)) {
         return;
       }
-      if (!lane.holdsNothing() && lane.bytes() + MESSAGE_BYTES > bytesMax) {
+      if (!lane.hasNoMessages() && lane.bytes() + MESSAGE_OVERHEAD_BYTES > maxBytes) {
         return;
       }
-      lane.append(queue, message, MESSAGE_BYTES, 0);
-      call = takeOwnerWaits();
+      lane.append(queue, message, MESSAGE_OVERHEAD_BYTES, 0);
+      wakeConsumer = getAndClearConsumerWaiting();
     }
-    if (call) {
+    if (wakeConsumer) {
       onOutbound.run();
     }
   }
 
   /** Queues progress for the whole stream behind everything that is queued now. */
-  public void progressOfAll(long revision) {
-    boolean call;
+  public void enqueueProgressAll(long revision) {
+    boolean wakeConsumer;
     synchronized (this) {
       if (closed) {
         return;
@@ -190,50 +191,53 @@ public final class WatchSendQueue {
       if (!lane.addBarrier(revision)) {
         addProgressToControl(revision);
       }
-      call = takeOwnerWaits();
+      wakeConsumer = getAndClearConsumerWaiting();
     }
-    if (call) {
+    if (wakeConsumer) {
       onOutbound.run();
     }
   }
 
   /** Takes the next message to write, or null when there is none now. */
-  public @Nullable WatchMessage poll(LongPredicate room) {
+  public @Nullable WatchMessage poll(LongPredicate hasCapacity) {
     WatchMessage message;
     boolean drained;
     synchronized (this) {
-      message = lane.midList() || control.isEmpty() ? lane.next(room) : control.poll();
-      ownerWaits = message == null;
-      drained = watcherWaits && lane.hasDrained();
+      message =
+          lane.isSendingFragments() || control.isEmpty() ? lane.next(hasCapacity) : control.poll();
+      consumerWaiting = message == null;
+      drained = victimWaiting && lane.hasDrained();
       if (drained) {
-        watcherWaits = false;
+        victimWaiting = false;
       }
     }
     if (drained) {
       onDrained.run();
     }
-    server.callRefused();
-    return message instanceof WatchMessage.Compacted end ? refreshed(end) : message;
+    budget.notifyWaiters();
+    return message instanceof WatchMessage.Compacted compacted
+        ? withCurrentCompactRevision(compacted)
+        : message;
   }
 
   /** The compact revision of the moment of sending: it may have risen while the message waited. */
-  private WatchMessage refreshed(WatchMessage.Compacted end) {
-    long now = Math.max(end.compactRevision(), compactRevision.getAsLong());
-    return new WatchMessage.Compacted(end.watchId(), now, end.revision());
+  private WatchMessage withCurrentCompactRevision(WatchMessage.Compacted compacted) {
+    long now = Math.max(compacted.compactRevision(), compactRevision.getAsLong());
+    return new WatchMessage.Compacted(compacted.watchId(), now, compacted.revision());
   }
 
   /**
    * Whether a watcher that has more to read should wait first; if so, the drained callback comes.
    * One with nothing queued may go on: its siblings' backlog isn't its own.
    */
-  public synchronized boolean waitUnlessDrained(WatcherQueue queue) {
-    boolean behindItself = queue.head != null && lane.bytes() > bytesMax / 2;
-    boolean full = !closed && !lane.holdsNothing() && (behindItself || !server.fits(0, 0));
-    watcherWaits |= full;
+  public synchronized boolean applyBackpressure(WatcherQueue queue) {
+    boolean hasOwnBacklog = queue.head != null && lane.bytes() > maxBytes / 2;
+    boolean full = !closed && !lane.hasNoMessages() && (hasOwnBacklog || !budget.fits(0, 0));
+    victimWaiting |= full;
     return full;
   }
 
-  public synchronized int controlMessages() {
+  public synchronized int controlMessageCount() {
     return control.size();
   }
 
@@ -252,8 +256,8 @@ public final class WatchSendQueue {
       control.clear();
       lane.clear();
     }
-    server.forget(onDrained);
-    server.callRefused();
+    budget.removeWaiter(onDrained);
+    budget.notifyWaiters();
   }
 
   /** Progress with nothing ahead of it; it replaces one that nothing follows. */
@@ -265,19 +269,19 @@ public final class WatchSendQueue {
     if (control.peekLast() instanceof WatchMessage.Progress) {
       control.removeLast();
     }
-    control.addLast(new WatchMessage.Progress(WatchMessage.WHOLE_STREAM, revision));
+    control.addLast(new WatchMessage.Progress(WatchMessage.ALL_WATCHERS_ID, revision));
   }
 
   @GuardedBy("this")
-  private boolean takeOwnerWaits() {
-    boolean waits = ownerWaits;
-    ownerWaits = false;
-    return waits;
+  private boolean getAndClearConsumerWaiting() {
+    boolean waiting = consumerWaiting;
+    consumerWaiting = false;
+    return waiting;
   }
 
-  private static long bytesOf(WatchMessage.Events list) {
-    long sum = MESSAGE_BYTES;
-    for (EncodedEvent event : list.events()) {
+  private static long bytesOf(WatchMessage.Events batch) {
+    long sum = MESSAGE_OVERHEAD_BYTES;
+    for (EncodedEvent event : batch.events()) {
       sum += event.size();
     }
     return sum;

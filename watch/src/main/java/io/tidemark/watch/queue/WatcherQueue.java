@@ -14,14 +14,14 @@ public final class WatcherQueue {
     WatchMessage message;
     final long bytes;
     final int events;
-    final LaneSegment segment;
+    final LaneSegment laneSegment;
     @Nullable Item next;
 
-    Item(WatchMessage message, long bytes, int events, LaneSegment segment) {
+    Item(WatchMessage message, long bytes, int events, LaneSegment laneSegment) {
       this.message = message;
       this.bytes = bytes;
       this.events = events;
-      this.segment = segment;
+      this.laneSegment = laneSegment;
     }
   }
 
@@ -31,7 +31,7 @@ public final class WatcherQueue {
   long bytes;
 
   /** Bytes sent since the queue last got its turn. */
-  long servedBytes;
+  long sentBytes;
 
   public WatcherQueue(long watchId) {
     this.watchId = watchId;
@@ -47,12 +47,12 @@ public final class WatcherQueue {
       return true;
     }
     last.next = item;
-    return last.segment != item.segment;
+    return last.laneSegment != item.laneSegment;
   }
 
-  @Nullable Item headIn(LaneSegment segment) {
+  @Nullable Item headIn(LaneSegment laneSegment) {
     Item first = head;
-    return first != null && first.segment == segment ? first : null;
+    return first != null && first.laneSegment == laneSegment ? first : null;
   }
 
   void removeHead() {

@@ -7,14 +7,14 @@ public final class WatchInvariants {
   private WatchInvariants() {}
 
   @FormatMethod
-  public static void check(boolean holds, String message, Object... arguments) {
-    if (!holds) {
+  public static void check(boolean condition, String message, Object... arguments) {
+    if (!condition) {
       throw new IllegalStateException(String.format(message, arguments));
     }
   }
 
   /** The allocation-free form for paths that run once per event. */
-  public static void atLeast(long value, long bound, String rule) {
+  public static void checkAtLeast(long value, long bound, String rule) {
     if (value < bound) {
       throw new IllegalStateException(rule + ": " + value + " < " + bound);
     }

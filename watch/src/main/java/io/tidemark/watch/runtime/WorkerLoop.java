@@ -18,19 +18,19 @@ public final class WorkerLoop implements AutoCloseable {
     long idleNanos();
   }
 
-  private static final long CLOSE_MILLIS = 5_000;
+  private static final long CLOSE_TIMEOUT_MILLIS = 5_000;
 
   private final String name;
-  private final Worker agent;
-  private final Consumer<Throwable> onFault;
+  private final Worker worker;
+  private final Consumer<Throwable> onFatalError;
   private volatile @Nullable Thread thread;
-  private volatile boolean signalled;
+  private volatile boolean signaled;
   private volatile boolean running = true;
 
-  public WorkerLoop(String name, Worker agent, Consumer<Throwable> onFault) {
+  public WorkerLoop(String name, Worker worker, Consumer<Throwable> onFatalError) {
     this.name = name;
-    this.agent = agent;
-    this.onFault = onFault;
+    this.worker = worker;
+    this.onFatalError = onFatalError;
   }
 
   public void start() {
@@ -42,8 +42,8 @@ public final class WorkerLoop implements AutoCloseable {
 
   /** There may be work. Thread: any; costs a volatile read while a signal is pending. */
   public void signal() {
-    if (!signalled) {
-      signalled = true;
+    if (!signaled) {
+      signaled = true;
       LockSupport.unpark(thread);
     }
   }
@@ -51,14 +51,14 @@ public final class WorkerLoop implements AutoCloseable {
   private void run() {
     try {
       while (running) {
-        signalled = false;
+        signaled = false;
         // A signal from here on either is seen below or makes the park return at once.
-        if (agent.doWork() == 0 && !signalled && running) {
-          LockSupport.parkNanos(this, agent.idleNanos());
+        if (worker.doWork() == 0 && !signaled && running) {
+          LockSupport.parkNanos(this, worker.idleNanos());
         }
       }
-    } catch (RuntimeException | Error fault) {
-      onFault.accept(fault);
+    } catch (RuntimeException | Error error) {
+      onFatalError.accept(error);
     }
   }
 
@@ -72,7 +72,7 @@ public final class WorkerLoop implements AutoCloseable {
     }
     LockSupport.unpark(started);
     try {
-      started.join(CLOSE_MILLIS);
+      started.join(CLOSE_TIMEOUT_MILLIS);
     } catch (InterruptedException interrupted) {
       Thread.currentThread().interrupt();
     }

@@ -21,7 +21,7 @@ final class RevisionRingTest {
     for (long revision = 11; revision <= 30; revision++) {
       ring.append(batch(revision, 10));
     }
-    assertEquals(30, ring.newest());
+    assertEquals(30, ring.newestRevision());
     assertEquals(5, ring.revisions());
     assertEquals(50, ring.bytes());
     assertNull(ring.get(25));
@@ -34,13 +34,13 @@ final class RevisionRingTest {
   }
 
   @Test
-  void keepsAnEighthOfWhatWasHandedOutAndAllThatWasNot() {
+  void evictsNotifiedRevisionsAboveOneEighthOfCapacity() {
     RevisionRing ring = new RevisionRing(800, 100, 0);
     for (long revision = 1; revision <= 30; revision++) {
       ring.append(batch(revision, 10));
     }
     assertEquals(30, ring.revisions());
-    ring.handed(25);
+    ring.markNotified(25);
     ring.append(batch(31, 10));
     assertEquals(10, ring.revisions());
     ring.append(batch(32, 200));
@@ -50,24 +50,24 @@ final class RevisionRingTest {
   }
 
   @Test
-  void leavesToTheStoreWhatIsLargerThanAllOfIt() {
+  void keepsOnlyPlaceholderForOversizedRevision() {
     RevisionRing ring = new RevisionRing(1_000, 5, 1);
     ring.append(batch(2, 10));
     ring.append(batch(3, 1_001));
     assertNotNull(ring.get(2));
     assertNull(ring.get(3));
-    assertEquals(KeyRange.ALL, ring.spanOf(3));
-    assertEquals(3, ring.newest());
-    assertEquals(4, ring.wholeFrom());
+    assertEquals(KeyRange.ALL, ring.keyRangeOf(3));
+    assertEquals(3, ring.newestRevision());
+    assertEquals(4, ring.loadedFromRevision());
     assertEquals(2, ring.revisions());
     ring.append(batch(4, 1_000));
     assertNotNull(ring.get(4));
-    assertNull(ring.spanOf(3));
+    assertNull(ring.keyRangeOf(3));
     assertEquals(1_000, ring.bytes());
   }
 
   @Test
-  void aResetForgetsEverythingAndGoesOnAfterTheNewRevision() {
+  void resetClearsRingAndContinuesAfterNewRevision() {
     RevisionRing ring = new RevisionRing(100, 5, 1);
     ring.append(batch(2, 10));
     ring.reset(40);
@@ -79,7 +79,7 @@ final class RevisionRingTest {
   }
 
   @Test
-  void objectsToAGap() {
+  void rejectsNonConsecutiveRevision() {
     RevisionRing ring = new RevisionRing(100, 5, 1);
     assertThrows(IllegalStateException.class, () -> ring.append(batch(3, 1)));
     ring.append(batch(2, 1));

@@ -44,34 +44,34 @@ final class IntervalTreeTest {
   }
 
   @Property(tries = 300, seed = "1")
-  void findsExactlyTheSpansThatContainAKey(
+  void findsExactlyTheIntervalsThatContainAKey(
       @ForAll("ranges") List<KeyRange> ranges,
       @ForAll("keys") ByteString key,
       @ForAll("keys") ByteString other) {
     IntervalTree<String> tree = new IntervalTree<>();
-    Map<KeyRange, IntervalNode<String>> spans = new HashMap<>();
+    Map<KeyRange, IntervalNode<String>> nodes = new HashMap<>();
     for (KeyRange range : ranges) {
-      spans.put(range, tree.getOrAdd(range));
+      nodes.put(range, tree.getOrAdd(range));
     }
-    check(tree, spans, key);
-    check(tree, spans, other);
+    check(tree, nodes, key);
+    check(tree, nodes, other);
     for (int i = 0; i < ranges.size(); i += 2) {
-      IntervalNode<String> removed = spans.remove(ranges.get(i));
+      IntervalNode<String> removed = nodes.remove(ranges.get(i));
       if (removed != null) {
         tree.remove(removed);
       }
     }
-    check(tree, spans, key);
-    check(tree, spans, other);
-    for (IntervalNode<String> span : List.copyOf(spans.values())) {
-      tree.remove(span);
+    check(tree, nodes, key);
+    check(tree, nodes, other);
+    for (IntervalNode<String> node : List.copyOf(nodes.values())) {
+      tree.remove(node);
     }
     assertTrue(tree.isEmpty());
   }
 
   /** Ranges that come in an order that fits the numbers of a known seed. */
   @Example
-  void noOrderOfRangesMakesAList() {
+  void adversarialInsertionOrderDoesNotDegenerateTree() {
     SplittableRandom random = new SplittableRandom(42);
     List<Integer> priorities = Stream.generate(random::nextInt).limit(30_000).toList();
     IntervalTree<String> tree = new IntervalTree<>();
@@ -79,7 +79,7 @@ final class IntervalTreeTest {
       tree.getOrAdd(KeyRange.from(key(priority)));
     }
     List<IntervalNode<String>> found = new ArrayList<>();
-    tree.find(key(Integer.MAX_VALUE), found);
+    tree.stab(key(Integer.MAX_VALUE), found);
     assertEquals(new HashSet<>(priorities).size(), found.size());
   }
 
@@ -90,15 +90,15 @@ final class IntervalTreeTest {
   }
 
   private static void check(
-      IntervalTree<String> tree, Map<KeyRange, IntervalNode<String>> spans, ByteString key) {
+      IntervalTree<String> tree, Map<KeyRange, IntervalNode<String>> nodes, ByteString key) {
     List<IntervalNode<String>> found = new ArrayList<>();
-    tree.find(key, found);
+    tree.stab(key, found);
     List<IntervalNode<String>> expected =
-        spans.values().stream().filter(span -> span.range.contains(key)).toList();
+        nodes.values().stream().filter(node -> node.range.contains(key)).toList();
     assertEquals(new HashSet<>(expected), new HashSet<>(found));
     assertEquals(expected.size(), found.size());
     List<IntervalNode<String>> all = new ArrayList<>();
-    tree.all(all);
-    assertEquals(new HashSet<>(spans.values()), new HashSet<>(all));
+    tree.collectAll(all);
+    assertEquals(new HashSet<>(nodes.values()), new HashSet<>(all));
   }
 }

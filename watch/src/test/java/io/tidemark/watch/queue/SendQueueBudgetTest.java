@@ -10,26 +10,26 @@ import org.junit.jupiter.api.Test;
 
 class SendQueueBudgetTest {
   private final SendQueueBudget budget = new SendQueueBudget(100);
-  private final List<String> called = new ArrayList<>();
+  private final List<String> notified = new ArrayList<>();
 
   private void free(long bytes) {
     budget.add(-bytes, 0);
-    budget.callRefused();
+    budget.notifyWaiters();
   }
 
   @Test
-  void whoPaysBackDoesNotBorrowAgainBeforeTheRefusedAreCalled() {
+  void deniesOvercommitUntilWaitersAreNotified() {
     budget.add(150, 0);
-    assertTrue(budget.lends(() -> called.add("borrower")));
+    assertTrue(budget.tryOvercommit(() -> notified.add("borrower")));
     budget.add(10, 0);
-    assertFalse(budget.lends(() -> called.add("refused")));
+    assertFalse(budget.tryOvercommit(() -> notified.add("refused")));
 
     free(20);
-    assertFalse(budget.lends(() -> called.add("borrower")));
-    assertEquals(List.of(), called);
+    assertFalse(budget.tryOvercommit(() -> notified.add("borrower")));
+    assertEquals(List.of(), notified);
 
     free(15);
-    assertEquals(List.of("borrower", "refused"), called.stream().sorted().toList());
-    assertFalse(budget.isShort());
+    assertEquals(List.of("borrower", "refused"), notified.stream().sorted().toList());
+    assertFalse(budget.hasWaiters());
   }
 }

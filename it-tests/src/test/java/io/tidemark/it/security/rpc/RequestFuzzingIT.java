@@ -212,7 +212,7 @@ final class RequestFuzzingIT {
     assertFalse(cluster.member(0).server().ended().isDone());
     account.assertServes();
     // What was written is kept for watchers.
-    assertMemory(heap + WatchLimits.defaults().ringBytesMax() / MIB, direct);
+    assertMemory(heap + WatchLimits.defaults().maxRingBytes() / MIB, direct);
   }
 
   /** What anybody may call, and nothing else. */

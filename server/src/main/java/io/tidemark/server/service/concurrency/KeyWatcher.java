@@ -68,7 +68,8 @@ final class KeyWatcher implements AutoCloseable {
     if (closed) {
       return;
     }
-    WatchStream opened = steps.replica().watch().open("", authorizer, this::somethingCame);
+    WatchStream opened =
+        steps.replica().watch().newWatchStream("", authorizer, this::somethingCame);
     stream = opened;
     opened.create(new WatchSpec(range, fromRevision, 0, false, deletesOnly, false, false, false));
   }

@@ -68,7 +68,9 @@ final class WatchCall extends ServerCall.Listener<RawRequest>
     this.turns = turns;
     this.stream = service.open(call.getAttributes(), authorizer, this::somethingToSend);
     this.room =
-        service.budget().share(call.getAttributes(), this::somethingToSend, stream::hasQueued);
+        service
+            .budget()
+            .share(call.getAttributes(), this::somethingToSend, stream::hasQueuedEvents);
   }
 
   void start() {
@@ -177,7 +179,7 @@ final class WatchCall extends ServerCall.Listener<RawRequest>
     if (clogged) {
       room.clogged(last);
     }
-    cutShort = clogged && stream.hasQueued();
+    cutShort = clogged && stream.hasQueuedEvents();
     room.pause();
     if (holdsRequests) {
       takeNextRequest();
@@ -217,7 +219,7 @@ final class WatchCall extends ServerCall.Listener<RawRequest>
     switch (request.getRequestUnionCase()) {
       case CREATE_REQUEST -> create(request.getCreateRequest());
       case CANCEL_REQUEST -> stream.cancel(request.getCancelRequest().getWatchId());
-      case PROGRESS_REQUEST -> stream.requestProgress();
+      case PROGRESS_REQUEST -> stream.requestProgressAll();
       case REQUESTUNION_NOT_SET -> LOG.trace("empty watch request ignored");
     }
   }

@@ -32,7 +32,7 @@ final class WatchResponseEncoder implements WatchMessage.Visitor<CompositeMessag
   }
 
   CompositeMessage of(WatchMessage message) {
-    return message.on(this);
+    return message.accept(this);
   }
 
   @Override
@@ -42,7 +42,7 @@ final class WatchResponseEncoder implements WatchMessage.Visitor<CompositeMessag
   }
 
   @Override
-  public CompositeMessage refused(WatchMessage.Rejected message) {
+  public CompositeMessage rejected(WatchMessage.Rejected message) {
     return plain(
         message,
         WatchResponse.newBuilder()

@@ -195,7 +195,7 @@ final class WatchSendBudget {
     /** Takes room for a list; if there is none, the call is woken when there may be. */
     @Override
     public boolean test(long size) {
-      if (size <= WatchLimits.TINY_BYTES || (size <= SMALL_BYTES && !smallOnesWait())) {
+      if (size <= WatchLimits.SMALL_BATCH_BYTES || (size <= SMALL_BYTES && !smallOnesWait())) {
         refused = false; // it may have asked for more just before
         return true;
       }

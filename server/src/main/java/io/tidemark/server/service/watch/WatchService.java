@@ -59,7 +59,8 @@ public final class WatchService implements AutoCloseable {
     this.leaderLoss = leaderLoss;
     this.methods = methods;
     this.replies = new WatchResponseEncoder(headers);
-    this.budget = new WatchSendBudget(unwrittenBytesMax, () -> replica.watch().isShortOfRoom());
+    this.budget =
+        new WatchSendBudget(unwrittenBytesMax, () -> replica.watch().isQueueBudgetExhausted());
   }
 
   public void register() {
@@ -97,7 +98,7 @@ public final class WatchService implements AutoCloseable {
 
   /** A stream in the name of whoever is at the other end of the connection. */
   WatchStream open(Attributes attributes, StreamAuthorizer authorizer, Runnable onOutbound) {
-    return replica.watch().open(address(attributes), authorizer, onOutbound);
+    return replica.watch().newWatchStream(address(attributes), authorizer, onOutbound);
   }
 
   private static String address(Attributes attributes) {

@@ -39,13 +39,13 @@ class LockWakeupTest {
         owner = next.get();
       }
       await(lone, gauges -> gauges.watchers() == 0);
-      assertEquals(WAITERS, lone.member.raft().watch().gauges().events());
+      assertEquals(WAITERS, lone.member.raft().watch().stats().events());
     }
   }
 
   private static void await(SingleMemberCluster lone, Predicate<WatchStats> state)
       throws InterruptedException {
-    while (!state.test(lone.member.raft().watch().gauges())) {
+    while (!state.test(lone.member.raft().watch().stats())) {
       if (Thread.interrupted()) {
         throw new InterruptedException();
       }

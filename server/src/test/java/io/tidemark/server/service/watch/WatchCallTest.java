@@ -186,7 +186,7 @@ final class WatchCallTest {
   }
 
   private void awaitWatchers() {
-    while (store.gauges().synced() != calls.stream().filter(call -> !call.isCancelled()).count()) {
+    while (store.stats().synced() != calls.stream().filter(call -> !call.isCancelled()).count()) {
       spin();
     }
   }
@@ -201,9 +201,9 @@ final class WatchCallTest {
             .setModRevision(revision)
             .build();
     present.revision = revision;
-    store.publish(
+    store.notify(
         List.of(new RevisionBatch(revision, List.of(new Change(false, pair, null)), valueBytes)));
-    while (store.dispatchedRevision() < revision) {
+    while (store.notifiedRevision() < revision) {
       spin();
     }
     return revision;
@@ -225,7 +225,7 @@ final class WatchCallTest {
     assertEquals(List.of(revision), three.get(2).events());
     assertNull(three.get(0).end);
     assertNotNull(three.get(1).end);
-    assertEquals(2, store.gauges().streams());
+    assertEquals(2, store.stats().streams());
   }
 
   @Test
@@ -321,7 +321,7 @@ final class WatchCallTest {
     loop.runAll();
     stopped.forEach(call -> assertEquals(List.of(first), call.events()));
     loop.runTimers();
-    assertEquals(4, store.gauges().streams()); // nobody wants the room
+    assertEquals(4, store.stats().streams()); // nobody wants the room
     SteppedServerCall reading = watch("b", 1).get(0);
     long second = put("b", MIB + MIB / 4);
     loop.runAll();
@@ -329,7 +329,7 @@ final class WatchCallTest {
     loop.runTimers();
     loop.runAll();
     assertEquals(List.of(second), reading.events());
-    assertEquals(4, store.gauges().streams()); // one was enough
+    assertEquals(4, store.stats().streams()); // one was enough
     stopped.forEach(SteppedServerCall::readAgain);
     loop.runAll();
     assertEquals(0, buffers.bytes);
@@ -343,7 +343,7 @@ final class WatchCallTest {
     stopped.forEach(call -> call.reads = false);
     put("a", MIB);
     loop.runAll();
-    assertTrue(store.isShortOfRoom());
+    assertTrue(store.isQueueBudgetExhausted());
     loop.runTimers();
     stopped.forEach(call -> assertTrue(call.isCancelled()));
   }
