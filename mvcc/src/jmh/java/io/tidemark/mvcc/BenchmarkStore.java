@@ -15,7 +15,7 @@ import java.util.SplittableRandom;
  * minutes: {@code -Dstore.home}, by default the directory for temporary files.
  */
 final class BenchmarkStore implements AutoCloseable {
-  static final int ENTRY_COMMANDS = 64;
+  static final int COMMANDS_PER_ENTRY = 64;
   static final int REVISIONS_BACK = 10_000;
   private static final int HISTORY_ENTRIES = 312;
   private static final byte[] FIRST_KEY =
@@ -25,17 +25,17 @@ final class BenchmarkStore implements AutoCloseable {
   final MvccStore store;
   final int keys;
   private final int valueBytes;
-  private final byte[] noise = new byte[1 << 20];
+  private final byte[] randomBytes = new byte[1 << 20];
   private final SplittableRandom random = new SplittableRandom(7);
   private long index;
-  private int extra;
+  private int newKeyCounter;
 
   private BenchmarkStore(MvccStore store, int keys, int valueBytes) {
     this.store = store;
     this.keys = keys;
     this.valueBytes = valueBytes;
     this.index = Math.max(0, store.applied().index());
-    new java.util.Random(11).nextBytes(noise);
+    new java.util.Random(11).nextBytes(randomBytes);
   }
 
   static Path home() {
@@ -57,7 +57,7 @@ final class BenchmarkStore implements AutoCloseable {
   }
 
   /** A store of its own with that many keys, gone with {@code directory}. */
-  static BenchmarkStore fresh(Path directory, int keys, int valueBytes) {
+  static BenchmarkStore create(Path directory, int keys, int valueBytes) {
     BenchmarkStore opened =
         new BenchmarkStore(MvccStore.open(directory.resolve("db"), limits()), keys, valueBytes);
     opened.load();
@@ -72,12 +72,12 @@ final class BenchmarkStore implements AutoCloseable {
   private void fill() throws Exception {
     load();
     // A store that was loaded long ago: only what comes now can be looked back to.
-    commit(batch -> batch.compact(batch.revision()));
+    commit(txn -> txn.compact(txn.revision()));
     store.physicalCompaction(store.compactRevision()).get();
     for (int i = 0; i < HISTORY_ENTRIES; i++) {
-      history();
+      writeHistoryEntry();
     }
-    store.runs().awaitBuilt(store.revision());
+    store.rollupBuilder().awaitBuilt(store.revision());
     store.flush();
   }
 
@@ -88,84 +88,85 @@ final class BenchmarkStore implements AutoCloseable {
       int from = at;
       int to = Math.min(keys, at + 1_000);
       commit(
-          batch -> {
+          txn -> {
             for (int i = from; i < to; i++) {
-              batch.put(key(i), value(), 0);
+              txn.put(key(i), value(), 0);
             }
-            batch.finishCommand();
+            txn.finishCommand();
           });
       at = to;
     }
   }
 
-  private void history() {
+  private void writeHistoryEntry() {
     commit(
-        batch -> {
-          for (int i = 0; i < ENTRY_COMMANDS; i++) {
-            int dice = random.nextInt(10);
-            if (dice == 0) {
-              batch.put(newKey(), value(), 0);
-            } else if (dice == 1) {
-              batch.deleteRange(KeyRange.single(anyKey()), pair -> {});
+        txn -> {
+          for (int i = 0; i < COMMANDS_PER_ENTRY; i++) {
+            int roll = random.nextInt(10);
+            if (roll == 0) {
+              txn.put(newKey(), value(), 0);
+            } else if (roll == 1) {
+              txn.deleteRange(KeyRange.single(randomKey()), kv -> {});
             } else {
-              batch.put(anyKey(), value(), 0);
+              txn.put(randomKey(), value(), 0);
             }
-            batch.finishCommand();
+            txn.finishCommand();
           }
         });
   }
 
   interface TxnBody {
-    void in(WriteTxn batch);
+    void apply(WriteTxn txn);
   }
 
-  void commit(TxnBody commands) {
-    try (WriteTxn batch = store.begin(1, ++index)) {
-      commands.in(batch);
-      batch.finishCommand();
-      batch.commit();
+  void commit(TxnBody body) {
+    try (WriteTxn txn = store.begin(1, ++index)) {
+      body.apply(txn);
+      txn.finishCommand();
+      txn.commit();
     }
   }
 
   /** An entry of overwrites, its keys read with one call. */
-  void overwrites() {
-    ByteString[] chosen = new ByteString[ENTRY_COMMANDS];
+  void overwriteKeys() {
+    ByteString[] chosen = new ByteString[COMMANDS_PER_ENTRY];
     for (int i = 0; i < chosen.length; i++) {
-      chosen[i] = anyKey();
+      chosen[i] = randomKey();
     }
     commit(
-        batch -> {
-          batch.prefetch(java.util.List.of(chosen));
+        txn -> {
+          txn.prefetch(java.util.List.of(chosen));
           for (ByteString key : chosen) {
-            batch.put(key, value(), 0);
-            batch.finishCommand();
+            txn.put(key, value(), 0);
+            txn.finishCommand();
           }
         });
   }
 
   /** An entry of new keys, at random places. */
-  void creations() {
-    ByteString[] chosen = new ByteString[ENTRY_COMMANDS];
+  void createKeys() {
+    ByteString[] chosen = new ByteString[COMMANDS_PER_ENTRY];
     for (int i = 0; i < chosen.length; i++) {
       chosen[i] = newKey();
     }
     commit(
-        batch -> {
-          batch.prefetch(java.util.List.of(chosen));
+        txn -> {
+          txn.prefetch(java.util.List.of(chosen));
           for (ByteString key : chosen) {
-            batch.put(key, value(), 0);
-            batch.finishCommand();
+            txn.put(key, value(), 0);
+            txn.finishCommand();
           }
         });
   }
 
-  ByteString anyKey() {
+  ByteString randomKey() {
     return key(random.nextInt(keys));
   }
 
   private ByteString newKey() {
-    ByteString beside = anyKey();
-    return beside.concat(ByteString.copyFromUtf8("-" + extra++ + "-" + random.nextInt(1 << 20)));
+    ByteString neighbor = randomKey();
+    return neighbor.concat(
+        ByteString.copyFromUtf8("-" + newKeyCounter++ + "-" + random.nextInt(1 << 20)));
   }
 
   /**
@@ -173,12 +174,12 @@ final class BenchmarkStore implements AutoCloseable {
    */
   ByteString key(int number) {
     byte[] key = FIRST_KEY.clone();
-    digits(key, NAMESPACE_END, (int) ((long) number * 1_000 / keys));
-    digits(key, key.length, number);
+    writeDigits(key, NAMESPACE_END, (int) ((long) number * 1_000 / keys));
+    writeDigits(key, key.length, number);
     return UnsafeByteOperations.unsafeWrap(key);
   }
 
-  private static void digits(byte[] key, int end, int number) {
+  private static void writeDigits(byte[] key, int end, int number) {
     for (int rest = number, at = end - 1; rest > 0; rest /= 10, at--) {
       key[at] = (byte) ('0' + rest % 10);
     }
@@ -188,11 +189,11 @@ final class BenchmarkStore implements AutoCloseable {
   ByteString value() {
     byte[] value = new byte[valueBytes];
     int half = valueBytes / 2;
-    System.arraycopy(noise, random.nextInt(noise.length - half), value, 0, half);
+    System.arraycopy(randomBytes, random.nextInt(randomBytes.length - half), value, 0, half);
     return UnsafeByteOperations.unsafeWrap(value);
   }
 
-  long past() {
+  long pastRevision() {
     return store.revision() - REVISIONS_BACK;
   }
 

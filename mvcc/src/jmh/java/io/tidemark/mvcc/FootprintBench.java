@@ -38,36 +38,36 @@ public final class FootprintBench {
     Path directory = Files.createTempDirectory(BenchmarkStore.home(), "tidemark-bench-footprint");
     try {
       ResourceUsage start = ResourceUsage.now();
-      BenchmarkStore filled = BenchmarkStore.fresh(directory, keys, valueBytes);
-      filled.store.runs().awaitBuilt(filled.store.revision());
+      BenchmarkStore filled = BenchmarkStore.create(directory, keys, valueBytes);
+      filled.store.rollupBuilder().awaitBuilt(filled.store.revision());
       filled.store.flush();
       start.print("load, in order", keys);
-      FootprintBench footprint = new FootprintBench(filled, directory);
-      footprint.run(entries);
+      FootprintBench bench = new FootprintBench(filled, directory);
+      bench.run(entries);
     } finally {
-      WriteBench.removeTree(directory);
+      WriteBench.deleteRecursively(directory);
     }
   }
 
   private void run(int entries) throws Exception {
-    int commands = entries * BenchmarkStore.ENTRY_COMMANDS;
-    System.out.printf("disk after load: %d MB%n", disk() >> 20);
+    int commands = entries * BenchmarkStore.COMMANDS_PER_ENTRY;
+    System.out.printf("disk after load: %d MB%n", diskUsage() >> 20);
     ResourceUsage start = ResourceUsage.now();
     for (int i = 0; i < entries; i++) {
-      filled.overwrites();
+      filled.overwriteKeys();
     }
     start.print("overwrite", commands);
     filled.store.flush();
     start = ResourceUsage.now();
     for (int i = 0; i < entries; i++) {
-      filled.creations();
+      filled.createKeys();
     }
     start.print("create, at random", commands);
     filled.store.flush();
-    System.out.printf("disk before compaction: %d MB%n", disk() >> 20);
-    history(1);
-    history(100);
-    slices();
+    System.out.printf("disk before compaction: %d MB%n", diskUsage() >> 20);
+    measureHistoryScan(1);
+    measureHistoryScan(100);
+    measureCompaction();
     long opened = System.nanoTime();
     filled.store.close();
     System.out.printf("close: %.0f ms%n", (System.nanoTime() - opened) / 1e6);
@@ -75,16 +75,16 @@ public final class FootprintBench {
     try (MvccStore store = MvccStore.open(directory.resolve("db"), MvccLimits.defaults())) {
       System.out.printf(
           "open: %.0f ms, revision %d%n", (System.nanoTime() - opened) / 1e6, store.revision());
-      System.out.printf("disk after compaction: %d MB%n", disk() >> 20);
+      System.out.printf("disk after compaction: %d MB%n", diskUsage() >> 20);
     }
   }
 
   /** Twice: the first time compiles it. */
-  private void history(int wantedOneIn) {
-    EventFilter interest = oneIn(wantedOneIn);
+  private void measureHistoryScan(int matchOneIn) {
+    EventFilter filter = samplingFilter(matchOneIn);
     for (int round = 0; round < 2; round++) {
       try (ReadView view = filled.store.view();
-          HistoryCursor cursor = view.history(2, interest, Long.MAX_VALUE)) {
+          HistoryCursor cursor = view.history(2, filter, Long.MAX_VALUE)) {
         long start = System.nanoTime();
         long revisions = 0;
         while (cursor.next()) {
@@ -93,62 +93,62 @@ public final class FootprintBench {
         double seconds = (System.nanoTime() - start) / 1e9;
         System.out.printf(
             "history, one in %d wanted: %.0f revisions/s over %d%n",
-            wantedOneIn, revisions / seconds, revisions);
+            matchOneIn, revisions / seconds, revisions);
       }
     }
   }
 
-  private static EventFilter oneIn(int keys) {
+  private static EventFilter samplingFilter(int keys) {
     return new EventFilter() {
       @Override
-      public boolean inChange(ByteString key, boolean deletion) {
+      public boolean matches(ByteString key, boolean deletion) {
         return (key.hashCode() & Integer.MAX_VALUE) % keys == 0;
       }
 
       @Override
-      public boolean inPrevious(ByteString key, boolean deletion) {
+      public boolean needsPrevKv(ByteString key, boolean deletion) {
         return false;
       }
     };
   }
 
   /** Compacts slice by slice on this thread, beside the store, whose sweeper has no work. */
-  private void slices() {
-    RocksDbBackend engine = filled.store.engine();
-    CompactionBatchRunner slice =
+  private void measureCompaction() {
+    RocksDbBackend backend = filled.store.backend();
+    CompactionBatchRunner batchRunner =
         new CompactionBatchRunner(
-            engine, MvccLimits.defaults().sliceRows(), CompactionListener.NONE);
+            backend, MvccLimits.defaults().compactionBatchRows(), CompactionListener.NONE);
     CompactionState state = CompactionState.INITIAL.begin(filled.store.revision());
     long[] times = new long[1 << 20];
     int count = 0;
     ResourceUsage start = ResourceUsage.now();
-    while (state.underWay()) {
+    while (state.isInProgress()) {
       long begin = System.nanoTime();
-      state = slice.run(state);
+      state = batchRunner.run(state);
       times[count++] = System.nanoTime() - begin;
     }
     long[] sorted = Arrays.copyOf(times, count);
     Arrays.sort(sorted);
     System.out.printf(
         "compaction slice of %d rows: median %.2f ms, p99 %.2f ms, longest %.2f ms, %d slices%n",
-        MvccLimits.defaults().sliceRows(),
+        MvccLimits.defaults().compactionBatchRows(),
         sorted[count / 2] / 1e6,
         sorted[count * 99 / 100] / 1e6,
         sorted[count - 1] / 1e6,
         count);
-    start.print("compaction", count * MvccLimits.defaults().sliceRows());
+    start.print("compaction", count * MvccLimits.defaults().compactionBatchRows());
     ResourceUsage files = ResourceUsage.now();
-    engine.flush();
-    try (org.rocksdb.CompactRangeOptions how = new org.rocksdb.CompactRangeOptions()) {
+    backend.flush();
+    try (org.rocksdb.CompactRangeOptions options = new org.rocksdb.CompactRangeOptions()) {
       for (ColumnFamily family : ColumnFamily.values()) {
-        engine.compactFiles(family, how);
+        backend.compactRange(family, options);
       }
     }
     files.print("rewriting the files", 1);
   }
 
   /** Files may go while this looks at them; then they count for nothing. */
-  private long disk() throws IOException {
+  private long diskUsage() throws IOException {
     try (var files = Files.list(directory.resolve("db"))) {
       return files.mapToLong(file -> file.toFile().length()).sum();
     }
@@ -166,11 +166,11 @@ public final class FootprintBench {
           writtenBytes());
     }
 
-    void print(String what, int operations) {
+    void print(String label, int operations) {
       ResourceUsage end = now();
       System.out.printf(
           "%s: %.2f us, thread %.2f us, process %.2f us, %d bytes written; each of %d%n",
-          what,
+          label,
           (end.nanos - nanos) / 1e3 / operations,
           (end.threadNanos - threadNanos) / 1e3 / operations,
           (end.processNanos - processNanos) / 1e3 / operations,

@@ -31,7 +31,7 @@ import org.openjdk.jmh.annotations.Warmup;
 @Measurement(iterations = 3, time = 5)
 @Fork(1)
 public class ReadBench {
-  private static final int PAGE = 500;
+  private static final int PAGE_SIZE = 500;
 
   @Param({"1000000", "10000000"})
   public int keys;
@@ -57,7 +57,7 @@ public class ReadBench {
 
   @Benchmark
   public @Nullable KeyValue get() {
-    return view().get(filled().anyKey(), 0);
+    return view().get(filled().randomKey(), 0);
   }
 
   @Benchmark
@@ -67,7 +67,7 @@ public class ReadBench {
 
   @Benchmark
   public RangeResult pageOf500WithCount10kBack() {
-    return page(filled().past());
+    return page(filled().pastRevision());
   }
 
   @Benchmark
@@ -77,31 +77,31 @@ public class ReadBench {
 
   @Benchmark
   public RangeResult namespace10kBack() {
-    return namespace(filled().past());
+    return namespace(filled().pastRevision());
   }
 
   @Benchmark
   public long countNow() {
-    return view().count(KeyRange.from(filled().anyKey()), 0);
+    return view().count(KeyRange.from(filled().randomKey()), 0);
   }
 
   @Benchmark
   public long count10kBack() {
-    return view().count(KeyRange.from(filled().anyKey()), filled().past());
+    return view().count(KeyRange.from(filled().randomKey()), filled().pastRevision());
   }
 
   /** As a client pages through everything: from some key to the end of the prefix. */
   private RangeResult page(long revision) {
-    ByteString from = filled().anyKey();
+    ByteString from = filled().randomKey();
     KeyRange range = new KeyRange(from, ByteString.copyFromUtf8("/registry/pods0"));
-    return view().range(query(range, revision, PAGE));
+    return view().range(query(range, revision, PAGE_SIZE));
   }
 
   /** A namespace holds a thousandth of the keys; its first page. */
   private RangeResult namespace(long revision) {
-    ByteString key = filled().anyKey();
+    ByteString key = filled().randomKey();
     ByteString prefix = key.substring(0, "/registry/pods/namespace-000/".length());
-    return view().range(query(KeyRange.prefix(prefix), revision, PAGE));
+    return view().range(query(KeyRange.prefix(prefix), revision, PAGE_SIZE));
   }
 
   private static RangeQuery query(KeyRange range, long revision, long limit) {

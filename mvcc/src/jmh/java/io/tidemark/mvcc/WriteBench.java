@@ -27,7 +27,7 @@ import org.openjdk.jmh.annotations.Warmup;
 @State(Scope.Benchmark)
 @BenchmarkMode(Mode.AverageTime)
 @OutputTimeUnit(TimeUnit.MICROSECONDS)
-@OperationsPerInvocation(BenchmarkStore.ENTRY_COMMANDS)
+@OperationsPerInvocation(BenchmarkStore.COMMANDS_PER_ENTRY)
 @Warmup(iterations = 2, time = 5)
 @Measurement(iterations = 3, time = 5)
 @Fork(1)
@@ -43,28 +43,28 @@ public class WriteBench {
 
   @Setup(Level.Trial)
   public void open() throws Exception {
-    Path made = Files.createTempDirectory(BenchmarkStore.home(), "tidemark-bench-write");
-    directory = made;
-    filled = BenchmarkStore.fresh(made, keys, valueBytes);
+    Path created = Files.createTempDirectory(BenchmarkStore.home(), "tidemark-bench-write");
+    directory = created;
+    filled = BenchmarkStore.create(created, keys, valueBytes);
   }
 
   @TearDown(Level.Trial)
   public void close() throws IOException {
     filled().close();
-    removeTree(Objects.requireNonNull(directory));
+    deleteRecursively(Objects.requireNonNull(directory));
   }
 
   @Benchmark
   public void overwrite() {
-    filled().overwrites();
+    filled().overwriteKeys();
   }
 
   @Benchmark
   public void create() {
-    filled().creations();
+    filled().createKeys();
   }
 
-  static void removeTree(Path root) throws IOException {
+  static void deleteRecursively(Path root) throws IOException {
     try (var paths = Files.walk(root)) {
       paths
           .sorted(Comparator.reverseOrder())

@@ -43,16 +43,16 @@ public final class BulkLoader implements AutoCloseable {
   @FunctionalInterface
   public interface LeaseListener {
     /** The key goes from one lease to another; 0 stands for none. */
-    void moved(BulkLoader load, ByteString key, long from, long to);
+    void onLeaseChanged(BulkLoader loader, ByteString key, long from, long to);
   }
 
   private record SystemTableRow(byte[] key, @Nullable ByteString value) {}
 
-  private final RocksDbBackend engine;
-  private final CountBucketWriter buckets;
-  private final RecentWriteCache latest = new RecentWriteCache();
+  private final RocksDbBackend backend;
+  private final CountBucketWriter bucketWriter;
+  private final RecentWriteCache recentWrites = new RecentWriteCache();
   private final SerializedWriteBatch batch = new SerializedWriteBatch(4096);
-  private final LeaseListener leases;
+  private final LeaseListener leaseListener;
   private final List<SystemTableRow> tableRows = new ArrayList<>();
   private final ReadOptions options = new ReadOptions();
   private final List<StoredRecord> chunk = new ArrayList<>();
@@ -61,10 +61,10 @@ public final class BulkLoader implements AutoCloseable {
   private int lastSub = -1;
   private boolean closed;
 
-  private BulkLoader(RocksDbBackend engine, long compactRevision, LeaseListener leases) {
-    this.engine = engine;
-    this.buckets = new CountBucketWriter(engine);
-    this.leases = leases;
+  private BulkLoader(RocksDbBackend backend, long compactRevision, LeaseListener leaseListener) {
+    this.backend = backend;
+    this.bucketWriter = new CountBucketWriter(backend);
+    this.leaseListener = leaseListener;
     this.state = new StoreState(0, -1, 0, compactRevision, 0);
   }
 
@@ -72,26 +72,26 @@ public final class BulkLoader implements AutoCloseable {
    * A load into {@code directory}, which must be empty or absent.
    *
    * @param compactRevision oldest revision that will be readable; -1 for all
-   * @param leases told on the loading thread while a record is added or the load is finished
+   * @param leaseListener told on the loading thread while a record is added or the load is finished
    */
-  public static BulkLoader into(
-      Path directory, MvccLimits limits, long compactRevision, LeaseListener leases) {
-    return into(directory, limits, compactRevision, leases, CountIndexConfig.DEFAULT);
+  public static BulkLoader create(
+      Path directory, MvccLimits limits, long compactRevision, LeaseListener leaseListener) {
+    return create(directory, limits, compactRevision, leaseListener, CountIndexConfig.DEFAULT);
   }
 
   /** For tests. */
-  static BulkLoader into(
+  static BulkLoader create(
       Path directory,
       MvccLimits limits,
       long compactRevision,
-      LeaseListener leases,
-      CountIndexConfig shape) {
-    RocksDbBackend engine = RocksDbBackend.open(directory, limits, shape);
+      LeaseListener leaseListener,
+      CountIndexConfig indexConfig) {
+    RocksDbBackend backend = RocksDbBackend.open(directory, limits, indexConfig);
     try {
-      StorageFormat.check(engine, directory);
-      return new BulkLoader(engine, compactRevision, leases);
+      StorageFormat.checkOrUpgrade(backend, directory);
+      return new BulkLoader(backend, compactRevision, leaseListener);
     } catch (RuntimeException e) {
-      engine.release();
+      backend.release();
       throw e;
     }
   }
@@ -113,35 +113,35 @@ public final class BulkLoader implements AutoCloseable {
       writeChunk();
     }
     chunk.add(record);
-    chunkBytes += record.pair().getKey().size() + record.pair().getValue().size();
+    chunkBytes += record.kv().getKey().size() + record.kv().getValue().size();
     lastSub = record.sub();
   }
 
   /** Writes a row of a system table. */
-  public void table(SystemTable table, ByteString key, ByteString value) {
-    tableRow(new SystemTableRow(KeyCodec.tableKey(table, key), value));
+  public void tablePut(SystemTable table, ByteString key, ByteString value) {
+    addTableRow(new SystemTableRow(KeyCodec.tableKey(table, key), value));
   }
 
   /** Removes a row of a system table. */
   public void tableDelete(SystemTable table, ByteString key) {
-    tableRow(new SystemTableRow(KeyCodec.tableKey(table, key), null));
+    addTableRow(new SystemTableRow(KeyCodec.tableKey(table, key), null));
   }
 
-  private void tableRow(SystemTableRow row) {
+  private void addTableRow(SystemTableRow row) {
     tableRows.add(row);
     if (tableRows.size() >= CHUNK_ROWS) {
-      TxnBatchWriter rows = new TxnBatchWriter(engine, batch);
-      writeTables(rows);
-      rows.write(state);
+      TxnBatchWriter writer = new TxnBatchWriter(backend, batch);
+      writeTables(writer);
+      writer.write(state);
     }
   }
 
-  private void writeTables(TxnBatchWriter rows) {
+  private void writeTables(TxnBatchWriter writer) {
     for (SystemTableRow row : tableRows) {
       if (row.value() == null) {
-        rows.tableDelete(row.key());
+        writer.tableDelete(row.key());
       } else {
-        rows.table(row.key(), row.value());
+        writer.tablePut(row.key(), row.value());
       }
     }
     tableRows.clear();
@@ -165,69 +165,71 @@ public final class BulkLoader implements AutoCloseable {
             revision,
             state.compactRevision(),
             state.writtenBytes());
-    TxnBatchWriter rows = new TxnBatchWriter(engine, batch);
-    writeTables(rows);
+    TxnBatchWriter writer = new TxnBatchWriter(backend, batch);
+    writeTables(writer);
     if (state.compactRevision() > 0) {
-      rows.sweep(CompactionState.before(state.compactRevision()));
+      writer.putCompactionState(CompactionState.forBulkLoad(state.compactRevision()));
     }
-    rows.write(state);
-    engine.flush();
+    writer.write(state);
+    backend.flush();
   }
 
   private void writeChunk() {
     if (chunk.isEmpty()) {
       return;
     }
-    KeyOverlay keys = new KeyOverlay(new StoreReader(engine, null, options, state), latest);
-    keys.prefetch(chunk.stream().map(record -> record.pair().getKey()).toList());
+    KeyOverlay keys = new KeyOverlay(new StoreReader(backend, null, options, state), recentWrites);
+    keys.prefetch(chunk.stream().map(record -> record.kv().getKey()).toList());
     List<WriteEvent> events = new ArrayList<>(chunk.size());
     for (StoredRecord record : chunk) {
       apply(record, keys, events);
     }
-    keys.changed().forEach(this::tellLease);
-    TxnBatchWriter rows = new TxnBatchWriter(engine, batch);
-    rows.events(events);
-    rows.newest(keys.changed());
-    rows.counts(buckets, keys.changed());
-    keys.changed().forEach((key, chain) -> settle(key, chain, rows));
-    writeTables(rows);
+    keys.changed().forEach(this::notifyLeaseListener);
+    TxnBatchWriter writer = new TxnBatchWriter(backend, batch);
+    writer.writeEvents(events);
+    writer.writeLatestVersions(keys.changed());
+    writer.writeCounts(bucketWriter, keys.changed());
+    keys.changed().forEach((key, chain) -> updateRetained(key, chain, writer));
+    writeTables(writer);
     state =
         new StoreState(
             0,
             -1,
             chunk.get(chunk.size() - 1).main(),
             state.compactRevision(),
-            state.writtenBytes() + rows.addedBytes());
-    rows.write(state);
-    latest.written(keys.changed());
+            state.writtenBytes() + writer.addedBytes());
+    writer.write(state);
+    recentWrites.update(keys.changed());
     chunk.clear();
     chunkBytes = 0;
   }
 
-  private void settle(ByteString key, VersionChain chain, TxnBatchWriter rows) {
-    long before = settledMain(chain.base());
-    long after = settledMain(chain.visibleAt(state.compactRevision()));
+  private void updateRetained(ByteString key, VersionChain chain, TxnBatchWriter writer) {
+    long before = retainedRevision(chain.base());
+    long after = retainedRevision(chain.visibleAt(state.compactRevision()));
     if (before == after) {
       return;
     }
     if (before > 0) {
-      rows.unsettled(key, before);
+      writer.deleteRetained(key, before);
     }
     if (after > 0) {
-      rows.settled(key, after);
+      writer.putRetained(key, after);
     }
   }
 
   /** Of a version that has no row in {@code rev}; else 0. */
-  private long settledMain(@Nullable VersionedValue version) {
-    return version == null || version.mod() >= state.compactRevision() ? 0 : version.mod();
+  private long retainedRevision(@Nullable VersionedValue version) {
+    return version == null || version.modRevision() >= state.compactRevision()
+        ? 0
+        : version.modRevision();
   }
 
-  private void tellLease(ByteString key, VersionChain chain) {
+  private void notifyLeaseListener(ByteString key, VersionChain chain) {
     long from = lease(chain.base());
     long to = lease(chain.newest());
     if (from != to) {
-      leases.moved(this, key, from, to);
+      leaseListener.onLeaseChanged(this, key, from, to);
     }
   }
 
@@ -236,30 +238,31 @@ public final class BulkLoader implements AutoCloseable {
   }
 
   private void apply(StoredRecord record, KeyOverlay keys, List<WriteEvent> events) {
-    ByteString key = record.pair().getKey();
+    ByteString key = record.kv().getKey();
     VersionChain chain = keys.chain(key);
-    VersionedValue version = version(record);
+    VersionedValue version = toVersion(record);
     long compacted = state.compactRevision();
-    if (version.mod() >= compacted) {
+    if (version.modRevision() >= compacted) {
       // What the compact revision itself replaced, nobody can read.
-      VersionedValue old = version.mod() > compacted ? chain.visibleAt(version.mod() - 1) : null;
-      boolean supersedes = old != null && !chain.changedIn(version.mod());
+      VersionedValue old =
+          version.modRevision() > compacted ? chain.visibleAt(version.modRevision() - 1) : null;
+      boolean supersedes = old != null && !chain.isChangedAt(version.modRevision());
       events.add(new WriteEvent(key, version, old, supersedes));
     }
     keys.add(key, chain, version);
   }
 
-  private static VersionedValue version(StoredRecord record) {
-    KeyValue pair = record.pair();
+  private static VersionedValue toVersion(StoredRecord record) {
+    KeyValue kv = record.kv();
     return record.tombstone()
-        ? VersionedValue.deleted(record.main(), record.sub())
+        ? VersionedValue.newTombstone(record.main(), record.sub())
         : new VersionedValue(
             record.main(),
             record.sub(),
-            pair.getCreateRevision(),
-            pair.getVersion(),
-            pair.getLease(),
-            pair.getValue(),
+            kv.getCreateRevision(),
+            kv.getVersion(),
+            kv.getLease(),
+            kv.getValue(),
             false);
   }
 
@@ -268,7 +271,7 @@ public final class BulkLoader implements AutoCloseable {
     if (!closed) {
       closed = true;
       options.close();
-      engine.release();
+      backend.release();
     }
   }
 }

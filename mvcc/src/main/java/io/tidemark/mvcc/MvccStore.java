@@ -43,50 +43,58 @@ import org.slf4j.LoggerFactory;
 public final class MvccStore implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(MvccStore.class);
   // An empty store isn't of size zero: clients divide by it.
-  private static final long EMPTY_BYTES = 16 * 1024;
+  private static final long EMPTY_STORE_BYTES = 16 * 1024;
 
   private final Path directory;
-  private final RocksDbBackend engine;
-  private final ReadOptions applyReads;
-  private final HistoryCompactor sweeper;
+  private final RocksDbBackend backend;
+  private final ReadOptions applyReadOptions;
+  private final HistoryCompactor compactor;
   private final boolean resumedCompaction;
-  private final FlushScheduler flushes;
-  private final CountRollupBuilder runs;
+  private final FlushScheduler flushScheduler;
+  private final CountRollupBuilder rollupBuilder;
   private final AtomicLong openViews = new AtomicLong();
-  private final Object lifecycle = new Object();
+  private final Object lifecycleLock = new Object();
 
-  @GuardedBy("lifecycle")
-  private @Nullable SharedSnapshot shared;
+  @GuardedBy("lifecycleLock")
+  private @Nullable SharedSnapshot sharedSnapshot;
 
-  @GuardedBy("lifecycle")
+  @GuardedBy("lifecycleLock")
   private boolean closed;
 
   private volatile StoreState state;
-  private volatile @Nullable Throwable fault;
+  private volatile @Nullable Throwable failure;
 
   // Apply thread.
-  private final CountBucketWriter buckets;
-  private final RecentWriteCache latest = new RecentWriteCache();
-  private final SerializedWriteBatch rows = new SerializedWriteBatch(4096);
-  private @Nullable WriteTxn open;
+  private final CountBucketWriter bucketWriter;
+  private final RecentWriteCache recentWrites = new RecentWriteCache();
+  private final SerializedWriteBatch writeBatch = new SerializedWriteBatch(4096);
+  private @Nullable WriteTxn activeTxn;
 
   private MvccStore(
       Path directory,
-      RocksDbBackend engine,
+      RocksDbBackend backend,
       MvccLimits limits,
-      String member,
+      String memberName,
       CompactionListener listener) {
     this.directory = directory;
-    this.engine = engine;
-    this.state = readState(engine);
-    this.runs = new CountRollupBuilder(engine, () -> state, member, this::failed);
-    this.buckets = new CountBucketWriter(engine);
-    this.flushes = new FlushScheduler(engine, limits, member, this::failed);
+    this.backend = backend;
+    this.state = readState(backend);
+    this.rollupBuilder =
+        new CountRollupBuilder(backend, () -> state, memberName, this::onBackgroundFailure);
+    this.bucketWriter = new CountBucketWriter(backend);
+    this.flushScheduler =
+        new FlushScheduler(backend, limits, memberName, this::onBackgroundFailure);
     // Last what has native objects: a row that can't be read leaves none behind.
-    this.sweeper =
-        new HistoryCompactor(engine, limits, readSweep(engine), member, listener, this::failed);
-    this.resumedCompaction = sweeper.state().swept() < state.compactRevision();
-    this.applyReads = new ReadOptions();
+    this.compactor =
+        new HistoryCompactor(
+            backend,
+            limits,
+            readCompactionState(backend),
+            memberName,
+            listener,
+            this::onBackgroundFailure);
+    this.resumedCompaction = compactor.state().finishedRevision() < state.compactRevision();
+    this.applyReadOptions = new ReadOptions();
   }
 
   /** As {@link #open(Path, MvccLimits, String)}, for a store that belongs to no member. */
@@ -98,62 +106,64 @@ public final class MvccStore implements AutoCloseable {
    * Opens the store in {@code directory}, which is made if it isn't there, and starts its threads.
    * Blocks on the disk for a time that doesn't depend on the number of keys.
    *
-   * @param member names the threads: {@code tidemark-<member>-<role>}
+   * @param memberName names the threads: {@code tidemark-<member>-<role>}
    */
-  public static MvccStore open(Path directory, MvccLimits limits, String member) {
-    return open(directory, limits, member, CompactionListener.NONE);
+  public static MvccStore open(Path directory, MvccLimits limits, String memberName) {
+    return open(directory, limits, memberName, CompactionListener.NONE);
   }
 
   /** Opens the store like {@link #open(Path, MvccLimits, String)}, with a compaction listener. */
   public static MvccStore open(
-      Path directory, MvccLimits limits, String member, CompactionListener listener) {
-    return opened(
+      Path directory, MvccLimits limits, String memberName, CompactionListener listener) {
+    return create(
         directory,
         RocksDbBackend.open(directory, limits, CountIndexConfig.DEFAULT),
         limits,
-        member,
+        memberName,
         listener);
   }
 
   /**
-   * As above, but its files stay as they are until {@link #mergeFiles}: merging some hundred MB can
-   * wait, who starts the store for others can't. Reads take longer the longer that is.
+   * As above, but its files stay as they are until {@link #enableAutoCompaction}: merging some
+   * hundred MB can wait, who starts the store for others can't. Reads take longer the longer that
+   * is.
    */
-  public static MvccStore openUnmerged(
-      Path directory, MvccLimits limits, String member, CompactionListener listener) {
-    return opened(
+  public static MvccStore openWithoutAutoCompaction(
+      Path directory, MvccLimits limits, String memberName, CompactionListener listener) {
+    return create(
         directory,
         RocksDbBackend.open(directory, limits, CountIndexConfig.DEFAULT, false),
         limits,
-        member,
+        memberName,
         listener);
   }
 
   /** For tests, which want small shapes. */
-  static MvccStore open(Path directory, MvccLimits limits, String member, CountIndexConfig shape) {
-    return opened(
+  static MvccStore open(
+      Path directory, MvccLimits limits, String memberName, CountIndexConfig indexConfig) {
+    return create(
         directory,
-        RocksDbBackend.open(directory, limits, shape),
+        RocksDbBackend.open(directory, limits, indexConfig),
         limits,
-        member,
+        memberName,
         CompactionListener.NONE);
   }
 
-  private static MvccStore opened(
+  private static MvccStore create(
       Path directory,
-      RocksDbBackend engine,
+      RocksDbBackend backend,
       MvccLimits limits,
-      String member,
+      String memberName,
       CompactionListener listener) {
     try {
-      StorageFormat.check(engine, directory);
-      MvccStore store = new MvccStore(directory, engine, limits, member, listener);
-      store.sweeper.start(store.state.compactRevision());
-      store.flushes.start();
-      store.runs.start();
+      StorageFormat.checkOrUpgrade(backend, directory);
+      MvccStore store = new MvccStore(directory, backend, limits, memberName, listener);
+      store.compactor.start(store.state.compactRevision());
+      store.flushScheduler.start();
+      store.rollupBuilder.start();
       return store;
     } catch (RuntimeException e) {
-      engine.release();
+      backend.release();
       throw e;
     }
   }
@@ -175,12 +185,12 @@ public final class MvccStore implements AutoCloseable {
 
   /** A view of what is committed; the caller closes it. Views of one state share one snapshot. */
   public ReadView view() {
-    synchronized (lifecycle) {
-      requireOpen();
-      SharedSnapshot current = shared;
+    synchronized (lifecycleLock) {
+      ensureOpen();
+      SharedSnapshot current = sharedSnapshot;
       if (current == null || !current.reader().state().equals(state) || !current.retain()) {
-        current = SharedSnapshot.take(engine);
-        shared = current;
+        current = SharedSnapshot.create(backend);
+        sharedSnapshot = current;
       }
       return new ReadView(current, openViews);
     }
@@ -192,31 +202,31 @@ public final class MvccStore implements AutoCloseable {
   }
 
   /** The number of key versions that physical compaction has removed since the last call. */
-  public long takeCompactedVersions() {
-    return sweeper.takeRemovedVersions();
+  public long getAndResetCompactedVersions() {
+    return compactor.getAndResetRemovedVersions();
   }
 
   /** Begins the entry at {@code index}, which must be newer than what is applied. Thread: apply. */
   public WriteTxn begin(long term, long index) {
-    checkNext(index);
-    WriteTxn batch =
-        new WriteTxn(this, new StoreReader(engine, null, applyReads, state), term, index);
-    open = batch;
-    return batch;
+    checkNextIndex(index);
+    WriteTxn txn =
+        new WriteTxn(this, new StoreReader(backend, null, applyReadOptions, state), term, index);
+    activeTxn = txn;
+    return txn;
   }
 
   /** Moves the position over an entry without commands. Thread: apply. */
   public void advance(long term, long index) {
-    checkNext(index);
+    checkNextIndex(index);
     StoreState now = state;
     StoreState next =
         new StoreState(term, index, now.revision(), now.compactRevision(), now.writtenBytes());
-    write(next, rows(), 0);
+    write(next, newBatchWriter(), 0);
   }
 
   /** Brings everything committed so far to disk. Blocks. */
   public void flush() {
-    withEngine(flushes::flush);
+    withBackend(flushScheduler::flush);
   }
 
   /**
@@ -226,17 +236,17 @@ public final class MvccStore implements AutoCloseable {
    * @return the position inside the finished copy
    */
   public AppliedPosition checkpoint(Path target) {
-    withEngine(
+    withBackend(
         () -> {
-          flushes.flush();
-          engine.checkpoint(target);
+          flushScheduler.flush();
+          backend.checkpoint(target);
         });
     return positionOf(target);
   }
 
   /** The position inside a copy that {@link #checkpoint} made; leaves the copy as it is. */
   public static AppliedPosition positionOf(Path checkpointDirectory) {
-    return CheckpointReader.read(checkpointDirectory);
+    return CheckpointReader.readPosition(checkpointDirectory);
   }
 
   /**
@@ -244,7 +254,7 @@ public final class MvccStore implements AutoCloseable {
    * and the small rows that go with each change.
    */
   public long logicalBytes() {
-    return EMPTY_BYTES + Math.max(0, state.writtenBytes() - sweeper.state().removedBytes());
+    return EMPTY_STORE_BYTES + Math.max(0, state.writtenBytes() - compactor.state().removedBytes());
   }
 
   /**
@@ -252,19 +262,19 @@ public final class MvccStore implements AutoCloseable {
    * closed. Any thread.
    */
   public long memoryBytes() {
-    if (!engine.retain()) {
+    if (!backend.retain()) {
       return 0;
     }
     try {
-      return engine.memoryBytes();
+      return backend.memoryBytes();
     } finally {
-      engine.release();
+      backend.release();
     }
   }
 
   /** As {@link #logicalBytes()}, less what the running compaction has already given up. */
   public long logicalBytesInUse() {
-    return Math.max(EMPTY_BYTES, logicalBytes() - sweeper.state().doomedBytes());
+    return Math.max(EMPTY_STORE_BYTES, logicalBytes() - compactor.state().pendingDeleteBytes());
   }
 
   /**
@@ -273,7 +283,7 @@ public final class MvccStore implements AutoCloseable {
    * store is closed first.
    */
   public CompletableFuture<Void> physicalCompaction(long revision) {
-    return sweeper.swept(revision);
+    return compactor.whenCompacted(revision);
   }
 
   /** Whether a physical compaction was unfinished when the store was opened. */
@@ -285,7 +295,7 @@ public final class MvccStore implements AutoCloseable {
    * Completes when the files are released: with close, or with the last view that is still open.
    */
   public CompletableFuture<Void> released() {
-    return engine.released().copy();
+    return backend.released().copy();
   }
 
   /**
@@ -306,10 +316,10 @@ public final class MvccStore implements AutoCloseable {
    * Merges files in the background from now on, if that isn't so already. Nothing to do once
    * closed. Blocks on the disk.
    */
-  public void mergeFiles() {
-    if (engine.retain()) {
+  public void enableAutoCompaction() {
+    if (backend.retain()) {
       try {
-        engine.mergeFiles();
+        backend.enableAutoCompaction();
       } catch (StorageException e) {
         // They are merged all the same; if the store is broken, the next write will say so.
         LOG.atWarn()
@@ -317,7 +327,7 @@ public final class MvccStore implements AutoCloseable {
             .setCause(e)
             .log("failed to persist RocksDB options");
       } finally {
-        engine.release();
+        backend.release();
       }
     }
   }
@@ -326,66 +336,66 @@ public final class MvccStore implements AutoCloseable {
    * For a process that ends before this is closed: its exit would wait for what the engine does in
    * the background, a compaction of gigabytes perhaps. Writes may fail from now on. Any thread.
    */
-  public void endBackgroundWork() {
-    engine.endBackgroundWork();
+  public void cancelBackgroundWork() {
+    backend.cancelBackgroundWork();
   }
 
   private void close(boolean flush) {
-    synchronized (lifecycle) {
+    synchronized (lifecycleLock) {
       if (closed) {
         return;
       }
       closed = true;
     }
-    engine.unpace();
-    sweeper.close();
-    runs.close();
-    flushes.close();
+    backend.disableRateLimit();
+    compactor.close();
+    rollupBuilder.close();
+    flushScheduler.close();
     try {
       if (!flush) {
-        engine.forgetUnflushedOnClose();
-      } else if (fault == null) {
-        engine.flush();
+        backend.avoidFlushDuringShutdown();
+      } else if (failure == null) {
+        backend.flush();
       }
     } finally {
-      applyReads.close();
-      engine.release();
+      applyReadOptions.close();
+      backend.release();
     }
   }
 
-  void commit(WriteTxn batch, StoreState next, TxnBatchWriter rows, int commands) {
-    if (open != batch) {
+  void commit(WriteTxn txn, StoreState next, TxnBatchWriter writer, int commands) {
+    if (activeTxn != txn) {
       throw new IllegalStateException("another entry is under way");
     }
-    open = null;
+    activeTxn = null;
     boolean compacted = next.compactRevision() != state.compactRevision();
-    write(next, rows, commands);
+    write(next, writer, commands);
     if (compacted) {
-      sweeper.compacted(next.compactRevision());
+      compactor.schedule(next.compactRevision());
     }
   }
 
-  void discard(WriteTxn batch) {
-    if (open == batch) {
-      open = null;
+  void discard(WriteTxn txn) {
+    if (activeTxn == txn) {
+      activeTxn = null;
     }
   }
 
-  private void write(StoreState next, TxnBatchWriter rows, int commands) {
-    Throwable earlier = fault;
-    if (earlier != null) {
-      throw new StorageException("the store has failed before", earlier);
+  private void write(StoreState next, TxnBatchWriter writer, int commands) {
+    Throwable previousFailure = failure;
+    if (previousFailure != null) {
+      throw new StorageException("the store has failed before", previousFailure);
     }
-    long bytes = rows.write(next);
+    long bytes = writer.write(next);
     state = next;
-    flushes.written(bytes, commands);
-    if (rows.hasTurnover()) {
-      runs.advanced(next.revision());
+    flushScheduler.recordWrite(bytes, commands);
+    if (writer.hasKeySetChanged()) {
+      rollupBuilder.onRevisionAdvanced(next.revision());
     }
   }
 
-  private void checkNext(long index) {
-    if (open != null) {
+  private void checkNextIndex(long index) {
+    if (activeTxn != null) {
       throw new IllegalStateException("another entry is under way");
     }
     if (index <= state.index()) {
@@ -394,67 +404,67 @@ public final class MvccStore implements AutoCloseable {
     }
   }
 
-  private void withEngine(Runnable action) {
-    synchronized (lifecycle) {
-      requireOpen();
-      engine.retain();
+  private void withBackend(Runnable action) {
+    synchronized (lifecycleLock) {
+      ensureOpen();
+      backend.retain();
     }
     try {
       action.run();
     } finally {
-      engine.release();
+      backend.release();
     }
   }
 
-  @GuardedBy("lifecycle")
-  private void requireOpen() {
+  @GuardedBy("lifecycleLock")
+  private void ensureOpen() {
     if (closed) {
       throw new IllegalStateException("the store is closed");
     }
   }
 
-  private void failed(Throwable e) {
+  private void onBackgroundFailure(Throwable e) {
     LOG.atError().addKeyValue("path", directory).setCause(e).log("background storage task failed");
-    fault = e;
+    failure = e;
   }
 
-  private static StoreState readState(RocksDbBackend engine) {
-    byte[] row = engine.get(ColumnFamily.META, StoreState.key());
+  private static StoreState readState(RocksDbBackend backend) {
+    byte[] row = backend.get(ColumnFamily.META, StoreState.key());
     return row == null ? StoreState.INITIAL : StoreState.decode(row);
   }
 
-  private static CompactionState readSweep(RocksDbBackend engine) {
-    byte[] row = engine.get(ColumnFamily.META, CompactionState.key());
+  private static CompactionState readCompactionState(RocksDbBackend backend) {
+    byte[] row = backend.get(ColumnFamily.META, CompactionState.key());
     return row == null ? CompactionState.INITIAL : CompactionState.decode(row);
   }
 
   /** Thread: apply. */
-  CountBucketWriter buckets() {
-    return buckets;
+  CountBucketWriter bucketWriter() {
+    return bucketWriter;
   }
 
   /** For what one entry writes, empty. Thread: apply. */
-  TxnBatchWriter rows() {
-    return new TxnBatchWriter(engine, rows);
+  TxnBatchWriter newBatchWriter() {
+    return new TxnBatchWriter(backend, writeBatch);
   }
 
   /** Thread: apply. */
-  RecentWriteCache latest() {
-    return latest;
+  RecentWriteCache recentWrites() {
+    return recentWrites;
   }
 
   /** For tests. */
-  CountRollupBuilder runs() {
-    return runs;
+  CountRollupBuilder rollupBuilder() {
+    return rollupBuilder;
   }
 
   /** For tests. */
-  RocksDbBackend engine() {
-    return engine;
+  RocksDbBackend backend() {
+    return backend;
   }
 
   /** For tests. */
-  FlushScheduler flushes() {
-    return flushes;
+  FlushScheduler flushScheduler() {
+    return flushScheduler;
   }
 }

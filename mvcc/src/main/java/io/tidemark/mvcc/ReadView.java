@@ -44,7 +44,7 @@ public final class ReadView implements AutoCloseable {
   private final SharedSnapshot snapshot;
   private final StoreReader reader;
   private final AtomicLong openViews;
-  private long answerBytesLeft = Long.MAX_VALUE;
+  private long remainingResponseBytes = Long.MAX_VALUE;
   private boolean closed;
 
   /** Takes over one use of {@code snapshot}. */
@@ -70,8 +70,8 @@ public final class ReadView implements AutoCloseable {
   }
 
   /** From now on all answers to range queries may take so many bytes together. */
-  public void limitAnswers(long bytes) {
-    answerBytesLeft = bytes;
+  public void limitResponseBytes(long bytes) {
+    remainingResponseBytes = bytes;
   }
 
   /**
@@ -80,21 +80,21 @@ public final class ReadView implements AutoCloseable {
    * @throws ResponseTooLargeException above the limit; a smaller query may still be answered
    */
   public RangeResult range(RangeQuery query) {
-    RangeResult page = RangeExecutor.answer(open(), query, answerBytesLeft);
-    answerBytesLeft -= page.kvs().size();
-    return page;
+    RangeResult result = RangeExecutor.execute(checkedReader(), query, remainingResponseBytes);
+    remainingResponseBytes -= result.kvs().size();
+    return result;
   }
 
   /** The pair at {@code revision}; null if the key didn't exist then. */
   public @Nullable KeyValue get(ByteString key, long revision) {
-    StoreReader open = open();
-    VersionedValue found = open.find(key, open.resolve(revision));
+    StoreReader storeReader = checkedReader();
+    VersionedValue found = storeReader.find(key, storeReader.resolve(revision));
     return found == null ? null : found.toKeyValue(key);
   }
 
   /** Visits the pairs at {@code revision} in ascending key order until the visitor says false. */
   public void forEach(KeyRange range, long revision, Predicate<KeyValue> visitor) {
-    open().visit(range, revision, visitor);
+    checkedReader().forEach(range, revision, visitor);
   }
 
   /**
@@ -104,33 +104,33 @@ public final class ReadView implements AutoCloseable {
    */
   public void forEachVersion(ByteString key, long before, Predicate<KeyVersion> visitor) {
     long bound = before <= 0 ? revision() + 1 : Math.min(before, revision() + 1);
-    KeyVersionScanner.visit(open(), key, bound, visitor);
+    KeyVersionScanner.visit(checkedReader(), key, bound, visitor);
   }
 
   /** Number of keys that existed at {@code revision}. */
   public long count(KeyRange range, long revision) {
-    StoreReader open = open();
-    return open.count(range, open.resolve(revision));
+    StoreReader storeReader = checkedReader();
+    return storeReader.count(range, storeReader.resolve(revision));
   }
 
   /**
    * What happened from {@code fromRevision} on up to this view's revision. The cursor keeps what it
    * needs: this view may be closed before it.
    *
-   * @param withPrevious whether changes carry the previous pairs, which costs a read each
+   * @param withPrevKv whether changes carry the previous pairs, which costs a read each
    * @throws CompactedException if {@code fromRevision} is below the compact revision
    */
-  public HistoryCursor history(long fromRevision, boolean withPrevious) {
+  public HistoryCursor history(long fromRevision, boolean withPrevKv) {
     EventFilter all =
         new EventFilter() {
           @Override
-          public boolean inChange(ByteString key, boolean deletion) {
+          public boolean matches(ByteString key, boolean deletion) {
             return true;
           }
 
           @Override
-          public boolean inPrevious(ByteString key, boolean deletion) {
-            return withPrevious;
+          public boolean needsPrevKv(ByteString key, boolean deletion) {
+            return withPrevKv;
           }
         };
     return history(fromRevision, all, Long.MAX_VALUE);
@@ -141,31 +141,31 @@ public final class ReadView implements AutoCloseable {
    * may stop there, or is left out if it is outside the interest's span. Cheaper than sorting them
    * out afterwards: nothing is built for the others.
    *
-   * @param bytesMax heap for one revision, copies that are made to send it included; one that takes
-   *     more comes without its changes, as {@link RevisionBatch#NOT_HELD}
+   * @param maxBytes heap for one revision, copies that are made to send it included; one that takes
+   *     more comes without its changes, as {@link RevisionBatch#NOT_LOADED}
    */
-  public HistoryCursor history(long fromRevision, EventFilter interest, long bytesMax) {
-    StoreReader open = open();
+  public HistoryCursor history(long fromRevision, EventFilter filter, long maxBytes) {
+    StoreReader storeReader = checkedReader();
     if (fromRevision < compactRevision()) {
       throw new CompactedException(fromRevision, compactRevision());
     }
-    HistoryCursor.ScanOptions wish = new HistoryCursor.ScanOptions(interest, bytesMax);
-    return HistoryCursor.open(snapshot, open, Math.max(fromRevision, 0), wish);
+    HistoryCursor.ScanOptions options = new HistoryCursor.ScanOptions(filter, maxBytes);
+    return HistoryCursor.open(snapshot, storeReader, Math.max(fromRevision, 0), options);
   }
 
   /**
    * All that a compacted store has to keep, ascending by revision: what a backup is made of. The
    * cursor keeps what it needs: this view may be closed before it.
    *
-   * @param pause called every few dozen rows while the cursor looks for what is older than the
+   * @param throttle called every few dozen rows while the cursor looks for what is older than the
    *     compact revision; may block, and throw to give up
    */
-  public BackupCursor records(Runnable pause) {
-    return BackupCursor.open(snapshot, open(), pause);
+  public BackupCursor backupCursor(Runnable throttle) {
+    return BackupCursor.open(snapshot, checkedReader(), throttle);
   }
 
   public @Nullable ByteString tableGet(SystemTable table, ByteString key) {
-    return open().tableGet(table, key);
+    return checkedReader().tableGet(table, key);
   }
 
   /** Visits a table's rows in ascending key order. */
@@ -176,37 +176,37 @@ public final class ReadView implements AutoCloseable {
   /** Visits the rows whose key begins with {@code prefix}, ascending. */
   public void tableScan(
       SystemTable table, ByteString prefix, BiConsumer<ByteString, ByteString> visitor) {
-    open().tableScan(table, prefix, Long.MAX_VALUE, visitor);
+    checkedReader().tableScan(table, prefix, Long.MAX_VALUE, visitor);
   }
 
   /** Hashes what is logically there at {@code revision}. Reads the whole store: for tests. */
-  public KvHash digest(long revision) {
-    StoreReader open = open();
-    long resolved = open.resolve(revision);
-    int hash = KvHasher.of(open, resolved);
+  public KvHash hash(long revision) {
+    StoreReader storeReader = checkedReader();
+    long resolved = storeReader.resolve(revision);
+    int hash = KvHasher.compute(storeReader, resolved);
     return new KvHash(resolved, compactRevision(), applied().index(), hash);
   }
 
   /**
-   * As {@link #digest}, piece by piece. The cursor keeps what it needs: this view may be closed
+   * As {@link #hash}, piece by piece. The cursor keeps what it needs: this view may be closed
    * before it.
    *
    * @throws RevisionException for a revision outside the bounds
    */
-  public KvHashCursor digestCursor(long revision) {
-    StoreReader open = open();
-    return KvHashCursor.open(snapshot, open, open.resolve(revision), true);
+  public KvHashCursor hashCursor(long revision) {
+    StoreReader storeReader = checkedReader();
+    return KvHashCursor.open(snapshot, storeReader, storeReader.resolve(revision), true);
   }
 
   /**
-   * As {@link #digestCursor}, but hashes only the versions visible at {@code revision}, so the
-   * result is the same for every compact revision.
+   * As {@link #hashCursor}, but hashes only the versions visible at {@code revision}, so the result
+   * is the same for every compact revision.
    *
    * @throws RevisionException for a revision outside the bounds
    */
-  public KvHashCursor visibleKeysDigestCursor(long revision) {
-    StoreReader open = open();
-    return KvHashCursor.open(snapshot, open, open.resolve(revision), false);
+  public KvHashCursor visibleKeysHashCursor(long revision) {
+    StoreReader storeReader = checkedReader();
+    return KvHashCursor.open(snapshot, storeReader, storeReader.resolve(revision), false);
   }
 
   @Override
@@ -223,7 +223,7 @@ public final class ReadView implements AutoCloseable {
     return snapshot;
   }
 
-  private StoreReader open() {
+  private StoreReader checkedReader() {
     if (closed) {
       throw new IllegalStateException("the view is closed");
     }

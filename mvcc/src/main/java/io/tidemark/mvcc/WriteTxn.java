@@ -37,13 +37,13 @@ import org.jspecify.annotations.Nullable;
  */
 public final class WriteTxn implements AutoCloseable {
   private final MvccStore store;
-  private final StoreState before;
+  private final StoreState baseState;
   private final long term;
   private final long index;
   private final KeyOverlay keys;
   private final SystemTableOverlay tables;
-  private final List<WriteEvent> running = new ArrayList<>();
-  private final List<WriteEvent> sealed = new ArrayList<>();
+  private final List<WriteEvent> commandEvents = new ArrayList<>();
+  private final List<WriteEvent> finishedEvents = new ArrayList<>();
   private final List<RevisionBatch> batches = new ArrayList<>();
   private long replacedBytes;
   private int commands;
@@ -51,16 +51,16 @@ public final class WriteTxn implements AutoCloseable {
 
   WriteTxn(MvccStore store, StoreReader base, long term, long index) {
     this.store = store;
-    this.before = base.state();
+    this.baseState = base.state();
     this.term = term;
     this.index = index;
-    this.keys = new KeyOverlay(base, store.latest());
+    this.keys = new KeyOverlay(base, store.recentWrites());
     this.tables = new SystemTableOverlay(base);
   }
 
-  /** Reads the newest versions of {@code wanted} with one call, for what comes next. */
-  public void prefetch(Collection<ByteString> wanted) {
-    keys.prefetch(wanted);
+  /** Reads the newest versions of {@code keysToLoad} with one call, for what comes next. */
+  public void prefetch(Collection<ByteString> keysToLoad) {
+    keys.prefetch(keysToLoad);
   }
 
   /** The newest revision, the finished commands of this entry included. */
@@ -75,7 +75,7 @@ public final class WriteTxn implements AutoCloseable {
 
   /** The pair as it is now, the running command's own writes included; null if there is none. */
   public @Nullable KeyValue get(ByteString key) {
-    VersionedValue newest = keys.find(key, KeyOverlay.NOW);
+    VersionedValue newest = keys.find(key, KeyOverlay.LATEST);
     return newest == null ? null : newest.toKeyValue(key);
   }
 
@@ -84,15 +84,15 @@ public final class WriteTxn implements AutoCloseable {
    * positive one must be finished and not compacted.
    *
    * @throws RevisionException if it is neither
-   * @throws ResponseTooLargeException if the answer takes more than {@code bytesMax}
+   * @throws ResponseTooLargeException if the answer takes more than {@code maxBytes}
    */
-  public RangeResult range(RangeQuery query, long bytesMax) {
-    return RangeExecutor.answer(keys, query, bytesMax);
+  public RangeResult range(RangeQuery query, long maxBytes) {
+    return RangeExecutor.execute(keys, query, maxBytes);
   }
 
   /** Visits pairs in ascending key order until the visitor says false; revisions as above. */
   public void forEach(KeyRange range, long revision, Predicate<KeyValue> visitor) {
-    keys.visit(range, revision, visitor);
+    keys.forEach(range, revision, visitor);
   }
 
   /** Bytes of the values that the entry has replaced so far; they are written again as history. */
@@ -102,15 +102,18 @@ public final class WriteTxn implements AutoCloseable {
 
   /** Writes a pair for the running command and returns the one it replaced, null if none. */
   public @Nullable KeyValue put(ByteString key, ByteString value, long lease) {
-    requireOpen();
+    ensureOpen();
     VersionChain chain = keys.chain(key);
     VersionedValue old = chain.newest();
     long main = keys.revision() + 1;
-    long create = old == null ? main : old.create();
+    long createRevision = old == null ? main : old.createRevision();
     long version = old == null ? 1 : old.version() + 1;
-    record(
-        key, chain, new VersionedValue(main, running.size(), create, version, lease, value, false));
-    return old == null ? null : keys.whole(key, old).toKeyValue(key);
+    recordWrite(
+        key,
+        chain,
+        new VersionedValue(
+            main, commandEvents.size(), createRevision, version, lease, value, false));
+    return old == null ? null : keys.withValue(key, old).toKeyValue(key);
   }
 
   /**
@@ -119,41 +122,42 @@ public final class WriteTxn implements AutoCloseable {
    * @param deleted shown each pair, ascending; its value may be missing
    */
   public int deleteRange(KeyRange range, Consumer<KeyValue> deleted) {
-    requireOpen();
-    List<ByteString> found = keys.learn(range);
+    ensureOpen();
+    List<ByteString> found = keys.loadRange(range);
     long main = keys.revision() + 1;
     for (ByteString key : found) {
       VersionChain chain = keys.chain(key);
       VersionedValue old = Objects.requireNonNull(chain.newest());
-      record(key, chain, VersionedValue.deleted(main, running.size()));
-      deleted.accept(old.toPair(key));
+      recordWrite(key, chain, VersionedValue.newTombstone(main, commandEvents.size()));
+      deleted.accept(old.toKeyValueUnchecked(key));
     }
     return found.size();
   }
 
   /** Deletes a pair for the running command, if it is there. */
   public void delete(ByteString key) {
-    requireOpen();
+    ensureOpen();
     VersionChain chain = keys.chain(key);
     if (chain.newest() != null) {
-      record(key, chain, VersionedValue.deleted(keys.revision() + 1, running.size()));
+      recordWrite(
+          key, chain, VersionedValue.newTombstone(keys.revision() + 1, commandEvents.size()));
     }
   }
 
   /** Whether the running command has changed something. */
-  public boolean changed() {
-    return !running.isEmpty();
+  public boolean hasChanges() {
+    return !commandEvents.isEmpty();
   }
 
   /** Ends the running command, which takes a revision if it changed something. */
   public long finishCommand() {
-    requireOpen();
+    ensureOpen();
     commands++;
-    if (!running.isEmpty()) {
-      keys.nextRevision();
-      batches.add(RevisionBatchFactory.batch(keys.revision(), running));
-      sealed.addAll(running);
-      running.clear();
+    if (!commandEvents.isEmpty()) {
+      keys.incrementRevision();
+      batches.add(RevisionBatchFactory.create(keys.revision(), commandEvents));
+      finishedEvents.addAll(commandEvents);
+      commandEvents.clear();
     }
     return keys.revision();
   }
@@ -163,7 +167,7 @@ public final class WriteTxn implements AutoCloseable {
    * removed in the background after the commit.
    */
   public void compact(long revision) {
-    requireOpen();
+    ensureOpen();
     if (revision <= keys.compactRevision() || revision > keys.revision()) {
       throw new IllegalArgumentException(
           "can't compact at "
@@ -181,12 +185,12 @@ public final class WriteTxn implements AutoCloseable {
   }
 
   public void tablePut(SystemTable table, ByteString key, ByteString value) {
-    requireOpen();
+    ensureOpen();
     tables.put(table, key, value);
   }
 
   public void tableDelete(SystemTable table, ByteString key) {
-    requireOpen();
+    ensureOpen();
     tables.delete(table, key);
   }
 
@@ -212,25 +216,25 @@ public final class WriteTxn implements AutoCloseable {
    * ascending. The entry is over then.
    */
   public List<RevisionBatch> commit() {
-    requireOpen();
-    if (changed()) {
+    ensureOpen();
+    if (hasChanges()) {
       throw new IllegalStateException("the running command isn't finished");
     }
-    TxnBatchWriter rows = store.rows();
-    rows.events(sealed);
-    rows.newest(keys.changed());
-    rows.counts(store.buckets(), keys.changed());
-    tables.writeTo(rows);
-    StoreState after =
+    TxnBatchWriter writer = store.newBatchWriter();
+    writer.writeEvents(finishedEvents);
+    writer.writeLatestVersions(keys.changed());
+    writer.writeCounts(store.bucketWriter(), keys.changed());
+    tables.writeTo(writer);
+    StoreState newState =
         new StoreState(
             term,
             index,
             keys.revision(),
             keys.compactRevision(),
-            before.writtenBytes() + rows.addedBytes());
+            baseState.writtenBytes() + writer.addedBytes());
     done = true;
-    store.commit(this, after, rows, commands);
-    store.latest().written(keys.changed());
+    store.commit(this, newState, writer, commands);
+    store.recentWrites().update(keys.changed());
     return List.copyOf(batches);
   }
 
@@ -240,15 +244,15 @@ public final class WriteTxn implements AutoCloseable {
     store.discard(this);
   }
 
-  private void record(ByteString key, VersionChain chain, VersionedValue version) {
-    VersionedValue old = chain.visibleAt(version.mod() - 1);
-    boolean supersedes = old != null && !chain.changedIn(version.mod());
+  private void recordWrite(ByteString key, VersionChain chain, VersionedValue version) {
+    VersionedValue old = chain.visibleAt(version.modRevision() - 1);
+    boolean supersedes = old != null && !chain.isChangedAt(version.modRevision());
     replacedBytes += supersedes && old != null ? old.valueBytes() : 0;
-    running.add(new WriteEvent(key, version, old, supersedes));
+    commandEvents.add(new WriteEvent(key, version, old, supersedes));
     keys.add(key, chain, version);
   }
 
-  private void requireOpen() {
+  private void ensureOpen() {
     if (done) {
       throw new IllegalStateException("the entry is over");
     }

@@ -44,10 +44,10 @@ final class BackupCursorTest {
   }
 
   @Test
-  void thereIsAPauseEveryFewKeys() {
+  void callsThrottleEveryFewKeys() {
     AtomicInteger pauses = new AtomicInteger();
     try (ReadView view = store.view();
-        BackupCursor records = view.records(pauses::incrementAndGet)) {
+        BackupCursor records = view.backupCursor(pauses::incrementAndGet)) {
       for (int i = 0; i < KEYS; i++) {
         assertNotNull(records.next());
       }
@@ -57,25 +57,26 @@ final class BackupCursorTest {
   }
 
   @Test
-  void whatCannotBeReadKeepsNoFilesOpen() {
+  void failedOpenReleasesTheSnapshot() {
     SerializedWriteBatch batch = new SerializedWriteBatch(64);
-    batch.put(store.engine().familyId(ColumnFamily.META), CompactionState.key(), new byte[3]);
-    store.engine().write(batch.toBytes());
+    batch.put(
+        store.backend().columnFamilyId(ColumnFamily.META), CompactionState.key(), new byte[3]);
+    store.backend().write(batch.toBytes());
     try (ReadView view = store.view()) {
-      assertThrows(StorageException.class, () -> view.records(() -> {}));
+      assertThrows(StorageException.class, () -> view.backupCursor(() -> {}));
     }
     store.close();
     assertTrue(store.released().isDone());
   }
 
   @Test
-  void whoNeedsNoMoreCanGiveUpInAPause() {
-    Runnable givesUp =
+  void throttleCanCancelTheScan() {
+    Runnable cancel =
         () -> {
           throw new CancellationException();
         };
     try (ReadView view = store.view();
-        BackupCursor records = view.records(givesUp)) {
+        BackupCursor records = view.backupCursor(cancel)) {
       assertThrows(CancellationException.class, records::next);
     }
     store.close();

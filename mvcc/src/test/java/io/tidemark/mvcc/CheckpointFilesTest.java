@@ -25,31 +25,31 @@ class CheckpointFilesTest {
   @TempDir Path directory;
 
   @Test
-  void whatComesAfterTheFlushIsNotWaitedFor() {
+  void checkpointExcludesUnflushedWrites() {
     Path copy = directory.resolve("copy");
     try (MvccStore store = MvccStore.open(directory.resolve("db"), MvccLimits.defaults())) {
       put(store, 1);
       store.flush();
       put(store, 2);
-      store.engine().checkpoint(copy);
+      store.backend().checkpoint(copy);
     }
-    assertHolds(copy, 1);
+    assertStoreIsAtIndex(copy, 1);
   }
 
   @Test
-  void copiesAreWholeWhileFilesAreFlushedAndMergedAway() {
-    assertCopiesAreWhole(8);
+  void checkpointsAreConsistentDuringFlushAndCompaction() {
+    assertCheckpointsAreConsistent(8);
   }
 
   @Test
   @Tag("long")
-  void manyCopiesAreWholeWhileFilesAreFlushedAndCompacted() {
-    assertCopiesAreWhole(20);
+  void manyCheckpointsAreConsistentDuringFlushAndCompaction() {
+    assertCheckpointsAreConsistent(20);
   }
 
-  private void assertCopiesAreWhole(int checkpoints) {
+  private void assertCheckpointsAreConsistent(int checkpoints) {
     List<Long> indexes = new ArrayList<>();
-    MvccLimits limits = MvccLimits.defaults().withFlush(1 << 20, KEYS);
+    MvccLimits limits = MvccLimits.defaults().withFlushThresholds(1 << 20, KEYS);
     try (MvccStore store = MvccStore.open(directory.resolve("db"), limits)) {
       put(store, 1);
       AtomicBoolean stop = new AtomicBoolean();
@@ -73,29 +73,29 @@ class CheckpointFilesTest {
       }
     }
     for (int i = 0; i < checkpoints; i++) {
-      assertHolds(directory.resolve("copy" + i), indexes.get(i));
+      assertStoreIsAtIndex(directory.resolve("copy" + i), indexes.get(i));
     }
   }
 
   /** All families are at that entry: newest records, superseded ones, counts and revisions. */
-  private static void assertHolds(Path copy, long index) {
+  private static void assertStoreIsAtIndex(Path copy, long index) {
     try (MvccStore store = MvccStore.open(copy, MvccLimits.defaults());
         ReadView view = store.view()) {
       assertEquals(new AppliedPosition(1, index), view.applied());
       assertEquals(Math.min(KEYS, index), view.count(KeyRange.ALL, index + 1));
       assertEquals(index, ModelRunner.replay(view, 2, true).size());
       for (long at = Math.max(1, index - 2 * KEYS); at <= index; at++) {
-        KeyValue pair = Objects.requireNonNull(view.get(utf8("k" + at % KEYS), at + 1));
-        assertEquals(utf8("v" + at), pair.getValue());
+        KeyValue kv = Objects.requireNonNull(view.get(utf8("k" + at % KEYS), at + 1));
+        assertEquals(utf8("v" + at), kv.getValue());
       }
     }
   }
 
   private static void put(MvccStore store, long index) {
-    try (WriteTxn batch = store.begin(1, index)) {
-      batch.put(utf8("k" + index % KEYS), utf8("v" + index), 0);
-      batch.finishCommand();
-      batch.commit();
+    try (WriteTxn txn = store.begin(1, index)) {
+      txn.put(utf8("k" + index % KEYS), utf8("v" + index), 0);
+      txn.finishCommand();
+      txn.commit();
     }
   }
 }

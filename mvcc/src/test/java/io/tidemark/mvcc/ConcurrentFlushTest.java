@@ -19,12 +19,12 @@ class ConcurrentFlushTest {
   @Test
   void aCheckpointHasTheNewestEntry() {
     try (MvccStore store = MvccStore.open(directory.resolve("db"), MvccLimits.defaults())) {
-      AtomicBoolean over = new AtomicBoolean();
-      CompletableFuture<Void> others =
+      AtomicBoolean stop = new AtomicBoolean();
+      CompletableFuture<Void> flusher =
           CompletableFuture.runAsync(
               () -> {
-                while (!over.get()) {
-                  store.engine().flush();
+                while (!stop.get()) {
+                  store.backend().flush();
                 }
               });
       try {
@@ -36,8 +36,8 @@ class ConcurrentFlushTest {
           assertEquals(store.applied(), store.checkpoint(directory.resolve("copy" + round)));
         }
       } finally {
-        over.set(true);
-        others.join();
+        stop.set(true);
+        flusher.join();
       }
     }
   }

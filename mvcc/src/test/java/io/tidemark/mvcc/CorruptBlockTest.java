@@ -24,24 +24,24 @@ final class CorruptBlockTest {
   @TempDir Path directory;
 
   @Test
-  void aStoreThatCannotReadAKeySaysSo() throws IOException {
+  void corruptBlockFailsTheReadInsteadOfReportingAMissingKey() throws IOException {
     try (MvccStore store = MvccStore.open(directory, MvccLimits.defaults());
-        WriteTxn batch = store.begin(1, 1)) {
-      batch.put(utf8("a"), utf8(VALUE), 0);
-      batch.put(utf8("b"), utf8(VALUE), 0);
-      batch.finishCommand();
-      batch.commit();
+        WriteTxn txn = store.begin(1, 1)) {
+      txn.put(utf8("a"), utf8(VALUE), 0);
+      txn.put(utf8("b"), utf8(VALUE), 0);
+      txn.finishCommand();
+      txn.commit();
     }
-    assertEquals(2, damaged());
+    assertEquals(2, corruptSstFiles());
     List<ByteString> keys = List.of(utf8("a"), utf8("b"));
     try (MvccStore store = MvccStore.open(directory, MvccLimits.defaults());
-        WriteTxn batch = store.begin(1, 2)) {
-      assertThrows(StorageException.class, () -> batch.prefetch(keys));
+        WriteTxn txn = store.begin(1, 2)) {
+      assertThrows(StorageException.class, () -> txn.prefetch(keys));
     }
   }
 
   /** Changes each file that holds values, those of the newest records and of what happened. */
-  private int damaged() throws IOException {
+  private int corruptSstFiles() throws IOException {
     int files = 0;
     try (Stream<Path> all = Files.list(directory)) {
       for (Path file : all.filter(each -> each.toString().endsWith(".sst")).toList()) {

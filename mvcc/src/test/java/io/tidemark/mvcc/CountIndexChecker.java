@@ -36,16 +36,16 @@ final class CountIndexChecker {
 
   /** Returns the number of buckets. */
   static int check(MvccStore store) {
-    CountIndexChecker rows = new CountIndexChecker(store);
-    rows.checkSpans(rows.buckets);
-    rows.checkSpans(rows.groups);
-    assertTrue(rows.buckets.keySet().containsAll(rows.groups.keySet()));
-    rows.groups.forEach(
+    CountIndexChecker checker = new CountIndexChecker(store);
+    checker.checkSpans(checker.buckets);
+    checker.checkSpans(checker.groups);
+    assertTrue(checker.buckets.keySet().containsAll(checker.groups.keySet()));
+    checker.groups.forEach(
         (start, row) ->
             assertEquals(
-                span(rows.groups, start, rows.buckets.navigableKeySet()).size(),
-                CountSpan.buckets(row)));
-    return rows.buckets.size();
+                span(checker.groups, start, checker.buckets.navigableKeySet()).size(),
+                CountSpan.decodeBucketCount(row)));
+    return checker.buckets.size();
   }
 
   private void checkSpans(NavigableMap<ByteString, byte[]> spans) {
@@ -56,14 +56,19 @@ final class CountIndexChecker {
     assertEquals(ByteString.EMPTY, spans.firstKey());
     for (Map.Entry<ByteString, byte[]> entry : spans.entrySet()) {
       int expected = span(spans, entry.getKey(), keys).size();
-      assertEquals(expected, CountSpan.keys(entry.getValue()), () -> "from " + entry.getKey());
+      assertEquals(
+          expected, CountSpan.decodeKeyCount(entry.getValue()), () -> "from " + entry.getKey());
     }
   }
 
   private static NavigableSet<ByteString> span(
-      NavigableMap<ByteString, byte[]> spans, ByteString start, NavigableSet<ByteString> of) {
+      NavigableMap<ByteString, byte[]> spans,
+      ByteString start,
+      NavigableSet<ByteString> candidates) {
     ByteString end = spans.higherKey(start);
-    return end == null ? of.tailSet(start, true) : of.subSet(start, true, end, false);
+    return end == null
+        ? candidates.tailSet(start, true)
+        : candidates.subSet(start, true, end, false);
   }
 
   private static NavigableSet<ByteString> sortedSet() {

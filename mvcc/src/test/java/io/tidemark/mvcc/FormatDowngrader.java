@@ -19,29 +19,30 @@ final class FormatDowngrader {
 
   private FormatDowngrader() {}
 
-  static void two(Path directory, MvccLimits limits, CountIndexConfig shape) {
-    RocksDbBackend engine = RocksDbBackend.open(directory, limits, shape);
+  static void downgradeToFormat2(Path directory, MvccLimits limits, CountIndexConfig indexConfig) {
+    RocksDbBackend backend = RocksDbBackend.open(directory, limits, indexConfig);
     try {
       SerializedWriteBatch batch = new SerializedWriteBatch(1024);
-      int settled = engine.familyId(ColumnFamily.SETTLED);
-      batch.deleteRange(settled, new byte[0], KeyCodec.fromMain(Long.MAX_VALUE));
+      int settledId = backend.columnFamilyId(ColumnFamily.SETTLED);
+      batch.deleteRange(settledId, new byte[0], KeyCodec.revisionLowerBound(Long.MAX_VALUE));
       long keys = 0;
-      try (RowIterator cur = engine.scan(ColumnFamily.CUR, null, new byte[0], null, false)) {
-        for (; cur.valid(); cur.next(), keys++) {
-          byte[] mod = Arrays.copyOf(cur.value(), Long.BYTES);
-          batch.put(engine.familyId(ColumnFamily.LIVE), cur.key(), mod);
+      try (RowIterator cur =
+          backend.newIterator(ColumnFamily.CUR, null, new byte[0], null, false)) {
+        for (; cur.isValid(); cur.next(), keys++) {
+          byte[] modRevision = Arrays.copyOf(cur.value(), Long.BYTES);
+          batch.put(backend.columnFamilyId(ColumnFamily.LIVE), cur.key(), modRevision);
         }
       }
-      byte[] state = engine.get(ColumnFamily.META, StoreState.key());
+      byte[] state = backend.get(ColumnFamily.META, StoreState.key());
       if (state != null) {
         BigEndian.putLong(state, 32, BigEndian.getLong(state, 32) + keys * Long.BYTES);
-        batch.put(engine.familyId(ColumnFamily.META), StoreState.key(), state);
+        batch.put(backend.columnFamilyId(ColumnFamily.META), StoreState.key(), state);
       }
-      batch.put(engine.familyId(ColumnFamily.META), FORMAT, new byte[] {2});
-      engine.write(batch.toBytes());
-      engine.flush();
+      batch.put(backend.columnFamilyId(ColumnFamily.META), FORMAT, new byte[] {2});
+      backend.write(batch.toBytes());
+      backend.flush();
     } finally {
-      engine.release();
+      backend.release();
     }
   }
 }

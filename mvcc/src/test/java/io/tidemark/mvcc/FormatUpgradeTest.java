@@ -39,7 +39,7 @@ class FormatUpgradeTest {
   void storeOfFormat1GetsItsCounts() throws Exception {
     writeFormat1("01");
     try (MvccStore store = MvccStore.open(directory, MvccLimits.defaults())) {
-      expectUpgraded(store);
+      assertUpgraded(store);
       try (ReadView view = store.view()) {
         assertEquals(List.of(0L, 1L, 2L, 1L), counts(view));
         assertEquals(1, view.count(KeyRange.from(utf8("b")), 3));
@@ -54,18 +54,19 @@ class FormatUpgradeTest {
   }
 
   @Test
-  void interruptedUpgradeBeginsAnew() throws Exception {
+  void interruptedUpgradeRestarts() throws Exception {
     writeFormat1("01");
-    RocksDbBackend engine =
+    RocksDbBackend backend =
         RocksDbBackend.open(directory, MvccLimits.defaults(), CountIndexConfig.DEFAULT);
-    SerializedWriteBatch half = new SerializedWriteBatch(64);
-    half.put(engine.familyId(ColumnFamily.COUNT), new byte[] {1, 'x'}, new byte[8]);
-    half.put(engine.familyId(ColumnFamily.COUNT), CountKeyCodec.runKey(4, 0), new byte[9]);
-    engine.write(half.toBytes());
-    engine.flush();
-    engine.release();
+    SerializedWriteBatch partial = new SerializedWriteBatch(64);
+    partial.put(backend.columnFamilyId(ColumnFamily.COUNT), new byte[] {1, 'x'}, new byte[8]);
+    partial.put(
+        backend.columnFamilyId(ColumnFamily.COUNT), CountKeyCodec.rollupKey(4, 0), new byte[9]);
+    backend.write(partial.toBytes());
+    backend.flush();
+    backend.release();
     try (MvccStore store = MvccStore.open(directory, MvccLimits.defaults())) {
-      expectUpgraded(store);
+      assertUpgraded(store);
     }
   }
 
@@ -81,8 +82,10 @@ class FormatUpgradeTest {
       }
       SerializedWriteBatch older = new SerializedWriteBatch(64);
       older.put(
-          store.engine().familyId(ColumnFamily.META), utf8("format").toByteArray(), new byte[] {1});
-      store.engine().write(older.toBytes());
+          store.backend().columnFamilyId(ColumnFamily.META),
+          utf8("format").toByteArray(),
+          new byte[] {1});
+      store.backend().write(older.toBytes());
     }
     try (MvccStore store = MvccStore.open(directory, MvccLimits.defaults());
         ReadView view = store.view()) {
@@ -94,11 +97,11 @@ class FormatUpgradeTest {
   }
 
   @Test
-  void otherFormatsAreRefused() throws Exception {
+  void rejectsUnknownFormats() throws Exception {
     for (String format : List.of("04", "00", "0201")) {
       Path at = directory.resolve(format);
       writeFormat1(at, format);
-      StorageException fault =
+      StorageException failure =
           assertThrows(StorageException.class, () -> MvccStore.open(at, MvccLimits.defaults()));
       assertEquals(
           "the store in "
@@ -106,11 +109,11 @@ class FormatUpgradeTest {
               + " has format "
               + format
               + ", and this version reads formats 01 to 03",
-          fault.getMessage());
+          failure.getMessage());
     }
   }
 
-  private static void expectUpgraded(MvccStore store) {
+  private static void assertUpgraded(MvccStore store) {
     assertEquals(
         List.of(
             "01=0000000000000001",

@@ -33,7 +33,7 @@ class KeyCountTest {
   @TempDir Path directory;
   private final Random random = new Random(SEED);
   private final NavigableSet<ByteString> keys = sortedSet();
-  private final NavigableMap<Long, NavigableSet<ByteString>> past = new TreeMap<>();
+  private final NavigableMap<Long, NavigableSet<ByteString>> keysByRevision = new TreeMap<>();
 
   @SuppressWarnings("NullAway.Init") // opened, and opened again, by the test itself
   private MvccStore store;
@@ -41,17 +41,17 @@ class KeyCountTest {
   private long index;
 
   @Test
-  void agreeWithASortedSet() throws Exception {
+  void countsMatchASortedSet() throws Exception {
     open();
     for (int round = 0; round < 6; round++) {
       for (int i = 0; i < 40; i++) {
-        entry(round);
+        applyRandomEntry(round);
         if (i % 8 == 0) {
-          past.put(store.revision(), copy());
+          keysByRevision.put(store.revision(), copy());
         }
       }
       check();
-      store.runs().awaitBuilt(store.revision());
+      store.rollupBuilder().awaitBuilt(store.revision());
       check();
       assertTrue(CountIndexChecker.check(store) > 1);
       if (round == 1) {
@@ -66,7 +66,7 @@ class KeyCountTest {
     }
     check();
     deleteAll();
-    past.put(store.revision(), copy());
+    keysByRevision.put(store.revision(), copy());
     check();
     assertEquals(1, CountIndexChecker.check(store));
     store.close();
@@ -85,19 +85,19 @@ class KeyCountTest {
       batch.finishCommand();
       batch.commit();
     }
-    past.put(store.revision(), copy());
+    keysByRevision.put(store.revision(), copy());
     put("b".repeat(20_000), "c");
     for (int i = 0; i < 130; i++) {
       put("single " + i % 10);
     }
-    past.put(store.revision(), copy());
-    store.runs().awaitBuilt(store.revision());
+    keysByRevision.put(store.revision(), copy());
+    store.rollupBuilder().awaitBuilt(store.revision());
     check();
     deleteAll();
     for (int i = 0; i < 130; i++) {
       put("later " + i);
     }
-    store.runs().awaitBuilt(store.revision());
+    store.rollupBuilder().awaitBuilt(store.revision());
     check();
     CountIndexChecker.check(store);
     store.close();
@@ -105,40 +105,40 @@ class KeyCountTest {
 
   /** Closing doesn't wait for the run that is being built, and no half of it may be seen. */
   @Test
-  void aStoreMayCloseWhileRunsAreBuilt() throws Exception {
+  void closesSafelyWhileRollupsAreBuilt() throws Exception {
     open();
     for (int round = 0; round < 6; round++) {
       for (int i = 0; i < 12; i++) {
-        entry(round);
+        applyRandomEntry(round);
       }
-      past.put(store.revision(), copy());
+      keysByRevision.put(store.revision(), copy());
       reopen();
     }
-    store.runs().awaitBuilt(store.revision());
+    store.rollupBuilder().awaitBuilt(store.revision());
     check();
     store.close();
   }
 
   /** Such as an earlier version left when it closed. */
   @Test
-  void rowsOfAnUnfinishedRunAreRemoved() throws Exception {
+  void deletesRowsOfIncompleteRollup() throws Exception {
     open();
     for (int i = 0; i < 62; i++) {
       put("k" + i);
     }
-    past.put(store.revision(), copy());
+    keysByRevision.put(store.revision(), copy());
     SerializedWriteBatch batch = new SerializedWriteBatch(64);
-    int counts = store.engine().familyId(ColumnFamily.COUNT);
+    int counts = store.backend().columnFamilyId(ColumnFamily.COUNT);
     CountRollupRowWriter rows =
         new CountRollupRowWriter(1, (key, value) -> batch.put(counts, key, value));
     rows.add(64, utf8("m").toByteArray(), 1);
     rows.finish();
-    store.engine().write(batch.toBytes());
+    store.backend().write(batch.toBytes());
     reopen();
     for (int i = 0; i < 70; i++) {
       put("a" + i);
     }
-    store.runs().awaitBuilt(store.revision());
+    store.rollupBuilder().awaitBuilt(store.revision());
     check();
     store.close();
   }
@@ -153,21 +153,21 @@ class KeyCountTest {
   }
 
   /** Random places, then ascending ones; some are removed again, one by one and by range. */
-  private void entry(int round) {
+  private void applyRandomEntry(int round) {
     try (WriteTxn batch = store.begin(1, ++index)) {
       for (int i = 0; i < 64; i++) {
         int number =
             round % 2 == 0 ? random.nextInt(40_000) : 100_000 * round + (int) index * 64 + i;
         ByteString key = key(number);
-        int dice = random.nextInt(10);
-        if (dice == 0) {
+        int roll = random.nextInt(10);
+        if (roll == 0) {
           KeyRange range = new KeyRange(key, key(number + random.nextInt(200)));
-          batch.deleteRange(range, pair -> {});
+          batch.deleteRange(range, kv -> {});
           keys.subSet(range.key(), range.rangeEnd()).clear();
-        } else if (dice < 3 && !keys.isEmpty()) {
-          ByteString gone = keys.ceiling(key) == null ? keys.first() : keys.ceiling(key);
-          batch.deleteRange(KeyRange.single(gone), pair -> {});
-          keys.remove(gone);
+        } else if (roll < 3 && !keys.isEmpty()) {
+          ByteString victim = keys.ceiling(key) == null ? keys.first() : keys.ceiling(key);
+          batch.deleteRange(KeyRange.single(victim), kv -> {});
+          keys.remove(victim);
         } else {
           batch.put(key, ByteString.EMPTY, 0);
           keys.add(key);
@@ -194,7 +194,7 @@ class KeyCountTest {
 
   private void deleteAll() {
     try (WriteTxn batch = store.begin(1, ++index)) {
-      batch.deleteRange(KeyRange.ALL, pair -> {});
+      batch.deleteRange(KeyRange.ALL, kv -> {});
       batch.finishCommand();
       batch.commit();
     }
@@ -202,38 +202,38 @@ class KeyCountTest {
   }
 
   private void compact() throws Exception {
-    long at = new ArrayList<>(past.keySet()).get(past.size() / 2);
+    long at = new ArrayList<>(keysByRevision.keySet()).get(keysByRevision.size() / 2);
     StoreTestUtils.compact(store, ++index, at);
     store.physicalCompaction(at).get(60, TimeUnit.SECONDS);
-    past.headMap(at, false).clear();
-    try (RowIterator runs =
+    keysByRevision.headMap(at, false).clear();
+    try (RowIterator rollups =
         store
-            .engine()
-            .scan(
+            .backend()
+            .newIterator(
                 ColumnFamily.COUNT,
                 null,
-                CountKeyCodec.runKey(0, 0),
-                CountKeyCodec.runKey(0, at + 1),
+                CountKeyCodec.rollupKey(0, 0),
+                CountKeyCodec.rollupKey(0, at + 1),
                 false)) {
-      assertEquals(false, runs.valid());
+      assertEquals(false, rollups.isValid());
     }
   }
 
   private void check() {
-    past.put(store.revision(), copy());
+    keysByRevision.put(store.revision(), copy());
     try (ReadView view = store.view()) {
-      past.forEach(
-          (at, then) -> {
-            assertEquals(then.size(), view.count(KeyRange.ALL, at), () -> "seed " + SEED);
+      keysByRevision.forEach(
+          (at, keysAtRevision) -> {
+            assertEquals(keysAtRevision.size(), view.count(KeyRange.ALL, at), () -> "seed " + SEED);
             for (int i = 0; i < 30; i++) {
-              check(view, at, then);
+              check(view, at, keysAtRevision);
             }
           });
     }
   }
 
-  private void check(ReadView view, long at, NavigableSet<ByteString> then) {
-    List<ByteString> bounds = new ArrayList<>(List.of(anyKey(), anyKey()));
+  private void check(ReadView view, long at, NavigableSet<ByteString> keysAtRevision) {
+    List<ByteString> bounds = new ArrayList<>(List.of(randomKey(), randomKey()));
     bounds.sort(ByteString.unsignedLexicographicalComparator());
     KeyRange range =
         random.nextInt(5) == 0
@@ -241,14 +241,14 @@ class KeyCountTest {
             : new KeyRange(bounds.get(0), bounds.get(1));
     int expected =
         range.isUnbounded()
-            ? then.tailSet(range.key(), true).size()
-            : then.subSet(range.key(), true, range.rangeEnd(), false).size();
+            ? keysAtRevision.tailSet(range.key(), true).size()
+            : keysAtRevision.subSet(range.key(), true, range.rangeEnd(), false).size();
     if (!range.isSingle()) {
       assertEquals(expected, view.count(range, at), () -> range + " at " + at + ", seed " + SEED);
     }
   }
 
-  private ByteString anyKey() {
+  private ByteString randomKey() {
     ByteString key = key(random.nextInt(700_000));
     ByteString present = keys.floor(key);
     return present == null || random.nextBoolean() ? key : present;

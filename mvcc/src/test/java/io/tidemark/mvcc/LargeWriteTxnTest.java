@@ -39,7 +39,7 @@ class LargeWriteTxnTest {
         batch.commit();
       }
     }
-    before = pairsAt(0);
+    before = kvsAt(0);
   }
 
   @AfterEach
@@ -51,23 +51,23 @@ class LargeWriteTxnTest {
     return utf8("k%02d".formatted(number));
   }
 
-  private List<KeyValue> pairsAt(long revision) {
-    List<KeyValue> pairs = new ArrayList<>();
+  private List<KeyValue> kvsAt(long revision) {
+    List<KeyValue> kvs = new ArrayList<>();
     try (ReadView view = store.view()) {
-      view.forEach(KeyRange.ALL, revision, pairs::add);
+      view.forEach(KeyRange.ALL, revision, kvs::add);
     }
-    return pairs;
+    return kvs;
   }
 
   @Test
   void deletionsAndPutsOfOneEntry() {
     long last = store.revision();
-    List<RevisionBatch> happened;
+    List<RevisionBatch> committed;
     try (WriteTxn batch = store.begin(1, KEYS + 1)) {
       assertEquals(before.get(0), batch.put(key(0), utf8("new"), 0));
       batch.finishCommand();
       List<ByteString> deleted = new ArrayList<>();
-      assertEquals(KEYS, batch.deleteRange(KeyRange.ALL, pair -> deleted.add(pair.getKey())));
+      assertEquals(KEYS, batch.deleteRange(KeyRange.ALL, kv -> deleted.add(kv.getKey())));
       assertEquals(before.stream().map(KeyValue::getKey).toList(), deleted);
       assertNull(batch.get(key(KEYS - 1)));
       batch.finishCommand();
@@ -80,27 +80,28 @@ class LargeWriteTxnTest {
       List<KeyValue> single = new ArrayList<>();
       batch.forEach(KeyRange.single(key(KEYS - 1)), last + 1, single::add);
       assertEquals(before.subList(KEYS - 1, KEYS), single);
-      happened = batch.commit();
+      committed = batch.commit();
     }
-    assertEquals(List.of(1, 0, 1), happened.stream().map(batch -> batch.changes().size()).toList());
+    assertEquals(
+        List.of(1, 0, 1), committed.stream().map(batch -> batch.changes().size()).toList());
     KeyRange deleted = new KeyRange(key(0), key(KEYS - 1).concat(utf8("\0")));
-    assertEquals(RevisionBatch.notHeld(last + 2, deleted), happened.get(1));
-    assertEquals(before, pairsAt(last));
-    assertEquals(List.of(), pairsAt(last + 2));
-    assertEquals(List.of(key(1)), pairsAt(0).stream().map(KeyValue::getKey).toList());
+    assertEquals(RevisionBatch.notLoaded(last + 2, deleted), committed.get(1));
+    assertEquals(before, kvsAt(last));
+    assertEquals(List.of(), kvsAt(last + 2));
+    assertEquals(List.of(key(1)), kvsAt(0).stream().map(KeyValue::getKey).toList());
     try (ReadView view = store.view()) {
       List<RevisionBatch> replayed = ModelRunner.replay(view, last + 1, true);
-      assertEquals(happened.get(0).changes(), replayed.get(0).changes());
+      assertEquals(committed.get(0).changes(), replayed.get(0).changes());
       assertEquals(KEYS, replayed.get(1).changes().size());
       assertEquals(before.get(KEYS - 1), replayed.get(1).changes().get(KEYS - 1).previous());
-      assertEquals(happened.get(2).changes(), replayed.get(2).changes());
+      assertEquals(committed.get(2).changes(), replayed.get(2).changes());
     }
     assertEquals(StoreInspector.accountedBytes(store), store.logicalBytes() - 16 * 1024);
   }
 
   /** Whoever overwrites gets what was there, whether it's still at hand or not. */
   @Test
-  void overwrites() {
+  void overwritesReturnPrevKvBeyondTheCacheLimit() {
     long last = store.revision();
     try (WriteTxn batch = store.begin(1, KEYS + 1)) {
       batch.prefetch(before.stream().map(KeyValue::getKey).toList());
@@ -111,7 +112,7 @@ class LargeWriteTxnTest {
       }
       batch.commit();
     }
-    assertEquals(before, pairsAt(last));
-    assertEquals("v39", pairsAt(0).get(39).getValue().toStringUtf8());
+    assertEquals(before, kvsAt(last));
+    assertEquals("v39", kvsAt(0).get(39).getValue().toStringUtf8());
   }
 }

@@ -37,7 +37,7 @@ public final class ModelRunner implements ModelStep.Visitor<Void>, AutoCloseable
   private static final ModelStep.Entry NO_COMMANDS = new ModelStep.Entry(List.of());
 
   // So small that splits, joins and every level of the runs come up within a few revisions.
-  static final CountIndexConfig SHAPE = new CountIndexConfig(3, 3, 2, 2, 4);
+  static final CountIndexConfig INDEX_CONFIG = new CountIndexConfig(3, 3, 2, 2, 4);
 
   private final Path directory;
   private final MvccLimits limits;
@@ -55,7 +55,7 @@ public final class ModelRunner implements ModelStep.Visitor<Void>, AutoCloseable
   }
 
   private MvccStore open(Path at) {
-    return MvccStore.open(at, limits, "model", SHAPE);
+    return MvccStore.open(at, limits, "model", INDEX_CONFIG);
   }
 
   MvccStore store() {
@@ -101,7 +101,7 @@ public final class ModelRunner implements ModelStep.Visitor<Void>, AutoCloseable
   public Void upgrade() {
     store.close();
     flushed = log.size();
-    FormatDowngrader.two(directory.resolve("db"), limits, SHAPE);
+    FormatDowngrader.downgradeToFormat2(directory.resolve("db"), limits, INDEX_CONFIG);
     store = open(directory.resolve("db"));
     check(store, reference);
     return null;
@@ -126,13 +126,13 @@ public final class ModelRunner implements ModelStep.Visitor<Void>, AutoCloseable
   }
 
   @Override
-  public Void awaitSweep() {
-    awaitSweep(store);
-    checkSettled(store);
+  public Void awaitCompaction() {
+    awaitCompaction(store);
+    checkRetainedVersions(store);
     return null;
   }
 
-  private static void awaitSweep(MvccStore store) {
+  private static void awaitCompaction(MvccStore store) {
     try {
       store.physicalCompaction(store.compactRevision()).get(60, TimeUnit.SECONDS);
     } catch (Exception e) {
@@ -141,7 +141,7 @@ public final class ModelRunner implements ModelStep.Visitor<Void>, AutoCloseable
   }
 
   /** Where nothing is left to compact, each old version that is kept has its row, and no other. */
-  private static void checkSettled(MvccStore store) {
+  private static void checkRetainedVersions(MvccStore store) {
     Set<String> expected = new TreeSet<>();
     HexFormat hex = HexFormat.of();
     StoreInspector.forEachRow(
@@ -152,20 +152,21 @@ public final class ModelRunner implements ModelStep.Visitor<Void>, AutoCloseable
         store,
         ColumnFamily.HIST,
         (key, row) -> {
-          byte[] settled =
+          byte[] retained =
               KeyCodec.settledKey(
-                  KeyCodec.histMain(key), ByteString.copyFrom(KeyCodec.histUserKey(key)));
-          expected.add(hex.formatHex(settled) + "=");
+                  KeyCodec.histRevision(key), ByteString.copyFrom(KeyCodec.histUserKey(key)));
+          expected.add(hex.formatHex(retained) + "=");
         });
-    String newer = hex.formatHex(KeyCodec.fromMain(Math.max(0, store.compactRevision()) + 1));
+    String newer =
+        hex.formatHex(KeyCodec.revisionLowerBound(Math.max(0, store.compactRevision()) + 1));
     expected.removeIf(row -> row.compareTo(newer) >= 0);
     assertEquals(expected, new TreeSet<>(StoreInspector.hexRows(store, ColumnFamily.SETTLED)));
   }
 
   @Override
-  public Void awaitRuns() {
+  public Void awaitRollups() {
     try {
-      store.runs().awaitBuilt(store.revision());
+      store.rollupBuilder().awaitBuilt(store.revision());
     } catch (InterruptedException e) {
       throw new AssertionError(e);
     }
@@ -194,14 +195,14 @@ public final class ModelRunner implements ModelStep.Visitor<Void>, AutoCloseable
   }
 
   /** A store loaded with the records of this one shows the same. */
-  void checkLoaded() {
+  void checkBulkLoad() {
     Path copy = directory.resolve("loaded" + loads++);
     AppliedPosition position = new AppliedPosition(7, 9);
     Map<ByteString, Long> leases = new HashMap<>();
     try (ReadView view = store.view();
-        BackupCursor records = view.records(() -> {});
-        BulkLoader load =
-            BulkLoader.into(
+        BackupCursor records = view.backupCursor(() -> {});
+        BulkLoader loader =
+            BulkLoader.create(
                 copy,
                 limits,
                 view.compactRevision(),
@@ -209,28 +210,28 @@ public final class ModelRunner implements ModelStep.Visitor<Void>, AutoCloseable
                   Long before = leases.put(key, to);
                   assertEquals(from, before == null ? 0 : before);
                 },
-                SHAPE)) {
+                INDEX_CONFIG)) {
       view.close();
       for (StoredRecord next = records.next(); next != null; next = records.next()) {
-        load.add(next);
+        loader.add(next);
       }
-      load.finish(view.revision(), position);
+      loader.finish(view.revision(), position);
     }
     Map<ByteString, Long> visible = new HashMap<>();
     reference
         .visible(KeyRange.ALL, reference.revision())
-        .forEach(pair -> visible.put(pair.getKey(), pair.getLease()));
+        .forEach(kv -> visible.put(kv.getKey(), kv.getLease()));
     leases.values().removeIf(lease -> lease == 0);
     visible.values().removeIf(lease -> lease == 0);
     assertEquals(visible, leases);
     try (MvccStore loaded = open(copy)) {
       assertEquals(position, loaded.applied());
       check(loaded, reference);
-      awaitSweep(loaded);
-      checkSettled(loaded);
-      try (ReadView mine = store.view();
-          ReadView theirs = loaded.view()) {
-        assertEquals(mine.digest(0).hash(), theirs.digest(0).hash());
+      awaitCompaction(loaded);
+      checkRetainedVersions(loaded);
+      try (ReadView original = store.view();
+          ReadView restored = loaded.view()) {
+        assertEquals(original.hash(0).hash(), restored.hash(0).hash());
       }
     }
   }
@@ -247,8 +248,8 @@ public final class ModelRunner implements ModelStep.Visitor<Void>, AutoCloseable
         List<KeyValue> actual = new ArrayList<>();
         view.forEach(KeyRange.ALL, at, actual::add);
         assertEquals(expected, actual, "at revision " + at);
-        for (KeyValue pair : expected) {
-          assertEquals(pair, view.get(pair.getKey(), at));
+        for (KeyValue kv : expected) {
+          assertEquals(kv, view.get(kv.getKey(), at));
         }
         assertEquals(reference.history(at, true), replay(view, at, true));
       }
@@ -271,7 +272,7 @@ public final class ModelRunner implements ModelStep.Visitor<Void>, AutoCloseable
         List<KeyValue> all = reference.visible(KeyRange.ALL, at);
         assertEquals(all.size(), view.count(KeyRange.ALL, at));
         for (KeyRange range : ranges) {
-          long expected = all.stream().filter(pair -> range.contains(pair.getKey())).count();
+          long expected = all.stream().filter(kv -> range.contains(kv.getKey())).count();
           long revision = at;
           assertEquals(expected, view.count(range, at), () -> range + " at " + revision);
         }
@@ -303,29 +304,29 @@ public final class ModelRunner implements ModelStep.Visitor<Void>, AutoCloseable
 
   static void apply(
       MvccStore store, ReferenceMvccStore reference, ModelStep.Entry entry, long index) {
-    try (WriteTxn batch = store.begin(1, index)) {
+    try (WriteTxn txn = store.begin(1, index)) {
       long before = reference.revision();
       for (ModelStep.Command command : entry.commands()) {
         for (ModelStep.Op op : command.ops()) {
-          op.on(new ComparingOpVisitor(batch, reference));
-          assertEquals(reference.changed(), batch.changed());
+          op.accept(new ComparingOpVisitor(txn, reference));
+          assertEquals(reference.hasChanges(), txn.hasChanges());
         }
-        assertEquals(reference.finishCommand(), batch.finishCommand());
+        assertEquals(reference.finishCommand(), txn.finishCommand());
         long at = compactTarget(reference, command);
         if (at > 0) {
           reference.compact(at);
-          batch.compact(at);
+          txn.compact(at);
         }
-        assertEquals(reference.compactRevision(), batch.compactRevision());
+        assertEquals(reference.compactRevision(), txn.compactRevision());
       }
-      assertEquals(reference.live(before), batch.commit());
+      assertEquals(reference.committedBatches(before), txn.commit());
     }
   }
 
   private static void applyToReference(ReferenceMvccStore reference, ModelStep.Entry entry) {
     for (ModelStep.Command command : entry.commands()) {
       for (ModelStep.Op op : command.ops()) {
-        op.on(new ReferenceOpVisitor(reference));
+        op.accept(new ReferenceOpVisitor(reference));
       }
       reference.finishCommand();
       long at = compactTarget(reference, command);
@@ -345,10 +346,10 @@ public final class ModelRunner implements ModelStep.Visitor<Void>, AutoCloseable
   }
 
   private static void compare(
-      ReferenceMvccStore.Result expected, RangeResult page, RangeQuery query) {
-    assertEquals(expected.pairs(), ReferenceMvccStore.pairs(page), () -> "pairs of " + query);
-    assertEquals(expected.count(), page.count(), () -> "count of " + query);
-    assertEquals(expected.more(), page.more(), () -> "more of " + query);
+      ReferenceMvccStore.Result expected, RangeResult result, RangeQuery query) {
+    assertEquals(expected.kvs(), ReferenceMvccStore.decodeKvs(result), () -> "pairs of " + query);
+    assertEquals(expected.count(), result.count(), () -> "count of " + query);
+    assertEquals(expected.more(), result.more(), () -> "more of " + query);
   }
 
   private int appliedEntries(MvccStore opened) {
@@ -360,13 +361,13 @@ public final class ModelRunner implements ModelStep.Visitor<Void>, AutoCloseable
     store.close();
   }
 
-  private record ComparingOpVisitor(WriteTxn batch, ReferenceMvccStore reference)
+  private record ComparingOpVisitor(WriteTxn txn, ReferenceMvccStore reference)
       implements ModelStep.OpVisitor<Void> {
     @Override
     public Void put(ModelStep.Put op) {
       KeyValue expected = reference.put(op.key(), op.value(), op.lease());
-      assertEquals(expected, batch.put(op.key(), op.value(), op.lease()));
-      KeyValue now = batch.get(op.key());
+      assertEquals(expected, txn.put(op.key(), op.value(), op.lease()));
+      KeyValue now = txn.get(op.key());
       assertNotNull(now);
       assertEquals(op.value(), now.getValue());
       return null;
@@ -374,14 +375,14 @@ public final class ModelRunner implements ModelStep.Visitor<Void>, AutoCloseable
 
     @Override
     public Void delete(ModelStep.Delete op) {
-      batch.prefetch(List.of(op.range().key(), ByteString.EMPTY));
-      List<KeyValue> there = new ArrayList<>();
-      batch.forEach(op.range(), 0, there::add);
+      txn.prefetch(List.of(op.range().key(), ByteString.EMPTY));
+      List<KeyValue> existing = new ArrayList<>();
+      txn.forEach(op.range(), 0, existing::add);
       List<ByteString> deleted = new ArrayList<>();
-      int count = batch.deleteRange(op.range(), pair -> deleted.add(pair.getKey()));
-      assertEquals(reference.deleteRange(op.range()), there);
-      assertEquals(there.stream().map(KeyValue::getKey).toList(), deleted);
-      assertEquals(there.size(), count);
+      int count = txn.deleteRange(op.range(), kv -> deleted.add(kv.getKey()));
+      assertEquals(reference.deleteRange(op.range()), existing);
+      assertEquals(existing.stream().map(KeyValue::getKey).toList(), deleted);
+      assertEquals(existing.size(), count);
       return null;
     }
 
@@ -389,9 +390,9 @@ public final class ModelRunner implements ModelStep.Visitor<Void>, AutoCloseable
     public Void read(ModelStep.Read op) {
       ReferenceMvccStore.Result expected = reference.range(op.query());
       if (expected == null) {
-        assertThrows(RevisionException.class, () -> batch.range(op.query(), Long.MAX_VALUE));
+        assertThrows(RevisionException.class, () -> txn.range(op.query(), Long.MAX_VALUE));
       } else {
-        compare(expected, batch.range(op.query(), Long.MAX_VALUE), op.query());
+        compare(expected, txn.range(op.query(), Long.MAX_VALUE), op.query());
       }
       return null;
     }

@@ -7,7 +7,7 @@ import java.util.List;
 
 /** What the model test does to a store. */
 sealed interface ModelStep {
-  <R> R on(Visitor<R> cases);
+  <R> R accept(Visitor<R> visitor);
 
   interface Visitor<R> {
     R entry(Entry step);
@@ -22,9 +22,9 @@ sealed interface ModelStep {
 
     R upgrade();
 
-    R awaitSweep();
+    R awaitCompaction();
 
-    R awaitRuns();
+    R awaitRollups();
 
     R checkpoint();
   }
@@ -32,8 +32,8 @@ sealed interface ModelStep {
   /** One log entry. */
   record Entry(List<Command> commands) implements ModelStep {
     @Override
-    public <R> R on(Visitor<R> cases) {
-      return cases.entry(this);
+    public <R> R accept(Visitor<R> visitor) {
+      return visitor.entry(this);
     }
   }
 
@@ -44,21 +44,21 @@ sealed interface ModelStep {
     REOPEN,
     CRASH,
     UPGRADE,
-    AWAIT_SWEEP,
-    AWAIT_RUNS,
+    AWAIT_COMPACTION,
+    AWAIT_ROLLUPS,
     CHECKPOINT;
 
     @Override
-    public <R> R on(Visitor<R> cases) {
+    public <R> R accept(Visitor<R> visitor) {
       return switch (this) {
-        case ADVANCE -> cases.advance();
-        case FLUSH -> cases.flush();
-        case REOPEN -> cases.reopen();
-        case CRASH -> cases.crash();
-        case UPGRADE -> cases.upgrade();
-        case AWAIT_SWEEP -> cases.awaitSweep();
-        case AWAIT_RUNS -> cases.awaitRuns();
-        case CHECKPOINT -> cases.checkpoint();
+        case ADVANCE -> visitor.advance();
+        case FLUSH -> visitor.flush();
+        case REOPEN -> visitor.reopen();
+        case CRASH -> visitor.crash();
+        case UPGRADE -> visitor.upgrade();
+        case AWAIT_COMPACTION -> visitor.awaitCompaction();
+        case AWAIT_ROLLUPS -> visitor.awaitRollups();
+        case CHECKPOINT -> visitor.checkpoint();
       };
     }
   }
@@ -70,7 +70,7 @@ sealed interface ModelStep {
 
   /** One thing a command does. */
   sealed interface Op {
-    <R> R on(OpVisitor<R> cases);
+    <R> R accept(OpVisitor<R> visitor);
   }
 
   interface OpVisitor<R> {
@@ -83,22 +83,22 @@ sealed interface ModelStep {
 
   record Put(ByteString key, ByteString value, long lease) implements Op {
     @Override
-    public <R> R on(OpVisitor<R> cases) {
-      return cases.put(this);
+    public <R> R accept(OpVisitor<R> visitor) {
+      return visitor.put(this);
     }
   }
 
   record Delete(KeyRange range) implements Op {
     @Override
-    public <R> R on(OpVisitor<R> cases) {
-      return cases.delete(this);
+    public <R> R accept(OpVisitor<R> visitor) {
+      return visitor.delete(this);
     }
   }
 
   record Read(RangeQuery query) implements Op {
     @Override
-    public <R> R on(OpVisitor<R> cases) {
-      return cases.read(this);
+    public <R> R accept(OpVisitor<R> visitor) {
+      return visitor.read(this);
     }
   }
 }

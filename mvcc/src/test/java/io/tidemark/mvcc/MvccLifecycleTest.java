@@ -44,7 +44,7 @@ class MvccLifecycleTest {
   @TempDir Path directory;
 
   @Test
-  void opensAndClosesManyTimesWithoutLeavingAnything() {
+  void repeatedOpenAndCloseStopsAllThreads() {
     for (int i = 1; i <= 30; i++) {
       MvccStore store = MvccStore.open(directory.resolve("db"), MvccLimits.defaults(), "lifecycle");
       put(store, i, "k");
@@ -69,34 +69,35 @@ class MvccLifecycleTest {
 
   /** What isn't closed keeps files or threads, since all hangs together in the engine. */
   @Test
-  void openingsLeaveNoFileAndNoThread() throws IOException {
-    assertOpeningsLeaveNothing(20);
+  void reopeningLeaksNoFilesOrThreads() throws IOException {
+    assertReopeningDoesNotLeak(20);
   }
 
   @Test
   @Tag("long")
-  void aHundredOpeningsLeaveNoFileAndNoThread() throws IOException {
-    assertOpeningsLeaveNothing(100);
+  void reopeningHundredTimesLeaksNoFilesOrThreads() throws IOException {
+    assertReopeningDoesNotLeak(100);
   }
 
-  private void assertOpeningsLeaveNothing(int openings) throws IOException {
+  private void assertReopeningDoesNotLeak(int openings) throws IOException {
     Path descriptors = Path.of("/proc/self/fd");
     assumeTrue(Files.isDirectory(descriptors), "no /proc here");
     openUseAndClose(0);
-    int files = entries(descriptors);
-    int threads = entries(Path.of("/proc/self/task"));
+    int files = countFiles(descriptors);
+    int threads = countFiles(Path.of("/proc/self/task"));
     for (int i = 1; i <= openings; i++) {
       openUseAndClose(i);
     }
     // A thread or a file more may be the runtime's own; a store that stays takes more than ten.
-    assertTrue(entries(descriptors) <= files + 5, () -> "files of " + files);
-    assertTrue(entries(Path.of("/proc/self/task")) <= threads + 5, () -> "threads of " + threads);
+    assertTrue(countFiles(descriptors) <= files + 5, () -> "files of " + files);
+    assertTrue(
+        countFiles(Path.of("/proc/self/task")) <= threads + 5, () -> "threads of " + threads);
   }
 
   /** The engine's pace is for those who are served meanwhile. A member that stops serves nobody. */
   @Test
   @Timeout(30)
-  void closingDoesNotKeepToTheBackgroundsPace() throws Exception {
+  void closeIgnoresTheRateLimit() throws Exception {
     MvccStore store = storeWithASlowFlush();
     CompletableFuture<Void> flush = CompletableFuture.runAsync(store::flush);
     store.close();
@@ -109,13 +110,13 @@ class MvccLifecycleTest {
   /** An exit waits for the engine's threads, whatever else was left open. */
   @Test
   @Timeout(30)
-  void whatIsLeftOpenCanBeMadeToEnd() throws Exception {
+  void cancelBackgroundWorkEndsASlowFlush() throws Exception {
     MvccStore store = storeWithASlowFlush();
     CompletableFuture<Void> flush = CompletableFuture.runAsync(store::flush);
-    store.endBackgroundWork();
+    store.cancelBackgroundWork();
     flush.handle((done, failure) -> done).get();
     store.closeWithoutFlush();
-    store.endBackgroundWork();
+    store.cancelBackgroundWork();
   }
 
   /**
@@ -124,7 +125,7 @@ class MvccLifecycleTest {
    */
   @Test
   @Timeout(value = 30, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
-  void aBurstIsNotHeldUpByTheBackgroundsPace() {
+  void writeBurstIsNotStalledByTheRateLimit() {
     MvccLimits limits =
         new MvccLimits(MIB, MIB, 8 * MIB, MIB, 50_000, 1_000, Duration.ZERO, MIB, 100 << 10, 1_000);
     try (MvccStore store = MvccStore.open(directory.resolve("db"), limits, "test")) {
@@ -136,18 +137,19 @@ class MvccLifecycleTest {
   /** A start leaves the files as they are, however many; they are merged once somebody says so. */
   @Test
   @Timeout(30)
-  void filesAreMergedWhenTheStoreIsToldTo() throws Exception {
+  void autoCompactionStartsOnlyOnceEnabled() throws Exception {
     int flushes = 12; // three times as many as the engine lets stand
     Path db = directory.resolve("db");
     try (MvccStore store =
-        MvccStore.openUnmerged(db, MvccLimits.defaults(), "test", CompactionListener.NONE)) {
+        MvccStore.openWithoutAutoCompaction(
+            db, MvccLimits.defaults(), "test", CompactionListener.NONE)) {
       for (int i = 1; i <= flushes; i++) {
         put(store, i, "k");
         store.flush();
       }
-      assertEquals(flushes, store.engine().unmergedFiles());
-      store.mergeFiles();
-      while (store.engine().unmergedFiles() >= 4) {
+      assertEquals(flushes, store.backend().level0FileCount());
+      store.enableAutoCompaction();
+      while (store.backend().level0FileCount() >= 4) {
         Thread.sleep(10);
       }
     }
@@ -180,7 +182,7 @@ class MvccLifecycleTest {
         store.checkpoint(directory.resolve("copy" + number));
       }
       try (ReadView view = store.view();
-          BackupCursor records = view.records(() -> {})) {
+          BackupCursor records = view.backupCursor(() -> {})) {
         assertEquals(1, view.count(KeyRange.ALL, 0));
         assertNotNull(records.next());
       }
@@ -189,7 +191,7 @@ class MvccLifecycleTest {
     }
   }
 
-  private static int entries(Path folder) throws IOException {
+  private static int countFiles(Path folder) throws IOException {
     try (var files = Files.list(folder)) {
       return (int) files.count();
     }
@@ -237,19 +239,20 @@ class MvccLifecycleTest {
   @Test
   void anEntryAndItsPositionAreOneWrite() {
     try (MvccStore store = open()) {
-      long before = store.engine().writes();
+      long before = store.backend().writeCount();
       for (int i = 1; i <= 3; i++) {
         put(store, i, "k");
-        assertEquals(before + i, store.engine().writes());
+        assertEquals(before + i, store.backend().writeCount());
       }
     }
   }
 
   @Test
-  void viewsAreConsistentBesideAWriter() throws Exception {
+  void viewsAreConsistentDuringConcurrentWrites() throws Exception {
     ByteString left = utf8("left");
     ByteString right = utf8("right");
-    MvccLimits limits = MvccLimits.defaults().withSlices(7, 1024).withFlush(1024, 20);
+    MvccLimits limits =
+        MvccLimits.defaults().withCompactionThresholds(7, 1024).withFlushThresholds(1024, 20);
     try (MvccStore store = MvccStore.open(directory.resolve("db"), limits)) {
       AtomicBoolean stop = new AtomicBoolean();
       CompletableFuture<Long> reader =
@@ -263,15 +266,15 @@ class MvccLifecycleTest {
                 return views;
               });
       for (int i = 1; i <= 600; i++) {
-        try (WriteTxn batch = store.begin(1, i)) {
-          batch.prefetch(List.of(left, right));
-          batch.put(left, utf8("v" + i), 0);
-          batch.put(right, utf8("v" + i), 0);
-          batch.finishCommand();
+        try (WriteTxn txn = store.begin(1, i)) {
+          txn.prefetch(List.of(left, right));
+          txn.put(left, utf8("v" + i), 0);
+          txn.put(right, utf8("v" + i), 0);
+          txn.finishCommand();
           if (i % 50 == 0) {
-            batch.compact(i - 10);
+            txn.compact(i - 10);
           }
-          batch.commit();
+          txn.commit();
         }
       }
       stop.set(true);
@@ -297,13 +300,13 @@ class MvccLifecycleTest {
   }
 
   @Test
-  void flushesInTheBackgroundAfterSoManyCommands() throws Exception {
-    MvccLimits limits = MvccLimits.defaults().withFlush(1 << 20, 10);
+  void flushesInTheBackgroundAtCommandThreshold() throws Exception {
+    MvccLimits limits = MvccLimits.defaults().withFlushThresholds(1 << 20, 10);
     MvccStore store = MvccStore.open(directory.resolve("db"), limits);
     for (int i = 1; i <= 10; i++) {
       put(store, i, "k" + i);
     }
-    store.flushes().awaitFlushes(1);
+    store.flushScheduler().awaitFlushes(1);
     put(store, 11, "lost");
     store.closeWithoutFlush();
     try (MvccStore reopened = open()) {
@@ -312,11 +315,11 @@ class MvccLifecycleTest {
   }
 
   @Test
-  void flushesInTheBackgroundAfterSoManyBytes() throws Exception {
-    MvccLimits limits = MvccLimits.defaults().withFlush(1000, 1000);
+  void flushesInTheBackgroundAtByteThreshold() throws Exception {
+    MvccLimits limits = MvccLimits.defaults().withFlushThresholds(1000, 1000);
     MvccStore store = MvccStore.open(directory.resolve("db"), limits);
     put(store, 1, "k".repeat(1000));
-    store.flushes().awaitFlushes(1);
+    store.flushScheduler().awaitFlushes(1);
     store.closeWithoutFlush();
     try (MvccStore reopened = open()) {
       assertEquals(new AppliedPosition(1, 1), reopened.applied());
@@ -374,10 +377,10 @@ class MvccLifecycleTest {
   }
 
   private static void put(MvccStore store, long index, String key, ByteString value) {
-    try (WriteTxn batch = store.begin(1, index)) {
-      batch.put(utf8(key), value, 0);
-      batch.finishCommand();
-      batch.commit();
+    try (WriteTxn txn = store.begin(1, index)) {
+      txn.put(utf8(key), value, 0);
+      txn.finishCommand();
+      txn.commit();
     }
   }
 }

@@ -34,31 +34,31 @@ class MvccModelTest {
   private static final ByteString HIGH = ByteString.copyFrom(new byte[] {(byte) 0xff, 0, 1});
 
   // Slices of three rows and a memory of nothing: every path of compaction is walked.
-  private static final MvccLimits LIMITS = MvccLimits.defaults().withSlices(3, 1);
+  private static final MvccLimits LIMITS = MvccLimits.defaults().withCompactionThresholds(3, 1);
 
   @Property(tries = 30, seed = "1", shrinking = ShrinkingMode.BOUNDED)
-  void equalsTheReference(
+  void matchesReferenceModel(
       @ForAll("steps") List<ModelStep> steps, @ForAll("queryLists") List<RangeQuery> queries)
       throws IOException {
     Path directory = Files.createTempDirectory("mvcc-model");
-    try (ModelRunner run = new ModelRunner(directory, LIMITS)) {
-      for (ModelStep step : steps) {
-        step.on(run);
-        run.checkCounts(queries.stream().map(RangeQuery::range).toList());
-        try (ReadView view = run.store().view()) {
-          queries.forEach(query -> ModelRunner.checkQuery(view, run.reference(), query));
+    try (ModelRunner runner = new ModelRunner(directory, LIMITS)) {
+      for (ModelStep modelStep : steps) {
+        modelStep.accept(runner);
+        runner.checkCounts(queries.stream().map(RangeQuery::range).toList());
+        try (ReadView view = runner.store().view()) {
+          queries.forEach(query -> ModelRunner.checkQuery(view, runner.reference(), query));
         }
       }
-      run.check();
-      run.checkLoaded();
-      int before = digest(run.store());
-      run.awaitSweep();
-      run.check();
-      assertEquals(before, digest(run.store()));
-      run.reopen();
-      run.check();
-      assertEquals(before, digest(run.store()));
-      run.checkLoaded();
+      runner.check();
+      runner.checkBulkLoad();
+      int before = hash(runner.store());
+      runner.awaitCompaction();
+      runner.check();
+      assertEquals(before, hash(runner.store()));
+      runner.reopen();
+      runner.check();
+      assertEquals(before, hash(runner.store()));
+      runner.checkBulkLoad();
     } finally {
       deleteTree(directory);
     }
@@ -66,15 +66,15 @@ class MvccModelTest {
 
   @Tag("long")
   @Property(tries = 600, shrinking = ShrinkingMode.BOUNDED)
-  void manyMoreHistories(
+  void matchesReferenceModelOverManyHistories(
       @ForAll("steps") List<ModelStep> steps, @ForAll("queryLists") List<RangeQuery> queries)
       throws IOException {
-    equalsTheReference(steps, queries);
+    matchesReferenceModel(steps, queries);
   }
 
-  private static int digest(MvccStore store) {
+  private static int hash(MvccStore store) {
     try (ReadView view = store.view()) {
-      return view.digest(0).hash();
+      return view.hash(0).hash();
     }
   }
 
@@ -87,8 +87,8 @@ class MvccModelTest {
                 Arbitraries.of(
                     ModelStep.Action.ADVANCE,
                     ModelStep.Action.FLUSH,
-                    ModelStep.Action.AWAIT_SWEEP,
-                    ModelStep.Action.AWAIT_RUNS)),
+                    ModelStep.Action.AWAIT_COMPACTION,
+                    ModelStep.Action.AWAIT_ROLLUPS)),
             Tuple.of(
                 2,
                 Arbitraries.of(

@@ -1,7 +1,7 @@
 package io.tidemark.mvcc;
 
 import static io.tidemark.mvcc.StoreInspector.utf8;
-import static io.tidemark.mvcc.StoreTestUtils.pair;
+import static io.tidemark.mvcc.StoreTestUtils.keyValue;
 import static io.tidemark.mvcc.StoreTestUtils.put;
 import static io.tidemark.mvcc.StoreTestUtils.valueAt;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -82,26 +82,26 @@ class MvccStoreTest {
       put(store, 1, "k", "one");
       List<RevisionBatch> live;
       try (WriteTxn batch = store.begin(1, 2)) {
-        assertEquals(1, batch.deleteRange(KeyRange.single(key), pair -> {}));
+        assertEquals(1, batch.deleteRange(KeyRange.single(key), kv -> {}));
         assertNull(batch.get(key));
         assertNull(batch.put(key, utf8("two"), 0));
         KeyValue replaced = batch.put(key, utf8("three"), 5);
-        assertEquals(pair("k", "two", 3, 3, 1, 0), replaced);
+        assertEquals(keyValue("k", "two", 3, 3, 1, 0), replaced);
         assertEquals(3, batch.finishCommand());
         live = batch.commit();
       }
-      KeyValue old = pair("k", "one", 2, 2, 1, 0);
+      KeyValue old = keyValue("k", "one", 2, 2, 1, 0);
       KeyValue deletion = KeyValue.newBuilder().setKey(key).setModRevision(3).build();
       List<Change> expected =
           List.of(
               new Change(true, deletion, old),
-              new Change(false, pair("k", "two", 3, 3, 1, 0), null),
-              new Change(false, pair("k", "three", 3, 3, 2, 5), null));
+              new Change(false, keyValue("k", "two", 3, 3, 1, 0), null),
+              new Change(false, keyValue("k", "three", 3, 3, 2, 5), null));
       assertEquals(1, live.size());
       assertEquals(expected, live.get(0).changes());
       try (ReadView view = store.view()) {
         assertEquals(live, ModelRunner.replay(view, 3, true));
-        assertEquals(pair("k", "three", 3, 3, 2, 5), view.get(key, 0));
+        assertEquals(keyValue("k", "three", 3, 3, 2, 5), view.get(key, 0));
         assertEquals(old, view.get(key, 2));
       }
     }
@@ -114,34 +114,34 @@ class MvccStoreTest {
       List<RevisionBatch> live;
       try (WriteTxn batch = store.begin(1, 1)) {
         batch.put(key, utf8("short-lived"), 0);
-        batch.deleteRange(KeyRange.from(key), pair -> {});
+        batch.deleteRange(KeyRange.from(key), kv -> {});
         batch.finishCommand();
         live = batch.commit();
       }
       KeyValue deletion = KeyValue.newBuilder().setKey(key).setModRevision(2).build();
       assertEquals(
           List.of(
-              new Change(false, pair("k", "short-lived", 2, 2, 1, 0), null),
+              new Change(false, keyValue("k", "short-lived", 2, 2, 1, 0), null),
               new Change(true, deletion, null)),
           live.get(0).changes());
       try (ReadView view = store.view()) {
         assertEquals(live, ModelRunner.replay(view, 0, true));
         assertEquals(0, view.count(KeyRange.ALL, 0));
       }
-      assertEquals(0, StoreInspector.rows(store, ColumnFamily.CUR));
-      assertEquals(0, StoreInspector.rows(store, ColumnFamily.HIST));
+      assertEquals(0, StoreInspector.rowCount(store, ColumnFamily.CUR));
+      assertEquals(0, StoreInspector.rowCount(store, ColumnFamily.HIST));
     }
   }
 
   @Test
-  void historyOfWantedKeysOnly() {
+  void historyContainsOnlyMatchingKeys() {
     try (MvccStore store = open()) {
       put(store, 1, "a", "1");
       put(store, 2, "b", "1");
       put(store, 3, "a", "2");
       put(store, 4, "b", "2");
       try (ReadView view = store.view();
-          HistoryCursor cursor = view.history(2, interest(utf8("b")::equals, true), 20_000)) {
+          HistoryCursor cursor = view.history(2, filter(utf8("b")::equals, true), 20_000)) {
         assertTrue(cursor.next());
         assertEquals(2, cursor.batch().revision());
         assertEquals(List.of(), cursor.batch().changes());
@@ -150,7 +150,8 @@ class MvccStoreTest {
         assertEquals(4, cursor.position());
         assertTrue(cursor.next());
         assertTrue(cursor.next());
-        Change change = new Change(false, pair("b", "2", 3, 5, 2, 0), pair("b", "1", 3, 3, 1, 0));
+        Change change =
+            new Change(false, keyValue("b", "2", 3, 5, 2, 0), keyValue("b", "1", 3, 3, 1, 0));
         assertEquals(List.of(change), cursor.batch().changes());
         assertFalse(cursor.next());
         assertEquals(6, cursor.position());
@@ -161,7 +162,7 @@ class MvccStoreTest {
 
   /** A replay looks at the first bytes of a row, as a rule, to tell whose it is. */
   @Test
-  void historyTellsLongKeysApart() {
+  void historyDistinguishesLongKeys() {
     String same = "k".repeat(1_000);
     try (MvccStore store = open()) {
       put(store, 1, same + "a", "1");
@@ -169,26 +170,26 @@ class MvccStoreTest {
       put(store, 3, same, "3");
       put(store, 4, same + "b", "4".repeat(1_000));
       try (ReadView view = store.view()) {
-        EventFilter second = interest(utf8(same + "b")::equals, false);
+        EventFilter second = filter(utf8(same + "b")::equals, false);
         assertEquals(List.of(0, 1, 0, 1), changes(view, second));
         try (HistoryCursor cursor = view.history(5, second, 20_000)) {
           assertTrue(cursor.next());
-          KeyValue pair = pair(same + "b", "4".repeat(1_000), 3, 5, 2, 0);
-          assertEquals(List.of(new Change(false, pair, null)), cursor.batch().changes());
+          KeyValue kv = keyValue(same + "b", "4".repeat(1_000), 3, 5, 2, 0);
+          assertEquals(List.of(new Change(false, kv, null)), cursor.batch().changes());
         }
       }
     }
   }
 
-  private static EventFilter interest(Predicate<ByteString> keys, boolean previous) {
+  private static EventFilter filter(Predicate<ByteString> keys, boolean previous) {
     return new EventFilter() {
       @Override
-      public boolean inChange(ByteString key, boolean deletion) {
+      public boolean matches(ByteString key, boolean deletion) {
         return keys.test(key);
       }
 
       @Override
-      public boolean inPrevious(ByteString key, boolean deletion) {
+      public boolean needsPrevKv(ByteString key, boolean deletion) {
         return previous;
       }
     };
@@ -196,38 +197,38 @@ class MvccStoreTest {
 
   /** What was replaced counts before it is read; the revisions around are there. */
   @Test
-  void aRevisionThatTakesTooMuchHeapComesWithoutItsChanges() {
+  void oversizedRevisionIsReturnedWithoutChanges() {
     try (MvccStore store = open()) {
       put(store, 1, "a", "x".repeat(6_000));
       put(store, 2, "b", "x".repeat(6_000));
       try (WriteTxn batch = store.begin(1, 3)) {
-        batch.deleteRange(KeyRange.ALL, pair -> {});
+        batch.deleteRange(KeyRange.ALL, kv -> {});
         batch.finishCommand();
         batch.commit();
       }
       put(store, 4, "b", "2");
       try (ReadView view = store.view()) {
-        assertEquals(List.of(1, 1, -1, 1), changes(view, interest(key -> true, true)));
-        assertEquals(List.of(1, 1, 2, 1), changes(view, interest(key -> true, false)));
-        assertEquals(List.of(0, 1, 1, 1), changes(view, interest(utf8("b")::equals, true)));
+        assertEquals(List.of(1, 1, -1, 1), changes(view, filter(key -> true, true)));
+        assertEquals(List.of(1, 1, 2, 1), changes(view, filter(key -> true, false)));
+        assertEquals(List.of(0, 1, 1, 1), changes(view, filter(utf8("b")::equals, true)));
       }
     }
   }
 
   /** The number of changes by revision, -1 for one that isn't held. */
-  private static List<Integer> changes(ReadView view, EventFilter interest) {
+  private static List<Integer> changes(ReadView view, EventFilter filter) {
     List<Integer> changes = new ArrayList<>();
-    try (HistoryCursor cursor = view.history(2, interest, 20_000)) {
+    try (HistoryCursor cursor = view.history(2, filter, 20_000)) {
       while (cursor.next()) {
         RevisionBatch batch = cursor.batch();
-        changes.add(batch.isHeld() ? batch.changes().size() : -1);
+        changes.add(batch.isLoaded() ? batch.changes().size() : -1);
       }
     }
     return changes;
   }
 
   @Test
-  void tablesTravelWithTheEntry() {
+  void systemTablesCommitWithTheTxn() {
     ByteString key = utf8("id");
     try (MvccStore store = open()) {
       try (WriteTxn batch = store.begin(1, 1)) {
@@ -258,7 +259,7 @@ class MvccStoreTest {
   }
 
   @Test
-  void misuseIsRefused() {
+  void rejectsApiMisuse() {
     try (MvccStore store = open()) {
       put(store, 1, "a", "1");
       assertThrows(IllegalArgumentException.class, () -> store.begin(1, 1));
@@ -277,17 +278,17 @@ class MvccStoreTest {
   }
 
   @Test
-  void unknownFormatIsRefused() {
+  void rejectsUnknownFormat() {
     try (MvccStore store = open()) {
       SerializedWriteBatch batch = new SerializedWriteBatch(64);
       batch.put(
-          store.engine().familyId(ColumnFamily.META),
+          store.backend().columnFamilyId(ColumnFamily.META),
           utf8("format").toByteArray(),
           new byte[] {99});
-      store.engine().write(batch.toBytes());
+      store.backend().write(batch.toBytes());
     }
-    StorageException fault = assertThrows(StorageException.class, this::open);
-    assertTrue(String.valueOf(fault.getMessage()).contains("format 63"), fault.getMessage());
+    StorageException failure = assertThrows(StorageException.class, this::open);
+    assertTrue(String.valueOf(failure.getMessage()).contains("format 63"), failure.getMessage());
   }
 
   @Test

@@ -38,10 +38,10 @@ class RangeExecutorTest {
     store = MvccStore.open(directory, MvccLimits.defaults());
     long index = 1;
     for (String key : List.of("a", "b", "b", "c", "c", "b")) {
-      try (WriteTxn batch = store.begin(1, index)) {
-        batch.put(utf8(key), utf8("v" + index), index);
-        batch.finishCommand();
-        batch.commit();
+      try (WriteTxn txn = store.begin(1, index)) {
+        txn.put(utf8(key), utf8("v" + index), index);
+        txn.finishCommand();
+        txn.commit();
         index++;
       }
     }
@@ -55,11 +55,11 @@ class RangeExecutorTest {
   }
 
   @Test
-  void limitCutsAndCountGoesOn() {
-    RangeResult page = range(2, SortOrder.NONE, SortTarget.KEY, RevisionBounds.NONE);
-    assertEquals(List.of("a", "b"), keys(page));
-    assertEquals(3, page.count());
-    assertEquals(true, page.more());
+  void limitTruncatesKvsButNotCount() {
+    RangeResult result = range(2, SortOrder.NONE, SortTarget.KEY, RevisionBounds.NONE);
+    assertEquals(List.of("a", "b"), keys(result));
+    assertEquals(3, result.count());
+    assertEquals(true, result.more());
     RangeResult whole = range(3, SortOrder.NONE, SortTarget.KEY, RevisionBounds.NONE);
     assertEquals(false, whole.more());
     assertEquals(3, whole.count());
@@ -67,7 +67,7 @@ class RangeExecutorTest {
 
   /** In whatever order; keys alone take no more than they are. */
   @Test
-  void anAnswerHasNoMoreBytesThanItMay() {
+  void enforcesResponseSizeLimit() {
     ByteString value = ByteString.copyFromUtf8("x".repeat(700_000));
     for (int i = 0; i < 5; i++) {
       StoreTestUtils.put(store, 10 + i, "large" + i, value.toStringUtf8());
@@ -78,10 +78,10 @@ class RangeExecutorTest {
       for (SortOrder order : List.of(SortOrder.NONE, SortOrder.DESCEND)) {
         RangeQuery all = query(large, order, false);
         assertThrows(
-            ResponseTooLargeException.class, () -> RangeExecutor.answer(reader, all, 2_000_000));
-        RangeResult whole = RangeExecutor.answer(reader, all, 4_000_000);
+            ResponseTooLargeException.class, () -> RangeExecutor.execute(reader, all, 2_000_000));
+        RangeResult whole = RangeExecutor.execute(reader, all, 4_000_000);
         assertEquals(Collections.nCopies(5, value), values(whole));
-        RangeResult names = RangeExecutor.answer(reader, query(large, order, true), 2_000);
+        RangeResult names = RangeExecutor.execute(reader, query(large, order, true), 2_000);
         assertEquals(5, names.size());
       }
     }
@@ -91,9 +91,9 @@ class RangeExecutorTest {
     return new RangeQuery(range, 0, 0, order, SortTarget.KEY, keysOnly, false, RevisionBounds.NONE);
   }
 
-  private static List<ByteString> values(RangeResult page) {
+  private static List<ByteString> values(RangeResult result) {
     try {
-      return RangeResponse.parseFrom(page.kvs()).getKvsList().stream()
+      return RangeResponse.parseFrom(result.kvs()).getKvsList().stream()
           .map(KeyValue::getValue)
           .toList();
     } catch (InvalidProtocolBufferException e) {
@@ -103,21 +103,21 @@ class RangeExecutorTest {
 
   @Test
   void explicitOrderSortsEverythingBeforeTheLimit() {
-    RangeResult page = range(1, SortOrder.DESCEND, SortTarget.KEY, RevisionBounds.NONE);
-    assertEquals(List.of("c"), keys(page));
-    page = range(1, SortOrder.ASCEND, SortTarget.VERSION, RevisionBounds.NONE);
-    assertEquals(List.of("a"), keys(page));
-    page = range(2, SortOrder.DESCEND, SortTarget.VERSION, RevisionBounds.NONE);
-    assertEquals(List.of("b", "c"), keys(page));
-    assertEquals(true, page.more());
-    assertEquals(3, page.count());
+    RangeResult result = range(1, SortOrder.DESCEND, SortTarget.KEY, RevisionBounds.NONE);
+    assertEquals(List.of("c"), keys(result));
+    result = range(1, SortOrder.ASCEND, SortTarget.VERSION, RevisionBounds.NONE);
+    assertEquals(List.of("a"), keys(result));
+    result = range(2, SortOrder.DESCEND, SortTarget.VERSION, RevisionBounds.NONE);
+    assertEquals(List.of("b", "c"), keys(result));
+    assertEquals(true, result.more());
+    assertEquals(3, result.count());
   }
 
   @Test
-  void noOrderWithAnotherTargetCutsByKeyFirst() {
-    RangeResult page = range(1, SortOrder.NONE, SortTarget.VERSION, RevisionBounds.NONE);
+  void sortOrderNoneAppliesLimitBeforeSorting() {
+    RangeResult result = range(1, SortOrder.NONE, SortTarget.VERSION, RevisionBounds.NONE);
     // Of a and b, which is limit + 1, the one with the smaller version.
-    assertEquals(List.of("a"), keys(page));
+    assertEquals(List.of("a"), keys(result));
     RangeResult two =
         view.range(
             new RangeQuery(
@@ -130,26 +130,26 @@ class RangeExecutorTest {
                 false,
                 RevisionBounds.NONE));
     assertEquals(List.of("c"), keys(two));
-    assertEquals(false, page.count() == 2);
+    assertEquals(false, result.count() == 2);
     assertEquals(2, two.count());
     assertEquals(true, two.more());
   }
 
   @Test
   void filtersCountAgainstTheLimitButNotTheCount() {
-    RangeResult page = range(1, SortOrder.NONE, SortTarget.KEY, new RevisionBounds(6, 0, 0, 0));
-    assertEquals(List.of("b"), keys(page));
-    assertEquals(true, page.more());
-    assertEquals(3, page.count());
-    page = range(1, SortOrder.NONE, SortTarget.KEY, new RevisionBounds(7, 7, 3, 3));
-    assertEquals(List.of("b"), keys(page));
-    assertEquals(false, page.more());
-    assertEquals(3, page.count());
+    RangeResult result = range(1, SortOrder.NONE, SortTarget.KEY, new RevisionBounds(6, 0, 0, 0));
+    assertEquals(List.of("b"), keys(result));
+    assertEquals(true, result.more());
+    assertEquals(3, result.count());
+    result = range(1, SortOrder.NONE, SortTarget.KEY, new RevisionBounds(7, 7, 3, 3));
+    assertEquals(List.of("b"), keys(result));
+    assertEquals(false, result.more());
+    assertEquals(3, result.count());
   }
 
   @Test
   void keysOnlyKeepsAllButTheValue() {
-    RangeResult page =
+    RangeResult result =
         view.range(
             new RangeQuery(
                 KeyRange.single(utf8("c")),
@@ -168,12 +168,12 @@ class RangeExecutorTest {
             .setVersion(2)
             .setLease(5)
             .build();
-    assertEquals(List.of(expected), ReferenceMvccStore.pairs(page));
+    assertEquals(List.of(expected), ReferenceMvccStore.decodeKvs(result));
   }
 
   @Test
-  void countOnlyHasNothingElse() {
-    RangeResult page =
+  void countOnlyReturnsNoKvs() {
+    RangeResult result =
         view.range(
             new RangeQuery(
                 KeyRange.ALL,
@@ -184,14 +184,16 @@ class RangeExecutorTest {
                 false,
                 true,
                 new RevisionBounds(100, 0, 0, 0)));
-    assertEquals(new RangeResult(ByteString.EMPTY, 0, 3, false), page);
+    assertEquals(new RangeResult(ByteString.EMPTY, 0, 3, false), result);
   }
 
   private RangeResult range(long limit, SortOrder order, SortTarget target, RevisionBounds bounds) {
     return view.range(new RangeQuery(KeyRange.ALL, 0, limit, order, target, false, false, bounds));
   }
 
-  private static List<String> keys(RangeResult page) {
-    return ReferenceMvccStore.pairs(page).stream().map(kv -> kv.getKey().toStringUtf8()).toList();
+  private static List<String> keys(RangeResult result) {
+    return ReferenceMvccStore.decodeKvs(result).stream()
+        .map(kv -> kv.getKey().toStringUtf8())
+        .toList();
   }
 }

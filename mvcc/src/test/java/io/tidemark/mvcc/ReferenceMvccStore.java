@@ -23,14 +23,14 @@ import org.jspecify.annotations.Nullable;
 final class ReferenceMvccStore {
   static final Comparator<ByteString> ORDER = ByteString.unsignedLexicographicalComparator();
 
-  /** {@code pair} of a deletion holds the key and its revision only. */
-  record Mutation(boolean deletion, KeyValue pair) {}
+  /** {@code kv} of a deletion holds the key and its revision only. */
+  record Mutation(boolean deletion, KeyValue kv) {}
 
-  record Result(List<KeyValue> pairs, long count, boolean more) {}
+  record Result(List<KeyValue> kvs, long count, boolean more) {}
 
   private final NavigableMap<ByteString, List<Mutation>> versions = new TreeMap<>(ORDER);
   private final List<List<Mutation>> history = new ArrayList<>();
-  private List<Mutation> running = new ArrayList<>();
+  private List<Mutation> commandMutations = new ArrayList<>();
   private long revision = 1;
   private long compactRevision = -1;
 
@@ -42,14 +42,14 @@ final class ReferenceMvccStore {
     return compactRevision;
   }
 
-  boolean changed() {
-    return !running.isEmpty();
+  boolean hasChanges() {
+    return !commandMutations.isEmpty();
   }
 
   @Nullable KeyValue put(ByteString key, ByteString value, long lease) {
     KeyValue old = get(key, Long.MAX_VALUE);
     long main = revision + 1;
-    KeyValue pair =
+    KeyValue kv =
         KeyValue.newBuilder()
             .setKey(key)
             .setValue(value)
@@ -58,7 +58,7 @@ final class ReferenceMvccStore {
             .setCreateRevision(old == null ? main : old.getCreateRevision())
             .setVersion(old == null ? 1 : old.getVersion() + 1)
             .build();
-    add(new Mutation(false, pair));
+    add(new Mutation(false, kv));
     return old;
   }
 
@@ -74,10 +74,10 @@ final class ReferenceMvccStore {
   }
 
   long finishCommand() {
-    if (!running.isEmpty()) {
+    if (!commandMutations.isEmpty()) {
       revision++;
-      history.add(running);
-      running = new ArrayList<>();
+      history.add(commandMutations);
+      commandMutations = new ArrayList<>();
     }
     return revision;
   }
@@ -89,8 +89,8 @@ final class ReferenceMvccStore {
   @Nullable KeyValue get(ByteString key, long at) {
     List<Mutation> all = versions.getOrDefault(key, List.of());
     for (int i = all.size() - 1; i >= 0; i--) {
-      if (all.get(i).pair().getModRevision() <= at) {
-        return all.get(i).deletion() ? null : all.get(i).pair();
+      if (all.get(i).kv().getModRevision() <= at) {
+        return all.get(i).deletion() ? null : all.get(i).kv();
       }
     }
     return null;
@@ -99,9 +99,9 @@ final class ReferenceMvccStore {
   List<KeyValue> visible(KeyRange range, long at) {
     List<KeyValue> out = new ArrayList<>();
     for (ByteString key : versions.keySet()) {
-      KeyValue pair = range.contains(key) ? get(key, at) : null;
-      if (pair != null) {
-        out.add(pair);
+      KeyValue kv = range.contains(key) ? get(key, at) : null;
+      if (kv != null) {
+        out.add(kv);
       }
     }
     return out;
@@ -124,9 +124,9 @@ final class ReferenceMvccStore {
     if (limit > 0 && query.order() == SortOrder.NONE && !filters && rows.size() > limit + 1) {
       rows = new ArrayList<>(rows.subList(0, (int) limit + 1));
     }
-    rows.removeIf(row -> !admitted(query.bounds(), row));
+    rows.removeIf(row -> !matches(query.bounds(), row));
     if (query.order() != SortOrder.NONE || query.target() != SortTarget.KEY) {
-      Comparator<KeyValue> by = by(query.target());
+      Comparator<KeyValue> by = comparatorFor(query.target());
       rows.sort(query.order() == SortOrder.DESCEND ? by.reversed() : by);
     }
     boolean more = limit > 0 && rows.size() > limit;
@@ -140,67 +140,68 @@ final class ReferenceMvccStore {
   }
 
   /** What a replay from {@code from} on must show. */
-  List<RevisionBatch> history(long from, boolean withPrevious) {
+  List<RevisionBatch> history(long from, boolean withPrevKv) {
     List<RevisionBatch> out = new ArrayList<>();
     for (int i = 0; i < history.size(); i++) {
       long main = i + 2L;
       if (main >= from && main >= compactRevision) {
-        boolean previous = withPrevious && main > compactRevision;
-        out.add(RevisionBatchFactory.batch(main, changes(main, history.get(i), previous), 0));
+        boolean previous = withPrevKv && main > compactRevision;
+        out.add(RevisionBatchFactory.create(main, changes(main, history.get(i), previous), 0));
       }
     }
     return out;
   }
 
   /** What a commit must report for the revisions above {@code after}. */
-  List<RevisionBatch> live(long after) {
+  List<RevisionBatch> committedBatches(long after) {
     List<RevisionBatch> out = new ArrayList<>();
     for (long main = after + 1; main <= revision; main++) {
       out.add(
-          RevisionBatchFactory.batch(main, changes(main, history.get((int) main - 2), true), 0));
+          RevisionBatchFactory.create(main, changes(main, history.get((int) main - 2), true), 0));
     }
     return out;
   }
 
-  static List<KeyValue> pairs(RangeResult page) {
+  static List<KeyValue> decodeKvs(RangeResult result) {
     try {
-      List<KeyValue> pairs = RangeResponse.parseFrom(page.kvs()).getKvsList();
-      if (pairs.size() != page.size()) {
-        throw new AssertionError(pairs.size() + " pairs, but size says " + page.size());
+      List<KeyValue> kvs = RangeResponse.parseFrom(result.kvs()).getKvsList();
+      if (kvs.size() != result.size()) {
+        throw new AssertionError(kvs.size() + " pairs, but size says " + result.size());
       }
-      return pairs;
+      return kvs;
     } catch (com.google.protobuf.InvalidProtocolBufferException e) {
       throw new AssertionError(e);
     }
   }
 
-  private List<Change> changes(long main, List<Mutation> made, boolean withPrevious) {
+  private List<Change> changes(long main, List<Mutation> mutations, boolean withPrevKv) {
     List<Change> out = new ArrayList<>();
-    for (Mutation one : made) {
-      KeyValue pair = one.pair();
-      boolean creation = !one.deletion() && pair.getCreateRevision() == main;
-      KeyValue previous = withPrevious && !creation ? get(pair.getKey(), main - 1) : null;
-      out.add(new Change(one.deletion(), pair, previous));
+    for (Mutation mutation : mutations) {
+      KeyValue kv = mutation.kv();
+      boolean creation = !mutation.deletion() && kv.getCreateRevision() == main;
+      KeyValue previous = withPrevKv && !creation ? get(kv.getKey(), main - 1) : null;
+      out.add(new Change(mutation.deletion(), kv, previous));
     }
     return out;
   }
 
-  private void add(Mutation made) {
-    running.add(made);
-    versions.computeIfAbsent(made.pair().getKey(), key -> new ArrayList<>()).add(made);
+  private void add(Mutation mutation) {
+    commandMutations.add(mutation);
+    versions.computeIfAbsent(mutation.kv().getKey(), key -> new ArrayList<>()).add(mutation);
   }
 
-  private static boolean admitted(RevisionBounds bounds, KeyValue row) {
-    return inside(row.getModRevision(), bounds.minMod(), bounds.maxMod())
-        && inside(row.getCreateRevision(), bounds.minCreate(), bounds.maxCreate());
+  private static boolean matches(RevisionBounds bounds, KeyValue row) {
+    return isWithin(row.getModRevision(), bounds.minModRevision(), bounds.maxModRevision())
+        && isWithin(
+            row.getCreateRevision(), bounds.minCreateRevision(), bounds.maxCreateRevision());
   }
 
-  private static boolean inside(long value, long min, long max) {
+  private static boolean isWithin(long value, long min, long max) {
     return (min == 0 || value >= min) && (max == 0 || value <= max);
   }
 
   // A stable sort of rows that come in key order: equal rows stay in key order.
-  private static Comparator<KeyValue> by(SortTarget target) {
+  private static Comparator<KeyValue> comparatorFor(SortTarget target) {
     return switch (target) {
       case KEY -> Comparator.comparing(KeyValue::getKey, ORDER);
       case VERSION -> Comparator.comparingLong(KeyValue::getVersion);

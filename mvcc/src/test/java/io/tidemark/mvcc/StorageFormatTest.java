@@ -36,18 +36,18 @@ class StorageFormatTest {
   @TempDir Path directory;
 
   @Test
-  void rowsOfEveryFamily() {
+  void encodesRowsOfEveryColumnFamily() {
     try (MvccStore store = MvccStore.open(directory, MvccLimits.defaults())) {
       fill(store);
-      expect(
+      assertRows(
           store,
           ColumnFamily.CUR,
           row(
               "610062",
               "0000000000000003 00000000 0000000000000002 0000000000000002 0000000000000000"
                   + " 74776f"));
-      expect(store, ColumnFamily.LIVE, row("610062", ""));
-      expect(
+      assertRows(store, ColumnFamily.LIVE, row("610062", ""));
+      assertRows(
           store,
           ColumnFamily.HIST,
           row(
@@ -55,7 +55,7 @@ class StorageFormatTest {
               "00000000 0000000000000002 0000000000000001 0000000000001234 0000000000000003"
                   + " 6f6e65"),
           row(KEY_C_AT_3, KEY_C_AT_3_ROW));
-      expect(
+      assertRows(
           store,
           ColumnFamily.REV,
           row(
@@ -65,8 +65,8 @@ class StorageFormatTest {
           row("0000000000000003 00000000", REV_3_0),
           row("0000000000000003 00000001", REV_3_1),
           row("0000000000000004 00000000", REV_4_0));
-      expect(store, ColumnFamily.SYS, row("02 6964", "78"));
-      expect(
+      assertRows(store, ColumnFamily.SYS, row("02 6964", "78"));
+      assertRows(
           store,
           ColumnFamily.COUNT,
           row("01", "0000000000000001"),
@@ -74,7 +74,7 @@ class StorageFormatTest {
           row("10 0000000000000002 610062", "0000000000000000 01"),
           row("10 0000000000000003 63", "0000000000000000 01"),
           row("10 0000000000000004 63", "0000000000000000 ff"));
-      expect(
+      assertRows(
           store,
           ColumnFamily.META,
           row(ascii("format"), "03"),
@@ -86,34 +86,34 @@ class StorageFormatTest {
   }
 
   @Test
-  void rowsAfterCompaction() throws Exception {
+  void encodesRowsAfterCompaction() throws Exception {
     try (MvccStore store = MvccStore.open(directory, MvccLimits.defaults())) {
       fill(store);
-      try (WriteTxn batch = store.begin(3, 9)) {
-        batch.compact(3);
-        batch.finishCommand();
-        batch.commit();
+      try (WriteTxn txn = store.begin(3, 9)) {
+        txn.compact(3);
+        txn.finishCommand();
+        txn.commit();
       }
       store.physicalCompaction(3).get(60, TimeUnit.SECONDS);
-      expect(
+      assertRows(
           store,
           ColumnFamily.COUNT,
           row("01", "0000000000000001"),
           row("02", "0000000000000001 00000001"),
           row("10 0000000000000004 63", "0000000000000000 ff"));
-      expect(store, ColumnFamily.HIST, row(KEY_C_AT_3, KEY_C_AT_3_ROW));
-      expect(
+      assertRows(store, ColumnFamily.HIST, row(KEY_C_AT_3, KEY_C_AT_3_ROW));
+      assertRows(
           store,
           ColumnFamily.SETTLED,
           row("0000000000000003 610062", ""),
           row("0000000000000003 63", ""));
-      expect(
+      assertRows(
           store,
           ColumnFamily.REV,
           row("0000000000000003 00000000", REV_3_0),
           row("0000000000000003 00000001", REV_3_1),
           row("0000000000000004 00000000", REV_4_0));
-      expect(
+      assertRows(
           store,
           ColumnFamily.META,
           row(ascii("format"), "03"),
@@ -130,24 +130,24 @@ class StorageFormatTest {
 
   /** Two keys in one revision, others later, one of them removed again: all in one run. */
   @Test
-  void rowsOfARun() throws Exception {
+  void encodesRollupRows() throws Exception {
     try (MvccStore store = MvccStore.open(directory, MvccLimits.defaults())) {
-      try (WriteTxn batch = store.begin(1, 1)) {
-        batch.put(utf8("b"), utf8(""), 0);
-        batch.put(utf8("a"), utf8(""), 0);
-        batch.finishCommand();
-        batch.put(utf8("ab"), utf8(""), 0);
-        batch.finishCommand();
-        batch.deleteRange(KeyRange.single(utf8("ab")), pair -> {});
-        batch.finishCommand();
+      try (WriteTxn txn = store.begin(1, 1)) {
+        txn.put(utf8("b"), utf8(""), 0);
+        txn.put(utf8("a"), utf8(""), 0);
+        txn.finishCommand();
+        txn.put(utf8("ab"), utf8(""), 0);
+        txn.finishCommand();
+        txn.deleteRange(KeyRange.single(utf8("ab")), kv -> {});
+        txn.finishCommand();
         for (int i = 0; i < 64; i++) {
-          batch.put(utf8("b"), utf8("again"), 0);
-          batch.finishCommand();
+          txn.put(utf8("b"), utf8("again"), 0);
+          txn.finishCommand();
         }
-        batch.commit();
+        txn.commit();
       }
-      store.runs().awaitBuilt(store.revision());
-      expect(
+      store.rollupBuilder().awaitBuilt(store.revision());
+      assertRows(
           store,
           ColumnFamily.COUNT,
           row("01", "0000000000000002"),
@@ -156,28 +156,28 @@ class StorageFormatTest {
           row("10 0000000000000003 6162", "0000000000000000 01"),
           row("10 0000000000000004 6162", "0000000000000000 ff"),
           row("11 0000000000000000 61", "0000000000000000 01 00000001 62 01"));
-      String runs = "0000000000000040 0000000000000000 0000000000000000 0000000000000000";
+      String rollupProgress = "0000000000000040 0000000000000000 0000000000000000 0000000000000000";
       assertTrue(
           StoreInspector.hexRows(store, ColumnFamily.META)
-              .contains(row(ascii("runs"), runs.replace(" ", ""))));
+              .contains(row(ascii("runs"), rollupProgress.replace(" ", ""))));
     }
   }
 
   private static void fill(MvccStore store) {
-    try (WriteTxn batch = store.begin(2, 8)) {
-      batch.put(utf8("a\0b"), utf8("one"), 0x1234);
-      batch.finishCommand();
-      batch.put(utf8("a\0b"), utf8("two"), 0);
-      batch.put(utf8("c"), utf8(""), 0);
-      batch.finishCommand();
-      batch.deleteRange(KeyRange.single(utf8("c")), pair -> {});
-      batch.tablePut(SystemTable.LEASE, utf8("id"), utf8("x"));
-      batch.finishCommand();
-      batch.commit();
+    try (WriteTxn txn = store.begin(2, 8)) {
+      txn.put(utf8("a\0b"), utf8("one"), 0x1234);
+      txn.finishCommand();
+      txn.put(utf8("a\0b"), utf8("two"), 0);
+      txn.put(utf8("c"), utf8(""), 0);
+      txn.finishCommand();
+      txn.deleteRange(KeyRange.single(utf8("c")), kv -> {});
+      txn.tablePut(SystemTable.LEASE, utf8("id"), utf8("x"));
+      txn.finishCommand();
+      txn.commit();
     }
   }
 
-  private static void expect(MvccStore store, ColumnFamily family, String... rows) {
+  private static void assertRows(MvccStore store, ColumnFamily family, String... rows) {
     List<String> expected = Stream.of(rows).map(row -> row.replace(" ", "")).toList();
     assertEquals(expected, StoreInspector.hexRows(store, family), family.name());
   }

@@ -14,9 +14,10 @@ public final class StoreInspector {
   private StoreInspector() {}
 
   static void forEachRow(MvccStore store, ColumnFamily family, BiConsumer<byte[], byte[]> visitor) {
-    try (RowIterator scan = store.engine().scan(family, null, new byte[0], null, false)) {
-      for (; scan.valid(); scan.next()) {
-        visitor.accept(scan.key(), scan.value());
+    try (RowIterator iterator =
+        store.backend().newIterator(family, null, new byte[0], null, false)) {
+      for (; iterator.isValid(); iterator.next()) {
+        visitor.accept(iterator.key(), iterator.value());
       }
     }
   }
@@ -43,7 +44,7 @@ public final class StoreInspector {
     return sum[0];
   }
 
-  public static int rows(MvccStore store, ColumnFamily family) {
+  public static int rowCount(MvccStore store, ColumnFamily family) {
     return hexRows(store, family).size();
   }
 

@@ -11,33 +11,34 @@ public final class StoreTestUtils {
   private StoreTestUtils() {}
 
   public static void put(MvccStore store, long index, String key, String value) {
-    try (WriteTxn batch = store.begin(1, index)) {
-      batch.put(utf8(key), utf8(value), 0);
-      batch.finishCommand();
-      batch.commit();
+    try (WriteTxn txn = store.begin(1, index)) {
+      txn.put(utf8(key), utf8(value), 0);
+      txn.finishCommand();
+      txn.commit();
     }
   }
 
   public static void compact(MvccStore store, long index, long revision) {
-    try (WriteTxn batch = store.begin(1, index)) {
-      batch.compact(revision);
-      batch.finishCommand();
-      batch.commit();
+    try (WriteTxn txn = store.begin(1, index)) {
+      txn.compact(revision);
+      txn.finishCommand();
+      txn.commit();
     }
   }
 
   public static String valueAt(ReadView view, ByteString key, long revision) {
-    KeyValue pair = view.get(key, revision);
-    assertNotNull(pair);
-    return pair.getValue().toStringUtf8();
+    KeyValue kv = view.get(key, revision);
+    assertNotNull(kv);
+    return kv.getValue().toStringUtf8();
   }
 
-  static KeyValue pair(String key, String value, long create, long mod, long version, long lease) {
+  static KeyValue keyValue(
+      String key, String value, long createRevision, long modRevision, long version, long lease) {
     return KeyValue.newBuilder()
         .setKey(utf8(key))
         .setValue(utf8(value))
-        .setCreateRevision(create)
-        .setModRevision(mod)
+        .setCreateRevision(createRevision)
+        .setModRevision(modRevision)
         .setVersion(version)
         .setLease(lease)
         .build();

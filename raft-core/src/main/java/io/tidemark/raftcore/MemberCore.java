@@ -254,7 +254,7 @@ final class MemberCore implements ApplyListener, RaftEventListener {
    */
   void settle() {
     if (settled.compareAndSet(false, true)) {
-      threads.background.execute(() -> replica.store().mergeFiles());
+      threads.background.execute(() -> replica.store().enableAutoCompaction());
       threads.background.execute(snapshots::prune);
     }
   }

@@ -402,7 +402,7 @@ public final class RaftMember implements AutoCloseable {
    * its store keeps it any more. The store takes no writes after that.
    */
   public void endBackgroundWork() {
-    core.replica.store().endBackgroundWork();
+    core.replica.store().cancelBackgroundWork();
   }
 
   private void publish() {

@@ -139,7 +139,7 @@ final class KvReaderTest {
             assertThrows(
                 CompactedException.class,
                 () -> KvReader.readOnlyTxn(view, txn(op(range("a")), op(rangeAt("a", revision)))));
-        assertEquals(revision, compacted.asked());
+        assertEquals(revision, compacted.requestedRevision());
       }
       assertThrows(
           FutureRevisionException.class,

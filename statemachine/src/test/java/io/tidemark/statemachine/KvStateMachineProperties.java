@@ -145,7 +145,7 @@ final class KvStateMachineProperties {
 
   private static KvHash digest(StateMachineFixture machine) {
     try (ReadView view = machine.store().view()) {
-      KvHash digest = view.digest(view.revision());
+      KvHash digest = view.hash(view.revision());
       return new KvHash(digest.revision(), digest.compactRevision(), 0, digest.hash());
     }
   }

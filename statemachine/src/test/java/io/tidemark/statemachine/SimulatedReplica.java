@@ -133,7 +133,7 @@ final class SimulatedReplica implements AutoCloseable {
   private List<Object> state() {
     List<Object> state = new ArrayList<>();
     try (ReadView view = store.view()) {
-      KvHash digest = view.digest(view.revision());
+      KvHash digest = view.hash(view.revision());
       state.addAll(List.of(digest.revision(), digest.compactRevision(), digest.hash()));
       for (SystemTable table : SystemTable.values()) {
         view.tableScan(table, (key, row) -> state.add(key.concat(row)));

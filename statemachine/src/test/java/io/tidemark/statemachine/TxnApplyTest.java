@@ -358,7 +358,7 @@ final class TxnApplyTest {
 
   private static KvHash digest(StateMachineFixture machine) {
     try (var view = machine.store().view()) {
-      return view.digest(view.revision());
+      return view.hash(view.revision());
     }
   }
 

@@ -152,7 +152,7 @@ final class CatchUpTask {
     RevisionBatch batch = ring.get(from);
     // As on disk and in etcd: what the compact revision replaced is compacted.
     while (batch != null
-        && tryAddRevision(batch.revision() > compactRevision ? batch : batch.withoutPrevious())) {
+        && tryAddRevision(batch.revision() > compactRevision ? batch : batch.withoutPrevKv())) {
       lastRevision = batch.revision();
       batch = ring.get(lastRevision + 1);
     }
@@ -172,7 +172,7 @@ final class CatchUpTask {
       lastRevision = first - 1;
       try (WatchHistory.BatchIterator batchIterator = snapshot.readFrom(first, group)) {
         RevisionBatch batch = batchIterator.next();
-        if (batch != null && !batch.isHeld()) {
+        if (batch != null && !batch.isLoaded()) {
           oversizedRevision = batch.revision();
           return;
         }

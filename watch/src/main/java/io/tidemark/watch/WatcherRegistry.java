@@ -108,7 +108,7 @@ final class WatcherRegistry {
     advanceNotifiedRevision(Math.max(notifiedRevision, revision));
     for (Watcher watcher : synced.watchers()) {
       long minRev = Math.max(watcher.minRev(), from);
-      if (minRev <= notifiedRevision && watcher.spec.range().meets(changedKeys)) {
+      if (minRev <= notifiedRevision && watcher.spec.range().intersects(changedKeys)) {
         placeWatcher(watcher, minRev);
       }
     }

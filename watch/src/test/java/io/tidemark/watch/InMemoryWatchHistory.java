@@ -164,17 +164,17 @@ final class InMemoryWatchHistory implements WatchHistory {
     for (Change change : batch.changes()) {
       ByteString key = change.current().getKey();
       boolean deletion = change.deletion();
-      if (filter.inChange(key, deletion)) {
+      if (filter.matches(key, deletion)) {
         boolean prevKvRetained = batch.revision() > compactRevision;
         KeyValue previous =
-            prevKvRetained && filter.inPrevious(key, deletion) ? change.previous() : null;
+            prevKvRetained && filter.needsPrevKv(key, deletion) ? change.previous() : null;
         valueBytes += change.current().getValue().size();
         valueBytes += previous == null ? 0 : previous.getValue().size();
         changes.add(new Change(deletion, change.current(), previous));
       }
     }
     return valueBytes > maxValueBytes
-        ? RevisionBatch.notHeld(batch.revision(), KeyRange.ALL)
+        ? RevisionBatch.notLoaded(batch.revision(), KeyRange.ALL)
         : new RevisionBatch(batch.revision(), changes, batch.bytes());
   }
 

@@ -25,18 +25,18 @@ import org.jspecify.annotations.Nullable;
  * apply thread, which never touches those.
  */
 public final class HistoryCompactor implements AutoCloseable {
-  private final ManualCompactionScheduler reclaimer;
-  private final CompactionBatchRunner slices;
+  private final ManualCompactionScheduler manualCompactions;
+  private final CompactionBatchRunner batchRunner;
   private final MvccLimits limits;
-  private final Consumer<Throwable> faults;
+  private final Consumer<Throwable> failureHandler;
   private final Thread thread;
   private final Object lock = new Object();
 
   @GuardedBy("lock")
-  private final NavigableMap<Long, CompletableFuture<Void>> waiting = new TreeMap<>();
+  private final NavigableMap<Long, CompletableFuture<Void>> waiters = new TreeMap<>();
 
   @GuardedBy("lock")
-  private long wanted;
+  private long requestedRevision;
 
   /** Why no more work is done: a failure, or the store was closed. Null while it runs. */
   @GuardedBy("lock")
@@ -46,29 +46,29 @@ public final class HistoryCompactor implements AutoCloseable {
   private long freedBytes;
 
   public HistoryCompactor(
-      RocksDbBackend engine,
+      RocksDbBackend backend,
       MvccLimits limits,
       CompactionState state,
-      String member,
+      String memberName,
       CompactionListener listener,
-      Consumer<Throwable> faults) {
-    this.reclaimer = new ManualCompactionScheduler(engine, member, faults);
+      Consumer<Throwable> failureHandler) {
+    this.manualCompactions = new ManualCompactionScheduler(backend, memberName, failureHandler);
     this.limits = limits;
-    this.slices = new CompactionBatchRunner(engine, limits.sliceRows(), listener);
+    this.batchRunner = new CompactionBatchRunner(backend, limits.compactionBatchRows(), listener);
     this.state = state;
-    this.faults = faults;
-    this.thread = new Thread(this::run, "tidemark-" + member + "-sweep");
+    this.failureHandler = failureHandler;
+    this.thread = new Thread(this::run, "tidemark-" + memberName + "-sweep");
     this.thread.setDaemon(true);
   }
 
   public void start(long compactRevision) {
-    compacted(compactRevision);
+    schedule(compactRevision);
     thread.start();
-    reclaimer.start();
+    manualCompactions.start();
   }
 
-  public long takeRemovedVersions() {
-    return slices.takeRemovedVersions();
+  public long getAndResetRemovedVersions() {
+    return batchRunner.getAndResetRemovedVersions();
   }
 
   public CompactionState state() {
@@ -76,9 +76,9 @@ public final class HistoryCompactor implements AutoCloseable {
   }
 
   /** The compact revision is now {@code revision}. Thread: apply. */
-  public void compacted(long revision) {
+  public void schedule(long revision) {
     synchronized (lock) {
-      wanted = Math.max(wanted, revision);
+      requestedRevision = Math.max(requestedRevision, revision);
       lock.notifyAll();
     }
   }
@@ -87,69 +87,71 @@ public final class HistoryCompactor implements AutoCloseable {
    * Completes on the sweep thread when everything up to {@code revision} is removed; fails if the
    * work fails or the store is closed first.
    */
-  public CompletableFuture<Void> swept(long revision) {
+  public CompletableFuture<Void> whenCompacted(long revision) {
     synchronized (lock) {
-      if (state.swept() >= revision) {
+      if (state.finishedRevision() >= revision) {
         return CompletableFuture.completedFuture(null);
       }
       if (stopCause != null) {
         return CompletableFuture.failedFuture(stopCause);
       }
-      return waiting.computeIfAbsent(revision, ignored -> new CompletableFuture<>()).copy();
+      return waiters.computeIfAbsent(revision, ignored -> new CompletableFuture<>()).copy();
     }
   }
 
   private void run() {
     try {
       while (awaitWork()) {
-        runSlice();
-        pauseBetweenSlices();
+        runBatch();
+        sleepBetweenBatches();
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     } catch (RuntimeException | Error e) {
-      faults.accept(e);
+      failureHandler.accept(e);
       stop(e);
     }
   }
 
   private boolean awaitWork() throws InterruptedException {
     synchronized (lock) {
-      while (stopCause == null && !state.underWay() && wanted <= state.swept()) {
+      while (stopCause == null
+          && !state.isInProgress()
+          && requestedRevision <= state.finishedRevision()) {
         lock.wait();
       }
-      if (stopCause == null && !state.underWay()) {
-        state = state.begin(wanted);
+      if (stopCause == null && !state.isInProgress()) {
+        state = state.begin(requestedRevision);
       }
       return stopCause == null;
     }
   }
 
-  private void pauseBetweenSlices() throws InterruptedException {
+  private void sleepBetweenBatches() throws InterruptedException {
     long start = System.nanoTime();
-    long pause = limits.slicePause().toNanos();
+    long sleepNanos = limits.compactionSleepInterval().toNanos();
     synchronized (lock) {
-      long left = pause;
-      while (stopCause == null && state.underWay() && left > 0) {
-        TimeUnit.NANOSECONDS.timedWait(lock, left);
-        left = pause - (System.nanoTime() - start);
+      long remainingNanos = sleepNanos;
+      while (stopCause == null && state.isInProgress() && remainingNanos > 0) {
+        TimeUnit.NANOSECONDS.timedWait(lock, remainingNanos);
+        remainingNanos = sleepNanos - (System.nanoTime() - start);
       }
     }
   }
 
-  private void runSlice() {
-    CompactionState next = slices.run(state);
+  private void runBatch() {
+    CompactionState next = batchRunner.run(state);
     List<CompletableFuture<Void>> finished;
     synchronized (lock) {
       state = next;
-      Map<Long, CompletableFuture<Void>> reached = waiting.headMap(next.swept(), true);
+      Map<Long, CompletableFuture<Void>> reached = waiters.headMap(next.finishedRevision(), true);
       finished = new ArrayList<>(reached.values());
       reached.clear();
     }
     finished.forEach(future -> future.complete(null));
-    freedBytes += slices.takeFreedBytes();
-    if (!next.underWay() && freedBytes >= limits.reclaimBytes()) {
-      reclaimer.reclaim(next.swept());
+    freedBytes += batchRunner.getAndResetFreedBytes();
+    if (!next.isInProgress() && freedBytes >= limits.reclaimThresholdBytes()) {
+      manualCompactions.schedule(next.finishedRevision());
       freedBytes = 0;
     }
   }
@@ -158,8 +160,8 @@ public final class HistoryCompactor implements AutoCloseable {
   @Override
   public void close() {
     stop(new CancellationException("the store was closed or replaced by a snapshot"));
-    Threads.join(thread);
-    reclaimer.close();
+    Threads.joinUninterruptibly(thread);
+    manualCompactions.close();
   }
 
   private void stop(Throwable cause) {
@@ -168,8 +170,8 @@ public final class HistoryCompactor implements AutoCloseable {
       if (stopCause == null) {
         stopCause = cause;
       }
-      abandoned = new ArrayList<>(waiting.values());
-      waiting.clear();
+      abandoned = new ArrayList<>(waiters.values());
+      waiters.clear();
       lock.notifyAll();
     }
     abandoned.forEach(future -> future.completeExceptionally(cause));

@@ -19,23 +19,24 @@ import org.slf4j.LoggerFactory;
 final class ManualCompactionScheduler implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(ManualCompactionScheduler.class);
 
-  private final RocksDbBackend engine;
-  private final Consumer<Throwable> faults;
+  private final RocksDbBackend backend;
+  private final Consumer<Throwable> failureHandler;
   private final Thread thread;
-  private final CompactRangeOptions how = new CompactRangeOptions();
+  private final CompactRangeOptions options = new CompactRangeOptions();
   private final Object lock = new Object();
 
   @GuardedBy("lock")
-  private long wanted;
+  private long requestedRevision;
 
   @GuardedBy("lock")
   private boolean stopped;
 
-  ManualCompactionScheduler(RocksDbBackend engine, String member, Consumer<Throwable> faults) {
-    this.engine = engine;
-    this.faults = faults;
-    this.how.setExclusiveManualCompaction(false);
-    this.thread = new Thread(this::run, "tidemark-" + member + "-reclaim");
+  ManualCompactionScheduler(
+      RocksDbBackend backend, String memberName, Consumer<Throwable> failureHandler) {
+    this.backend = backend;
+    this.failureHandler = failureHandler;
+    this.options.setExclusiveManualCompaction(false);
+    this.thread = new Thread(this::run, "tidemark-" + memberName + "-reclaim");
     this.thread.setDaemon(true);
   }
 
@@ -43,10 +44,12 @@ final class ManualCompactionScheduler implements AutoCloseable {
     thread.start();
   }
 
-  /** Asks for the space of everything that the compaction up to {@code swept} removed. */
-  void reclaim(long swept) {
+  /**
+   * Asks for the space of everything that the compaction up to {@code compactedRevision} removed.
+   */
+  void schedule(long compactedRevision) {
     synchronized (lock) {
-      wanted = swept;
+      requestedRevision = compactedRevision;
       lock.notifyAll();
     }
   }
@@ -54,19 +57,19 @@ final class ManualCompactionScheduler implements AutoCloseable {
   private void run() {
     try {
       long done = 0;
-      for (long next = awaitWish(done); next > done; next = awaitWish(done)) {
-        handBack();
+      for (long next = awaitRequest(done); next > done; next = awaitRequest(done)) {
+        compactColumnFamilies();
         done = next;
       }
     } catch (RuntimeException | Error e) {
-      faults.accept(e);
+      failureHandler.accept(e);
     }
   }
 
   /** The next wish, or {@code done} when it is time to stop. */
-  private long awaitWish(long done) {
+  private long awaitRequest(long done) {
     synchronized (lock) {
-      while (!stopped && wanted <= done) {
+      while (!stopped && requestedRevision <= done) {
         try {
           lock.wait();
         } catch (InterruptedException e) {
@@ -74,7 +77,7 @@ final class ManualCompactionScheduler implements AutoCloseable {
           return done;
         }
       }
-      return stopped ? done : wanted;
+      return stopped ? done : requestedRevision;
     }
   }
 
@@ -82,12 +85,12 @@ final class ManualCompactionScheduler implements AutoCloseable {
    * Rewrites the files without what was removed. Dropping the files of the range at once would be
    * quicker, but takes no notice of snapshots: an older view would show history with holes.
    */
-  private void handBack() {
-    engine.flush();
+  private void compactColumnFamilies() {
+    backend.flush();
     try {
-      engine.compactFiles(ColumnFamily.REV, how);
-      engine.compactFiles(ColumnFamily.HIST, how);
-      engine.compactFiles(ColumnFamily.COUNT, how);
+      backend.compactRange(ColumnFamily.REV, options);
+      backend.compactRange(ColumnFamily.HIST, options);
+      backend.compactRange(ColumnFamily.COUNT, options);
     } catch (StorageException e) {
       // As a rule the disk is too full to rewrite a file. That harms nobody, and after any graver
       // fault the next write fails by itself.
@@ -103,8 +106,8 @@ final class ManualCompactionScheduler implements AutoCloseable {
       stopped = true;
       lock.notifyAll();
     }
-    how.setCanceled(true);
-    Threads.join(thread);
-    how.close();
+    options.setCanceled(true);
+    Threads.joinUninterruptibly(thread);
+    options.close();
   }
 }

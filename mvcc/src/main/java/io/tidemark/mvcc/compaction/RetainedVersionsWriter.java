@@ -17,17 +17,17 @@ import java.util.TreeMap;
  */
 final class RetainedVersionsWriter {
   private final SerializedWriteBatch batch;
-  private final int family;
+  private final int columnFamilyId;
 
   /** The slice before may have ended inside of this revision, and have written rows of it. */
-  private final long first;
+  private final long firstRevision;
 
   private final NavigableMap<ByteString, Long> added = new TreeMap<>(KeyComparator::compare);
 
-  RetainedVersionsWriter(RocksDbBackend engine, SerializedWriteBatch batch, long first) {
+  RetainedVersionsWriter(RocksDbBackend backend, SerializedWriteBatch batch, long firstRevision) {
     this.batch = batch;
-    this.family = engine.familyId(ColumnFamily.SETTLED);
-    this.first = first;
+    this.columnFamilyId = backend.columnFamilyId(ColumnFamily.SETTLED);
+    this.firstRevision = firstRevision;
   }
 
   /**
@@ -35,10 +35,10 @@ final class RetainedVersionsWriter {
    *
    * @param key the row's, kept until the slice ends
    */
-  void passed(ByteString key, RevisionRow row) {
-    long main = row.version().mod();
+  void add(ByteString key, RevisionRow row) {
+    long main = row.version().modRevision();
     if (row.supersedes()) {
-      remove(key, row.before());
+      remove(key, row.prevRevision());
     }
     if (!row.version().tombstone()) {
       added.put(key, main);
@@ -48,13 +48,13 @@ final class RetainedVersionsWriter {
   }
 
   private void remove(ByteString key, long main) {
-    if (!added.remove(key, main) || main == first) {
-      batch.delete(family, KeyCodec.settledKey(main, key));
+    if (!added.remove(key, main) || main == firstRevision) {
+      batch.delete(columnFamilyId, KeyCodec.settledKey(main, key));
     }
   }
 
   /** Writes what is left to the batch. */
   void finish() {
-    added.forEach((key, main) -> batch.beginPut(family, KeyCodec.settledKey(main, key), 0));
+    added.forEach((key, main) -> batch.beginPut(columnFamilyId, KeyCodec.settledKey(main, key), 0));
   }
 }

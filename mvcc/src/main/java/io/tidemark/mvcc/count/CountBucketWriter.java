@@ -23,31 +23,31 @@ import org.jspecify.annotations.Nullable;
  * Thread: apply.
  */
 public final class CountBucketWriter {
-  private final RocksDbBackend engine;
-  private final CountIndexConfig shape;
+  private final RocksDbBackend backend;
+  private final CountIndexConfig indexConfig;
   private final CountSpanCache buckets;
   private final CountSpanCache groups;
 
-  public CountBucketWriter(RocksDbBackend engine) {
-    this.engine = engine;
-    this.shape = engine.shape();
-    this.buckets = new CountSpanCache(engine, CountKeyCodec.BUCKET);
-    this.groups = new CountSpanCache(engine, CountKeyCodec.GROUP);
+  public CountBucketWriter(RocksDbBackend backend) {
+    this.backend = backend;
+    this.indexConfig = backend.countIndexConfig();
+    this.buckets = new CountSpanCache(backend, CountKeyCodec.BUCKET);
+    this.groups = new CountSpanCache(backend, CountKeyCodec.GROUP);
   }
 
   /** Adds the rows that go with the keys an entry made or removed. */
-  public void count(NavigableMap<ByteString, VersionChain> changed, SerializedWriteBatch batch) {
-    buckets.trim();
-    groups.trim();
-    Updater walk = new Updater(batch);
+  public void update(NavigableMap<ByteString, VersionChain> changed, SerializedWriteBatch batch) {
+    buckets.clearIfFull();
+    groups.clearIfFull();
+    Updater updater = new Updater(batch);
     for (Map.Entry<ByteString, VersionChain> entry : changed.entrySet()) {
       VersionChain chain = entry.getValue();
-      int net = (chain.newest() == null ? 0 : 1) - (chain.base() == null ? 0 : 1);
-      if (net != 0) {
-        walk.add(entry.getKey(), net);
+      int delta = (chain.newest() == null ? 0 : 1) - (chain.base() == null ? 0 : 1);
+      if (delta != 0) {
+        updater.add(entry.getKey(), delta);
       }
     }
-    walk.finish();
+    updater.finish();
   }
 
   /** One pass over the keys of an entry, ascending. */
@@ -61,43 +61,43 @@ public final class CountBucketWriter {
       this.batch = batch;
     }
 
-    void add(ByteString key, int net) {
-      CountSpan at = bucket;
-      if (at == null || !at.contains(key)) {
-        at = enter(key);
+    void add(ByteString key, int delta) {
+      CountSpan current = bucket;
+      if (current == null || !current.contains(key)) {
+        current = enterBucket(key);
       }
-      at.keys += net;
-      owner(key).keys += net;
-      shrunk |= net < 0;
+      current.keyCount += delta;
+      currentGroup(key).keyCount += delta;
+      shrunk |= delta < 0;
     }
 
-    private CountSpan enter(ByteString key) {
+    private CountSpan enterBucket(ByteString key) {
       leaveBucket();
-      CountSpan owner = group;
-      if (owner == null || !owner.contains(key)) {
+      CountSpan parentGroup = group;
+      if (parentGroup == null || !parentGroup.contains(key)) {
         leaveGroup();
-        owner = groups.covering(key);
-        if (owner.buckets > shape.groupBuckets()) {
-          splitGroup(owner);
-          owner = groups.covering(key);
+        parentGroup = groups.spanContaining(key);
+        if (parentGroup.bucketCount > indexConfig.maxBucketsPerGroup()) {
+          splitGroup(parentGroup);
+          parentGroup = groups.spanContaining(key);
         }
-        group = owner;
+        group = parentGroup;
       }
-      CountSpan found = buckets.covering(key);
-      if (found.keys > shape.bucketKeys()) {
-        splitBucket(found, owner);
-        found = buckets.covering(key);
+      CountSpan found = buckets.spanContaining(key);
+      if (found.keyCount > indexConfig.maxKeysPerBucket()) {
+        splitBucket(found, parentGroup);
+        found = buckets.spanContaining(key);
       }
       bucket = found;
       return found;
     }
 
-    private CountSpan owner(ByteString key) {
-      CountSpan owner = group;
-      if (owner == null || !owner.contains(key)) {
+    private CountSpan currentGroup(ByteString key) {
+      CountSpan parentGroup = group;
+      if (parentGroup == null || !parentGroup.contains(key)) {
         throw new StorageException("a bucket lies outside its group");
       }
-      return owner;
+      return parentGroup;
     }
 
     void finish() {
@@ -106,93 +106,99 @@ public final class CountBucketWriter {
     }
 
     private void leaveBucket() {
-      CountSpan left = bucket;
-      CountSpan owner = group;
+      CountSpan finished = bucket;
+      CountSpan parentGroup = group;
       bucket = null;
-      if (left == null || owner == null) {
+      if (finished == null || parentGroup == null) {
         return;
       }
-      boolean joins = shrunk && left.keys < CountIndexConfig.half(shape.bucketKeys()) / 4 + 1;
+      boolean shouldMerge =
+          shrunk
+              && finished.keyCount < CountIndexConfig.half(indexConfig.maxKeysPerBucket()) / 4 + 1;
       shrunk = false;
-      if (joins && !left.start.equals(owner.start)) {
-        CountSpan lower = buckets.before(left);
-        if (lower.keys + left.keys <= CountIndexConfig.half(shape.bucketKeys())) {
-          buckets.merge(lower, left);
-          buckets.delete(batch, left);
-          owner.buckets--;
-          left = lower;
+      if (shouldMerge && !finished.start.equals(parentGroup.start)) {
+        CountSpan lower = buckets.previousSpan(finished);
+        if (lower.keyCount + finished.keyCount
+            <= CountIndexConfig.half(indexConfig.maxKeysPerBucket())) {
+          buckets.merge(lower, finished);
+          buckets.delete(batch, finished);
+          parentGroup.bucketCount--;
+          finished = lower;
         }
       }
-      buckets.put(batch, left);
+      buckets.put(batch, finished);
     }
 
     private void leaveGroup() {
-      CountSpan left = group;
+      CountSpan finished = group;
       group = null;
-      if (left == null) {
+      if (finished == null) {
         return;
       }
-      if (left.buckets < CountIndexConfig.half(shape.groupBuckets()) / 4 + 1
-          && !left.start.isEmpty()) {
-        CountSpan lower = groups.before(left);
-        if (lower.buckets + left.buckets <= CountIndexConfig.half(shape.groupBuckets())) {
-          groups.merge(lower, left);
-          groups.delete(batch, left);
-          left = lower;
+      if (finished.bucketCount < CountIndexConfig.half(indexConfig.maxBucketsPerGroup()) / 4 + 1
+          && !finished.start.isEmpty()) {
+        CountSpan lower = groups.previousSpan(finished);
+        if (lower.bucketCount + finished.bucketCount
+            <= CountIndexConfig.half(indexConfig.maxBucketsPerGroup())) {
+          groups.merge(lower, finished);
+          groups.delete(batch, finished);
+          finished = lower;
         }
       }
-      groups.put(batch, left);
+      groups.put(batch, finished);
     }
 
-    private void splitBucket(CountSpan whole, CountSpan owner) {
-      int half = CountIndexConfig.half(shape.bucketKeys());
-      CountSpan rest = whole;
-      byte[] from = whole.start.toByteArray();
-      byte[] end = whole.end == null ? null : whole.end.toByteArray();
-      try (RowIterator live = engine.scan(ColumnFamily.LIVE, null, from, end, true)) {
-        for (int passed = 0; rest.keys >= 2L * half; live.next(), passed++) {
-          if (passed == half) {
-            passed = 0;
-            CountSpan upper = buckets.split(rest, keyAt(live, 0), rest.keys - half, 0);
-            buckets.put(batch, rest);
-            owner.buckets++;
-            rest = upper;
+    private void splitBucket(CountSpan span, CountSpan parentGroup) {
+      int half = CountIndexConfig.half(indexConfig.maxKeysPerBucket());
+      CountSpan remainder = span;
+      byte[] from = span.start.toByteArray();
+      byte[] end = span.end == null ? null : span.end.toByteArray();
+      try (RowIterator live = backend.newIterator(ColumnFamily.LIVE, null, from, end, true)) {
+        for (int skipped = 0; remainder.keyCount >= 2L * half; live.next(), skipped++) {
+          if (skipped == half) {
+            skipped = 0;
+            CountSpan upper =
+                buckets.split(remainder, keyAt(live, 0), remainder.keyCount - half, 0);
+            buckets.put(batch, remainder);
+            parentGroup.bucketCount++;
+            remainder = upper;
           }
         }
       }
-      buckets.put(batch, rest);
+      buckets.put(batch, remainder);
     }
 
-    private void splitGroup(CountSpan whole) {
-      int half = CountIndexConfig.half(shape.groupBuckets());
-      CountSpan rest = whole;
-      byte[] from = CountKeyCodec.spanKey(CountKeyCodec.BUCKET, whole.start);
+    private void splitGroup(CountSpan span) {
+      int half = CountIndexConfig.half(indexConfig.maxBucketsPerGroup());
+      CountSpan remainder = span;
+      byte[] from = CountKeyCodec.spanKey(CountKeyCodec.BUCKET, span.start);
       byte[] end =
-          whole.end == null
-              ? CountKeyCodec.afterSpans(CountKeyCodec.BUCKET)
-              : CountKeyCodec.spanKey(CountKeyCodec.BUCKET, whole.end);
-      try (RowIterator scan = engine.scan(ColumnFamily.COUNT, null, from, end, true)) {
+          span.end == null
+              ? CountKeyCodec.spansUpperBound(CountKeyCodec.BUCKET)
+              : CountKeyCodec.spanKey(CountKeyCodec.BUCKET, span.end);
+      try (RowIterator iterator = backend.newIterator(ColumnFamily.COUNT, null, from, end, true)) {
         long keys = 0;
-        for (int passed = 0; rest.buckets >= 2 * half; scan.next(), passed++) {
-          if (passed == half) {
-            passed = 0;
-            int buckets = rest.buckets - half;
-            CountSpan upper = groups.split(rest, keyAt(scan, 1), rest.keys - keys, buckets);
-            groups.put(batch, rest);
+        for (int skipped = 0; remainder.bucketCount >= 2 * half; iterator.next(), skipped++) {
+          if (skipped == half) {
+            skipped = 0;
+            int buckets = remainder.bucketCount - half;
+            CountSpan upper =
+                groups.split(remainder, keyAt(iterator, 1), remainder.keyCount - keys, buckets);
+            groups.put(batch, remainder);
             keys = 0;
-            rest = upper;
+            remainder = upper;
           }
-          keys += CountSpan.keys(scan.value());
+          keys += CountSpan.decodeKeyCount(iterator.value());
         }
       }
-      groups.put(batch, rest);
+      groups.put(batch, remainder);
     }
 
-    private ByteString keyAt(RowIterator scan, int offset) {
-      if (!scan.valid()) {
+    private ByteString keyAt(RowIterator iterator, int offset) {
+      if (!iterator.isValid()) {
         throw new StorageException("the counts don't agree with the keys");
       }
-      byte[] key = scan.key();
+      byte[] key = iterator.key();
       return UnsafeByteOperations.unsafeWrap(key, offset, key.length - offset);
     }
   }

@@ -13,8 +13,8 @@ import java.util.Arrays;
 public final class CountKeyCodec {
   public static final byte BUCKET = 1;
   public static final byte GROUP = 2;
-  static final int RUN_HEAD_BYTES = 9;
-  private static final int RUN = 0x10;
+  static final int ROLLUP_PREFIX_BYTES = 9;
+  private static final int ROLLUP = 0x10;
 
   private CountKeyCodec() {}
 
@@ -37,29 +37,29 @@ public final class CountKeyCodec {
   }
 
   /** Lower bound of what comes after all spans of a kind. */
-  public static byte[] afterSpans(byte code) {
+  public static byte[] spansUpperBound(byte code) {
     return new byte[] {(byte) (code + 1)};
   }
 
   /** Lower bound of a run's rows. */
-  public static byte[] runKey(int level, long first) {
-    byte[] out = new byte[RUN_HEAD_BYTES];
-    out[0] = (byte) (RUN + level);
-    BigEndian.putLong(out, 1, first);
+  public static byte[] rollupKey(int level, long startRevision) {
+    byte[] out = new byte[ROLLUP_PREFIX_BYTES];
+    out[0] = (byte) (ROLLUP + level);
+    BigEndian.putLong(out, 1, startRevision);
     return out;
   }
 
-  public static byte[] runKey(int level, long first, byte[] key) {
-    byte[] out = Arrays.copyOf(runKey(level, first), RUN_HEAD_BYTES + key.length);
-    System.arraycopy(key, 0, out, RUN_HEAD_BYTES, key.length);
+  public static byte[] rollupKey(int level, long startRevision, byte[] key) {
+    byte[] out = Arrays.copyOf(rollupKey(level, startRevision), ROLLUP_PREFIX_BYTES + key.length);
+    System.arraycopy(key, 0, out, ROLLUP_PREFIX_BYTES, key.length);
     return out;
   }
 
-  public static boolean isOfLevel(int level, byte[] runKey) {
-    return runKey[0] == RUN + level;
+  public static boolean hasLevel(int level, byte[] rollupKey) {
+    return rollupKey[0] == ROLLUP + level;
   }
 
-  public static long runFirst(byte[] runKey) {
-    return BigEndian.getLong(runKey, 1);
+  public static long rollupStartRevision(byte[] rollupKey) {
+    return BigEndian.getLong(rollupKey, 1);
   }
 }

@@ -21,41 +21,42 @@ import java.util.function.Supplier;
  */
 public final class CountRollupBuilder implements AutoCloseable {
   // A look-back reads up to so many single revisions; waking up for each run would cost more.
-  private static final int RUNS_AT_ONCE = 4;
-  private static final int WRITE_BYTES = 256 * 1024;
+  private static final int ROLLUPS_PER_WAKEUP = 4;
+  private static final int MAX_BATCH_BYTES = 256 * 1024;
 
-  private final RocksDbBackend engine;
-  private final CountIndexConfig shape;
-  private final Supplier<StoreState> states;
-  private final Consumer<Throwable> faults;
+  private final RocksDbBackend backend;
+  private final CountIndexConfig indexConfig;
+  private final Supplier<StoreState> stateSupplier;
+  private final Consumer<Throwable> failureHandler;
   private final Thread thread;
   private final Object lock = new Object();
-  private CountRollupProgress marks;
+  private CountRollupProgress progress;
   private SerializedWriteBatch batch = new SerializedWriteBatch(1024);
 
   @GuardedBy("lock")
-  private long wakeAt;
+  private long wakeAtRevision;
 
   @GuardedBy("lock")
   private long revision;
 
   @GuardedBy("lock")
-  private long finished;
+  private long builtRevision;
 
   private volatile boolean stopped;
 
   public CountRollupBuilder(
-      RocksDbBackend engine,
-      Supplier<StoreState> states,
-      String member,
-      Consumer<Throwable> faults) {
-    this.engine = engine;
-    this.shape = engine.shape();
-    this.states = states;
-    this.faults = faults;
-    this.marks =
-        CountRollupProgress.decode(shape, engine.get(ColumnFamily.META, CountRollupProgress.key()));
-    this.thread = new Thread(this::run, "tidemark-count-" + member);
+      RocksDbBackend backend,
+      Supplier<StoreState> stateSupplier,
+      String memberName,
+      Consumer<Throwable> failureHandler) {
+    this.backend = backend;
+    this.indexConfig = backend.countIndexConfig();
+    this.stateSupplier = stateSupplier;
+    this.failureHandler = failureHandler;
+    this.progress =
+        CountRollupProgress.decode(
+            indexConfig, backend.get(ColumnFamily.META, CountRollupProgress.key()));
+    this.thread = new Thread(this::run, "tidemark-count-" + memberName);
     this.thread.setDaemon(true);
   }
 
@@ -67,10 +68,10 @@ public final class CountRollupBuilder implements AutoCloseable {
    * Keys came or went by revision {@code newest}; overwrites leave nothing to add up. Thread:
    * apply; never blocks.
    */
-  public void advanced(long newest) {
+  public void onRevisionAdvanced(long newest) {
     synchronized (lock) {
       revision = newest;
-      if (newest >= wakeAt) {
+      if (newest >= wakeAtRevision) {
         lock.notifyAll();
       }
     }
@@ -79,9 +80,9 @@ public final class CountRollupBuilder implements AutoCloseable {
   /** For tests: blocks until everything up to {@code newest} that makes a run is built. */
   public void awaitBuilt(long newest) throws InterruptedException {
     synchronized (lock) {
-      wakeAt = 0;
+      wakeAtRevision = 0;
       lock.notifyAll();
-      while (finished < newest && !stopped) {
+      while (builtRevision < newest && !stopped) {
         lock.wait();
       }
     }
@@ -89,28 +90,28 @@ public final class CountRollupBuilder implements AutoCloseable {
 
   private void run() {
     try {
-      removeUnmarked();
+      deleteIncompleteRollups();
       while (awaitRevisions()) {
-        StoreState now = states.get();
+        StoreState now = stateSupplier.get();
         build(now);
         synchronized (lock) {
-          finished = now.revision();
+          builtRevision = now.revision();
           lock.notifyAll();
         }
       }
     } catch (RuntimeException | Error e) {
-      faults.accept(e);
+      failureHandler.accept(e);
     }
   }
 
   /** What a run that was never finished has left would be in the way of the finished one. */
-  private void removeUnmarked() {
-    for (int level = 1; level <= shape.levels(); level++) {
-      byte[] from = CountKeyCodec.runKey(level, marks.built(level));
-      byte[] end = CountKeyCodec.runKey(level, Long.MAX_VALUE);
-      try (RowIterator scan = engine.scan(ColumnFamily.COUNT, null, from, end, false)) {
-        if (scan.valid()) {
-          batch.deleteRange(engine.familyId(ColumnFamily.COUNT), from, end);
+  private void deleteIncompleteRollups() {
+    for (int level = 1; level <= indexConfig.levels(); level++) {
+      byte[] from = CountKeyCodec.rollupKey(level, progress.builtUpTo(level));
+      byte[] end = CountKeyCodec.rollupKey(level, Long.MAX_VALUE);
+      try (RowIterator iterator = backend.newIterator(ColumnFamily.COUNT, null, from, end, false)) {
+        if (iterator.isValid()) {
+          batch.deleteRange(backend.columnFamilyId(ColumnFamily.COUNT), from, end);
         }
       }
     }
@@ -119,7 +120,7 @@ public final class CountRollupBuilder implements AutoCloseable {
 
   private boolean awaitRevisions() {
     synchronized (lock) {
-      while (!stopped && revision < wakeAt) {
+      while (!stopped && revision < wakeAtRevision) {
         try {
           lock.wait();
         } catch (InterruptedException e) {
@@ -127,73 +128,78 @@ public final class CountRollupBuilder implements AutoCloseable {
           return false;
         }
       }
-      wakeAt = revision + (long) RUNS_AT_ONCE * shape.firstRun();
+      wakeAtRevision = revision + (long) ROLLUPS_PER_WAKEUP * indexConfig.level1Revisions();
       return !stopped;
     }
   }
 
   private void build(StoreState now) {
     long complete = now.revision() + 1;
-    for (int level = 1; level <= shape.levels() && !stopped; level++) {
-      long stop = shape.runOf(level, complete);
+    for (int level = 1; level <= indexConfig.levels() && !stopped; level++) {
+      long stop = indexConfig.floorRollupStart(level, complete);
       // A run with the compact revision inside can't be asked for: only later changes matter.
-      long oldest = shape.runFrom(level, Math.max(0, now.compactRevision() + 1));
-      long at = Math.max(marks.built(level), oldest);
+      long oldest = indexConfig.ceilingRollupStart(level, Math.max(0, now.compactRevision() + 1));
+      long at = Math.max(progress.builtUpTo(level), oldest);
       while (at < stop && !stopped) {
-        boolean empty = !one(level, at);
-        at += shape.revisions(level);
+        boolean empty = !buildRollup(level, at);
+        at += indexConfig.revisionsPerRollup(level);
         if (empty) {
-          at = next(level, at, stop); // to look for it after each run would cost a fifth of all
+          at =
+              nextNonEmptyRollup(
+                  level, at, stop); // to look for it after each run would cost a fifth of all
         }
-        mark(level, at);
-        writeIfLarge();
+        recordProgress(level, at);
+        writeIfFull();
       }
-      mark(level, Math.min(at, stop));
-      complete = marks.built(level);
+      recordProgress(level, Math.min(at, stop));
+      complete = progress.builtUpTo(level);
       write();
     }
   }
 
   /** First run from {@code at} on that isn't empty; {@code stop} if there is none below. */
-  private long next(int level, long at, long stop) {
+  private long nextNonEmptyRollup(int level, long at, long stop) {
     if (at >= stop) {
       return at;
     }
-    byte[] from = CountKeyCodec.runKey(level - 1, at);
-    byte[] end = CountKeyCodec.runKey(level - 1, stop);
-    try (RowIterator scan = engine.scan(ColumnFamily.COUNT, null, from, end, false)) {
-      return scan.valid() ? shape.runOf(level, CountKeyCodec.runFirst(scan.key())) : stop;
+    byte[] from = CountKeyCodec.rollupKey(level - 1, at);
+    byte[] end = CountKeyCodec.rollupKey(level - 1, stop);
+    try (RowIterator iterator = backend.newIterator(ColumnFamily.COUNT, null, from, end, false)) {
+      return iterator.isValid()
+          ? indexConfig.floorRollupStart(level, CountKeyCodec.rollupStartRevision(iterator.key()))
+          : stop;
     }
   }
 
   /** Builds one run; false if nothing is in it. */
-  private boolean one(int level, long first) {
-    CountRollupRowWriter rows =
+  private boolean buildRollup(int level, long first) {
+    CountRollupRowWriter writer =
         new CountRollupRowWriter(
             level,
             (key, value) -> {
-              batch.put(engine.familyId(ColumnFamily.COUNT), key, value);
-              writeIfLarge();
+              batch.put(backend.columnFamilyId(ColumnFamily.COUNT), key, value);
+              writeIfFull();
             });
-    CountRollupMerger merge = new CountRollupMerger(engine, level, first, () -> stopped);
-    boolean found = merge.into((key, net) -> rows.add(first, key, net));
-    rows.finish();
+    CountRollupMerger merger = new CountRollupMerger(backend, level, first, () -> stopped);
+    boolean found = merger.mergeInto((key, delta) -> writer.add(first, key, delta));
+    writer.finish();
     return found;
   }
 
   // Rows that are written without their mark don't exist yet.
-  private void writeIfLarge() {
-    if (batch.size() > WRITE_BYTES) {
+  private void writeIfFull() {
+    if (batch.size() > MAX_BATCH_BYTES) {
       write();
     }
   }
 
-  private void mark(int level, long built) {
-    if (stopped || built <= marks.built(level)) {
+  private void recordProgress(int level, long built) {
+    if (stopped || built <= progress.builtUpTo(level)) {
       return;
     }
-    marks = marks.with(level, built);
-    batch.put(engine.familyId(ColumnFamily.META), CountRollupProgress.key(), marks.encode());
+    progress = progress.with(level, built);
+    batch.put(
+        backend.columnFamilyId(ColumnFamily.META), CountRollupProgress.key(), progress.encode());
   }
 
   /** Nothing once stopped: the run that is under way then may lack keys. */
@@ -201,7 +207,7 @@ public final class CountRollupBuilder implements AutoCloseable {
     if (stopped || batch.isEmpty()) {
       return;
     }
-    engine.write(batch.toBytes());
+    backend.write(batch.toBytes());
     batch = new SerializedWriteBatch(1024);
   }
 
@@ -212,6 +218,6 @@ public final class CountRollupBuilder implements AutoCloseable {
       stopped = true;
       lock.notifyAll();
     }
-    Threads.join(thread);
+    Threads.joinUninterruptibly(thread);
   }
 }

@@ -21,16 +21,16 @@ import org.jspecify.annotations.Nullable;
  * as fit; runs are few and may be large, so they are merged.
  */
 final class CountRollupMerger {
-  private static final int COLLECTED_KEYS_MAX = 65_536;
+  private static final int MAX_COLLECTED_KEYS = 65_536;
 
-  private final RocksDbBackend engine;
+  private final RocksDbBackend backend;
   private final int level;
   private final long first;
   private final BooleanSupplier stopped;
   private boolean foundRows;
 
-  CountRollupMerger(RocksDbBackend engine, int level, long first, BooleanSupplier stopped) {
-    this.engine = engine;
+  CountRollupMerger(RocksDbBackend backend, int level, long first, BooleanSupplier stopped) {
+    this.backend = backend;
     this.level = level;
     this.first = first;
     this.stopped = stopped;
@@ -40,78 +40,80 @@ final class CountRollupMerger {
    * Gives the keys whose nets don't add up to zero, ascending; tells whether there was a row to
    * read at all.
    */
-  boolean into(ObjIntConsumer<byte[]> keys) {
+  boolean mergeInto(ObjIntConsumer<byte[]> sink) {
     if (level > 1) {
-      merge(keys);
+      merge(sink);
     } else {
       byte[] from = {};
       while (from != null && !stopped.getAsBoolean()) {
-        from = collect(from, keys);
+        from = collect(from, sink);
       }
     }
     return foundRows;
   }
 
   /** Returns the key to go on with, null if that was all. */
-  private byte @Nullable [] collect(byte[] from, ObjIntConsumer<byte[]> keys) {
-    NavigableMap<byte[], Integer> nets = new TreeMap<>(Arrays::compareUnsigned);
+  private byte @Nullable [] collect(byte[] from, ObjIntConsumer<byte[]> sink) {
+    NavigableMap<byte[], Integer> deltas = new TreeMap<>(Arrays::compareUnsigned);
     byte[] bound = null;
-    try (RowIterator scan = rows(0, first, first + engine.shape().revisions(1))) {
-      for (; scan.valid() && !stopped.getAsBoolean(); scan.next()) {
+    try (RowIterator iterator =
+        openIterator(0, first, first + backend.countIndexConfig().revisionsPerRollup(1))) {
+      for (; iterator.isValid() && !stopped.getAsBoolean(); iterator.next()) {
         foundRows = true;
-        CountRollupRowReader row = new CountRollupRowReader(scan.key(), scan.value());
+        CountRollupRowReader row = new CountRollupRowReader(iterator.key(), iterator.value());
         do {
           if (row.isBelow(from) || (bound != null && !row.isBelow(bound))) {
             continue;
           }
-          int net = row.net();
-          nets.merge(row.key(), net, (sum, more) -> sum + more == 0 ? null : sum + more);
-          if (nets.size() > COLLECTED_KEYS_MAX) {
-            bound = nets.pollLastEntry().getKey();
+          int delta = row.delta();
+          deltas.merge(row.key(), delta, (sum, more) -> sum + more == 0 ? null : sum + more);
+          if (deltas.size() > MAX_COLLECTED_KEYS) {
+            bound = deltas.pollLastEntry().getKey();
           }
         } while (row.next());
       }
     }
-    for (Map.Entry<byte[], Integer> entry : nets.entrySet()) {
-      keys.accept(entry.getKey(), entry.getValue());
+    for (Map.Entry<byte[], Integer> entry : deltas.entrySet()) {
+      sink.accept(entry.getKey(), entry.getValue());
     }
     return bound;
   }
 
-  private void merge(ObjIntConsumer<byte[]> keys) {
+  private void merge(ObjIntConsumer<byte[]> sink) {
     PriorityQueue<RollupIterator> sources =
         new PriorityQueue<>(Comparator.comparing(RollupIterator::key, Arrays::compareUnsigned));
     try {
-      long step = engine.shape().revisions(level - 1);
-      for (int i = 0; i < engine.shape().fanOut(); i++) {
-        long run = first + i * step;
-        RollupIterator source = new RollupIterator(rows(level - 1, run, run + step));
+      long step = backend.countIndexConfig().revisionsPerRollup(level - 1);
+      for (int i = 0; i < backend.countIndexConfig().fanOut(); i++) {
+        long rollupStart = first + i * step;
+        RollupIterator source =
+            new RollupIterator(openIterator(level - 1, rollupStart, rollupStart + step));
         if (advance(source, sources)) {
           foundRows = true;
         }
       }
-      drain(sources, keys);
+      drain(sources, sink);
     } finally {
       sources.forEach(RollupIterator::close);
     }
   }
 
-  private void drain(PriorityQueue<RollupIterator> sources, ObjIntConsumer<byte[]> keys) {
+  private void drain(PriorityQueue<RollupIterator> sources, ObjIntConsumer<byte[]> sink) {
     byte[] key = {};
-    int net = 0;
-    for (RollupIterator least = sources.poll(); least != null; least = sources.poll()) {
-      if (!Arrays.equals(key, least.key())) {
-        if (net != 0) {
-          keys.accept(key, net);
+    int delta = 0;
+    for (RollupIterator smallest = sources.poll(); smallest != null; smallest = sources.poll()) {
+      if (!Arrays.equals(key, smallest.key())) {
+        if (delta != 0) {
+          sink.accept(key, delta);
         }
-        key = least.key();
-        net = 0;
+        key = smallest.key();
+        delta = 0;
       }
-      net += least.net();
-      advance(least, sources);
+      delta += smallest.delta();
+      advance(smallest, sources);
     }
-    if (net != 0) {
-      keys.accept(key, net);
+    if (delta != 0) {
+      sink.accept(key, delta);
     }
   }
 
@@ -131,35 +133,35 @@ final class CountRollupMerger {
   }
 
   /** Through the cache: each scan begins with the same block of every new file. */
-  private RowIterator rows(int of, long from, long end) {
-    return engine.scan(
+  private RowIterator openIterator(int sourceLevel, long from, long end) {
+    return backend.newIterator(
         ColumnFamily.COUNT,
         null,
-        CountKeyCodec.runKey(of, from),
-        CountKeyCodec.runKey(of, end),
+        CountKeyCodec.rollupKey(sourceLevel, from),
+        CountKeyCodec.rollupKey(sourceLevel, end),
         true);
   }
 
   /** The keys of one run. */
   private static final class RollupIterator implements AutoCloseable {
-    private final RowIterator scan;
+    private final RowIterator iterator;
     private @Nullable CountRollupRowReader row;
     private byte[] key = {};
 
-    RollupIterator(RowIterator scan) {
-      this.scan = scan;
+    RollupIterator(RowIterator iterator) {
+      this.iterator = iterator;
     }
 
     boolean next() {
       CountRollupRowReader current = row;
       if (current == null || !current.next()) {
         if (current != null) {
-          scan.next();
+          iterator.next();
         }
-        if (!scan.valid()) {
+        if (!iterator.isValid()) {
           return false;
         }
-        current = new CountRollupRowReader(scan.key(), scan.value());
+        current = new CountRollupRowReader(iterator.key(), iterator.value());
         row = current;
       }
       key = current.key();
@@ -170,14 +172,14 @@ final class CountRollupMerger {
       return key;
     }
 
-    int net() {
+    int delta() {
       CountRollupRowReader current = row;
-      return current == null ? 0 : current.net();
+      return current == null ? 0 : current.delta();
     }
 
     @Override
     public void close() {
-      scan.close();
+      iterator.close();
     }
   }
 }

@@ -14,57 +14,57 @@ import org.jspecify.annotations.Nullable;
 public final class CountRollupProgress {
   private static final byte[] KEY = "runs".getBytes(StandardCharsets.US_ASCII);
 
-  private final long[] built;
+  private final long[] builtUpTo;
 
-  private CountRollupProgress(long[] built) {
-    this.built = built;
+  private CountRollupProgress(long[] builtUpTo) {
+    this.builtUpTo = builtUpTo;
   }
 
   public static byte[] key() {
     return KEY.clone();
   }
 
-  static CountRollupProgress none(CountIndexConfig shape) {
-    return new CountRollupProgress(new long[shape.levels()]);
+  static CountRollupProgress empty(CountIndexConfig indexConfig) {
+    return new CountRollupProgress(new long[indexConfig.levels()]);
   }
 
-  public static CountRollupProgress decode(CountIndexConfig shape, byte @Nullable [] row) {
+  public static CountRollupProgress decode(CountIndexConfig indexConfig, byte @Nullable [] row) {
     if (row == null) {
-      return none(shape);
+      return empty(indexConfig);
     }
-    if (row.length != shape.levels() * Long.BYTES) {
+    if (row.length != indexConfig.levels() * Long.BYTES) {
       throw new StorageException("the row of the runs has " + row.length + " bytes");
     }
-    long[] built = new long[shape.levels()];
-    for (int i = 0; i < built.length; i++) {
-      built[i] = BigEndian.getLong(row, i * Long.BYTES);
+    long[] builtUpTo = new long[indexConfig.levels()];
+    for (int i = 0; i < builtUpTo.length; i++) {
+      builtUpTo[i] = BigEndian.getLong(row, i * Long.BYTES);
     }
-    return new CountRollupProgress(built);
+    return new CountRollupProgress(builtUpTo);
   }
 
   byte[] encode() {
-    byte[] row = new byte[built.length * Long.BYTES];
-    for (int i = 0; i < built.length; i++) {
-      BigEndian.putLong(row, i * Long.BYTES, built[i]);
+    byte[] row = new byte[builtUpTo.length * Long.BYTES];
+    for (int i = 0; i < builtUpTo.length; i++) {
+      BigEndian.putLong(row, i * Long.BYTES, builtUpTo[i]);
     }
     return row;
   }
 
-  public long built(int level) {
-    return built[level - 1];
+  public long builtUpTo(int level) {
+    return builtUpTo[level - 1];
   }
 
   CountRollupProgress with(int level, long revision) {
-    long[] next = Arrays.copyOf(built, built.length);
+    long[] next = Arrays.copyOf(builtUpTo, builtUpTo.length);
     next[level - 1] = revision;
     return new CountRollupProgress(next);
   }
 
   /** The highest level that has a run which begins at {@code revision}; 0 if none has. */
-  public int levelAt(CountIndexConfig shape, long revision) {
-    for (int level = built.length; level > 0; level--) {
-      long revisions = shape.revisions(level);
-      if (revision % revisions == 0 && revision + revisions <= built(level)) {
+  public int levelAt(CountIndexConfig indexConfig, long revision) {
+    for (int level = builtUpTo.length; level > 0; level--) {
+      long revisions = indexConfig.revisionsPerRollup(level);
+      if (revision % revisions == 0 && revision + revisions <= builtUpTo(level)) {
         return level;
       }
     }

@@ -12,56 +12,56 @@ import org.jspecify.annotations.Nullable;
  * net of the first key 1, then for each further one: length 4, key, net 1. One thread.
  */
 public final class CountRollupRowReader {
-  static final int VALUE_HEAD_BYTES = 8;
+  static final int VALUE_HEADER_BYTES = 8;
 
   private final byte[] value;
-  private byte[] in;
-  private int from;
-  private int to;
-  private int at;
+  private byte[] keyBuffer;
+  private int keyStart;
+  private int keyEnd;
+  private int position;
 
   CountRollupRowReader(byte[] rowKey, byte[] value) {
     this.value = value;
-    this.in = rowKey;
-    this.from = CountKeyCodec.RUN_HEAD_BYTES;
-    this.to = rowKey.length;
-    this.at = VALUE_HEAD_BYTES;
+    this.keyBuffer = rowKey;
+    this.keyStart = CountKeyCodec.ROLLUP_PREFIX_BYTES;
+    this.keyEnd = rowKey.length;
+    this.position = VALUE_HEADER_BYTES;
   }
 
   /** Moves on; false behind the last key. A new row stands on its first key. */
   boolean next() {
-    at++;
-    if (at >= value.length) {
+    position++;
+    if (position >= value.length) {
       return false;
     }
-    in = value;
-    from = at + Integer.BYTES;
-    to = from + BigEndian.getInt(value, at);
-    at = to;
+    keyBuffer = value;
+    keyStart = position + Integer.BYTES;
+    keyEnd = keyStart + BigEndian.getInt(value, position);
+    position = keyEnd;
     return true;
   }
 
-  int net() {
-    return value[at];
+  int delta() {
+    return value[position];
   }
 
   byte[] key() {
-    return Arrays.copyOfRange(in, from, to);
+    return Arrays.copyOfRange(keyBuffer, keyStart, keyEnd);
   }
 
   boolean isBelow(byte[] bound) {
-    return Arrays.compareUnsigned(in, from, to, bound, 0, bound.length) < 0;
+    return Arrays.compareUnsigned(keyBuffer, keyStart, keyEnd, bound, 0, bound.length) < 0;
   }
 
   /** Sum of the nets of the run's keys up to this row's below {@code bound}; null: of all. */
-  public static long below(byte[] rowKey, byte[] value, byte @Nullable [] bound) {
+  public static long sumBelow(byte[] rowKey, byte[] value, byte @Nullable [] bound) {
     long sum = BigEndian.getLong(value, 0);
     CountRollupRowReader row = new CountRollupRowReader(rowKey, value);
     do {
       if (bound != null && !row.isBelow(bound)) {
         break;
       }
-      sum += row.net();
+      sum += row.delta();
     } while (row.next());
     return sum;
   }

@@ -9,58 +9,58 @@ import java.util.function.BiConsumer;
  * after {@link #finish()}. One thread.
  */
 public final class CountRollupRowWriter {
-  private static final int ROW_KEYS_MAX = 64;
-  private static final int ROW_BYTES_MAX = 8 * 1024;
+  private static final int MAX_KEYS_PER_ROW = 64;
+  private static final int MAX_ROW_BYTES = 8 * 1024;
 
   private final int level;
-  private final BiConsumer<byte[], byte[]> rows;
+  private final BiConsumer<byte[], byte[]> sink;
   private byte[] rowKey = {};
-  private byte[] value = new byte[CountRollupRowReader.VALUE_HEAD_BYTES + 1];
+  private byte[] value = new byte[CountRollupRowReader.VALUE_HEADER_BYTES + 1];
   private int size;
   private int keys;
   private long sum;
 
   /**
-   * @param rows takes each finished row
+   * @param sink takes each finished row
    */
-  public CountRollupRowWriter(int level, BiConsumer<byte[], byte[]> rows) {
+  public CountRollupRowWriter(int level, BiConsumer<byte[], byte[]> sink) {
     this.level = level;
-    this.rows = rows;
+    this.sink = sink;
   }
 
-  public void add(long run, byte[] key, int net) {
-    if (keys == ROW_KEYS_MAX || (keys > 0 && size + key.length > ROW_BYTES_MAX)) {
-      endRow();
+  public void add(long rollupStart, byte[] key, int delta) {
+    if (keys == MAX_KEYS_PER_ROW || (keys > 0 && size + key.length > MAX_ROW_BYTES)) {
+      finishRow();
     }
     if (keys == 0) {
-      rowKey = CountKeyCodec.runKey(level, run, key);
+      rowKey = CountKeyCodec.rollupKey(level, rollupStart, key);
       BigEndian.putLong(value, 0, sum);
-      size = CountRollupRowReader.VALUE_HEAD_BYTES;
+      size = CountRollupRowReader.VALUE_HEADER_BYTES;
     } else {
-      reserve(Integer.BYTES + key.length + 1);
+      ensureCapacity(Integer.BYTES + key.length + 1);
       BigEndian.putInt(value, size, key.length);
       System.arraycopy(key, 0, value, size + Integer.BYTES, key.length);
       size += Integer.BYTES + key.length;
     }
-    value[size++] = (byte) net;
+    value[size++] = (byte) delta;
     keys++;
-    sum += net;
+    sum += delta;
   }
 
   /** Ends the run. */
   public void finish() {
     if (keys > 0) {
-      endRow();
+      finishRow();
     }
     sum = 0;
   }
 
-  private void endRow() {
-    rows.accept(rowKey, Arrays.copyOf(value, size));
+  private void finishRow() {
+    sink.accept(rowKey, Arrays.copyOf(value, size));
     keys = 0;
   }
 
-  private void reserve(int bytes) {
+  private void ensureCapacity(int bytes) {
     if (size + bytes > value.length) {
       value = Arrays.copyOf(value, Math.max(size + bytes, 2 * value.length));
     }

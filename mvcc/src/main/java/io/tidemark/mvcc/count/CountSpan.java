@@ -15,16 +15,16 @@ public final class CountSpan {
   /** Null for no end. */
   @Nullable ByteString end;
 
-  long keys;
+  long keyCount;
 
   /** Of a group. */
-  int buckets;
+  int bucketCount;
 
-  public CountSpan(ByteString start, @Nullable ByteString end, long keys, int buckets) {
+  public CountSpan(ByteString start, @Nullable ByteString end, long keyCount, int bucketCount) {
     this.start = start;
     this.end = end;
-    this.keys = keys;
-    this.buckets = buckets;
+    this.keyCount = keyCount;
+    this.bucketCount = bucketCount;
   }
 
   boolean contains(ByteString key) {
@@ -35,18 +35,18 @@ public final class CountSpan {
   /** Value of the row: number of keys 8, and for a group number of buckets 4. */
   public byte[] encode(byte code) {
     byte[] row = new byte[code == CountKeyCodec.BUCKET ? BUCKET_ROW_BYTES : GROUP_ROW_BYTES];
-    BigEndian.putLong(row, 0, keys);
+    BigEndian.putLong(row, 0, keyCount);
     if (code == CountKeyCodec.GROUP) {
-      BigEndian.putInt(row, Long.BYTES, buckets);
+      BigEndian.putInt(row, Long.BYTES, bucketCount);
     }
     return row;
   }
 
-  public static long keys(byte[] row) {
+  public static long decodeKeyCount(byte[] row) {
     return BigEndian.getLong(row, 0);
   }
 
-  public static int buckets(byte[] row) {
+  public static int decodeBucketCount(byte[] row) {
     return row.length == GROUP_ROW_BYTES ? BigEndian.getInt(row, Long.BYTES) : 0;
   }
 }

@@ -21,109 +21,114 @@ import org.jspecify.annotations.Nullable;
  */
 final class CountSpanCache {
   // About 300 bytes each: 5 MB.
-  private static final int KNOWN_MAX = 16_384;
+  private static final int MAX_CACHED_SPANS = 16_384;
 
-  private final RocksDbBackend engine;
+  private final RocksDbBackend backend;
   private final byte code;
-  private final NavigableMap<ByteString, CountSpan> known = new TreeMap<>(KeyComparator::compare);
+  private final NavigableMap<ByteString, CountSpan> cache = new TreeMap<>(KeyComparator::compare);
 
-  CountSpanCache(RocksDbBackend engine, byte code) {
-    this.engine = engine;
+  CountSpanCache(RocksDbBackend backend, byte code) {
+    this.backend = backend;
     this.code = code;
   }
 
   /** Between two entries: what is known here is in the store too. */
-  void trim() {
-    if (known.size() > KNOWN_MAX) {
-      known.clear();
+  void clearIfFull() {
+    if (cache.size() > MAX_CACHED_SPANS) {
+      cache.clear();
     }
   }
 
   /** The span that {@code key} belongs to; the first one if there is none yet. */
-  CountSpan covering(ByteString key) {
-    Map.Entry<ByteString, CountSpan> near = known.floorEntry(key);
-    if (near != null && near.getValue().contains(key)) {
-      return near.getValue();
+  CountSpan spanContaining(ByteString key) {
+    Map.Entry<ByteString, CountSpan> cached = cache.floorEntry(key);
+    if (cached != null && cached.getValue().contains(key)) {
+      return cached.getValue();
     }
-    CountSpan read = read(key);
-    known.put(read.start, read);
-    return read;
+    CountSpan loaded = read(key);
+    cache.put(loaded.start, loaded);
+    return loaded;
   }
 
   /** The span that ends where this one begins, which isn't the first one. */
-  CountSpan before(CountSpan span) {
-    Map.Entry<ByteString, CountSpan> near = known.lowerEntry(span.start);
-    if (near != null && span.start.equals(near.getValue().end)) {
-      return near.getValue();
+  CountSpan previousSpan(CountSpan span) {
+    Map.Entry<ByteString, CountSpan> cached = cache.lowerEntry(span.start);
+    if (cached != null && span.start.equals(cached.getValue().end)) {
+      return cached.getValue();
     }
-    CountSpan read = readBefore(span.start);
-    known.put(read.start, read);
-    return read;
+    CountSpan loaded = readPrevious(span.start);
+    cache.put(loaded.start, loaded);
+    return loaded;
   }
 
   /** Cuts {@code span} at {@code at}; the caller says how many keys and buckets go over. */
   CountSpan split(CountSpan span, ByteString at, long keys, int buckets) {
     CountSpan upper = new CountSpan(at, span.end, keys, buckets);
     span.end = at;
-    span.keys -= keys;
-    span.buckets -= buckets;
-    known.put(at, upper);
+    span.keyCount -= keys;
+    span.bucketCount -= buckets;
+    cache.put(at, upper);
     return upper;
   }
 
   /** Makes {@code upper} part of {@code lower}, which ends where it begins. */
   void merge(CountSpan lower, CountSpan upper) {
     lower.end = upper.end;
-    lower.keys += upper.keys;
-    lower.buckets += upper.buckets;
-    known.remove(upper.start);
+    lower.keyCount += upper.keyCount;
+    lower.bucketCount += upper.bucketCount;
+    cache.remove(upper.start);
   }
 
   void put(SerializedWriteBatch batch, CountSpan span) {
     batch.put(
-        engine.familyId(ColumnFamily.COUNT),
+        backend.columnFamilyId(ColumnFamily.COUNT),
         CountKeyCodec.spanKey(code, span.start),
         span.encode(code));
   }
 
   void delete(SerializedWriteBatch batch, CountSpan span) {
-    batch.delete(engine.familyId(ColumnFamily.COUNT), CountKeyCodec.spanKey(code, span.start));
+    batch.delete(
+        backend.columnFamilyId(ColumnFamily.COUNT), CountKeyCodec.spanKey(code, span.start));
   }
 
   private CountSpan read(ByteString key) {
     byte[] at = CountKeyCodec.spanKey(code, key);
-    try (RowIterator scan = engine.scanBack(ColumnFamily.COUNT, at)) {
-      return scan.valid() && scan.key()[0] == code
-          ? here(scan)
+    try (RowIterator iterator = backend.newIteratorForPrev(ColumnFamily.COUNT, at)) {
+      return iterator.isValid() && iterator.key()[0] == code
+          ? decodeCurrent(iterator)
           : new CountSpan(ByteString.EMPTY, null, 0, code == CountKeyCodec.GROUP ? 1 : 0);
     }
   }
 
-  private CountSpan readBefore(ByteString start) {
-    try (RowIterator scan =
-        engine.scanBack(ColumnFamily.COUNT, CountKeyCodec.spanKey(code, start))) {
-      if (scan.valid() && start.equals(startAt(scan))) {
-        scan.previous();
+  private CountSpan readPrevious(ByteString start) {
+    try (RowIterator iterator =
+        backend.newIteratorForPrev(ColumnFamily.COUNT, CountKeyCodec.spanKey(code, start))) {
+      if (iterator.isValid() && start.equals(currentStartKey(iterator))) {
+        iterator.prev();
       }
-      if (!scan.valid() || scan.key()[0] != code) {
+      if (!iterator.isValid() || iterator.key()[0] != code) {
         throw new StorageException("the first span of the counts is missing");
       }
-      return here(scan);
+      return decodeCurrent(iterator);
     }
   }
 
-  private CountSpan here(RowIterator scan) {
-    ByteString start = Objects.requireNonNull(startAt(scan));
-    byte[] row = scan.value();
-    scan.next();
-    return new CountSpan(start, startAt(scan), CountSpan.keys(row), CountSpan.buckets(row));
+  private CountSpan decodeCurrent(RowIterator iterator) {
+    ByteString start = Objects.requireNonNull(currentStartKey(iterator));
+    byte[] row = iterator.value();
+    iterator.next();
+    return new CountSpan(
+        start,
+        currentStartKey(iterator),
+        CountSpan.decodeKeyCount(row),
+        CountSpan.decodeBucketCount(row));
   }
 
-  private @Nullable ByteString startAt(RowIterator scan) {
-    if (!scan.valid()) {
+  private @Nullable ByteString currentStartKey(RowIterator iterator) {
+    if (!iterator.isValid()) {
       return null;
     }
-    byte[] key = scan.key();
+    byte[] key = iterator.key();
     return key[0] == code ? UnsafeByteOperations.unsafeWrap(CountKeyCodec.spanStart(key)) : null;
   }
 }

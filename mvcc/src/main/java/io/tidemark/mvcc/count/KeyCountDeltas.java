@@ -12,7 +12,7 @@ import java.util.function.BiConsumer;
  */
 public final class KeyCountDeltas {
   private final CountRollupRowWriter rows;
-  private final NavigableMap<ByteString, Integer> nets = new TreeMap<>(KeyComparator::compare);
+  private final NavigableMap<ByteString, Integer> deltas = new TreeMap<>(KeyComparator::compare);
   private long revision;
 
   public KeyCountDeltas(BiConsumer<byte[], byte[]> rows) {
@@ -22,27 +22,27 @@ public final class KeyCountDeltas {
   /**
    * One change.
    *
-   * @param before whether the key was there one revision earlier
-   * @param after whether it is there after the change
+   * @param existedBefore whether the key was there one revision earlier
+   * @param existsAfter whether it is there after the change
    */
-  public void change(long main, ByteString key, boolean before, boolean after) {
+  public void record(long main, ByteString key, boolean existedBefore, boolean existsAfter) {
     if (main != revision) {
       finish();
       revision = main;
     }
-    if (before == after) {
-      nets.remove(key);
+    if (existedBefore == existsAfter) {
+      deltas.remove(key);
     } else {
-      nets.put(key, after ? 1 : -1);
+      deltas.put(key, existsAfter ? 1 : -1);
     }
   }
 
   /** Ends the last revision. */
   public void finish() {
-    if (!nets.isEmpty()) {
-      nets.forEach((key, net) -> rows.add(revision, key.toByteArray(), net));
+    if (!deltas.isEmpty()) {
+      deltas.forEach((key, delta) -> rows.add(revision, key.toByteArray(), delta));
       rows.finish();
-      nets.clear();
+      deltas.clear();
     }
   }
 }

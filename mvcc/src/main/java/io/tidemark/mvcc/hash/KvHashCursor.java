@@ -13,7 +13,7 @@ public final class KvHashCursor implements AutoCloseable {
   private final SharedSnapshot snapshot;
   private final StoreReader reader;
   private final long revision;
-  private final KvHasher hash;
+  private final KvHasher hasher;
   private boolean closed;
 
   private KvHashCursor(
@@ -21,7 +21,7 @@ public final class KvHashCursor implements AutoCloseable {
     this.snapshot = snapshot;
     this.reader = reader;
     this.revision = revision;
-    this.hash = new KvHasher(reader, revision, withHistory);
+    this.hasher = new KvHasher(reader, revision, withHistory);
   }
 
   /** The caller must be a user of {@code snapshot}. */
@@ -38,20 +38,23 @@ public final class KvHashCursor implements AutoCloseable {
     if (closed) {
       throw new IllegalStateException("the cursor is closed");
     }
-    return hash.advance(rows);
+    return hasher.advance(rows);
   }
 
   /** The digest, once {@link #advance} has said true. */
-  public KvHash digest() {
+  public KvHash result() {
     return new KvHash(
-        revision, reader.state().compactRevision(), reader.state().applied().index(), hash.value());
+        revision,
+        reader.state().compactRevision(),
+        reader.state().applied().index(),
+        hasher.value());
   }
 
   @Override
   public void close() {
     if (!closed) {
       closed = true;
-      hash.close();
+      hasher.close();
       snapshot.release();
     }
   }

@@ -25,7 +25,7 @@ public final class KvHasher implements AutoCloseable {
   private static final byte REV_ROW = 2;
 
   /** The hash of no rows, the same as etcd's. Tools take 0 for a missing hash. */
-  private static final int EMPTY = 1_084_519_789;
+  private static final int EMPTY_HASH = 1_084_519_789;
 
   private enum Phase {
     NEWEST,
@@ -38,52 +38,52 @@ public final class KvHasher implements AutoCloseable {
   private final long revision;
   private final boolean withHistory;
   private final CRC32C crc = new CRC32C();
-  private final byte[] numbers = new byte[1 + Long.BYTES * 4 + Integer.BYTES * 2];
-  private Phase part = Phase.NEWEST;
-  private RowIterator scan;
+  private final byte[] header = new byte[1 + Long.BYTES * 4 + Integer.BYTES * 2];
+  private Phase phase = Phase.NEWEST;
+  private RowIterator iterator;
   private long sum;
 
   KvHasher(StoreReader reader, long revision, boolean withHistory) {
     this.reader = reader;
     this.revision = revision;
     this.withHistory = withHistory;
-    this.scan = scan(ColumnFamily.CUR, new byte[0]);
+    this.iterator = openIterator(ColumnFamily.CUR, new byte[0]);
   }
 
   /** The whole hash at once. */
-  public static int of(StoreReader reader, long revision) {
-    try (KvHasher hash = new KvHasher(reader, revision, true)) {
-      while (!hash.advance(Integer.MAX_VALUE)) {
+  public static int compute(StoreReader reader, long revision) {
+    try (KvHasher hasher = new KvHasher(reader, revision, true)) {
+      while (!hasher.advance(Integer.MAX_VALUE)) {
         // goes on
       }
-      return hash.value();
+      return hasher.value();
     }
   }
 
   /** Looks at so many rows at most; true when all have been looked at. */
   boolean advance(int rows) {
-    for (int left = rows; left > 0 && part != Phase.DONE; left--) {
-      if (scan.valid() && visit()) {
-        scan.next();
+    for (int remaining = rows; remaining > 0 && phase != Phase.DONE; remaining--) {
+      if (iterator.isValid() && hashCurrentRow()) {
+        iterator.next();
       } else {
-        nextPart();
+        nextPhase();
       }
     }
-    return part == Phase.DONE;
+    return phase == Phase.DONE;
   }
 
   /** The hash, once {@link #advance} has come to the end. */
   int value() {
-    if (part != Phase.DONE) {
+    if (phase != Phase.DONE) {
       throw new IllegalStateException("rows are left");
     }
     long folded = mix(sum);
-    return sum == 0 ? EMPTY : (int) (folded ^ (folded >>> 32));
+    return sum == 0 ? EMPTY_HASH : (int) (folded ^ (folded >>> 32));
   }
 
   /** Adds the row that the scan stands on; false if no later one of this part counts. */
-  private boolean visit() {
-    return switch (part) {
+  private boolean hashCurrentRow() {
+    return switch (phase) {
       case NEWEST -> addNewest();
       case SUPERSEDED -> addSuperseded();
       case HISTORY -> addHistory();
@@ -91,77 +91,78 @@ public final class KvHasher implements AutoCloseable {
     };
   }
 
-  private void nextPart() {
-    scan.close();
-    switch (part) {
+  private void nextPhase() {
+    iterator.close();
+    switch (phase) {
       case NEWEST -> {
-        part = Phase.SUPERSEDED;
-        scan = scan(ColumnFamily.HIST, new byte[0]);
+        phase = Phase.SUPERSEDED;
+        iterator = openIterator(ColumnFamily.HIST, new byte[0]);
       }
       case SUPERSEDED -> {
-        part = withHistory ? Phase.HISTORY : Phase.DONE;
+        phase = withHistory ? Phase.HISTORY : Phase.DONE;
         if (withHistory) {
-          scan = scan(ColumnFamily.REV, KeyCodec.revKey(Math.max(oldest(), 0), 0));
+          iterator =
+              openIterator(ColumnFamily.REV, KeyCodec.revKey(Math.max(oldestRevision(), 0), 0));
         }
       }
-      case HISTORY, DONE -> part = Phase.DONE;
+      case HISTORY, DONE -> phase = Phase.DONE;
     }
   }
 
   private boolean addNewest() {
-    VersionedValue version = VersionedValue.fromCur(scan.value());
-    if (version.mod() <= revision) {
-      add(VERSION_ROW, scan.key(), version);
+    VersionedValue version = VersionedValue.decodeCurRow(iterator.value());
+    if (version.modRevision() <= revision) {
+      add(VERSION_ROW, iterator.key(), version);
     }
     return true;
   }
 
   private boolean addSuperseded() {
-    byte[] key = scan.key();
-    byte[] row = scan.value();
-    long main = KeyCodec.histMain(key);
-    if (main <= revision && VersionedValue.supersededAt(row) > oldest()) {
-      add(VERSION_ROW, KeyCodec.histUserKey(key), VersionedValue.fromHist(main, row));
+    byte[] key = iterator.key();
+    byte[] row = iterator.value();
+    long main = KeyCodec.histRevision(key);
+    if (main <= revision && VersionedValue.supersededAt(row) > oldestRevision()) {
+      add(VERSION_ROW, KeyCodec.histUserKey(key), VersionedValue.decodeHistRow(main, row));
     }
     return true;
   }
 
   private boolean addHistory() {
-    byte[] key = scan.key();
-    if (KeyCodec.main(key) > revision) {
+    byte[] key = iterator.key();
+    if (KeyCodec.mainRevision(key) > revision) {
       return false;
     }
-    RevisionRow row = RevisionRow.decode(key, scan.value());
+    RevisionRow row = RevisionRow.decode(key, iterator.value());
     add(REV_ROW, row.key().toByteArray(), row.version());
     return true;
   }
 
-  private long oldest() {
+  private long oldestRevision() {
     return withHistory ? reader.state().compactRevision() : revision;
   }
 
-  private RowIterator scan(ColumnFamily family, byte[] from) {
-    return reader.engine().scan(family, reader.snapshot(), from, null, false);
+  private RowIterator openIterator(ColumnFamily family, byte[] from) {
+    return reader.backend().newIterator(family, reader.snapshot(), from, null, false);
   }
 
   @Override
   public void close() {
-    if (part != Phase.DONE) {
-      part = Phase.DONE;
-      scan.close();
+    if (phase != Phase.DONE) {
+      phase = Phase.DONE;
+      iterator.close();
     }
   }
 
   private void add(byte kind, byte[] key, VersionedValue version) {
-    numbers[0] = (byte) (version.tombstone() ? kind | 0x80 : kind);
-    BigEndian.putLong(numbers, 1, version.mod());
-    BigEndian.putLong(numbers, 9, version.create());
-    BigEndian.putLong(numbers, 17, version.version());
-    BigEndian.putLong(numbers, 25, version.lease());
-    BigEndian.putInt(numbers, 33, version.sub());
-    BigEndian.putInt(numbers, 37, key.length);
+    header[0] = (byte) (version.tombstone() ? kind | 0x80 : kind);
+    BigEndian.putLong(header, 1, version.modRevision());
+    BigEndian.putLong(header, 9, version.createRevision());
+    BigEndian.putLong(header, 17, version.version());
+    BigEndian.putLong(header, 25, version.lease());
+    BigEndian.putInt(header, 33, version.sub());
+    BigEndian.putInt(header, 37, key.length);
     crc.reset();
-    crc.update(numbers);
+    crc.update(header);
     crc.update(key);
     crc.update(version.value().asReadOnlyByteBuffer());
     sum += mix(crc.getValue() | (long) version.value().size() << 32);

@@ -22,32 +22,32 @@ import org.jspecify.annotations.Nullable;
  */
 public final class BackupCursor implements AutoCloseable {
   // An open iterator pins memtables and files that are gone otherwise; a snapshot alone doesn't.
-  private static final int ROWS_PER_SCAN = 8_192;
-  private static final long BYTES_PER_SCAN = 16L * 1024 * 1024;
+  private static final int MAX_ROWS_PER_ITERATOR = 8_192;
+  private static final long MAX_BYTES_PER_ITERATOR = 16L * 1024 * 1024;
 
   private final SharedSnapshot snapshot;
   private final StoreReader reader;
-  private @Nullable RetainedVersionsCursor settled;
-  private @Nullable RowIterator scan;
+  private @Nullable RetainedVersionsCursor retained;
+  private @Nullable RowIterator iterator;
   private byte[] from;
   private int rows;
   private long bytes;
   private boolean closed;
 
-  private BackupCursor(SharedSnapshot snapshot, StoreReader reader, Runnable pause) {
+  private BackupCursor(SharedSnapshot snapshot, StoreReader reader, Runnable throttle) {
     this.snapshot = snapshot;
     this.reader = reader;
-    this.settled = new RetainedVersionsCursor(reader, pause);
+    this.retained = new RetainedVersionsCursor(reader, throttle);
     this.from = KeyCodec.revKey(Math.max(0, reader.state().compactRevision()), 0);
   }
 
   /** The caller must be a user of {@code snapshot}. */
-  public static BackupCursor open(SharedSnapshot snapshot, StoreReader reader, Runnable pause) {
+  public static BackupCursor open(SharedSnapshot snapshot, StoreReader reader, Runnable throttle) {
     if (!snapshot.retain()) {
       throw new IllegalStateException("the view is closed");
     }
     try {
-      return new BackupCursor(snapshot, reader, pause);
+      return new BackupCursor(snapshot, reader, throttle);
     } catch (RuntimeException e) {
       snapshot.release();
       throw e;
@@ -59,42 +59,43 @@ public final class BackupCursor implements AutoCloseable {
     if (closed) {
       throw new IllegalStateException("the cursor is closed");
     }
-    RetainedVersionsCursor older = settled;
+    RetainedVersionsCursor older = retained;
     if (older != null) {
       StoredRecord record = older.next();
       if (record != null) {
         return record;
       }
       older.close();
-      settled = null;
+      retained = null;
     }
     return nextChange();
   }
 
   private @Nullable StoredRecord nextChange() {
-    RowIterator open = scan;
-    if (open == null) {
-      open = reader.engine().scan(ColumnFamily.REV, reader.snapshot(), from, null, false);
-      scan = open;
+    RowIterator current = iterator;
+    if (current == null) {
+      current =
+          reader.backend().newIterator(ColumnFamily.REV, reader.snapshot(), from, null, false);
+      iterator = current;
       rows = 0;
       bytes = 0;
     }
-    if (!open.valid()) {
+    if (!current.isValid()) {
       return null;
     }
-    byte[] key = open.key();
-    byte[] value = open.value();
+    byte[] key = current.key();
+    byte[] value = current.value();
     RevisionRow row = RevisionRow.decode(key, value);
-    open.next();
+    current.next();
     bytes += value.length;
-    if (++rows >= ROWS_PER_SCAN || bytes >= BYTES_PER_SCAN) {
+    if (++rows >= MAX_ROWS_PER_ITERATOR || bytes >= MAX_BYTES_PER_ITERATOR) {
       from = Arrays.copyOf(key, key.length + 1); // the smallest key behind this one
-      open.close();
-      scan = null;
+      current.close();
+      iterator = null;
     }
     VersionedValue version = row.version();
     return new StoredRecord(
-        version.mod(), version.sub(), version.tombstone(), version.toKeyValue(row.key()));
+        version.modRevision(), version.sub(), version.tombstone(), version.toKeyValue(row.key()));
   }
 
   @Override
@@ -103,11 +104,11 @@ public final class BackupCursor implements AutoCloseable {
       return;
     }
     closed = true;
-    if (settled != null) {
-      settled.close();
+    if (retained != null) {
+      retained.close();
     }
-    if (scan != null) {
-      scan.close();
+    if (iterator != null) {
+      iterator.close();
     }
     snapshot.release();
   }

@@ -13,8 +13,8 @@ public interface EventFilter {
     return KeyRange.ALL;
   }
 
-  boolean inChange(ByteString key, boolean deletion);
+  boolean matches(ByteString key, boolean deletion);
 
   /** Asked about wanted changes only. Each previous pair costs a read. */
-  boolean inPrevious(ByteString key, boolean deletion);
+  boolean needsPrevKv(ByteString key, boolean deletion);
 }

@@ -26,39 +26,39 @@ import org.jspecify.annotations.Nullable;
  */
 public final class HistoryCursor implements AutoCloseable {
   /** Heap cost of a change beside its bytes: rows, pairs and events, and places in lists. */
-  private static final int CHANGE_BYTES = 256;
+  private static final int CHANGE_OVERHEAD_BYTES = 256;
 
   /** Each byte is in the heap as read and as sent. */
-  private static final int COPIES = 2;
+  private static final int HEAP_COPIES = 2;
 
   /** From here on an array takes up to twice its size. */
-  private static final int LARGE_BYTES = 256 * 1024;
+  private static final int LARGE_ARRAY_BYTES = 256 * 1024;
 
   /** Enough of most rows to see whose they are. */
-  private static final int HEAD_BYTES = 256;
+  private static final int ROW_PREFIX_BYTES = 256;
 
   /** After passing over so much, a revision comes even if it is empty: a reader may stop there. */
-  static final int PASSED_BYTES_MAX = 32 * 1024;
+  static final int MAX_SKIPPED_BYTES = 32 * 1024;
 
   /**
    * What a replay shows.
    *
-   * @param bytesMax heap for one revision and what is sent of it; one that takes more comes without
-   *     changes and as {@link RevisionBatch#NOT_HELD}
+   * @param maxBytes heap for one revision and what is sent of it; one that takes more comes without
+   *     changes and as {@link RevisionBatch#NOT_LOADED}
    */
-  public record ScanOptions(EventFilter interest, long bytesMax) {}
+  public record ScanOptions(EventFilter filter, long maxBytes) {}
 
   /**
    * A wanted row.
    *
-   * @param previous whether the pair before it is wanted, too
+   * @param withPrevKv whether the pair before it is wanted, too
    */
-  private record MatchedRow(RevisionRow row, boolean previous) {}
+  private record MatchedRow(RevisionRow row, boolean withPrevKv) {}
 
   private final SharedSnapshot snapshot;
   private final StoreReader reader;
-  private final RowIterator scan;
-  private final ScanOptions wish;
+  private final RowIterator iterator;
+  private final ScanOptions options;
 
   /** The first key of the interest's span. */
   private final byte[] spanStart;
@@ -70,44 +70,48 @@ public final class HistoryCursor implements AutoCloseable {
   private final byte[] rowKey = new byte[KeyCodec.REV_KEY_BYTES];
 
   /** How that row begins. Most rows are nobody's and are never read whole. */
-  private final byte[] head = new byte[HEAD_BYTES];
+  private final byte[] rowPrefix = new byte[ROW_PREFIX_BYTES];
 
   /** The wanted rows of the revision. */
-  private final List<MatchedRow> wanted = new ArrayList<>();
+  private final List<MatchedRow> matched = new ArrayList<>();
 
-  private boolean onRow;
+  private boolean valid;
   private @Nullable RevisionBatch batch;
   private long position;
   private long readBytes;
 
   /** Heap that the wanted rows of the revision take, with what is sent of them. */
-  private long heldBytes;
+  private long heapBytes;
 
   private boolean closed;
 
   private HistoryCursor(
-      SharedSnapshot snapshot, StoreReader reader, RowIterator scan, long from, ScanOptions wish) {
+      SharedSnapshot snapshot,
+      StoreReader reader,
+      RowIterator iterator,
+      long from,
+      ScanOptions options) {
     this.snapshot = snapshot;
     this.reader = reader;
-    this.scan = scan;
+    this.iterator = iterator;
     this.position = from;
-    this.wish = wish;
-    KeyRange span = wish.interest().span();
+    this.options = options;
+    KeyRange span = options.filter().span();
     this.spanStart = span.key().toByteArray();
-    this.spanEnd = span.isUnbounded() ? null : span.end().toByteArray();
+    this.spanEnd = span.isUnbounded() ? null : span.exclusiveEnd().toByteArray();
   }
 
   /** The caller must be a user of {@code snapshot}. */
   public static HistoryCursor open(
-      SharedSnapshot snapshot, StoreReader reader, long from, ScanOptions wish) {
+      SharedSnapshot snapshot, StoreReader reader, long from, ScanOptions options) {
     if (!snapshot.retain()) {
       throw new IllegalStateException("the view is closed");
     }
     byte[] start = KeyCodec.revKey(from, 0);
     // Read once, so it should not push out of the cache what is read again and again.
-    RowIterator scan =
-        reader.engine().scan(ColumnFamily.REV, reader.snapshot(), start, null, false);
-    return new HistoryCursor(snapshot, reader, scan, from, wish);
+    RowIterator iterator =
+        reader.backend().newIterator(ColumnFamily.REV, reader.snapshot(), start, null, false);
+    return new HistoryCursor(snapshot, reader, iterator, from, options);
   }
 
   /**
@@ -118,21 +122,21 @@ public final class HistoryCursor implements AutoCloseable {
     if (closed) {
       throw new IllegalStateException("the cursor is closed");
     }
-    readBytes = passRowsOutsideSpan();
+    readBytes = skipRowsOutsideSpan();
     readKey();
-    if (!onRow) {
+    if (!valid) {
       batch = null;
       position = Math.max(position, reader.state().revision() + 1);
       return false;
     }
-    long main = KeyCodec.main(rowKey);
+    long main = KeyCodec.mainRevision(rowKey);
     readRows(main);
     position = main + 1;
     batch =
-        heldBytes > wish.bytesMax()
-            ? RevisionBatch.notHeld(main, KeyRange.ALL)
-            : RevisionBatchFactory.batch(
-                main, wanted.isEmpty() ? List.of() : changes(wanted), readBytes);
+        heapBytes > options.maxBytes()
+            ? RevisionBatch.notLoaded(main, KeyRange.ALL)
+            : RevisionBatchFactory.create(
+                main, matched.isEmpty() ? List.of() : changes(matched), readBytes);
     return true;
   }
 
@@ -142,22 +146,22 @@ public final class HistoryCursor implements AutoCloseable {
    *
    * @return their bytes
    */
-  private long passRowsOutsideSpan() {
-    long passed = 0;
-    while (passed < PASSED_BYTES_MAX && scan.valid()) {
-      int rowBytes = scan.value(head);
-      if (RevisionRow.valueAt(head) > HEAD_BYTES || isHeadInSpan()) {
+  private long skipRowsOutsideSpan() {
+    long skipped = 0;
+    while (skipped < MAX_SKIPPED_BYTES && iterator.isValid()) {
+      int rowBytes = iterator.value(rowPrefix);
+      if (RevisionRow.valueOffset(rowPrefix) > ROW_PREFIX_BYTES || isRowInSpan()) {
         break;
       }
-      passed += rowBytes;
-      scan.next();
+      skipped += rowBytes;
+      iterator.next();
     }
-    return passed;
+    return skipped;
   }
 
-  private boolean isHeadInSpan() {
-    return RevisionRow.compareKey(head, spanStart) >= 0
-        && (spanEnd == null || RevisionRow.compareKey(head, spanEnd) < 0);
+  private boolean isRowInSpan() {
+    return RevisionRow.compareKey(rowPrefix, spanStart) >= 0
+        && (spanEnd == null || RevisionRow.compareKey(rowPrefix, spanEnd) < 0);
   }
 
   /**
@@ -165,37 +169,39 @@ public final class HistoryCursor implements AutoCloseable {
    * are passed over.
    */
   private void readRows(long main) {
-    wanted.clear();
-    heldBytes = 0;
-    while (onRow && KeyCodec.main(rowKey) == main) {
-      if (heldBytes <= wish.bytesMax()) {
-        int rowBytes = scan.value(head);
+    matched.clear();
+    heapBytes = 0;
+    while (valid && KeyCodec.mainRevision(rowKey) == main) {
+      if (heapBytes <= options.maxBytes()) {
+        int rowBytes = iterator.value(rowPrefix);
         readBytes += rowBytes;
-        byte[] start = RevisionRow.valueAt(head) <= HEAD_BYTES ? head : scan.value();
-        if (wish.interest().inChange(RevisionRow.key(start), RevisionRow.tombstone(start))) {
-          add(RevisionRow.decode(rowKey, scan.value()), rowBytes);
+        byte[] start =
+            RevisionRow.valueOffset(rowPrefix) <= ROW_PREFIX_BYTES ? rowPrefix : iterator.value();
+        if (options.filter().matches(RevisionRow.key(start), RevisionRow.isTombstone(start))) {
+          add(RevisionRow.decode(rowKey, iterator.value()), rowBytes);
         }
       }
-      scan.next();
+      iterator.next();
       readKey();
     }
   }
 
   private void add(RevisionRow row, int rowBytes) {
-    boolean previous = wantsPrevious(row);
-    long bytes = (long) rowBytes + (previous ? row.beforeBytes() : 0);
-    heldBytes += CHANGE_BYTES + (bytes < LARGE_BYTES ? COPIES : 2 * COPIES) * bytes;
-    if (heldBytes > wish.bytesMax()) {
-      wanted.clear();
+    boolean previous = needsPrevKv(row);
+    long bytes = (long) rowBytes + (previous ? row.prevRowBytes() : 0);
+    heapBytes +=
+        CHANGE_OVERHEAD_BYTES + (bytes < LARGE_ARRAY_BYTES ? HEAP_COPIES : 2 * HEAP_COPIES) * bytes;
+    if (heapBytes > options.maxBytes()) {
+      matched.clear();
     } else {
-      wanted.add(new MatchedRow(row, previous));
+      matched.add(new MatchedRow(row, previous));
     }
   }
 
   private void readKey() {
-    onRow = scan.valid();
-    if (onRow) {
-      scan.key(rowKey);
+    valid = iterator.isValid();
+    if (valid) {
+      iterator.key(rowKey);
     }
   }
 
@@ -217,51 +223,52 @@ public final class HistoryCursor implements AutoCloseable {
   }
 
   private List<Change> changes(List<MatchedRow> rows) {
-    List<byte @Nullable []> previous = previousRows(rows);
+    List<byte @Nullable []> previous = readPreviousRows(rows);
     List<Change> changes = new ArrayList<>(rows.size());
     int at = 0;
-    for (MatchedRow wanted : rows) {
-      RevisionRow row = wanted.row();
-      KeyValue before = wanted.previous() ? previousOf(row, previous.get(at++)) : null;
+    for (MatchedRow matched : rows) {
+      RevisionRow row = matched.row();
+      KeyValue before = matched.withPrevKv() ? decodePrevious(row, previous.get(at++)) : null;
       VersionedValue version = row.version();
       changes.add(new Change(version.tombstone(), version.toKeyValue(row.key()), before));
     }
     return changes;
   }
 
-  private List<byte @Nullable []> previousRows(List<MatchedRow> rows) {
+  private List<byte @Nullable []> readPreviousRows(List<MatchedRow> rows) {
     List<byte[]> keys = new ArrayList<>();
-    for (MatchedRow wanted : rows) {
-      if (wanted.previous()) {
-        keys.add(KeyCodec.histKey(wanted.row().key(), wanted.row().before()));
+    for (MatchedRow matched : rows) {
+      if (matched.withPrevKv()) {
+        keys.add(KeyCodec.histKey(matched.row().key(), matched.row().prevRevision()));
       }
     }
     if (keys.isEmpty()) {
       return List.of();
     }
-    return reader.engine().multiGet(ColumnFamily.HIST, keys, reader.options());
+    return reader.backend().multiGet(ColumnFamily.HIST, keys, reader.options());
   }
 
   // A previous pair of the compact revision is below it, so it is gone, physically yet or not.
-  private boolean wantsPrevious(RevisionRow row) {
-    return row.showsPrevious()
-        && row.version().mod() > reader.state().compactRevision()
-        && wish.interest().inPrevious(row.key(), row.version().tombstone());
+  private boolean needsPrevKv(RevisionRow row) {
+    return row.hasPrevKv()
+        && row.version().modRevision() > reader.state().compactRevision()
+        && options.filter().needsPrevKv(row.key(), row.version().tombstone());
   }
 
-  private static KeyValue previousOf(RevisionRow row, byte @Nullable [] hist) {
+  private static KeyValue decodePrevious(RevisionRow row, byte @Nullable [] hist) {
     ByteString key = row.key();
     if (hist == null) {
-      throw new StorageException("no superseded version at revision " + row.before() + " of a key");
+      throw new StorageException(
+          "no superseded version at revision " + row.prevRevision() + " of a key");
     }
-    return VersionedValue.fromHist(row.before(), hist).toKeyValue(key);
+    return VersionedValue.decodeHistRow(row.prevRevision(), hist).toKeyValue(key);
   }
 
   @Override
   public void close() {
     if (!closed) {
       closed = true;
-      scan.close();
+      iterator.close();
       snapshot.release();
     }
   }

@@ -22,13 +22,13 @@ public final class KeyVersionScanner {
   private final Predicate<KeyVersion> visitor;
 
   /** Where what was shown last begins: versions shown from now on end there, or are deleted. */
-  private long newer;
+  private long lastVisitedRevision;
 
   private KeyVersionScanner(
       StoreReader reader, ByteString key, long before, Predicate<KeyVersion> visitor) {
     this.reader = reader;
     this.key = key;
-    this.newer = before;
+    this.lastVisitedRevision = before;
     this.visitor = visitor;
   }
 
@@ -38,39 +38,42 @@ public final class KeyVersionScanner {
    */
   public static void visit(
       StoreReader reader, ByteString key, long before, Predicate<KeyVersion> visitor) {
-    new KeyVersionScanner(reader, key, before, visitor).walk();
+    new KeyVersionScanner(reader, key, before, visitor).scan();
   }
 
-  private void walk() {
-    byte[] row = reader.engine().get(ColumnFamily.CUR, key.toByteArray(), reader.options());
-    VersionedValue newest = row == null ? null : VersionedValue.fromCur(row);
-    if (newest != null && newest.mod() < newer && !show(newest.mod(), newest)) {
+  private void scan() {
+    byte[] row = reader.backend().get(ColumnFamily.CUR, key.toByteArray(), reader.options());
+    VersionedValue newest = row == null ? null : VersionedValue.decodeCurRow(row);
+    if (newest != null
+        && newest.modRevision() < lastVisitedRevision
+        && !emit(newest.modRevision(), newest)) {
       return;
     }
-    byte[] from = KeyCodec.histKey(key, newer - 1);
-    byte[] end = KeyCodec.afterHistKey(from);
-    try (RowIterator scan =
-        reader.engine().scan(ColumnFamily.HIST, reader.snapshot(), from, end, true)) {
-      while (scan.valid() && past(KeyCodec.histMain(scan.key()), scan.value())) {
-        scan.next();
+    byte[] from = KeyCodec.histKey(key, lastVisitedRevision - 1);
+    byte[] end = KeyCodec.histUpperBound(from);
+    try (RowIterator iterator =
+        reader.backend().newIterator(ColumnFamily.HIST, reader.snapshot(), from, end, true)) {
+      while (iterator.isValid()
+          && visitSuperseded(KeyCodec.histRevision(iterator.key()), iterator.value())) {
+        iterator.next();
       }
     }
   }
 
-  private boolean past(long main, byte[] row) {
+  private boolean visitSuperseded(long main, byte[] row) {
     long superseded = VersionedValue.supersededAt(row);
     if (superseded <= reader.state().compactRevision()) {
       return false;
     }
-    if (superseded < newer && !show(superseded, null)) {
+    if (superseded < lastVisitedRevision && !emit(superseded, null)) {
       return false;
     }
     // One that was deleted in the revision that made it was never there.
-    return main == superseded || show(main, VersionedValue.fromHist(main, row));
+    return main == superseded || emit(main, VersionedValue.decodeHistRow(main, row));
   }
 
-  private boolean show(long revision, @Nullable VersionedValue version) {
-    newer = revision;
+  private boolean emit(long revision, @Nullable VersionedValue version) {
+    lastVisitedRevision = revision;
     return visitor.test(new KeyVersion(revision, version == null ? null : version.toKeyValue(key)));
   }
 }

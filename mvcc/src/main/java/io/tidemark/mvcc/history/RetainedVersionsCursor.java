@@ -30,15 +30,15 @@ import org.rocksdb.ReadOptions;
  * fetched for a few at a time, so that nobody waits long for a pause.
  */
 final class RetainedVersionsCursor implements AutoCloseable {
-  private static final int FIND_ROWS = 64;
+  private static final int SCAN_BATCH_ROWS = 64;
 
   /** So few that they may all be as large as a value can be. */
-  private static final int FETCH_ROWS = 8;
+  private static final int FETCH_BATCH_ROWS = 8;
 
   private static final Comparator<StoredRecord> BY_REVISION =
       Comparator.comparingLong(StoredRecord::main).thenComparingInt(StoredRecord::sub);
 
-  private static final Comparator<VersionRef> PLACE_ORDER =
+  private static final Comparator<VersionRef> REF_ORDER =
       Comparator.comparingLong(VersionRef::main)
           .thenComparing(VersionRef::key, KeyComparator::compare);
 
@@ -49,33 +49,33 @@ final class RetainedVersionsCursor implements AutoCloseable {
   private final long end;
 
   /** First revision with rows of {@code rev} that physical compaction hasn't passed. */
-  private final long unswept;
+  private final long firstUncompactedRevision;
 
-  private final Runnable pause;
+  private final Runnable throttle;
 
   /** Found, not fetched yet. */
-  private final ArrayDeque<VersionRef> places = new ArrayDeque<>();
+  private final ArrayDeque<VersionRef> pendingRefs = new ArrayDeque<>();
 
   private final ArrayDeque<StoredRecord> ready = new ArrayDeque<>();
 
   /** All that is older was found. */
   private long from;
 
-  RetainedVersionsCursor(StoreReader reader, Runnable pause) {
+  RetainedVersionsCursor(StoreReader reader, Runnable throttle) {
     this.reader = reader;
     this.options = new ReadOptions().setFillCache(false);
     if (reader.snapshot() != null) {
       options.setSnapshot(reader.snapshot());
     }
     this.end = Math.max(0, reader.state().compactRevision());
-    this.unswept = Math.min(end, sweptTo(reader, options));
-    this.pause = pause;
+    this.firstUncompactedRevision = Math.min(end, readCompactionPosition(reader, options));
+    this.throttle = throttle;
   }
 
-  private static long sweptTo(StoreReader reader, ReadOptions options) {
+  private static long readCompactionPosition(StoreReader reader, ReadOptions options) {
     try {
-      byte[] sweep = reader.engine().get(ColumnFamily.META, CompactionState.key(), options);
-      return sweep == null ? 0 : CompactionState.decode(sweep).main();
+      byte[] compaction = reader.backend().get(ColumnFamily.META, CompactionState.key(), options);
+      return compaction == null ? 0 : CompactionState.decode(compaction).nextMain();
     } catch (RuntimeException e) {
       options.close();
       throw e;
@@ -83,29 +83,31 @@ final class RetainedVersionsCursor implements AutoCloseable {
   }
 
   @Nullable StoredRecord next() {
-    while (ready.isEmpty() && (!places.isEmpty() || from < end)) {
-      pause.run();
-      if (places.isEmpty()) {
-        places.addAll(find());
+    while (ready.isEmpty() && (!pendingRefs.isEmpty() || from < end)) {
+      throttle.run();
+      if (pendingRefs.isEmpty()) {
+        pendingRefs.addAll(scanRefs());
       }
-      fetch(take());
+      fetch(takeBatch());
     }
     return ready.poll();
   }
 
   /** The places of the next revisions, as whole revisions. */
-  private Set<VersionRef> find() {
-    boolean swept = from < unswept;
-    long stop = swept ? unswept : end;
-    Set<VersionRef> found = new TreeSet<>(PLACE_ORDER);
-    try (RowIterator scan = scan(swept ? ColumnFamily.SETTLED : ColumnFamily.REV, stop)) {
-      for (; scan.valid(); scan.next()) {
-        byte[] row = scan.key();
-        long main = KeyCodec.main(row);
-        if (found.size() >= FIND_ROWS && main >= from) {
+  private Set<VersionRef> scanRefs() {
+    boolean compacted = from < firstUncompactedRevision;
+    long stop = compacted ? firstUncompactedRevision : end;
+    Set<VersionRef> found = new TreeSet<>(REF_ORDER);
+    try (RowIterator iterator =
+        openIterator(compacted ? ColumnFamily.SETTLED : ColumnFamily.REV, stop)) {
+      for (; iterator.isValid(); iterator.next()) {
+        byte[] row = iterator.key();
+        long main = KeyCodec.mainRevision(row);
+        if (found.size() >= SCAN_BATCH_ROWS && main >= from) {
           return found;
         }
-        ByteString key = swept ? KeyCodec.settledUserKey(row) : RevisionRow.copyOfKey(scan.value());
+        ByteString key =
+            compacted ? KeyCodec.settledUserKey(row) : RevisionRow.copyOfKey(iterator.value());
         found.add(new VersionRef(main, key));
         from = main + 1;
       }
@@ -115,20 +117,23 @@ final class RetainedVersionsCursor implements AutoCloseable {
   }
 
   /** Whole revisions, since only the records know their place inside one. */
-  private List<VersionRef> take() {
-    List<VersionRef> taken = new ArrayList<>(FETCH_ROWS);
+  private List<VersionRef> takeBatch() {
+    List<VersionRef> taken = new ArrayList<>(FETCH_BATCH_ROWS);
     long last = 0;
-    while (!places.isEmpty() && (taken.size() < FETCH_ROWS || places.element().main() == last)) {
-      VersionRef place = places.remove();
-      taken.add(place);
-      last = place.main();
+    while (!pendingRefs.isEmpty()
+        && (taken.size() < FETCH_BATCH_ROWS || pendingRefs.element().main() == last)) {
+      VersionRef ref = pendingRefs.remove();
+      taken.add(ref);
+      last = ref.main();
     }
     return taken;
   }
 
-  private RowIterator scan(ColumnFamily family, long stop) {
-    byte[] start = KeyCodec.fromMain(from);
-    return reader.engine().scan(family, reader.snapshot(), start, KeyCodec.fromMain(stop), false);
+  private RowIterator openIterator(ColumnFamily family, long stop) {
+    byte[] start = KeyCodec.revisionLowerBound(from);
+    return reader
+        .backend()
+        .newIterator(family, reader.snapshot(), start, KeyCodec.revisionLowerBound(stop), false);
   }
 
   private void fetch(List<VersionRef> taken) {
@@ -136,41 +141,42 @@ final class RetainedVersionsCursor implements AutoCloseable {
       return;
     }
     List<StoredRecord> records = new ArrayList<>(taken.size());
-    List<VersionRef> replaced = new ArrayList<>();
-    List<byte[]> keys = taken.stream().map(place -> place.key().toByteArray()).toList();
-    List<byte @Nullable []> newest = reader.engine().multiGet(ColumnFamily.CUR, keys, options);
+    List<VersionRef> superseded = new ArrayList<>();
+    List<byte[]> keys = taken.stream().map(ref -> ref.key().toByteArray()).toList();
+    List<byte @Nullable []> newest = reader.backend().multiGet(ColumnFamily.CUR, keys, options);
     int at = 0;
-    for (VersionRef place : taken) {
+    for (VersionRef ref : taken) {
       byte[] row = newest.get(at++);
-      if (row == null || BigEndian.getLong(row, 0) != place.main()) {
-        replaced.add(place);
+      if (row == null || BigEndian.getLong(row, 0) != ref.main()) {
+        superseded.add(ref);
       } else {
-        records.add(record(place, VersionedValue.fromCur(row)));
+        records.add(toRecord(ref, VersionedValue.decodeCurRow(row)));
       }
     }
-    fetchReplaced(replaced, records);
+    fetchSuperseded(superseded, records);
     records.sort(BY_REVISION);
     ready.addAll(records);
   }
 
-  private void fetchReplaced(List<VersionRef> replaced, Collection<StoredRecord> records) {
-    if (replaced.isEmpty()) {
+  private void fetchSuperseded(List<VersionRef> superseded, Collection<StoredRecord> records) {
+    if (superseded.isEmpty()) {
       return;
     }
     List<byte[]> keys =
-        replaced.stream().map(place -> KeyCodec.histKey(place.key(), place.main())).toList();
-    List<byte @Nullable []> rows = reader.engine().multiGet(ColumnFamily.HIST, keys, options);
+        superseded.stream().map(ref -> KeyCodec.histKey(ref.key(), ref.main())).toList();
+    List<byte @Nullable []> rows = reader.backend().multiGet(ColumnFamily.HIST, keys, options);
     for (int i = 0; i < rows.size(); i++) {
       byte[] row = rows.get(i);
       if (row != null && VersionedValue.supersededAt(row) > end) {
-        VersionRef place = replaced.get(i);
-        records.add(record(place, VersionedValue.fromHist(place.main(), row)));
+        VersionRef ref = superseded.get(i);
+        records.add(toRecord(ref, VersionedValue.decodeHistRow(ref.main(), row)));
       }
     }
   }
 
-  private static StoredRecord record(VersionRef place, VersionedValue version) {
-    return new StoredRecord(version.mod(), version.sub(), false, version.toKeyValue(place.key()));
+  private static StoredRecord toRecord(VersionRef ref, VersionedValue version) {
+    return new StoredRecord(
+        version.modRevision(), version.sub(), false, version.toKeyValue(ref.key()));
   }
 
   @Override

@@ -1,11 +1,13 @@
 package io.tidemark.mvcc.model;
 
-/** The revision is above the current one, which is {@link #bound()}. */
+/** The revision is above the current one, which is {@link #nearestRevision()}. */
 public final class FutureRevisionException extends RevisionException {
   private static final long serialVersionUID = 1L;
 
-  public FutureRevisionException(long asked, long revision) {
+  public FutureRevisionException(long requested, long revision) {
     super(
-        "revision " + asked + " is in the future, the newest one is " + revision, asked, revision);
+        "revision " + requested + " is in the future, the newest one is " + revision,
+        requested,
+        revision);
   }
 }

@@ -12,7 +12,7 @@ import java.nio.ByteBuffer;
  */
 public final class KeyComparator {
   /** So many bytes one by one cost less than allocating the four buffers. */
-  private static final int ONE_BY_ONE = 32;
+  private static final int BYTEWISE_THRESHOLD = 32;
 
   /** Long keys that agree in so many bytes probably share a long prefix. */
   private static final int PROBE_BYTES = 2;
@@ -22,19 +22,19 @@ public final class KeyComparator {
   /** As a {@link java.util.Comparator} does. */
   public static int compare(ByteString left, ByteString right) {
     int common = Math.min(left.size(), right.size());
-    int oneByOne = common > ONE_BY_ONE ? PROBE_BYTES : common;
-    for (int i = 0; i < oneByOne; i++) {
+    int bytewiseLength = common > BYTEWISE_THRESHOLD ? PROBE_BYTES : common;
+    for (int i = 0; i < bytewiseLength; i++) {
       int order = Byte.compareUnsigned(left.byteAt(i), right.byteAt(i));
       if (order != 0) {
         return order;
       }
     }
-    return common > ONE_BY_ONE
-        ? compareLong(left, right)
+    return common > BYTEWISE_THRESHOLD
+        ? compareLongKeys(left, right)
         : Integer.compare(left.size(), right.size());
   }
 
-  private static int compareLong(ByteString left, ByteString right) {
+  private static int compareLongKeys(ByteString left, ByteString right) {
     ByteBuffer one = left.asReadOnlyByteBuffer();
     ByteBuffer other = right.asReadOnlyByteBuffer();
     int at = one.mismatch(other);

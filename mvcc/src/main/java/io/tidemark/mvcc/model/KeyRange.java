@@ -44,11 +44,11 @@ public record KeyRange(ByteString key, ByteString rangeEnd) {
   }
 
   /** The narrowest range that has the keys of all these in it; every key when there are none. */
-  public static <T> KeyRange around(Iterable<T> all, Function<T, ByteString> keyOf) {
+  public static <T> KeyRange enclosing(Iterable<T> items, Function<T, ByteString> keyOf) {
     ByteString lowest = null;
     ByteString highest = ByteString.EMPTY;
-    for (T one : all) {
-      ByteString key = keyOf.apply(one);
+    for (T item : items) {
+      ByteString key = keyOf.apply(item);
       lowest = lowest == null || KeyComparator.compare(key, lowest) < 0 ? key : lowest;
       highest = KeyComparator.compare(key, highest) > 0 ? key : highest;
     }
@@ -61,18 +61,18 @@ public record KeyRange(ByteString key, ByteString rangeEnd) {
   }
 
   /** An interval that has this range and the other in it, and nothing beyond both. */
-  public KeyRange including(KeyRange other) {
+  public KeyRange span(KeyRange other) {
     ByteString lowest = KeyComparator.compare(key, other.key) <= 0 ? key : other.key;
     if (isUnbounded() || other.isUnbounded()) {
       return from(lowest);
     }
-    ByteString end = end();
-    ByteString otherEnd = other.end();
+    ByteString end = exclusiveEnd();
+    ByteString otherEnd = other.exclusiveEnd();
     return new KeyRange(lowest, KeyComparator.compare(end, otherEnd) >= 0 ? end : otherEnd);
   }
 
   /** The first key behind a range that has an end. */
-  public ByteString end() {
+  public ByteString exclusiveEnd() {
     return isSingle() ? key.concat(OPEN_END) : rangeEnd;
   }
 
@@ -90,11 +90,11 @@ public record KeyRange(ByteString key, ByteString rangeEnd) {
   }
 
   /** Whether a key can be in both, neither of which is empty. */
-  public boolean meets(KeyRange other) {
-    return reaches(other.key) && other.reaches(key);
+  public boolean intersects(KeyRange other) {
+    return endsAfter(other.key) && other.endsAfter(key);
   }
 
-  private boolean reaches(ByteString start) {
+  private boolean endsAfter(ByteString start) {
     return isUnbounded()
         || (isSingle()
             ? KeyComparator.compare(start, key) <= 0

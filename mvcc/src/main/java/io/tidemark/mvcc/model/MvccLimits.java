@@ -10,9 +10,10 @@ import java.time.Duration;
  * @param memtablesTotalBytes size of all memtables together at which they are written out
  * @param flushBytes written bytes after which the background flush runs
  * @param flushCommands commands after which the background flush runs
- * @param sliceRows rows that one slice of physical compaction looks at
- * @param slicePause pause between two slices of one compaction; none unless positive
- * @param reclaimBytes removed bytes after which freed space is handed back to the file system
+ * @param compactionBatchRows rows that one slice of physical compaction looks at
+ * @param compactionSleepInterval pause between two slices of one compaction; none unless positive
+ * @param reclaimThresholdBytes removed bytes after which freed space is handed back to the file
+ *     system
  * @param backgroundBytesPerSecond ceiling for flushes and compactions together; the engine goes as
  *     far below it as it can, to a twentieth, so that the log's writes find the disk free
  * @param openFiles SST files that RocksDB keeps open ({@code max_open_files})
@@ -23,15 +24,15 @@ public record MvccLimits(
     long memtablesTotalBytes,
     long flushBytes,
     int flushCommands,
-    int sliceRows,
-    Duration slicePause,
-    long reclaimBytes,
+    int compactionBatchRows,
+    Duration compactionSleepInterval,
+    long reclaimThresholdBytes,
     long backgroundBytesPerSecond,
     int openFiles) {
   private static final long MIB = 1024 * 1024;
 
   // No limit would mean that opening a store opens every file, thousands for some 10 GB.
-  private static final int OPEN_FILES_MAX = 100_000;
+  private static final int MAX_OPEN_FILES = 100_000;
 
   public MvccLimits {
     if (blockCacheBytes <= 0
@@ -39,8 +40,8 @@ public record MvccLimits(
         || memtablesTotalBytes < memtableBytes
         || flushBytes <= 0
         || flushCommands <= 0
-        || sliceRows <= 0
-        || reclaimBytes <= 0
+        || compactionBatchRows <= 0
+        || reclaimThresholdBytes <= 0
         || backgroundBytesPerSecond <= 0
         || openFiles <= 0) {
       throw new IllegalArgumentException("limits must be positive");
@@ -59,7 +60,7 @@ public record MvccLimits(
         Duration.ZERO,
         64 * MIB,
         256 * MIB,
-        OPEN_FILES_MAX);
+        MAX_OPEN_FILES);
   }
 
   /**
@@ -74,9 +75,9 @@ public record MvccLimits(
         memtables,
         flushBytes,
         flushCommands,
-        sliceRows,
-        slicePause,
-        reclaimBytes,
+        compactionBatchRows,
+        compactionSleepInterval,
+        reclaimThresholdBytes,
         backgroundBytesPerSecond,
         openFiles);
   }
@@ -89,23 +90,23 @@ public record MvccLimits(
         memtablesTotalBytes,
         flushBytes,
         flushCommands,
-        sliceRows,
-        slicePause,
-        reclaimBytes,
+        compactionBatchRows,
+        compactionSleepInterval,
+        reclaimThresholdBytes,
         backgroundBytesPerSecond,
-        Math.min(files, OPEN_FILES_MAX));
+        Math.min(files, MAX_OPEN_FILES));
   }
 
-  public MvccLimits withFlush(long bytes, int commands) {
+  public MvccLimits withFlushThresholds(long bytes, int commands) {
     return new MvccLimits(
         blockCacheBytes,
         memtableBytes,
         memtablesTotalBytes,
         bytes,
         commands,
-        sliceRows,
-        slicePause,
-        reclaimBytes,
+        compactionBatchRows,
+        compactionSleepInterval,
+        reclaimThresholdBytes,
         backgroundBytesPerSecond,
         openFiles);
   }
@@ -120,12 +121,12 @@ public record MvccLimits(
         flushCommands,
         rows,
         pause,
-        reclaimBytes,
+        reclaimThresholdBytes,
         backgroundBytesPerSecond,
         openFiles);
   }
 
-  public MvccLimits withSlices(int rows, long reclaimAfterBytes) {
+  public MvccLimits withCompactionThresholds(int rows, long reclaimAfterBytes) {
     return new MvccLimits(
         blockCacheBytes,
         memtableBytes,
@@ -133,7 +134,7 @@ public record MvccLimits(
         flushBytes,
         flushCommands,
         rows,
-        slicePause,
+        compactionSleepInterval,
         reclaimAfterBytes,
         backgroundBytesPerSecond,
         openFiles);
@@ -146,9 +147,9 @@ public record MvccLimits(
         memtablesTotalBytes,
         flushBytes,
         flushCommands,
-        sliceRows,
-        slicePause,
-        reclaimBytes,
+        compactionBatchRows,
+        compactionSleepInterval,
+        reclaimThresholdBytes,
         bytes,
         openFiles);
   }

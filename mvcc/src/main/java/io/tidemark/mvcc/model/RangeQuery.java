@@ -24,7 +24,7 @@ public record RangeQuery(
   }
 
   /** Whether every pair of the range has to be read, whatever the limit. */
-  public boolean searches() {
+  public boolean requiresFullScan() {
     return !countOnly && !(isInKeyOrder() && bounds.isUnset());
   }
 

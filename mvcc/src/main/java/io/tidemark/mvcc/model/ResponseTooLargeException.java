@@ -4,7 +4,7 @@ package io.tidemark.mvcc.model;
 public final class ResponseTooLargeException extends RuntimeException {
   private static final long serialVersionUID = 1;
 
-  public ResponseTooLargeException(long bytesMax) {
-    super("an answer may have " + bytesMax + " bytes");
+  public ResponseTooLargeException(long maxBytes) {
+    super("an answer may have " + maxBytes + " bytes");
   }
 }

@@ -6,13 +6,13 @@ import java.util.List;
  * Everything that happened in one revision.
  *
  * @param changes in the order in which they were made
- * @param bytes memory accounted for this batch, previous pairs included; {@link #NOT_HELD} if it
+ * @param bytes memory accounted for this batch, previous pairs included; {@link #NOT_LOADED} if it
  *     would be too much: then there are no changes here, and the store has them
  * @param span has the keys of changes that aren't here in it
  */
 public record RevisionBatch(long revision, List<Change> changes, long bytes, KeyRange span) {
   /** More than anybody keeps, and not so much that sums overflow. */
-  public static final long NOT_HELD = Long.MAX_VALUE / 2;
+  public static final long NOT_LOADED = Long.MAX_VALUE / 2;
 
   public RevisionBatch {
     changes = List.copyOf(changes);
@@ -24,16 +24,16 @@ public record RevisionBatch(long revision, List<Change> changes, long bytes, Key
   }
 
   /** Without its changes. */
-  public static RevisionBatch notHeld(long revision, KeyRange span) {
-    return new RevisionBatch(revision, List.of(), NOT_HELD, span);
+  public static RevisionBatch notLoaded(long revision, KeyRange span) {
+    return new RevisionBatch(revision, List.of(), NOT_LOADED, span);
   }
 
-  public boolean isHeld() {
-    return bytes != NOT_HELD;
+  public boolean isLoaded() {
+    return bytes != NOT_LOADED;
   }
 
   /** The same changes without the versions that they replaced. */
-  public RevisionBatch withoutPrevious() {
+  public RevisionBatch withoutPrevKv() {
     List<Change> stripped =
         changes.stream()
             .map(change -> new Change(change.deletion(), change.current(), null))
@@ -42,9 +42,9 @@ public record RevisionBatch(long revision, List<Change> changes, long bytes, Key
   }
 
   /** The same without its changes, if they are here. */
-  public RevisionBatch left() {
-    return isHeld()
-        ? notHeld(revision, KeyRange.around(changes, change -> change.current().getKey()))
+  public RevisionBatch withoutChanges() {
+    return isLoaded()
+        ? notLoaded(revision, KeyRange.enclosing(changes, change -> change.current().getKey()))
         : this;
   }
 }

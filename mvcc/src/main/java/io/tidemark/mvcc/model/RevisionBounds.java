@@ -1,17 +1,21 @@
 package io.tidemark.mvcc.model;
 
 /** Inclusive filters on a key's revisions; a bound of 0 is unset. */
-public record RevisionBounds(long minMod, long maxMod, long minCreate, long maxCreate) {
+public record RevisionBounds(
+    long minModRevision, long maxModRevision, long minCreateRevision, long maxCreateRevision) {
   public static final RevisionBounds NONE = new RevisionBounds(0, 0, 0, 0);
 
   public boolean isUnset() {
-    return minMod == 0 && maxMod == 0 && minCreate == 0 && maxCreate == 0;
+    return minModRevision == 0
+        && maxModRevision == 0
+        && minCreateRevision == 0
+        && maxCreateRevision == 0;
   }
 
-  public boolean admit(long mod, long create) {
-    return (minMod == 0 || mod >= minMod)
-        && (maxMod == 0 || mod <= maxMod)
-        && (minCreate == 0 || create >= minCreate)
-        && (maxCreate == 0 || create <= maxCreate);
+  public boolean matches(long modRevision, long createRevision) {
+    return (minModRevision == 0 || modRevision >= minModRevision)
+        && (maxModRevision == 0 || modRevision <= maxModRevision)
+        && (minCreateRevision == 0 || createRevision >= minCreateRevision)
+        && (maxCreateRevision == 0 || createRevision <= maxCreateRevision);
   }
 }

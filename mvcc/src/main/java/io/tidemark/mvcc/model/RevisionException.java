@@ -5,22 +5,22 @@ public abstract sealed class RevisionException extends RuntimeException
     permits CompactedException, FutureRevisionException {
   private static final long serialVersionUID = 1L;
 
-  private final long asked;
-  private final long bound;
+  private final long requestedRevision;
+  private final long nearestRevision;
 
-  RevisionException(String message, long asked, long bound) {
+  RevisionException(String message, long requestedRevision, long nearestRevision) {
     super(message, null, false, false);
-    this.asked = asked;
-    this.bound = bound;
+    this.requestedRevision = requestedRevision;
+    this.nearestRevision = nearestRevision;
   }
 
   /** The revision that was asked for. */
-  public long asked() {
-    return asked;
+  public long requestedRevision() {
+    return requestedRevision;
   }
 
   /** The nearest revision that could have been read. */
-  public long bound() {
-    return bound;
+  public long nearestRevision() {
+    return nearestRevision;
   }
 }

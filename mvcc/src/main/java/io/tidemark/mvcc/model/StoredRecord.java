@@ -9,6 +9,6 @@ import io.tidemark.api.mvccpb.KeyValue;
  * @param sub place inside the revision, from 0
  * @param tombstone whether the key was deleted; the pair then holds the key and nothing else that
  *     matters
- * @param pair the key as it is from there on
+ * @param kv the key as it is from there on
  */
-public record StoredRecord(long main, int sub, boolean tombstone, KeyValue pair) {}
+public record StoredRecord(long main, int sub, boolean tombstone, KeyValue kv) {}

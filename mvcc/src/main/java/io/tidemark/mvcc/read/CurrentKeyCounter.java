@@ -25,7 +25,7 @@ final class CurrentKeyCounter {
   }
 
   /** Keys in {@code [from, end)}; null for no end. */
-  static long of(StoreReader reader, byte[] from, byte @Nullable [] end) {
+  static long count(StoreReader reader, byte[] from, byte @Nullable [] end) {
     return new CurrentKeyCounter(reader).count(Level.GROUPS, from, end, end == null);
   }
 
@@ -34,45 +34,47 @@ final class CurrentKeyCounter {
    */
   private long count(Level level, byte[] from, byte @Nullable [] end, boolean aligned) {
     return switch (level) {
-      case GROUPS -> spans(CountKeyCodec.GROUP, Level.BUCKETS, from, end, aligned);
-      case BUCKETS -> spans(CountKeyCodec.BUCKET, Level.KEYS, from, end, aligned);
-      case KEYS -> keys(from, end);
+      case GROUPS -> countSpans(CountKeyCodec.GROUP, Level.BUCKETS, from, end, aligned);
+      case BUCKETS -> countSpans(CountKeyCodec.BUCKET, Level.KEYS, from, end, aligned);
+      case KEYS -> countKeys(from, end);
     };
   }
 
-  private long spans(byte code, Level below, byte[] from, byte @Nullable [] end, boolean aligned) {
+  private long countSpans(
+      byte code, Level nextLevel, byte[] from, byte @Nullable [] end, boolean aligned) {
     byte[] first = null;
     byte[] last = null;
     long keys = 0;
     long lastKeys = 0;
-    byte[] bound = end == null ? CountKeyCodec.afterSpans(code) : CountKeyCodec.spanKey(code, end);
+    byte[] bound =
+        end == null ? CountKeyCodec.spansUpperBound(code) : CountKeyCodec.spanKey(code, end);
     byte[] start = CountKeyCodec.spanKey(code, from);
-    try (RowIterator scan =
-        reader.engine().scan(ColumnFamily.COUNT, reader.snapshot(), start, bound, true)) {
-      for (; scan.valid(); scan.next()) {
-        last = scan.key();
+    try (RowIterator iterator =
+        reader.backend().newIterator(ColumnFamily.COUNT, reader.snapshot(), start, bound, true)) {
+      for (; iterator.isValid(); iterator.next()) {
+        last = iterator.key();
         first = first == null ? last : first;
         keys += lastKeys;
-        lastKeys = CountSpan.keys(scan.value());
+        lastKeys = CountSpan.decodeKeyCount(iterator.value());
       }
     }
     if (first == null || last == null) {
-      return count(below, from, end, aligned);
+      return count(nextLevel, from, end, aligned);
     }
     byte[] firstStart = CountKeyCodec.spanStart(first);
     if (!Arrays.equals(from, firstStart)) {
-      keys += count(below, from, firstStart, true);
+      keys += count(nextLevel, from, firstStart, true);
     }
     return aligned
         ? keys + lastKeys
-        : keys + count(below, CountKeyCodec.spanStart(last), end, false);
+        : keys + count(nextLevel, CountKeyCodec.spanStart(last), end, false);
   }
 
-  private long keys(byte[] from, byte @Nullable [] end) {
+  private long countKeys(byte[] from, byte @Nullable [] end) {
     long keys = 0;
     try (RowIterator live =
-        reader.engine().scan(ColumnFamily.LIVE, reader.snapshot(), from, end, true)) {
-      for (; live.valid(); live.next()) {
+        reader.backend().newIterator(ColumnFamily.LIVE, reader.snapshot(), from, end, true)) {
+      for (; live.isValid(); live.next()) {
         keys++;
       }
     }

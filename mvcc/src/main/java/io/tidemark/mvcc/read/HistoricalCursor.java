@@ -11,18 +11,18 @@ import java.util.Arrays;
  */
 final class HistoricalCursor extends KeyValueCursor {
   private final RowIterator current;
-  private final SupersededVersionIterator past;
+  private final SupersededVersionIterator superseded;
   private final long revision;
   private byte[] curKey = {};
   private byte[] curRow = {};
-  private byte[] pastKey = {};
+  private byte[] supersededKey = {};
   private boolean started;
   private boolean hasCurrent;
-  private boolean hasPast;
+  private boolean hasSuperseded;
 
-  HistoricalCursor(RowIterator current, SupersededVersionIterator past, long revision) {
+  HistoricalCursor(RowIterator current, SupersededVersionIterator superseded, long revision) {
     this.current = current;
-    this.past = past;
+    this.superseded = superseded;
     this.revision = revision;
   }
 
@@ -30,25 +30,26 @@ final class HistoricalCursor extends KeyValueCursor {
   public boolean next() {
     if (!started) {
       started = true;
-      findCurrent();
-      findPast();
+      advanceCurrent();
+      advanceSuperseded();
     }
-    if (!hasCurrent && !hasPast) {
+    if (!hasCurrent && !hasSuperseded) {
       return false;
     }
-    if (hasCurrent && (!hasPast || Arrays.compareUnsigned(curKey, pastKey) < 0)) {
-      showCur(curKey, curRow);
+    if (hasCurrent && (!hasSuperseded || Arrays.compareUnsigned(curKey, supersededKey) < 0)) {
+      setFromCurRow(curKey, curRow);
       current.next();
-      findCurrent();
+      advanceCurrent();
       return true;
     }
-    showHist(pastKey, KeyCodec.histMain(past.histKey()), past.histRow());
-    findPast();
+    setFromHistRow(
+        supersededKey, KeyCodec.histRevision(superseded.histKey()), superseded.histRow());
+    advanceSuperseded();
     return true;
   }
 
-  private void findCurrent() {
-    while (current.valid()) {
+  private void advanceCurrent() {
+    while (current.isValid()) {
       curRow = current.value();
       if (BigEndian.getLong(curRow, 0) <= revision) {
         curKey = current.key();
@@ -60,16 +61,16 @@ final class HistoricalCursor extends KeyValueCursor {
     hasCurrent = false;
   }
 
-  private void findPast() {
-    hasPast = past.next();
-    if (hasPast) {
-      pastKey = KeyCodec.histUserKey(past.histKey());
+  private void advanceSuperseded() {
+    hasSuperseded = superseded.next();
+    if (hasSuperseded) {
+      supersededKey = KeyCodec.histUserKey(superseded.histKey());
     }
   }
 
   @Override
   public void close() {
-    past.close();
+    superseded.close();
     current.close();
   }
 }

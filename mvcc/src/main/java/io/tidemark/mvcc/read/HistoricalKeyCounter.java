@@ -14,21 +14,21 @@ import org.jspecify.annotations.Nullable;
  * revisions since, two look-ups each. One thread.
  */
 final class HistoricalKeyCounter implements AutoCloseable {
-  private final CountIndexConfig shape;
-  private final CountRollupProgress marks;
-  private final RowIterator scan;
+  private final CountIndexConfig indexConfig;
+  private final CountRollupProgress progress;
+  private final RowIterator iterator;
   private final byte[] from;
   private final byte @Nullable [] end;
 
   private HistoricalKeyCounter(
-      CountIndexConfig shape,
-      CountRollupProgress marks,
-      RowIterator scan,
+      CountIndexConfig indexConfig,
+      CountRollupProgress progress,
+      RowIterator iterator,
       byte[] from,
       byte @Nullable [] end) {
-    this.shape = shape;
-    this.marks = marks;
-    this.scan = scan;
+    this.indexConfig = indexConfig;
+    this.progress = progress;
+    this.iterator = iterator;
     this.from = from;
     this.end = end;
   }
@@ -39,18 +39,19 @@ final class HistoricalKeyCounter implements AutoCloseable {
    * @param end null for no end
    * @param revision at least the compact revision
    */
-  static long since(StoreReader reader, byte[] from, byte @Nullable [] end, long revision) {
-    RocksDbBackend engine = reader.engine();
+  static long deltaSince(StoreReader reader, byte[] from, byte @Nullable [] end, long revision) {
+    RocksDbBackend backend = reader.backend();
     // Before the scan: what the marks promise is there in any later state.
-    CountRollupProgress marks =
+    CountRollupProgress progress =
         CountRollupProgress.decode(
-            engine.shape(),
-            engine.get(ColumnFamily.META, CountRollupProgress.key(), reader.options()));
-    byte[] first = CountKeyCodec.runKey(0, revision + 1);
-    RowIterator scan = engine.scan(ColumnFamily.COUNT, reader.snapshot(), first, null, true);
-    try (HistoricalKeyCounter turnover =
-        new HistoricalKeyCounter(engine.shape(), marks, scan, from, end)) {
-      return turnover.sum(revision + 1, reader.state().revision() + 1);
+            backend.countIndexConfig(),
+            backend.get(ColumnFamily.META, CountRollupProgress.key(), reader.options()));
+    byte[] first = CountKeyCodec.rollupKey(0, revision + 1);
+    RowIterator iterator =
+        backend.newIterator(ColumnFamily.COUNT, reader.snapshot(), first, null, true);
+    try (HistoricalKeyCounter counter =
+        new HistoricalKeyCounter(backend.countIndexConfig(), progress, iterator, from, end)) {
+      return counter.sum(revision + 1, reader.state().revision() + 1);
     }
   }
 
@@ -58,62 +59,66 @@ final class HistoricalKeyCounter implements AutoCloseable {
     long sum = 0;
     long at = first;
     while (at < stop) {
-      int level = marks.levelAt(shape, at);
+      int level = progress.levelAt(indexConfig, at);
       if (level > 0) {
-        sum += run(level, at);
-        at += shape.revisions(level);
+        sum += sumRollup(level, at);
+        at += indexConfig.revisionsPerRollup(level);
       } else {
-        long next = at < marks.built(1) ? Math.min(stop, shape.runFrom(1, at + 1)) : stop;
-        sum += singles(at, next);
+        long next =
+            at < progress.builtUpTo(1)
+                ? Math.min(stop, indexConfig.ceilingRollupStart(1, at + 1))
+                : stop;
+        sum += sumSingleRevisions(at, next);
         at = next;
       }
     }
     return sum;
   }
 
-  private long run(int level, long first) {
+  private long sumRollup(int level, long first) {
     // Behind the run, but no row of the next one: those may begin with the empty key.
-    byte[] behind =
+    byte[] upperBound =
         end == null
-            ? CountKeyCodec.runKey(level, first + shape.revisions(level) - 1)
-            : CountKeyCodec.runKey(level, first, end);
-    if (!seekBack(level, first, behind)) {
+            ? CountKeyCodec.rollupKey(level, first + indexConfig.revisionsPerRollup(level) - 1)
+            : CountKeyCodec.rollupKey(level, first, end);
+    if (!seekForPrev(level, first, upperBound)) {
       return 0;
     }
-    long belowEnd = CountRollupRowReader.below(scan.key(), scan.value(), end);
-    boolean hasEarlier = seekBack(level, first, CountKeyCodec.runKey(level, first, from));
+    long belowEnd = CountRollupRowReader.sumBelow(iterator.key(), iterator.value(), end);
+    boolean hasEarlier = seekForPrev(level, first, CountKeyCodec.rollupKey(level, first, from));
     return hasEarlier
-        ? belowEnd - CountRollupRowReader.below(scan.key(), scan.value(), from)
+        ? belowEnd - CountRollupRowReader.sumBelow(iterator.key(), iterator.value(), from)
         : belowEnd;
   }
 
   /** Moves to the last row at or before {@code key}; false if it isn't one of this run. */
-  private boolean seekBack(int level, long first, byte[] key) {
-    scan.seekForPrev(key);
-    if (!scan.valid()) {
+  private boolean seekForPrev(int level, long first, byte[] key) {
+    iterator.seekForPrev(key);
+    if (!iterator.isValid()) {
       return false;
     }
-    byte[] found = scan.key();
-    return CountKeyCodec.isOfLevel(level, found) && CountKeyCodec.runFirst(found) == first;
+    byte[] found = iterator.key();
+    return CountKeyCodec.hasLevel(level, found)
+        && CountKeyCodec.rollupStartRevision(found) == first;
   }
 
-  private long singles(long first, long stop) {
+  private long sumSingleRevisions(long first, long stop) {
     long sum = 0;
-    for (scan.seek(CountKeyCodec.runKey(0, first)); scan.valid(); scan.next()) {
-      byte[] key = scan.key();
-      if (!CountKeyCodec.isOfLevel(0, key) || CountKeyCodec.runFirst(key) >= stop) {
+    for (iterator.seek(CountKeyCodec.rollupKey(0, first)); iterator.isValid(); iterator.next()) {
+      byte[] key = iterator.key();
+      if (!CountKeyCodec.hasLevel(0, key) || CountKeyCodec.rollupStartRevision(key) >= stop) {
         break;
       }
-      byte[] value = scan.value();
+      byte[] value = iterator.value();
       sum +=
-          CountRollupRowReader.below(key, value, end)
-              - CountRollupRowReader.below(key, value, from);
+          CountRollupRowReader.sumBelow(key, value, end)
+              - CountRollupRowReader.sumBelow(key, value, from);
     }
     return sum;
   }
 
   @Override
   public void close() {
-    scan.close();
+    iterator.close();
   }
 }

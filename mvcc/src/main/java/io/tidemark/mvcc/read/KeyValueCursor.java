@@ -13,9 +13,9 @@ import io.tidemark.mvcc.schema.VersionedValue;
  */
 public abstract class KeyValueCursor implements AutoCloseable {
   public byte[] key = {};
-  long mod;
+  long modRevision;
   int sub;
-  long create;
+  long createRevision;
   long version;
   long lease;
   byte[] buffer = {};
@@ -31,8 +31,8 @@ public abstract class KeyValueCursor implements AutoCloseable {
   final KeyValue toKeyValue() {
     return KeyValue.newBuilder()
         .setKey(UnsafeByteOperations.unsafeWrap(key))
-        .setCreateRevision(create)
-        .setModRevision(mod)
+        .setCreateRevision(createRevision)
+        .setModRevision(modRevision)
         .setVersion(version)
         .setValue(UnsafeByteOperations.unsafeWrap(buffer, valueOffset, valueLength))
         .setLease(lease)
@@ -41,14 +41,14 @@ public abstract class KeyValueCursor implements AutoCloseable {
 
   public final VersionedValue toVersion() {
     ByteString value = UnsafeByteOperations.unsafeWrap(buffer, valueOffset, valueLength);
-    return new VersionedValue(mod, sub, create, version, lease, value, false);
+    return new VersionedValue(modRevision, sub, createRevision, version, lease, value, false);
   }
 
-  final void showCur(byte[] curKey, byte[] row) {
+  final void setFromCurRow(byte[] curKey, byte[] row) {
     key = curKey;
-    mod = BigEndian.getLong(row, 0);
+    modRevision = BigEndian.getLong(row, 0);
     sub = BigEndian.getInt(row, 8);
-    create = BigEndian.getLong(row, 12);
+    createRevision = BigEndian.getLong(row, 12);
     version = BigEndian.getLong(row, 20);
     lease = BigEndian.getLong(row, 28);
     buffer = row;
@@ -56,11 +56,11 @@ public abstract class KeyValueCursor implements AutoCloseable {
     valueLength = row.length - VersionedValue.CUR_HEADER_BYTES;
   }
 
-  final void showHist(byte[] userKey, long main, byte[] row) {
+  final void setFromHistRow(byte[] userKey, long main, byte[] row) {
     key = userKey;
-    mod = main;
+    modRevision = main;
     sub = BigEndian.getInt(row, 0);
-    create = BigEndian.getLong(row, 4);
+    createRevision = BigEndian.getLong(row, 4);
     version = BigEndian.getLong(row, 12);
     lease = BigEndian.getLong(row, 20);
     buffer = row;
@@ -68,23 +68,23 @@ public abstract class KeyValueCursor implements AutoCloseable {
     valueLength = row.length - VersionedValue.HIST_HEADER_BYTES;
   }
 
-  public final void show(ByteString shownKey, VersionedValue shown) {
-    key = shownKey.toByteArray();
-    mod = shown.mod();
-    sub = shown.sub();
-    create = shown.create();
-    version = shown.version();
-    lease = shown.lease();
-    buffer = shown.value().toByteArray();
+  public final void set(ByteString newKey, VersionedValue source) {
+    key = newKey.toByteArray();
+    modRevision = source.modRevision();
+    sub = source.sub();
+    createRevision = source.createRevision();
+    version = source.version();
+    lease = source.lease();
+    buffer = source.value().toByteArray();
     valueOffset = 0;
     valueLength = buffer.length;
   }
 
-  public final void showSameAs(KeyValueCursor other) {
+  public final void copyFrom(KeyValueCursor other) {
     key = other.key;
-    mod = other.mod;
+    modRevision = other.modRevision;
     sub = other.sub;
-    create = other.create;
+    createRevision = other.createRevision;
     version = other.version;
     lease = other.lease;
     buffer = other.buffer;

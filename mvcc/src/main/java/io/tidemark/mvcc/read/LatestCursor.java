@@ -4,28 +4,28 @@ import io.tidemark.mvcc.rocksdb.RowIterator;
 
 /** The newest version of every key: a plain scan of {@code cur}. */
 final class LatestCursor extends KeyValueCursor {
-  private final RowIterator scan;
+  private final RowIterator iterator;
   private boolean started;
 
-  LatestCursor(RowIterator scan) {
-    this.scan = scan;
+  LatestCursor(RowIterator iterator) {
+    this.iterator = iterator;
   }
 
   @Override
   public boolean next() {
     if (started) {
-      scan.next();
+      iterator.next();
     }
     started = true;
-    if (!scan.valid()) {
+    if (!iterator.isValid()) {
       return false;
     }
-    showCur(scan.key(), scan.value());
+    setFromCurRow(iterator.key(), iterator.value());
     return true;
   }
 
   @Override
   public void close() {
-    scan.close();
+    iterator.close();
   }
 }

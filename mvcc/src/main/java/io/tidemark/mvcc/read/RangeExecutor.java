@@ -13,10 +13,10 @@ public final class RangeExecutor {
   private RangeExecutor() {}
 
   /**
-   * @param bytesMax of the entries
+   * @param maxBytes of the entries
    * @throws ResponseTooLargeException above that
    */
-  public static RangeResult answer(RevisionReader source, RangeQuery query, long bytesMax) {
+  public static RangeResult execute(RevisionReader source, RangeQuery query, long maxBytes) {
     long revision = source.resolve(query.revision());
     if (query.range().isEmpty()) {
       return RangeResult.EMPTY;
@@ -25,44 +25,45 @@ public final class RangeExecutor {
       return new RangeResult(ByteString.EMPTY, 0, source.count(query.range(), revision), false);
     }
     if (!query.isInKeyOrder()) {
-      return sorted(source, query, revision, new RangeKvsEncoder(bytesMax));
+      return readSorted(source, query, revision, new RangeKvsEncoder(maxBytes));
     }
     return query.bounds().isUnset()
-        ? inKeyOrder(source, query, revision, new RangeKvsEncoder(bytesMax))
-        : filtered(source, query, revision, new RangeKvsEncoder(bytesMax));
+        ? readInKeyOrder(source, query, revision, new RangeKvsEncoder(maxBytes))
+        : readFiltered(source, query, revision, new RangeKvsEncoder(maxBytes));
   }
 
   /** Reads no further than the limit; what is left is only counted. */
-  private static RangeResult inKeyOrder(
+  private static RangeResult readInKeyOrder(
       RevisionReader source, RangeQuery query, long revision, RangeKvsEncoder out) {
     int size = 0;
-    ByteString firstLeftOut = null;
+    ByteString firstOmittedKey = null;
     try (KeyValueCursor cursor = source.cursor(query.range(), revision)) {
       while (cursor.next()) {
         if (query.limit() > 0 && size == query.limit()) {
-          firstLeftOut = UnsafeByteOperations.unsafeWrap(cursor.key);
+          firstOmittedKey = UnsafeByteOperations.unsafeWrap(cursor.key);
           break;
         }
         out.append(cursor, !query.keysOnly());
         size++;
       }
     }
-    if (firstLeftOut == null) {
+    if (firstOmittedKey == null) {
       return new RangeResult(out.finish(), size, size, false);
     }
-    long left = source.count(new KeyRange(firstLeftOut, query.range().rangeEnd()), revision);
-    return new RangeResult(out.finish(), size, size + left, true);
+    long remaining =
+        source.count(new KeyRange(firstOmittedKey, query.range().rangeEnd()), revision);
+    return new RangeResult(out.finish(), size, size + remaining, true);
   }
 
   /** Reads on until one more row than the limit passes the filters, which the count ignores. */
-  private static RangeResult filtered(
+  private static RangeResult readFiltered(
       RevisionReader source, RangeQuery query, long revision, RangeKvsEncoder out) {
     int size = 0;
     long seen = 0;
     try (KeyValueCursor cursor = source.cursor(query.range(), revision)) {
       while (cursor.next()) {
         seen++;
-        if (!query.bounds().admit(cursor.mod, cursor.create)) {
+        if (!query.bounds().matches(cursor.modRevision, cursor.createRevision)) {
           continue;
         }
         if (query.limit() > 0 && size == query.limit()) {
@@ -80,30 +81,30 @@ public final class RangeExecutor {
    * key, a limit and no filters, the first {@code limit + 1} keys are taken and only they are
    * sorted.
    */
-  private static RangeResult sorted(
+  private static RangeResult readSorted(
       RevisionReader source, RangeQuery query, long revision, RangeKvsEncoder out) {
-    boolean cutFirst =
+    boolean limitBeforeSort =
         query.order() == SortOrder.NONE && query.bounds().isUnset() && query.limit() > 0;
-    RangeSorter rows = new RangeSorter(query, out);
+    RangeSorter sorter = new RangeSorter(query, out);
     long count = 0;
-    long admitted = 0;
+    long matched = 0;
     try (KeyValueCursor cursor = source.cursor(query.range(), revision)) {
       while (cursor.next()) {
         count++;
-        if (query.bounds().admit(cursor.mod, cursor.create)) {
-          admitted++;
-          rows.add(cursor);
+        if (query.bounds().matches(cursor.modRevision, cursor.createRevision)) {
+          matched++;
+          sorter.add(cursor);
         }
-        if (cutFirst && admitted > query.limit()) {
+        if (limitBeforeSort && matched > query.limit()) {
           break;
         }
       }
     }
-    boolean more = query.limit() > 0 && admitted > query.limit();
-    if (cutFirst && more) {
+    boolean more = query.limit() > 0 && matched > query.limit();
+    if (limitBeforeSort && more) {
       count = source.count(query.range(), revision);
     }
-    int size = rows.drain();
+    int size = sorter.drain();
     return new RangeResult(out.finish(), size, count, more);
   }
 }

@@ -20,20 +20,20 @@ final class RangeKvsEncoder {
   private static final int VALUE_TAG = 0x2A;
   private static final int LEASE_TAG = 0x30;
   private static final int MAX_OVERHEAD_BYTES = 64;
-  private static final int FIRST_CAPACITY = 512;
-  private static final int PIECE_BYTES = 1024 * 1024;
-  private static final long PROTOBUF_BYTES_MAX = 1L << 30;
+  private static final int INITIAL_CAPACITY = 512;
+  private static final int CHUNK_BYTES = 1024 * 1024;
+  private static final long MAX_PROTOBUF_BYTES = 1L << 30;
 
-  private final long bytesMax;
-  private ByteString pieces = ByteString.EMPTY;
-  private byte[] buffer = new byte[FIRST_CAPACITY];
+  private final long maxBytes;
+  private ByteString chunks = ByteString.EMPTY;
+  private byte[] buffer = new byte[INITIAL_CAPACITY];
   private int size;
 
   /**
-   * @param bytesMax of the answer; {@link #append} throws above that
+   * @param maxBytes of the answer; {@link #append} throws above that
    */
-  RangeKvsEncoder(long bytesMax) {
-    this.bytesMax = Math.min(bytesMax, PROTOBUF_BYTES_MAX);
+  RangeKvsEncoder(long maxBytes) {
+    this.maxBytes = Math.min(maxBytes, MAX_PROTOBUF_BYTES);
   }
 
   /**
@@ -41,63 +41,63 @@ final class RangeKvsEncoder {
    *
    * @throws ResponseTooLargeException if they are too many
    */
-  void requireRoom(long bytes) {
-    if (pieces.size() + (long) size + bytes > bytesMax) {
-      throw new ResponseTooLargeException(bytesMax);
+  void checkSizeLimit(long bytes) {
+    if (chunks.size() + (long) size + bytes > maxBytes) {
+      throw new ResponseTooLargeException(maxBytes);
     }
   }
 
   void append(KeyValueCursor entry, boolean withValue) {
     int valueLength = withValue ? entry.valueLength : 0;
     int length =
-        bytesSize(entry.key.length)
-            + numberSize(entry.create)
-            + numberSize(entry.mod)
-            + numberSize(entry.version)
-            + bytesSize(valueLength)
-            + numberSize(entry.lease);
-    reserve(Math.addExact(length, MAX_OVERHEAD_BYTES));
+        bytesFieldSize(entry.key.length)
+            + varintFieldSize(entry.createRevision)
+            + varintFieldSize(entry.modRevision)
+            + varintFieldSize(entry.version)
+            + bytesFieldSize(valueLength)
+            + varintFieldSize(entry.lease);
+    ensureCapacity(Math.addExact(length, MAX_OVERHEAD_BYTES));
     buffer[size++] = KVS_TAG;
-    varint(length);
-    bytes(KEY_TAG, entry.key, 0, entry.key.length);
-    number(CREATE_TAG, entry.create);
-    number(MOD_TAG, entry.mod);
-    number(VERSION_TAG, entry.version);
-    bytes(VALUE_TAG, entry.buffer, entry.valueOffset, valueLength);
-    number(LEASE_TAG, entry.lease);
+    writeVarint(length);
+    writeBytesField(KEY_TAG, entry.key, 0, entry.key.length);
+    writeVarintField(CREATE_TAG, entry.createRevision);
+    writeVarintField(MOD_TAG, entry.modRevision);
+    writeVarintField(VERSION_TAG, entry.version);
+    writeBytesField(VALUE_TAG, entry.buffer, entry.valueOffset, valueLength);
+    writeVarintField(LEASE_TAG, entry.lease);
   }
 
   /** Hands the bytes over; nothing may be appended afterwards. */
   ByteString finish() {
-    return size == 0 ? pieces : pieces.concat(UnsafeByteOperations.unsafeWrap(buffer, 0, size));
+    return size == 0 ? chunks : chunks.concat(UnsafeByteOperations.unsafeWrap(buffer, 0, size));
   }
 
   // Absent means zero or empty on the wire: such fields are left out.
-  private static int numberSize(long value) {
+  private static int varintFieldSize(long value) {
     return value == 0 ? 0 : 1 + CodedOutputStream.computeUInt64SizeNoTag(value);
   }
 
-  private static int bytesSize(int length) {
+  private static int bytesFieldSize(int length) {
     return length == 0 ? 0 : 1 + CodedOutputStream.computeUInt32SizeNoTag(length) + length;
   }
 
-  private void number(int tag, long value) {
+  private void writeVarintField(int tag, long value) {
     if (value != 0) {
       buffer[size++] = (byte) tag;
-      varint(value);
+      writeVarint(value);
     }
   }
 
-  private void bytes(int tag, byte[] from, int offset, int length) {
+  private void writeBytesField(int tag, byte[] from, int offset, int length) {
     if (length != 0) {
       buffer[size++] = (byte) tag;
-      varint(length);
+      writeVarint(length);
       System.arraycopy(from, offset, buffer, size, length);
       size += length;
     }
   }
 
-  private void varint(long value) {
+  private void writeVarint(long value) {
     long rest = value;
     while ((rest & ~0x7fL) != 0) {
       buffer[size++] = (byte) (rest | 0x80);
@@ -106,14 +106,14 @@ final class RangeKvsEncoder {
     buffer[size++] = (byte) rest;
   }
 
-  private void reserve(int bytes) {
-    requireRoom(bytes);
+  private void ensureCapacity(int bytes) {
+    checkSizeLimit(bytes);
     if (size + bytes <= buffer.length) {
       return;
     }
-    if (size >= PIECE_BYTES) {
-      pieces = finish();
-      buffer = new byte[Math.max(bytes, PIECE_BYTES)];
+    if (size >= CHUNK_BYTES) {
+      chunks = finish();
+      buffer = new byte[Math.max(bytes, CHUNK_BYTES)];
       size = 0;
     } else {
       buffer = Arrays.copyOf(buffer, Math.max(size + bytes, 2 * buffer.length));

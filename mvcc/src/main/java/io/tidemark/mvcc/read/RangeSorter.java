@@ -16,43 +16,43 @@ import java.util.PriorityQueue;
 final class RangeSorter {
   private final Comparator<KeyValueCursor> order;
   private final long limit;
-  private final PriorityQueue<BufferedRow> worstFirst;
+  private final PriorityQueue<BufferedRow> heap;
   private final RangeKvsEncoder out;
   private final boolean withValues;
-  private final boolean keepsValues;
-  private long keptBytes;
+  private final boolean buffersValues;
+  private long bufferedBytes;
 
   /**
    * @param out takes the rows when all are here
    */
   RangeSorter(RangeQuery query, RangeKvsEncoder out) {
-    Comparator<KeyValueCursor> byTarget = by(query.target());
+    Comparator<KeyValueCursor> byTarget = comparatorFor(query.target());
     Comparator<KeyValueCursor> directed =
         query.order() == SortOrder.DESCEND ? byTarget.reversed() : byTarget;
     this.order = directed.thenComparing(RangeSorter::compareKeys);
     this.limit = query.limit() > 0 ? query.limit() : Long.MAX_VALUE;
-    this.worstFirst = new PriorityQueue<>(order.reversed());
+    this.heap = new PriorityQueue<>(order.reversed());
     this.out = out;
     this.withValues = !query.keysOnly();
-    this.keepsValues = withValues || query.target() == SortTarget.VALUE;
+    this.buffersValues = withValues || query.target() == SortTarget.VALUE;
   }
 
   void add(KeyValueCursor row) {
-    if (worstFirst.size() >= limit) {
-      if (order.compare(row, worstFirst.element()) >= 0) {
+    if (heap.size() >= limit) {
+      if (order.compare(row, heap.element()) >= 0) {
         return;
       }
-      keptBytes -= worstFirst.remove().bytes();
+      bufferedBytes -= heap.remove().bytes();
     }
-    BufferedRow kept = new BufferedRow(row, keepsValues);
-    keptBytes += kept.bytes();
-    out.requireRoom(keptBytes);
-    worstFirst.add(kept);
+    BufferedRow buffered = new BufferedRow(row, buffersValues);
+    bufferedBytes += buffered.bytes();
+    out.checkSizeLimit(bufferedBytes);
+    heap.add(buffered);
   }
 
   /** Appends the rows in order and returns their number. */
   int drain() {
-    List<KeyValueCursor> rows = new ArrayList<>(worstFirst);
+    List<KeyValueCursor> rows = new ArrayList<>(heap);
     rows.sort(order);
     for (KeyValueCursor row : rows) {
       out.append(row, withValues);
@@ -60,12 +60,12 @@ final class RangeSorter {
     return rows.size();
   }
 
-  private static Comparator<KeyValueCursor> by(SortTarget target) {
+  private static Comparator<KeyValueCursor> comparatorFor(SortTarget target) {
     return switch (target) {
       case KEY -> RangeSorter::compareKeys;
       case VERSION -> Comparator.comparingLong(row -> row.version);
-      case CREATE -> Comparator.comparingLong(row -> row.create);
-      case MOD -> Comparator.comparingLong(row -> row.mod);
+      case CREATE -> Comparator.comparingLong(row -> row.createRevision);
+      case MOD -> Comparator.comparingLong(row -> row.modRevision);
       case VALUE -> RangeSorter::compareValues;
     };
   }
@@ -86,10 +86,10 @@ final class RangeSorter {
 
   /** A row that stays while the cursor moves on. */
   private static final class BufferedRow extends KeyValueCursor {
-    private static final int OBJECT_BYTES = 128;
+    private static final int OBJECT_OVERHEAD_BYTES = 128;
 
     BufferedRow(KeyValueCursor row, boolean withValue) {
-      showSameAs(row);
+      copyFrom(row);
       if (!withValue) {
         buffer = new byte[0];
         valueOffset = 0;
@@ -98,7 +98,7 @@ final class RangeSorter {
     }
 
     long bytes() {
-      return OBJECT_BYTES + key.length + (long) buffer.length;
+      return OBJECT_OVERHEAD_BYTES + key.length + (long) buffer.length;
     }
 
     @Override

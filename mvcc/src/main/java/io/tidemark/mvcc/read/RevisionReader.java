@@ -15,7 +15,7 @@ public interface RevisionReader {
    *
    * @throws RevisionException if it can't be read
    */
-  long resolve(long asked);
+  long resolve(long requested);
 
   /** The version of {@code key} at a resolved revision; null if there was none. */
   @Nullable VersionedValue find(ByteString key, long resolved);
@@ -27,8 +27,8 @@ public interface RevisionReader {
   long count(KeyRange range, long resolved);
 
   /** Visits what is in {@code range}, ascending, until the visitor says false. */
-  default void visit(KeyRange range, long asked, Predicate<KeyValue> visitor) {
-    long resolved = resolve(asked);
+  default void forEach(KeyRange range, long requested, Predicate<KeyValue> visitor) {
+    long resolved = resolve(requested);
     if (range.isEmpty()) {
       return;
     }

@@ -12,42 +12,42 @@ import org.rocksdb.Snapshot;
  * that state and released with the last of them. Any thread.
  */
 public final class SharedSnapshot {
-  private final RocksDbBackend engine;
+  private final RocksDbBackend backend;
   private final Snapshot snapshot;
   private final ReadOptions options;
   private final StoreReader reader;
-  private final AtomicInteger users = new AtomicInteger(1);
+  private final AtomicInteger refCount = new AtomicInteger(1);
 
   private SharedSnapshot(
-      RocksDbBackend engine, Snapshot snapshot, ReadOptions options, StoreState state) {
-    this.engine = engine;
+      RocksDbBackend backend, Snapshot snapshot, ReadOptions options, StoreState state) {
+    this.backend = backend;
     this.snapshot = snapshot;
     this.options = options;
-    this.reader = new StoreReader(engine, snapshot, options, state);
+    this.reader = new StoreReader(backend, snapshot, options, state);
   }
 
   /** Takes a snapshot; the caller is its first user and the engine must be open. */
-  public static SharedSnapshot take(RocksDbBackend engine) {
-    if (!engine.retain()) {
+  public static SharedSnapshot create(RocksDbBackend backend) {
+    if (!backend.retain()) {
       throw new IllegalStateException("the store is closed");
     }
-    Snapshot snapshot = engine.takeSnapshot();
+    Snapshot snapshot = backend.takeSnapshot();
     ReadOptions options = new ReadOptions().setSnapshot(snapshot);
     try {
-      byte[] row = engine.get(ColumnFamily.META, StoreState.key(), options);
+      byte[] row = backend.get(ColumnFamily.META, StoreState.key(), options);
       StoreState state = row == null ? StoreState.INITIAL : StoreState.decode(row);
-      return new SharedSnapshot(engine, snapshot, options, state);
+      return new SharedSnapshot(backend, snapshot, options, state);
     } catch (RuntimeException e) {
-      free(engine, snapshot, options);
+      free(backend, snapshot, options);
       throw e;
     }
   }
 
-  private static void free(RocksDbBackend engine, Snapshot snapshot, ReadOptions options) {
+  private static void free(RocksDbBackend backend, Snapshot snapshot, ReadOptions options) {
     options.close();
-    engine.releaseSnapshot(snapshot);
+    backend.releaseSnapshot(snapshot);
     snapshot.close();
-    engine.release();
+    backend.release();
   }
 
   public StoreReader reader() {
@@ -56,19 +56,19 @@ public final class SharedSnapshot {
 
   /** Joins the users; false when the last one has left. */
   public boolean retain() {
-    int seen = users.get();
-    while (seen > 0) {
-      if (users.compareAndSet(seen, seen + 1)) {
+    int current = refCount.get();
+    while (current > 0) {
+      if (refCount.compareAndSet(current, current + 1)) {
         return true;
       }
-      seen = users.get();
+      current = refCount.get();
     }
     return false;
   }
 
   public void release() {
-    if (users.decrementAndGet() == 0) {
-      free(engine, snapshot, options);
+    if (refCount.decrementAndGet() == 0) {
+      free(backend, snapshot, options);
     }
   }
 }

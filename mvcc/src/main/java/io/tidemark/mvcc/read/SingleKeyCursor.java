@@ -6,22 +6,22 @@ import org.jspecify.annotations.Nullable;
 
 /** The range of a single key: one version or none. */
 public final class SingleKeyCursor extends KeyValueCursor {
-  private final ByteString only;
-  private @Nullable VersionedValue waiting;
+  private final ByteString singleKey;
+  private @Nullable VersionedValue pending;
 
-  public SingleKeyCursor(ByteString only, @Nullable VersionedValue found) {
-    this.only = only;
-    this.waiting = found;
+  public SingleKeyCursor(ByteString singleKey, @Nullable VersionedValue found) {
+    this.singleKey = singleKey;
+    this.pending = found;
   }
 
   @Override
   public boolean next() {
-    VersionedValue found = waiting;
+    VersionedValue found = pending;
     if (found == null) {
       return false;
     }
-    waiting = null;
-    show(only, found);
+    pending = null;
+    set(singleKey, found);
     return true;
   }
 

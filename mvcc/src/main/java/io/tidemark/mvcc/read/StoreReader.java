@@ -24,45 +24,46 @@ import org.rocksdb.Snapshot;
  * @param options belongs to the owner of the snapshot
  */
 public record StoreReader(
-    RocksDbBackend engine, @Nullable Snapshot snapshot, ReadOptions options, StoreState state)
+    RocksDbBackend backend, @Nullable Snapshot snapshot, ReadOptions options, StoreState state)
     implements RevisionReader {
 
   @Override
-  public long resolve(long asked) {
-    if (asked <= 0) {
+  public long resolve(long requested) {
+    if (requested <= 0) {
       return state.revision();
     }
-    if (asked > state.revision()) {
-      throw new FutureRevisionException(asked, state.revision());
+    if (requested > state.revision()) {
+      throw new FutureRevisionException(requested, state.revision());
     }
-    if (asked < state.compactRevision()) {
-      throw new CompactedException(asked, state.compactRevision());
+    if (requested < state.compactRevision()) {
+      throw new CompactedException(requested, state.compactRevision());
     }
-    return asked;
+    return requested;
   }
 
   @Override
   public @Nullable VersionedValue find(ByteString key, long resolved) {
-    byte[] row = engine.get(ColumnFamily.CUR, key.toByteArray(), options);
+    byte[] row = backend.get(ColumnFamily.CUR, key.toByteArray(), options);
     if (row != null) {
-      VersionedValue newest = VersionedValue.fromCur(row);
-      if (newest.mod() <= resolved) {
+      VersionedValue newest = VersionedValue.decodeCurRow(row);
+      if (newest.modRevision() <= resolved) {
         return newest;
       }
     }
-    return resolved >= state.revision() ? null : findPast(key, resolved);
+    return resolved >= state.revision() ? null : findSuperseded(key, resolved);
   }
 
-  private @Nullable VersionedValue findPast(ByteString key, long resolved) {
+  private @Nullable VersionedValue findSuperseded(ByteString key, long resolved) {
     byte[] from = KeyCodec.histKey(key, resolved);
-    try (RowIterator scan =
-        engine.scan(ColumnFamily.HIST, snapshot, from, KeyCodec.afterHistKey(from), true)) {
-      if (!scan.valid()) {
+    try (RowIterator iterator =
+        backend.newIterator(
+            ColumnFamily.HIST, snapshot, from, KeyCodec.histUpperBound(from), true)) {
+      if (!iterator.isValid()) {
         return null;
       }
-      byte[] row = scan.value();
+      byte[] row = iterator.value();
       return VersionedValue.supersededAt(row) > resolved
-          ? VersionedValue.fromHist(KeyCodec.histMain(scan.key()), row)
+          ? VersionedValue.decodeHistRow(KeyCodec.histRevision(iterator.key()), row)
           : null;
     }
   }
@@ -72,10 +73,10 @@ public record StoreReader(
     if (range.isSingle()) {
       return new SingleKeyCursor(range.key(), find(range.key(), resolved));
     }
-    RowIterator current = plainScan(ColumnFamily.CUR, range);
+    RowIterator current = rangeIterator(ColumnFamily.CUR, range);
     return resolved >= state.revision()
         ? new LatestCursor(current)
-        : new HistoricalCursor(current, pastKeys(range, resolved), resolved);
+        : new HistoricalCursor(current, supersededVersions(range, resolved), resolved);
   }
 
   @Override
@@ -88,39 +89,41 @@ public record StoreReader(
     }
     byte[] from = range.key().toByteArray();
     byte[] end = range.isUnbounded() ? null : range.rangeEnd().toByteArray();
-    long now = CurrentKeyCounter.of(this, from, end);
+    long now = CurrentKeyCounter.count(this, from, end);
     return resolved >= state.revision()
         ? now
-        : now - HistoricalKeyCounter.since(this, from, end, resolved);
+        : now - HistoricalKeyCounter.deltaSince(this, from, end, resolved);
   }
 
-  private RowIterator plainScan(ColumnFamily family, KeyRange range) {
+  private RowIterator rangeIterator(ColumnFamily family, KeyRange range) {
     byte[] end = range.isUnbounded() ? null : range.rangeEnd().toByteArray();
-    return engine.scan(family, snapshot, range.key().toByteArray(), end, true);
+    return backend.newIterator(family, snapshot, range.key().toByteArray(), end, true);
   }
 
-  private SupersededVersionIterator pastKeys(KeyRange range, long resolved) {
+  private SupersededVersionIterator supersededVersions(KeyRange range, long resolved) {
     byte[] end = range.isUnbounded() ? null : KeyCodec.histPrefix(range.rangeEnd());
     byte[] from = KeyCodec.histPrefix(range.key());
     return new SupersededVersionIterator(
-        engine.scan(ColumnFamily.HIST, snapshot, from, end, true), resolved);
+        backend.newIterator(ColumnFamily.HIST, snapshot, from, end, true), resolved);
   }
 
   public @Nullable ByteString tableGet(SystemTable table, ByteString key) {
-    byte[] value = engine.get(ColumnFamily.SYS, KeyCodec.tableKey(table, key), options);
+    byte[] value = backend.get(ColumnFamily.SYS, KeyCodec.tableKey(table, key), options);
     return value == null ? null : UnsafeByteOperations.unsafeWrap(value);
   }
 
   public void tableScan(
       SystemTable table, ByteString prefix, long max, BiConsumer<ByteString, ByteString> visitor) {
     byte[] from = KeyCodec.tableKey(table, prefix);
-    byte[] end = KeyCodec.afterPrefix(from);
-    try (RowIterator scan = engine.scan(ColumnFamily.SYS, snapshot, from, end, true)) {
-      for (long left = max; left > 0 && scan.valid(); scan.next(), left--) {
-        byte[] key = scan.key();
+    byte[] end = KeyCodec.prefixEnd(from);
+    try (RowIterator iterator = backend.newIterator(ColumnFamily.SYS, snapshot, from, end, true)) {
+      for (long remaining = max;
+          remaining > 0 && iterator.isValid();
+          iterator.next(), remaining--) {
+        byte[] key = iterator.key();
         visitor.accept(
             UnsafeByteOperations.unsafeWrap(key, 1, key.length - 1),
-            UnsafeByteOperations.unsafeWrap(scan.value()));
+            UnsafeByteOperations.unsafeWrap(iterator.value()));
       }
     }
   }

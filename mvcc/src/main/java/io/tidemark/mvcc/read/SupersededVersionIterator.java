@@ -13,32 +13,32 @@ import io.tidemark.mvcc.schema.VersionedValue;
 final class SupersededVersionIterator implements AutoCloseable {
   private static final int STEPS_BEFORE_SEEK = 4;
 
-  private final RowIterator scan;
+  private final RowIterator iterator;
   private final long revision;
   private byte[] key = {};
   private byte[] row = {};
 
-  SupersededVersionIterator(RowIterator scan, long revision) {
-    this.scan = scan;
+  SupersededVersionIterator(RowIterator iterator, long revision) {
+    this.iterator = iterator;
     this.revision = revision;
   }
 
   /** Moves to the next key that has such a version. */
   boolean next() {
     if (key.length > 0) {
-      leave(key);
+      skipToNextKey(key);
     }
-    while (scan.valid()) {
-      key = scan.key();
-      if (KeyCodec.histMain(key) > revision) {
-        approach(key);
+    while (iterator.isValid()) {
+      key = iterator.key();
+      if (KeyCodec.histRevision(key) > revision) {
+        skipToRevision(key);
         continue;
       }
-      row = scan.value();
+      row = iterator.value();
       if (VersionedValue.supersededAt(row) > revision) {
         return true;
       }
-      leave(key);
+      skipToNextKey(key);
     }
     key = new byte[0];
     return false;
@@ -53,33 +53,33 @@ final class SupersededVersionIterator implements AutoCloseable {
   }
 
   /** Moves on to the first row of this key at or below the revision, or off the key. */
-  private void approach(byte[] from) {
+  private void skipToRevision(byte[] from) {
     for (int i = 0; i < STEPS_BEFORE_SEEK; i++) {
-      scan.next();
-      if (!scan.valid()) {
+      iterator.next();
+      if (!iterator.isValid()) {
         return;
       }
-      byte[] at = scan.key();
-      if (!KeyCodec.sameUserKey(from, at) || KeyCodec.histMain(at) <= revision) {
+      byte[] at = iterator.key();
+      if (!KeyCodec.isSameUserKey(from, at) || KeyCodec.histRevision(at) <= revision) {
         return;
       }
     }
-    scan.seek(KeyCodec.sameHistKey(from, revision));
+    iterator.seek(KeyCodec.histKeyWithRevision(from, revision));
   }
 
   /** Moves to the next key's first row. */
-  private void leave(byte[] from) {
+  private void skipToNextKey(byte[] from) {
     for (int i = 0; i < STEPS_BEFORE_SEEK; i++) {
-      scan.next();
-      if (!scan.valid() || !KeyCodec.sameUserKey(from, scan.key())) {
+      iterator.next();
+      if (!iterator.isValid() || !KeyCodec.isSameUserKey(from, iterator.key())) {
         return;
       }
     }
-    scan.seek(KeyCodec.afterHistKey(from));
+    iterator.seek(KeyCodec.histUpperBound(from));
   }
 
   @Override
   public void close() {
-    scan.close();
+    iterator.close();
   }
 }

@@ -20,7 +20,7 @@ import org.rocksdb.RocksDBException;
  */
 final class CheckpointFiles {
   private static final String CURRENT = "CURRENT";
-  private static final int PIECE_BYTES = 64 << 10;
+  private static final int COPY_BUFFER_BYTES = 64 << 10;
 
   private CheckpointFiles() {}
 
@@ -34,46 +34,46 @@ final class CheckpointFiles {
         String name = listed.substring(listed.lastIndexOf('/') + 1);
         Path file = Path.of(db.getName(), name);
         if (name.endsWith(".sst")) {
-          link(file, target.resolve(name));
+          linkOrCopy(file, target.resolve(name));
         } else if (name.startsWith("MANIFEST-")) {
           // It grows, and the engine may have gone on to another one by now.
-          copyBeginning(file, live.manifestFileSize, target.resolve(name));
+          copyPrefix(file, live.manifestFileSize, target.resolve(name));
           Files.writeString(target.resolve(CURRENT), name + "\n");
         } else if (!name.equals(CURRENT)) {
-          copyBeginning(file, Files.size(file), target.resolve(name));
+          copyPrefix(file, Files.size(file), target.resolve(name));
         }
       }
     } finally {
       db.enableFileDeletions();
     }
-    sync(target.resolve(CURRENT));
-    sync(target);
+    fsync(target.resolve(CURRENT));
+    fsync(target);
   }
 
-  private static void link(Path table, Path copy) throws IOException {
+  private static void linkOrCopy(Path sstFile, Path copy) throws IOException {
     try {
-      Files.createLink(copy, table);
-    } catch (UnsupportedOperationException | FileSystemException noLinksHere) {
-      copyBeginning(table, Files.size(table), copy);
+      Files.createLink(copy, sstFile);
+    } catch (UnsupportedOperationException | FileSystemException hardLinksUnsupported) {
+      copyPrefix(sstFile, Files.size(sstFile), copy);
     }
   }
 
-  private static void copyBeginning(Path file, long bytes, Path copy) throws IOException {
+  private static void copyPrefix(Path file, long bytes, Path copy) throws IOException {
     try (InputStream from = Files.newInputStream(file);
         OutputStream to = Files.newOutputStream(copy)) {
-      for (long left = bytes; left > 0; ) {
-        byte[] piece = from.readNBytes((int) Math.min(left, PIECE_BYTES));
-        if (piece.length == 0) {
+      for (long remaining = bytes; remaining > 0; ) {
+        byte[] chunk = from.readNBytes((int) Math.min(remaining, COPY_BUFFER_BYTES));
+        if (chunk.length == 0) {
           throw new EOFException(file + " has less than " + bytes + " bytes");
         }
-        to.write(piece);
-        left -= piece.length;
+        to.write(chunk);
+        remaining -= chunk.length;
       }
     }
-    sync(copy);
+    fsync(copy);
   }
 
-  private static void sync(Path path) throws IOException {
+  private static void fsync(Path path) throws IOException {
     try (FileChannel channel = FileChannel.open(path, READ)) {
       channel.force(true);
     }

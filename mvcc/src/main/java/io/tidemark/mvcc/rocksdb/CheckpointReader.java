@@ -14,12 +14,12 @@ import org.rocksdb.RocksDBException;
 public final class CheckpointReader {
   private CheckpointReader() {}
 
-  public static AppliedPosition read(Path directory) {
+  public static AppliedPosition readPosition(Path directory) {
     RocksDB.loadLibrary();
     // With a logger of ours, the engine doesn't create a log file in the directory.
-    try (Logger silence = new NoOpLogger();
+    try (Logger logger = new NoOpLogger();
         Options options = new Options()) {
-      options.setLogger(silence);
+      options.setLogger(logger);
       try (RocksDB db = RocksDB.openReadOnly(options, directory.toString())) {
         byte[] row = db.get(StoreState.key());
         return row == null ? AppliedPosition.INITIAL : StoreState.decode(row).applied();

@@ -10,69 +10,72 @@ import java.util.function.Consumer;
  * tidemark-<member>-flush}.
  */
 public final class FlushScheduler implements AutoCloseable {
-  private static final long PACE_MILLIS = 1000;
+  private static final long RATE_UPDATE_INTERVAL_MILLIS = 1000;
 
   /** Not without end: what the engine was allowed once, it spends at any later pace. */
-  private static final long HURRIED_BYTES_PER_SECOND = 2L << 30;
+  private static final long BURST_BYTES_PER_SECOND = 2L << 30;
 
   /** Of what makes a flush due: one that is being flushed, and the next one whole. */
-  private static final int HURRYING_PORTIONS = 2;
+  private static final int BURST_THRESHOLD_FLUSHES = 2;
 
-  private final RocksDbBackend engine;
-  private final RateLimitController pace;
+  private final RocksDbBackend backend;
+  private final RateLimitController rateController;
   private final MvccLimits limits;
-  private final Consumer<Throwable> faults;
+  private final Consumer<Throwable> failureHandler;
   private final Thread thread;
   private final Object lock = new Object();
 
   @GuardedBy("lock")
-  private long bytes;
+  private long unflushedBytes;
 
   /** What the flushes that are running have taken on. */
   @GuardedBy("lock")
   private long flushingBytes;
 
   @GuardedBy("lock")
-  private long commands;
+  private long unflushedCommands;
 
   @GuardedBy("lock")
-  private long finished;
+  private long completedFlushes;
 
   @GuardedBy("lock")
   private boolean stopped;
 
   @GuardedBy("lock")
-  private long bytesSincePaced;
+  private long bytesSinceRateUpdate;
 
   /** Own thread. */
-  private long pacedNanos = System.nanoTime();
+  private long lastRateUpdateNanos = System.nanoTime();
 
   public FlushScheduler(
-      RocksDbBackend engine, MvccLimits limits, String member, Consumer<Throwable> faults) {
-    this.engine = engine;
+      RocksDbBackend backend,
+      MvccLimits limits,
+      String memberName,
+      Consumer<Throwable> failureHandler) {
+    this.backend = backend;
     this.limits = limits;
-    this.pace = new RateLimitController(limits.backgroundBytesPerSecond());
-    this.faults = faults;
-    this.thread = new Thread(this::run, "tidemark-" + member + "-flush");
+    this.rateController = new RateLimitController(limits.backgroundBytesPerSecond());
+    this.failureHandler = failureHandler;
+    this.thread = new Thread(this::run, "tidemark-" + memberName + "-flush");
     this.thread.setDaemon(true);
   }
 
   public void start() {
-    keepPace();
+    updateRateLimit();
     thread.start();
   }
 
   /** Accounts for a written entry. Thread: apply; never blocks. */
-  public void written(long entryBytes, int entryCommands) {
+  public void recordWrite(long entryBytes, int entryCommands) {
     synchronized (lock) {
-      boolean hurried = behind();
-      bytes += entryBytes;
-      bytesSincePaced += entryBytes;
-      if (!hurried && behind()) {
-        engine.pace(HURRIED_BYTES_PER_SECOND);
+      boolean wasBehind = isBehind();
+      unflushedBytes += entryBytes;
+      bytesSinceRateUpdate += entryBytes;
+      if (!wasBehind && isBehind()) {
+        backend.setRateLimit(BURST_BYTES_PER_SECOND);
       }
-      commands += entryCommands;
-      if (due()) {
+      unflushedCommands += entryCommands;
+      if (isFlushDue()) {
         lock.notifyAll();
       }
     }
@@ -80,22 +83,22 @@ public final class FlushScheduler implements AutoCloseable {
 
   /** Flushes now, for somebody who waits, and counting starts anew. Any thread; blocks. */
   public void flush() {
-    flush(engine::flushUrgently);
+    flush(backend::flushAllowingStall);
   }
 
-  private void flush(Runnable how) {
-    long taken;
+  private void flush(Runnable flushAction) {
+    long claimedBytes;
     synchronized (lock) {
-      taken = bytes;
-      flushingBytes += taken;
-      bytes = 0;
-      commands = 0;
+      claimedBytes = unflushedBytes;
+      flushingBytes += claimedBytes;
+      unflushedBytes = 0;
+      unflushedCommands = 0;
     }
     try {
-      how.run();
+      flushAction.run();
     } finally {
       synchronized (lock) {
-        flushingBytes -= taken;
+        flushingBytes -= claimedBytes;
       }
     }
   }
@@ -105,19 +108,19 @@ public final class FlushScheduler implements AutoCloseable {
    * writer can't ask again, so this stays true until a flush has ended.
    */
   @GuardedBy("lock")
-  private boolean behind() {
-    return (flushingBytes + bytes) / HURRYING_PORTIONS >= limits.flushBytes();
+  private boolean isBehind() {
+    return (flushingBytes + unflushedBytes) / BURST_THRESHOLD_FLUSHES >= limits.flushBytes();
   }
 
   @GuardedBy("lock")
-  private boolean due() {
-    return bytes >= limits.flushBytes() || commands >= limits.flushCommands();
+  private boolean isFlushDue() {
+    return unflushedBytes >= limits.flushBytes() || unflushedCommands >= limits.flushCommands();
   }
 
   /** For tests: blocks until this loop has finished so many flushes. */
   public void awaitFlushes(long count) throws InterruptedException {
     synchronized (lock) {
-      while (finished < count) {
+      while (completedFlushes < count) {
         lock.wait();
       }
     }
@@ -125,25 +128,25 @@ public final class FlushScheduler implements AutoCloseable {
 
   private void run() {
     try {
-      while (awaitDue()) {
-        flush(engine::flush);
+      while (awaitFlushDue()) {
+        flush(backend::flush);
         synchronized (lock) {
-          finished++;
+          completedFlushes++;
           lock.notifyAll();
         }
       }
     } catch (RuntimeException | Error e) {
-      faults.accept(e);
+      failureHandler.accept(e);
     }
   }
 
-  private boolean awaitDue() {
+  private boolean awaitFlushDue() {
     while (true) {
       boolean due;
       synchronized (lock) {
         try {
-          if (!stopped && !due()) {
-            lock.wait(PACE_MILLIS);
+          if (!stopped && !isFlushDue()) {
+            lock.wait(RATE_UPDATE_INTERVAL_MILLIS);
           }
         } catch (InterruptedException e) {
           Thread.currentThread().interrupt();
@@ -152,26 +155,26 @@ public final class FlushScheduler implements AutoCloseable {
         if (stopped) {
           return false;
         }
-        due = due();
+        due = isFlushDue();
       }
-      keepPace();
+      updateRateLimit();
       if (due) {
         return true;
       }
     }
   }
 
-  private void keepPace() {
-    long owedBytes = engine.owedBytes();
-    long unmergedFiles = engine.unmergedFiles();
+  private void updateRateLimit() {
+    long pendingCompactionBytes = backend.pendingCompactionBytes();
+    long level0FileCount = backend.level0FileCount();
     long now = System.nanoTime();
     synchronized (lock) {
-      double perSecond = bytesSincePaced * 1e9 / Math.max(1, now - pacedNanos);
-      long needed = pace.next(perSecond, owedBytes, unmergedFiles);
-      engine.pace(behind() ? HURRIED_BYTES_PER_SECOND : needed);
-      bytesSincePaced = 0;
+      double perSecond = bytesSinceRateUpdate * 1e9 / Math.max(1, now - lastRateUpdateNanos);
+      long needed = rateController.nextRate(perSecond, pendingCompactionBytes, level0FileCount);
+      backend.setRateLimit(isBehind() ? BURST_BYTES_PER_SECOND : needed);
+      bytesSinceRateUpdate = 0;
     }
-    pacedNanos = now;
+    lastRateUpdateNanos = now;
   }
 
   /** Stops after the flush that is running. Blocks for that. */
@@ -181,6 +184,6 @@ public final class FlushScheduler implements AutoCloseable {
       stopped = true;
       lock.notifyAll();
     }
-    Threads.join(thread);
+    Threads.joinUninterruptibly(thread);
   }
 }

@@ -14,7 +14,7 @@ import org.rocksdb.WriteBatch;
  */
 public final class OffHeapWriteBatch implements AutoCloseable {
   private final IntFunction<ColumnFamilyHandle> families;
-  private final WriteBatch rows = new WriteBatch();
+  private final WriteBatch batch = new WriteBatch();
 
   /**
    * @param families by their ids
@@ -29,13 +29,13 @@ public final class OffHeapWriteBatch implements AutoCloseable {
       while (!records.isAtEnd()) {
         byte tag = records.readRawByte();
         ColumnFamilyHandle family = families.apply(records.readRawVarint32());
-        byte[] key = lengthPrefixed(records);
+        byte[] key = readLengthPrefixed(records);
         switch (tag) {
-          case SerializedWriteBatch.PUT -> rows.put(family, key, lengthPrefixed(records));
-          case SerializedWriteBatch.DELETE -> rows.delete(family, key);
-          case SerializedWriteBatch.SINGLE_DELETE -> rows.singleDelete(family, key);
+          case SerializedWriteBatch.PUT -> batch.put(family, key, readLengthPrefixed(records));
+          case SerializedWriteBatch.DELETE -> batch.delete(family, key);
+          case SerializedWriteBatch.SINGLE_DELETE -> batch.singleDelete(family, key);
           case SerializedWriteBatch.DELETE_RANGE ->
-              rows.deleteRange(family, key, lengthPrefixed(records));
+              batch.deleteRange(family, key, readLengthPrefixed(records));
           default -> throw new IllegalArgumentException("no such record: " + tag);
         }
       }
@@ -44,16 +44,16 @@ public final class OffHeapWriteBatch implements AutoCloseable {
     }
   }
 
-  private static byte[] lengthPrefixed(CodedInputStream records) throws IOException {
+  private static byte[] readLengthPrefixed(CodedInputStream records) throws IOException {
     return records.readRawBytes(records.readRawVarint32());
   }
 
-  WriteBatch rows() {
-    return rows;
+  WriteBatch batch() {
+    return batch;
   }
 
   @Override
   public void close() {
-    rows.close();
+    batch.close();
   }
 }

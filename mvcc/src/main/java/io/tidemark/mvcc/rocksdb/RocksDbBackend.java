@@ -39,53 +39,56 @@ import org.rocksdb.WriteOptions;
  */
 public final class RocksDbBackend {
   private final RocksDbOptions options;
-  private final CountIndexConfig shape;
+  private final CountIndexConfig indexConfig;
   private final RocksDB db;
   private final Map<ColumnFamily, ColumnFamilyHandle> handles;
   private final List<ColumnFamilyHandle> handleList;
   private final WriteOptions writeOptions;
   private final ReadOptions readOptions;
   private final FlushOptions flushOptions;
-  private final FlushOptions urgentFlushOptions;
-  private final AtomicInteger users = new AtomicInteger(1);
+  private final FlushOptions stallingFlushOptions;
+  private final AtomicInteger refCount = new AtomicInteger(1);
   private final CompletableFuture<Void> released = new CompletableFuture<>();
 
-  /** Size of the family that {@link #compactFiles} works on. */
-  private volatile long rewrittenBytes;
+  /** Size of the family that {@link #compactRange} works on. */
+  private volatile long manualCompactionBytes;
 
   private RocksDbBackend(
       RocksDbOptions options,
-      CountIndexConfig shape,
+      CountIndexConfig indexConfig,
       RocksDB db,
       Map<ColumnFamily, ColumnFamilyHandle> handles) {
     this.options = options;
-    this.shape = shape;
+    this.indexConfig = indexConfig;
     this.db = db;
     this.handles = handles;
     this.handleList = List.copyOf(handles.values());
     this.writeOptions = new WriteOptions().setDisableWAL(true);
     this.readOptions = new ReadOptions();
     this.flushOptions = new FlushOptions().setWaitForFlush(true);
-    this.urgentFlushOptions = new FlushOptions().setWaitForFlush(true).setAllowWriteStall(true);
+    this.stallingFlushOptions = new FlushOptions().setWaitForFlush(true).setAllowWriteStall(true);
   }
 
-  public static RocksDbBackend open(Path directory, MvccLimits limits, CountIndexConfig shape) {
-    return open(directory, limits, shape, true);
+  public static RocksDbBackend open(
+      Path directory, MvccLimits limits, CountIndexConfig indexConfig) {
+    return open(directory, limits, indexConfig, true);
   }
 
   /**
    * Opens it.
    *
-   * @param merging whether files are merged at once, or only after {@link #mergeFiles}
+   * @param autoCompaction whether files are merged at once, or only after {@link
+   *     #enableAutoCompaction}
    */
   public static RocksDbBackend open(
-      Path directory, MvccLimits limits, CountIndexConfig shape, boolean merging) {
-    RocksDbOptions options = RocksDbOptions.create(limits, merging);
+      Path directory, MvccLimits limits, CountIndexConfig indexConfig, boolean autoCompaction) {
+    RocksDbOptions options = RocksDbOptions.create(limits, autoCompaction);
     try {
       Files.createDirectories(directory);
       List<ColumnFamilyDescriptor> descriptors = new ArrayList<>();
       for (ColumnFamily family : ColumnFamily.values()) {
-        descriptors.add(new ColumnFamilyDescriptor(family.nameBytes(), options.of(family)));
+        descriptors.add(
+            new ColumnFamilyDescriptor(family.nameBytes(), options.forColumnFamily(family)));
       }
       List<ColumnFamilyHandle> opened = new ArrayList<>();
       RocksDB db = RocksDB.open(options.db(), directory.toString(), descriptors, opened);
@@ -93,7 +96,7 @@ public final class RocksDbBackend {
       for (ColumnFamily family : ColumnFamily.values()) {
         handles.put(family, opened.get(handles.size()));
       }
-      return new RocksDbBackend(options, shape, db, handles);
+      return new RocksDbBackend(options, indexConfig, db, handles);
     } catch (RocksDBException | IOException e) {
       options.close();
       throw new StorageException("can't open the store in " + directory + ": " + e.getMessage(), e);
@@ -102,23 +105,23 @@ public final class RocksDbBackend {
 
   /** Takes part in keeping this open; false when it is closed already. */
   public boolean retain() {
-    int seen = users.get();
-    while (seen > 0) {
-      if (users.compareAndSet(seen, seen + 1)) {
+    int current = refCount.get();
+    while (current > 0) {
+      if (refCount.compareAndSet(current, current + 1)) {
         return true;
       }
-      seen = users.get();
+      current = refCount.get();
     }
     return false;
   }
 
   /** Lets go; the last one closes the native side. */
   public void release() {
-    if (users.decrementAndGet() != 0) {
+    if (refCount.decrementAndGet() != 0) {
       return;
     }
     flushOptions.close();
-    urgentFlushOptions.close();
+    stallingFlushOptions.close();
     readOptions.close();
     writeOptions.close();
     handleList.forEach(ColumnFamilyHandle::close);
@@ -128,62 +131,61 @@ public final class RocksDbBackend {
   }
 
   /** Background work may write so many bytes a second. Any thread; doesn't block. */
-  void pace(long bytesPerSecond) {
-    options.pace(bytesPerSecond);
+  void setRateLimit(long bytesPerSecond) {
+    options.setRateLimit(bytesPerSecond);
   }
 
   /** Nobody is served any more who would feel what the background does to the disk. */
-  public void unpace() {
-    options.unpace();
+  public void disableRateLimit() {
+    options.disableRateLimit();
   }
 
-  /** About what merges have yet to rewrite, {@link #compactFiles} included. */
-  long owedBytes() {
+  /** About what merges have yet to rewrite, {@link #compactRange} included. */
+  long pendingCompactionBytes() {
     try {
-      return rewrittenBytes
+      return manualCompactionBytes
           + db.getAggregatedLongProperty("rocksdb.estimate-pending-compaction-bytes");
     } catch (RocksDBException e) {
-      throw failed("estimate merges", e);
+      throw storageException("estimate merges", e);
     }
   }
 
   /** From now on files are merged in the background. Blocks on the disk. */
-  public void mergeFiles() {
+  public void enableAutoCompaction() {
     try {
       db.enableAutoCompaction(handleList);
     } catch (RocksDBException e) {
-      throw failed("merge files", e);
+      throw storageException("merge files", e);
     }
   }
 
   /** Files that were flushed and not merged since, of the family with most of them. */
-  public long unmergedFiles() {
+  public long level0FileCount() {
     try {
-      long most = 0;
+      long max = 0;
       for (ColumnFamilyHandle handle : handleList) {
-        most =
-            Math.max(most, Long.parseLong(db.getProperty(handle, "rocksdb.num-files-at-level0")));
+        max = Math.max(max, Long.parseLong(db.getProperty(handle, "rocksdb.num-files-at-level0")));
       }
-      return most;
+      return max;
     } catch (RocksDBException e) {
-      throw failed("count files", e);
+      throw storageException("count files", e);
     }
   }
 
   /** Batches written since it was opened, as the engine counts them. */
-  public long writes() {
+  public long writeCount() {
     try {
       return Long.parseLong(
           db.getMapProperty("rocksdb.dbstats").getOrDefault("db.user_writes_by_self", "0"));
     } catch (RocksDBException e) {
-      throw failed("count writes", e);
+      throw storageException("count writes", e);
     }
   }
 
   /** Ends what the background does. Writes may fail from now on. Nothing to do once closed. */
-  public void endBackgroundWork() {
+  public void cancelBackgroundWork() {
     if (retain()) {
-      options.unpace();
+      options.disableRateLimit();
       db.cancelAllBackgroundWork(false);
       release();
     }
@@ -194,11 +196,11 @@ public final class RocksDbBackend {
   }
 
   /** Sizes in the family of the counts. */
-  public CountIndexConfig shape() {
-    return shape;
+  public CountIndexConfig countIndexConfig() {
+    return indexConfig;
   }
 
-  public int familyId(ColumnFamily family) {
+  public int columnFamilyId(ColumnFamily family) {
     return handle(family).getID();
   }
 
@@ -206,11 +208,11 @@ public final class RocksDbBackend {
     return get(family, key, readOptions);
   }
 
-  public byte @Nullable [] get(ColumnFamily family, byte[] key, ReadOptions at) {
+  public byte @Nullable [] get(ColumnFamily family, byte[] key, ReadOptions readOpts) {
     try {
-      return db.get(handle(family), at, key);
+      return db.get(handle(family), readOpts, key);
     } catch (RocksDBException e) {
-      throw failed("get", e);
+      throw storageException("get", e);
     }
   }
 
@@ -219,52 +221,55 @@ public final class RocksDbBackend {
     return multiGet(family, keys, readOptions);
   }
 
-  public List<byte @Nullable []> multiGet(ColumnFamily family, List<byte[]> keys, ReadOptions at) {
+  public List<byte @Nullable []> multiGet(
+      ColumnFamily family, List<byte[]> keys, ReadOptions readOpts) {
     try {
       if (keys.size() == 1) {
-        return Collections.singletonList(db.get(handle(family), at, keys.get(0))); // cheaper
+        return Collections.singletonList(db.get(handle(family), readOpts, keys.get(0))); // cheaper
       }
       List<byte @Nullable []> found =
-          db.multiGetAsList(at, Collections.nCopies(keys.size(), handle(family)), keys);
+          db.multiGetAsList(readOpts, Collections.nCopies(keys.size(), handle(family)), keys);
       for (int i = 0; i < keys.size(); i++) {
         if (found.get(i) == null) {
           // It says the same of keys that are absent and of those that can't be read.
-          found.set(i, db.get(handle(family), at, keys.get(i)));
+          found.set(i, db.get(handle(family), readOpts, keys.get(i)));
         }
       }
       return found;
     } catch (RocksDBException e) {
-      throw failed("multi-get", e);
+      throw storageException("multi-get", e);
     }
   }
 
   /** A scan of {@code [from, end)}; {@code snapshot} null reads what is there now. */
-  public RowIterator scan(
+  public RowIterator newIterator(
       ColumnFamily family,
       @Nullable Snapshot snapshot,
       byte[] from,
       byte @Nullable [] end,
       boolean fillCache) {
-    ReadOptions at = new ReadOptions().setFillCache(fillCache);
+    ReadOptions readOpts = new ReadOptions().setFillCache(fillCache);
     if (snapshot != null) {
-      at.setSnapshot(snapshot);
+      readOpts.setSnapshot(snapshot);
     }
-    Slice bound = null;
+    Slice upperBound = null;
     if (end != null) {
-      bound = new Slice(end);
-      at.setIterateUpperBound(bound);
+      upperBound = new Slice(end);
+      readOpts.setIterateUpperBound(upperBound);
     }
-    RowIterator scan = new RowIterator(db.newIterator(handle(family), at), at, bound);
-    scan.seek(from);
-    return scan;
+    RowIterator iterator =
+        new RowIterator(db.newIterator(handle(family), readOpts), readOpts, upperBound);
+    iterator.seek(from);
+    return iterator;
   }
 
   /** A scan of what is there now that stands on the last row at or before {@code key}. */
-  public RowIterator scanBack(ColumnFamily family, byte[] key) {
-    ReadOptions at = new ReadOptions();
-    RowIterator scan = new RowIterator(db.newIterator(handle(family), at), at, null);
-    scan.seekForPrev(key);
-    return scan;
+  public RowIterator newIteratorForPrev(ColumnFamily family, byte[] key) {
+    ReadOptions readOpts = new ReadOptions();
+    RowIterator iterator =
+        new RowIterator(db.newIterator(handle(family), readOpts), readOpts, null);
+    iterator.seekForPrev(key);
+    return iterator;
   }
 
   public Snapshot takeSnapshot() {
@@ -279,31 +284,31 @@ public final class RocksDbBackend {
     try (WriteBatch batch = new WriteBatch(serializedBatch)) {
       db.write(writeOptions, batch);
     } catch (RocksDBException e) {
-      throw failed("write", e);
+      throw storageException("write", e);
     }
   }
 
-  public OffHeapWriteBatch beginLargeWrite() {
+  public OffHeapWriteBatch newOffHeapBatch() {
     return new OffHeapWriteBatch(
         id -> handleList.stream().filter(each -> each.getID() == id).findFirst().orElseThrow());
   }
 
-  /** Adds the records of {@code batch} to those that {@code write} has. */
-  public void add(OffHeapWriteBatch write, SerializedWriteBatch batch) {
+  /** Adds the records of {@code batch} to those that {@code offHeapBatch} has. */
+  public void add(OffHeapWriteBatch offHeapBatch, SerializedWriteBatch batch) {
     try {
-      write.add(batch.records());
+      offHeapBatch.add(batch.records());
     } catch (RocksDBException e) {
-      throw failed("collect", e);
+      throw storageException("collect", e);
     }
   }
 
   /** Writes it and returns how many bytes that were. */
-  public long write(OffHeapWriteBatch write) {
+  public long write(OffHeapWriteBatch offHeapBatch) {
     try {
-      db.write(writeOptions, write.rows());
-      return write.rows().getDataSize();
+      db.write(writeOptions, offHeapBatch.batch());
+      return offHeapBatch.batch().getDataSize();
     } catch (RocksDBException e) {
-      throw failed("write", e);
+      throw storageException("write", e);
     }
   }
 
@@ -316,36 +321,37 @@ public final class RocksDbBackend {
    * The same, but takes its place among the waiting memtables at once, even if that is the last one
    * and writes stall. Under heavy writes there is room only when all of them have been flushed.
    */
-  void flushUrgently() {
-    flush(urgentFlushOptions);
+  void flushAllowingStall() {
+    flush(stallingFlushOptions);
   }
 
   /**
    * RocksDB may return when only an earlier flush has ended: it waits for each family with the
    * number of another one's memtable. So the files are asked.
    */
-  private void flush(FlushOptions how) {
-    long written = stateIndex(readOptions);
-    try (ReadOptions files = new ReadOptions().setReadTier(ReadTier.PERSISTED_TIER)) {
+  private void flush(FlushOptions opts) {
+    long written = readAppliedIndex(readOptions);
+    try (ReadOptions persistedOnly = new ReadOptions().setReadTier(ReadTier.PERSISTED_TIER)) {
       do {
-        db.flush(how, handleList);
-      } while (stateIndex(files) < written);
+        db.flush(opts, handleList);
+      } while (readAppliedIndex(persistedOnly) < written);
     } catch (RocksDBException e) {
-      throw failed("flush", e);
+      throw storageException("flush", e);
     }
   }
 
-  private long stateIndex(ReadOptions at) {
-    byte[] row = get(ColumnFamily.META, StoreState.key(), at);
+  private long readAppliedIndex(ReadOptions readOpts) {
+    byte[] row = get(ColumnFamily.META, StoreState.key(), readOpts);
     return row == null ? Long.MIN_VALUE : StoreState.decode(row).index();
   }
 
   /** Bytes that blocks in the cache and memtables take. */
   public long memoryBytes() {
     try {
-      return options.cachedBytes() + db.getAggregatedLongProperty("rocksdb.size-all-mem-tables");
+      return options.blockCacheUsage()
+          + db.getAggregatedLongProperty("rocksdb.size-all-mem-tables");
     } catch (RocksDBException e) {
-      throw failed("measure memory", e);
+      throw storageException("measure memory", e);
     }
   }
 
@@ -354,31 +360,31 @@ public final class RocksDbBackend {
     try {
       CheckpointFiles.copy(db, target);
     } catch (RocksDBException | IOException e) {
-      throw failed("checkpoint", e);
+      throw storageException("checkpoint", e);
     }
   }
 
   /** Rewrites a family's files without the removed rows. Blocks, and reads and writes go on. */
-  public void compactFiles(ColumnFamily family, CompactRangeOptions how) {
+  public void compactRange(ColumnFamily family, CompactRangeOptions opts) {
     try {
-      rewrittenBytes = db.getLongProperty(handle(family), "rocksdb.live-sst-files-size");
-      db.compactRange(handle(family), null, null, how);
+      manualCompactionBytes = db.getLongProperty(handle(family), "rocksdb.live-sst-files-size");
+      db.compactRange(handle(family), null, null, opts);
     } catch (RocksDBException e) {
-      if (how.canceled()) {
+      if (opts.canceled()) {
         return;
       }
-      throw failed("compact files", e);
+      throw storageException("compact files", e);
     } finally {
-      rewrittenBytes = 0;
+      manualCompactionBytes = 0;
     }
   }
 
   /** From now on closing leaves unflushed rows behind, as a killed process would. */
-  public void forgetUnflushedOnClose() {
+  public void avoidFlushDuringShutdown() {
     try {
       db.setDBOptions(MutableDBOptions.builder().setAvoidFlushDuringShutdown(true).build());
     } catch (RocksDBException e) {
-      throw failed("set options", e);
+      throw storageException("set options", e);
     }
   }
 
@@ -386,7 +392,7 @@ public final class RocksDbBackend {
     return Objects.requireNonNull(handles.get(family));
   }
 
-  private static StorageException failed(String what, Exception e) {
-    return new StorageException("storage engine: " + what + " failed: " + e.getMessage(), e);
+  private static StorageException storageException(String operation, Exception e) {
+    return new StorageException("storage engine: " + operation + " failed: " + e.getMessage(), e);
   }
 }

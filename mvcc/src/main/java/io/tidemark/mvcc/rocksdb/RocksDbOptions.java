@@ -27,36 +27,37 @@ final class RocksDbOptions implements AutoCloseable {
   private static final int BLOCK_BYTES = 16 * 1024;
   private static final int LIVE_BLOCK_BYTES = 32 * 1024;
   // Who finds a key by hash walks through this many records at most.
-  private static final int CUR_RESTART_KEYS = 4;
-  private static final int BLOOM_BITS = 10;
+  private static final int CUR_BLOCK_RESTART_INTERVAL = 4;
+  private static final int BLOOM_BITS_PER_KEY = 10;
   // Of a memtable: 40 bits or more for each key that it holds when it is flushed.
-  private static final double MEMTABLE_BLOOM = 0.01;
-  private static final int WRITE_BUFFERS = 6;
+  private static final double MEMTABLE_BLOOM_RATIO = 0.01;
+  private static final int MAX_WRITE_BUFFERS = 6;
   // The apply thread must never be slowed down by the engine; the proposer throttles instead.
   private static final int L0_FILES_UNLIMITED = 1_000;
-  private static final int L0_COMPACTION_FILES = 4;
+  private static final int L0_COMPACTION_TRIGGER = 4;
   // Its rows come at random places: each merge of new files rewrites the whole level below them.
-  private static final int L0_COMPACTION_FILES_HIST = 8;
+  private static final int L0_COMPACTION_TRIGGER_HIST = 8;
 
-  private static final long NO_CEILING = 1L << 40;
+  private static final long UNLIMITED_RATE = 1L << 40;
   private static final long REFILL_MICROS = 20_000;
   private static final int FAIRNESS = 10;
 
-  private final List<AutoCloseable> natives = new ArrayList<>();
-  private final Map<ColumnFamily, ColumnFamilyOptions> families = new EnumMap<>(ColumnFamily.class);
+  private final List<AutoCloseable> nativeResources = new ArrayList<>();
+  private final Map<ColumnFamily, ColumnFamilyOptions> columnFamilyOptions =
+      new EnumMap<>(ColumnFamily.class);
   private final DBOptions db;
-  private final RateLimiter pace;
+  private final RateLimiter rateLimiter;
   private final Cache cache;
 
   @GuardedBy("this")
-  private boolean unpaced;
+  private boolean rateLimitDisabled;
 
-  private RocksDbOptions(MvccLimits limits, boolean merging) {
+  private RocksDbOptions(MvccLimits limits, boolean autoCompaction) {
     // It finds out by itself how large blocks are, and into how many parts it is best divided.
-    cache = keep(new HyperClockCache(limits.blockCacheBytes(), 0, -1, false));
-    BloomFilter bloom = keep(new BloomFilter(BLOOM_BITS));
-    pace =
-        keep(
+    cache = register(new HyperClockCache(limits.blockCacheBytes(), 0, -1, false));
+    BloomFilter bloom = register(new BloomFilter(BLOOM_BITS_PER_KEY));
+    rateLimiter =
+        register(
             new RateLimiter(
                 limits.backgroundBytesPerSecond(),
                 REFILL_MICROS,
@@ -64,10 +65,11 @@ final class RocksDbOptions implements AutoCloseable {
                 RateLimiterMode.WRITES_ONLY,
                 false));
     for (ColumnFamily family : ColumnFamily.values()) {
-      families.put(family, keep(familyOptions(family, limits, merging, cache, bloom)));
+      columnFamilyOptions.put(
+          family, register(newColumnFamilyOptions(family, limits, autoCompaction, cache, bloom)));
     }
     db =
-        keep(
+        register(
             new DBOptions()
                 .setCreateIfMissing(true)
                 .setCreateMissingColumnFamilies(true)
@@ -76,7 +78,7 @@ final class RocksDbOptions implements AutoCloseable {
                 .setMaxBackgroundJobs(3)
                 .setMaxOpenFiles(limits.openFiles())
                 .setSkipStatsUpdateOnDbOpen(true)
-                .setRateLimiter(pace)
+                .setRateLimiter(rateLimiter)
                 .setBytesPerSync(1024 * 1024)
                 // Else a disk that is slower than the pace gets whole files to queue up, and the
                 // log's syncs wait behind them for seconds.
@@ -91,43 +93,43 @@ final class RocksDbOptions implements AutoCloseable {
   /**
    * The options.
    *
-   * @param merging whether the engine merges files from the beginning
+   * @param autoCompaction whether the engine merges files from the beginning
    */
-  static RocksDbOptions create(MvccLimits limits, boolean merging) {
+  static RocksDbOptions create(MvccLimits limits, boolean autoCompaction) {
     // Before any option object: they call into the library when they are made.
     RocksDB.loadLibrary();
-    return new RocksDbOptions(limits, merging);
+    return new RocksDbOptions(limits, autoCompaction);
   }
 
   DBOptions db() {
     return db;
   }
 
-  ColumnFamilyOptions of(ColumnFamily family) {
-    return Objects.requireNonNull(families.get(family));
+  ColumnFamilyOptions forColumnFamily(ColumnFamily family) {
+    return Objects.requireNonNull(columnFamilyOptions.get(family));
   }
 
-  long cachedBytes() {
+  long blockCacheUsage() {
     return cache.getUsage();
   }
 
   /** Background work may write so many bytes a second, unless it was unpaced. */
-  synchronized void pace(long bytesPerSecond) {
-    if (!unpaced) {
-      pace.setBytesPerSecond(bytesPerSecond);
+  synchronized void setRateLimit(long bytesPerSecond) {
+    if (!rateLimitDisabled) {
+      rateLimiter.setBytesPerSecond(bytesPerSecond);
     }
   }
 
   /** Background work gets all of the disk, for good. */
-  synchronized void unpace() {
-    pace(NO_CEILING);
-    unpaced = true;
+  synchronized void disableRateLimit() {
+    setRateLimit(UNLIMITED_RATE);
+    rateLimitDisabled = true;
   }
 
   @Override
   public void close() {
-    for (int i = natives.size() - 1; i >= 0; i--) {
-      closeQuietly(natives.get(i));
+    for (int i = nativeResources.size() - 1; i >= 0; i--) {
+      closeQuietly(nativeResources.get(i));
     }
   }
 
@@ -139,14 +141,18 @@ final class RocksDbOptions implements AutoCloseable {
     }
   }
 
-  private <T extends AutoCloseable> T keep(T closeable) {
-    natives.add(closeable);
+  private <T extends AutoCloseable> T register(T closeable) {
+    nativeResources.add(closeable);
     return closeable;
   }
 
-  private static ColumnFamilyOptions familyOptions(
-      ColumnFamily family, MvccLimits limits, boolean merging, Cache cache, BloomFilter bloom) {
-    BlockBasedTableConfig table =
+  private static ColumnFamilyOptions newColumnFamilyOptions(
+      ColumnFamily family,
+      MvccLimits limits,
+      boolean autoCompaction,
+      Cache cache,
+      BloomFilter bloom) {
+    BlockBasedTableConfig tableConfig =
         new BlockBasedTableConfig()
             .setBlockCache(cache)
             .setBlockSize(family == ColumnFamily.LIVE ? LIVE_BLOCK_BYTES : BLOCK_BYTES)
@@ -157,27 +163,29 @@ final class RocksDbOptions implements AutoCloseable {
             .setIndexType(IndexType.kTwoLevelIndexSearch)
             .setPartitionFilters(true);
     if (family == ColumnFamily.CUR || family == ColumnFamily.HIST || family == ColumnFamily.SYS) {
-      table.setFilterPolicy(bloom);
+      tableConfig.setFilterPolicy(bloom);
     }
     if (family == ColumnFamily.CUR) {
-      table
+      tableConfig
           .setDataBlockIndexType(DataBlockIndexType.kDataBlockBinaryAndHash)
-          .setBlockRestartInterval(CUR_RESTART_KEYS);
+          .setBlockRestartInterval(CUR_BLOCK_RESTART_INTERVAL);
     }
     ColumnFamilyOptions options = new ColumnFamilyOptions();
     if (family == ColumnFamily.CUR) {
       // Each overwrite asks for its key, which most often is in none of the memtables.
-      options.setMemtablePrefixBloomSizeRatio(MEMTABLE_BLOOM).setMemtableWholeKeyFiltering(true);
+      options
+          .setMemtablePrefixBloomSizeRatio(MEMTABLE_BLOOM_RATIO)
+          .setMemtableWholeKeyFiltering(true);
     }
     return options
-        .setTableFormatConfig(table)
+        .setTableFormatConfig(tableConfig)
         .setWriteBufferSize(limits.memtableBytes())
-        .setMaxWriteBufferNumber(WRITE_BUFFERS)
+        .setMaxWriteBufferNumber(MAX_WRITE_BUFFERS)
         .setCompressionType(CompressionType.LZ4_COMPRESSION)
-        .setDisableAutoCompactions(!merging)
+        .setDisableAutoCompactions(!autoCompaction)
         .setLevelCompactionDynamicLevelBytes(true)
         .setLevel0FileNumCompactionTrigger(
-            family == ColumnFamily.HIST ? L0_COMPACTION_FILES_HIST : L0_COMPACTION_FILES)
+            family == ColumnFamily.HIST ? L0_COMPACTION_TRIGGER_HIST : L0_COMPACTION_TRIGGER)
         .setLevel0SlowdownWritesTrigger(L0_FILES_UNLIMITED)
         .setLevel0StopWritesTrigger(L0_FILES_UNLIMITED)
         .setSoftPendingCompactionBytesLimit(0)

@@ -11,16 +11,16 @@ import org.rocksdb.Slice;
 public final class RowIterator implements AutoCloseable {
   private final RocksIterator iterator;
   private final ReadOptions options;
-  private final @Nullable Slice bound;
+  private final @Nullable Slice upperBound;
 
-  RowIterator(RocksIterator iterator, ReadOptions options, @Nullable Slice bound) {
+  RowIterator(RocksIterator iterator, ReadOptions options, @Nullable Slice upperBound) {
     this.iterator = iterator;
     this.options = options;
-    this.bound = bound;
+    this.upperBound = upperBound;
   }
 
   /** Whether the scan stands on a row; an engine error is never taken for the end. */
-  public boolean valid() {
+  public boolean isValid() {
     if (iterator.isValid()) {
       return true;
     }
@@ -58,7 +58,7 @@ public final class RowIterator implements AutoCloseable {
     iterator.seek(key);
   }
 
-  public void previous() {
+  public void prev() {
     iterator.prev();
   }
 
@@ -71,8 +71,8 @@ public final class RowIterator implements AutoCloseable {
   public void close() {
     iterator.close();
     options.close();
-    if (bound != null) {
-      bound.close();
+    if (upperBound != null) {
+      upperBound.close();
     }
   }
 }

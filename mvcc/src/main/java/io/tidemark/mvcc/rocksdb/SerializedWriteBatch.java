@@ -15,7 +15,7 @@ import java.util.Arrays;
  */
 public final class SerializedWriteBatch {
   private static final int HEADER_BYTES = 12;
-  private static final int KEPT_MAX = 1024 * 1024;
+  private static final int MAX_RETAINED_BYTES = 1024 * 1024;
   static final byte DELETE = 0x4;
   static final byte PUT = 0x5;
   static final byte SINGLE_DELETE = 0x8;
@@ -31,86 +31,86 @@ public final class SerializedWriteBatch {
 
   /** Makes it empty, for what comes next. Its memory is kept, unless that is very much. */
   public void clear() {
-    if (buffer.length > KEPT_MAX) {
+    if (buffer.length > MAX_RETAINED_BYTES) {
       buffer = new byte[HEADER_BYTES];
     }
     size = HEADER_BYTES;
     count = 0;
   }
 
-  public void put(int family, byte[] key, byte[] value) {
-    beginPut(family, key, value.length);
+  public void put(int columnFamilyId, byte[] key, byte[] value) {
+    beginPut(columnFamilyId, key, value.length);
     append(value);
   }
 
   /** Begins a put whose value the caller appends, exactly {@code valueBytes} of it. */
-  public void beginPut(int family, byte[] key, int valueBytes) {
-    beginRecord(PUT, family);
-    lengthPrefixed(key);
-    varint(valueBytes);
+  public void beginPut(int columnFamilyId, byte[] key, int valueBytes) {
+    beginRecord(PUT, columnFamilyId);
+    appendLengthPrefixed(key);
+    appendVarint(valueBytes);
   }
 
-  public void beginPut(int family, ByteString key, int valueBytes) {
-    beginRecord(PUT, family);
-    lengthPrefixed(key);
-    varint(valueBytes);
+  public void beginPut(int columnFamilyId, ByteString key, int valueBytes) {
+    beginRecord(PUT, columnFamilyId);
+    appendLengthPrefixed(key);
+    appendVarint(valueBytes);
   }
 
-  public void delete(int family, byte[] key) {
-    beginRecord(DELETE, family);
-    lengthPrefixed(key);
+  public void delete(int columnFamilyId, byte[] key) {
+    beginRecord(DELETE, columnFamilyId);
+    appendLengthPrefixed(key);
   }
 
-  public void delete(int family, ByteString key) {
-    beginRecord(DELETE, family);
-    lengthPrefixed(key);
+  public void delete(int columnFamilyId, ByteString key) {
+    beginRecord(DELETE, columnFamilyId);
+    appendLengthPrefixed(key);
   }
 
   /** For rows that are written once and removed once, and never removed in another way. */
-  public void singleDelete(int family, byte[] key) {
-    beginRecord(SINGLE_DELETE, family);
-    lengthPrefixed(key);
+  public void singleDelete(int columnFamilyId, byte[] key) {
+    beginRecord(SINGLE_DELETE, columnFamilyId);
+    appendLengthPrefixed(key);
   }
 
   /** Removes {@code [from, end)}. */
-  public void deleteRange(int family, byte[] from, byte[] end) {
-    beginRecord(DELETE_RANGE, family);
-    lengthPrefixed(from);
-    lengthPrefixed(end);
+  public void deleteRange(int columnFamilyId, byte[] from, byte[] end) {
+    beginRecord(DELETE_RANGE, columnFamilyId);
+    appendLengthPrefixed(from);
+    appendLengthPrefixed(end);
   }
 
   public void append(byte value) {
-    reserve(1);
+    ensureCapacity(1);
     buffer[size++] = value;
   }
 
   public void append(int value) {
-    reserve(Integer.BYTES);
+    ensureCapacity(Integer.BYTES);
     BigEndian.putInt(buffer, size, value);
     size += Integer.BYTES;
   }
 
   public void append(long value) {
-    reserve(Long.BYTES);
+    ensureCapacity(Long.BYTES);
     BigEndian.putLong(buffer, size, value);
     size += Long.BYTES;
   }
 
   void append(byte[] bytes) {
-    reserve(bytes.length);
+    ensureCapacity(bytes.length);
     System.arraycopy(bytes, 0, buffer, size, bytes.length);
     size += bytes.length;
   }
 
   public void append(ByteString bytes) {
-    reserve(bytes.size());
+    ensureCapacity(bytes.size());
     bytes.copyTo(buffer, size);
     size += bytes.size();
   }
 
-  public void appendCur(VersionedValue version) {
-    reserve(version.curRowBytes());
-    version.toCur(buffer, size);
+  public void appendCurRow(VersionedValue version) {
+    ensureCapacity(version.curRowBytes());
+    version.encodeCurRow(buffer, size);
     size += version.curRowBytes();
   }
 
@@ -132,24 +132,24 @@ public final class SerializedWriteBatch {
     return Arrays.copyOf(buffer, size);
   }
 
-  private void beginRecord(byte tag, int family) {
+  private void beginRecord(byte tag, int columnFamilyId) {
     count++;
     append(tag);
-    varint(family);
+    appendVarint(columnFamilyId);
   }
 
-  private void lengthPrefixed(byte[] bytes) {
-    varint(bytes.length);
+  private void appendLengthPrefixed(byte[] bytes) {
+    appendVarint(bytes.length);
     append(bytes);
   }
 
-  private void lengthPrefixed(ByteString bytes) {
-    varint(bytes.size());
+  private void appendLengthPrefixed(ByteString bytes) {
+    appendVarint(bytes.size());
     append(bytes);
   }
 
-  private void varint(int value) {
-    reserve(5);
+  private void appendVarint(int value) {
+    ensureCapacity(5);
     int rest = value;
     while ((rest & ~0x7f) != 0) {
       buffer[size++] = (byte) (rest | 0x80);
@@ -158,7 +158,7 @@ public final class SerializedWriteBatch {
     buffer[size++] = (byte) rest;
   }
 
-  private void reserve(int bytes) {
+  private void ensureCapacity(int bytes) {
     int needed = Math.addExact(size, bytes);
     if (needed > buffer.length) {
       int doubled = buffer.length < Integer.MAX_VALUE / 2 ? buffer.length * 2 : needed;

@@ -4,7 +4,7 @@ package io.tidemark.mvcc.rocksdb;
 public final class Threads {
   private Threads() {}
 
-  public static void join(Thread thread) {
+  public static void joinUninterruptibly(Thread thread) {
     boolean interrupted = false;
     while (true) {
       try {

@@ -6,22 +6,24 @@ import java.nio.charset.StandardCharsets;
 /**
  * How far physical compaction has come, written with every slice of it.
  *
- * @param swept compact revision up to which everything superfluous is removed
- * @param target compact revision of the round that is under way; equal to {@code swept} if none is
- * @param main main revision of the first row of {@code rev} that the round hasn't looked at
- * @param sub its sub-revision
+ * @param finishedRevision compact revision up to which everything superfluous is removed
+ * @param targetRevision compact revision of the round that is under way; equal to {@code
+ *     finishedRevision} if none is
+ * @param nextMain main revision of the first row of {@code rev} that the round hasn't looked at
+ * @param nextSub its sub-revision
  * @param removedBytes size of all rows ever removed
- * @param doomedBytes size of the rows of {@code rev} that the end of the round will remove
- * @param keptBytes size of the rows of {@code rev} at the target, which the next round removes
+ * @param pendingDeleteBytes size of the rows of {@code rev} that the end of the round will remove
+ * @param targetRevisionBytes size of the rows of {@code rev} at the target, which the next round
+ *     removes
  */
 public record CompactionState(
-    long swept,
-    long target,
-    long main,
-    int sub,
+    long finishedRevision,
+    long targetRevision,
+    long nextMain,
+    int nextSub,
     long removedBytes,
-    long doomedBytes,
-    long keptBytes) {
+    long pendingDeleteBytes,
+    long targetRevisionBytes) {
   private static final byte[] KEY = "sweep".getBytes(StandardCharsets.US_ASCII);
   private static final int BYTES = 52;
 
@@ -47,33 +49,40 @@ public record CompactionState(
 
   public byte[] encode() {
     byte[] row = new byte[BYTES];
-    BigEndian.putLong(row, 0, swept);
-    BigEndian.putLong(row, 8, target);
-    BigEndian.putLong(row, 16, main);
-    BigEndian.putInt(row, 24, sub);
+    BigEndian.putLong(row, 0, finishedRevision);
+    BigEndian.putLong(row, 8, targetRevision);
+    BigEndian.putLong(row, 16, nextMain);
+    BigEndian.putInt(row, 24, nextSub);
     BigEndian.putLong(row, 28, removedBytes);
-    BigEndian.putLong(row, 36, doomedBytes);
-    BigEndian.putLong(row, 44, keptBytes);
+    BigEndian.putLong(row, 36, pendingDeleteBytes);
+    BigEndian.putLong(row, 44, targetRevisionBytes);
     return row;
   }
 
   /** Of a store that never had rows of {@code rev} below its compact revision. */
-  public static CompactionState before(long compactRevision) {
-    long swept = compactRevision - 1;
-    return new CompactionState(swept, swept, compactRevision, 0, 0, 0, 0);
+  public static CompactionState forBulkLoad(long compactRevision) {
+    long finishedRevision = compactRevision - 1;
+    return new CompactionState(finishedRevision, finishedRevision, compactRevision, 0, 0, 0, 0);
   }
 
-  public boolean underWay() {
-    return target > swept;
+  public boolean isInProgress() {
+    return targetRevision > finishedRevision;
   }
 
   /** Begins a round; the rows that the last one kept at its target are doomed now. */
   public CompactionState begin(long newTarget) {
-    return new CompactionState(swept, newTarget, swept + 1, 0, removedBytes, keptBytes, 0);
+    return new CompactionState(
+        finishedRevision, newTarget, finishedRevision + 1, 0, removedBytes, targetRevisionBytes, 0);
   }
 
   public CompactionState finish() {
     return new CompactionState(
-        target, target, target + 1, 0, removedBytes + doomedBytes, 0, keptBytes);
+        targetRevision,
+        targetRevision,
+        targetRevision + 1,
+        0,
+        removedBytes + pendingDeleteBytes,
+        0,
+        targetRevisionBytes);
   }
 }

@@ -15,7 +15,7 @@ import java.util.Arrays;
  */
 public final class KeyCodec {
   public static final int REV_KEY_BYTES = 12;
-  private static final int HIST_TAIL_BYTES = 10;
+  private static final int HIST_SUFFIX_BYTES = 10;
 
   private KeyCodec() {}
 
@@ -27,7 +27,7 @@ public final class KeyCodec {
   }
 
   /** Lower bound of every key greater than the one {@code histKey} belongs to. */
-  public static byte[] afterHistKey(byte[] histKey) {
+  public static byte[] histUpperBound(byte[] histKey) {
     byte[] out = Arrays.copyOf(histKey, histKey.length - Long.BYTES);
     out[out.length - 1] = 2;
     return out;
@@ -35,7 +35,7 @@ public final class KeyCodec {
 
   public static byte[] histKey(ByteString key, long main) {
     int escaped = escapedSize(key);
-    byte[] out = new byte[escaped + HIST_TAIL_BYTES];
+    byte[] out = new byte[escaped + HIST_SUFFIX_BYTES];
     escape(key, out);
     out[escaped] = 0;
     out[escaped + 1] = 1;
@@ -44,28 +44,28 @@ public final class KeyCodec {
   }
 
   /** The row of the same user key as {@code histKey} at {@code main}. */
-  public static byte[] sameHistKey(byte[] histKey, long main) {
+  public static byte[] histKeyWithRevision(byte[] histKey, long main) {
     byte[] out = histKey.clone();
     BigEndian.putLong(out, out.length - Long.BYTES, ~main);
     return out;
   }
 
   static int histKeyBytes(ByteString key) {
-    return escapedSize(key) + HIST_TAIL_BYTES;
+    return escapedSize(key) + HIST_SUFFIX_BYTES;
   }
 
-  public static long histMain(byte[] histKey) {
+  public static long histRevision(byte[] histKey) {
     return ~BigEndian.getLong(histKey, histKey.length - Long.BYTES);
   }
 
-  public static boolean sameUserKey(byte[] histKey, byte[] other) {
+  public static boolean isSameUserKey(byte[] histKey, byte[] other) {
     return histKey.length == other.length
         && Arrays.equals(
             histKey, 0, histKey.length - Long.BYTES, other, 0, other.length - Long.BYTES);
   }
 
   public static byte[] histUserKey(byte[] histKey) {
-    int end = histKey.length - HIST_TAIL_BYTES;
+    int end = histKey.length - HIST_SUFFIX_BYTES;
     byte[] out = new byte[end];
     int length = 0;
     for (int i = 0; i < end; i++) {
@@ -84,7 +84,7 @@ public final class KeyCodec {
     return out;
   }
 
-  public static int revSub(byte[] revKey) {
+  public static int subRevision(byte[] revKey) {
     return BigEndian.getInt(revKey, Long.BYTES);
   }
 
@@ -96,12 +96,12 @@ public final class KeyCodec {
   }
 
   /** Where the rows from {@code main} on begin, in {@code settled} as in {@code rev}. */
-  public static byte[] fromMain(long main) {
+  public static byte[] revisionLowerBound(long main) {
     return settledKey(main, ByteString.EMPTY);
   }
 
   /** The main revision of a row of {@code settled} or {@code rev}. */
-  public static long main(byte[] key) {
+  public static long mainRevision(byte[] key) {
     return BigEndian.getLong(key, 0);
   }
 
@@ -117,7 +117,7 @@ public final class KeyCodec {
   }
 
   /** Lower bound of the keys that come after all those with a prefix; it holds a byte below ff. */
-  public static byte[] afterPrefix(byte[] prefix) {
+  public static byte[] prefixEnd(byte[] prefix) {
     int last = prefix.length - 1;
     while (prefix[last] == (byte) 0xff) {
       last--;

@@ -7,9 +7,9 @@ import java.util.Arrays;
 /**
  * A row of {@code rev}: one thing that happened.
  *
- * @param before revision of the version that was visible one revision earlier; 0 for none
- * @param beforeBytes size of that version's row in {@code hist}, so that compaction can account for
- *     it without reading it
+ * @param prevRevision revision of the version that was visible one revision earlier; 0 for none
+ * @param prevRowBytes size of that version's row in {@code hist}, so that compaction can account
+ *     for it without reading it
  * @param supersedes whether this is the change that moved that version into {@code hist}: the first
  *     one of its key in its revision
  * @param bytes what the row counts for in the size of the store
@@ -17,8 +17,8 @@ import java.util.Arrays;
 public record RevisionRow(
     VersionedValue version,
     ByteString key,
-    long before,
-    int beforeBytes,
+    long prevRevision,
+    int prevRowBytes,
     boolean supersedes,
     int bytes) {
   /** Flags 1, create 8, version 8, lease 8, before 8, before bytes 4, key length 4. */
@@ -34,11 +34,11 @@ public record RevisionRow(
 
   /** How the key that a row is about compares with another one. Allocates nothing. */
   public static int compareKey(byte[] row, byte[] other) {
-    return Arrays.compareUnsigned(row, HEADER_BYTES, valueAt(row), other, 0, other.length);
+    return Arrays.compareUnsigned(row, HEADER_BYTES, valueOffset(row), other, 0, other.length);
   }
 
   /** Where the value of a row begins: up to there it tells whose it is. */
-  public static int valueAt(byte[] row) {
+  public static int valueOffset(byte[] row) {
     return HEADER_BYTES + BigEndian.getInt(row, 37);
   }
 
@@ -48,29 +48,29 @@ public record RevisionRow(
   }
 
   /** Whether a row is about a deletion, without decoding the rest. */
-  public static boolean tombstone(byte[] row) {
+  public static boolean isTombstone(byte[] row) {
     return (row[0] & TOMBSTONE) != 0;
   }
 
   public static RevisionRow decode(byte[] key, byte[] row) {
     int flags = row[0];
-    int valueAt = valueAt(row);
+    int valueOffset = valueOffset(row);
     VersionedValue version =
         new VersionedValue(
-            KeyCodec.main(key),
-            KeyCodec.revSub(key),
+            KeyCodec.mainRevision(key),
+            KeyCodec.subRevision(key),
             BigEndian.getLong(row, 1),
             BigEndian.getLong(row, 9),
             BigEndian.getLong(row, 17),
-            UnsafeByteOperations.unsafeWrap(row, valueAt, row.length - valueAt),
-            tombstone(row));
+            UnsafeByteOperations.unsafeWrap(row, valueOffset, row.length - valueOffset),
+            isTombstone(row));
     return new RevisionRow(
         version,
         key(row),
         BigEndian.getLong(row, 25),
         BigEndian.getInt(row, 33),
         (flags & SUPERSEDES) != 0,
-        accountedBytes(valueAt - HEADER_BYTES));
+        accountedBytes(valueOffset - HEADER_BYTES));
   }
 
   /** What a row counts for in the size of the store: all but its value. */
@@ -79,7 +79,8 @@ public record RevisionRow(
   }
 
   /** A put that began the key's life has nothing before it that a watcher may see. */
-  public boolean showsPrevious() {
-    return before != 0 && (version.tombstone() || version.create() != version.mod());
+  public boolean hasPrevKv() {
+    return prevRevision != 0
+        && (version.tombstone() || version.createRevision() != version.modRevision());
   }
 }

@@ -8,7 +8,7 @@ import org.jspecify.annotations.Nullable;
 public final class VersionChain {
   private final @Nullable VersionedValue base;
 
-  private final List<VersionedValue> made = new ArrayList<>(1);
+  private final List<VersionedValue> versions = new ArrayList<>(1);
 
   public VersionChain(@Nullable VersionedValue base) {
     this.base = base;
@@ -19,7 +19,7 @@ public final class VersionChain {
   }
 
   public void add(VersionedValue version) {
-    made.add(version);
+    versions.add(version);
   }
 
   /** The newest version, null if there is none or the key is deleted. */
@@ -28,9 +28,9 @@ public final class VersionChain {
   }
 
   public @Nullable VersionedValue visibleAt(long revision) {
-    for (int i = made.size() - 1; i >= 0; i--) {
-      VersionedValue version = made.get(i);
-      if (version.mod() <= revision) {
+    for (int i = versions.size() - 1; i >= 0; i--) {
+      VersionedValue version = versions.get(i);
+      if (version.modRevision() <= revision) {
         return version.tombstone() ? null : version;
       }
     }
@@ -43,12 +43,12 @@ public final class VersionChain {
   }
 
   /** Whether the entry has made a version at or below {@code revision}. */
-  boolean changedBy(long revision) {
-    return !made.isEmpty() && made.get(0).mod() <= revision;
+  boolean isChangedAtOrBefore(long revision) {
+    return !versions.isEmpty() && versions.get(0).modRevision() <= revision;
   }
 
   /** Whether the entry has made a version exactly at {@code revision}, its newest one so far. */
-  public boolean changedIn(long revision) {
-    return !made.isEmpty() && made.get(made.size() - 1).mod() == revision;
+  public boolean isChangedAt(long revision) {
+    return !versions.isEmpty() && versions.get(versions.size() - 1).modRevision() == revision;
   }
 }

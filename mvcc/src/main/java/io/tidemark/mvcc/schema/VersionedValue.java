@@ -8,13 +8,13 @@ import io.tidemark.api.mvccpb.KeyValue;
  * One version of a key, or the mark that it was deleted.
  *
  * @param version puts since the key was created, 0 for a deletion
- * @param value empty when it was {@linkplain #left() left} in the store
+ * @param value empty when it was {@linkplain #withoutValue() left} in the store
  * @param valueBytes its size, there or here
  */
 public record VersionedValue(
-    long mod,
+    long modRevision,
     int sub,
-    long create,
+    long createRevision,
     long version,
     long lease,
     ByteString value,
@@ -29,31 +29,31 @@ public record VersionedValue(
   static final int HIST_SUPERSEDED_OFFSET = 28;
 
   public VersionedValue(
-      long mod,
+      long modRevision,
       int sub,
-      long create,
+      long createRevision,
       long version,
       long lease,
       ByteString value,
       boolean tombstone) {
-    this(mod, sub, create, version, lease, value, value.size(), tombstone);
+    this(modRevision, sub, createRevision, version, lease, value, value.size(), tombstone);
   }
 
   /** The same without its value, which has to be read again if it's needed. */
-  public VersionedValue left() {
+  public VersionedValue withoutValue() {
     return new VersionedValue(
-        mod, sub, create, version, lease, ByteString.EMPTY, valueBytes, tombstone);
+        modRevision, sub, createRevision, version, lease, ByteString.EMPTY, valueBytes, tombstone);
   }
 
-  public boolean isHeld() {
+  public boolean isValueLoaded() {
     return value.size() == valueBytes;
   }
 
-  public static VersionedValue deleted(long mod, int sub) {
-    return new VersionedValue(mod, sub, 0, 0, 0, ByteString.EMPTY, true);
+  public static VersionedValue newTombstone(long modRevision, int sub) {
+    return new VersionedValue(modRevision, sub, 0, 0, 0, ByteString.EMPTY, true);
   }
 
-  public static VersionedValue fromCur(byte[] row) {
+  public static VersionedValue decodeCurRow(byte[] row) {
     return new VersionedValue(
         BigEndian.getLong(row, 0),
         BigEndian.getInt(row, 8),
@@ -65,16 +65,16 @@ public record VersionedValue(
   }
 
   /** Writes the {@link #curRowBytes} of its row in {@code cur}. */
-  public void toCur(byte[] into, int at) {
-    BigEndian.putLong(into, at, mod);
-    BigEndian.putInt(into, at + 8, sub);
-    BigEndian.putLong(into, at + 12, create);
-    BigEndian.putLong(into, at + 20, version);
-    BigEndian.putLong(into, at + 28, lease);
-    value.copyTo(into, at + CUR_HEADER_BYTES);
+  public void encodeCurRow(byte[] into, int offset) {
+    BigEndian.putLong(into, offset, modRevision);
+    BigEndian.putInt(into, offset + 8, sub);
+    BigEndian.putLong(into, offset + 12, createRevision);
+    BigEndian.putLong(into, offset + 20, version);
+    BigEndian.putLong(into, offset + 28, lease);
+    value.copyTo(into, offset + CUR_HEADER_BYTES);
   }
 
-  public static VersionedValue fromHist(long main, byte[] row) {
+  public static VersionedValue decodeHistRow(long main, byte[] row) {
     return new VersionedValue(
         main,
         BigEndian.getInt(row, 0),
@@ -99,18 +99,18 @@ public record VersionedValue(
 
   /** As a client sees it: a deletion shows only the key and its revision. */
   public KeyValue toKeyValue(ByteString key) {
-    if (!isHeld()) {
+    if (!isValueLoaded()) {
       throw new IllegalStateException("the value was left in the store");
     }
-    return toPair(key);
+    return toKeyValueUnchecked(key);
   }
 
   /** As above, but a value that was left in the store is missing. */
-  public KeyValue toPair(ByteString key) {
+  public KeyValue toKeyValueUnchecked(ByteString key) {
     return KeyValue.newBuilder()
         .setKey(key)
-        .setCreateRevision(create)
-        .setModRevision(mod)
+        .setCreateRevision(createRevision)
+        .setModRevision(modRevision)
         .setVersion(version)
         .setValue(value)
         .setLease(lease)

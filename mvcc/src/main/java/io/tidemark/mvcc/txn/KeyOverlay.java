@@ -31,16 +31,16 @@ import org.jspecify.annotations.Nullable;
  */
 public final class KeyOverlay implements RevisionReader {
   /** Resolved revision that sees the running command's own writes. */
-  public static final long NOW = Long.MAX_VALUE;
+  public static final long LATEST = Long.MAX_VALUE;
 
-  private static final int PREFETCH_KEYS = 64;
+  private static final int PREFETCH_BATCH_SIZE = 64;
 
   /** Stored values that an entry keeps at hand; it reads others again when it needs them. */
-  private static final long HELD_BYTES_MAX = 16L * 1024 * 1024;
+  private static final long MAX_CACHED_VALUE_BYTES = 16L * 1024 * 1024;
 
   private final StoreReader base;
-  private final RecentWriteCache latest;
-  private final NavigableMap<ByteString, VersionChain> known =
+  private final RecentWriteCache recentWrites;
+  private final NavigableMap<ByteString, VersionChain> cache =
       new TreeMap<>(KeyComparator::compare);
   private final NavigableMap<ByteString, VersionChain> changed =
       new TreeMap<>(KeyComparator::compare);
@@ -51,13 +51,13 @@ public final class KeyOverlay implements RevisionReader {
    */
   private @Nullable NavigableMap<ByteString, VersionChain> effective;
 
-  private long heldBytes;
+  private long cachedValueBytes;
   private long revision;
   private long compactRevision;
 
-  public KeyOverlay(StoreReader base, RecentWriteCache latest) {
+  public KeyOverlay(StoreReader base, RecentWriteCache recentWrites) {
     this.base = base;
-    this.latest = latest;
+    this.recentWrites = recentWrites;
     this.revision = base.state().revision();
     this.compactRevision = base.state().compactRevision();
   }
@@ -66,41 +66,42 @@ public final class KeyOverlay implements RevisionReader {
     List<ByteString> missing = new ArrayList<>();
     List<byte[]> stored = new ArrayList<>();
     for (ByteString key : keys) {
-      if (known.containsKey(key)) {
+      if (cache.containsKey(key)) {
         continue;
       }
-      VersionedValue lately = latest.find(key);
-      if (lately != null) {
-        known.put(key, new VersionChain(lately));
+      VersionedValue cached = recentWrites.get(key);
+      if (cached != null) {
+        cache.put(key, new VersionChain(cached));
       } else {
         missing.add(key);
         stored.add(key.toByteArray());
       }
     }
-    for (int from = 0; from < stored.size(); from += PREFETCH_KEYS) {
-      int end = Math.min(from + PREFETCH_KEYS, stored.size());
+    for (int from = 0; from < stored.size(); from += PREFETCH_BATCH_SIZE) {
+      int end = Math.min(from + PREFETCH_BATCH_SIZE, stored.size());
       List<byte @Nullable []> rows =
-          base.engine().multiGet(ColumnFamily.CUR, stored.subList(from, end));
+          base.backend().multiGet(ColumnFamily.CUR, stored.subList(from, end));
       for (int i = from; i < end; i++) {
         byte[] row = rows.get(i - from);
-        known.put(
+        cache.put(
             missing.get(i),
-            new VersionChain(held(row == null ? null : VersionedValue.fromCur(row))));
+            new VersionChain(
+                applyCacheLimit(row == null ? null : VersionedValue.decodeCurRow(row))));
       }
     }
   }
 
   /** The keys that are in {@code range} now. What the store has of them is known then. */
-  public List<ByteString> learn(KeyRange range) {
+  public List<ByteString> loadRange(KeyRange range) {
     List<ByteString> found = new ArrayList<>();
     if (range.isEmpty()) {
       return found;
     }
-    try (KeyValueCursor cursor = cursor(range, NOW)) {
+    try (KeyValueCursor cursor = cursor(range, LATEST)) {
       while (cursor.next()) {
         ByteString key = UnsafeByteOperations.unsafeWrap(cursor.key);
-        if (!known.containsKey(key)) {
-          known.put(key, new VersionChain(held(cursor.toVersion())));
+        if (!cache.containsKey(key)) {
+          cache.put(key, new VersionChain(applyCacheLimit(cursor.toVersion())));
         }
         found.add(key);
       }
@@ -108,25 +109,25 @@ public final class KeyOverlay implements RevisionReader {
     return found;
   }
 
-  private @Nullable VersionedValue held(@Nullable VersionedValue stored) {
+  private @Nullable VersionedValue applyCacheLimit(@Nullable VersionedValue stored) {
     if (stored == null) {
       return null;
     }
-    heldBytes += stored.valueBytes();
-    return heldBytes > HELD_BYTES_MAX ? stored.left() : stored;
+    cachedValueBytes += stored.valueBytes();
+    return cachedValueBytes > MAX_CACHED_VALUE_BYTES ? stored.withoutValue() : stored;
   }
 
   /** The version with its value; {@code version} is one of {@code key}'s in this entry. */
-  public VersionedValue whole(ByteString key, VersionedValue version) {
-    return version.isHeld() ? version : Objects.requireNonNull(base.find(key, NOW));
+  public VersionedValue withValue(ByteString key, VersionedValue version) {
+    return version.isValueLoaded() ? version : Objects.requireNonNull(base.find(key, LATEST));
   }
 
   public VersionChain chain(ByteString key) {
-    VersionChain chain = known.get(key);
+    VersionChain chain = cache.get(key);
     if (chain == null) {
-      VersionedValue lately = latest.find(key);
-      chain = new VersionChain(lately != null ? lately : held(base.find(key, NOW)));
-      known.put(key, chain);
+      VersionedValue cached = recentWrites.get(key);
+      chain = new VersionChain(cached != null ? cached : applyCacheLimit(base.find(key, LATEST)));
+      cache.put(key, chain);
     }
     return chain;
   }
@@ -152,7 +153,7 @@ public final class KeyOverlay implements RevisionReader {
     return revision;
   }
 
-  public void nextRevision() {
+  public void incrementRevision() {
     revision++;
   }
 
@@ -165,26 +166,26 @@ public final class KeyOverlay implements RevisionReader {
   }
 
   @Override
-  public long resolve(long asked) {
-    if (asked <= 0) {
-      return NOW;
+  public long resolve(long requested) {
+    if (requested <= 0) {
+      return LATEST;
     }
-    if (asked > revision) {
-      throw new FutureRevisionException(asked, revision);
+    if (requested > revision) {
+      throw new FutureRevisionException(requested, revision);
     }
-    if (asked < compactRevision) {
-      throw new CompactedException(asked, compactRevision);
+    if (requested < compactRevision) {
+      throw new CompactedException(requested, compactRevision);
     }
-    return asked;
+    return requested;
   }
 
   @Override
   public @Nullable VersionedValue find(ByteString key, long resolved) {
-    if (inBase(resolved)) {
+    if (isCommitted(resolved)) {
       return base.find(key, resolved);
     }
     VersionedValue visible = chain(key).visibleAt(resolved);
-    return visible == null ? null : whole(key, visible);
+    return visible == null ? null : withValue(key, visible);
   }
 
   @Override
@@ -193,8 +194,9 @@ public final class KeyOverlay implements RevisionReader {
       return new SingleKeyCursor(range.key(), find(range.key(), resolved));
     }
     KeyValueCursor stored = base.cursor(range, Math.min(resolved, base.state().revision()));
-    Map<ByteString, VersionChain> own = inBase(resolved) ? Map.of() : ownIn(range, resolved);
-    return own.isEmpty() ? stored : new OverlayCursor(stored, own, resolved);
+    Map<ByteString, VersionChain> writes =
+        isCommitted(resolved) ? Map.of() : writesInRange(range, resolved);
+    return writes.isEmpty() ? stored : new OverlayCursor(stored, writes, resolved);
   }
 
   @Override
@@ -206,10 +208,10 @@ public final class KeyOverlay implements RevisionReader {
       return find(range.key(), resolved) == null ? 0 : 1;
     }
     long count = base.count(range, Math.min(resolved, base.state().revision()));
-    if (inBase(resolved)) {
+    if (isCommitted(resolved)) {
       return count;
     }
-    Iterator<VersionChain> chains = ownIn(range, resolved).values().iterator();
+    Iterator<VersionChain> chains = writesInRange(range, resolved).values().iterator();
     while (chains.hasNext()) {
       VersionChain chain = chains.next();
       count += (chain.visibleAt(resolved) == null ? 0 : 1) - (chain.base() == null ? 0 : 1);
@@ -217,15 +219,15 @@ public final class KeyOverlay implements RevisionReader {
     return count;
   }
 
-  private boolean inBase(long resolved) {
+  private boolean isCommitted(long resolved) {
     return resolved <= base.state().revision();
   }
 
-  private Map<ByteString, VersionChain> ownIn(KeyRange range, long resolved) {
-    NavigableMap<ByteString, VersionChain> own = resolved == NOW ? effective() : changed;
+  private Map<ByteString, VersionChain> writesInRange(KeyRange range, long resolved) {
+    NavigableMap<ByteString, VersionChain> writes = resolved == LATEST ? effective() : changed;
     return range.isUnbounded()
-        ? own.tailMap(range.key(), true)
-        : own.subMap(range.key(), true, range.rangeEnd(), false);
+        ? writes.tailMap(range.key(), true)
+        : writes.subMap(range.key(), true, range.rangeEnd(), false);
   }
 
   private NavigableMap<ByteString, VersionChain> effective() {

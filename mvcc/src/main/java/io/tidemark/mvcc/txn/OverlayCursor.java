@@ -12,16 +12,16 @@ import org.jspecify.annotations.Nullable;
 /** Merges an entry's own versions, which win, with the store's newest ones. Thread: apply. */
 final class OverlayCursor extends KeyValueCursor {
   private final KeyValueCursor stored;
-  private final Iterator<Map.Entry<ByteString, VersionChain>> own;
+  private final Iterator<Map.Entry<ByteString, VersionChain>> writes;
   private final long revision;
-  private Map.@Nullable Entry<ByteString, VersionChain> ownEntry;
-  private byte[] ownKey = {};
+  private Map.@Nullable Entry<ByteString, VersionChain> writeEntry;
+  private byte[] writeKey = {};
   private boolean hasStored;
   private boolean started;
 
-  OverlayCursor(KeyValueCursor stored, Map<ByteString, VersionChain> own, long revision) {
+  OverlayCursor(KeyValueCursor stored, Map<ByteString, VersionChain> writes, long revision) {
     this.stored = stored;
-    this.own = own.entrySet().iterator();
+    this.writes = writes.entrySet().iterator();
     this.revision = revision;
   }
 
@@ -30,42 +30,42 @@ final class OverlayCursor extends KeyValueCursor {
     if (!started) {
       started = true;
       hasStored = stored.next();
-      nextOwn();
+      nextWrite();
     }
     while (true) {
-      Map.Entry<ByteString, VersionChain> mine = ownEntry;
-      if (mine == null || (hasStored && Arrays.compareUnsigned(stored.key, ownKey) < 0)) {
-        return showStored();
+      Map.Entry<ByteString, VersionChain> write = writeEntry;
+      if (write == null || (hasStored && Arrays.compareUnsigned(stored.key, writeKey) < 0)) {
+        return emitStored();
       }
-      boolean isStored = hasStored && Arrays.equals(stored.key, ownKey);
-      VersionedValue visible = mine.getValue().visibleAt(revision);
-      nextOwn();
-      if (isStored && visible == mine.getValue().base()) {
-        return showStored(); // the entry may not have its value at hand
+      boolean isStored = hasStored && Arrays.equals(stored.key, writeKey);
+      VersionedValue visible = write.getValue().visibleAt(revision);
+      nextWrite();
+      if (isStored && visible == write.getValue().base()) {
+        return emitStored(); // the entry may not have its value at hand
       }
       if (isStored) {
         hasStored = stored.next();
       }
       if (visible != null) {
-        show(mine.getKey(), visible);
+        set(write.getKey(), visible);
         return true;
       }
     }
   }
 
-  private boolean showStored() {
+  private boolean emitStored() {
     if (!hasStored) {
       return false;
     }
-    showSameAs(stored);
+    copyFrom(stored);
     hasStored = stored.next();
     return true;
   }
 
-  private void nextOwn() {
-    ownEntry = own.hasNext() ? own.next() : null;
-    if (ownEntry != null) {
-      ownKey = ownEntry.getKey().toByteArray();
+  private void nextWrite() {
+    writeEntry = writes.hasNext() ? writes.next() : null;
+    if (writeEntry != null) {
+      writeKey = writeEntry.getKey().toByteArray();
     }
   }
 

@@ -24,12 +24,12 @@ public final class RecentWriteCache {
   private static final int BYTES_PER_SLOT = 128;
 
   /** Slots, side by side, of which a key has one. */
-  private static final int WAYS = 8;
+  private static final int ASSOCIATIVITY = 8;
 
   // A record: room for the row, the row's length, the key's length, the key, the row.
-  private static final int ROW_LENGTH = 4;
-  private static final int KEY_LENGTH = 8;
-  private static final int KEY = 12;
+  private static final int ROW_LENGTH_OFFSET = 4;
+  private static final int KEY_LENGTH_OFFSET = 8;
+  private static final int KEY_OFFSET = 12;
 
   private static final int NONE = -1;
 
@@ -40,11 +40,14 @@ public final class RecentWriteCache {
 
   private final int[] hashes;
 
-  /** Of each slot's record, in bytes since the ring's beginning; free if below {@link #oldest}. */
+  /**
+   * Of each slot's record, in bytes since the ring's beginning; free if below {@link
+   * #oldestPosition}.
+   */
   private final long[] positions;
 
-  private long oldest;
-  private long end;
+  private long oldestPosition;
+  private long writePosition;
 
   public RecentWriteCache() {
     this(CHUNK_BYTES);
@@ -59,24 +62,24 @@ public final class RecentWriteCache {
   }
 
   /** The newest version; null if it isn't known, or if there is none. */
-  @Nullable VersionedValue find(ByteString key) {
+  @Nullable VersionedValue get(ByteString key) {
     int slot = slotOf(key);
     if (slot == NONE) {
       return null;
     }
     byte[] chunk = chunks[chunkOf(positions[slot])];
-    int at = offsetOf(positions[slot]);
-    int row = at + KEY + key.size();
-    return VersionedValue.fromCur(
-        Arrays.copyOfRange(chunk, row, row + BigEndian.getInt(chunk, at + ROW_LENGTH)));
+    int offset = offsetOf(positions[slot]);
+    int row = offset + KEY_OFFSET + key.size();
+    return VersionedValue.decodeCurRow(
+        Arrays.copyOfRange(chunk, row, row + BigEndian.getInt(chunk, offset + ROW_LENGTH_OFFSET)));
   }
 
   /** Takes over what an entry has changed, once that is written. */
-  public void written(Map<ByteString, VersionChain> changed) {
-    changed.forEach((key, chain) -> written(key, chain.newest()));
+  public void update(Map<ByteString, VersionChain> changed) {
+    changed.forEach((key, chain) -> update(key, chain.newest()));
   }
 
-  private void written(ByteString key, @Nullable VersionedValue newest) {
+  private void update(ByteString key, @Nullable VersionedValue newest) {
     int slot = slotOf(key);
     if (slot != NONE) {
       if (newest != null && overwrite(positions[slot], key, newest)) {
@@ -84,7 +87,7 @@ public final class RecentWriteCache {
       }
       positions[slot] = NONE;
     }
-    if (newest == null || KEY + key.size() + newest.curRowBytes() > chunkBytes) {
+    if (newest == null || KEY_OFFSET + key.size() + newest.curRowBytes() > chunkBytes) {
       return;
     }
     slot = oldestSlot(key);
@@ -96,57 +99,59 @@ public final class RecentWriteCache {
   /** False if the record has no room for it. */
   private boolean overwrite(long position, ByteString key, VersionedValue version) {
     byte[] chunk = chunks[chunkOf(position)];
-    int at = offsetOf(position);
-    if (version.curRowBytes() > BigEndian.getInt(chunk, at)) {
+    int offset = offsetOf(position);
+    if (version.curRowBytes() > BigEndian.getInt(chunk, offset)) {
       return false;
     }
-    BigEndian.putInt(chunk, at + ROW_LENGTH, version.curRowBytes());
-    version.toCur(chunk, at + KEY + key.size());
+    BigEndian.putInt(chunk, offset + ROW_LENGTH_OFFSET, version.curRowBytes());
+    version.encodeCurRow(chunk, offset + KEY_OFFSET + key.size());
     return true;
   }
 
   /** Makes a record without its row, and returns its position. */
-  private long append(ByteString key, int room) {
-    int bytes = KEY + key.size() + room;
-    if (offsetOf(end) + bytes > chunkBytes) {
-      end += chunkBytes - offsetOf(end);
+  private long append(ByteString key, int capacity) {
+    int bytes = KEY_OFFSET + key.size() + capacity;
+    if (offsetOf(writePosition) + bytes > chunkBytes) {
+      writePosition += chunkBytes - offsetOf(writePosition);
     }
-    long position = end;
-    int at = offsetOf(position);
-    oldest = Math.max(0, position - at - (CHUNKS - 1L) * chunkBytes);
+    long position = writePosition;
+    int offset = offsetOf(position);
+    oldestPosition = Math.max(0, position - offset - (CHUNKS - 1L) * chunkBytes);
     if (chunks[chunkOf(position)].length == 0) {
       chunks[chunkOf(position)] = new byte[chunkBytes];
     }
     byte[] chunk = chunks[chunkOf(position)];
-    BigEndian.putInt(chunk, at, room);
-    BigEndian.putInt(chunk, at + KEY_LENGTH, key.size());
-    key.copyTo(chunk, at + KEY);
-    end += bytes;
+    BigEndian.putInt(chunk, offset, capacity);
+    BigEndian.putInt(chunk, offset + KEY_LENGTH_OFFSET, key.size());
+    key.copyTo(chunk, offset + KEY_OFFSET);
+    writePosition += bytes;
     return position;
   }
 
   private int slotOf(ByteString key) {
     int hash = key.hashCode();
     int first = firstSlot(hash);
-    for (int slot = first; slot < first + WAYS; slot++) {
-      if (hashes[slot] == hash && positions[slot] >= oldest && isOf(positions[slot], key)) {
+    for (int slot = first; slot < first + ASSOCIATIVITY; slot++) {
+      if (hashes[slot] == hash
+          && positions[slot] >= oldestPosition
+          && hasKey(positions[slot], key)) {
         return slot;
       }
     }
     return NONE;
   }
 
-  private boolean isOf(long position, ByteString key) {
+  private boolean hasKey(long position, ByteString key) {
     byte[] chunk = chunks[chunkOf(position)];
-    int at = offsetOf(position);
-    int length = BigEndian.getInt(chunk, at + KEY_LENGTH);
-    return key.equals(UnsafeByteOperations.unsafeWrap(chunk, at + KEY, length));
+    int offset = offsetOf(position);
+    int length = BigEndian.getInt(chunk, offset + KEY_LENGTH_OFFSET);
+    return key.equals(UnsafeByteOperations.unsafeWrap(chunk, offset + KEY_OFFSET, length));
   }
 
   private int oldestSlot(ByteString key) {
     int first = firstSlot(key.hashCode());
     int found = first;
-    for (int slot = first + 1; slot < first + WAYS; slot++) {
+    for (int slot = first + 1; slot < first + ASSOCIATIVITY; slot++) {
       found = positions[slot] < positions[found] ? slot : found;
     }
     return found;
@@ -154,7 +159,7 @@ public final class RecentWriteCache {
 
   /** By Fibonacci hashing: keys that count up have hashes that do. */
   private int firstSlot(int hash) {
-    return (int) ((hash * 0x9E3779B97F4A7C15L) >>> 40) & (hashes.length - WAYS);
+    return (int) ((hash * 0x9E3779B97F4A7C15L) >>> 40) & (hashes.length - ASSOCIATIVITY);
   }
 
   private int chunkOf(long position) {

@@ -26,8 +26,8 @@ public final class SystemTableOverlay {
   }
 
   public @Nullable ByteString get(SystemTable table, ByteString key) {
-    Optional<ByteString> own = rows(table).get(key);
-    return own != null ? own.orElse(null) : base.tableGet(table, key);
+    Optional<ByteString> writes = rows(table).get(key);
+    return writes != null ? writes.orElse(null) : base.tableGet(table, key);
   }
 
   public void put(SystemTable table, ByteString key, ByteString value) {
@@ -41,18 +41,18 @@ public final class SystemTableOverlay {
   /** Visits the first rows whose key begins with {@code prefix}, ascending. */
   public void scan(
       SystemTable table, ByteString prefix, int max, BiConsumer<ByteString, ByteString> visitor) {
-    List<Map.Entry<ByteString, Optional<ByteString>>> own = new ArrayList<>();
+    List<Map.Entry<ByteString, Optional<ByteString>>> writes = new ArrayList<>();
     for (Map.Entry<ByteString, Optional<ByteString>> row :
         rows(table).tailMap(prefix, true).entrySet()) {
       if (!row.getKey().startsWith(prefix)) {
         break;
       }
-      own.add(row);
+      writes.add(row);
     }
     NavigableMap<ByteString, ByteString> merged = sortedMap();
     // Each own row may hide one of the store's.
-    base.tableScan(table, prefix, (long) max + own.size(), merged::put);
-    for (Map.Entry<ByteString, Optional<ByteString>> row : own) {
+    base.tableScan(table, prefix, (long) max + writes.size(), merged::put);
+    for (Map.Entry<ByteString, Optional<ByteString>> row : writes) {
       row.getValue()
           .ifPresentOrElse(
               present -> merged.put(row.getKey(), present), () -> merged.remove(row.getKey()));
@@ -64,12 +64,13 @@ public final class SystemTableOverlay {
 
   public void writeTo(TxnBatchWriter rows) {
     changed.forEach(
-        (table, own) ->
-            own.forEach(
+        (table, writes) ->
+            writes.forEach(
                 (key, value) -> {
                   byte[] tableKey = KeyCodec.tableKey(table, key);
                   value.ifPresentOrElse(
-                      present -> rows.table(tableKey, present), () -> rows.tableDelete(tableKey));
+                      present -> rows.tablePut(tableKey, present),
+                      () -> rows.tableDelete(tableKey));
                 }));
   }
 

@@ -22,33 +22,33 @@ import org.jspecify.annotations.Nullable;
 /** Turns what an entry did into rows of one write batch, and accounts for their size. */
 public final class TxnBatchWriter {
   /** Rows beyond these wait in native memory. */
-  private static final int HEAP_BYTES_MAX = 8 * 1024 * 1024;
+  private static final int MAX_HEAP_BYTES = 8 * 1024 * 1024;
 
-  private final RocksDbBackend engine;
+  private final RocksDbBackend backend;
   private final SerializedWriteBatch batch;
-  private final int cur;
-  private final int hist;
-  private final int rev;
-  private final int live;
-  private final int settled;
-  private final int count;
-  private @Nullable OffHeapWriteBatch large;
+  private final int curId;
+  private final int histId;
+  private final int revId;
+  private final int liveId;
+  private final int settledId;
+  private final int countId;
+  private @Nullable OffHeapWriteBatch offHeapBatch;
   private long addedBytes;
-  private boolean turnover;
+  private boolean keySetChanged;
 
   /**
    * @param batch emptied, and used until these rows are finished
    */
-  public TxnBatchWriter(RocksDbBackend engine, SerializedWriteBatch batch) {
-    this.engine = engine;
+  public TxnBatchWriter(RocksDbBackend backend, SerializedWriteBatch batch) {
+    this.backend = backend;
     this.batch = batch;
     batch.clear();
-    this.cur = engine.familyId(ColumnFamily.CUR);
-    this.hist = engine.familyId(ColumnFamily.HIST);
-    this.rev = engine.familyId(ColumnFamily.REV);
-    this.live = engine.familyId(ColumnFamily.LIVE);
-    this.settled = engine.familyId(ColumnFamily.SETTLED);
-    this.count = engine.familyId(ColumnFamily.COUNT);
+    this.curId = backend.columnFamilyId(ColumnFamily.CUR);
+    this.histId = backend.columnFamilyId(ColumnFamily.HIST);
+    this.revId = backend.columnFamilyId(ColumnFamily.REV);
+    this.liveId = backend.columnFamilyId(ColumnFamily.LIVE);
+    this.settledId = backend.columnFamilyId(ColumnFamily.SETTLED);
+    this.countId = backend.columnFamilyId(ColumnFamily.COUNT);
   }
 
   /**
@@ -60,160 +60,162 @@ public final class TxnBatchWriter {
   }
 
   /** Whether a key came to be or ceased to be. */
-  public boolean hasTurnover() {
-    return turnover;
+  public boolean hasKeySetChanged() {
+    return keySetChanged;
   }
 
-  public void events(List<WriteEvent> events) {
-    KeyCountDeltas nets =
+  public void writeEvents(List<WriteEvent> events) {
+    KeyCountDeltas deltas =
         new KeyCountDeltas(
             (key, value) -> {
-              turnover = true;
-              batch.put(count, key, value);
-              moveOutIfLarge();
+              keySetChanged = true;
+              batch.put(countId, key, value);
+              spillIfFull();
             });
     for (WriteEvent event : events) {
       VersionedValue version = event.version();
-      nets.change(version.mod(), event.key(), event.before() != null, !version.tombstone());
-      VersionedValue before = event.before();
-      if (before != null && event.supersedes()) {
-        superseded(event.key(), before, event.version().mod());
+      deltas.record(
+          version.modRevision(), event.key(), event.previous() != null, !version.tombstone());
+      VersionedValue previous = event.previous();
+      if (previous != null && event.supersedes()) {
+        putHistRow(event.key(), previous, event.version().modRevision());
       }
-      happened(event);
-      moveOutIfLarge();
+      putRevRow(event);
+      spillIfFull();
     }
-    nets.finish();
+    deltas.finish();
   }
 
-  public void newest(Map<ByteString, VersionChain> changed) {
+  public void writeLatestVersions(Map<ByteString, VersionChain> changed) {
     for (Map.Entry<ByteString, VersionChain> entry : changed.entrySet()) {
       ByteString key = entry.getKey();
       VersionedValue base = entry.getValue().base();
       VersionedValue newest = entry.getValue().newest();
       if (base != null) {
-        addedBytes -= newestBytes(key, base);
+        addedBytes -= latestVersionBytes(key, base);
       }
       if (newest != null) {
-        addedBytes += newestBytes(key, newest);
-        present(key, newest);
+        addedBytes += latestVersionBytes(key, newest);
+        putCurRow(key, newest);
         if (base == null) {
-          batch.beginPut(live, key, 0);
+          batch.beginPut(liveId, key, 0);
         }
       } else if (base != null) {
-        batch.delete(cur, key);
-        batch.delete(live, key);
+        batch.delete(curId, key);
+        batch.delete(liveId, key);
       }
-      moveOutIfLarge();
+      spillIfFull();
     }
   }
 
   /** The numbers of keys after the entry. */
-  public void counts(CountBucketWriter buckets, NavigableMap<ByteString, VersionChain> changed) {
-    buckets.count(changed, batch);
+  public void writeCounts(
+      CountBucketWriter buckets, NavigableMap<ByteString, VersionChain> changed) {
+    buckets.update(changed, batch);
   }
 
   /** The version at {@code main} is kept, and {@code rev} never had it. */
-  public void settled(ByteString key, long main) {
-    batch.beginPut(settled, KeyCodec.settledKey(main, key), 0);
+  public void putRetained(ByteString key, long main) {
+    batch.beginPut(settledId, KeyCodec.settledKey(main, key), 0);
   }
 
-  public void unsettled(ByteString key, long main) {
-    batch.delete(settled, KeyCodec.settledKey(main, key));
+  public void deleteRetained(ByteString key, long main) {
+    batch.delete(settledId, KeyCodec.settledKey(main, key));
   }
 
-  public void sweep(CompactionState state) {
-    batch.put(engine.familyId(ColumnFamily.META), CompactionState.key(), state.encode());
+  public void putCompactionState(CompactionState state) {
+    batch.put(backend.columnFamilyId(ColumnFamily.META), CompactionState.key(), state.encode());
   }
 
-  public void table(byte[] tableKey, ByteString value) {
-    batch.beginPut(engine.familyId(ColumnFamily.SYS), tableKey, value.size());
+  public void tablePut(byte[] tableKey, ByteString value) {
+    batch.beginPut(backend.columnFamilyId(ColumnFamily.SYS), tableKey, value.size());
     batch.append(value);
   }
 
   public void tableDelete(byte[] tableKey) {
-    batch.delete(engine.familyId(ColumnFamily.SYS), tableKey);
+    batch.delete(backend.columnFamilyId(ColumnFamily.SYS), tableKey);
   }
 
   /** Writes all rows at once, with the state that belongs to them; returns how many bytes. */
   public long write(StoreState state) {
-    batch.put(engine.familyId(ColumnFamily.META), StoreState.key(), state.encode());
-    OffHeapWriteBatch rest = large;
-    if (rest == null) {
-      engine.write(batch.toBytes());
+    batch.put(backend.columnFamilyId(ColumnFamily.META), StoreState.key(), state.encode());
+    OffHeapWriteBatch spilled = offHeapBatch;
+    if (spilled == null) {
+      backend.write(batch.toBytes());
       return batch.size();
     }
-    moveOut();
-    large = null;
-    try (rest) {
-      return engine.write(rest);
+    spill();
+    offHeapBatch = null;
+    try (spilled) {
+      return backend.write(spilled);
     }
   }
 
-  private void moveOutIfLarge() {
-    if (batch.size() > HEAP_BYTES_MAX) {
-      moveOut();
+  private void spillIfFull() {
+    if (batch.size() > MAX_HEAP_BYTES) {
+      spill();
     }
   }
 
-  private void moveOut() {
-    OffHeapWriteBatch into = large;
-    if (into == null) {
-      into = engine.beginLargeWrite();
-      large = into;
+  private void spill() {
+    OffHeapWriteBatch target = offHeapBatch;
+    if (target == null) {
+      target = backend.newOffHeapBatch();
+      offHeapBatch = target;
     }
-    engine.add(into, batch);
+    backend.add(target, batch);
     batch.clear();
   }
 
-  private void present(ByteString key, VersionedValue newest) {
-    batch.beginPut(cur, key, newest.curRowBytes());
-    batch.appendCur(newest);
+  private void putCurRow(ByteString key, VersionedValue newest) {
+    batch.beginPut(curId, key, newest.curRowBytes());
+    batch.appendCurRow(newest);
   }
 
-  private void superseded(ByteString key, VersionedValue before, long at) {
+  private void putHistRow(ByteString key, VersionedValue previous, long supersededAt) {
     batch.beginPut(
-        hist,
-        KeyCodec.histKey(key, before.mod()),
-        VersionedValue.HIST_HEADER_BYTES + before.valueBytes());
-    batch.append(before.sub());
-    batch.append(before.create());
-    batch.append(before.version());
-    batch.append(before.lease());
-    batch.append(at);
-    batch.append(before.isHeld() ? before.value() : storedValue(key));
-    addedBytes += before.histRowBytes(key);
+        histId,
+        KeyCodec.histKey(key, previous.modRevision()),
+        VersionedValue.HIST_HEADER_BYTES + previous.valueBytes());
+    batch.append(previous.sub());
+    batch.append(previous.createRevision());
+    batch.append(previous.version());
+    batch.append(previous.lease());
+    batch.append(supersededAt);
+    batch.append(previous.isValueLoaded() ? previous.value() : readStoredValue(key));
+    addedBytes += previous.histRowBytes(key);
   }
 
   /** Of the version before the entry. */
-  private ByteString storedValue(ByteString key) {
-    byte[] row = engine.get(ColumnFamily.CUR, key.toByteArray());
+  private ByteString readStoredValue(ByteString key) {
+    byte[] row = backend.get(ColumnFamily.CUR, key.toByteArray());
     if (row == null) {
       throw new StorageException("a version that an entry replaces is gone");
     }
-    return VersionedValue.fromCur(row).value();
+    return VersionedValue.decodeCurRow(row).value();
   }
 
-  private void happened(WriteEvent event) {
+  private void putRevRow(WriteEvent event) {
     VersionedValue version = event.version();
-    VersionedValue before = event.before();
+    VersionedValue previous = event.previous();
     int flags =
         (version.tombstone() ? RevisionRow.TOMBSTONE : 0)
             | (event.supersedes() ? RevisionRow.SUPERSEDES : 0);
     int bytes = RevisionRow.HEADER_BYTES + event.key().size() + version.value().size();
-    batch.beginPut(rev, KeyCodec.revKey(version.mod(), version.sub()), bytes);
+    batch.beginPut(revId, KeyCodec.revKey(version.modRevision(), version.sub()), bytes);
     batch.append((byte) flags);
-    batch.append(version.create());
+    batch.append(version.createRevision());
     batch.append(version.version());
     batch.append(version.lease());
-    batch.append(before == null ? 0L : before.mod());
-    batch.append(before == null ? 0 : before.histRowBytes(event.key()));
+    batch.append(previous == null ? 0L : previous.modRevision());
+    batch.append(previous == null ? 0 : previous.histRowBytes(event.key()));
     batch.append(event.key().size());
     batch.append(event.key());
     batch.append(version.value());
     addedBytes += RevisionRow.accountedBytes(event.key().size());
   }
 
-  private static long newestBytes(ByteString key, VersionedValue version) {
+  private static long latestVersionBytes(ByteString key, VersionedValue version) {
     return 2L * key.size() + version.curRowBytes();
   }
 }

@@ -9,26 +9,26 @@ import org.jspecify.annotations.Nullable;
 /**
  * One thing a command did.
  *
- * @param before the version one revision earlier
+ * @param previous the version one revision earlier
  * @param supersedes whether this is the first change of the key in its revision, with a version
  *     before it
  */
 public record WriteEvent(
-    ByteString key, VersionedValue version, @Nullable VersionedValue before, boolean supersedes) {
+    ByteString key, VersionedValue version, @Nullable VersionedValue previous, boolean supersedes) {
 
   Change toChange() {
-    VersionedValue shown = shownBefore();
-    KeyValue previous = shown == null ? null : shown.toKeyValue(key);
-    return new Change(version.tombstone(), version.toKeyValue(key), previous);
+    VersionedValue visible = visiblePrevious();
+    KeyValue prevKv = visible == null ? null : visible.toKeyValue(key);
+    return new Change(version.tombstone(), version.toKeyValue(key), prevKv);
   }
 
   /** Whether everything that a change shows is at hand. */
-  boolean isHeld() {
-    VersionedValue shown = shownBefore();
-    return shown == null || shown.isHeld();
+  boolean isLoaded() {
+    VersionedValue visible = visiblePrevious();
+    return visible == null || visible.isValueLoaded();
   }
 
-  private @Nullable VersionedValue shownBefore() {
-    return version.create() == version.mod() ? null : before;
+  private @Nullable VersionedValue visiblePrevious() {
+    return version.createRevision() == version.modRevision() ? null : previous;
   }
 }

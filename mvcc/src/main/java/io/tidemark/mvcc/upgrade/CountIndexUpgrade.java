@@ -17,63 +17,64 @@ import io.tidemark.mvcc.schema.VersionedValue;
  * format is written last, so that an interrupted upgrade begins anew.
  */
 final class CountIndexUpgrade {
-  private static final int WRITE_BYTES = 1024 * 1024;
+  private static final int MAX_BATCH_BYTES = 1024 * 1024;
 
-  private final RocksDbBackend engine;
-  private final CountIndexConfig shape;
-  private SerializedWriteBatch batch = new SerializedWriteBatch(WRITE_BYTES);
-  private int spanBuckets;
+  private final RocksDbBackend backend;
+  private final CountIndexConfig indexConfig;
+  private SerializedWriteBatch batch = new SerializedWriteBatch(MAX_BATCH_BYTES);
+  private int groupBuckets;
   private long bucketKeys;
   private long groupKeys;
   private byte[] bucketStart = {};
   private byte[] groupStart = {};
 
-  private CountIndexUpgrade(RocksDbBackend engine) {
-    this.engine = engine;
-    this.shape = engine.shape();
+  private CountIndexUpgrade(RocksDbBackend backend) {
+    this.backend = backend;
+    this.indexConfig = backend.countIndexConfig();
   }
 
   /** The caller then writes the mark. */
-  static void run(RocksDbBackend engine) {
-    CountIndexUpgrade upgrade = new CountIndexUpgrade(engine);
+  static void run(RocksDbBackend backend) {
+    CountIndexUpgrade upgrade = new CountIndexUpgrade(backend);
     upgrade.batch.deleteRange(
-        engine.familyId(ColumnFamily.COUNT), new byte[] {0}, new byte[] {(byte) 0xff});
+        backend.columnFamilyId(ColumnFamily.COUNT), new byte[] {0}, new byte[] {(byte) 0xff});
     upgrade.countKeys();
     upgrade.addHistory();
-    engine.write(upgrade.batch.toBytes());
+    backend.write(upgrade.batch.toBytes());
   }
 
   private void countKeys() {
-    int half = CountIndexConfig.half(shape.bucketKeys());
-    try (RowIterator live = engine.scan(ColumnFamily.LIVE, null, new byte[0], null, false)) {
-      for (; live.valid(); live.next()) {
+    int half = CountIndexConfig.half(indexConfig.maxKeysPerBucket());
+    try (RowIterator live =
+        backend.newIterator(ColumnFamily.LIVE, null, new byte[0], null, false)) {
+      for (; live.isValid(); live.next()) {
         if (bucketKeys == half) {
-          endBucket();
+          finishBucket();
           bucketStart = live.key();
         }
         bucketKeys++;
       }
     }
     if (bucketKeys > 0) {
-      endBucket();
-      endGroup();
+      finishBucket();
+      finishGroup();
     }
   }
 
-  private void endBucket() {
-    if (spanBuckets == CountIndexConfig.half(shape.groupBuckets())) {
-      endGroup();
+  private void finishBucket() {
+    if (groupBuckets == CountIndexConfig.half(indexConfig.maxBucketsPerGroup())) {
+      finishGroup();
       groupStart = bucketStart;
     }
     put(CountKeyCodec.BUCKET, new CountSpan(wrap(bucketStart), null, bucketKeys, 0));
-    spanBuckets++;
+    groupBuckets++;
     groupKeys += bucketKeys;
     bucketKeys = 0;
   }
 
-  private void endGroup() {
-    put(CountKeyCodec.GROUP, new CountSpan(wrap(groupStart), null, groupKeys, spanBuckets));
-    spanBuckets = 0;
+  private void finishGroup() {
+    put(CountKeyCodec.GROUP, new CountSpan(wrap(groupStart), null, groupKeys, groupBuckets));
+    groupBuckets = 0;
     groupKeys = 0;
   }
 
@@ -82,22 +83,24 @@ final class CountIndexUpgrade {
   }
 
   private void addHistory() {
-    KeyCountDeltas nets = new KeyCountDeltas(this::add);
-    try (RowIterator scan = engine.scan(ColumnFamily.REV, null, new byte[0], null, false)) {
-      for (; scan.valid(); scan.next()) {
-        RevisionRow row = RevisionRow.decode(scan.key(), scan.value());
+    KeyCountDeltas deltas = new KeyCountDeltas(this::add);
+    try (RowIterator iterator =
+        backend.newIterator(ColumnFamily.REV, null, new byte[0], null, false)) {
+      for (; iterator.isValid(); iterator.next()) {
+        RevisionRow row = RevisionRow.decode(iterator.key(), iterator.value());
         VersionedValue version = row.version();
-        nets.change(version.mod(), row.key(), row.before() != 0, !version.tombstone());
+        deltas.record(
+            version.modRevision(), row.key(), row.prevRevision() != 0, !version.tombstone());
       }
     }
-    nets.finish();
+    deltas.finish();
   }
 
   private void add(byte[] key, byte[] value) {
-    batch.put(engine.familyId(ColumnFamily.COUNT), key, value);
-    if (batch.size() > WRITE_BYTES) {
-      engine.write(batch.toBytes());
-      batch = new SerializedWriteBatch(WRITE_BYTES);
+    batch.put(backend.columnFamilyId(ColumnFamily.COUNT), key, value);
+    if (batch.size() > MAX_BATCH_BYTES) {
+      backend.write(batch.toBytes());
+      batch = new SerializedWriteBatch(MAX_BATCH_BYTES);
     }
   }
 

@@ -17,34 +17,36 @@ import io.tidemark.mvcc.schema.StoreState;
  * versions once; interrupted, it can begin anew.
  */
 final class RetainedVersionsUpgrade {
-  private static final int WRITE_BYTES = 1024 * 1024;
-  private static final int FORMER_LIVE_BYTES = Long.BYTES;
+  private static final int MAX_BATCH_BYTES = 1024 * 1024;
+  private static final int LEGACY_LIVE_VALUE_BYTES = Long.BYTES;
 
-  private final RocksDbBackend engine;
-  private final int settled;
-  private final int live;
+  private final RocksDbBackend backend;
+  private final int settledId;
+  private final int liveId;
 
   /** First revision of which compaction has passed no row of {@code rev}. */
-  private final long unpassed;
+  private final long firstUncompactedRevision;
 
-  private final SerializedWriteBatch batch = new SerializedWriteBatch(WRITE_BYTES);
+  private final SerializedWriteBatch batch = new SerializedWriteBatch(MAX_BATCH_BYTES);
 
-  private RetainedVersionsUpgrade(RocksDbBackend engine) {
-    this.engine = engine;
-    this.settled = engine.familyId(ColumnFamily.SETTLED);
-    this.live = engine.familyId(ColumnFamily.LIVE);
-    byte[] row = engine.get(ColumnFamily.META, CompactionState.key());
-    CompactionState sweep = row == null ? CompactionState.INITIAL : CompactionState.decode(row);
-    this.unpassed = sweep.sub() == 0 ? sweep.main() : sweep.main() + 1;
+  private RetainedVersionsUpgrade(RocksDbBackend backend) {
+    this.backend = backend;
+    this.settledId = backend.columnFamilyId(ColumnFamily.SETTLED);
+    this.liveId = backend.columnFamilyId(ColumnFamily.LIVE);
+    byte[] row = backend.get(ColumnFamily.META, CompactionState.key());
+    CompactionState compaction =
+        row == null ? CompactionState.INITIAL : CompactionState.decode(row);
+    this.firstUncompactedRevision =
+        compaction.nextSub() == 0 ? compaction.nextMain() : compaction.nextMain() + 1;
   }
 
   /**
    * Writes the rows and returns the state that the store has then. The caller writes it, together
    * with the mark of the new format.
    */
-  static StoreState run(RocksDbBackend engine, StoreState before) {
-    RetainedVersionsUpgrade upgrade = new RetainedVersionsUpgrade(engine);
-    upgrade.addReplaced();
+  static StoreState run(RocksDbBackend backend, StoreState before) {
+    RetainedVersionsUpgrade upgrade = new RetainedVersionsUpgrade(backend);
+    upgrade.addSuperseded();
     long keys = upgrade.addNewest();
     upgrade.write();
     return new StoreState(
@@ -52,21 +54,22 @@ final class RetainedVersionsUpgrade {
         before.index(),
         before.revision(),
         before.compactRevision(),
-        before.writtenBytes() - keys * FORMER_LIVE_BYTES);
+        before.writtenBytes() - keys * LEGACY_LIVE_VALUE_BYTES);
   }
 
   private long addNewest() {
     long keys = 0;
-    try (RowIterator scan = engine.scan(ColumnFamily.LIVE, null, new byte[0], null, false)) {
-      for (; scan.valid(); scan.next(), keys++) {
-        byte[] row = scan.value();
+    try (RowIterator iterator =
+        backend.newIterator(ColumnFamily.LIVE, null, new byte[0], null, false)) {
+      for (; iterator.isValid(); iterator.next(), keys++) {
+        byte[] row = iterator.value();
         if (row.length == 0) {
           continue; // an earlier attempt came this far
         }
-        ByteString key = UnsafeByteOperations.unsafeWrap(scan.key());
+        ByteString key = UnsafeByteOperations.unsafeWrap(iterator.key());
         add(key, BigEndian.getLong(row, 0));
-        batch.beginPut(live, key, 0);
-        if (batch.size() > WRITE_BYTES) {
+        batch.beginPut(liveId, key, 0);
+        if (batch.size() > MAX_BATCH_BYTES) {
           write();
         }
       }
@@ -74,12 +77,13 @@ final class RetainedVersionsUpgrade {
     return keys;
   }
 
-  private void addReplaced() {
-    try (RowIterator scan = engine.scan(ColumnFamily.HIST, null, new byte[0], null, false)) {
-      for (; scan.valid(); scan.next()) {
-        byte[] key = scan.key();
-        add(UnsafeByteOperations.unsafeWrap(KeyCodec.histUserKey(key)), KeyCodec.histMain(key));
-        if (batch.size() > WRITE_BYTES) {
+  private void addSuperseded() {
+    try (RowIterator iterator =
+        backend.newIterator(ColumnFamily.HIST, null, new byte[0], null, false)) {
+      for (; iterator.isValid(); iterator.next()) {
+        byte[] key = iterator.key();
+        add(UnsafeByteOperations.unsafeWrap(KeyCodec.histUserKey(key)), KeyCodec.histRevision(key));
+        if (batch.size() > MAX_BATCH_BYTES) {
           write();
         }
       }
@@ -87,13 +91,13 @@ final class RetainedVersionsUpgrade {
   }
 
   private void add(ByteString key, long main) {
-    if (main < unpassed) {
-      batch.beginPut(settled, KeyCodec.settledKey(main, key), 0);
+    if (main < firstUncompactedRevision) {
+      batch.beginPut(settledId, KeyCodec.settledKey(main, key), 0);
     }
   }
 
   private void write() {
-    engine.write(batch.toBytes());
+    backend.write(batch.toBytes());
     batch.clear();
   }
 }

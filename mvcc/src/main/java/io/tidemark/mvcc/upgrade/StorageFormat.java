@@ -15,29 +15,29 @@ import org.slf4j.LoggerFactory;
 public final class StorageFormat {
   private static final Logger LOG = LoggerFactory.getLogger(StorageFormat.class);
   private static final byte[] KEY = "format".getBytes(StandardCharsets.US_ASCII);
-  private static final byte WITHOUT_COUNTS = 1;
-  private static final byte WITHOUT_SETTLED = 2;
-  private static final byte CURRENT = 3;
+  private static final byte VERSION_WITHOUT_COUNTS = 1;
+  private static final byte VERSION_WITHOUT_RETAINED = 2;
+  private static final byte CURRENT_VERSION = 3;
 
   private StorageFormat() {}
 
   /** Blocks for as long as an upgrade takes, which depends on the number of keys. */
-  public static void check(RocksDbBackend engine, Path directory) {
-    byte[] found = engine.get(ColumnFamily.META, KEY);
-    boolean isNew = found == null && engine.get(ColumnFamily.META, StoreState.key()) == null;
+  public static void checkOrUpgrade(RocksDbBackend backend, Path directory) {
+    byte[] found = backend.get(ColumnFamily.META, KEY);
+    boolean isNew = found == null && backend.get(ColumnFamily.META, StoreState.key()) == null;
     if (isNew) {
-      mark(engine, new SerializedWriteBatch(64));
+      writeVersion(backend, new SerializedWriteBatch(64));
       return;
     }
     int format = found != null && found.length == 1 ? found[0] : -1;
-    if (format == WITHOUT_COUNTS || format == WITHOUT_SETTLED) {
+    if (format == VERSION_WITHOUT_COUNTS || format == VERSION_WITHOUT_RETAINED) {
       LOG.atInfo()
           .addKeyValue("path", directory)
           .addKeyValue("from", format)
-          .addKeyValue("to", CURRENT)
+          .addKeyValue("to", CURRENT_VERSION)
           .log("upgrading storage format");
-      upgrade(engine, format);
-    } else if (format != CURRENT) {
+      upgrade(backend, format);
+    } else if (format != CURRENT_VERSION) {
       String bytes = found == null ? "none" : HexFormat.of().formatHex(found);
       throw new StorageException(
           "the store in "
@@ -48,21 +48,21 @@ public final class StorageFormat {
     }
   }
 
-  private static void upgrade(RocksDbBackend engine, int format) {
-    if (format == WITHOUT_COUNTS) {
-      CountIndexUpgrade.run(engine);
+  private static void upgrade(RocksDbBackend backend, int format) {
+    if (format == VERSION_WITHOUT_COUNTS) {
+      CountIndexUpgrade.run(backend);
     }
     SerializedWriteBatch batch = new SerializedWriteBatch(128);
-    byte[] state = engine.get(ColumnFamily.META, StoreState.key());
+    byte[] state = backend.get(ColumnFamily.META, StoreState.key());
     if (state != null) {
-      StoreState after = RetainedVersionsUpgrade.run(engine, StoreState.decode(state));
-      batch.put(engine.familyId(ColumnFamily.META), StoreState.key(), after.encode());
+      StoreState after = RetainedVersionsUpgrade.run(backend, StoreState.decode(state));
+      batch.put(backend.columnFamilyId(ColumnFamily.META), StoreState.key(), after.encode());
     }
-    mark(engine, batch);
+    writeVersion(backend, batch);
   }
 
-  private static void mark(RocksDbBackend engine, SerializedWriteBatch batch) {
-    batch.put(engine.familyId(ColumnFamily.META), KEY, new byte[] {CURRENT});
-    engine.write(batch.toBytes());
+  private static void writeVersion(RocksDbBackend backend, SerializedWriteBatch batch) {
+    batch.put(backend.columnFamilyId(ColumnFamily.META), KEY, new byte[] {CURRENT_VERSION});
+    backend.write(batch.toBytes());
   }
 }

@@ -48,12 +48,12 @@ class CompactionTest {
     try (MvccStore store = open()) {
       put(store, 1, "a", "1");
       put(store, 2, "b", "1");
-      try (WriteTxn batch = store.begin(1, 3)) {
-        batch.deleteRange(KeyRange.ALL, pair -> {});
-        assertEquals(4, batch.finishCommand());
-        batch.compact(4);
-        batch.finishCommand();
-        batch.commit();
+      try (WriteTxn txn = store.begin(1, 3)) {
+        txn.deleteRange(KeyRange.ALL, kv -> {});
+        assertEquals(4, txn.finishCommand());
+        txn.compact(4);
+        txn.finishCommand();
+        txn.commit();
       }
       store.physicalCompaction(4).get(60, TimeUnit.SECONDS);
       store.flush();
@@ -66,7 +66,7 @@ class CompactionTest {
       assertEquals(5, store.revision());
       compact(store, 5, 5);
       store.physicalCompaction(5).get(60, TimeUnit.SECONDS);
-      assertEquals(1, StoreInspector.rows(store, ColumnFamily.REV));
+      assertEquals(1, StoreInspector.rowCount(store, ColumnFamily.REV));
     }
     try (MvccStore store = open()) {
       assertEquals(5, store.revision());
@@ -79,11 +79,11 @@ class CompactionTest {
   void aKeyDeletedAndPutAgainInTheCompactRevisionSurvives() throws Exception {
     try (MvccStore store = open()) {
       put(store, 1, "a", "1");
-      try (WriteTxn batch = store.begin(1, 2)) {
-        batch.deleteRange(KeyRange.ALL, pair -> {});
-        batch.put(utf8("a"), utf8("2"), 0);
-        assertEquals(3, batch.finishCommand());
-        batch.commit();
+      try (WriteTxn txn = store.begin(1, 2)) {
+        txn.deleteRange(KeyRange.ALL, kv -> {});
+        txn.put(utf8("a"), utf8("2"), 0);
+        assertEquals(3, txn.finishCommand());
+        txn.commit();
       }
       put(store, 3, "a", "3");
       compact(store, 4, 3);
@@ -99,14 +99,15 @@ class CompactionTest {
    * The first slice writes a row for "a", the second one passes its last put and what replaced it.
    */
   @Test
-  void aRevisionInTwoSlicesLeavesNothingBehind() throws Exception {
-    try (MvccStore store = MvccStore.open(directory, MvccLimits.defaults().withSlices(3, 1))) {
-      try (WriteTxn batch = store.begin(1, 1)) {
+  void revisionSplitAcrossBatchesLeavesNoStaleRows() throws Exception {
+    try (MvccStore store =
+        MvccStore.open(directory, MvccLimits.defaults().withCompactionThresholds(3, 1))) {
+      try (WriteTxn txn = store.begin(1, 1)) {
         for (String key : List.of("a", "b", "c", "a")) {
-          batch.put(utf8(key), utf8(""), 0);
+          txn.put(utf8(key), utf8(""), 0);
         }
-        batch.finishCommand();
-        batch.commit();
+        txn.finishCommand();
+        txn.commit();
       }
       put(store, 2, "a", "1");
       compact(store, 3, 3);
@@ -142,7 +143,7 @@ class CompactionTest {
       assertTrue(store.resumedCompaction());
       store.physicalCompaction(4).get(60, TimeUnit.SECONDS);
       assertEquals(List.of(true), List.copyOf(batches));
-      assertEquals(1, StoreInspector.rows(store, ColumnFamily.REV));
+      assertEquals(1, StoreInspector.rowCount(store, ColumnFamily.REV));
     }
   }
 
@@ -152,10 +153,10 @@ class CompactionTest {
     List<RevisionBatch> expected;
     try (MvccStore store = open()) {
       put(store, 1, "k", "1");
-      try (WriteTxn batch = store.begin(1, 2)) {
-        batch.deleteRange(KeyRange.ALL, pair -> {});
-        batch.finishCommand();
-        batch.commit();
+      try (WriteTxn txn = store.begin(1, 2)) {
+        txn.deleteRange(KeyRange.ALL, kv -> {});
+        txn.finishCommand();
+        txn.commit();
       }
       put(store, 3, "other", "1");
       compact(store, 4, 3);
@@ -178,22 +179,22 @@ class CompactionTest {
     try (MvccStore store = open()) {
       put(store, 1, "a", "1");
       put(store, 2, "a", "2");
-      try (WriteTxn batch = store.begin(1, 3)) {
-        batch.compact(3);
+      try (WriteTxn txn = store.begin(1, 3)) {
+        txn.compact(3);
         CompactedException compacted =
             assertThrows(
                 CompactedException.class,
-                () -> batch.range(RangeQuery.of(KeyRange.ALL, 2), Long.MAX_VALUE));
-        assertEquals(2, compacted.asked());
-        assertEquals(3, compacted.bound());
-        batch.put(utf8("a"), utf8("3"), 0);
+                () -> txn.range(RangeQuery.of(KeyRange.ALL, 2), Long.MAX_VALUE));
+        assertEquals(2, compacted.requestedRevision());
+        assertEquals(3, compacted.nearestRevision());
+        txn.put(utf8("a"), utf8("3"), 0);
         FutureRevisionException future =
             assertThrows(
                 FutureRevisionException.class,
-                () -> batch.range(RangeQuery.of(KeyRange.ALL, 4), Long.MAX_VALUE));
-        assertEquals(3, future.bound());
-        batch.finishCommand();
-        assertEquals(1, batch.range(RangeQuery.of(KeyRange.ALL, 4), Long.MAX_VALUE).count());
+                () -> txn.range(RangeQuery.of(KeyRange.ALL, 4), Long.MAX_VALUE));
+        assertEquals(3, future.nearestRevision());
+        txn.finishCommand();
+        assertEquals(1, txn.range(RangeQuery.of(KeyRange.ALL, 4), Long.MAX_VALUE).count());
       }
       assertEquals(3, store.revision());
       assertEquals(-1, store.compactRevision());
@@ -206,22 +207,22 @@ class CompactionTest {
     try (MvccStore store = open()) {
       put(store, 1, "ho", "kept");
       put(store, 2, "hot\0", "kept");
-      try (WriteTxn batch = store.begin(1, 3)) {
+      try (WriteTxn txn = store.begin(1, 3)) {
         for (int i = 0; i < 500; i++) {
-          batch.put(hot, utf8("v" + i), 0);
-          batch.finishCommand();
+          txn.put(hot, utf8("v" + i), 0);
+          txn.finishCommand();
         }
-        batch.commit();
+        txn.commit();
       }
-      assertEquals(499, StoreInspector.rows(store, ColumnFamily.HIST));
+      assertEquals(499, StoreInspector.rowCount(store, ColumnFamily.HIST));
       try (ReadView view = store.view()) {
         assertEquals("v250", valueAt(view, hot, 254));
         assertEquals(3, view.count(KeyRange.ALL, 254));
       }
       compact(store, 4, 400);
       store.physicalCompaction(400).get(60, TimeUnit.SECONDS);
-      assertEquals(103, StoreInspector.rows(store, ColumnFamily.HIST));
-      assertEquals(104, StoreInspector.rows(store, ColumnFamily.REV));
+      assertEquals(103, StoreInspector.rowCount(store, ColumnFamily.HIST));
+      assertEquals(104, StoreInspector.rowCount(store, ColumnFamily.REV));
       assertEquals(StoreInspector.accountedBytes(store), store.logicalBytes() - 16 * 1024);
       try (ReadView view = store.view()) {
         assertEquals("v396", valueAt(view, hot, 400));
@@ -232,7 +233,7 @@ class CompactionTest {
 
   @Test
   void olderViewKeepsItsHistoryAcrossCompaction() throws Exception {
-    MvccLimits limits = MvccLimits.defaults().withSlices(10, 1);
+    MvccLimits limits = MvccLimits.defaults().withCompactionThresholds(10, 1);
     try (MvccStore store = MvccStore.open(directory.resolve("db"), limits)) {
       for (int i = 1; i <= 100; i++) {
         put(store, i, "k" + i % 3, "value " + i);
@@ -256,68 +257,68 @@ class CompactionTest {
    * A few copies of them are more than this process has heap: who removes them may hold on to few.
    */
   @Test
-  void muchIsDeletedAtOnceAndCompacted() throws Exception {
+  void compactsLargeRangeDeleteInBoundedMemory() throws Exception {
     ByteString value = ByteString.copyFrom(new byte[3 * 512 * 1024]);
     try (MvccStore store = open()) {
       for (int i = 1; i <= 200; i++) {
-        try (WriteTxn batch = store.begin(1, i)) {
-          batch.put(utf8("k" + i), value, 0);
-          batch.finishCommand();
-          batch.commit();
+        try (WriteTxn txn = store.begin(1, i)) {
+          txn.put(utf8("k" + i), value, 0);
+          txn.finishCommand();
+          txn.commit();
         }
       }
       compact(store, 201, 201);
       store.physicalCompaction(201).get(60, TimeUnit.SECONDS);
-      assertEquals(200, StoreInspector.rows(store, ColumnFamily.SETTLED));
-      try (WriteTxn batch = store.begin(1, 202)) {
-        assertEquals(200, batch.deleteRange(KeyRange.ALL, pair -> {}));
-        batch.finishCommand();
-        batch.commit();
+      assertEquals(200, StoreInspector.rowCount(store, ColumnFamily.SETTLED));
+      try (WriteTxn txn = store.begin(1, 202)) {
+        assertEquals(200, txn.deleteRange(KeyRange.ALL, kv -> {}));
+        txn.finishCommand();
+        txn.commit();
       }
       compact(store, 203, 202);
       store.physicalCompaction(202).get(60, TimeUnit.SECONDS);
-      assertEquals(0, StoreInspector.rows(store, ColumnFamily.SETTLED));
-      assertEquals(0, StoreInspector.rows(store, ColumnFamily.HIST));
+      assertEquals(0, StoreInspector.rowCount(store, ColumnFamily.SETTLED));
+      assertEquals(0, StoreInspector.rowCount(store, ColumnFamily.HIST));
     }
   }
 
   /** Creations supersede nothing, but their rows of {@code rev} hold their values. */
   @Test
   @Timeout(30)
-  void spaceOfLargeValuesIsHandedBack() throws Exception {
-    MvccLimits limits = MvccLimits.defaults().withSlices(1000, 1 << 20);
+  void reclaimsDiskSpaceOfLargeValues() throws Exception {
+    MvccLimits limits = MvccLimits.defaults().withCompactionThresholds(1000, 1 << 20);
     Path db = directory.resolve("db");
     byte[] value = new byte[100_000];
     try (MvccStore store = MvccStore.open(db, limits)) {
       for (int i = 1; i <= 40; i++) {
         new Random(i).nextBytes(value);
-        try (WriteTxn batch = store.begin(1, i)) {
-          batch.put(utf8("k" + i), ByteString.copyFrom(value), 0);
-          batch.finishCommand();
-          batch.commit();
+        try (WriteTxn txn = store.begin(1, i)) {
+          txn.put(utf8("k" + i), ByteString.copyFrom(value), 0);
+          txn.finishCommand();
+          txn.commit();
         }
       }
       store.flush();
-      assertTrue(tableBytes(db) > 7_500_000, "each value is there twice");
+      assertTrue(sstBytes(db) > 7_500_000, "each value is there twice");
       compact(store, 41, 41);
-      while (tableBytes(db) > 5_000_000) {
+      while (sstBytes(db) > 5_000_000) {
         Thread.sleep(10);
       }
     }
   }
 
-  private static long tableBytes(Path directory) throws IOException {
-    try (DirectoryStream<Path> tables = Files.newDirectoryStream(directory, "*.sst")) {
+  private static long sstBytes(Path directory) throws IOException {
+    try (DirectoryStream<Path> sstFiles = Files.newDirectoryStream(directory, "*.sst")) {
       long bytes = 0;
-      for (Path table : tables) {
-        bytes += table.toFile().length(); // 0 if it was deleted just now
+      for (Path sstFile : sstFiles) {
+        bytes += sstFile.toFile().length(); // 0 if it was deleted just now
       }
       return bytes;
     }
   }
 
   @Test
-  void sizeFollowsWhatIsStored() throws Exception {
+  void logicalSizeMatchesStoredRows() throws Exception {
     try (MvccStore store = open()) {
       long last = store.logicalBytes();
       for (int i = 1; i <= 20; i++) {

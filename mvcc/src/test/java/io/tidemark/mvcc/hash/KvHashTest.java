@@ -20,72 +20,72 @@ class KvHashTest {
   @TempDir Path directory;
 
   @Test
-  void digestSeesEveryDifference() {
-    int one = digestOf("one", "k", "v", 0);
-    assertEquals(one, digestOf("again", "k", "v", 0));
-    assertNotEquals(one, digestOf("value", "k", "w", 0));
-    assertNotEquals(one, digestOf("key", "kv", "", 0));
-    assertNotEquals(one, digestOf("lease", "k", "v", 1));
+  void hashDependsOnKeyValueAndLease() {
+    int one = hashOf("one", "k", "v", 0);
+    assertEquals(one, hashOf("again", "k", "v", 0));
+    assertNotEquals(one, hashOf("value", "k", "w", 0));
+    assertNotEquals(one, hashOf("key", "kv", "", 0));
+    assertNotEquals(one, hashOf("lease", "k", "v", 1));
     assertFalse(one == 0);
   }
 
   @Test
-  void digestAtARevisionIgnoresWhatCameLater() {
+  void hashAtRevisionIgnoresLaterWrites() {
     try (MvccStore store = open()) {
       put(store, 1, "a", "1");
       put(store, 2, "b", "1");
-      KvHash before = digest(store, 0);
+      KvHash before = hash(store, 0);
       assertEquals(3, before.revision());
       assertEquals(-1, before.compactRevision());
       assertEquals(2, before.appliedIndex());
       put(store, 3, "a", "2");
       put(store, 4, "c", "2");
-      assertEquals(before.hash(), digest(store, 3).hash());
-      assertNotEquals(before.hash(), digest(store, 0).hash());
+      assertEquals(before.hash(), hash(store, 3).hash());
+      assertNotEquals(before.hash(), hash(store, 0).hash());
     }
   }
 
   @Test
-  void pieceByPieceIsTheSameWhateverIsWrittenMeanwhile() {
+  void incrementalHashIgnoresConcurrentWrites() {
     try (MvccStore store = open()) {
       put(store, 1, "a", "1");
       put(store, 2, "a", "2");
       put(store, 3, "b", "1");
-      KvHash whole = digest(store, 3);
+      KvHash whole = hash(store, 3);
       KvHashCursor cursor;
       try (ReadView view = store.view()) {
-        cursor = view.digestCursor(3);
+        cursor = view.hashCursor(3);
       }
       try (cursor) {
         for (int entry = 4; !cursor.advance(1); entry++) {
           put(store, entry, "a", "later");
         }
         assertEquals(
-            new KvHash(3, -1, 3, whole.hash()), cursor.digest(), "of the view, not of now");
+            new KvHash(3, -1, 3, whole.hash()), cursor.result(), "of the view, not of now");
       }
       assertThrows(IllegalStateException.class, () -> cursor.advance(1));
       try (ReadView view = store.view();
-          KvHashCursor unfinished = view.digestCursor(0)) {
+          KvHashCursor unfinished = view.hashCursor(0)) {
         assertFalse(unfinished.advance(1));
-        assertThrows(IllegalStateException.class, unfinished::digest);
+        assertThrows(IllegalStateException.class, unfinished::result);
       }
     }
   }
 
-  private int digestOf(String name, String key, String value, long lease) {
+  private int hashOf(String name, String key, String value, long lease) {
     try (MvccStore store = MvccStore.open(directory.resolve(name), MvccLimits.defaults())) {
-      try (WriteTxn batch = store.begin(1, 1)) {
-        batch.put(utf8(key), utf8(value), lease);
-        batch.finishCommand();
-        batch.commit();
+      try (WriteTxn txn = store.begin(1, 1)) {
+        txn.put(utf8(key), utf8(value), lease);
+        txn.finishCommand();
+        txn.commit();
       }
-      return digest(store, 0).hash();
+      return hash(store, 0).hash();
     }
   }
 
-  private static KvHash digest(MvccStore store, long revision) {
+  private static KvHash hash(MvccStore store, long revision) {
     try (ReadView view = store.view()) {
-      return view.digest(revision);
+      return view.hash(revision);
     }
   }
 

@@ -40,7 +40,7 @@ class HistoryCursorTest {
 
   /** Values are so long that passing over ends inside many revisions. */
   @Test
-  void everyRangeShowsWhatAWholeReplayHasOfIt() {
+  void filteredReplayMatchesFullReplayForEveryRange() {
     try (MvccStore store = MvccStore.open(directory, MvccLimits.defaults())) {
       Random random = new Random(1);
       for (int index = 1; index <= 200; index++) {
@@ -56,8 +56,8 @@ class HistoryCursorTest {
   }
 
   @Test
-  void whoWantsNothingMayStopNowAndThenAndIsToldWhatWasRead() {
-    int rowBytes = HistoryCursor.PASSED_BYTES_MAX / 4;
+  void nonMatchingScanYieldsEmptyBatchesWithBytesRead() {
+    int rowBytes = HistoryCursor.MAX_SKIPPED_BYTES / 4;
     try (MvccStore store = MvccStore.open(directory, MvccLimits.defaults())) {
       for (int index = 1; index <= 12; index++) {
         StoreTestUtils.put(store, index, "a", "v".repeat(rowBytes - RevisionRow.HEADER_BYTES - 1));
@@ -79,7 +79,7 @@ class HistoryCursorTest {
         if (random.nextInt(3) == 0) {
           batch.delete(key);
         } else {
-          batch.put(key, utf8("v".repeat(random.nextInt(HistoryCursor.PASSED_BYTES_MAX))), 0);
+          batch.put(key, utf8("v".repeat(random.nextInt(HistoryCursor.MAX_SKIPPED_BYTES))), 0);
         }
       }
       batch.finishCommand();
@@ -116,12 +116,12 @@ class HistoryCursorTest {
 
   private record RangeFilter(KeyRange span) implements EventFilter {
     @Override
-    public boolean inChange(ByteString key, boolean deletion) {
+    public boolean matches(ByteString key, boolean deletion) {
       return span.contains(key);
     }
 
     @Override
-    public boolean inPrevious(ByteString key, boolean deletion) {
+    public boolean needsPrevKv(ByteString key, boolean deletion) {
       return true;
     }
   }

@@ -34,11 +34,12 @@ class KeyVersionScannerTest {
       delete(store, 4, "k");
       put(store, 5, "k", "three");
       try (ReadView view = store.view()) {
-        assertEquals(List.of("6 three", "5 deleted", "4 two", "2 one"), texts(view, "k", 0));
-        assertEquals(List.of("4 two", "2 one"), texts(view, "k", 5));
-        assertEquals(List.of("2 one"), texts(view, "k", 4));
-        assertEquals(List.of(), texts(view, "k", 2));
-        assertEquals(List.of(), texts(view, "absent", 0));
+        assertEquals(
+            List.of("6 three", "5 deleted", "4 two", "2 one"), describeVersions(view, "k", 0));
+        assertEquals(List.of("4 two", "2 one"), describeVersions(view, "k", 5));
+        assertEquals(List.of("2 one"), describeVersions(view, "k", 4));
+        assertEquals(List.of(), describeVersions(view, "k", 2));
+        assertEquals(List.of(), describeVersions(view, "absent", 0));
         List<Long> first = new ArrayList<>();
         view.forEachVersion(
             utf8("k"),
@@ -54,13 +55,13 @@ class KeyVersionScannerTest {
 
   /** A view goes on showing what it showed. */
   @Test
-  void aViewKnowsNothingOfLaterVersions() {
+  void viewDoesNotSeeLaterVersions() {
     try (MvccStore store = open()) {
       put(store, 1, "k", "one");
       try (ReadView view = store.view()) {
         put(store, 2, "k", "two");
         delete(store, 3, "k");
-        assertEquals(List.of("2 one"), texts(view, "k", 0));
+        assertEquals(List.of("2 one"), describeVersions(view, "k", 0));
       }
     }
   }
@@ -101,14 +102,14 @@ class KeyVersionScannerTest {
     List<KeyVersion> found = new ArrayList<>();
     long oldest = Math.max(1, view.compactRevision());
     for (long revision = view.revision(); revision >= oldest; revision--) {
-      KeyValue pair = view.get(key, revision);
-      if (pair == null) {
+      KeyValue kv = view.get(key, revision);
+      if (kv == null) {
         boolean before = revision > oldest && view.get(key, revision - 1) != null;
         if (before) {
           found.add(new KeyVersion(revision, null));
         }
-      } else if (pair.getModRevision() == revision || revision == oldest) {
-        found.add(new KeyVersion(pair.getModRevision(), pair));
+      } else if (kv.getModRevision() == revision || revision == oldest) {
+        found.add(new KeyVersion(kv.getModRevision(), kv));
       }
     }
     return found;
@@ -120,33 +121,31 @@ class KeyVersionScannerTest {
     return found;
   }
 
-  private static List<String> texts(ReadView view, String key, long before) {
+  private static List<String> describeVersions(ReadView view, String key, long before) {
     return versions(view, key, before).stream()
         .map(
             version ->
                 version.revision()
                     + " "
-                    + (version.pair() == null
-                        ? "deleted"
-                        : version.pair().getValue().toStringUtf8()))
+                    + (version.kv() == null ? "deleted" : version.kv().getValue().toStringUtf8()))
         .toList();
   }
 
   private static void delete(MvccStore store, long index, String key) {
-    try (WriteTxn batch = store.begin(1, index)) {
-      batch.deleteRange(KeyRange.single(utf8(key)), pair -> {});
-      batch.finishCommand();
-      batch.commit();
+    try (WriteTxn txn = store.begin(1, index)) {
+      txn.deleteRange(KeyRange.single(utf8(key)), kv -> {});
+      txn.finishCommand();
+      txn.commit();
     }
   }
 
   /** Deletes the key and puts it again in one revision. */
   private static void rewrite(MvccStore store, long index, String key, String value) {
-    try (WriteTxn batch = store.begin(1, index)) {
-      batch.deleteRange(KeyRange.single(utf8(key)), pair -> {});
-      batch.put(utf8(key), utf8(value), 0);
-      batch.finishCommand();
-      batch.commit();
+    try (WriteTxn txn = store.begin(1, index)) {
+      txn.deleteRange(KeyRange.single(utf8(key)), kv -> {});
+      txn.put(utf8(key), utf8(value), 0);
+      txn.finishCommand();
+      txn.commit();
     }
   }
 

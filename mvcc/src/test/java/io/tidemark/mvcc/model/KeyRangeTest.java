@@ -61,30 +61,30 @@ class KeyRangeTest {
   }
 
   @Test
-  void aroundKeys() {
+  void enclosingCoversAllKeys() {
     List<ByteString> keys = List.of(utf8("c"), utf8("a"), utf8("b"));
-    assertEquals(new KeyRange(utf8("a"), utf8("c\0")), KeyRange.around(keys, key -> key));
-    assertEquals(KeyRange.ALL, KeyRange.around(List.<ByteString>of(), key -> key));
+    assertEquals(new KeyRange(utf8("a"), utf8("c\0")), KeyRange.enclosing(keys, key -> key));
+    assertEquals(KeyRange.ALL, KeyRange.enclosing(List.<ByteString>of(), key -> key));
   }
 
   @Test
-  void oneIncludingAnother() {
+  void spanCoversBothRanges() {
     KeyRange middle = new KeyRange(utf8("b"), utf8("d"));
-    assertIncluding(middle, middle, KeyRange.single(utf8("c")));
-    assertIncluding(new KeyRange(utf8("a"), utf8("d")), middle, KeyRange.single(utf8("a")));
-    assertIncluding(new KeyRange(utf8("b"), utf8("d\0")), middle, KeyRange.single(utf8("d")));
-    assertIncluding(new KeyRange(utf8("b"), utf8("z")), middle, new KeyRange(utf8("x"), utf8("z")));
-    assertIncluding(KeyRange.from(utf8("b")), middle, KeyRange.from(utf8("c")));
-    assertIncluding(KeyRange.ALL, middle, KeyRange.ALL);
+    assertSpan(middle, middle, KeyRange.single(utf8("c")));
+    assertSpan(new KeyRange(utf8("a"), utf8("d")), middle, KeyRange.single(utf8("a")));
+    assertSpan(new KeyRange(utf8("b"), utf8("d\0")), middle, KeyRange.single(utf8("d")));
+    assertSpan(new KeyRange(utf8("b"), utf8("z")), middle, new KeyRange(utf8("x"), utf8("z")));
+    assertSpan(KeyRange.from(utf8("b")), middle, KeyRange.from(utf8("c")));
+    assertSpan(KeyRange.ALL, middle, KeyRange.ALL);
   }
 
-  private static void assertIncluding(KeyRange expected, KeyRange one, KeyRange other) {
-    assertEquals(expected, one.including(other));
-    assertEquals(expected, other.including(one));
+  private static void assertSpan(KeyRange expected, KeyRange one, KeyRange other) {
+    assertEquals(expected, one.span(other));
+    assertEquals(expected, other.span(one));
   }
 
   @Test
-  void rangesMeetInAKey() {
+  void rangesIntersectWhenTheyShareAKey() {
     KeyRange middle = new KeyRange(utf8("b"), utf8("d"));
     for (KeyRange other :
         List.of(
@@ -93,7 +93,7 @@ class KeyRangeTest {
             KeyRange.single(utf8("b")),
             new KeyRange(utf8("a"), utf8("b\0")),
             new KeyRange(utf8("c"), utf8("z")))) {
-      assertTrue(middle.meets(other) && other.meets(middle), other::toString);
+      assertTrue(middle.intersects(other) && other.intersects(middle), other::toString);
     }
     for (KeyRange other :
         List.of(
@@ -101,7 +101,7 @@ class KeyRangeTest {
             KeyRange.single(utf8("a")),
             KeyRange.single(utf8("d")),
             new KeyRange(utf8("a"), utf8("b")))) {
-      assertFalse(middle.meets(other) || other.meets(middle), other::toString);
+      assertFalse(middle.intersects(other) || other.intersects(middle), other::toString);
     }
   }
 

@@ -15,7 +15,7 @@ import net.jqwik.api.constraints.LongRange;
 
 class KeyCodecTest {
   @Property(tries = 2000, seed = "1")
-  void superseededKeysSortAsTheirUserKeysThenNewestFirst(
+  void histKeysSortByUserKeyThenNewestFirst(
       @ForAll("keys") byte[] a,
       @ForAll("keys") byte[] b,
       @ForAll @LongRange(min = 1) long mainA,
@@ -25,7 +25,7 @@ class KeyCodecTest {
     int keys = Integer.signum(Arrays.compareUnsigned(a, b));
     int expected = keys != 0 ? keys : Long.compare(mainB, mainA);
     assertEquals(expected, Integer.signum(Arrays.compareUnsigned(rowA, rowB)));
-    assertEquals(keys == 0, KeyCodec.sameUserKey(rowA, rowB));
+    assertEquals(keys == 0, KeyCodec.isSameUserKey(rowA, rowB));
     assertEquals(rowA.length, KeyCodec.histKeyBytes(ByteString.copyFrom(a)));
   }
 
@@ -35,12 +35,12 @@ class KeyCodecTest {
     ByteString key = ByteString.copyFrom(a);
     byte[] row = KeyCodec.histKey(key, main);
     assertArrayEquals(a, KeyCodec.histUserKey(row));
-    assertEquals(main, KeyCodec.histMain(row));
+    assertEquals(main, KeyCodec.histRevision(row));
     assertTrue(Arrays.compareUnsigned(KeyCodec.histPrefix(key), row) < 0);
-    assertTrue(Arrays.compareUnsigned(KeyCodec.afterHistKey(row), row) > 0);
+    assertTrue(Arrays.compareUnsigned(KeyCodec.histUpperBound(row), row) > 0);
     byte[] other = KeyCodec.histKey(ByteString.copyFrom(b), main);
     if (Arrays.compareUnsigned(b, a) > 0) {
-      assertTrue(Arrays.compareUnsigned(KeyCodec.afterHistKey(row), other) < 0);
+      assertTrue(Arrays.compareUnsigned(KeyCodec.histUpperBound(row), other) < 0);
     }
     boolean atLeast = Arrays.compareUnsigned(b, a) >= 0;
     assertEquals(atLeast, Arrays.compareUnsigned(other, KeyCodec.histPrefix(key)) > 0);

@@ -18,10 +18,10 @@ class RecentWriteCacheTest {
   private static final ByteString KEY = ByteString.copyFromUtf8("k");
 
   /** Room for some 250 small versions. */
-  private final RecentWriteCache latest = new RecentWriteCache(256);
+  private final RecentWriteCache cache = new RecentWriteCache(256);
 
   @Test
-  void knowsTheNewestOfWhatWasWritten() {
+  void returnsLatestWrittenVersion() {
     assertNull(newest());
     VersionedValue second = write(KEY, 2, 1);
     assertEquals(second, newest());
@@ -30,7 +30,7 @@ class RecentWriteCacheTest {
   }
 
   @Test
-  void forgetsADeletedKey() {
+  void evictsDeletedKey() {
     write(KEY, 2, 1);
     writeOthers(100);
     delete(KEY, 1000);
@@ -39,14 +39,14 @@ class RecentWriteCacheTest {
 
   /** Else the smaller one before it would be taken for the newest. */
   @Test
-  void forgetsAKeyWhoseNewValueIsTooLarge() {
+  void evictsKeyWhoseNewValueIsTooLarge() {
     write(KEY, 2, 1);
     write(KEY, 3, 1024);
     assertNull(newest());
   }
 
   @Test
-  void forgetsWhatWasNotWrittenForLong() {
+  void evictsOldEntries() {
     VersionedValue written = write(KEY, 2, 1);
     writeOthers(100);
     assertEquals(written, newest());
@@ -55,18 +55,18 @@ class RecentWriteCacheTest {
   }
 
   @Test
-  void whatIsWrittenAgainAndAgainTakesRoomOnce() {
+  void overwritesHotKeyInPlace() {
     VersionedValue written = write(KEY, 2, 1);
-    ByteString busy = ByteString.copyFromUtf8("busy");
+    ByteString hotKey = ByteString.copyFromUtf8("busy");
     for (int i = 3; i < 1000; i++) {
-      write(busy, i, 1);
+      write(hotKey, i, 1);
     }
     assertEquals(written, newest());
   }
 
   /** Whatever wraps, grows, shrinks or collides: it knows the newest version or none. */
   @Test
-  void neverKnowsAnOlderVersion() {
+  void neverReturnsStaleVersion() {
     Random random = new Random(1);
     List<ByteString> keys = new ArrayList<>();
     for (int i = 0; i < 200; i++) {
@@ -78,9 +78,9 @@ class RecentWriteCacheTest {
     Map<ByteString, VersionedValue> model = new HashMap<>();
     for (long revision = 2; revision < 100_000; revision++) {
       ByteString key = keys.get(random.nextInt(keys.size()));
-      VersionedValue known = latest.find(key);
-      if (known != null) {
-        assertEquals(model.get(key), known);
+      VersionedValue cached = cache.get(key);
+      if (cached != null) {
+        assertEquals(model.get(key), cached);
       }
       if (random.nextInt(10) == 0) {
         delete(key, revision);
@@ -88,12 +88,12 @@ class RecentWriteCacheTest {
       } else {
         model.put(key, write(key, revision, random.nextInt(1 << random.nextInt(8))));
       }
-      assertEquals(model.get(key), latest.find(key));
+      assertEquals(model.get(key), cache.get(key));
     }
   }
 
   private @Nullable VersionedValue newest() {
-    return latest.find(KEY);
+    return cache.get(KEY);
   }
 
   private void writeOthers(int count) {
@@ -104,7 +104,7 @@ class RecentWriteCacheTest {
 
   private VersionedValue write(ByteString key, long revision, int valueBytes) {
     VersionedValue version = version(revision, valueBytes);
-    written(key, version);
+    update(key, version);
     return version;
   }
 
@@ -116,12 +116,12 @@ class RecentWriteCacheTest {
   }
 
   private void delete(ByteString key, long revision) {
-    written(key, VersionedValue.deleted(revision, 0));
+    update(key, VersionedValue.newTombstone(revision, 0));
   }
 
-  private void written(ByteString key, VersionedValue version) {
+  private void update(ByteString key, VersionedValue version) {
     VersionChain chain = new VersionChain(null);
     chain.add(version);
-    latest.written(Map.of(key, chain));
+    cache.update(Map.of(key, chain));
   }
 }

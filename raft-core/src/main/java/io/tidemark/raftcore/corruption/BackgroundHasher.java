@@ -84,7 +84,7 @@ public final class BackgroundHasher implements AutoCloseable {
           || view.compactRevision() < question.compactRevision()) {
         return new PeerHashKvResponse.Retry(false);
       }
-      KvHashCursor cursor = view.digestCursor(question.revision());
+      KvHashCursor cursor = view.hashCursor(question.revision());
       thread.execute(() -> slice(question, cursor));
       return new PeerHashKvResponse.Retry(true);
     }
@@ -98,7 +98,7 @@ public final class BackgroundHasher implements AutoCloseable {
         done = cursor.advance(ROWS_AT_ONCE);
       }
       if (done) {
-        PeerHashKvResponse hash = new PeerHashKvResponse.Hash(cursor.digest().hash());
+        PeerHashKvResponse hash = new PeerHashKvResponse.Hash(cursor.result().hash());
         cursor.close();
         ended(question, hash);
       } else if (!goesOn(question, cursor, PAUSES * (System.nanoTime() - began))) {

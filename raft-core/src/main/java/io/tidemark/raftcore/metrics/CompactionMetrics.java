@@ -39,7 +39,7 @@ public final class CompactionMetrics {
   }
 
   private void finished(MvccStore store, long revision, long nanos) {
-    long removed = store.takeCompactedVersions();
+    long removed = store.getAndResetCompactedVersions();
     keys.mark(removed);
     lastEpochSeconds = Instant.now().getEpochSecond();
     millis.observe(nanos / 1e6);

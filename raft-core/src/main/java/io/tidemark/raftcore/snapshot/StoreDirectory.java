@@ -70,7 +70,8 @@ public final class StoreDirectory {
       }
       long live = number(current());
       delete(other -> other != live); // retired ones, and copies that a crash left unfinished
-      MvccStore store = MvccStore.openUnmerged(current(), limits, member, FAULT_POINTS);
+      MvccStore store =
+          MvccStore.openWithoutAutoCompaction(current(), limits, member, FAULT_POINTS);
       List<SnapshotFiles.SnapshotDir> received = SnapshotFiles.list(snapshots);
       if (received.isEmpty() || received.get(0).position().index() <= store.applied().index()) {
         return store;

@@ -69,7 +69,7 @@ class BackgroundHasherTest {
 
   private PeerHashKvResponse whole(long revision) {
     try (ReadView view = store.view()) {
-      return new PeerHashKvResponse.Hash(view.digest(revision).hash());
+      return new PeerHashKvResponse.Hash(view.hash(revision).hash());
     }
   }
 

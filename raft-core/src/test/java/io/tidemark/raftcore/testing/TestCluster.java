@@ -398,7 +398,7 @@ public final class TestCluster implements AutoCloseable {
   /** What a member's store holds, whatever of its history it still has on disk. */
   public KvHash digest(int i) {
     try (ReadView view = member(i).view()) {
-      KvHash digest = view.digest(0);
+      KvHash digest = view.hash(0);
       return new KvHash(digest.revision(), digest.compactRevision(), 0, digest.hash());
     }
   }

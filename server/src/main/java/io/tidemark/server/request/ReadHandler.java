@@ -177,7 +177,7 @@ public final class ReadHandler {
     CompositeMessage answer;
     long began = System.nanoTime();
     try (view) {
-      view.limitAnswers(bytesMax);
+      view.limitResponseBytes(bytesMax);
       answer = read.apply(view);
     } catch (RuntimeException | Error e) {
       if (!(e instanceof ResponseTooLargeException) || bytesMax == ALONE_BYTES_MAX) {

@@ -26,7 +26,7 @@ final class WriteTxnKvView implements KvView {
   /** The revision the running command makes, as soon as it has changed something. */
   @Override
   public long revision() {
-    return batch.changed() ? batch.revision() + 1 : batch.revision();
+    return batch.hasChanges() ? batch.revision() + 1 : batch.revision();
   }
 
   @Override

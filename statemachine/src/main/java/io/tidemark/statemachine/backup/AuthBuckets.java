@@ -53,7 +53,8 @@ final class AuthBuckets {
       } else {
         throw new CorruptFileException("an entry of bucket auth can't be read");
       }
-      into.table(SystemTable.AUTH, AuthSchema.STATUS_KEY, AuthSchema.statusRow(enabled, revision));
+      into.tablePut(
+          SystemTable.AUTH, AuthSchema.STATUS_KEY, AuthSchema.statusRow(enabled, revision));
     }
   }
 
@@ -77,7 +78,8 @@ final class AuthBuckets {
     public void read(ByteString key, ByteString value, BulkLoader into)
         throws CorruptFileException {
       try {
-        into.table(SystemTable.AUTH, AuthSchema.userKey(key), User.parseFrom(value).toByteString());
+        into.tablePut(
+            SystemTable.AUTH, AuthSchema.userKey(key), User.parseFrom(value).toByteString());
       } catch (InvalidProtocolBufferException e) {
         throw new CorruptFileException("a user can't be read");
       }
@@ -108,7 +110,7 @@ final class AuthBuckets {
         List<Permission> sorted = new ArrayList<>(role.getKeyPermissionList());
         sorted.sort(AuthSchema.PERMISSION_ORDER);
         Role row = role.toBuilder().clearKeyPermission().addAllKeyPermission(sorted).build();
-        into.table(SystemTable.AUTH, AuthSchema.roleKey(key), row.toByteString());
+        into.tablePut(SystemTable.AUTH, AuthSchema.roleKey(key), row.toByteString());
       } catch (InvalidProtocolBufferException e) {
         throw new CorruptFileException("a role can't be read");
       }

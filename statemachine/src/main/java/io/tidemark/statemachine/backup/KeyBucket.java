@@ -33,7 +33,7 @@ record KeyBucket(Runnable pause) implements BucketCodec {
   @Override
   public void write(ReadView view, EntrySink out) throws IOException {
     long newest = 0;
-    try (BackupCursor records = view.records(pause)) {
+    try (BackupCursor records = view.backupCursor(pause)) {
       for (StoredRecord next = records.next(); next != null; next = records.next()) {
         newest = next.main();
         out.put(revisionKey(next.main(), next.sub(), next.tombstone()), value(next));
@@ -47,8 +47,8 @@ record KeyBucket(Runnable pause) implements BucketCodec {
 
   private static ByteString value(StoredRecord record) {
     return record.tombstone()
-        ? KeyValue.newBuilder().setKey(record.pair().getKey()).build().toByteString()
-        : record.pair().toByteString();
+        ? KeyValue.newBuilder().setKey(record.kv().getKey()).build().toByteString()
+        : record.kv().toByteString();
   }
 
   @Override

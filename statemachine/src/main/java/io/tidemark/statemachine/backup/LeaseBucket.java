@@ -60,7 +60,7 @@ final class LeaseBucket implements BucketCodec {
       throw new CorruptFileException("a lease can't be read");
     }
     Lease lease = new Lease(granted.ttlSeconds(), Lease.NOT_LOGGED);
-    into.table(SystemTable.LEASE, key, LeaseSchema.row(lease));
+    into.tablePut(SystemTable.LEASE, key, LeaseSchema.row(lease));
   }
 
   private static LeaseRecord parse(ByteString value) throws CorruptFileException {
@@ -89,7 +89,7 @@ final class LeaseBucket implements BucketCodec {
       into.tableDelete(SystemTable.LEASE_KEY, LeaseSchema.attachment(from, key));
     }
     if (to != 0) {
-      into.table(SystemTable.LEASE_KEY, LeaseSchema.attachment(to, key), ByteString.EMPTY);
+      into.tablePut(SystemTable.LEASE_KEY, LeaseSchema.attachment(to, key), ByteString.EMPTY);
     }
   }
 }

@@ -73,7 +73,7 @@ public final class SnapshotRestorer {
     for (BucketCodec bucket : BucketCodecs.all(() -> {})) {
       known.put(ByteString.copyFromUtf8(bucket.name()), bucket);
     }
-    try (BulkLoader load = BulkLoader.into(store, limits, compactRevision, LeaseBucket::moved)) {
+    try (BulkLoader load = BulkLoader.create(store, limits, compactRevision, LeaseBucket::moved)) {
       pages.buckets(
           (name, bucket) -> {
             BucketCodec rows = known.get(name);
@@ -94,11 +94,12 @@ public final class SnapshotRestorer {
   }
 
   private static void found(BulkLoader load, InitialCluster genesis) {
-    load.table(
+    load.tablePut(
         SystemTable.META, MemberTable.CLUSTER_ID_KEY, MemberTable.idBytes(genesis.clusterId()));
-    load.table(SystemTable.META, LeaseSchema.RESTORED_KEY, ByteString.EMPTY);
+    load.tablePut(SystemTable.META, LeaseSchema.RESTORED_KEY, ByteString.EMPTY);
     for (Member founder : genesis.founders()) {
-      load.table(SystemTable.MEMBER, MemberTable.idBytes(founder.getID()), founder.toByteString());
+      load.tablePut(
+          SystemTable.MEMBER, MemberTable.idBytes(founder.getID()), founder.toByteString());
     }
   }
 }

@@ -110,7 +110,7 @@ public final class TxnValidator implements TxnPlan.Step.Visitor<Boolean> {
   }
 
   private boolean finds(RangeQuery query) {
-    if (query.searches()) {
+    if (query.requiresFullScan()) {
       searchedKeys += before.range(RangeQuery.count(query.range())).count();
       refusal = searchedKeys > SEARCHED_KEYS_MAX ? EtcdError.REQUEST_TOO_LARGE : null;
     }

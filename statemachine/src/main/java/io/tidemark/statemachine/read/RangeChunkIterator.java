@@ -107,7 +107,8 @@ public final class RangeChunkIterator implements Iterator<ByteString> {
   private RangeResult page() {
     while (true) {
       // One pair has to fit, whatever it takes.
-      view.limitAnswers(chunkLimit == 1 ? Long.MAX_VALUE : SIZES_MAX * Math.max(MIB, chunkBytes));
+      view.limitResponseBytes(
+          chunkLimit == 1 ? Long.MAX_VALUE : SIZES_MAX * Math.max(MIB, chunkBytes));
       try {
         return view.range(chunk());
       } catch (ResponseTooLargeException e) {

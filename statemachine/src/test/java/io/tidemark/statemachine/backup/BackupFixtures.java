@@ -82,7 +82,7 @@ final class BackupFixtures {
 
   static int hash(MvccStore store) {
     try (ReadView view = store.view()) {
-      return view.digest(0).hash();
+      return view.hash(0).hash();
     }
   }
 }

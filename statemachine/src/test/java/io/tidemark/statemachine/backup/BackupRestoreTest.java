@@ -296,7 +296,7 @@ class BackupRestoreTest {
         assertEquals(pairs(before, at), pairs(after, at), "at revision " + at);
       }
       assertEquals(history(expected, oldest), history(actual, oldest));
-      assertEquals(before.digest(0).hash(), after.digest(0).hash());
+      assertEquals(before.hash(0).hash(), after.hash(0).hash());
     }
   }
 

@@ -51,7 +51,7 @@ public final class RevisionRing {
    */
   @SuppressWarnings("NonAtomicVolatileUpdate") // one writer
   public void append(RevisionBatch appended) {
-    RevisionBatch batch = appended.bytes() > maxBytes ? appended.left() : appended;
+    RevisionBatch batch = appended.bytes() > maxBytes ? appended.withoutChanges() : appended;
     long revision = batch.revision();
     WatchInvariants.check(
         revision == newestRevision + 1, "ring: %s published after %s", revision, newestRevision);
@@ -68,7 +68,7 @@ public final class RevisionRing {
     oldestRevision = first;
     currentSlots.set((int) (revision & mask), batch);
     bytes = total;
-    if (!batch.isHeld()) {
+    if (!batch.isLoaded()) {
       loadedFromRevision = revision + 1;
     }
     newestRevision = revision;
@@ -91,13 +91,13 @@ public final class RevisionRing {
   /** The batch of a revision with its changes, or null when they are not or no longer here. */
   public @Nullable RevisionBatch get(long revision) {
     RevisionBatch batch = find(revision);
-    return batch != null && batch.isHeld() ? batch : null;
+    return batch != null && batch.isLoaded() ? batch : null;
   }
 
   /** Where the changes of a revision are, here or not; null when there is no word of it. */
   public @Nullable KeyRange keyRangeOf(long revision) {
     RevisionBatch batch = find(revision);
-    return batch == null ? null : batch.left().span();
+    return batch == null ? null : batch.withoutChanges().span();
   }
 
   private @Nullable RevisionBatch find(long revision) {
@@ -107,7 +107,7 @@ public final class RevisionRing {
 
   private static long bytesOf(RevisionBatch batch) {
     KeyRange span = batch.span();
-    return batch.isHeld()
+    return batch.isLoaded()
         ? batch.bytes()
         : PLACEHOLDER_BYTES + span.key().size() + span.rangeEnd().size();
   }

@@ -36,8 +36,8 @@ public interface WatchHistory {
 
   /**
    * Ascending revisions, each with all that is wanted of it, be it nothing. One of which too much
-   * is wanted comes as {@link RevisionBatch#NOT_HELD}. Those that changed nothing in the interest's
-   * span may be missing.
+   * is wanted comes as {@link RevisionBatch#NOT_LOADED}. Those that changed nothing in the
+   * interest's span may be missing.
    */
   interface BatchIterator extends AutoCloseable {
     /** The next revision, or null after the snapshot's last. */

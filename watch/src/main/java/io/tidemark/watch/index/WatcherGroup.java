@@ -107,19 +107,16 @@ public final class WatcherGroup<M> implements EventFilter {
   /** Looks at every interest. */
   @Override
   public KeyRange span() {
-    return chains().stream()
-        .map(chain -> chain.range)
-        .reduce(KeyRange::including)
-        .orElse(KeyRange.ALL);
+    return chains().stream().map(chain -> chain.range).reduce(KeyRange::span).orElse(KeyRange.ALL);
   }
 
   @Override
-  public boolean inChange(ByteString key, boolean deletion) {
+  public boolean matches(ByteString key, boolean deletion) {
     return anySetMatches(key, set -> set.passesFilters(deletion));
   }
 
   @Override
-  public boolean inPrevious(ByteString key, boolean deletion) {
+  public boolean needsPrevKv(ByteString key, boolean deletion) {
     return anySetMatches(key, set -> set.wantsPrevKv() && set.passesFilters(deletion));
   }
 

@@ -145,11 +145,11 @@ public final class ConsoleService {
             return false;
           }
           KeyVersion.Builder shown = KeyVersion.newBuilder().setRevision(version.revision());
-          if (version.pair() == null) {
+          if (version.kv() == null) {
             response.addVersions(shown.setDeleted(true));
           } else {
-            response.addVersions(shown.setKv(version.pair()));
-            bytes[0] += version.pair().getSerializedSize();
+            response.addVersions(shown.setKv(version.kv()));
+            bytes[0] += version.kv().getSerializedSize();
           }
           return true;
         });

@@ -82,14 +82,14 @@ public final class HashRpcHandler implements AutoCloseable {
             MaintenanceGrpc.getHashMethod(),
             HashRequest.parser(),
             (request, reply) ->
-                answer(reply, view -> view.digestCursor(0), hashSeconds, HashRpcHandler::hash))
+                answer(reply, view -> view.hashCursor(0), hashSeconds, HashRpcHandler::hash))
         .add(
             MaintenanceGrpc.getHashKVMethod(),
             HashKVRequest.parser(),
             (request, reply) ->
                 answer(
                     reply,
-                    view -> view.visibleKeysDigestCursor(request.getRevision()),
+                    view -> view.visibleKeysHashCursor(request.getRevision()),
                     hashKvSeconds,
                     HashRpcHandler::hashKv));
   }
@@ -131,7 +131,7 @@ public final class HashRpcHandler implements AutoCloseable {
         }
       }
       ResponseHeader header = headers.message(view.revision());
-      reply.send(CompositeMessage.of(response.apply(header, cursor.digest()).toByteString()));
+      reply.send(CompositeMessage.of(response.apply(header, cursor.result()).toByteString()));
     }
   }
 
