@@ -58,7 +58,7 @@ final class BackgroundTasks implements AutoCloseable {
 
   private CompletableFuture<Boolean> propose(MemberChange change) {
     return core.proposer
-        .propose(new Command.ChangeMembers(change).encoded())
+        .propose(new Command.ChangeMembers(change).encode())
         .thenApply(result -> result instanceof ProposalResult.Applied);
   }
 
@@ -126,7 +126,7 @@ final class BackgroundTasks implements AutoCloseable {
       AlarmMember alarm =
           AlarmMember.newBuilder().setMemberID(member).setAlarm(AlarmType.CORRUPT).build();
       if (!core.replica.alarms().all().contains(alarm)) {
-        var unused = core.proposer.propose(new Command.RaiseAlarm(alarm).encoded());
+        var unused = core.proposer.propose(new Command.RaiseAlarm(alarm).encode());
       }
     }
 

@@ -152,7 +152,7 @@ final class MemberCore implements ApplyListener, RaftEventListener {
                 replica,
                 settings.watchLimits(),
                 e -> fault("serving watchers", e)));
-    replica.authority().onChange(watch::permissionsChanged);
+    replica.authority().setChangeListener(watch::permissionsChanged);
     this.appliedIndex = new AppliedIndexTracker(replica.applied().index(), threads.complete);
     UUID group = RatisNode.group(settings.clusterId());
     String self = RatisNode.peerId(settings.memberId());
@@ -302,7 +302,7 @@ final class MemberCore implements ApplyListener, RaftEventListener {
   private void leasesApplied(AppliedEntry entry) {
     if (entry.leases() != LeaseChanges.NONE) {
       leaseCounters.count(entry.leases(), replica.leases());
-      if (entry.leases().clock() != LeaseChanges.SAME_CLOCK) {
+      if (entry.leases().clock() != LeaseChanges.CLOCK_UNCHANGED) {
         leaseClock.heard(entry.leases().clock());
       }
     }

@@ -133,7 +133,7 @@ final class MembershipManager {
   /** Acts on what was read, which may end this member. May block on the disk. Thread: apply. */
   void follow() {
     try (ReadView view = replica.view()) {
-      if (MemberTable.removed(view, settings.memberId())) {
+      if (MemberTable.isRemoved(view, settings.memberId())) {
         departure.removed();
       }
     }
@@ -242,13 +242,14 @@ final class MembershipManager {
   private CompletableFuture<Optional<EtcdError>> judge(MemberChange change) {
     return group.leads()
         ? CompletableFuture.completedFuture(
-            change.on(new ConfChangeValidator(settings.memberId(), group, health::isStable, table)))
+            change.accept(
+                new ConfChangeValidator(settings.memberId(), group, health::isStable, table)))
         : CompletableFuture.failedFuture(new NotLeaderException());
   }
 
   private static byte[] encode(MemberChange change) {
     return EntryCodec.encode(
-            new BatchId(0, 0, 0), List.of(new Command.ChangeMembers(change).encoded()))
+            new BatchId(0, 0, 0), List.of(new Command.ChangeMembers(change).encode()))
         .toByteArray();
   }
 
@@ -263,10 +264,10 @@ final class MembershipManager {
       return new DescribeClusterResponse(
           settings.clusterId(),
           settings.memberId(),
-          MemberTable.removed(view, id),
+          MemberTable.isRemoved(view, id),
           group.composition().contains(id),
           MemberTable.members(view),
-          MemberTable.founders(view));
+          MemberTable.initialMembers(view));
     }
   }
 
@@ -280,7 +281,7 @@ final class MembershipManager {
       return false;
     }
     try (ReadView view = replica.view()) {
-      return MemberTable.removed(view, id);
+      return MemberTable.isRemoved(view, id);
     }
   }
 

@@ -110,12 +110,12 @@ public final class RaftMember implements AutoCloseable {
    * a thread of the member that must not be blocked, at the latest after the request timeout.
    */
   public CompletableFuture<ProposalResult> propose(Command command) {
-    return core.proposer.propose(command.encoded());
+    return core.proposer.propose(command.encode());
   }
 
   /** As above; if the command is applied, the future completes on the thread of {@code caller}. */
   public CompletableFuture<ProposalResult> propose(Command command, Executor caller) {
-    return core.proposer.propose(command.encoded(), caller);
+    return core.proposer.propose(command.encode(), caller);
   }
 
   /**
@@ -412,7 +412,7 @@ public final class RaftMember implements AutoCloseable {
             .setName(core.settings.name())
             .addAllClientURLs(core.settings.clientUrls())
             .build();
-    ByteString command = new Command.PublishMember(member).encoded();
+    ByteString command = new Command.PublishMember(member).encode();
     Futures.logFailure(core.proposer.propose(command).thenAccept(this::onPublished));
   }
 

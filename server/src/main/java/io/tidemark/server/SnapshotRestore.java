@@ -138,7 +138,7 @@ public final class SnapshotRestore {
           RestoredDataDir.layOut(
               settings,
               (store, genesis) ->
-                  SnapshotRestorer.load(file, store, settings.mvccLimits(), genesis, changes));
+                  SnapshotRestorer.restore(file, store, settings.mvccLimits(), genesis, changes));
       return new RestoreResult(
           data,
           settings.memberId(),

@@ -55,20 +55,21 @@ public class ApplyBench {
   private static final long TERM = 1;
   private static final ByteString VALUE = ByteString.copyFromUtf8("v".repeat(256));
 
-  private final List<ByteString> puts = each(i -> new Command.Put(put(i).build()));
-  private final List<ByteString> txns = each(i -> new Command.Txn(guarded(put(i))));
+  private final List<ByteString> puts = encodeEach(i -> new Command.Put(put(i).build()));
+  private final List<ByteString> txns = encodeEach(i -> new Command.Txn(guardedPut(put(i))));
   private final List<List<ByteString>> leaseEntries = leaseEntries();
 
   private @Nullable MvccStore store;
-  private @Nullable KvStateMachine machine;
+  private @Nullable KvStateMachine stateMachine;
   private long index;
 
   @Setup
   public void open() throws IOException {
     MvccStore opened = MvccStore.open(Files.createTempDirectory("apply"), MvccLimits.defaults());
     store = opened;
-    Member founder = Member.newBuilder().setID(1).build();
-    machine = new KvStateMachine(opened, new InitialCluster(1, List.of(founder)), new AuthStore());
+    Member initialMember = Member.newBuilder().setID(1).build();
+    stateMachine =
+        new KvStateMachine(opened, new InitialCluster(1, List.of(initialMember)), new AuthStore());
   }
 
   @TearDown
@@ -94,11 +95,11 @@ public class ApplyBench {
 
   private void apply(List<ByteString> commands) {
     ByteString entry = EntryCodec.encode(new BatchId(1, 1, ++index), commands);
-    List<CommandResult> outcomes =
-        Objects.requireNonNull(machine).apply(TERM, index, entry).outcomes();
-    if (outcomes.size() != commands.size()
-        || !outcomes.stream().allMatch(CommandResult.Success.class::isInstance)) {
-      throw new IllegalStateException("not carried out: " + outcomes);
+    List<CommandResult> results =
+        Objects.requireNonNull(stateMachine).apply(TERM, index, entry).results();
+    if (results.size() != commands.size()
+        || !results.stream().allMatch(CommandResult.Success.class::isInstance)) {
+      throw new IllegalStateException("not carried out: " + results);
     }
   }
 
@@ -108,16 +109,16 @@ public class ApplyBench {
             .mapToObj(id -> new LeaseRenewals.Renewal(id, 0))
             .toList();
     return List.of(
-        each(
+        encodeEach(
             id ->
                 new Command.LeaseGrant(LeaseGrantRequest.newBuilder().setID(id).setTTL(1).build())),
-        each(id -> new Command.Put(put(id).setLease(id).build())),
-        List.of(new Command.RenewLeases(new LeaseRenewals(TERM, 0, renewals)).encoded()),
-        each(id -> new Command.ExpireLease(new LeaseExpiry(TERM, 2_000, id, 0))));
+        encodeEach(id -> new Command.Put(put(id).setLease(id).build())),
+        List.of(new Command.RenewLeases(new LeaseRenewals(TERM, 0, renewals)).encode()),
+        encodeEach(id -> new Command.ExpireLease(new LeaseExpiry(TERM, 2_000, id, 0))));
   }
 
-  private static List<ByteString> each(IntFunction<Command> command) {
-    return IntStream.rangeClosed(1, COMMANDS).mapToObj(command).map(Command::encoded).toList();
+  private static List<ByteString> encodeEach(IntFunction<Command> command) {
+    return IntStream.rangeClosed(1, COMMANDS).mapToObj(command).map(Command::encode).toList();
   }
 
   private static PutRequest.Builder put(int number) {
@@ -127,7 +128,7 @@ public class ApplyBench {
   }
 
   /** By a comparison that always holds. */
-  private static TxnRequest guarded(PutRequest.Builder put) {
+  private static TxnRequest guardedPut(PutRequest.Builder put) {
     return TxnRequest.newBuilder()
         .addCompare(
             Compare.newBuilder()

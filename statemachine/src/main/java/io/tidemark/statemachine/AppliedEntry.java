@@ -10,7 +10,7 @@ import java.util.List;
  * What applying one entry did.
  *
  * @param id the batch that the entry carried
- * @param outcomes one for each command, in order; empty if the entry had been applied before, or if
+ * @param results one for each command, in order; empty if the entry had been applied before, or if
  *     its batch had and the outcomes were too large to keep
  * @param batches the revisions that the entry made, ascending, already readable
  * @param compactRevision the store's compact revision if this entry moved it, else 0
@@ -19,19 +19,19 @@ import java.util.List;
  */
 public record AppliedEntry(
     BatchId id,
-    List<CommandResult> outcomes,
+    List<CommandResult> results,
     List<RevisionBatch> batches,
     long compactRevision,
     LeaseChanges leases,
     boolean membersChanged) {
   public AppliedEntry {
-    outcomes = List.copyOf(outcomes);
+    results = List.copyOf(results);
     batches = List.copyOf(batches);
   }
 
   /** Another copy of a batch that was applied before, and what became of that one. */
-  static AppliedEntry repeated(BatchId id, List<CommandResult> outcomes) {
-    return new AppliedEntry(id, outcomes, List.of(), 0, LeaseChanges.NONE, false);
+  static AppliedEntry duplicate(BatchId id, List<CommandResult> results) {
+    return new AppliedEntry(id, results, List.of(), 0, LeaseChanges.NONE, false);
   }
 
   static AppliedEntry skipped(BatchId id) {

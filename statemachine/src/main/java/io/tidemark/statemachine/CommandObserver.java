@@ -15,5 +15,5 @@ public interface CommandObserver {
   default void entryStarted() {}
 
   /** Called after each command, before its entry is committed to the store. */
-  default void commandApplied(Command command, CommandResult outcome) {}
+  default void commandApplied(Command command, CommandResult result) {}
 }

@@ -12,24 +12,24 @@ import java.util.List;
  * length 4, response; or 02, the error's number 1.
  */
 final class CommandResultCodec {
-  private static final byte DONE = 1;
+  private static final byte SUCCESS = 1;
   private static final byte REJECTED = 2;
 
   private CommandResultCodec() {}
 
   /** Bytes that {@link #write} takes. */
-  static int size(List<CommandResult> outcomes) {
+  static int size(List<CommandResult> results) {
     long size = Integer.BYTES;
-    for (CommandResult outcome : outcomes) {
-      size += outcome.on(SizeVisitor.CASES);
+    for (CommandResult result : results) {
+      size += result.accept(SizeVisitor.INSTANCE);
     }
     return (int) Math.min(Integer.MAX_VALUE, size);
   }
 
-  static void write(List<CommandResult> outcomes, ByteBuffer out) {
-    out.putInt(outcomes.size());
-    WriteVisitor write = new WriteVisitor(out);
-    outcomes.forEach(outcome -> outcome.on(write));
+  static void write(List<CommandResult> results, ByteBuffer out) {
+    out.putInt(results.size());
+    WriteVisitor writeVisitor = new WriteVisitor(out);
+    results.forEach(result -> result.accept(writeVisitor));
   }
 
   /**
@@ -39,19 +39,19 @@ final class CommandResultCodec {
    */
   static List<CommandResult> read(ByteBuffer in) {
     int count = in.getInt();
-    List<CommandResult> outcomes = new ArrayList<>();
+    List<CommandResult> results = new ArrayList<>();
     for (int i = 0; i < count; i++) {
       byte kind = in.get();
       switch (kind) {
-        case DONE -> outcomes.add(done(in));
-        case REJECTED -> outcomes.add(new CommandResult.Rejected(EtcdError.byId(in.get())));
+        case SUCCESS -> results.add(readSuccess(in));
+        case REJECTED -> results.add(new CommandResult.Rejected(EtcdError.byId(in.get())));
         default -> throw new IllegalStateException("unknown kind of outcome: " + kind);
       }
     }
-    return outcomes;
+    return results;
   }
 
-  private static CommandResult done(ByteBuffer in) {
+  private static CommandResult readSuccess(ByteBuffer in) {
     long revision = in.getLong();
     int length = in.getInt();
     ByteBuffer response = in.slice(in.position(), length);
@@ -60,11 +60,11 @@ final class CommandResultCodec {
   }
 
   private enum SizeVisitor implements CommandResult.Visitor<Integer> {
-    CASES;
+    INSTANCE;
 
     @Override
-    public Integer done(CommandResult.Success done) {
-      return 1 + Long.BYTES + Integer.BYTES + done.response().size();
+    public Integer success(CommandResult.Success success) {
+      return 1 + Long.BYTES + Integer.BYTES + success.response().size();
     }
 
     @Override
@@ -75,9 +75,9 @@ final class CommandResultCodec {
 
   private record WriteVisitor(ByteBuffer out) implements CommandResult.Visitor<ByteBuffer> {
     @Override
-    public ByteBuffer done(CommandResult.Success done) {
-      out.put(DONE).putLong(done.revision()).putInt(done.response().size());
-      return out.put(done.response().asReadOnlyByteBuffer());
+    public ByteBuffer success(CommandResult.Success success) {
+      out.put(SUCCESS).putLong(success.revision()).putInt(success.response().size());
+      return out.put(success.response().asReadOnlyByteBuffer());
     }
 
     @Override

@@ -41,32 +41,32 @@ import java.util.Set;
  * and the same store on every member. An entry and its position become durable together, in one
  * write of the store, so that replaying after a crash applies nothing twice and skips nothing.
  *
- * <p>Thread: apply, but for {@link #alarms} and {@link #downgrade} and {@link #leases}. Blocks on
- * disk reads and one write per entry. An exception is a fault; the entry it came from has left no
- * trace in the store, and the machine must not be used again. After a snapshot has replaced the
- * store, make a new machine for the new store, which reads its leases.
+ * <p>Thread: apply, but for {@link #activeAlarms} and {@link #downgradeInfo} and {@link #leases}.
+ * Blocks on disk reads and one write per entry. An exception is a fault; the entry it came from has
+ * left no trace in the store, and the machine must not be used again. After a snapshot has replaced
+ * the store, make a new machine for the new store, which reads its leases.
  */
 public final class KvStateMachine {
   private final MvccStore store;
-  private final InitialCluster genesis;
-  private final AuthStore authority;
+  private final InitialCluster initialCluster;
+  private final AuthStore authStore;
   private final KvCounters counters;
   private final CommandObserver observer;
-  private final ProposalDeduplicator window;
-  private volatile ActiveAlarms alarms;
-  private volatile DowngradeInfo downgrade;
+  private final ProposalDeduplicator deduplicator;
+  private volatile ActiveAlarms activeAlarms;
+  private volatile DowngradeInfo downgradeInfo;
   private final LeaseTable leases;
-  private boolean founding;
+  private boolean needsBootstrap;
 
   /**
    * A machine for a store. Blocks on reading users, roles and alarms.
    *
-   * @param genesis written with the first position that a new store takes; not looked at if the
-   *     store has one already
-   * @param authority takes over this store's users and roles, and follows every change of them
+   * @param initialCluster written with the first position that a new store takes; not looked at if
+   *     the store has one already
+   * @param authStore takes over this store's users and roles, and follows every change of them
    */
-  public KvStateMachine(MvccStore store, InitialCluster genesis, AuthStore authority) {
-    this(store, genesis, authority, new KvCounters(), CommandObserver.NONE);
+  public KvStateMachine(MvccStore store, InitialCluster initialCluster, AuthStore authStore) {
+    this(store, initialCluster, authStore, new KvCounters(), CommandObserver.NONE);
   }
 
   /**
@@ -74,23 +74,23 @@ public final class KvStateMachine {
    */
   public KvStateMachine(
       MvccStore store,
-      InitialCluster genesis,
-      AuthStore authority,
+      InitialCluster initialCluster,
+      AuthStore authStore,
       KvCounters counters,
       CommandObserver observer) {
     this.counters = counters;
     this.observer = observer;
     this.store = store;
-    this.genesis = genesis;
-    this.authority = authority;
+    this.initialCluster = initialCluster;
+    this.authStore = authStore;
     try (ReadView view = store.view()) {
-      authority.load(view);
-      this.alarms = ActiveAlarms.in(view);
-      this.window = ProposalDeduplicator.load(view);
-      this.downgrade = DowngradeSchema.in(view);
+      authStore.load(view);
+      this.activeAlarms = ActiveAlarms.load(view);
+      this.deduplicator = ProposalDeduplicator.load(view);
+      this.downgradeInfo = DowngradeSchema.load(view);
     }
     this.leases = LeaseTable.load(store);
-    this.founding = store.applied().equals(AppliedPosition.INITIAL);
+    this.needsBootstrap = store.applied().equals(AppliedPosition.INITIAL);
   }
 
   /** The leases as of the last entry. */
@@ -112,58 +112,53 @@ public final class KvStateMachine {
     if (index <= store.applied().index()) {
       return AppliedEntry.skipped(id);
     }
-    ProposalDeduplicator.Status verdict = window.verdict(id);
-    if (verdict != ProposalDeduplicator.Status.NEW) {
+    ProposalDeduplicator.Status status = deduplicator.status(id);
+    if (status != ProposalDeduplicator.Status.NEW) {
       advance(term, index);
-      return verdict == ProposalDeduplicator.Status.APPLIED
-          ? repeated(id)
+      return status == ProposalDeduplicator.Status.APPLIED
+          ? duplicate(id)
           : AppliedEntry.skipped(id);
     }
     CommandBatch decoded = EntryCodec.decode(entry);
-    try (WriteTxn batch = store.begin(term, index)) {
-      foundOnce(batch);
-      batch.prefetch(PrefetchKeyCollector.of(decoded.commands(), leases));
-      AuthApplier auth = new AuthApplier(batch, index, authority.state());
-      AlarmApplier alarmSteps = new AlarmApplier(batch, alarms);
-      LeaseTxn entryLeases = new LeaseTxn(batch, leases);
-      CommandApplier application =
-          new CommandApplier(term, batch, entryLeases, auth, alarmSteps, counters);
-      List<CommandResult> outcomes = new ArrayList<>(decoded.commands().size());
+    try (WriteTxn txn = store.begin(term, index)) {
+      bootstrapIfNeeded(txn);
+      txn.prefetch(PrefetchKeyCollector.collect(decoded.commands(), leases));
+      AuthApplier auth = new AuthApplier(txn, index, authStore.state());
+      AlarmApplier alarmApplier = new AlarmApplier(txn, activeAlarms);
+      LeaseTxn leaseTxn = new LeaseTxn(txn, leases);
+      CommandApplier applier =
+          new CommandApplier(term, txn, leaseTxn, auth, alarmApplier, counters);
+      List<CommandResult> results = new ArrayList<>(decoded.commands().size());
       observer.entryStarted();
       for (Command command : decoded.commands()) {
-        CommandResult outcome = application.apply(command);
-        outcomes.add(outcome);
-        observer.commandApplied(command, outcome);
+        CommandResult result = applier.apply(command);
+        results.add(result);
+        observer.commandApplied(command, result);
       }
-      Set<Long> removed = application.members().removed();
-      ProposalDeduplicator.keep(batch, id, outcomes);
-      removed.forEach(member -> ProposalDeduplicator.forget(batch, member));
-      auth.publish(authority);
-      boolean membersChanged = founding || application.members().changed();
-      List<RevisionBatch> batches = batch.commit();
-      window.note(id);
-      removed.forEach(window::close);
-      alarms = alarmSteps.alarms();
-      downgrade = application.downgrade().orElse(downgrade);
-      founding = false;
+      Set<Long> removed = applier.members().removedIds();
+      ProposalDeduplicator.persist(txn, id, results);
+      removed.forEach(member -> ProposalDeduplicator.deleteMemberRows(txn, member));
+      auth.publish(authStore);
+      boolean membersChanged = needsBootstrap || applier.members().hasChanges();
+      List<RevisionBatch> batches = txn.commit();
+      deduplicator.markApplied(id);
+      removed.forEach(deduplicator::markRemoved);
+      activeAlarms = alarmApplier.alarms();
+      downgradeInfo = applier.downgrade().orElse(downgradeInfo);
+      needsBootstrap = false;
       return new AppliedEntry(
-          id,
-          outcomes,
-          batches,
-          application.compactRevision(),
-          entryLeases.publish(),
-          membersChanged);
+          id, results, batches, applier.compactRevision(), leaseTxn.publish(), membersChanged);
     }
   }
 
   /** The alarms after the last entry. Any thread. */
   public ActiveAlarms alarms() {
-    return alarms;
+    return activeAlarms;
   }
 
   /** Whether the cluster is to go back to an older version, after the last entry. Any thread. */
-  public DowngradeInfo downgrade() {
-    return downgrade;
+  public DowngradeInfo downgradeInfo() {
+    return downgradeInfo;
   }
 
   /** Takes note of an entry that carries no commands; skipped if the store is past it already. */
@@ -171,14 +166,14 @@ public final class KvStateMachine {
     if (index <= store.applied().index()) {
       return;
     }
-    if (!founding) {
+    if (!needsBootstrap) {
       store.advance(term, index);
       return;
     }
-    try (WriteTxn batch = store.begin(term, index)) {
-      foundOnce(batch);
-      batch.commit();
-      founding = false;
+    try (WriteTxn txn = store.begin(term, index)) {
+      bootstrapIfNeeded(txn);
+      txn.commit();
+      needsBootstrap = false;
     }
   }
 
@@ -190,51 +185,55 @@ public final class KvStateMachine {
    * @param self id and peer URLs of the member
    * @throws IllegalStateException if it was removed itself
    */
-  public void standAlone(long term, long index, Member self) {
+  public void forceNewCluster(long term, long index, Member self) {
     try (ReadView view = store.view()) {
-      if (MemberTable.removed(view, self.getID())) {
+      if (MemberTable.isRemoved(view, self.getID())) {
         throw new IllegalStateException(
             "member "
                 + Long.toHexString(self.getID())
                 + " has been permanently removed from the cluster");
       }
     }
-    try (WriteTxn batch = store.begin(term, index)) {
-      foundOnce(batch);
-      batch.tableDelete(SystemTable.META, MemberTable.FOUNDERS_KEY);
-      MemberApplier members = new MemberApplier(batch);
-      members.leaveOnly(self);
-      members.removed().forEach(member -> ProposalDeduplicator.forget(batch, member));
-      batch.commit();
-      members.removed().forEach(window::close);
-      founding = false;
+    try (WriteTxn txn = store.begin(term, index)) {
+      bootstrapIfNeeded(txn);
+      txn.tableDelete(SystemTable.META, MemberTable.INITIAL_MEMBERS_KEY);
+      MemberApplier members = new MemberApplier(txn);
+      members.removeAllExcept(self);
+      members.removedIds().forEach(member -> ProposalDeduplicator.deleteMemberRows(txn, member));
+      txn.commit();
+      members.removedIds().forEach(deduplicator::markRemoved);
+      needsBootstrap = false;
     }
   }
 
-  private AppliedEntry repeated(BatchId id) {
+  private AppliedEntry duplicate(BatchId id) {
     try (ReadView view = store.view()) {
-      return AppliedEntry.repeated(id, ProposalDeduplicator.outcomes(view, id).orElse(List.of()));
+      return AppliedEntry.duplicate(id, ProposalDeduplicator.results(view, id).orElse(List.of()));
     }
   }
 
-  private void foundOnce(WriteTxn batch) {
-    if (!founding) {
+  private void bootstrapIfNeeded(WriteTxn txn) {
+    if (!needsBootstrap) {
       return;
     }
-    batch.tablePut(
-        SystemTable.META, MemberTable.CLUSTER_ID_KEY, MemberTable.idBytes(genesis.clusterId()));
+    txn.tablePut(
+        SystemTable.META,
+        MemberTable.CLUSTER_ID_KEY,
+        MemberTable.encodeId(initialCluster.clusterId()));
     // Who joins later and begins with the first entry has to begin with the same founders.
-    List<Member> founders =
-        genesis.founders().stream()
+    List<Member> initialMembers =
+        initialCluster.initialMembers().stream()
             .sorted(Comparator.comparing(Member::getID, Long::compareUnsigned))
             .toList();
-    batch.tablePut(
+    txn.tablePut(
         SystemTable.META,
-        MemberTable.FOUNDERS_KEY,
-        MemberListResponse.newBuilder().addAllMembers(founders).build().toByteString());
-    for (Member founder : founders) {
-      batch.tablePut(
-          SystemTable.MEMBER, MemberTable.idBytes(founder.getID()), founder.toByteString());
+        MemberTable.INITIAL_MEMBERS_KEY,
+        MemberListResponse.newBuilder().addAllMembers(initialMembers).build().toByteString());
+    for (Member initialMember : initialMembers) {
+      txn.tablePut(
+          SystemTable.MEMBER,
+          MemberTable.encodeId(initialMember.getID()),
+          initialMember.toByteString());
     }
   }
 }

@@ -21,18 +21,18 @@ import org.jspecify.annotations.Nullable;
  * Which batches were applied lately, and what became of their commands: so a batch whose fate is in
  * doubt may be sent again without being applied twice.
  *
- * <p>For each member the last {@value #SIZE} sequences of its newest run are told apart; anything
- * older counts as outdated and is not applied. A proposer must therefore never have sequences that
- * far apart on their way. A row of the BATCH table holds one sequence, at the place it takes modulo
- * the size, and travels in snapshots. A removed member's rows are dropped, and whatever of it still
- * turns up counts as outdated. Thread: apply; {@link #outcomes} any thread.
+ * <p>For each member the last {@value #WINDOW_SIZE} sequences of its newest run are told apart;
+ * anything older counts as outdated and is not applied. A proposer must therefore never have
+ * sequences that far apart on their way. A row of the BATCH table holds one sequence, at the place
+ * it takes modulo the size, and travels in snapshots. A removed member's rows are dropped, and
+ * whatever of it still turns up counts as outdated. Thread: apply; {@link #results} any thread.
  */
 public final class ProposalDeduplicator {
   /** How many sequences of a run are remembered. */
-  public static final int SIZE = 64;
+  public static final int WINDOW_SIZE = 64;
 
   /** Outcomes larger than this are forgotten, and only the fact remains. */
-  static final int OUTCOME_BYTES_MAX = 64 << 10;
+  static final int MAX_RESULT_BYTES = 64 << 10;
 
   private static final int ROW_HEADER_BYTES = 2 * Long.BYTES;
 
@@ -46,85 +46,86 @@ public final class ProposalDeduplicator {
     OUTDATED
   }
 
-  private final Map<Long, SequenceWindow> runs = new HashMap<>();
-  private final Set<Long> removed = new HashSet<>();
+  private final Map<Long, SequenceWindow> windows = new HashMap<>();
+  private final Set<Long> removedMembers = new HashSet<>();
 
   private ProposalDeduplicator() {}
 
   /** What the store remembers. Blocks on the disk. */
   static ProposalDeduplicator load(ReadView view) {
-    ProposalDeduplicator window = new ProposalDeduplicator();
+    ProposalDeduplicator deduplicator = new ProposalDeduplicator();
     view.tableScan(
         SystemTable.REMOVED_MEMBER,
-        (key, empty) -> window.removed.add(key.asReadOnlyByteBuffer().getLong()));
+        (key, empty) -> deduplicator.removedMembers.add(key.asReadOnlyByteBuffer().getLong()));
     view.tableScan(
         SystemTable.BATCH,
         (key, row) -> {
           ByteBuffer bytes = row.asReadOnlyByteBuffer();
           long member = key.asReadOnlyByteBuffer().getLong();
-          window.note(new BatchId(member, bytes.getLong(), bytes.getLong()));
+          deduplicator.markApplied(new BatchId(member, bytes.getLong(), bytes.getLong()));
         });
-    return window;
+    return deduplicator;
   }
 
-  Status verdict(BatchId id) {
+  Status status(BatchId id) {
     if (id.sequence() < 0) {
       return Status.NEW;
     }
-    if (removed.contains(id.memberId())) {
+    if (removedMembers.contains(id.memberId())) {
       return Status.OUTDATED;
     }
-    SequenceWindow run = runs.get(id.memberId());
-    if (run == null || id.incarnation() > run.incarnation) {
+    SequenceWindow memberWindow = windows.get(id.memberId());
+    if (memberWindow == null || id.incarnation() > memberWindow.incarnation) {
       return Status.NEW;
     }
-    if (id.incarnation() < run.incarnation || id.sequence() <= run.newest - SIZE) {
+    if (id.incarnation() < memberWindow.incarnation
+        || id.sequence() <= memberWindow.highestSequence - WINDOW_SIZE) {
       return Status.OUTDATED;
     }
-    return run.sequences[place(id)] == id.sequence() ? Status.APPLIED : Status.NEW;
+    return memberWindow.sequences[slot(id)] == id.sequence() ? Status.APPLIED : Status.NEW;
   }
 
   /** Has the entry keep what became of its batch. */
-  static void keep(WriteTxn entry, BatchId id, List<CommandResult> outcomes) {
+  static void persist(WriteTxn txn, BatchId id, List<CommandResult> results) {
     if (id.sequence() < 0) {
       return;
     }
-    int size = CommandResultCodec.size(outcomes);
-    boolean kept = size <= OUTCOME_BYTES_MAX;
-    ByteBuffer row = ByteBuffer.allocate(ROW_HEADER_BYTES + (kept ? size : 0));
+    int size = CommandResultCodec.size(results);
+    boolean resultsFit = size <= MAX_RESULT_BYTES;
+    ByteBuffer row = ByteBuffer.allocate(ROW_HEADER_BYTES + (resultsFit ? size : 0));
     row.putLong(id.incarnation()).putLong(id.sequence());
-    if (kept) {
-      CommandResultCodec.write(outcomes, row);
+    if (resultsFit) {
+      CommandResultCodec.write(results, row);
     }
-    entry.tablePut(SystemTable.BATCH, key(id), UnsafeByteOperations.unsafeWrap(row.array()));
+    txn.tablePut(SystemTable.BATCH, key(id), UnsafeByteOperations.unsafeWrap(row.array()));
   }
 
   /** Has the entry drop what is kept of a member. */
-  static void forget(WriteTxn entry, long member) {
-    for (int place = 0; place < SIZE; place++) {
-      entry.tableDelete(SystemTable.BATCH, key(member, place));
+  static void deleteMemberRows(WriteTxn txn, long member) {
+    for (int slot = 0; slot < WINDOW_SIZE; slot++) {
+      txn.tableDelete(SystemTable.BATCH, key(member, slot));
     }
   }
 
   /** From now on nothing of this member is applied. */
-  void close(long member) {
-    runs.remove(member);
-    removed.add(member);
+  void markRemoved(long member) {
+    windows.remove(member);
+    removedMembers.add(member);
   }
 
   /** Takes note of a batch that was applied. An older run's is passed over. */
-  void note(BatchId id) {
+  void markApplied(BatchId id) {
     if (id.sequence() < 0) {
       return;
     }
-    SequenceWindow run = runs.get(id.memberId());
-    if (run == null || id.incarnation() > run.incarnation) {
-      run = new SequenceWindow(id.incarnation());
-      runs.put(id.memberId(), run);
+    SequenceWindow memberWindow = windows.get(id.memberId());
+    if (memberWindow == null || id.incarnation() > memberWindow.incarnation) {
+      memberWindow = new SequenceWindow(id.incarnation());
+      windows.put(id.memberId(), memberWindow);
     }
-    if (id.incarnation() == run.incarnation) {
-      run.sequences[place(id)] = id.sequence();
-      run.newest = Math.max(run.newest, id.sequence());
+    if (id.incarnation() == memberWindow.incarnation) {
+      memberWindow.sequences[slot(id)] = id.sequence();
+      memberWindow.highestSequence = Math.max(memberWindow.highestSequence, id.sequence());
     }
   }
 
@@ -132,11 +133,11 @@ public final class ProposalDeduplicator {
    * What became of a batch's commands, if the view remembers that it was applied: one outcome for
    * each command, or none at all if they were too large to keep. Blocks on the disk.
    */
-  public static Optional<List<CommandResult>> outcomes(ReadView view, BatchId id) {
-    return read(view.tableGet(SystemTable.BATCH, key(id)), id);
+  public static Optional<List<CommandResult>> results(ReadView view, BatchId id) {
+    return decodeRow(view.tableGet(SystemTable.BATCH, key(id)), id);
   }
 
-  private static Optional<List<CommandResult>> read(@Nullable ByteString row, BatchId id) {
+  private static Optional<List<CommandResult>> decodeRow(@Nullable ByteString row, BatchId id) {
     if (row == null) {
       return Optional.empty();
     }
@@ -148,23 +149,23 @@ public final class ProposalDeduplicator {
   }
 
   private static ByteString key(BatchId id) {
-    return key(id.memberId(), place(id));
+    return key(id.memberId(), slot(id));
   }
 
-  private static ByteString key(long member, int place) {
+  private static ByteString key(long member, int slot) {
     byte[] key = new byte[Long.BYTES + 1];
-    ByteBuffer.wrap(key).putLong(member).put((byte) place);
+    ByteBuffer.wrap(key).putLong(member).put((byte) slot);
     return UnsafeByteOperations.unsafeWrap(key);
   }
 
-  private static int place(BatchId id) {
-    return (int) Math.floorMod(id.sequence(), (long) SIZE);
+  private static int slot(BatchId id) {
+    return (int) Math.floorMod(id.sequence(), (long) WINDOW_SIZE);
   }
 
   private static final class SequenceWindow {
     final long incarnation;
-    final long[] sequences = new long[SIZE];
-    long newest = -1;
+    final long[] sequences = new long[WINDOW_SIZE];
+    long highestSequence = -1;
 
     SequenceWindow(long incarnation) {
       this.incarnation = incarnation;

@@ -23,115 +23,121 @@ import org.junit.jupiter.api.Test;
 
 /** Which alarms stand, who hears of them, and what they forbid. */
 class AlarmApplyTest {
-  private final StateMachineFixture machine = new StateMachineFixture();
+  private final StateMachineFixture fixture = new StateMachineFixture();
 
   @AfterEach
   void close() {
-    machine.close();
+    fixture.close();
   }
 
   private static AlarmMember alarm(long member, AlarmType type) {
     return AlarmMember.newBuilder().setMemberID(member).setAlarm(type).build();
   }
 
-  private List<AlarmMember> ask(AlarmAction action, long member, AlarmType type) {
+  private List<AlarmMember> applyAlarm(AlarmAction action, long member, AlarmType type) {
     AlarmRequest request =
         AlarmRequest.newBuilder().setAction(action).setMemberID(member).setAlarm(type).build();
-    CommandResult outcome = machine.apply(new Command.Alarm(request)).outcomes().get(0);
-    AlarmResponse response = StateMachineFixture.parse(outcome, AlarmResponse::parseFrom);
+    CommandResult result = fixture.apply(new Command.Alarm(request)).results().get(0);
+    AlarmResponse response = StateMachineFixture.parse(result, AlarmResponse::parseFrom);
     assertEquals(
-        ResponseHeader.newBuilder().setRevision(machine.store().revision()).build(),
+        ResponseHeader.newBuilder().setRevision(fixture.store().revision()).build(),
         response.getHeader());
     return response.getAlarmsList();
   }
 
   @Test
-  void anAlarmStandsUntilItIsTakenBack() {
+  void alarmStaysActiveUntilDeactivated() {
     AlarmMember space = alarm(-1, AlarmType.NOSPACE);
     AlarmMember corrupt = alarm(2, AlarmType.CORRUPT);
-    assertEquals(List.of(), ask(AlarmAction.GET, 0, AlarmType.NONE));
-    assertEquals(List.of(), ask(AlarmAction.ACTIVATE, -1, AlarmType.NONE));
-    assertEquals(List.of(space), ask(AlarmAction.ACTIVATE, -1, AlarmType.NOSPACE));
-    assertEquals(List.of(space), ask(AlarmAction.ACTIVATE, -1, AlarmType.NOSPACE));
-    assertEquals(List.of(corrupt), ask(AlarmAction.ACTIVATE, 2, AlarmType.CORRUPT));
-    assertEquals(List.of(corrupt, space), ask(AlarmAction.GET, 7, AlarmType.NONE));
-    assertEquals(List.of(space), ask(AlarmAction.GET, 0, AlarmType.NOSPACE));
-    machine.reopen();
-    assertEquals(List.of(corrupt, space), machine.commands().alarms().all());
-    assertEquals(List.of(), ask(AlarmAction.DEACTIVATE, 2, AlarmType.NOSPACE));
-    assertEquals(List.of(space), ask(AlarmAction.DEACTIVATE, -1, AlarmType.NOSPACE));
-    assertEquals(List.of(), ask(AlarmAction.DEACTIVATE, -1, AlarmType.NOSPACE));
-    assertEquals(List.of(corrupt), machine.commands().alarms().all());
-    machine.reopen();
-    assertEquals(List.of(corrupt), machine.commands().alarms().all());
-    assertEquals(1, machine.store().revision());
+    assertEquals(List.of(), applyAlarm(AlarmAction.GET, 0, AlarmType.NONE));
+    assertEquals(List.of(), applyAlarm(AlarmAction.ACTIVATE, -1, AlarmType.NONE));
+    assertEquals(List.of(space), applyAlarm(AlarmAction.ACTIVATE, -1, AlarmType.NOSPACE));
+    assertEquals(List.of(space), applyAlarm(AlarmAction.ACTIVATE, -1, AlarmType.NOSPACE));
+    assertEquals(List.of(corrupt), applyAlarm(AlarmAction.ACTIVATE, 2, AlarmType.CORRUPT));
+    assertEquals(List.of(corrupt, space), applyAlarm(AlarmAction.GET, 7, AlarmType.NONE));
+    assertEquals(List.of(space), applyAlarm(AlarmAction.GET, 0, AlarmType.NOSPACE));
+    fixture.reopen();
+    assertEquals(List.of(corrupt, space), fixture.stateMachine().alarms().all());
+    assertEquals(List.of(), applyAlarm(AlarmAction.DEACTIVATE, 2, AlarmType.NOSPACE));
+    assertEquals(List.of(space), applyAlarm(AlarmAction.DEACTIVATE, -1, AlarmType.NOSPACE));
+    assertEquals(List.of(), applyAlarm(AlarmAction.DEACTIVATE, -1, AlarmType.NOSPACE));
+    assertEquals(List.of(corrupt), fixture.stateMachine().alarms().all());
+    fixture.reopen();
+    assertEquals(List.of(corrupt), fixture.stateMachine().alarms().all());
+    assertEquals(1, fixture.store().revision());
   }
 
   @Test
-  void withoutSpaceNothingMayGrow() {
-    machine.put("kept", "1");
-    ask(AlarmAction.ACTIVATE, 9, AlarmType.NOSPACE);
-    assertEquals(EtcdError.NO_SPACE, machine.refused(put()));
-    assertEquals(EtcdError.NO_SPACE, machine.refused(txn(true, putOp())));
-    assertEquals(EtcdError.NO_SPACE, machine.refused(txn(false, putOp())), "the other branch too");
-    assertEquals(EtcdError.NO_SPACE, machine.refused(txn(true, nested(putOp()))));
-    machine.txn(txnRequest(true, nested(deleteOp("absent"))));
-    assertEquals(1, machine.txn(txnRequest(true, deleteOp("kept"))).getResponsesCount());
-    assertEquals(3, machine.store().revision());
-    assertEquals(0, machine.delete(TestRequests.delete("kept")).getDeleted());
-    machine.compact(3);
-    ask(AlarmAction.DEACTIVATE, 9, AlarmType.NOSPACE);
-    assertEquals(4, machine.put("again", "1").getHeader().getRevision());
-  }
-
-  @Test
-  void aCorruptClusterChangesNoKey() {
-    machine.put("kept", "1");
-    ask(AlarmAction.ACTIVATE, 9, AlarmType.CORRUPT);
-    ask(AlarmAction.ACTIVATE, 9, AlarmType.NOSPACE);
-    assertEquals(EtcdError.CORRUPT, machine.refused(put()));
-    assertEquals(EtcdError.CORRUPT, machine.refused(txn(true, deleteOp("kept"))));
+  void noSpaceAlarmRejectsPuts() {
+    fixture.put("kept", "1");
+    applyAlarm(AlarmAction.ACTIVATE, 9, AlarmType.NOSPACE);
+    assertEquals(EtcdError.NO_SPACE, fixture.applyExpectingError(put()));
+    assertEquals(EtcdError.NO_SPACE, fixture.applyExpectingError(txn(true, putOp())));
     assertEquals(
-        EtcdError.CORRUPT, machine.refused(new Command.DeleteRange(TestRequests.delete("kept"))));
-    assertEquals(EtcdError.CORRUPT, machine.refused(new Command.Compact(TestRequests.compact(2))));
-    ask(AlarmAction.DEACTIVATE, 9, AlarmType.CORRUPT);
-    assertEquals(EtcdError.NO_SPACE, machine.refused(put()));
-    assertEquals(1, machine.delete(TestRequests.delete("kept")).getDeleted());
+        EtcdError.NO_SPACE,
+        fixture.applyExpectingError(txn(false, putOp())),
+        "the other branch too");
+    assertEquals(EtcdError.NO_SPACE, fixture.applyExpectingError(txn(true, nested(putOp()))));
+    fixture.txn(txnRequest(true, nested(deleteOp("absent"))));
+    assertEquals(1, fixture.txn(txnRequest(true, deleteOp("kept"))).getResponsesCount());
+    assertEquals(3, fixture.store().revision());
+    assertEquals(0, fixture.delete(TestRequests.delete("kept")).getDeleted());
+    fixture.compact(3);
+    applyAlarm(AlarmAction.DEACTIVATE, 9, AlarmType.NOSPACE);
+    assertEquals(4, fixture.put("again", "1").getHeader().getRevision());
   }
 
   @Test
-  void aMemberRaisesItsOwn() {
+  void corruptAlarmRejectsAllKeyMutations() {
+    fixture.put("kept", "1");
+    applyAlarm(AlarmAction.ACTIVATE, 9, AlarmType.CORRUPT);
+    applyAlarm(AlarmAction.ACTIVATE, 9, AlarmType.NOSPACE);
+    assertEquals(EtcdError.CORRUPT, fixture.applyExpectingError(put()));
+    assertEquals(EtcdError.CORRUPT, fixture.applyExpectingError(txn(true, deleteOp("kept"))));
+    assertEquals(
+        EtcdError.CORRUPT,
+        fixture.applyExpectingError(new Command.DeleteRange(TestRequests.delete("kept"))));
+    assertEquals(
+        EtcdError.CORRUPT,
+        fixture.applyExpectingError(new Command.Compact(TestRequests.compact(2))));
+    applyAlarm(AlarmAction.DEACTIVATE, 9, AlarmType.CORRUPT);
+    assertEquals(EtcdError.NO_SPACE, fixture.applyExpectingError(put()));
+    assertEquals(1, fixture.delete(TestRequests.delete("kept")).getDeleted());
+  }
+
+  @Test
+  void memberRaisesAlarmIdempotently() {
     AlarmMember mine = alarm(3, AlarmType.NOSPACE);
-    machine.apply(new Command.RaiseAlarm(mine), new Command.RaiseAlarm(mine));
-    assertEquals(List.of(mine), machine.commands().alarms().all());
-    assertEquals(EtcdError.NO_SPACE, machine.refused(put()));
+    fixture.apply(new Command.RaiseAlarm(mine), new Command.RaiseAlarm(mine));
+    assertEquals(List.of(mine), fixture.stateMachine().alarms().all());
+    assertEquals(EtcdError.NO_SPACE, fixture.applyExpectingError(put()));
   }
 
   @Test
-  void anAlarmHoldsFromTheNextCommandOfItsEntryOn() {
+  void alarmAppliesToLaterCommandsOfSameEntry() {
     AlarmRequest raise =
         AlarmRequest.newBuilder()
             .setAction(AlarmAction.ACTIVATE)
             .setMemberID(1)
             .setAlarm(AlarmType.NOSPACE)
             .build();
-    List<CommandResult> outcomes = machine.apply(put(), new Command.Alarm(raise), put()).outcomes();
-    assertEquals(EtcdError.NO_SPACE, StateMachineFixture.error(outcomes.get(2)));
-    assertEquals(2, machine.store().revision());
+    List<CommandResult> results = fixture.apply(put(), new Command.Alarm(raise), put()).results();
+    assertEquals(EtcdError.NO_SPACE, StateMachineFixture.error(results.get(2)));
+    assertEquals(2, fixture.store().revision());
   }
 
   @Test
-  void theWishForAnOlderVersionIsKept() {
-    DowngradeInfo wish =
+  void downgradeInfoSurvivesRestart() {
+    DowngradeInfo info =
         DowngradeInfo.newBuilder().setEnabled(true).setTargetVersion("3.6.0").build();
-    machine.apply(new Command.Downgrade(wish));
-    machine.reopen();
-    try (ReadView view = machine.store().view()) {
-      assertEquals(wish, DowngradeSchema.in(view));
+    fixture.apply(new Command.Downgrade(info));
+    fixture.reopen();
+    try (ReadView view = fixture.store().view()) {
+      assertEquals(info, DowngradeSchema.load(view));
     }
-    machine.apply(new Command.Downgrade(DowngradeInfo.getDefaultInstance()));
-    try (ReadView view = machine.store().view()) {
-      assertEquals(DowngradeInfo.getDefaultInstance(), DowngradeSchema.in(view));
+    fixture.apply(new Command.Downgrade(DowngradeInfo.getDefaultInstance()));
+    try (ReadView view = fixture.store().view()) {
+      assertEquals(DowngradeInfo.getDefaultInstance(), DowngradeSchema.load(view));
     }
   }
 

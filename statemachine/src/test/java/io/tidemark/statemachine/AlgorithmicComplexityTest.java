@@ -1,6 +1,6 @@
 package io.tidemark.statemachine;
 
-import static io.tidemark.statemachine.testing.TestRequests.OPEN;
+import static io.tidemark.statemachine.testing.TestRequests.OPEN_END;
 import static io.tidemark.statemachine.testing.TestRequests.delete;
 import static io.tidemark.statemachine.testing.TestRequests.op;
 import static io.tidemark.statemachine.testing.TestRequests.put;
@@ -43,8 +43,8 @@ final class AlgorithmicComplexityTest {
         TestRequests.bytes(colliding(1)).hashCode(),
         TestRequests.bytes(colliding(COUNT)).hashCode());
     assertSimilarCost(
-        machine -> putReadAndDelete(machine, AlgorithmicComplexityTest::random),
-        machine -> putReadAndDelete(machine, AlgorithmicComplexityTest::colliding));
+        fixture -> putReadAndDelete(fixture, AlgorithmicComplexityTest::random),
+        fixture -> putReadAndDelete(fixture, AlgorithmicComplexityTest::colliding));
   }
 
   /** The worst case of a sorted map: every comparison reads the whole prefix. */
@@ -52,40 +52,40 @@ final class AlgorithmicComplexityTest {
   void keysWithALongCommonPrefix() {
     String padding = "x".repeat(40);
     assertSimilarCost(
-        machine -> putReadAndDelete(machine, i -> random(i) + padding),
-        machine -> putReadAndDelete(machine, i -> padding + random(i)));
+        fixture -> putReadAndDelete(fixture, i -> random(i) + padding),
+        fixture -> putReadAndDelete(fixture, i -> padding + random(i)));
   }
 
   @Test
-  void putsThatKeepTheValueAfterManyDeletes() {
+  void ignoreValuePutsAfterManyDeletes() {
     assertSimilarCost(
-        machine -> deleteThenPut(machine, false), machine -> deleteThenPut(machine, true));
+        fixture -> deleteThenPut(fixture, false), fixture -> deleteThenPut(fixture, true));
   }
 
   @Test
   void repeatedDeletesOfKeysThatTheTxnCreated() {
     assertSimilarCost(
-        machine -> putThenDelete(machine, "l"), machine -> putThenDelete(machine, "k"));
+        fixture -> putThenDelete(fixture, "l"), fixture -> putThenDelete(fixture, "k"));
   }
 
   @Test
   void leaseIdsWithEqualHashCodes() {
     assertSimilarCost(
-        machine -> grant(machine, i -> new Random(i).nextLong() >>> 1),
-        machine -> grant(machine, i -> (i + 1L) << 32 | (i + 1L)));
+        fixture -> grant(fixture, i -> new Random(i).nextLong() >>> 1),
+        fixture -> grant(fixture, i -> (i + 1L) << 32 | (i + 1L)));
   }
 
   @Test
   void userNamesWithEqualHashCodes() {
     assertSimilarCost(
-        machine -> addUsers(machine, AlgorithmicComplexityTest::random),
-        machine -> addUsers(machine, AlgorithmicComplexityTest::colliding));
+        fixture -> addUsers(fixture, AlgorithmicComplexityTest::random),
+        fixture -> addUsers(fixture, AlgorithmicComplexityTest::colliding));
   }
 
   @Test
   void theKeysOfALeaseAreAuthorizedOncePerTxn() {
-    try (StateMachineFixture machine = new StateMachineFixture()) {
-      machine.apply(
+    try (StateMachineFixture fixture = new StateMachineFixture()) {
+      fixture.apply(
           TestAuthCommands.userWithoutPassword("root"),
           TestAuthCommands.grantRole("root", "root"),
           TestAuthCommands.userWithoutPassword("alice"),
@@ -93,9 +93,9 @@ final class AlgorithmicComplexityTest {
           TestAuthCommands.grant("writer", Permission.Type.WRITE, "k", "l"),
           TestAuthCommands.grantRole("alice", "writer"),
           TestAuthCommands.enable());
-      var state = machine.authority().state();
+      var state = fixture.authStore().state();
       List<Long> scanned = new ArrayList<>();
-      PermissionChecker permissions =
+      PermissionChecker permissionChecker =
           new PermissionChecker(
               state,
               new AuthInfo("alice", state.revision()),
@@ -105,20 +105,20 @@ final class AlgorithmicComplexityTest {
               });
       TxnRequest txn =
           nested(100, i -> op(put("k" + i, "").toBuilder().setLease(7 + i % 2).build()));
-      assertNull(permissions.txn(txn));
+      assertNull(permissionChecker.checkTxn(txn));
       assertEquals(List.of(7L, 8L), scanned);
     }
   }
 
-  private static void putReadAndDelete(StateMachineFixture machine, IntFunction<String> key) {
-    machine.txn(nested(COUNT, i -> op(put(key.apply(i), ""))));
-    machine.txn(nested(COUNT, i -> op(TestRequests.range(key.apply(i)))));
-    assertEquals(COUNT, machine.delete(delete(OPEN, OPEN)).getDeleted());
+  private static void putReadAndDelete(StateMachineFixture fixture, IntFunction<String> key) {
+    fixture.txn(nested(COUNT, i -> op(put(key.apply(i), ""))));
+    fixture.txn(nested(COUNT, i -> op(TestRequests.range(key.apply(i)))));
+    assertEquals(COUNT, fixture.delete(delete(OPEN_END, OPEN_END)).getDeleted());
   }
 
-  private static void deleteThenPut(StateMachineFixture machine, boolean ignoreValue) {
-    machine.txn(nested(COUNT, i -> op(put("k" + random(i), ""))));
-    machine.txn(
+  private static void deleteThenPut(StateMachineFixture fixture, boolean ignoreValue) {
+    fixture.txn(nested(COUNT, i -> op(put("k" + random(i), ""))));
+    fixture.txn(
         TestRequests.txn(
             op(nested(3 * COUNT, i -> op(delete("d" + i)))),
             op(
@@ -131,23 +131,23 @@ final class AlgorithmicComplexityTest {
                                 .build())))));
   }
 
-  private static void putThenDelete(StateMachineFixture machine, String from) {
-    machine.txn(
+  private static void putThenDelete(StateMachineFixture fixture, String from) {
+    fixture.txn(
         TestRequests.txn(
             op(nested(COUNT, i -> op(put("k" + random(i), "")))),
-            op(nested(COUNT, i -> op(delete(from, OPEN))))));
+            op(nested(COUNT, i -> op(delete(from, OPEN_END))))));
   }
 
-  private static void grant(StateMachineFixture machine, IntFunction<Long> id) {
-    machine.apply(
+  private static void grant(StateMachineFixture fixture, IntFunction<Long> id) {
+    fixture.apply(
         IntStream.range(0, COUNT)
             .mapToObj(i -> LeaseGrantRequest.newBuilder().setID(id.apply(i)).setTTL(60).build())
             .<Command>map(Command.LeaseGrant::new)
             .toList());
   }
 
-  private static void addUsers(StateMachineFixture machine, IntFunction<String> name) {
-    machine.apply(
+  private static void addUsers(StateMachineFixture fixture, IntFunction<String> name) {
+    fixture.apply(
         IntStream.range(0, 1500)
             .mapToObj(i -> TestAuthCommands.userWithoutPassword(name.apply(i)))
             .toList());
@@ -195,9 +195,9 @@ final class AlgorithmicComplexityTest {
   }
 
   private static long cpuNanos(Consumer<StateMachineFixture> work) {
-    try (StateMachineFixture machine = new StateMachineFixture()) {
+    try (StateMachineFixture fixture = new StateMachineFixture()) {
       long before = ManagementFactory.getThreadMXBean().getCurrentThreadCpuTime();
-      work.accept(machine);
+      work.accept(fixture);
       return ManagementFactory.getThreadMXBean().getCurrentThreadCpuTime() - before;
     }
   }

@@ -1,12 +1,12 @@
 package io.tidemark.statemachine;
 
+import static io.tidemark.statemachine.testing.TestAuthCommands.changePassword;
 import static io.tidemark.statemachine.testing.TestAuthCommands.disable;
 import static io.tidemark.statemachine.testing.TestAuthCommands.enable;
 import static io.tidemark.statemachine.testing.TestAuthCommands.grant;
-import static io.tidemark.statemachine.testing.TestAuthCommands.grantNothing;
 import static io.tidemark.statemachine.testing.TestAuthCommands.grantRole;
-import static io.tidemark.statemachine.testing.TestAuthCommands.login;
-import static io.tidemark.statemachine.testing.TestAuthCommands.passwd;
+import static io.tidemark.statemachine.testing.TestAuthCommands.grantWithoutPermission;
+import static io.tidemark.statemachine.testing.TestAuthCommands.issueToken;
 import static io.tidemark.statemachine.testing.TestAuthCommands.permission;
 import static io.tidemark.statemachine.testing.TestAuthCommands.revoke;
 import static io.tidemark.statemachine.testing.TestAuthCommands.revokeRole;
@@ -41,26 +41,26 @@ import org.junit.jupiter.api.Test;
 
 /** Users and roles: every refusal of the contract, and what each change leaves behind. */
 final class AuthApplyTest {
-  private final StateMachineFixture machine = new StateMachineFixture();
+  private final StateMachineFixture fixture = new StateMachineFixture();
   private final List<String> tokens = new ArrayList<>();
 
   AuthApplyTest() {
-    machine
-        .authority()
-        .listen(
+    fixture
+        .authStore()
+        .setTokenListener(
             new TokenListener() {
               @Override
-              public void issued(String token, String user) {
+              public void onTokenIssued(String token, String user) {
                 tokens.add(token + "=" + user);
               }
 
               @Override
-              public void dropped(String user) {
+              public void onUserTokensInvalidated(String user) {
                 tokens.add("-" + user);
               }
 
               @Override
-              public void droppedAll() {
+              public void onAllTokensInvalidated() {
                 tokens.add("-*");
               }
             });
@@ -68,16 +68,16 @@ final class AuthApplyTest {
 
   @AfterEach
   void close() {
-    machine.close();
+    fixture.close();
   }
 
   private AuthState state() {
-    return machine.authority().state();
+    return fixture.authStore().state();
   }
 
-  private void ok(Command... commands) {
+  private void applyOk(Command... commands) {
     for (Command command : commands) {
-      StateMachineFixture.parse(machine.apply(command).outcomes().get(0), bytes -> bytes);
+      StateMachineFixture.parse(fixture.apply(command).results().get(0), bytes -> bytes);
     }
   }
 
@@ -85,112 +85,124 @@ final class AuthApplyTest {
     return new Command.Authenticated(new AuthInfo("root", state().revision()), command);
   }
 
-  private void rootAndEnable() {
-    ok(userAdd("root", "h"), grantRole("root", "root"), enable());
+  private void addRootAndEnableAuth() {
+    applyOk(userAdd("root", "h"), grantRole("root", "root"), enable());
   }
 
   @Test
-  void aNewStoreHasNobodyAndRevisionOne() {
-    assertFalse(state().enabled());
+  void newStoreHasNoUsersAndAuthRevisionOne() {
+    assertFalse(state().isEnabled());
     assertEquals(1, state().revision());
     assertEquals(List.of(), state().userNames());
     assertEquals(List.of(), state().roleNames());
   }
 
   @Test
-  void everyChangeCountsAndNothingElseDoes() {
-    ok(roleAdd("r"), userAdd("u", "h"), grantRole("u", "r"));
+  void onlyChangesIncrementAuthRevision() {
+    applyOk(roleAdd("r"), userAdd("u", "h"), grantRole("u", "r"));
     assertEquals(4, state().revision());
-    ok(grantRole("u", "r"));
+    applyOk(grantRole("u", "r"));
     assertEquals(4, state().revision(), "a role that is held already");
-    ok(grant("r", Permission.Type.READ, "k", ""), grant("r", Permission.Type.READ, "k", ""));
+    applyOk(grant("r", Permission.Type.READ, "k", ""), grant("r", Permission.Type.READ, "k", ""));
     assertEquals(6, state().revision(), "a permission counts even if it is there already");
-    ok(passwd("u", "g"), revoke("r", "k", ""), revokeRole("u", "r"), roleDelete("r"));
-    ok(userDelete("u"));
+    applyOk(changePassword("u", "g"), revoke("r", "k", ""), revokeRole("u", "r"), roleDelete("r"));
+    applyOk(userDelete("u"));
     assertEquals(11, state().revision());
-    ok(userAdd("root", "h"), grantRole("root", "root"));
-    ok(enable());
+    applyOk(userAdd("root", "h"), grantRole("root", "root"));
+    applyOk(enable());
     assertEquals(13, state().revision(), "enabling doesn't count");
-    ok(asRoot(enable()), login("root", "x", 13));
+    applyOk(asRoot(enable()), issueToken("root", "x", 13));
     assertEquals(13, state().revision());
-    ok(asRoot(disable()));
+    applyOk(asRoot(disable()));
     assertEquals(14, state().revision(), "disabling counts");
-    ok(disable());
+    applyOk(disable());
     assertEquals(14, state().revision(), "when there is something to disable");
-    assertEquals(1, machine.store().revision(), "no revision of keys is used up");
+    assertEquals(1, fixture.store().revision(), "no revision of keys is used up");
   }
 
   @Test
   void enablingNeedsRootWithTheRootRole() {
-    assertEquals(EtcdError.ROOT_USER_NOT_EXIST, machine.refused(enable()));
-    ok(userAdd("root", "h"));
-    assertEquals(EtcdError.ROOT_ROLE_NOT_EXIST, machine.refused(enable()));
-    ok(grantRole("root", "root"), enable());
-    assertTrue(state().enabled());
+    assertEquals(EtcdError.ROOT_USER_NOT_EXIST, fixture.applyExpectingError(enable()));
+    applyOk(userAdd("root", "h"));
+    assertEquals(EtcdError.ROOT_ROLE_NOT_EXIST, fixture.applyExpectingError(enable()));
+    applyOk(grantRole("root", "root"), enable());
+    assertTrue(state().isEnabled());
     assertNull(state().role("root"), "the role itself need not exist");
   }
 
   @Test
-  void theLeadersOwnCompactionNeedsNoRights() {
-    ok(new Command.Put(TestRequests.put("k", "v")), new Command.Put(TestRequests.put("k", "w")));
-    rootAndEnable();
+  void autoCompactionNeedsNoPermission() {
+    applyOk(
+        new Command.Put(TestRequests.put("k", "v")), new Command.Put(TestRequests.put("k", "w")));
+    addRootAndEnableAuth();
     assertEquals(
-        EtcdError.USER_EMPTY, machine.refused(new Command.Compact(TestRequests.compact(2))));
-    ok(new Command.AutoCompact(TestRequests.compact(2)));
-    assertEquals(2, machine.store().compactRevision());
+        EtcdError.USER_EMPTY,
+        fixture.applyExpectingError(new Command.Compact(TestRequests.compact(2))));
+    applyOk(new Command.AutoCompact(TestRequests.compact(2)));
+    assertEquals(2, fixture.store().compactRevision());
     assertEquals(
-        EtcdError.COMPACTED, machine.refused(new Command.AutoCompact(TestRequests.compact(2))));
+        EtcdError.COMPACTED,
+        fixture.applyExpectingError(new Command.AutoCompact(TestRequests.compact(2))));
   }
 
   @Test
-  void usersAreRefusedInOrder() {
-    assertEquals(EtcdError.USER_EMPTY, machine.refused(userAdd("", "h")));
-    ok(userAdd("u", "h"));
-    assertEquals(EtcdError.USER_ALREADY_EXIST, machine.refused(userAdd("u", "h")));
-    assertEquals(EtcdError.USER_ALREADY_EXIST, machine.refused(userWithoutPassword("u")));
-    assertEquals(EtcdError.USER_NOT_FOUND, machine.refused(userDelete("v")));
-    assertEquals(EtcdError.USER_NOT_FOUND, machine.refused(passwd("v", "h")));
-    assertEquals(EtcdError.USER_NOT_FOUND, machine.refused(grantRole("v", "none")));
-    assertEquals(EtcdError.ROLE_NOT_FOUND, machine.refused(grantRole("u", "none")));
-    assertEquals(EtcdError.USER_NOT_FOUND, machine.refused(revokeRole("v", "none")));
-    assertEquals(EtcdError.ROLE_NOT_GRANTED, machine.refused(revokeRole("u", "none")));
+  void userErrorsFollowEtcdPrecedence() {
+    assertEquals(EtcdError.USER_EMPTY, fixture.applyExpectingError(userAdd("", "h")));
+    applyOk(userAdd("u", "h"));
+    assertEquals(EtcdError.USER_ALREADY_EXIST, fixture.applyExpectingError(userAdd("u", "h")));
+    assertEquals(
+        EtcdError.USER_ALREADY_EXIST, fixture.applyExpectingError(userWithoutPassword("u")));
+    assertEquals(EtcdError.USER_NOT_FOUND, fixture.applyExpectingError(userDelete("v")));
+    assertEquals(EtcdError.USER_NOT_FOUND, fixture.applyExpectingError(changePassword("v", "h")));
+    assertEquals(EtcdError.USER_NOT_FOUND, fixture.applyExpectingError(grantRole("v", "none")));
+    assertEquals(EtcdError.ROLE_NOT_FOUND, fixture.applyExpectingError(grantRole("u", "none")));
+    assertEquals(EtcdError.USER_NOT_FOUND, fixture.applyExpectingError(revokeRole("v", "none")));
+    assertEquals(EtcdError.ROLE_NOT_GRANTED, fixture.applyExpectingError(revokeRole("u", "none")));
   }
 
   @Test
-  void rolesAreRefusedInOrder() {
-    assertEquals(EtcdError.ROLE_EMPTY, machine.refused(roleAdd("")));
-    ok(roleAdd("r"));
-    assertEquals(EtcdError.ROLE_ALREADY_EXIST, machine.refused(roleAdd("r")));
-    assertEquals(EtcdError.ROLE_NOT_FOUND, machine.refused(roleDelete("none")));
-    assertEquals(EtcdError.PERMISSION_NOT_GIVEN, machine.refused(grantNothing("none")));
+  void roleErrorsFollowEtcdPrecedence() {
+    assertEquals(EtcdError.ROLE_EMPTY, fixture.applyExpectingError(roleAdd("")));
+    applyOk(roleAdd("r"));
+    assertEquals(EtcdError.ROLE_ALREADY_EXIST, fixture.applyExpectingError(roleAdd("r")));
+    assertEquals(EtcdError.ROLE_NOT_FOUND, fixture.applyExpectingError(roleDelete("none")));
+    assertEquals(
+        EtcdError.PERMISSION_NOT_GIVEN,
+        fixture.applyExpectingError(grantWithoutPermission("none")));
     Permission.Type read = Permission.Type.READ;
-    assertEquals(EtcdError.INVALID_AUTH_MGMT, machine.refused(grant("none", read, "", "")));
-    assertEquals(EtcdError.INVALID_AUTH_MGMT, machine.refused(grant("none", read, "", "\0")));
-    assertEquals(EtcdError.INVALID_AUTH_MGMT, machine.refused(grant("none", read, "b", "b")));
-    assertEquals(EtcdError.INVALID_AUTH_MGMT, machine.refused(grant("none", read, "b", "a")));
-    assertEquals(EtcdError.ROLE_NOT_FOUND, machine.refused(grant("none", read, "a", "\0")));
-    assertEquals(EtcdError.ROLE_NOT_FOUND, machine.refused(revoke("none", "a", "")));
-    ok(grant("r", read, "a", "\0"));
-    assertEquals(EtcdError.PERMISSION_NOT_GRANTED, machine.refused(revoke("r", "a", "")));
+    assertEquals(
+        EtcdError.INVALID_AUTH_MGMT, fixture.applyExpectingError(grant("none", read, "", "")));
+    assertEquals(
+        EtcdError.INVALID_AUTH_MGMT, fixture.applyExpectingError(grant("none", read, "", "\0")));
+    assertEquals(
+        EtcdError.INVALID_AUTH_MGMT, fixture.applyExpectingError(grant("none", read, "b", "b")));
+    assertEquals(
+        EtcdError.INVALID_AUTH_MGMT, fixture.applyExpectingError(grant("none", read, "b", "a")));
+    assertEquals(
+        EtcdError.ROLE_NOT_FOUND, fixture.applyExpectingError(grant("none", read, "a", "\0")));
+    assertEquals(EtcdError.ROLE_NOT_FOUND, fixture.applyExpectingError(revoke("none", "a", "")));
+    applyOk(grant("r", read, "a", "\0"));
+    assertEquals(
+        EtcdError.PERMISSION_NOT_GRANTED, fixture.applyExpectingError(revoke("r", "a", "")));
   }
 
   @Test
-  void whatRootNeedsCannotBeTakenAwayWhileEnabled() {
-    ok(roleAdd("root"));
-    rootAndEnable();
+  void rootUserAndRoleCannotBeRemovedWhileAuthEnabled() {
+    applyOk(roleAdd("root"));
+    addRootAndEnableAuth();
     for (Command command :
         List.of(userDelete("root"), roleDelete("root"), revokeRole("root", "root"))) {
-      assertEquals(EtcdError.INVALID_AUTH_MGMT, machine.refused(asRoot(command)));
+      assertEquals(EtcdError.INVALID_AUTH_MGMT, fixture.applyExpectingError(asRoot(command)));
     }
-    ok(asRoot(disable()), revokeRole("root", "root"), roleDelete("root"), userDelete("root"));
+    applyOk(asRoot(disable()), revokeRole("root", "root"), roleDelete("root"), userDelete("root"));
     assertEquals(List.of(), state().userNames());
   }
 
   @Test
   void aPermissionOnTheSameRangeChangesItsType() {
-    ok(roleAdd("r"), grant("r", Permission.Type.READ, "b", ""));
-    ok(grant("r", Permission.Type.READ, "b", "c"), grant("r", Permission.Type.WRITE, "a", ""));
-    ok(grant("r", Permission.Type.READWRITE, "b", "c"));
+    applyOk(roleAdd("r"), grant("r", Permission.Type.READ, "b", ""));
+    applyOk(grant("r", Permission.Type.READ, "b", "c"), grant("r", Permission.Type.WRITE, "a", ""));
+    applyOk(grant("r", Permission.Type.READWRITE, "b", "c"));
     assertEquals(
         List.of(
             permission(Permission.Type.WRITE, "a", ""),
@@ -200,11 +212,11 @@ final class AuthApplyTest {
   }
 
   @Test
-  void aDeletedRoleIsTakenFromItsHolders() {
-    ok(roleAdd("a"), roleAdd("b"), userAdd("u", "h"), userAdd("v", "h"));
-    ok(grantRole("u", "b"), grantRole("u", "a"), grantRole("v", "a"));
+  void deletedRoleIsRevokedFromItsUsers() {
+    applyOk(roleAdd("a"), roleAdd("b"), userAdd("u", "h"), userAdd("v", "h"));
+    applyOk(grantRole("u", "b"), grantRole("u", "a"), grantRole("v", "a"));
     assertEquals(List.of("a", "b"), Objects.requireNonNull(state().user("u")).getRolesList());
-    ok(roleDelete("a"));
+    applyOk(roleDelete("a"));
     assertEquals(List.of("b"), Objects.requireNonNull(state().user("u")).getRolesList());
     assertEquals(List.of(), Objects.requireNonNull(state().user("v")).getRolesList());
   }
@@ -212,44 +224,48 @@ final class AuthApplyTest {
   @Test
   void namesSortByTheirBytes() {
     // In UTF-16 the last two stand the other way round.
-    ok(userAdd("\uD83D\uDE00", "h"), userAdd("\uFF01", "h"), userAdd("b", "h"), userAdd("B", "h"));
+    applyOk(
+        userAdd("\uD83D\uDE00", "h"), userAdd("\uFF01", "h"), userAdd("b", "h"), userAdd("B", "h"));
     assertEquals(List.of("B", "b", "\uFF01", "\uD83D\uDE00"), state().userNames());
   }
 
   @Test
-  void loginsAreDecidedWhereTheyStandInTheLog() {
-    ok(userAdd("u", "h"), userWithoutPassword("n"));
-    assertEquals(EtcdError.AUTH_NOT_ENABLED, machine.refused(login("u", "xyz", 3)));
-    rootAndEnable();
+  void authenticateIsValidatedAtApplyTime() {
+    applyOk(userAdd("u", "h"), userWithoutPassword("n"));
+    assertEquals(
+        EtcdError.AUTH_NOT_ENABLED, fixture.applyExpectingError(issueToken("u", "xyz", 3)));
+    addRootAndEnableAuth();
     long now = state().revision();
-    assertEquals(EtcdError.AUTH_OLD_REVISION, machine.refused(login("u", "xyz", now - 1)));
-    assertEquals(EtcdError.AUTH_FAILED, machine.refused(login("n", "xyz", now)));
-    assertEquals(EtcdError.AUTH_FAILED, machine.refused(login("nobody", "xyz", now)));
+    assertEquals(
+        EtcdError.AUTH_OLD_REVISION, fixture.applyExpectingError(issueToken("u", "xyz", now - 1)));
+    assertEquals(EtcdError.AUTH_FAILED, fixture.applyExpectingError(issueToken("n", "xyz", now)));
+    assertEquals(
+        EtcdError.AUTH_FAILED, fixture.applyExpectingError(issueToken("nobody", "xyz", now)));
     AuthenticateResponse response =
         StateMachineFixture.parse(
-            machine.apply(login("u", "xyz", now)).outcomes().get(0),
+            fixture.apply(issueToken("u", "xyz", now)).results().get(0),
             AuthenticateResponse::parseFrom);
-    String token = "xyz." + machine.index();
+    String token = "xyz." + fixture.index();
     assertEquals(token, response.getToken());
     assertEquals(1, response.getHeader().getRevision());
     assertEquals(List.of(token + "=u"), tokens);
   }
 
   @Test
-  void tokensEndWithTheirUserTheirPasswordAndWithAuthentication() {
-    ok(userAdd("u", "h"));
-    rootAndEnable();
-    ok(asRoot(passwd("u", "g")), asRoot(userDelete("u")), asRoot(disable()));
+  void invalidatesTokensOnPasswordChangeUserDeleteAndAuthDisable() {
+    applyOk(userAdd("u", "h"));
+    addRootAndEnableAuth();
+    applyOk(asRoot(changePassword("u", "g")), asRoot(userDelete("u")), asRoot(disable()));
     assertEquals(List.of("-u", "-u", "-*"), tokens);
-    machine.reopen();
+    fixture.reopen();
     assertEquals("-*", tokens.get(3), "a store that may be another one");
   }
 
   @Test
-  void rowsAreTheDocumentedOnesAndComeBack() {
-    ok(roleAdd("r"), grant("r", Permission.Type.WRITE, "a", "b"), userAdd("u", "h"));
-    ok(grantRole("u", "r"), userWithoutPassword("n"));
-    rootAndEnable();
+  void writesDocumentedRowsAndReloadsThem() {
+    applyOk(roleAdd("r"), grant("r", Permission.Type.WRITE, "a", "b"), userAdd("u", "h"));
+    applyOk(grantRole("u", "r"), userWithoutPassword("n"));
+    addRootAndEnableAuth();
     assertEquals(
         Map.of(
             "00", "01" + "0000000000000008",
@@ -259,20 +275,20 @@ final class AuthApplyTest {
             "0272", "0a0172" + "1208" + "0801" + "120161" + "1a0162"),
         rows());
     AuthState before = state();
-    machine.reopen();
-    assertTrue(state().enabled());
+    fixture.reopen();
+    assertTrue(state().isEnabled());
     assertEquals(8, state().revision());
     for (String name : List.of("n", "root", "u")) {
       assertEquals(before.user(name), state().user(name));
     }
     assertEquals(before.role("r"), state().role("r"));
-    ok(asRoot(userDelete("n")), asRoot(roleDelete("r")));
+    applyOk(asRoot(userDelete("n")), asRoot(roleDelete("r")));
     assertEquals(List.of("00", "01726f6f74", "0175"), List.copyOf(rows().keySet()));
   }
 
   private Map<String, String> rows() {
     Map<String, String> rows = new TreeMap<>();
-    try (ReadView view = machine.store().view()) {
+    try (ReadView view = fixture.store().view()) {
       view.tableScan(
           SystemTable.AUTH,
           (key, value) ->

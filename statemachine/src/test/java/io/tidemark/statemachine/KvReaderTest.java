@@ -1,6 +1,6 @@
 package io.tidemark.statemachine;
 
-import static io.tidemark.statemachine.testing.TestRequests.OPEN;
+import static io.tidemark.statemachine.testing.TestRequests.OPEN_END;
 import static io.tidemark.statemachine.testing.TestRequests.absent;
 import static io.tidemark.statemachine.testing.TestRequests.bytes;
 import static io.tidemark.statemachine.testing.TestRequests.exists;
@@ -34,15 +34,15 @@ import org.junit.jupiter.api.Test;
 
 /** Ranges, streamed ranges and read-only transactions on a view of a real store. */
 final class KvReaderTest {
-  private final StateMachineFixture machine = new StateMachineFixture();
+  private final StateMachineFixture fixture = new StateMachineFixture();
 
   @AfterEach
   void close() {
-    machine.close();
+    fixture.close();
   }
 
   private RangeResponse read(RangeRequest request) {
-    try (ReadView view = machine.store().view()) {
+    try (ReadView view = fixture.store().view()) {
       return parse(KvReader.rangeResponse(view, request));
     }
   }
@@ -55,14 +55,14 @@ final class KvReaderTest {
     }
   }
 
-  private EtcdError refused(RangeRequest request) {
-    return KvReader.error(assertThrows(RevisionException.class, () -> read(request)));
+  private EtcdError readError(RangeRequest request) {
+    return KvReader.toEtcdError(assertThrows(RevisionException.class, () -> read(request)));
   }
 
   @Test
-  void aRangeTellsTheCurrentRevisionWhateverItReads() {
-    machine.put("k", "1");
-    machine.put("k", "2");
+  void rangeHeaderAlwaysHasCurrentRevision() {
+    fixture.put("k", "1");
+    fixture.put("k", "2");
     RangeResponse past = read(rangeAt("k", 2));
     assertEquals(3, past.getHeader().getRevision());
     assertEquals(bytes("1"), past.getKvs(0).getValue());
@@ -73,19 +73,19 @@ final class KvReaderTest {
   }
 
   @Test
-  void revisionsOutOfBoundsAreRefused() {
-    machine.put("k", "1");
-    machine.put("k", "2");
-    machine.compact(3);
-    assertEquals(EtcdError.COMPACTED, refused(rangeAt("k", 2)));
-    assertEquals(EtcdError.FUTURE_REV, refused(rangeAt("k", 4)));
+  void rejectsCompactedAndFutureRevisions() {
+    fixture.put("k", "1");
+    fixture.put("k", "2");
+    fixture.compact(3);
+    assertEquals(EtcdError.COMPACTED, readError(rangeAt("k", 2)));
+    assertEquals(EtcdError.FUTURE_REV, readError(rangeAt("k", 4)));
     assertEquals(1, read(rangeAt("k", 3)).getCount());
   }
 
   @Test
-  void countsKeysAndCutsAreAsAsked() {
+  void honorsLimitCountOnlyAndKeysOnly() {
     for (int i = 0; i < 5; i++) {
-      machine.put("k" + i, "v");
+      fixture.put("k" + i, "v");
     }
     RangeResponse page = read(range("k", "l").toBuilder().setLimit(2).build());
     assertEquals(
@@ -93,18 +93,18 @@ final class KvReaderTest {
     RangeResponse count = read(range("k", "l").toBuilder().setCountOnly(true).setLimit(2).build());
     assertEquals(
         List.of(0, 5L, false), List.of(count.getKvsCount(), count.getCount(), count.getMore()));
-    RangeResponse keys = read(range("k", OPEN).toBuilder().setKeysOnly(true).build());
+    RangeResponse keys = read(range("k", OPEN_END).toBuilder().setKeysOnly(true).build());
     assertEquals(5, keys.getKvsCount());
-    assertTrue(keys.getKvsList().stream().allMatch(pair -> pair.getValue().isEmpty()));
+    assertTrue(keys.getKvsList().stream().allMatch(kv -> kv.getValue().isEmpty()));
     assertEquals(6, keys.getKvs(4).getModRevision());
   }
 
   @Test
   void readOnlyTransactionsReadOneState() {
-    machine.put("a", "1");
-    machine.put("a", "2");
-    try (ReadView view = machine.store().view()) {
-      machine.put("a", "3");
+    fixture.put("a", "1");
+    fixture.put("a", "2");
+    try (ReadView view = fixture.store().view()) {
+      fixture.put("a", "3");
       TxnResponse response =
           KvReader.readOnlyTxn(
               view,
@@ -129,11 +129,11 @@ final class KvReaderTest {
   }
 
   @Test
-  void readOnlyTransactionsAreRefusedAsAWhole() {
-    machine.put("a", "1");
-    machine.put("a", "2");
-    machine.compact(3);
-    try (ReadView view = machine.store().view()) {
+  void readOnlyTxnFailsAsAWhole() {
+    fixture.put("a", "1");
+    fixture.put("a", "2");
+    fixture.compact(3);
+    try (ReadView view = fixture.store().view()) {
       for (long revision : List.of(2L, -1L)) {
         CompactedException compacted =
             assertThrows(
@@ -153,7 +153,7 @@ final class KvReaderTest {
 
   private List<RangeResponse> stream(RangeRequest request, int chunkBytes) {
     List<RangeResponse> chunks = new ArrayList<>();
-    try (ReadView view = machine.store().view()) {
+    try (ReadView view = fixture.store().view()) {
       RangeChunkIterator stream = new RangeChunkIterator(view, request, chunkBytes);
       ByteString all = ByteString.EMPTY;
       while (stream.hasNext()) {
@@ -180,13 +180,13 @@ final class KvReaderTest {
     for (int i = 0; i < count; i++) {
       commands.add(new Command.Put(put(String.format("k%04d", i), "v".repeat(valueBytes))));
     }
-    machine.apply(commands);
+    fixture.apply(commands);
   }
 
   @Test
   void smallChunksGrow() {
     fill(100, 1);
-    assertEquals(List.of(10, 20, 40, 30), sizes(stream(range("k", OPEN), 1 << 20)));
+    assertEquals(List.of(10, 20, 40, 30), sizes(stream(range("k", OPEN_END), 1 << 20)));
     assertEquals(List.of(10, 20, 5), sizes(stream(limited(35), 1 << 20)));
     assertEquals(List.of(10, 20), sizes(stream(limited(30), 1 << 20)));
     assertEquals(List.of(10), sizes(stream(limited(10), 1 << 20)));
@@ -196,28 +196,28 @@ final class KvReaderTest {
   }
 
   private static RangeRequest limited(long limit) {
-    return range("k", OPEN).toBuilder().setLimit(limit).build();
+    return range("k", OPEN_END).toBuilder().setLimit(limit).build();
   }
 
   @Test
   void largeChunksShrink() {
     fill(30, 1000);
     // ten pairs are some 10 kB: above 2 x 1,000 they halve until they are not
-    assertEquals(List.of(10, 5, 2), sizes(stream(range("k", OPEN), 1000)).subList(0, 3));
-    assertEquals(List.of(10, 5, 2, 1, 1), sizes(stream(range("k", OPEN), 100)).subList(0, 5));
+    assertEquals(List.of(10, 5, 2), sizes(stream(range("k", OPEN_END), 1000)).subList(0, 3));
+    assertEquals(List.of(10, 5, 2, 1, 1), sizes(stream(range("k", OPEN_END), 100)).subList(0, 5));
     // between a half and twice the aim they keep their size
-    assertEquals(List.of(10, 10, 10), sizes(stream(range("k", OPEN), 10_000)));
+    assertEquals(List.of(10, 10, 10), sizes(stream(range("k", OPEN_END), 10_000)));
   }
 
   @Test
-  void aStreamHasAlwaysALastChunk() {
-    machine.put("k", "1");
+  void streamAlwaysHasFinalChunk() {
+    fixture.put("k", "1");
     assertEquals(List.of(0), sizes(stream(range("x"), 1000)));
     assertEquals(List.of(1), sizes(stream(range("k"), 1000)));
     assertEquals(List.of(0), sizes(stream(range("z", "a"), 1000)));
     fill(20, 1);
     List<RangeResponse> count =
-        stream(range("k", OPEN).toBuilder().setCountOnly(true).build(), 1000);
+        stream(range("k", OPEN_END).toBuilder().setCountOnly(true).build(), 1000);
     assertEquals(List.of(0), sizes(count));
     assertEquals(21, count.get(0).getCount());
   }
@@ -225,12 +225,12 @@ final class KvReaderTest {
   @Test
   void aStreamStaysAtItsRevision() {
     fill(40, 1);
-    long revision = machine.store().revision();
-    try (ReadView view = machine.store().view()) {
-      RangeChunkIterator stream = new RangeChunkIterator(view, range("k", OPEN), 1 << 20);
+    long revision = fixture.store().revision();
+    try (ReadView view = fixture.store().view()) {
+      RangeChunkIterator stream = new RangeChunkIterator(view, range("k", OPEN_END), 1 << 20);
       ByteString all = stream.next();
-      machine.put("k0039", "changed");
-      machine.put("k9", "new");
+      fixture.put("k0039", "changed");
+      fixture.put("k9", "new");
       while (stream.hasNext()) {
         all = all.concat(stream.next());
       }
@@ -241,15 +241,15 @@ final class KvReaderTest {
     }
     assertEquals(
         40,
-        stream(range("k", OPEN).toBuilder().setRevision(revision).build(), 1000).stream()
+        stream(range("k", OPEN_END).toBuilder().setRevision(revision).build(), 1000).stream()
             .mapToInt(RangeResponse::getKvsCount)
             .sum());
   }
 
   @Test
   void aStreamOutOfBoundsFailsAtItsFirstChunk() {
-    machine.put("k", "1");
-    try (ReadView view = machine.store().view()) {
+    fixture.put("k", "1");
+    try (ReadView view = fixture.store().view()) {
       RangeChunkIterator stream = new RangeChunkIterator(view, rangeAt("k", 9), 1000);
       assertTrue(stream.hasNext());
       assertThrows(FutureRevisionException.class, stream::next);

@@ -34,7 +34,7 @@ import net.jqwik.api.ShrinkingMode;
  * however they are spread over entries.
  */
 final class KvStateMachineProperties {
-  private static final int REOPENED_AFTER = 5;
+  private static final int REOPEN_AFTER_ENTRY = 5;
 
   @Provide
   Arbitrary<List<List<Command>>> entries() {
@@ -50,44 +50,47 @@ final class KvStateMachineProperties {
   void behavesLikeTheModel(
       @ForAll("entries") List<List<Command>> entries, @ForAll("ranges") List<RangeRequest> ranges) {
     ReferenceStateMachine model = new ReferenceStateMachine();
-    try (StateMachineFixture together = new StateMachineFixture();
-        StateMachineFixture apart = new StateMachineFixture()) {
+    try (StateMachineFixture batched = new StateMachineFixture();
+        StateMachineFixture unbatched = new StateMachineFixture()) {
       int entry = 0;
       for (List<Command> commands : entries) {
         long before = model.revision();
         List<CommandResult> expected = commands.stream().map(model::apply).toList();
-        AppliedEntry applied = together.apply(commands);
-        assertEquals(expected, applied.outcomes());
+        AppliedEntry applied = batched.apply(commands);
+        assertEquals(expected, applied.results());
         assertEquals(model.eventsAfter(before), events(applied.batches()));
-        assertEquals(model.revision(), together.store().revision());
-        assertLeasesLike(model, together);
-        assertEquals(model.compactRevision(), together.store().compactRevision());
+        assertEquals(model.revision(), batched.store().revision());
+        assertLeasesMatch(model, batched);
+        assertEquals(model.compactRevision(), batched.store().compactRevision());
         assertEquals(
             expected,
-            commands.stream().map(command -> apart.apply(command).outcomes().get(0)).toList());
-        if (entry == REOPENED_AFTER) {
-          apart.reopen(); // what it held in memory beside the store must make no difference
+            commands.stream().map(command -> unbatched.apply(command).results().get(0)).toList());
+        if (entry == REOPEN_AFTER_ENTRY) {
+          unbatched.reopen(); // what it held in memory beside the store must make no difference
         }
         entry++;
       }
-      assertEquals(together.published(), apart.published());
-      assertEquals(digest(apart), digest(together));
-      assertEquals(leaseRows(apart), leaseRows(together));
-      assertReadsLike(model, together, ranges);
-      together.reopen();
-      assertLeasesLike(model, together);
-      assertEquals(digest(apart), digest(together));
+      assertEquals(batched.published(), unbatched.published());
+      assertEquals(kvHash(unbatched), kvHash(batched));
+      assertEquals(leaseRows(unbatched), leaseRows(batched));
+      assertReadsMatch(model, batched, ranges);
+      batched.reopen();
+      assertLeasesMatch(model, batched);
+      assertEquals(kvHash(unbatched), kvHash(batched));
     }
   }
 
-  private static void assertLeasesLike(ReferenceStateMachine model, StateMachineFixture machine) {
+  private static void assertLeasesMatch(ReferenceStateMachine model, StateMachineFixture fixture) {
     Map<Long, ReferenceStateMachine.Lease> inMemory = new TreeMap<>();
-    machine.commands().leases().forEach((id, lease) -> inMemory.put(id, plain(lease)));
+    fixture
+        .stateMachine()
+        .leases()
+        .forEach((id, lease) -> inMemory.put(id, toReferenceLease(lease)));
     assertEquals(model.leases(), inMemory);
-    assertEquals(model.leaseClock(), machine.commands().leases().clock());
-    try (ReadView view = machine.store().view()) {
+    assertEquals(model.leaseClock(), fixture.stateMachine().leases().clock());
+    try (ReadView view = fixture.store().view()) {
       Map<Long, ReferenceStateMachine.Lease> stored = new TreeMap<>();
-      LeaseReader.forEach(view, (id, lease) -> stored.put(id, plain(lease)));
+      LeaseReader.forEach(view, (id, lease) -> stored.put(id, toReferenceLease(lease)));
       assertEquals(model.leases(), stored);
       assertEquals(model.leaseClock(), LeaseReader.clock(view));
       for (long id : List.of(7L, 8L, -9L)) {
@@ -96,29 +99,29 @@ final class KvStateMachineProperties {
     }
   }
 
-  private static ReferenceStateMachine.Lease plain(Lease lease) {
+  private static ReferenceStateMachine.Lease toReferenceLease(Lease lease) {
     return new ReferenceStateMachine.Lease(lease.ttlSeconds(), lease.renewedAt());
   }
 
-  private static List<ByteString> leaseRows(StateMachineFixture machine) {
+  private static List<ByteString> leaseRows(StateMachineFixture fixture) {
     List<ByteString> rows = new ArrayList<>();
-    try (ReadView view = machine.store().view()) {
-      for (SystemTable table :
+    try (ReadView view = fixture.store().view()) {
+      for (SystemTable systemTable :
           List.of(SystemTable.LEASE, SystemTable.LEASE_KEY, SystemTable.META)) {
-        view.tableScan(table, (key, row) -> rows.add(key.concat(row)));
+        view.tableScan(systemTable, (key, row) -> rows.add(key.concat(row)));
       }
     }
     return rows;
   }
 
   /** The random ranges, and everything at every readable revision. */
-  private static void assertReadsLike(
-      ReferenceStateMachine model, StateMachineFixture machine, List<RangeRequest> ranges) {
-    try (ReadView view = machine.store().view()) {
+  private static void assertReadsMatch(
+      ReferenceStateMachine model, StateMachineFixture fixture, List<RangeRequest> ranges) {
+    try (ReadView view = fixture.store().view()) {
       for (RangeRequest request : ranges) {
         assertEquals(model.range(request), read(view, request), request::toString);
       }
-      RangeRequest everything = TestRequests.range(TestRequests.OPEN, TestRequests.OPEN);
+      RangeRequest everything = TestRequests.range(TestRequests.OPEN_END, TestRequests.OPEN_END);
       for (long revision = -1; revision <= model.revision() + 1; revision++) {
         RangeRequest request = everything.toBuilder().setRevision(revision).build();
         assertEquals(model.range(request), read(view, request), request::toString);
@@ -129,8 +132,8 @@ final class KvStateMachineProperties {
   private static CommandResult read(ReadView view, RangeRequest request) {
     try {
       return new CommandResult.Success(KvReader.rangeResponse(view, request), view.revision());
-    } catch (RevisionException refusal) {
-      return new CommandResult.Rejected(KvReader.error(refusal));
+    } catch (RevisionException error) {
+      return new CommandResult.Rejected(KvReader.toEtcdError(error));
     }
   }
 
@@ -143,8 +146,8 @@ final class KvStateMachineProperties {
     return events;
   }
 
-  private static KvHash digest(StateMachineFixture machine) {
-    try (ReadView view = machine.store().view()) {
+  private static KvHash kvHash(StateMachineFixture fixture) {
+    try (ReadView view = fixture.store().view()) {
       KvHash digest = view.hash(view.revision());
       return new KvHash(digest.revision(), digest.compactRevision(), 0, digest.hash());
     }

@@ -32,14 +32,14 @@ import org.junit.jupiter.api.Test;
 
 /** Puts, deletes, compactions, and what an entry is. */
 final class KvStateMachineTest {
-  private final StateMachineFixture machine = new StateMachineFixture();
+  private final StateMachineFixture fixture = new StateMachineFixture();
 
   @AfterEach
   void close() {
-    machine.close();
+    fixture.close();
   }
 
-  private static KeyValue pair(String key, String value, long create, long mod, long version) {
+  private static KeyValue kv(String key, String value, long create, long mod, long version) {
     return KeyValue.newBuilder()
         .setKey(bytes(key))
         .setValue(bytes(value))
@@ -58,147 +58,148 @@ final class KvStateMachineTest {
   }
 
   private KeyValue get(String key) {
-    try (ReadView view = machine.store().view()) {
-      KeyValue pair = view.get(bytes(key), 0);
-      return pair == null ? KeyValue.getDefaultInstance() : pair;
+    try (ReadView view = fixture.store().view()) {
+      KeyValue kv = view.get(bytes(key), 0);
+      return kv == null ? KeyValue.getDefaultInstance() : kv;
     }
   }
 
   @Test
-  void aPutTellsItsRevisionAndPublishesIt() {
-    assertEquals(PutResponse.newBuilder().setHeader(header(2)).build(), machine.put("k", "1"));
-    assertEquals(PutResponse.newBuilder().setHeader(header(3)).build(), machine.put("k", "1"));
-    assertEquals(pair("k", "1", 2, 3, 2), get("k"));
+  void putReturnsAndPublishesItsRevision() {
+    assertEquals(PutResponse.newBuilder().setHeader(header(2)).build(), fixture.put("k", "1"));
+    assertEquals(PutResponse.newBuilder().setHeader(header(3)).build(), fixture.put("k", "1"));
+    assertEquals(kv("k", "1", 2, 3, 2), get("k"));
     assertEquals(
         List.of(
-            List.of(new Change(false, pair("k", "1", 2, 2, 1), null)),
-            List.of(new Change(false, pair("k", "1", 2, 3, 2), pair("k", "1", 2, 2, 1)))),
-        machine.published().stream().map(RevisionBatch::changes).toList());
+            List.of(new Change(false, kv("k", "1", 2, 2, 1), null)),
+            List.of(new Change(false, kv("k", "1", 2, 3, 2), kv("k", "1", 2, 2, 1)))),
+        fixture.published().stream().map(RevisionBatch::changes).toList());
   }
 
   @Test
-  void aPutGivesThePreviousPairOnlyWhenAsked() {
-    PutRequest asking = put("k", "2").toBuilder().setPrevKv(true).build();
-    assertEquals(PutResponse.newBuilder().setHeader(header(2)).build(), machine.put(asking));
+  void putReturnsPrevKvOnlyWhenRequested() {
+    PutRequest withPrevKv = put("k", "2").toBuilder().setPrevKv(true).build();
+    assertEquals(PutResponse.newBuilder().setHeader(header(2)).build(), fixture.put(withPrevKv));
     assertEquals(
-        PutResponse.newBuilder().setHeader(header(3)).setPrevKv(pair("k", "2", 2, 2, 1)).build(),
-        machine.put(asking));
+        PutResponse.newBuilder().setHeader(header(3)).setPrevKv(kv("k", "2", 2, 2, 1)).build(),
+        fixture.put(withPrevKv));
   }
 
   @Test
-  void aPutMayKeepTheValue() {
-    PutRequest keeps = put("k", "").toBuilder().setIgnoreValue(true).setPrevKv(true).build();
-    assertEquals(EtcdError.KEY_NOT_FOUND, machine.refused(new Command.Put(keeps)));
-    machine.put("k", "v");
+  void putWithIgnoreValueKeepsValue() {
+    PutRequest request = put("k", "").toBuilder().setIgnoreValue(true).setPrevKv(true).build();
+    assertEquals(EtcdError.KEY_NOT_FOUND, fixture.applyExpectingError(new Command.Put(request)));
+    fixture.put("k", "v");
     assertEquals(
-        PutResponse.newBuilder().setHeader(header(3)).setPrevKv(pair("k", "v", 2, 2, 1)).build(),
-        machine.put(keeps));
-    assertEquals(pair("k", "v", 2, 3, 2), get("k"));
+        PutResponse.newBuilder().setHeader(header(3)).setPrevKv(kv("k", "v", 2, 2, 1)).build(),
+        fixture.put(request));
+    assertEquals(kv("k", "v", 2, 3, 2), get("k"));
   }
 
   @Test
-  void aPutMayKeepTheLease() {
-    PutRequest keeps = put("k", "w").toBuilder().setIgnoreLease(true).build();
-    assertEquals(EtcdError.KEY_NOT_FOUND, machine.refused(new Command.Put(keeps)));
-    machine.apply(
+  void putWithIgnoreLeaseKeepsLease() {
+    PutRequest request = put("k", "w").toBuilder().setIgnoreLease(true).build();
+    assertEquals(EtcdError.KEY_NOT_FOUND, fixture.applyExpectingError(new Command.Put(request)));
+    fixture.apply(
         new Command.LeaseGrant(LeaseGrantRequest.newBuilder().setID(7).setTTL(60).build()));
-    machine.put(put("k", "v").toBuilder().setLease(7).build());
-    assertEquals(header(3), machine.put(keeps).getHeader());
-    assertEquals(pair("k", "w", 2, 3, 2).toBuilder().setLease(7).build(), get("k"));
+    fixture.put(put("k", "v").toBuilder().setLease(7).build());
+    assertEquals(header(3), fixture.put(request).getHeader());
+    assertEquals(kv("k", "w", 2, 3, 2).toBuilder().setLease(7).build(), get("k"));
   }
 
   @Test
-  void anUnknownLeaseComesBeforeAMissingKey() {
+  void leaseNotFoundPrecedesKeyNotFound() {
     PutRequest leased = put("k", "").toBuilder().setLease(1).build();
-    assertEquals(EtcdError.LEASE_NOT_FOUND, machine.refused(new Command.Put(leased)));
+    assertEquals(EtcdError.LEASE_NOT_FOUND, fixture.applyExpectingError(new Command.Put(leased)));
     assertEquals(
         EtcdError.LEASE_NOT_FOUND,
-        machine.refused(new Command.Put(leased.toBuilder().setIgnoreValue(true).build())));
+        fixture.applyExpectingError(
+            new Command.Put(leased.toBuilder().setIgnoreValue(true).build())));
   }
 
   @Test
-  void aDeleteTellsWhatItDeleted() {
-    machine.put("a", "1");
-    machine.put("b", "2");
-    machine.put("c", "3");
+  void deleteReturnsCountAndPrevKvs() {
+    fixture.put("a", "1");
+    fixture.put("b", "2");
+    fixture.put("c", "3");
     DeleteRangeRequest range = delete("a", "c").toBuilder().setPrevKv(true).build();
     assertEquals(
         DeleteRangeResponse.newBuilder()
             .setHeader(header(5))
             .setDeleted(2)
-            .addPrevKvs(pair("a", "1", 2, 2, 1))
-            .addPrevKvs(pair("b", "2", 3, 3, 1))
+            .addPrevKvs(kv("a", "1", 2, 2, 1))
+            .addPrevKvs(kv("b", "2", 3, 3, 1))
             .build(),
-        machine.delete(range));
+        fixture.delete(range));
     assertEquals(
         List.of(
-            new Change(true, tombstone("a", 5), pair("a", "1", 2, 2, 1)),
-            new Change(true, tombstone("b", 5), pair("b", "2", 3, 3, 1))),
-        machine.published().get(3).changes());
+            new Change(true, tombstone("a", 5), kv("a", "1", 2, 2, 1)),
+            new Change(true, tombstone("b", 5), kv("b", "2", 3, 3, 1))),
+        fixture.published().get(3).changes());
     assertEquals(
-        DeleteRangeResponse.newBuilder().setHeader(header(5)).build(), machine.delete(range));
+        DeleteRangeResponse.newBuilder().setHeader(header(5)).build(), fixture.delete(range));
     assertEquals(
         DeleteRangeResponse.newBuilder().setHeader(header(6)).setDeleted(1).build(),
-        machine.delete(delete("\0", "\0")));
+        fixture.delete(delete("\0", "\0")));
     assertEquals(
         DeleteRangeResponse.newBuilder().setHeader(header(6)).build(),
-        machine.delete(delete("z", "a")));
-    assertEquals(5, machine.published().size());
+        fixture.delete(delete("z", "a")));
+    assertEquals(5, fixture.published().size());
   }
 
   @Test
-  void aNewLifeOfAKeyStartsAtVersionOne() {
-    machine.put("k", "1");
-    machine.put("k", "2");
-    machine.delete(delete("k"));
-    machine.put("k", "3");
-    assertEquals(pair("k", "3", 5, 5, 1), get("k"));
+  void recreatedKeyStartsAtVersionOne() {
+    fixture.put("k", "1");
+    fixture.put("k", "2");
+    fixture.delete(delete("k"));
+    fixture.put("k", "3");
+    assertEquals(kv("k", "3", 5, 5, 1), get("k"));
   }
 
   @Test
-  void compactionIsBoundedByTheLastOneAndByNow() {
-    machine.put("k", "1");
-    machine.put("k", "2");
-    assertEquals(EtcdError.FUTURE_REV, compactRefused(4));
-    assertEquals(EtcdError.COMPACTED, compactRefused(-1));
-    assertEquals(CompactionResponse.newBuilder().setHeader(header(3)).build(), machine.compact(2));
-    assertEquals(2, machine.store().compactRevision());
-    assertEquals(EtcdError.COMPACTED, compactRefused(2));
-    assertEquals(EtcdError.COMPACTED, compactRefused(0));
-    assertEquals(header(3), machine.compact(3).getHeader());
-    assertEquals(EtcdError.COMPACTED, compactRefused(3));
-    assertEquals(2, machine.published().size(), "compaction makes no revision");
+  void rejectsCompactionAtCompactedOrFutureRevision() {
+    fixture.put("k", "1");
+    fixture.put("k", "2");
+    assertEquals(EtcdError.FUTURE_REV, compactionError(4));
+    assertEquals(EtcdError.COMPACTED, compactionError(-1));
+    assertEquals(CompactionResponse.newBuilder().setHeader(header(3)).build(), fixture.compact(2));
+    assertEquals(2, fixture.store().compactRevision());
+    assertEquals(EtcdError.COMPACTED, compactionError(2));
+    assertEquals(EtcdError.COMPACTED, compactionError(0));
+    assertEquals(header(3), fixture.compact(3).getHeader());
+    assertEquals(EtcdError.COMPACTED, compactionError(3));
+    assertEquals(2, fixture.published().size(), "compaction makes no revision");
   }
 
   @Test
   void compactingAtZeroWorksOnce() {
-    assertEquals(-1, machine.store().compactRevision());
-    assertEquals(header(1), machine.compact(0).getHeader());
-    assertEquals(0, machine.store().compactRevision());
-    assertEquals(EtcdError.COMPACTED, compactRefused(0));
+    assertEquals(-1, fixture.store().compactRevision());
+    assertEquals(header(1), fixture.compact(0).getHeader());
+    assertEquals(0, fixture.store().compactRevision());
+    assertEquals(EtcdError.COMPACTED, compactionError(0));
   }
 
-  private EtcdError compactRefused(long revision) {
-    return machine.refused(new Command.Compact(TestRequests.compact(revision)));
+  private EtcdError compactionError(long revision) {
+    return fixture.applyExpectingError(new Command.Compact(TestRequests.compact(revision)));
   }
 
   @Test
-  void anEntryTellsWhereItCompacted() {
-    assertEquals(0, machine.apply(new Command.Put(put("k", "1"))).compactRevision());
+  void appliedEntryReportsCompactRevision() {
+    assertEquals(0, fixture.apply(new Command.Put(put("k", "1"))).compactRevision());
     AppliedEntry applied =
-        machine.apply(
+        fixture.apply(
             new Command.Put(put("k", "2")),
             new Command.Compact(TestRequests.compact(3)),
             new Command.Compact(TestRequests.compact(2)));
     assertEquals(3, applied.compactRevision());
-    assertEquals(EtcdError.COMPACTED, StateMachineFixture.error(applied.outcomes().get(2)));
-    assertEquals(0, machine.apply().compactRevision());
+    assertEquals(EtcdError.COMPACTED, StateMachineFixture.error(applied.results().get(2)));
+    assertEquals(0, fixture.apply().compactRevision());
   }
 
   @Test
   void commandsOfAnEntrySeeEachOther() {
     AppliedEntry applied =
-        machine.apply(
+        fixture.apply(
             new Command.Put(put("k", "1")),
             new Command.DeleteRange(delete("k").toBuilder().setPrevKv(true).build()),
             new Command.Put(put("k", "").toBuilder().setIgnoreValue(true).build()),
@@ -207,68 +208,71 @@ final class KvStateMachineTest {
         DeleteRangeResponse.newBuilder()
             .setHeader(header(3))
             .setDeleted(1)
-            .addPrevKvs(pair("k", "1", 2, 2, 1))
+            .addPrevKvs(kv("k", "1", 2, 2, 1))
             .build(),
-        StateMachineFixture.parse(applied.outcomes().get(1), DeleteRangeResponse::parseFrom));
-    assertEquals(EtcdError.KEY_NOT_FOUND, StateMachineFixture.error(applied.outcomes().get(2)));
+        StateMachineFixture.parse(applied.results().get(1), DeleteRangeResponse::parseFrom));
+    assertEquals(EtcdError.KEY_NOT_FOUND, StateMachineFixture.error(applied.results().get(2)));
     assertEquals(
         PutResponse.newBuilder().setHeader(header(4)).build(),
-        StateMachineFixture.parse(applied.outcomes().get(3), PutResponse::parseFrom));
+        StateMachineFixture.parse(applied.results().get(3), PutResponse::parseFrom));
     assertEquals(
         List.of(2L, 3L, 4L), applied.batches().stream().map(RevisionBatch::revision).toList());
-    assertEquals(4, machine.store().revision());
+    assertEquals(4, fixture.store().revision());
   }
 
   @Test
   void anEntryAppliedBeforeIsSkipped() {
-    machine.put("k", "1");
+    fixture.put("k", "1");
     BatchId id = new BatchId(8, 9, 10);
-    ByteString entry = EntryCodec.encode(id, List.of(new Command.Put(put("k", "2")).encoded()));
-    for (long index = 0; index <= machine.index(); index++) {
+    ByteString entry = EntryCodec.encode(id, List.of(new Command.Put(put("k", "2")).encode()));
+    for (long index = 0; index <= fixture.index(); index++) {
       assertEquals(
           new AppliedEntry(id, List.of(), List.of(), 0, LeaseChanges.NONE, false),
-          machine.commands().apply(1, index, entry));
+          fixture.stateMachine().apply(1, index, entry));
     }
-    machine.commands().advance(1, machine.index());
-    assertEquals(2, machine.store().revision());
-    assertEquals(new AppliedPosition(1, 0), machine.store().applied());
+    fixture.stateMachine().advance(1, fixture.index());
+    assertEquals(2, fixture.store().revision());
+    assertEquals(new AppliedPosition(1, 0), fixture.store().applied());
   }
 
   @Test
-  void positionsAdvanceWithAndWithoutCommands() {
-    assertEquals(AppliedPosition.INITIAL, machine.store().applied());
-    machine.advance();
-    assertEquals(new AppliedPosition(1, 0), machine.store().applied());
-    machine.advance();
-    machine.put("k", "1");
-    assertEquals(new AppliedPosition(1, 2), machine.store().applied());
-    machine.apply();
-    assertEquals(new AppliedPosition(1, 3), machine.store().applied());
-    machine.reopen();
-    assertEquals(new AppliedPosition(1, 3), machine.store().applied());
-    assertEquals(2, machine.store().revision());
+  void appliedIndexAdvancesWithAndWithoutCommands() {
+    assertEquals(AppliedPosition.INITIAL, fixture.store().applied());
+    fixture.advance();
+    assertEquals(new AppliedPosition(1, 0), fixture.store().applied());
+    fixture.advance();
+    fixture.put("k", "1");
+    assertEquals(new AppliedPosition(1, 2), fixture.store().applied());
+    fixture.apply();
+    assertEquals(new AppliedPosition(1, 3), fixture.store().applied());
+    fixture.reopen();
+    assertEquals(new AppliedPosition(1, 3), fixture.store().applied());
+    assertEquals(2, fixture.store().revision());
   }
 
   @Test
-  void anUnreadableEntryLeavesNoTrace() {
-    machine.put("k", "1");
+  void malformedEntryLeavesStoreUnchanged() {
+    fixture.put("k", "1");
     ByteString entry =
         EntryCodec.encode(
             new BatchId(1, 2, 3),
-            List.of(new Command.Put(put("k", "2")).encoded(), bytes("\u0009\0\0\0\0")));
-    assertThrows(EntryFormatException.class, () -> machine.commands().apply(1, 1, entry));
-    assertEquals(2, machine.store().revision());
-    assertEquals(new AppliedPosition(1, 0), machine.store().applied());
+            List.of(new Command.Put(put("k", "2")).encode(), bytes("\u0009\0\0\0\0")));
+    assertThrows(EntryFormatException.class, () -> fixture.stateMachine().apply(1, 1, entry));
+    assertEquals(2, fixture.store().revision());
+    assertEquals(new AppliedPosition(1, 0), fixture.store().applied());
   }
 
   @Test
-  void commandsThatCameAroundTheEdgeDoNoHarm() {
-    machine.put("k", "1");
-    assertEquals(EtcdError.EMPTY_KEY, machine.refused(new Command.Put(put("", "1"))));
-    assertEquals(EtcdError.EMPTY_KEY, machine.refused(new Command.DeleteRange(delete("", "\0"))));
+  void rejectsInvalidCommandsAtApplyTime() {
+    fixture.put("k", "1");
+    assertEquals(EtcdError.EMPTY_KEY, fixture.applyExpectingError(new Command.Put(put("", "1"))));
+    assertEquals(
+        EtcdError.EMPTY_KEY,
+        fixture.applyExpectingError(new Command.DeleteRange(delete("", "\0"))));
     assertEquals(
         EtcdError.VALUE_PROVIDED,
-        machine.refused(new Command.Put(put("k", "2").toBuilder().setIgnoreValue(true).build())));
-    assertEquals(pair("k", "1", 2, 2, 1), get("k"));
+        fixture.applyExpectingError(
+            new Command.Put(put("k", "2").toBuilder().setIgnoreValue(true).build())));
+    assertEquals(kv("k", "1", 2, 2, 1), get("k"));
   }
 }

@@ -39,11 +39,11 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 final class LeaseApplyTest {
-  private final StateMachineFixture machine = new StateMachineFixture();
+  private final StateMachineFixture fixture = new StateMachineFixture();
 
   @AfterEach
   void close() {
-    machine.close();
+    fixture.close();
   }
 
   private static Command grant(long id, long ttl) {
@@ -67,60 +67,61 @@ final class LeaseApplyTest {
   }
 
   private List<ByteString> keys(long lease) {
-    try (ReadView view = machine.store().view()) {
+    try (ReadView view = fixture.store().view()) {
       return LeaseReader.keys(view, lease);
     }
   }
 
   private List<Change> lastChanges() {
-    List<RevisionBatch> published = machine.published();
+    List<RevisionBatch> published = fixture.published();
     return published.get(published.size() - 1).changes();
   }
 
   @Test
-  void aGrantTellsIdAndTtlAndMakesNoRevision() {
-    CommandResult outcome = machine.apply(grant(-7, 60)).outcomes().get(0);
-    LeaseGrantResponse response = StateMachineFixture.parse(outcome, LeaseGrantResponse::parseFrom);
+  void grantReturnsIdAndTtlWithoutNewRevision() {
+    CommandResult result = fixture.apply(grant(-7, 60)).results().get(0);
+    LeaseGrantResponse response = StateMachineFixture.parse(result, LeaseGrantResponse::parseFrom);
     assertEquals(-7, response.getID());
     assertEquals(60, response.getTTL());
     assertEquals(1, response.getHeader().getRevision());
-    assertEquals(1, machine.store().revision());
-    assertEquals(EtcdError.LEASE_EXIST, machine.refused(grant(-7, 5)));
-    assertEquals(EtcdError.LEASE_TTL_TOO_LARGE, machine.refused(grant(-7, 9_000_000_001L)));
-    assertEquals(EtcdError.LEASE_NOT_FOUND, machine.refused(grant(0, 60)));
+    assertEquals(1, fixture.store().revision());
+    assertEquals(EtcdError.LEASE_EXIST, fixture.applyExpectingError(grant(-7, 5)));
+    assertEquals(
+        EtcdError.LEASE_TTL_TOO_LARGE, fixture.applyExpectingError(grant(-7, 9_000_000_001L)));
+    assertEquals(EtcdError.LEASE_NOT_FOUND, fixture.applyExpectingError(grant(0, 60)));
   }
 
   /** Else members would differ that were started again meanwhile. */
   @Test
-  void aLeaseHoldsTheKeysThatNamedItBeforeItWasGranted() {
-    machine.write(
+  void grantAdoptsRestoredKeysWithSameLeaseId() {
+    fixture.writeDirectly(
         batch -> {
           batch.put(bytes("restored"), bytes("v"), 7);
           batch.tablePut(
               SystemTable.LEASE_KEY,
-              LeaseSchema.attachment(7, bytes("restored")),
+              LeaseSchema.encodeAttachment(7, bytes("restored")),
               ByteString.EMPTY);
           batch.tablePut(SystemTable.META, LeaseSchema.RESTORED_KEY, ByteString.EMPTY);
         });
-    machine.reopen();
-    machine.apply(grant(7, 60));
-    machine.apply(new Command.Put(leased("new", 7)));
-    machine.apply(revoke(7));
+    fixture.reopen();
+    fixture.apply(grant(7, 60));
+    fixture.apply(new Command.Put(leased("new", 7)));
+    fixture.apply(revoke(7));
     assertEquals(
         List.of(bytes("new"), bytes("restored")),
         lastChanges().stream().map(change -> change.current().getKey()).toList());
   }
 
   @Test
-  void aRevokeIsOneRevisionWithSortedDeletesAndPreviousPairs() {
-    machine.apply(grant(1, 60));
+  void revokeDeletesKeysInOrderInOneRevisionWithPrevKvs() {
+    fixture.apply(grant(1, 60));
     for (String key : List.of("b", "\u00ff", "a", "c")) {
-      machine.put(leased(key, 1));
+      fixture.put(leased(key, 1));
     }
-    CommandResult outcome = machine.apply(revoke(1)).outcomes().get(0);
+    CommandResult result = fixture.apply(revoke(1)).results().get(0);
     assertEquals(
         6,
-        StateMachineFixture.parse(outcome, LeaseRevokeResponse::parseFrom)
+        StateMachineFixture.parse(result, LeaseRevokeResponse::parseFrom)
             .getHeader()
             .getRevision());
     List<Change> changes = lastChanges();
@@ -134,32 +135,32 @@ final class LeaseApplyTest {
       KeyValue previous = change.previous();
       assertEquals(1, previous == null ? 0 : previous.getLease());
     }
-    assertEquals(EtcdError.LEASE_NOT_FOUND, machine.refused(revoke(1)));
+    assertEquals(EtcdError.LEASE_NOT_FOUND, fixture.applyExpectingError(revoke(1)));
     assertEquals(List.of(), keys(1));
   }
 
   @Test
   void aLeaseWithoutLiveKeysIsRevokedWithoutARevision() {
-    machine.apply(grant(1, 60));
-    machine.put(leased("k", 1));
-    machine.delete(delete("k", ""));
-    assertEquals(List.of(), machine.apply(revoke(1)).batches());
-    assertEquals(3, machine.store().revision());
+    fixture.apply(grant(1, 60));
+    fixture.put(leased("k", 1));
+    fixture.delete(delete("k", ""));
+    assertEquals(List.of(), fixture.apply(revoke(1)).batches());
+    assertEquals(3, fixture.store().revision());
   }
 
   @Test
   void aKeyBelongsToTheLeaseOfItsLastPut() {
-    machine.apply(grant(1, 60), grant(2, 60));
-    machine.put(leased("moves", 1));
-    machine.put(leased("moves", 2));
-    machine.put(leased("leaves", 1));
-    machine.put("leaves", "plain");
-    machine.put(leased("stays", 1));
-    machine.put(put("stays", "w").toBuilder().setIgnoreLease(true).build());
-    machine.txn(txn(op(leased("txn", 1)), op(delete("none", ""))));
+    fixture.apply(grant(1, 60), grant(2, 60));
+    fixture.put(leased("moves", 1));
+    fixture.put(leased("moves", 2));
+    fixture.put(leased("leaves", 1));
+    fixture.put("leaves", "plain");
+    fixture.put(leased("stays", 1));
+    fixture.put(put("stays", "w").toBuilder().setIgnoreLease(true).build());
+    fixture.txn(txn(op(leased("txn", 1)), op(delete("none", ""))));
     assertEquals(List.of(bytes("stays"), bytes("txn")), keys(1));
     assertEquals(List.of(bytes("moves")), keys(2));
-    machine.apply(revoke(1));
+    fixture.apply(revoke(1));
     assertEquals(2, lastChanges().size());
     assertEquals(List.of(bytes("moves")), keys(2));
   }
@@ -167,102 +168,107 @@ final class LeaseApplyTest {
   @Test
   void commandsOfOneEntrySeeEachOther() {
     AppliedEntry applied =
-        machine.apply(
+        fixture.apply(
             grant(1, 60),
             new Command.Put(leased("k", 1)),
             revoke(1),
             new Command.Put(leased("l", 1)),
             grant(1, 30));
-    assertEquals(EtcdError.LEASE_NOT_FOUND, StateMachineFixture.error(applied.outcomes().get(3)));
-    assertEquals(3, machine.store().revision());
-    assertEquals(new Lease(30, Lease.NOT_LOGGED), machine.commands().leases().find(1));
+    assertEquals(EtcdError.LEASE_NOT_FOUND, StateMachineFixture.error(applied.results().get(3)));
+    assertEquals(3, fixture.store().revision());
+    assertEquals(new Lease(30, Lease.NOT_LOGGED), fixture.stateMachine().leases().find(1));
     assertEquals(
-        new LeaseChanges(LeaseChanges.SAME_CLOCK, List.of(1L, 1L), 1, 0), applied.leases());
+        new LeaseChanges(LeaseChanges.CLOCK_UNCHANGED, List.of(1L, 1L), 1, 0), applied.leases());
   }
 
   @Test
-  void aRenewalAnswersTheGrantedTtlAndZeroForNoLease() {
-    machine.apply(grant(1, 60));
-    AppliedEntry applied = machine.apply(renew(5000, new Renewal(1, 4000), new Renewal(2, 4500)));
+  void renewalReturnsGrantedTtlOrZeroForUnknownLease() {
+    fixture.apply(grant(1, 60));
+    AppliedEntry applied = fixture.apply(renew(5000, new Renewal(1, 4000), new Renewal(2, 4500)));
     assertEquals(
         new CommandResult.Success(
             ByteString.copyFrom(HexFormat.of().parseHex("000000000000003c0000000000000000")), 1),
-        applied.outcomes().get(0));
+        applied.results().get(0));
     assertEquals(new LeaseChanges(5000, List.of(), 0, 0), applied.leases());
-    assertEquals(new Lease(60, 4000), machine.commands().leases().find(1));
-    assertEquals(5000, machine.commands().leases().clock());
+    assertEquals(new Lease(60, 4000), fixture.stateMachine().leases().find(1));
+    assertEquals(5000, fixture.stateMachine().leases().clock());
   }
 
   @Test
-  void neitherTheClockNorARenewalGoesBack() {
-    machine.apply(grant(1, 60));
-    machine.apply(renew(5000, new Renewal(1, 4000)));
-    AppliedEntry late = machine.apply(renew(3000, new Renewal(1, 2000)));
+  void clockAndRenewalTimeAreMonotonic() {
+    fixture.apply(grant(1, 60));
+    fixture.apply(renew(5000, new Renewal(1, 4000)));
+    AppliedEntry late = fixture.apply(renew(3000, new Renewal(1, 2000)));
     assertEquals(LeaseChanges.NONE, late.leases());
-    assertEquals(new Lease(60, 4000), machine.commands().leases().find(1));
-    assertEquals(5000, machine.commands().leases().clock());
+    assertEquals(new Lease(60, 4000), fixture.stateMachine().leases().find(1));
+    assertEquals(5000, fixture.stateMachine().leases().clock());
   }
 
   @Test
-  void onlyTheLeaderOfTheEntrysTermIsBelieved() {
-    machine.apply(grant(1, 1));
-    machine.apply(renew(1000, new Renewal(1, 1000)));
+  void rejectsRenewalAndExpiryFromAnotherTerm() {
+    fixture.apply(grant(1, 1));
+    fixture.apply(renew(1000, new Renewal(1, 1000)));
     assertEquals(
         EtcdError.LEADER_CHANGED,
-        machine.refused(
+        fixture.applyExpectingError(
             new Command.RenewLeases(new LeaseRenewals(2, 9000, List.of(new Renewal(1, 9000))))));
     assertEquals(
         EtcdError.LEADER_CHANGED,
-        machine.refused(new Command.ExpireLease(new LeaseExpiry(0, 9000, 1, 1000))));
-    assertEquals(new Lease(1, 1000), machine.commands().leases().find(1));
-    assertEquals(1000, machine.commands().leases().clock());
+        fixture.applyExpectingError(new Command.ExpireLease(new LeaseExpiry(0, 9000, 1, 1000))));
+    assertEquals(new Lease(1, 1000), fixture.stateMachine().leases().find(1));
+    assertEquals(1000, fixture.stateMachine().leases().clock());
   }
 
   @Test
-  void anExpiryRestsOnTheRenewalThatTheLogKnows() {
-    machine.apply(grant(1, 2));
-    assertEquals(EtcdError.LEASE_NOT_FOUND, machine.refused(expire(9000, 1, Lease.NOT_LOGGED)));
-    machine.apply(renew(9000, new Renewal(1, 9000)));
-    machine.put(leased("k", 1));
-    assertEquals(EtcdError.LEASE_NOT_FOUND, machine.refused(expire(10_999, 1, 9000)), "too early");
-    machine.apply(renew(10_500, new Renewal(1, 10_400)));
-    assertEquals(EtcdError.LEASE_NOT_FOUND, machine.refused(expire(11_000, 1, 9000)), "renewed");
-    AppliedEntry applied = machine.apply(expire(12_400, 1, 10_400));
+  void expiryIsValidatedAgainstLastLoggedRenewal() {
+    fixture.apply(grant(1, 2));
+    assertEquals(
+        EtcdError.LEASE_NOT_FOUND, fixture.applyExpectingError(expire(9000, 1, Lease.NOT_LOGGED)));
+    fixture.apply(renew(9000, new Renewal(1, 9000)));
+    fixture.put(leased("k", 1));
+    assertEquals(
+        EtcdError.LEASE_NOT_FOUND,
+        fixture.applyExpectingError(expire(10_999, 1, 9000)),
+        "too early");
+    fixture.apply(renew(10_500, new Renewal(1, 10_400)));
+    assertEquals(
+        EtcdError.LEASE_NOT_FOUND, fixture.applyExpectingError(expire(11_000, 1, 9000)), "renewed");
+    AppliedEntry applied = fixture.apply(expire(12_400, 1, 10_400));
     assertEquals(new LeaseChanges(12_400, List.of(), 1, 1), applied.leases());
     assertEquals(
         List.of(bytes("k")), lastChanges().stream().map(c -> c.current().getKey()).toList());
-    assertNull(machine.commands().leases().find(1));
+    assertNull(fixture.stateMachine().leases().find(1));
   }
 
   @Test
   void everyExpiryHasARevisionOfItsOwn() {
-    machine.apply(grant(1, 1), grant(2, 1), grant(3, 1));
-    machine.apply(renew(0, new Renewal(1, 0), new Renewal(2, 0), new Renewal(3, 0)));
-    machine.put(leased("a", 1));
-    machine.put(leased("b", 3));
+    fixture.apply(grant(1, 1), grant(2, 1), grant(3, 1));
+    fixture.apply(renew(0, new Renewal(1, 0), new Renewal(2, 0), new Renewal(3, 0)));
+    fixture.put(leased("a", 1));
+    fixture.put(leased("b", 3));
     AppliedEntry applied =
-        machine.apply(expire(1000, 3, 0), expire(1000, 2, 0), expire(1000, 1, 0));
+        fixture.apply(expire(1000, 3, 0), expire(1000, 2, 0), expire(1000, 1, 0));
     assertEquals(List.of(4L, 5L), applied.batches().stream().map(RevisionBatch::revision).toList());
   }
 
   @Test
-  void leasesAreThereAfterReopening() {
-    machine.apply(grant(1, 60), grant(-2, 30));
-    machine.apply(renew(5000, new Renewal(1, 4000)));
-    machine.put(leased("k", 1));
-    machine.reopen();
-    assertEquals(new Lease(60, 4000), machine.commands().leases().find(1));
-    assertEquals(new Lease(30, Lease.NOT_LOGGED), machine.commands().leases().find(-2));
-    assertEquals(5000, machine.commands().leases().clock());
+  void leasesSurviveRestart() {
+    fixture.apply(grant(1, 60), grant(-2, 30));
+    fixture.apply(renew(5000, new Renewal(1, 4000)));
+    fixture.put(leased("k", 1));
+    fixture.reopen();
+    assertEquals(new Lease(60, 4000), fixture.stateMachine().leases().find(1));
+    assertEquals(new Lease(30, Lease.NOT_LOGGED), fixture.stateMachine().leases().find(-2));
+    assertEquals(5000, fixture.stateMachine().leases().clock());
     assertEquals(List.of(bytes("k")), keys(1));
   }
 
   /** The rows of docs/format.md. If this fails, the store's format must change. */
   @Test
   void writesTheDocumentedRows() {
-    machine.apply(grant(-2, 60));
-    machine.apply(renew(0x102, new Renewal(-2, 0x101)));
-    machine.put(leased("k", -2));
+    fixture.apply(grant(-2, 60));
+    fixture.apply(renew(0x102, new Renewal(-2, 0x101)));
+    fixture.put(leased("k", -2));
     assertEquals(
         List.of("fffffffffffffffe 000000000000003c0000000000000101"), rows(SystemTable.LEASE));
     assertEquals(List.of("fffffffffffffffe6b "), rows(SystemTable.LEASE_KEY));
@@ -272,12 +278,12 @@ final class LeaseApplyTest {
         rows(SystemTable.META).stream().filter(row -> row.startsWith(clock)).toList());
   }
 
-  private List<String> rows(SystemTable table) {
+  private List<String> rows(SystemTable systemTable) {
     List<String> rows = new ArrayList<>();
     HexFormat hex = HexFormat.of();
-    try (ReadView view = machine.store().view()) {
+    try (ReadView view = fixture.store().view()) {
       view.tableScan(
-          table,
+          systemTable,
           (key, row) ->
               rows.add(hex.formatHex(key.toByteArray()) + " " + hex.formatHex(row.toByteArray())));
     }
@@ -287,27 +293,27 @@ final class LeaseApplyTest {
   /** So many deletions in one entry would be more than a member's memory. */
   @Test
   @Tag("long")
-  void aLeaseWithVeryManyKeysEndsInParts() {
-    machine.apply(grant(1, 60), renew(1, new Renewal(1, 1)));
+  void leaseWithTooManyKeysExpiresOverSeveralEntries() {
+    fixture.apply(grant(1, 60), renew(1, new Renewal(1, 1)));
     List<Command> puts = new ArrayList<>();
-    for (int key = 0; key <= ApplyBudget.DELETED_KEYS_MAX; key++) {
+    for (int key = 0; key <= ApplyBudget.MAX_DELETED_KEYS; key++) {
       puts.add(new Command.Put(leased("key" + key, 1)));
-      if (puts.size() == 10_000 || key == ApplyBudget.DELETED_KEYS_MAX) {
-        machine.apply(puts);
+      if (puts.size() == 10_000 || key == ApplyBudget.MAX_DELETED_KEYS) {
+        fixture.apply(puts);
         puts.clear();
       }
     }
-    assertEquals(EtcdError.REQUEST_TOO_LARGE, machine.refused(revoke(1)));
-    CommandResult part = machine.apply(expire(60_001, 1, 1)).outcomes().get(0);
+    assertEquals(EtcdError.REQUEST_TOO_LARGE, fixture.applyExpectingError(revoke(1)));
+    CommandResult part = fixture.apply(expire(60_001, 1, 1)).results().get(0);
     assertEquals(EtcdError.TOO_MANY_REQUESTS, StateMachineFixture.error(part));
     assertEquals(400_001, keys(1).size());
-    CommandResult renewed = machine.apply(renew(60_002, new Renewal(1, 60_002))).outcomes().get(0);
+    CommandResult renewed = fixture.apply(renew(60_002, new Renewal(1, 60_002))).results().get(0);
     assertEquals(
         ByteString.copyFrom(new byte[Long.BYTES]), ((CommandResult.Success) renewed).response());
-    machine.reopen();
-    CommandResult rest = machine.apply(expire(60_003, 1, Lease.ENDING)).outcomes().get(0);
-    assertEquals(machine.store().revision(), ((CommandResult.Success) rest).revision());
+    fixture.reopen();
+    CommandResult remainder = fixture.apply(expire(60_003, 1, Lease.EXPIRING)).results().get(0);
+    assertEquals(fixture.store().revision(), ((CommandResult.Success) remainder).revision());
     assertEquals(List.of(), keys(1));
-    assertNull(machine.commands().leases().find(1));
+    assertNull(fixture.stateMachine().leases().find(1));
   }
 }

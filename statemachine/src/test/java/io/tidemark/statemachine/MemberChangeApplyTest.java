@@ -30,17 +30,17 @@ final class MemberChangeApplyTest {
   private static final long B = -5;
   private static final long C = 7;
 
-  private final StateMachineFixture machine = new StateMachineFixture();
+  private final StateMachineFixture fixture = new StateMachineFixture();
 
   /** Two voters: {@code a} has started, {@code b} hasn't. */
   @BeforeEach
-  void found() {
-    machine.advance();
+  void bootstrap() {
+    fixture.advance();
   }
 
   @AfterEach
   void close() {
-    machine.close();
+    fixture.close();
   }
 
   private static Member member(long id, String url, boolean learner) {
@@ -59,7 +59,7 @@ final class MemberChangeApplyTest {
     return change(new MemberChange.Remove(id, true));
   }
 
-  private static Command removeAnyway(long id) {
+  private static Command removeNonStrict(long id) {
     return change(new MemberChange.Remove(id, false));
   }
 
@@ -75,22 +75,22 @@ final class MemberChangeApplyTest {
     return new Command.ChangeMembers(change);
   }
 
-  private void started(long id, String name) {
+  private void publish(long id, String name) {
     AppliedEntry applied =
-        machine.apply(
+        fixture.apply(
             new Command.PublishMember(Member.newBuilder().setID(id).setName(name).build()));
     assertTrue(applied.membersChanged());
   }
 
-  private CommandResult done(Command command) {
-    AppliedEntry applied = machine.apply(command);
+  private CommandResult applyOk(Command command) {
+    AppliedEntry applied = fixture.apply(command);
     assertTrue(applied.membersChanged());
     assertEquals(List.of(), applied.batches());
-    return applied.outcomes().get(0);
+    return applied.results().get(0);
   }
 
   private List<Member> members() {
-    try (ReadView view = machine.store().view()) {
+    try (ReadView view = fixture.store().view()) {
       return MemberTable.members(view);
     }
   }
@@ -99,168 +99,182 @@ final class MemberChangeApplyTest {
     return members().stream().map(Member::getID).toList();
   }
 
-  private boolean removed(long id) {
-    try (ReadView view = machine.store().view()) {
-      return MemberTable.removed(view, id);
+  private boolean isRemoved(long id) {
+    try (ReadView view = fixture.store().view()) {
+      return MemberTable.isRemoved(view, id);
     }
   }
 
   @Test
   void aVoterIsAdded() {
-    started(B, "b");
-    Member fresh = member(C, "http://c:2380", false);
+    publish(B, "b");
+    Member newMember = member(C, "http://c:2380", false);
     MemberAddResponse response =
-        StateMachineFixture.parse(done(voter(C, "http://c:2380")), MemberAddResponse::parseFrom);
+        StateMachineFixture.parse(applyOk(voter(C, "http://c:2380")), MemberAddResponse::parseFrom);
     assertFalse(response.hasHeader());
-    assertEquals(fresh, response.getMember());
+    assertEquals(newMember, response.getMember());
     assertEquals(members(), response.getMembersList());
     assertEquals(List.of(A, C, B), ids());
-    assertEquals(fresh, members().get(1));
+    assertEquals(newMember, members().get(1));
   }
 
   @Test
   void aLearnerIsAddedAndPromoted() {
-    started(B, "b");
+    publish(B, "b");
     MemberAddResponse added =
-        StateMachineFixture.parse(done(learner(C, "http://c:2380")), MemberAddResponse::parseFrom);
+        StateMachineFixture.parse(
+            applyOk(learner(C, "http://c:2380")), MemberAddResponse::parseFrom);
     assertTrue(added.getMember().getIsLearner());
     assertTrue(members().get(1).getIsLearner());
     MemberPromoteResponse promoted =
-        StateMachineFixture.parse(done(promote(C)), MemberPromoteResponse::parseFrom);
+        StateMachineFixture.parse(applyOk(promote(C)), MemberPromoteResponse::parseFrom);
     assertEquals(members(), promoted.getMembersList());
     assertEquals(member(C, "http://c:2380", false), members().get(1));
   }
 
   @Test
-  void aRemovedMemberNeverComesBack() {
-    started(B, "b");
+  void removedMemberIdCannotBeReused() {
+    publish(B, "b");
     MemberRemoveResponse response =
-        StateMachineFixture.parse(done(remove(B)), MemberRemoveResponse::parseFrom);
+        StateMachineFixture.parse(applyOk(remove(B)), MemberRemoveResponse::parseFrom);
     assertEquals(List.of(A), response.getMembersList().stream().map(Member::getID).toList());
     assertEquals(List.of(A), ids());
-    assertTrue(removed(B));
-    assertFalse(removed(A));
-    machine.reopen();
-    assertEquals(EtcdError.MEMBER_NOT_FOUND, machine.refused(voter(B, "http://new:2380")));
-    assertEquals(EtcdError.MEMBER_NOT_FOUND, machine.refused(remove(B)));
-    assertEquals(EtcdError.MEMBER_NOT_FOUND, machine.refused(update(B, "http://new:2380")));
-    assertEquals(EtcdError.MEMBER_NOT_FOUND, machine.refused(promote(B)));
+    assertTrue(isRemoved(B));
+    assertFalse(isRemoved(A));
+    fixture.reopen();
+    assertEquals(
+        EtcdError.MEMBER_NOT_FOUND, fixture.applyExpectingError(voter(B, "http://new:2380")));
+    assertEquals(EtcdError.MEMBER_NOT_FOUND, fixture.applyExpectingError(remove(B)));
+    assertEquals(
+        EtcdError.MEMBER_NOT_FOUND, fixture.applyExpectingError(update(B, "http://new:2380")));
+    assertEquals(EtcdError.MEMBER_NOT_FOUND, fixture.applyExpectingError(promote(B)));
     assertEquals(
         EtcdError.MEMBER_NOT_FOUND,
-        machine.refused(
+        fixture.applyExpectingError(
             new Command.PublishMember(Member.newBuilder().setID(B).setName("b").build())));
-    done(voter(C, "http://b:2380"));
+    applyOk(voter(C, "http://b:2380"));
     assertEquals(List.of(A, C), ids());
   }
 
   @Test
-  void peerUrlsAreReplacedAsTheyAre() {
+  void updateReplacesPeerUrlsVerbatim() {
     MemberUpdateResponse response =
         StateMachineFixture.parse(
-            done(update(A, "http://x:1", "odd")), MemberUpdateResponse::parseFrom);
+            applyOk(update(A, "http://x:1", "odd")), MemberUpdateResponse::parseFrom);
     assertEquals(members(), response.getMembersList());
     assertEquals(List.of("http://x:1", "odd"), members().get(0).getPeerURLsList());
     assertEquals("a", members().get(0).getName());
-    done(update(A, "odd"));
+    applyOk(update(A, "odd"));
     assertEquals(List.of("odd"), members().get(0).getPeerURLsList());
   }
 
   @Test
-  void whatCannotBeIsRefused() {
-    started(B, "b");
-    assertEquals(EtcdError.MEMBER_EXIST, machine.refused(voter(A, "http://a:2380")));
-    assertEquals(EtcdError.PEER_URL_EXIST, machine.refused(voter(C, "http://a:2380")));
-    assertEquals(EtcdError.PEER_URL_EXIST, machine.refused(learner(C, "http://b:2380")));
-    assertEquals(EtcdError.PEER_URL_EXIST, machine.refused(update(A, "http://b:2380")));
-    assertEquals(EtcdError.MEMBER_NOT_FOUND, machine.refused(update(C, "http://b:2380")));
-    assertEquals(EtcdError.MEMBER_NOT_FOUND, machine.refused(remove(C)));
-    assertEquals(EtcdError.MEMBER_NOT_FOUND, machine.refused(promote(C)));
-    assertEquals(EtcdError.MEMBER_NOT_LEARNER, machine.refused(promote(A)));
-    done(learner(C, "http://c:2380"));
-    assertEquals(EtcdError.PEER_URL_EXIST, machine.refused(learner(8, "http://c:2380")));
-    assertEquals(EtcdError.TOO_MANY_LEARNERS, machine.refused(learner(8, "http://d:2380")));
-    done(change(new MemberChange.Add(member(8, "http://d:2380", true), true, 2)));
+  void rejectsInvalidMemberChanges() {
+    publish(B, "b");
+    assertEquals(EtcdError.MEMBER_EXIST, fixture.applyExpectingError(voter(A, "http://a:2380")));
+    assertEquals(EtcdError.PEER_URL_EXIST, fixture.applyExpectingError(voter(C, "http://a:2380")));
+    assertEquals(
+        EtcdError.PEER_URL_EXIST, fixture.applyExpectingError(learner(C, "http://b:2380")));
+    assertEquals(EtcdError.PEER_URL_EXIST, fixture.applyExpectingError(update(A, "http://b:2380")));
+    assertEquals(
+        EtcdError.MEMBER_NOT_FOUND, fixture.applyExpectingError(update(C, "http://b:2380")));
+    assertEquals(EtcdError.MEMBER_NOT_FOUND, fixture.applyExpectingError(remove(C)));
+    assertEquals(EtcdError.MEMBER_NOT_FOUND, fixture.applyExpectingError(promote(C)));
+    assertEquals(EtcdError.MEMBER_NOT_LEARNER, fixture.applyExpectingError(promote(A)));
+    applyOk(learner(C, "http://c:2380"));
+    assertEquals(
+        EtcdError.PEER_URL_EXIST, fixture.applyExpectingError(learner(8, "http://c:2380")));
+    assertEquals(
+        EtcdError.TOO_MANY_LEARNERS, fixture.applyExpectingError(learner(8, "http://d:2380")));
+    applyOk(change(new MemberChange.Add(member(8, "http://d:2380", true), true, 2)));
     assertEquals(List.of(A, C, 8L, B), ids());
   }
 
   @Test
-  void aVoterThatNeverStartedForbidsAnother() {
+  void unstartedVoterBlocksAddingAnotherVoter() {
     // Three voters need two; only a has started.
-    assertEquals(EtcdError.MEMBER_NOT_ENOUGH_STARTED, machine.refused(voter(A, "http://a:2380")));
-    done(learner(C, "http://c:2380"));
-    assertEquals(EtcdError.MEMBER_NOT_ENOUGH_STARTED, machine.refused(remove(A)));
+    assertEquals(
+        EtcdError.MEMBER_NOT_ENOUGH_STARTED,
+        fixture.applyExpectingError(voter(A, "http://a:2380")));
+    applyOk(learner(C, "http://c:2380"));
+    assertEquals(EtcdError.MEMBER_NOT_ENOUGH_STARTED, fixture.applyExpectingError(remove(A)));
     // The learner counts as started: two of three.
-    done(promote(C));
-    assertEquals(EtcdError.MEMBER_NOT_ENOUGH_STARTED, machine.refused(voter(8, "http://d:2380")));
-    done(change(new MemberChange.Add(member(8, "http://d:2380", false), false, 1)));
+    applyOk(promote(C));
+    assertEquals(
+        EtcdError.MEMBER_NOT_ENOUGH_STARTED,
+        fixture.applyExpectingError(voter(8, "http://d:2380")));
+    applyOk(change(new MemberChange.Add(member(8, "http://d:2380", false), false, 1)));
     assertEquals(List.of(A, C, 8L, B), ids());
   }
 
   @Test
-  void aLoneMemberMayGetCompanyAndLoseIt() {
-    done(remove(B));
-    assertEquals(EtcdError.MEMBER_NOT_ENOUGH_STARTED, machine.refused(remove(A)));
-    assertEquals(EtcdError.MEMBER_NOT_ENOUGH_STARTED, machine.refused(removeAnyway(A)));
-    done(voter(C, "http://c:2380"));
-    assertEquals(EtcdError.MEMBER_NOT_ENOUGH_STARTED, machine.refused(voter(8, "http://d:2380")));
-    assertEquals(EtcdError.MEMBER_NOT_ENOUGH_STARTED, machine.refused(remove(A)));
-    done(remove(C));
+  void singleMemberClusterCanAddAndRemoveSecondVoter() {
+    applyOk(remove(B));
+    assertEquals(EtcdError.MEMBER_NOT_ENOUGH_STARTED, fixture.applyExpectingError(remove(A)));
+    assertEquals(
+        EtcdError.MEMBER_NOT_ENOUGH_STARTED, fixture.applyExpectingError(removeNonStrict(A)));
+    applyOk(voter(C, "http://c:2380"));
+    assertEquals(
+        EtcdError.MEMBER_NOT_ENOUGH_STARTED,
+        fixture.applyExpectingError(voter(8, "http://d:2380")));
+    assertEquals(EtcdError.MEMBER_NOT_ENOUGH_STARTED, fixture.applyExpectingError(remove(A)));
+    applyOk(remove(C));
     assertEquals(List.of(A), ids());
   }
 
   @Test
-  void aLearnerIsRemovedWhateverTheVotersDo() {
-    done(learner(C, "http://c:2380"));
-    done(remove(C));
+  void learnerRemovalSkipsQuorumCheck() {
+    applyOk(learner(C, "http://c:2380"));
+    applyOk(remove(C));
     assertEquals(List.of(A, B), ids());
   }
 
   @Test
-  void aRefusedChangeLeavesTheTableAlone() {
-    AppliedEntry applied = machine.apply(remove(8), new Command.Put(TestRequests.put("k", "v")));
+  void rejectedChangeLeavesMemberTableUnchanged() {
+    AppliedEntry applied = fixture.apply(remove(8), new Command.Put(TestRequests.put("k", "v")));
     assertFalse(applied.membersChanged());
     assertEquals(List.of(A, B), ids());
   }
 
   @Test
   void changesOfOneEntryBuildOnEachOther() {
-    machine.apply(remove(B), voter(C, "http://b:2380"));
+    fixture.apply(remove(B), voter(C, "http://b:2380"));
     assertEquals(List.of(A, C), ids());
   }
 
   @Test
-  void batchesOfARemovedMemberAreForgottenAndRefused() {
+  void batchesOfRemovedMemberAreDroppedAndSkipped() {
     BatchId early = new BatchId(B, 1, 0);
     Command put = new Command.Put(TestRequests.put("k", "v"));
-    machine.applyAs(early, List.of(put));
-    done(remove(B));
+    fixture.applyWithId(early, List.of(put));
+    applyOk(remove(B));
     for (BatchId late : List.of(early, new BatchId(B, 1, 1), new BatchId(B, 2, 0))) {
-      assertEquals(AppliedEntry.skipped(late), machine.applyAs(late, List.of(put)));
-      machine.reopen();
+      assertEquals(AppliedEntry.skipped(late), fixture.applyWithId(late, List.of(put)));
+      fixture.reopen();
     }
-    assertEquals(2, machine.store().revision());
-    try (ReadView view = machine.store().view()) {
-      assertEquals(Optional.empty(), ProposalDeduplicator.outcomes(view, early));
+    assertEquals(2, fixture.store().revision());
+    try (ReadView view = fixture.store().view()) {
+      assertEquals(Optional.empty(), ProposalDeduplicator.results(view, early));
     }
   }
 
   @Test
   void aMemberMayRemoveItself() {
     BatchId own = new BatchId(B, 1, 0);
-    AppliedEntry applied = machine.applyAs(own, List.of(remove(B)));
-    StateMachineFixture.parse(applied.outcomes().get(0), MemberRemoveResponse::parseFrom);
-    assertEquals(AppliedEntry.skipped(own), machine.applyAs(own, List.of(remove(B))));
+    AppliedEntry applied = fixture.applyWithId(own, List.of(remove(B)));
+    StateMachineFixture.parse(applied.results().get(0), MemberRemoveResponse::parseFrom);
+    assertEquals(AppliedEntry.skipped(own), fixture.applyWithId(own, List.of(remove(B))));
   }
 
   @Test
-  void theFoundersAreKeptAsTheyWere() {
-    started(B, "b");
-    done(remove(B));
-    try (ReadView view = machine.store().view()) {
+  void initialMembersAreUnaffectedByMemberChanges() {
+    publish(B, "b");
+    applyOk(remove(B));
+    try (ReadView view = fixture.store().view()) {
       assertEquals(
           Stream.of(A, B).toList(),
-          MemberTable.founders(view).stream().map(Member::getID).toList());
-      assertEquals("", MemberTable.founders(view).get(1).getName());
+          MemberTable.initialMembers(view).stream().map(Member::getID).toList());
+      assertEquals("", MemberTable.initialMembers(view).get(1).getName());
     }
   }
 }

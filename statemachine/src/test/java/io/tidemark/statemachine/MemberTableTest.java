@@ -20,62 +20,62 @@ import org.junit.jupiter.api.Test;
 
 /** The founders of a cluster, and what members publish about themselves. */
 final class MemberTableTest {
-  private static final Member A = StateMachineFixture.GENESIS.founders().get(1);
-  private static final Member B = StateMachineFixture.GENESIS.founders().get(0);
+  private static final Member A = StateMachineFixture.INITIAL_CLUSTER.initialMembers().get(1);
+  private static final Member B = StateMachineFixture.INITIAL_CLUSTER.initialMembers().get(0);
 
-  private final StateMachineFixture machine = new StateMachineFixture();
+  private final StateMachineFixture fixture = new StateMachineFixture();
 
   @AfterEach
   void close() {
-    machine.close();
+    fixture.close();
   }
 
   private List<Member> members() {
-    try (ReadView view = machine.store().view()) {
+    try (ReadView view = fixture.store().view()) {
       return MemberTable.members(view);
     }
   }
 
   private OptionalLong clusterId() {
-    try (ReadView view = machine.store().view()) {
+    try (ReadView view = fixture.store().view()) {
       return MemberTable.clusterId(view);
     }
   }
 
   @Test
-  void aNewStoreIsEmptyUntilItsFirstPosition() {
+  void newStoreHasNoMembersBeforeFirstEntry() {
     assertEquals(List.of(), members());
     assertEquals(OptionalLong.empty(), clusterId());
   }
 
   @Test
-  void foundersStandFromTheFirstEntryOn() {
-    machine.put("k", "1");
+  void firstEntryWritesInitialMembers() {
+    fixture.put("k", "1");
     assertEquals(List.of(A, B), members(), "ascending by unsigned id");
     assertEquals(OptionalLong.of(0xc1), clusterId());
   }
 
   @Test
-  void foundersStandAlsoWhenTheFirstEntryHasNoCommands() {
-    machine.advance();
+  void firstEntryWithoutCommandsWritesInitialMembers() {
+    fixture.advance();
     assertEquals(List.of(A, B), members());
-    machine.put("k", "1");
-    assertEquals(2, machine.store().revision());
+    fixture.put("k", "1");
+    assertEquals(2, fixture.store().revision());
   }
 
   @Test
-  void genesisIsWrittenOnce() {
-    machine.advance();
+  void initialClusterIsWrittenOnce() {
+    fixture.advance();
     Member published = Member.newBuilder().setID(-5).setName("b").addClientURLs("c").build();
-    machine.apply(new Command.PublishMember(published));
-    machine.reopen();
-    machine.put("k", "1");
+    fixture.apply(new Command.PublishMember(published));
+    fixture.reopen();
+    fixture.put("k", "1");
     assertEquals(List.of(A, B.toBuilder().setName("b").addClientURLs("c").build()), members());
   }
 
   @Test
   void aMemberPublishesNameAndClientUrlsOnly() {
-    machine.advance();
+    fixture.advance();
     Member first =
         Member.newBuilder()
             .setID(5)
@@ -85,8 +85,8 @@ final class MemberTableTest {
             .addClientURLs("http://a:2381")
             .setIsLearner(true)
             .build();
-    AppliedEntry applied = machine.apply(new Command.PublishMember(first));
-    assertEquals(List.of(new CommandResult.Success(ByteString.EMPTY, 1)), applied.outcomes());
+    AppliedEntry applied = fixture.apply(new Command.PublishMember(first));
+    assertEquals(List.of(new CommandResult.Success(ByteString.EMPTY, 1)), applied.results());
     assertEquals(List.of(), applied.batches());
     Member expected =
         A.toBuilder()
@@ -97,60 +97,62 @@ final class MemberTableTest {
     assertEquals(List.of(expected, B), members());
 
     Member second = Member.newBuilder().setID(5).setName("a").addClientURLs("http://a:1").build();
-    machine.apply(new Command.Put(TestRequests.put("k", "1")), new Command.PublishMember(second));
+    fixture.apply(new Command.Put(TestRequests.put("k", "1")), new Command.PublishMember(second));
     assertEquals(
         List.of(
             expected.toBuilder().setName("a").clearClientURLs().addClientURLs("http://a:1").build(),
             B),
         members());
-    assertEquals(2, machine.store().revision());
+    assertEquals(2, fixture.store().revision());
   }
 
   /** Each start publishes. That changes the members for nobody, unless flags have changed. */
   @Test
   void publishingTheSameAgainChangesNothing() {
-    machine.advance();
+    fixture.advance();
     Member self = Member.newBuilder().setID(5).setName("a").addClientURLs("http://a:1").build();
-    assertTrue(machine.apply(new Command.PublishMember(self)).membersChanged());
-    AppliedEntry again = machine.apply(new Command.PublishMember(self));
+    assertTrue(fixture.apply(new Command.PublishMember(self)).membersChanged());
+    AppliedEntry again = fixture.apply(new Command.PublishMember(self));
     assertFalse(again.membersChanged());
-    assertEquals(List.of(new CommandResult.Success(ByteString.EMPTY, 1)), again.outcomes());
+    assertEquals(List.of(new CommandResult.Success(ByteString.EMPTY, 1)), again.results());
     Member moved = self.toBuilder().clearClientURLs().addClientURLs("http://a:2").build();
-    assertTrue(machine.apply(new Command.PublishMember(moved)).membersChanged());
+    assertTrue(fixture.apply(new Command.PublishMember(moved)).membersChanged());
   }
 
   @Test
-  void oneStandsAloneAndTheOthersAreRemoved() {
-    machine.put("k", "1");
+  void forceNewClusterRemovesOtherMembers() {
+    fixture.put("k", "1");
     Member self = Member.newBuilder().setID(5).addPeerURLs("http://other:1").build();
-    machine.commands().standAlone(1, 7, self);
+    fixture.stateMachine().forceNewCluster(1, 7, self);
     assertEquals(List.of(A), members(), "the row that was there");
-    assertEquals(7, machine.store().applied().index());
-    assertEquals(2, machine.store().revision());
-    try (ReadView view = machine.store().view()) {
-      assertTrue(MemberTable.removed(view, -5));
-      assertEquals(List.of(), MemberTable.founders(view));
+    assertEquals(7, fixture.store().applied().index());
+    assertEquals(2, fixture.store().revision());
+    try (ReadView view = fixture.store().view()) {
+      assertTrue(MemberTable.isRemoved(view, -5));
+      assertEquals(List.of(), MemberTable.initialMembers(view));
       assertEquals(OptionalLong.of(0xc1), clusterId());
     }
     Member other = Member.newBuilder().setID(-5).build();
-    assertThrows(IllegalStateException.class, () -> machine.commands().standAlone(1, 8, other));
+    assertThrows(
+        IllegalStateException.class, () -> fixture.stateMachine().forceNewCluster(1, 8, other));
   }
 
   @Test
-  void whoStandsAloneHasAVoteWhateverItWas() {
+  void forceNewClusterPromotesLearner() {
     Member self = Member.newBuilder().setID(6).addPeerURLs("http://c:1").setIsLearner(true).build();
-    machine.commands().standAlone(1, 1, self);
+    fixture.stateMachine().forceNewCluster(1, 1, self);
     assertEquals(List.of(self.toBuilder().setIsLearner(false).build()), members());
-    machine.reopen();
+    fixture.reopen();
     assertEquals(List.of(self.toBuilder().setIsLearner(false).build()), members());
   }
 
   @Test
-  void anUnknownMemberIsRefused() {
-    machine.advance();
+  void rejectsPublishOfUnknownMember() {
+    fixture.advance();
     assertEquals(
         EtcdError.MEMBER_NOT_FOUND,
-        machine.refused(new Command.PublishMember(Member.newBuilder().setID(6).build())));
+        fixture.applyExpectingError(
+            new Command.PublishMember(Member.newBuilder().setID(6).build())));
     assertEquals(List.of(A, B), members());
   }
 }

@@ -7,7 +7,7 @@ import static io.tidemark.statemachine.testing.TestAuthCommands.revoke;
 import static io.tidemark.statemachine.testing.TestAuthCommands.roleAdd;
 import static io.tidemark.statemachine.testing.TestAuthCommands.roleDelete;
 import static io.tidemark.statemachine.testing.TestAuthCommands.userAdd;
-import static io.tidemark.statemachine.testing.TestRequests.OPEN;
+import static io.tidemark.statemachine.testing.TestRequests.OPEN_END;
 import static io.tidemark.statemachine.testing.TestRequests.bytes;
 import static io.tidemark.statemachine.testing.TestRequests.delete;
 import static io.tidemark.statemachine.testing.TestRequests.exists;
@@ -53,227 +53,234 @@ final class PermissionCheckerTest {
             default -> List.of();
           };
 
-  private final StateMachineFixture machine = new StateMachineFixture();
+  private final StateMachineFixture fixture = new StateMachineFixture();
 
   @BeforeEach
-  void users() {
-    ok(userAdd("root", "h"), grantRole("root", "root"), userAdd("u", "h"), roleAdd("r"));
-    ok(roleAdd("w"), grantRole("u", "r"), grantRole("u", "w"));
-    ok(
+  void setUpUsers() {
+    applyOk(userAdd("root", "h"), grantRole("root", "root"), userAdd("u", "h"), roleAdd("r"));
+    applyOk(roleAdd("w"), grantRole("u", "r"), grantRole("u", "w"));
+    applyOk(
         grant("r", Permission.Type.READ, "a", "b"),
         grant("w", Permission.Type.READ, "b", "c"),
         grant("w", Permission.Type.WRITE, "b", "d"),
-        grant("r", Permission.Type.READ, "x", OPEN),
+        grant("r", Permission.Type.READ, "x", OPEN_END),
         enable());
   }
 
   @AfterEach
   void close() {
-    machine.close();
+    fixture.close();
   }
 
-  private void ok(Command... commands) {
+  private void applyOk(Command... commands) {
     for (Command command : commands) {
-      StateMachineFixture.parse(machine.apply(command).outcomes().get(0), bytes -> bytes);
+      StateMachineFixture.parse(fixture.apply(command).results().get(0), bytes -> bytes);
     }
   }
 
   private long revision() {
-    return machine.authority().state().revision();
+    return fixture.authStore().state().revision();
   }
 
-  private PermissionChecker as(String user) {
+  private PermissionChecker checkerFor(String user) {
     return new PermissionChecker(
-        machine.authority().state(), new AuthInfo(user, user.isEmpty() ? 0 : revision()), LEASES);
+        fixture.authStore().state(), new AuthInfo(user, user.isEmpty() ? 0 : revision()), LEASES);
   }
 
-  private Command by(String user, Command command) {
+  private Command asUser(String user, Command command) {
     return new Command.Authenticated(new AuthInfo(user, revision()), command);
   }
 
-  private static void denied(@Nullable EtcdError error) {
+  private static void assertDenied(@Nullable EtcdError error) {
     assertEquals(EtcdError.PERMISSION_DENIED, error);
   }
 
   @Test
   void aRangeMustLieInTheUnionOfAllRoles() {
-    PermissionChecker user = as("u");
-    assertNull(user.range(range("a")));
-    assertNull(user.range(range("b\0z")));
-    assertNull(user.range(range("a", "c")), "two permissions that touch");
-    denied(user.range(range("a", "c\0")));
-    denied(user.range(range("c")));
-    denied(user.range(range("A", "b")));
-    denied(user.range(range("a", OPEN)));
+    PermissionChecker user = checkerFor("u");
+    assertNull(user.checkRange(range("a")));
+    assertNull(user.checkRange(range("b\0z")));
+    assertNull(user.checkRange(range("a", "c")), "two permissions that touch");
+    assertDenied(user.checkRange(range("a", "c\0")));
+    assertDenied(user.checkRange(range("c")));
+    assertDenied(user.checkRange(range("A", "b")));
+    assertDenied(user.checkRange(range("a", OPEN_END)));
   }
 
   @Test
-  void aRevokedPermissionAllowsNothingAndItsNeighboursGoOn() {
-    assertNull(as("u").range(range("a")));
-    ok(by("root", revoke("r", "a", "b")));
-    denied(as("u").range(range("a")));
-    assertNull(as("u").range(range("b")), "of another role, on the range beside it");
-    assertNull(as("u").range(range("x", OPEN)), "another one of that role");
-    machine.reopen();
-    denied(as("u").range(range("a")));
-    assertNull(as("u").range(range("x", OPEN)));
+  void revokingPermissionLeavesOtherPermissionsIntact() {
+    assertNull(checkerFor("u").checkRange(range("a")));
+    applyOk(asUser("root", revoke("r", "a", "b")));
+    assertDenied(checkerFor("u").checkRange(range("a")));
+    assertNull(checkerFor("u").checkRange(range("b")), "of another role, on the range beside it");
+    assertNull(checkerFor("u").checkRange(range("x", OPEN_END)), "another one of that role");
+    fixture.reopen();
+    assertDenied(checkerFor("u").checkRange(range("a")));
+    assertNull(checkerFor("u").checkRange(range("x", OPEN_END)));
   }
 
   @Test
-  void noEndNeedsAPermissionWithoutEnd() {
-    assertNull(as("u").range(range("x", OPEN)));
-    assertNull(as("u").range(range("y", OPEN)));
-    assertNull(as("u").range(range("y", "z")));
-    denied(as("u").range(range("w", OPEN)));
-    denied(as("u").deleteRange(delete("b", OPEN)));
+  void openEndedRangeNeedsOpenEndedPermission() {
+    assertNull(checkerFor("u").checkRange(range("x", OPEN_END)));
+    assertNull(checkerFor("u").checkRange(range("y", OPEN_END)));
+    assertNull(checkerFor("u").checkRange(range("y", "z")));
+    assertDenied(checkerFor("u").checkRange(range("w", OPEN_END)));
+    assertDenied(checkerFor("u").checkDeleteRange(delete("b", OPEN_END)));
   }
 
   @Test
-  void previousValuesAreReads() {
+  void prevKvNeedsReadPermission() {
     PutRequest onC = put("c", "v");
-    assertNull(as("u").put(onC));
-    denied(as("u").put(onC.toBuilder().setPrevKv(true).build()));
-    assertNull(as("u").put(put("b", "v").toBuilder().setPrevKv(true).build()));
+    assertNull(checkerFor("u").checkPut(onC));
+    assertDenied(checkerFor("u").checkPut(onC.toBuilder().setPrevKv(true).build()));
+    assertNull(checkerFor("u").checkPut(put("b", "v").toBuilder().setPrevKv(true).build()));
     DeleteRangeRequest all = delete("b", "d");
-    assertNull(as("u").deleteRange(all));
-    denied(as("u").deleteRange(all.toBuilder().setPrevKv(true).build()));
-    assertNull(as("u").deleteRange(delete("b").toBuilder().setPrevKv(true).build()));
-    denied(as("u").put(put("a", "v")));
-    denied(as("u").deleteRange(delete("a", "d")));
+    assertNull(checkerFor("u").checkDeleteRange(all));
+    assertDenied(checkerFor("u").checkDeleteRange(all.toBuilder().setPrevKv(true).build()));
+    assertNull(checkerFor("u").checkDeleteRange(delete("b").toBuilder().setPrevKv(true).build()));
+    assertDenied(checkerFor("u").checkPut(put("a", "v")));
+    assertDenied(checkerFor("u").checkDeleteRange(delete("a", "d")));
   }
 
   @Test
-  void attachingToALeaseNeedsItsOtherKeys() {
-    assertNull(as("u").put(put("b", "v").toBuilder().setLease(1).build()));
-    denied(as("u").put(put("b", "v").toBuilder().setLease(2).build()));
-    assertNull(as("u").put(put("b", "v").toBuilder().setLease(99).build()));
-    assertNull(as("root").put(put("b", "v").toBuilder().setLease(2).build()));
+  void attachingToLeaseNeedsWritePermissionOnItsKeys() {
+    assertNull(checkerFor("u").checkPut(put("b", "v").toBuilder().setLease(1).build()));
+    assertDenied(checkerFor("u").checkPut(put("b", "v").toBuilder().setLease(2).build()));
+    assertNull(checkerFor("u").checkPut(put("b", "v").toBuilder().setLease(99).build()));
+    assertNull(checkerFor("root").checkPut(put("b", "v").toBuilder().setLease(2).build()));
   }
 
   @Test
-  void leasesAreQuestionsOfTheirKeys() {
-    assertNull(as("u").leaseChange(1));
-    denied(as("u").leaseChange(2));
-    assertNull(as("u").leaseChange(99));
-    assertNull(as("u").leaseKeys(2));
-    assertNull(as("u").leaseKeys(3));
-    denied(as("u").leaseKeys(1));
-    assertNull(as("root").leaseChange(2));
-    assertNull(as("root").leaseKeys(1));
-    assertEquals(EtcdError.USER_EMPTY, as("").leaseChange(99));
-    assertEquals(EtcdError.USER_EMPTY, as("").leaseKeys(99));
+  void leaseAccessNeedsPermissionOnAttachedKeys() {
+    assertNull(checkerFor("u").checkLeaseWrite(1));
+    assertDenied(checkerFor("u").checkLeaseWrite(2));
+    assertNull(checkerFor("u").checkLeaseWrite(99));
+    assertNull(checkerFor("u").checkLeaseRead(2));
+    assertNull(checkerFor("u").checkLeaseRead(3));
+    assertDenied(checkerFor("u").checkLeaseRead(1));
+    assertNull(checkerFor("root").checkLeaseWrite(2));
+    assertNull(checkerFor("root").checkLeaseRead(1));
+    assertEquals(EtcdError.USER_EMPTY, checkerFor("").checkLeaseWrite(99));
+    assertEquals(EtcdError.USER_EMPTY, checkerFor("").checkLeaseRead(99));
   }
 
   @Test
-  void transactionsNeedAllOfBothBranchesAtEveryDepth() {
-    TxnRequest fine = txn(List.of(exists("a")), List.of(op(put("b", ""))), List.of(op(range("x"))));
-    assertNull(as("u").txn(fine));
-    List<TxnRequest> wrong = new ArrayList<>();
-    wrong.add(fine.toBuilder().addCompare(exists("c")).build());
-    wrong.add(
-        fine.toBuilder()
-            .addCompare(Compare.newBuilder(exists("a")).setRangeEnd(bytes(OPEN)).build())
+  void txnNeedsPermissionForBothBranchesAtEveryDepth() {
+    TxnRequest permitted =
+        txn(List.of(exists("a")), List.of(op(put("b", ""))), List.of(op(range("x"))));
+    assertNull(checkerFor("u").checkTxn(permitted));
+    List<TxnRequest> forbidden = new ArrayList<>();
+    forbidden.add(permitted.toBuilder().addCompare(exists("c")).build());
+    forbidden.add(
+        permitted.toBuilder()
+            .addCompare(Compare.newBuilder(exists("a")).setRangeEnd(bytes(OPEN_END)).build())
             .build());
-    wrong.add(fine.toBuilder().addSuccess(op(put("a", ""))).build());
-    wrong.add(fine.toBuilder().addFailure(op(put("a", ""))).build());
-    wrong.add(fine.toBuilder().addFailure(op(range("c"))).build());
-    wrong.add(fine.toBuilder().addSuccess(op(delete("b", OPEN))).build());
-    wrong.add(
-        fine.toBuilder().addSuccess(op(put("c", "").toBuilder().setPrevKv(true).build())).build());
-    wrong.add(
-        fine.toBuilder().addSuccess(op(put("b", "").toBuilder().setLease(2).build())).build());
-    for (TxnRequest request : List.copyOf(wrong)) {
-      wrong.add(txn(op(txn(op(request)))));
-      wrong.add(txn(List.of(), List.of(), List.of(op(request))));
+    forbidden.add(permitted.toBuilder().addSuccess(op(put("a", ""))).build());
+    forbidden.add(permitted.toBuilder().addFailure(op(put("a", ""))).build());
+    forbidden.add(permitted.toBuilder().addFailure(op(range("c"))).build());
+    forbidden.add(permitted.toBuilder().addSuccess(op(delete("b", OPEN_END))).build());
+    forbidden.add(
+        permitted.toBuilder()
+            .addSuccess(op(put("c", "").toBuilder().setPrevKv(true).build()))
+            .build());
+    forbidden.add(
+        permitted.toBuilder().addSuccess(op(put("b", "").toBuilder().setLease(2).build())).build());
+    for (TxnRequest request : List.copyOf(forbidden)) {
+      forbidden.add(txn(op(txn(op(request)))));
+      forbidden.add(txn(List.of(), List.of(), List.of(op(request))));
     }
-    for (TxnRequest request : wrong) {
-      denied(as("u").txn(request));
-      assertNull(as("root").txn(request));
-      assertEquals(EtcdError.USER_EMPTY, as("").txn(request));
+    for (TxnRequest request : forbidden) {
+      assertDenied(checkerFor("u").checkTxn(request));
+      assertNull(checkerFor("root").checkTxn(request));
+      assertEquals(EtcdError.USER_EMPTY, checkerFor("").checkTxn(request));
     }
   }
 
   /** It might be large, and goes through the log when it isn't a read. */
   @Test
-  void aTransactionOfNothingNeedsSomeUser() {
-    for (TxnRequest nothing : List.of(txn(), txn(op(txn())), txn(RequestOp.getDefaultInstance()))) {
-      assertEquals(EtcdError.USER_EMPTY, as("").txn(nothing));
-      assertNull(as("u").txn(nothing));
+  void emptyTxnNeedsAuthenticatedUser() {
+    for (TxnRequest emptyTxn :
+        List.of(txn(), txn(op(txn())), txn(RequestOp.getDefaultInstance()))) {
+      assertEquals(EtcdError.USER_EMPTY, checkerFor("").checkTxn(emptyTxn));
+      assertNull(checkerFor("u").checkTxn(emptyTxn));
     }
   }
 
   @Test
-  void oldCredentialsComeBeforeMissingRights() {
+  void oldAuthRevisionPrecedesPermissionDenied() {
     PermissionChecker old =
         new PermissionChecker(
-            machine.authority().state(), new AuthInfo("u", revision() - 1), LeaseKeyLookup.NONE);
-    assertEquals(EtcdError.AUTH_OLD_REVISION, old.range(range("a")));
-    assertEquals(EtcdError.AUTH_OLD_REVISION, old.range(range("zzz")));
-    denied(old.admin());
+            fixture.authStore().state(), new AuthInfo("u", revision() - 1), LeaseKeyLookup.NONE);
+    assertEquals(EtcdError.AUTH_OLD_REVISION, old.checkRange(range("a")));
+    assertEquals(EtcdError.AUTH_OLD_REVISION, old.checkRange(range("zzz")));
+    assertDenied(old.checkAdmin());
     PermissionChecker oldRoot =
         new PermissionChecker(
-            machine.authority().state(), new AuthInfo("root", revision() - 1), LeaseKeyLookup.NONE);
-    assertEquals(EtcdError.AUTH_OLD_REVISION, oldRoot.range(range("a")));
-    assertNull(oldRoot.admin(), "the role counts, not the revision");
+            fixture.authStore().state(), new AuthInfo("root", revision() - 1), LeaseKeyLookup.NONE);
+    assertEquals(EtcdError.AUTH_OLD_REVISION, oldRoot.checkRange(range("a")));
+    assertNull(oldRoot.checkAdmin(), "the role counts, not the revision");
   }
 
   /** A JWT outlives a restored backup that took the auth revision back. */
   @Test
-  void credentialsOfAnotherFutureReadNothing() {
+  void futureAuthRevisionCannotRead() {
     for (String user : List.of("u", "root")) {
       PermissionChecker ahead =
           new PermissionChecker(
-              machine.authority().state(), new AuthInfo(user, revision() + 1), LeaseKeyLookup.NONE);
-      assertEquals(EtcdError.AUTH_OLD_REVISION, ahead.range(range("a")));
-      assertEquals(EtcdError.AUTH_OLD_REVISION, ahead.read(bytes("b"), bytes("c")));
-      assertNull(ahead.write(bytes("b"), bytes("c")), "as in etcd");
+              fixture.authStore().state(), new AuthInfo(user, revision() + 1), LeaseKeyLookup.NONE);
+      assertEquals(EtcdError.AUTH_OLD_REVISION, ahead.checkRange(range("a")));
+      assertEquals(EtcdError.AUTH_OLD_REVISION, ahead.checkRead(bytes("b"), bytes("c")));
+      assertNull(ahead.checkWrite(bytes("b"), bytes("c")), "as in etcd");
     }
   }
 
   @Test
   void onlyTheRootRoleIsAdmin() {
-    assertNull(as("root").admin());
-    denied(as("u").admin());
-    denied(as("nobody").admin());
-    assertEquals(EtcdError.USER_EMPTY, as("").admin());
-    assertNull(as("u").known());
-    assertEquals(EtcdError.USER_EMPTY, as("").known());
-    assertNull(as("u").userGet("u"));
-    denied(as("u").userGet("root"));
-    assertEquals(EtcdError.USER_EMPTY, as("").userGet(""));
-    assertNull(as("u").roleGet("r"));
-    denied(as("u").roleGet("root"));
-    assertEquals(EtcdError.USER_EMPTY, as("").roleGet("r"));
+    assertNull(checkerFor("root").checkAdmin());
+    assertDenied(checkerFor("u").checkAdmin());
+    assertDenied(checkerFor("nobody").checkAdmin());
+    assertEquals(EtcdError.USER_EMPTY, checkerFor("").checkAdmin());
+    assertNull(checkerFor("u").checkAuthenticated());
+    assertEquals(EtcdError.USER_EMPTY, checkerFor("").checkAuthenticated());
+    assertNull(checkerFor("u").checkUserGet("u"));
+    assertDenied(checkerFor("u").checkUserGet("root"));
+    assertEquals(EtcdError.USER_EMPTY, checkerFor("").checkUserGet(""));
+    assertNull(checkerFor("u").checkRoleGet("r"));
+    assertDenied(checkerFor("u").checkRoleGet("root"));
+    assertEquals(EtcdError.USER_EMPTY, checkerFor("").checkRoleGet("r"));
   }
 
   @Test
-  void theLogDecidesUnderTheRightsOfItsOwnMoment() {
-    Command write = by("u", new Command.Put(put("b", "1")));
-    ok(write);
-    Command later = by("u", new Command.Put(put("b", "2")));
-    AppliedEntry entry = machine.apply(by("root", roleDelete("w")), later);
-    assertEquals(EtcdError.AUTH_OLD_REVISION, StateMachineFixture.error(entry.outcomes().get(1)));
-    assertEquals(
-        EtcdError.PERMISSION_DENIED, machine.refused(by("u", new Command.Put(put("b", "3")))));
-    assertEquals(EtcdError.USER_EMPTY, machine.refused(new Command.Put(put("b", "4"))));
-    assertEquals(EtcdError.PERMISSION_DENIED, machine.refused(by("u", TestAuthCommands.disable())));
-    assertEquals(EtcdError.USER_EMPTY, machine.refused(TestAuthCommands.disable()));
-    assertEquals(EtcdError.USER_EMPTY, machine.refused(enable()));
+  void permissionsAreCheckedAtApplyTime() {
+    Command write = asUser("u", new Command.Put(put("b", "1")));
+    applyOk(write);
+    Command later = asUser("u", new Command.Put(put("b", "2")));
+    AppliedEntry entry = fixture.apply(asUser("root", roleDelete("w")), later);
+    assertEquals(EtcdError.AUTH_OLD_REVISION, StateMachineFixture.error(entry.results().get(1)));
     assertEquals(
         EtcdError.PERMISSION_DENIED,
-        machine.refused(by("u", new Command.Compact(TestRequests.compact(1)))));
-    try (ReadView view = machine.store().view()) {
-      var pair = view.get(bytes("b"), 0);
-      assertEquals("1", pair == null ? null : pair.getValue().toStringUtf8());
+        fixture.applyExpectingError(asUser("u", new Command.Put(put("b", "3")))));
+    assertEquals(EtcdError.USER_EMPTY, fixture.applyExpectingError(new Command.Put(put("b", "4"))));
+    assertEquals(
+        EtcdError.PERMISSION_DENIED,
+        fixture.applyExpectingError(asUser("u", TestAuthCommands.disable())));
+    assertEquals(EtcdError.USER_EMPTY, fixture.applyExpectingError(TestAuthCommands.disable()));
+    assertEquals(EtcdError.USER_EMPTY, fixture.applyExpectingError(enable()));
+    assertEquals(
+        EtcdError.PERMISSION_DENIED,
+        fixture.applyExpectingError(asUser("u", new Command.Compact(TestRequests.compact(1)))));
+    try (ReadView view = fixture.store().view()) {
+      var kv = view.get(bytes("b"), 0);
+      assertEquals("1", kv == null ? null : kv.getValue().toStringUtf8());
     }
   }
 
   @Test
-  void enablingWithinAnEntryCountsFromTheNextCommandOn() {
-    ok(by("root", TestAuthCommands.disable()));
+  void authEnableAppliesToLaterCommandsOfSameEntry() {
+    applyOk(asUser("root", TestAuthCommands.disable()));
     AppliedEntry entry =
-        machine.apply(new Command.Put(put("k", "1")), enable(), new Command.Put(put("k", "2")));
+        fixture.apply(new Command.Put(put("k", "1")), enable(), new Command.Put(put("k", "2")));
     assertEquals(1, entry.batches().size());
-    assertEquals(EtcdError.USER_EMPTY, StateMachineFixture.error(entry.outcomes().get(2)));
+    assertEquals(EtcdError.USER_EMPTY, StateMachineFixture.error(entry.results().get(2)));
   }
 }

@@ -17,11 +17,11 @@ import org.junit.jupiter.api.Test;
 
 /** A second copy of a batch changes nothing and answers what the first one answered. */
 class ProposalDeduplicatorTest {
-  private final StateMachineFixture machine = new StateMachineFixture();
+  private final StateMachineFixture fixture = new StateMachineFixture();
 
   @AfterEach
   void close() {
-    machine.close();
+    fixture.close();
   }
 
   private static Command put(String key) {
@@ -29,50 +29,50 @@ class ProposalDeduplicatorTest {
   }
 
   @Test
-  void aSecondCopyAnswersAsTheFirst() {
+  void duplicateBatchReturnsOriginalResults() {
     BatchId id = new BatchId(9, 5, 1);
     List<Command> commands =
         List.of(put("a"), new Command.Compact(TestRequests.compact(99)), put("b"));
-    List<CommandResult> first = machine.applyAs(id, commands).outcomes();
+    List<CommandResult> first = fixture.applyWithId(id, commands).results();
     assertEquals(EtcdError.FUTURE_REV, StateMachineFixture.error(first.get(1)));
-    assertEquals(3, machine.store().revision());
+    assertEquals(3, fixture.store().revision());
     for (int copy = 0; copy < 2; copy++) {
-      AppliedEntry second = machine.applyAs(id, commands);
+      AppliedEntry second = fixture.applyWithId(id, commands);
       assertEquals(new AppliedEntry(id, first, List.of(), 0, LeaseChanges.NONE, false), second);
-      assertEquals(3, machine.store().revision());
-      assertEquals(machine.index(), machine.store().applied().index());
-      machine.reopen();
+      assertEquals(3, fixture.store().revision());
+      assertEquals(fixture.index(), fixture.store().applied().index());
+      fixture.reopen();
     }
-    try (ReadView view = machine.store().view()) {
-      assertEquals(Optional.of(first), ProposalDeduplicator.outcomes(view, id));
-      assertEquals(Optional.empty(), ProposalDeduplicator.outcomes(view, new BatchId(9, 5, 65)));
-      assertEquals(Optional.empty(), ProposalDeduplicator.outcomes(view, new BatchId(9, 4, 1)));
+    try (ReadView view = fixture.store().view()) {
+      assertEquals(Optional.of(first), ProposalDeduplicator.results(view, id));
+      assertEquals(Optional.empty(), ProposalDeduplicator.results(view, new BatchId(9, 5, 65)));
+      assertEquals(Optional.empty(), ProposalDeduplicator.results(view, new BatchId(9, 4, 1)));
     }
   }
 
   @Test
-  void largeOutcomesAreForgottenTheirBatchIsNot() {
+  void deduplicatesBatchWhoseResultsAreTooLargeToStore() {
     Command large = new Command.Put(TestRequests.put("k", "x".repeat(70_000)));
-    machine.applyAs(new BatchId(9, 5, 1), List.of(large));
-    Command telling =
+    fixture.applyWithId(new BatchId(9, 5, 1), List.of(large));
+    Command withPrevKv =
         new Command.Put(TestRequests.put("k", "y").toBuilder().setPrevKv(true).build());
     BatchId id = new BatchId(9, 5, 2);
-    assertEquals(1, machine.applyAs(id, List.of(telling)).outcomes().size());
-    assertEquals(AppliedEntry.skipped(id), machine.applyAs(id, List.of(telling)));
-    assertEquals(3, machine.store().revision());
-    try (ReadView view = machine.store().view()) {
-      assertEquals(Optional.of(List.of()), ProposalDeduplicator.outcomes(view, id));
+    assertEquals(1, fixture.applyWithId(id, List.of(withPrevKv)).results().size());
+    assertEquals(AppliedEntry.skipped(id), fixture.applyWithId(id, List.of(withPrevKv)));
+    assertEquals(3, fixture.store().revision());
+    try (ReadView view = fixture.store().view()) {
+      assertEquals(Optional.of(List.of()), ProposalDeduplicator.results(view, id));
     }
   }
 
   @Test
   void sequencesMayComeInAnyOrderWithinTheWindow() {
-    int size = ProposalDeduplicator.SIZE;
+    int size = ProposalDeduplicator.WINDOW_SIZE;
     assertEquals(2, revisionAfter(new BatchId(9, 5, 70)));
     assertEquals(3, revisionAfter(new BatchId(9, 5, 70 - size + 1)));
     assertEquals(3, revisionAfter(new BatchId(9, 5, 70 - size)), "too far behind");
     assertEquals(4, revisionAfter(new BatchId(9, 5, 50)));
-    machine.reopen();
+    fixture.reopen();
     assertEquals(4, revisionAfter(new BatchId(9, 5, 50)));
     assertEquals(4, revisionAfter(new BatchId(9, 5, 70 - size + 1)));
     assertEquals(4, revisionAfter(new BatchId(9, 5, 3)));
@@ -81,19 +81,19 @@ class ProposalDeduplicatorTest {
   }
 
   @Test
-  void aLaterRunEndsTheEarlierOneOfItsMemberOnly() {
+  void newIncarnationFencesOnlyItsOwnMember() {
     assertEquals(2, revisionAfter(new BatchId(9, 5, 1)));
     assertEquals(3, revisionAfter(new BatchId(8, 5, 1)));
     assertEquals(4, revisionAfter(new BatchId(9, 6, 1)), "a restart is no duplicate");
     assertEquals(4, revisionAfter(new BatchId(9, 5, 2)), "a late batch of the finished run");
-    machine.reopen();
+    fixture.reopen();
     assertEquals(4, revisionAfter(new BatchId(9, 5, 3)));
     assertEquals(5, revisionAfter(new BatchId(8, 5, 2)));
     assertEquals(6, revisionAfter(new BatchId(9, 6, 2)));
   }
 
   @Test
-  void whatIsSentOnceIsNotRemembered() {
+  void negativeSequencesAreNotDeduplicated() {
     assertEquals(2, revisionAfter(new BatchId(9, 5, 1)));
     assertEquals(3, revisionAfter(new BatchId(9, 5, -1)));
     assertEquals(4, revisionAfter(new BatchId(9, 5, -1)));
@@ -102,11 +102,11 @@ class ProposalDeduplicatorTest {
   }
 
   @Test
-  void outcomesKeepTheirBytes() {
+  void storedResultsRoundTrip() {
     BatchId id = new BatchId(9, 5, 1);
-    machine.applyAs(id, List.of(put("a"), new Command.Compact(TestRequests.compact(9))));
-    try (ReadView view = machine.store().view()) {
-      List<CommandResult> found = ProposalDeduplicator.outcomes(view, id).orElseThrow();
+    fixture.applyWithId(id, List.of(put("a"), new Command.Compact(TestRequests.compact(9))));
+    try (ReadView view = fixture.store().view()) {
+      List<CommandResult> found = ProposalDeduplicator.results(view, id).orElseThrow();
       assertEquals(
           List.of(
               new CommandResult.Success(ByteString.fromHex("0a021802"), 2),
@@ -116,7 +116,7 @@ class ProposalDeduplicatorTest {
   }
 
   private long revisionAfter(BatchId id) {
-    machine.applyAs(id, List.of(put("k")));
-    return machine.store().revision();
+    fixture.applyWithId(id, List.of(put("k")));
+    return fixture.store().revision();
   }
 }

@@ -26,77 +26,79 @@ final class ReplicasSimulationTest {
 
   @Test
   @Tag("simulation")
-  void everyEntryDoesTheSameEverywhere() {
-    play(Integer.getInteger("replicas.seeds", 10));
+  void replicasApplyEveryEntryIdentically() {
+    simulate(Integer.getInteger("replicas.seeds", 10));
   }
 
   @Test
   @Tag("long")
-  void everyEntryDoesTheSameEverywhereForAMillionSteps() {
-    play(500);
+  void replicasApplyEveryEntryIdenticallyForAMillionSteps() {
+    simulate(500);
   }
 
-  private void play(int seeds) {
-    Long only = Long.getLong("replicas.seed");
-    long[] met = new long[3];
-    for (long seed = only == null ? 1 : only; seed <= (only == null ? seeds : only); seed++) {
+  private void simulate(int seeds) {
+    Long fixedSeed = Long.getLong("replicas.seed");
+    long[] coverage = new long[3];
+    for (long seed = fixedSeed == null ? 1 : fixedSeed;
+        seed <= (fixedSeed == null ? seeds : fixedSeed);
+        seed++) {
       long current = seed;
-      JqwikSession.run(() -> play(current, met));
+      JqwikSession.run(() -> simulate(current, coverage));
     }
     assertTrue(
-        only != null || (met[0] > 0 && met[1] > 0 && met[2] > 0),
+        fixedSeed != null || (coverage[0] > 0 && coverage[1] > 0 && coverage[2] > 0),
         "a simulation without replayed entries, installs or batches that come again");
   }
 
-  private void play(long seed, long[] met) {
+  private void simulate(long seed, long[] coverage) {
     Random random = new Random(seed);
     SimulatedLog log = new SimulatedLog(random, random.nextBoolean());
     List<SimulatedReplica> replicas = new ArrayList<>();
     try {
       for (int i = 0; i < REPLICAS; i++) {
-        Path place = directory.resolve(seed + "-" + i);
-        assertTrue(place.toFile().mkdir());
-        replicas.add(new SimulatedReplica(place, log));
+        Path replicaDir = directory.resolve(seed + "-" + i);
+        assertTrue(replicaDir.toFile().mkdir());
+        replicas.add(new SimulatedReplica(replicaDir, log));
       }
       for (int step = 0; step < STEPS; step++) {
         step(random, log, replicas);
       }
       replicas.forEach(SimulatedReplica::applyAll);
-      replicas.forEach(SimulatedReplica::look);
+      replicas.forEach(SimulatedReplica::verifyState);
       replicas.forEach(SimulatedReplica::crash);
       replicas.forEach(SimulatedReplica::applyAll);
-      replicas.forEach(SimulatedReplica::look);
-    } catch (AssertionError | RuntimeException broken) {
-      throw new AssertionError("-Dreplicas.seed=" + seed, broken);
+      replicas.forEach(SimulatedReplica::verifyState);
+    } catch (AssertionError | RuntimeException failure) {
+      throw new AssertionError("-Dreplicas.seed=" + seed, failure);
     } finally {
       replicas.forEach(SimulatedReplica::close);
     }
     for (SimulatedReplica replica : replicas) {
-      met[0] += replica.replayed();
-      met[1] += replica.installs();
+      coverage[0] += replica.replayed();
+      coverage[1] += replica.snapshotInstalls();
     }
-    met[2] += log.repeats();
+    coverage[2] += log.duplicates();
   }
 
   private static void step(Random random, SimulatedLog log, List<SimulatedReplica> replicas) {
-    SimulatedReplica one = replicas.get(random.nextInt(REPLICAS));
-    int dice = random.nextInt(1_000);
-    if (dice < 450) {
+    SimulatedReplica replica = replicas.get(random.nextInt(REPLICAS));
+    int roll = random.nextInt(1_000);
+    if (roll < 450) {
       log.append();
-    } else if (dice < 900) {
-      one.apply(1 + random.nextInt(6));
-    } else if (dice < 940) {
-      one.look();
-    } else if (dice < 960) {
-      one.applyOld(random.nextInt((int) log.size() + 1));
-    } else if (dice < 980) {
-      one.flush();
-    } else if (dice < 990) {
-      one.crash();
-    } else if (dice < 993) {
-      one.restart();
+    } else if (roll < 900) {
+      replica.apply(1 + random.nextInt(6));
+    } else if (roll < 940) {
+      replica.verifyState();
+    } else if (roll < 960) {
+      replica.reapply(random.nextInt((int) log.size() + 1));
+    } else if (roll < 980) {
+      replica.flush();
+    } else if (roll < 990) {
+      replica.crash();
+    } else if (roll < 993) {
+      replica.restart();
     } else {
-      one.install(replicas.get(random.nextInt(REPLICAS)));
+      replica.installSnapshotFrom(replicas.get(random.nextInt(REPLICAS)));
     }
   }
 }

@@ -24,16 +24,16 @@ import org.jspecify.annotations.Nullable;
  */
 final class SimulatedLog {
   /** A batch in doubt comes again soon, or never. */
-  private static final int AGAIN_WITHIN = 30;
+  private static final int DUPLICATE_WINDOW = 30;
 
   /**
    * @param bytes null for an entry of the log's own
-   * @param outcomes as the model has them; null for a command that it doesn't know
+   * @param results as the model has them; null for a command that it doesn't know
    * @param changes of each revision that the entry makes; null without a model
    */
   private record ExpectedEntry(
       @Nullable ByteString bytes,
-      List<@Nullable CommandResult> outcomes,
+      List<@Nullable CommandResult> results,
       @Nullable List<List<Change>> changes) {}
 
   private final Random random;
@@ -42,16 +42,16 @@ final class SimulatedLog {
   private final List<ExpectedEntry> entries = new ArrayList<>();
   private final Map<Long, AppliedEntry> applied = new HashMap<>();
   private final Map<Long, List<Object>> states = new HashMap<>();
-  private long repeats;
+  private long duplicates;
 
   /**
-   * @param forbidding whether there are alarms and users that forbid what others ask for; the model
-   *     knows of neither
+   * @param withAuthAndAlarms whether there are alarms and users that forbid what others ask for;
+   *     the model knows of neither
    */
-  SimulatedLog(Random random, boolean forbidding) {
+  SimulatedLog(Random random, boolean withAuthAndAlarms) {
     this.random = random;
     this.commands = new RandomCommands(random);
-    this.model = forbidding ? null : new ReferenceStateMachine();
+    this.model = withAuthAndAlarms ? null : new ReferenceStateMachine();
   }
 
   long size() {
@@ -59,8 +59,8 @@ final class SimulatedLog {
   }
 
   /** Entries that came a second time. */
-  long repeats() {
-    return repeats;
+  long duplicates() {
+    return duplicates;
   }
 
   /** The bytes of an entry; null for one without commands. */
@@ -69,63 +69,65 @@ final class SimulatedLog {
   }
 
   void append() {
-    int dice = random.nextInt(100);
-    if (dice < 5) {
+    int roll = random.nextInt(100);
+    if (roll < 5) {
       entries.add(new ExpectedEntry(null, List.of(), List.of()));
-    } else if (dice < 12 && !entries.isEmpty()) {
-      appendAgain();
+    } else if (roll < 12 && !entries.isEmpty()) {
+      appendDuplicate();
     } else {
       appendNew();
     }
   }
 
-  private void appendAgain() {
-    int back = 1 + random.nextInt(Math.min(AGAIN_WITHIN, entries.size()));
+  private void appendDuplicate() {
+    int back = 1 + random.nextInt(Math.min(DUPLICATE_WINDOW, entries.size()));
     ByteString bytes = entries.get(entries.size() - back).bytes();
     entries.add(new ExpectedEntry(bytes, List.of(), List.of()));
-    repeats++;
+    duplicates++;
   }
 
   private void appendNew() {
     List<ByteString> encoded = new ArrayList<>();
-    List<@Nullable CommandResult> outcomes = new ArrayList<>();
+    List<@Nullable CommandResult> results = new ArrayList<>();
     long before = model == null ? 0 : model.revision();
     for (int i = 1 + random.nextInt(4); i > 0; i--) {
-      int dice = random.nextInt(10);
-      if (dice < 7) {
-        Command command = commands.plain();
-        encoded.add(command.encoded());
-        outcomes.add(model == null ? null : model.apply(command));
+      int roll = random.nextInt(10);
+      if (roll < 7) {
+        Command command = commands.nextKvOrLeaseCommand();
+        encoded.add(command.encode());
+        results.add(model == null ? null : model.apply(command));
       } else {
-        boolean forbidding = model == null && dice == 9;
-        Command command = forbidding ? commands.forbidding() : commands.beside();
-        encoded.add(command.encoded());
-        outcomes.add(null);
+        boolean withAuthAndAlarms = model == null && roll == 9;
+        Command command =
+            withAuthAndAlarms ? commands.nextAuthOrAlarmCommand() : commands.nextMetadataCommand();
+        encoded.add(command.encode());
+        results.add(null);
       }
     }
     BatchId id = new BatchId(1, 1, entries.size());
     entries.add(
         new ExpectedEntry(
             EntryCodec.encode(id, encoded),
-            outcomes,
+            results,
             model == null ? null : List.copyOf(model.eventsAfter(before).values())));
   }
 
   /** Compares what an entry did with what it has to do, and did elsewhere. */
-  void check(long index, AppliedEntry done) {
-    ExpectedEntry entry = entries.get((int) index);
-    if (entry.changes() != null) {
-      assertEquals(entry.changes(), done.batches().stream().map(RevisionBatch::changes).toList());
+  void check(long index, AppliedEntry actual) {
+    ExpectedEntry expectedEntry = entries.get((int) index);
+    if (expectedEntry.changes() != null) {
+      assertEquals(
+          expectedEntry.changes(), actual.batches().stream().map(RevisionBatch::changes).toList());
     }
-    for (int i = 0; i < entry.outcomes().size(); i++) {
-      CommandResult expected = entry.outcomes().get(i);
+    for (int i = 0; i < expectedEntry.results().size(); i++) {
+      CommandResult expected = expectedEntry.results().get(i);
       if (expected != null) {
-        assertEquals(expected, done.outcomes().get(i));
+        assertEquals(expected, actual.results().get(i));
       }
     }
-    AppliedEntry first = applied.putIfAbsent(index, done);
+    AppliedEntry first = applied.putIfAbsent(index, actual);
     if (first != null) {
-      assertEquals(first, done, "not as on the replica that was first");
+      assertEquals(first, actual, "not as on the replica that was first");
     }
   }
 

@@ -23,39 +23,39 @@ import java.util.TreeMap;
 final class SimulatedReplica implements AutoCloseable {
   private final Path directory;
   private final SimulatedLog log;
-  private AuthStore authority = new AuthStore();
+  private AuthStore authStore = new AuthStore();
   private MvccStore store;
-  private KvStateMachine machine;
-  private int copies;
+  private KvStateMachine stateMachine;
+  private int snapshotInstalls;
   private long replayed;
 
   SimulatedReplica(Path directory, SimulatedLog log) {
     this.directory = directory;
     this.log = log;
-    this.store = newestCopy();
-    this.machine = new KvStateMachine(store, StateMachineFixture.GENESIS, authority);
+    this.store = openStore();
+    this.stateMachine = new KvStateMachine(store, StateMachineFixture.INITIAL_CLUSTER, authStore);
   }
 
-  private Path place() {
-    return directory.resolve(Integer.toString(copies));
+  private Path storeDir() {
+    return directory.resolve(Integer.toString(snapshotInstalls));
   }
 
-  private MvccStore newestCopy() {
-    return MvccStore.open(place(), MvccLimits.defaults());
+  private MvccStore openStore() {
+    return MvccStore.open(storeDir(), MvccLimits.defaults());
   }
 
-  private long next() {
+  private long nextIndex() {
     return store.applied().index() + 1;
   }
 
   /** Applies so many entries, or what there is. */
   void apply(int entries) {
-    for (long index = next(); index < log.size() && entries > 0; index++, entries--) {
+    for (long index = nextIndex(); index < log.size() && entries > 0; index++, entries--) {
       ByteString bytes = log.bytes(index);
       if (bytes == null) {
-        machine.advance(1, index);
+        stateMachine.advance(1, index);
       } else {
-        log.check(index, machine.apply(1, index, bytes));
+        log.check(index, stateMachine.apply(1, index, bytes));
       }
       assertEquals(index, store.applied().index());
     }
@@ -66,11 +66,11 @@ final class SimulatedReplica implements AutoCloseable {
   }
 
   /** An entry that is in the store already leaves no trace, however old it is. */
-  void applyOld(long index) {
-    ByteString bytes = index < next() ? log.bytes(index) : null;
+  void reapply(long index) {
+    ByteString bytes = index < nextIndex() ? log.bytes(index) : null;
     if (bytes != null) {
       List<Object> before = state();
-      assertEquals(List.of(), machine.apply(1, index, bytes).batches());
+      assertEquals(List.of(), stateMachine.apply(1, index, bytes).batches());
       assertEquals(before, state());
     }
   }
@@ -81,41 +81,41 @@ final class SimulatedReplica implements AutoCloseable {
 
   /** As SIGKILL leaves it; the log has the rest. */
   void crash() {
-    long before = next();
+    long before = nextIndex();
     store.closeWithoutFlush();
     open();
-    replayed += before - next();
+    replayed += before - nextIndex();
   }
 
   void restart() {
-    long before = next();
+    long before = nextIndex();
     store.close();
     open();
-    assertEquals(before, next(), "lost by a clean stop");
+    assertEquals(before, nextIndex(), "lost by a clean stop");
   }
 
   private void open() {
-    store = newestCopy();
-    authority = new AuthStore();
-    machine = new KvStateMachine(store, StateMachineFixture.GENESIS, authority);
+    store = openStore();
+    authStore = new AuthStore();
+    stateMachine = new KvStateMachine(store, StateMachineFixture.INITIAL_CLUSTER, authStore);
   }
 
   /** Goes on with a copy of another one's data, if that one is ahead. */
-  void install(SimulatedReplica other) {
-    if (other.next() <= next()) {
+  void installSnapshotFrom(SimulatedReplica other) {
+    if (other.nextIndex() <= nextIndex()) {
       return;
     }
-    copies++;
-    other.store.checkpoint(place());
+    snapshotInstalls++;
+    other.store.checkpoint(storeDir());
     MvccStore old = store;
-    store = newestCopy();
-    machine = new KvStateMachine(store, StateMachineFixture.GENESIS, authority);
+    store = openStore();
+    stateMachine = new KvStateMachine(store, StateMachineFixture.INITIAL_CLUSTER, authStore);
     old.close();
-    look();
+    verifyState();
   }
 
-  int installs() {
-    return copies;
+  int snapshotInstalls() {
+    return snapshotInstalls;
   }
 
   /** Entries that crashes had applied again. */
@@ -124,9 +124,9 @@ final class SimulatedReplica implements AutoCloseable {
   }
 
   /** Compares all that this replica holds with what others held at the same place. */
-  void look() {
-    if (next() > 0) {
-      log.checkState(next() - 1, state());
+  void verifyState() {
+    if (nextIndex() > 0) {
+      log.checkState(nextIndex() - 1, state());
     }
   }
 
@@ -135,15 +135,15 @@ final class SimulatedReplica implements AutoCloseable {
     try (ReadView view = store.view()) {
       KvHash digest = view.hash(view.revision());
       state.addAll(List.of(digest.revision(), digest.compactRevision(), digest.hash()));
-      for (SystemTable table : SystemTable.values()) {
-        view.tableScan(table, (key, row) -> state.add(key.concat(row)));
+      for (SystemTable systemTable : SystemTable.values()) {
+        view.tableScan(systemTable, (key, row) -> state.add(key.concat(row)));
       }
     }
-    state.add(machine.alarms().all());
-    state.add(machine.downgrade());
-    state.add(machine.leases().clock());
+    state.add(stateMachine.alarms().all());
+    state.add(stateMachine.downgradeInfo());
+    state.add(stateMachine.leases().clock());
     Map<Long, Lease> leases = new TreeMap<>(); // in memory they are in no order
-    machine.leases().forEach(leases::put);
+    stateMachine.leases().forEach(leases::put);
     state.add(leases);
     return state;
   }

@@ -36,7 +36,7 @@ import java.util.stream.Stream;
 
 /** A machine over a real store in a directory of its own, fed one entry after the other. */
 final class StateMachineFixture implements AutoCloseable {
-  static final InitialCluster GENESIS =
+  static final InitialCluster INITIAL_CLUSTER =
       new InitialCluster(
           0xc1L,
           List.of(
@@ -45,9 +45,9 @@ final class StateMachineFixture implements AutoCloseable {
 
   private final Path directory;
   private final List<RevisionBatch> published = new ArrayList<>();
-  private final AuthStore authority = new AuthStore();
+  private final AuthStore authStore = new AuthStore();
   private MvccStore store;
-  private KvStateMachine machine;
+  private KvStateMachine stateMachine;
   private long index = -1;
 
   StateMachineFixture() {
@@ -57,19 +57,19 @@ final class StateMachineFixture implements AutoCloseable {
       throw new UncheckedIOException(e);
     }
     store = MvccStore.open(directory, MvccLimits.defaults());
-    machine = new KvStateMachine(store, GENESIS, authority);
+    stateMachine = new KvStateMachine(store, INITIAL_CLUSTER, authStore);
   }
 
   MvccStore store() {
     return store;
   }
 
-  AuthStore authority() {
-    return authority;
+  AuthStore authStore() {
+    return authStore;
   }
 
-  KvStateMachine commands() {
-    return machine;
+  KvStateMachine stateMachine() {
+    return stateMachine;
   }
 
   long index() {
@@ -85,7 +85,7 @@ final class StateMachineFixture implements AutoCloseable {
   void reopen() {
     store.close();
     store = MvccStore.open(directory, MvccLimits.defaults());
-    machine = new KvStateMachine(store, GENESIS, authority);
+    stateMachine = new KvStateMachine(store, INITIAL_CLUSTER, authStore);
   }
 
   AppliedEntry apply(Command... commands) {
@@ -93,27 +93,27 @@ final class StateMachineFixture implements AutoCloseable {
   }
 
   AppliedEntry apply(List<Command> commands) {
-    AppliedEntry applied = applyAs(new BatchId(1, 2, index + 1), commands);
-    assertEquals(commands.size(), applied.outcomes().size());
+    AppliedEntry applied = applyWithId(new BatchId(1, 2, index + 1), commands);
+    assertEquals(commands.size(), applied.results().size());
     return applied;
   }
 
-  AppliedEntry applyAs(BatchId id, List<Command> commands) {
+  AppliedEntry applyWithId(BatchId id, List<Command> commands) {
     index++;
     AppliedEntry applied =
-        machine.apply(
-            1, index, EntryCodec.encode(id, commands.stream().map(Command::encoded).toList()));
+        stateMachine.apply(
+            1, index, EntryCodec.encode(id, commands.stream().map(Command::encode).toList()));
     published.addAll(applied.batches());
     return applied;
   }
 
   void advance() {
     index++;
-    machine.advance(1, index);
+    stateMachine.advance(1, index);
   }
 
   /** Writes an entry past the commands, as restoring a backup may leave it. */
-  void write(Consumer<WriteTxn> rows) {
+  void writeDirectly(Consumer<WriteTxn> rows) {
     index++;
     try (WriteTxn batch = store.begin(1, index)) {
       rows.accept(batch);
@@ -122,8 +122,8 @@ final class StateMachineFixture implements AutoCloseable {
     }
   }
 
-  private CommandResult one(Command command) {
-    return apply(command).outcomes().get(0);
+  private CommandResult applyOne(Command command) {
+    return apply(command).results().get(0);
   }
 
   PutResponse put(String key, String value) {
@@ -131,37 +131,38 @@ final class StateMachineFixture implements AutoCloseable {
   }
 
   PutResponse put(PutRequest request) {
-    return parse(one(new Command.Put(request)), PutResponse::parseFrom);
+    return parse(applyOne(new Command.Put(request)), PutResponse::parseFrom);
   }
 
   DeleteRangeResponse delete(DeleteRangeRequest request) {
-    return parse(one(new Command.DeleteRange(request)), DeleteRangeResponse::parseFrom);
+    return parse(applyOne(new Command.DeleteRange(request)), DeleteRangeResponse::parseFrom);
   }
 
   TxnResponse txn(TxnRequest request) {
-    return parse(one(new Command.Txn(request)), TxnResponse::parseFrom);
+    return parse(applyOne(new Command.Txn(request)), TxnResponse::parseFrom);
   }
 
   CompactionResponse compact(long revision) {
     return parse(
-        one(new Command.Compact(TestRequests.compact(revision))), CompactionResponse::parseFrom);
+        applyOne(new Command.Compact(TestRequests.compact(revision))),
+        CompactionResponse::parseFrom);
   }
 
   /** The error of a command that must be refused without a trace. */
-  EtcdError refused(Command command) {
+  EtcdError applyExpectingError(Command command) {
     long before = store.revision();
     AppliedEntry applied = apply(command);
     assertEquals(List.of(), applied.batches());
     assertEquals(before, store.revision());
-    return error(applied.outcomes().get(0));
+    return error(applied.results().get(0));
   }
 
-  static EtcdError error(CommandResult outcome) {
-    return outcome.on(
+  static EtcdError error(CommandResult result) {
+    return result.accept(
         new CommandResult.Visitor<>() {
           @Override
-          public EtcdError done(CommandResult.Success done) {
-            throw new AssertionError("not refused: " + done);
+          public EtcdError success(CommandResult.Success success) {
+            throw new AssertionError("not refused: " + success);
           }
 
           @Override
@@ -171,13 +172,13 @@ final class StateMachineFixture implements AutoCloseable {
         });
   }
 
-  static <T> T parse(CommandResult outcome, Parser<T> parser) {
-    return outcome.on(
+  static <T> T parse(CommandResult result, Parser<T> parser) {
+    return result.accept(
         new CommandResult.Visitor<>() {
           @Override
-          public T done(CommandResult.Success done) {
+          public T success(CommandResult.Success success) {
             try {
-              return parser.parse(done.response());
+              return parser.parse(success.response());
             } catch (InvalidProtocolBufferException e) {
               throw new AssertionError("unreadable response", e);
             }

@@ -1,6 +1,6 @@
 package io.tidemark.statemachine;
 
-import static io.tidemark.statemachine.testing.TestRequests.OPEN;
+import static io.tidemark.statemachine.testing.TestRequests.OPEN_END;
 import static io.tidemark.statemachine.testing.TestRequests.absent;
 import static io.tidemark.statemachine.testing.TestRequests.bytes;
 import static io.tidemark.statemachine.testing.TestRequests.delete;
@@ -35,11 +35,11 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
 final class TxnApplyTest {
-  private final StateMachineFixture machine = new StateMachineFixture();
+  private final StateMachineFixture fixture = new StateMachineFixture();
 
   @AfterEach
   void close() {
-    machine.close();
+    fixture.close();
   }
 
   private static ResponseHeader header(long revision) {
@@ -61,86 +61,86 @@ final class TxnApplyTest {
 
   private static List<String> values(ResponseOp op) {
     return op.getResponseRange().getKvsList().stream()
-        .map(pair -> pair.getValue().toStringUtf8())
+        .map(kv -> kv.getValue().toStringUtf8())
         .toList();
   }
 
-  private EtcdError refused(TxnRequest request) {
-    return machine.refused(new Command.Txn(request));
+  private EtcdError txnError(TxnRequest request) {
+    return fixture.applyExpectingError(new Command.Txn(request));
   }
 
   /** Every member would have them all in memory, and the log repeats what fails. */
   @Test
-  void moreThanAnAnswerMayHoldIsRefusedBeforeAnythingIsWritten() {
-    machine.put("large", "v".repeat(1 << 20));
+  void rejectsOversizedResponseBeforeWriting() {
+    fixture.put("large", "v".repeat(1 << 20));
     List<RequestOp> reads = new ArrayList<>(List.of(op(put("k", "1"))));
     reads.addAll(Collections.nCopies(70, op(range("large"))));
-    assertEquals(EtcdError.REQUEST_TOO_LARGE, refused(txn(reads.toArray(RequestOp[]::new))));
+    assertEquals(EtcdError.REQUEST_TOO_LARGE, txnError(txn(reads.toArray(RequestOp[]::new))));
     List<RequestOp> readsBack = new ArrayList<>(List.of(op(put("k", "v".repeat(1 << 20)))));
     readsBack.addAll(Collections.nCopies(70, op(range("k"))));
-    assertEquals(EtcdError.REQUEST_TOO_LARGE, refused(txn(readsBack.toArray(RequestOp[]::new))));
-    assertEquals(2, machine.store().revision());
+    assertEquals(EtcdError.REQUEST_TOO_LARGE, txnError(txn(readsBack.toArray(RequestOp[]::new))));
+    assertEquals(2, fixture.store().revision());
   }
 
   /** Sorting by value holds all values, also those that aren't shown. */
   @Test
-  void moreThanCanBeSortedIsRefusedBeforeAnythingIsWritten() {
+  void rejectsOversizedSortBeforeWriting() {
     for (int key = 0; key < 50; key++) {
-      machine.put("large" + key, "v".repeat(1_400_000));
+      fixture.put("large" + key, "v".repeat(1_400_000));
     }
     RangeRequest byValue =
-        range("large", OPEN).toBuilder()
+        range("large", OPEN_END).toBuilder()
             .setKeysOnly(true)
             .setSortTarget(RangeRequest.SortTarget.VALUE)
             .build();
-    assertEquals(EtcdError.REQUEST_TOO_LARGE, refused(txn(op(put("k", "1")), op(byValue))));
-    assertEquals(51, machine.store().revision());
+    assertEquals(EtcdError.REQUEST_TOO_LARGE, txnError(txn(op(put("k", "1")), op(byValue))));
+    assertEquals(51, fixture.store().revision());
   }
 
   /** All answers of an entry are kept until it is committed. */
   @Test
-  void previousPairsOfOneEntryAreBoundedTogether() {
+  void prevKvsOfOneEntryShareResponseBudget() {
     String large = "v".repeat(1 << 20);
-    machine.put("k", large);
+    fixture.put("k", large);
     PutRequest request = put("k", large).toBuilder().setPrevKv(true).build();
-    List<CommandResult> outcomes =
-        machine.apply(Collections.nCopies(66, new Command.Put(request))).outcomes();
-    assertEquals(66, machine.store().revision());
+    List<CommandResult> results =
+        fixture.apply(Collections.nCopies(66, new Command.Put(request))).results();
+    assertEquals(66, fixture.store().revision());
     for (int i = 0; i < 64; i++) {
-      assertEquals(i + 3, ((CommandResult.Success) outcomes.get(i)).revision());
+      assertEquals(i + 3, ((CommandResult.Success) results.get(i)).revision());
     }
-    assertEquals(EtcdError.TOO_MANY_REQUESTS, StateMachineFixture.error(outcomes.get(64)));
-    assertEquals(EtcdError.TOO_MANY_REQUESTS, StateMachineFixture.error(outcomes.get(65)));
+    assertEquals(EtcdError.TOO_MANY_REQUESTS, StateMachineFixture.error(results.get(64)));
+    assertEquals(EtcdError.TOO_MANY_REQUESTS, StateMachineFixture.error(results.get(65)));
   }
 
   @Test
   void createIfAbsent() {
     TxnRequest create =
         txn(List.of(absent("k")), List.of(op(put("k", "1"))), List.of(op(range("k"))));
-    TxnResponse created = machine.txn(create);
+    TxnResponse created = fixture.txn(create);
     assertTrue(created.getSucceeded());
     assertEquals(header(2), created.getHeader());
     assertEquals(List.of(2L), revisions(created));
-    TxnResponse lost = machine.txn(create);
+    TxnResponse lost = fixture.txn(create);
     assertFalse(lost.getSucceeded());
     assertEquals(header(2), lost.getHeader());
     assertEquals(List.of("1"), values(lost.getResponses(0)));
-    assertEquals(2, machine.store().revision());
+    assertEquals(2, fixture.store().revision());
   }
 
   @Test
   void anEmptyTransactionChangesNothing() {
     assertEquals(
         TxnResponse.newBuilder().setHeader(header(1)).setSucceeded(true).build(),
-        machine.txn(txn()));
-    assertEquals(List.of(), machine.published());
-    assertEquals(header(2), machine.put("k", "v").getHeader());
+        fixture.txn(txn()));
+    assertEquals(List.of(), fixture.published());
+    assertEquals(header(2), fixture.put("k", "v").getHeader());
   }
 
   @Test
-  void operationsTellTheRevisionTheyLeaveBehind() {
+  void eachOperationReportsRevisionAfterIt() {
     TxnResponse response =
-        machine.txn(
+        fixture.txn(
             txn(
                 op(range("k")),
                 op(delete("x")),
@@ -153,16 +153,16 @@ final class TxnApplyTest {
 
   @Test
   void readsSeeEarlierWritesAndPastRevisionsDoNot() {
-    machine.put("a", "old");
+    fixture.put("a", "old");
     TxnResponse response =
-        machine.txn(
+        fixture.txn(
             txn(
-                op(range("a", OPEN)),
+                op(range("a", OPEN_END)),
                 op(put("a", "new")),
                 op(put("b", "new")),
-                op(range("a", OPEN)),
+                op(range("a", OPEN_END)),
                 op(rangeAt("a", 2)),
-                op(delete("c", OPEN)),
+                op(delete("c", OPEN_END)),
                 op(range("a").toBuilder().setRevision(-1).build())));
     assertEquals(List.of("old"), values(response.getResponses(0)));
     assertEquals(List.of("new", "new"), values(response.getResponses(3)));
@@ -174,7 +174,7 @@ final class TxnApplyTest {
 
   @Test
   void nestedHeadersArePresentAndEmpty() {
-    TxnResponse response = machine.txn(txn(op(txn(op(put("k", "1")), op(txn())))));
+    TxnResponse response = fixture.txn(txn(op(txn(op(put("k", "1")), op(txn())))));
     TxnResponse nested = response.getResponses(0).getResponseTxn();
     assertTrue(nested.hasHeader());
     assertEquals(ResponseHeader.getDefaultInstance(), nested.getHeader());
@@ -185,9 +185,9 @@ final class TxnApplyTest {
   }
 
   @Test
-  void everyCompareIsJudgedBeforeTheFirstWrite() {
+  void allComparesAreEvaluatedBeforeFirstWrite() {
     TxnResponse response =
-        machine.txn(
+        fixture.txn(
             txn(
                 op(put("k", "1")),
                 op(
@@ -198,82 +198,85 @@ final class TxnApplyTest {
     assertFalse(response.getResponses(1).getResponseTxn().getSucceeded());
     assertEquals(
         List.of("k", "else"),
-        machine.published().get(0).changes().stream()
+        fixture.published().get(0).changes().stream()
             .map(change -> change.current().getKey().toStringUtf8())
             .toList());
   }
 
   @Test
-  void aRefusalInTheChosenPathUndoesEverything() {
-    machine.put("k", "1");
-    machine.put("k", "2");
-    machine.compact(3);
+  void errorInChosenBranchRejectsWholeTxn() {
+    fixture.put("k", "1");
+    fixture.put("k", "2");
+    fixture.compact(3);
     PutRequest leased = put("n", "").toBuilder().setLease(4).build();
-    PutRequest keeps = put("n", "").toBuilder().setIgnoreValue(true).build();
-    assertEquals(EtcdError.LEASE_NOT_FOUND, refused(txn(op(put("w", "")), op(leased))));
-    assertEquals(EtcdError.KEY_NOT_FOUND, refused(txn(op(put("w", "")), op(keeps))));
-    assertEquals(EtcdError.COMPACTED, refused(txn(op(put("w", "")), op(rangeAt("k", 2)))));
-    assertEquals(EtcdError.COMPACTED, refused(txn(op(put("w", "")), op(rangeAt("k", -1)))));
-    assertEquals(EtcdError.FUTURE_REV, refused(txn(op(put("w", "")), op(rangeAt("k", 4)))));
-    assertEquals(EtcdError.COMPACTED, refused(txn(op(put("w", "")), op(txn(op(rangeAt("k", 2)))))));
-    assertEquals(EtcdError.COMPACTED, refused(txn(op(rangeAt("k", 2)))), "also if it only reads");
+    PutRequest ignoreValuePut = put("n", "").toBuilder().setIgnoreValue(true).build();
+    assertEquals(EtcdError.LEASE_NOT_FOUND, txnError(txn(op(put("w", "")), op(leased))));
+    assertEquals(EtcdError.KEY_NOT_FOUND, txnError(txn(op(put("w", "")), op(ignoreValuePut))));
+    assertEquals(EtcdError.COMPACTED, txnError(txn(op(put("w", "")), op(rangeAt("k", 2)))));
+    assertEquals(EtcdError.COMPACTED, txnError(txn(op(put("w", "")), op(rangeAt("k", -1)))));
+    assertEquals(EtcdError.FUTURE_REV, txnError(txn(op(put("w", "")), op(rangeAt("k", 4)))));
+    assertEquals(
+        EtcdError.COMPACTED, txnError(txn(op(put("w", "")), op(txn(op(rangeAt("k", 2)))))));
+    assertEquals(EtcdError.COMPACTED, txnError(txn(op(rangeAt("k", 2)))), "also if it only reads");
     TxnResponse other =
-        machine.txn(txn(List.of(exists("k")), List.of(op(put("w", ""))), List.of(op(leased))));
+        fixture.txn(txn(List.of(exists("k")), List.of(op(put("w", ""))), List.of(op(leased))));
     assertEquals(header(4), other.getHeader());
   }
 
   @Test
   void structureIsCheckedAgainWhenApplied() {
-    assertEquals(EtcdError.DUPLICATE_KEY, refused(txn(op(put("k", "1")), op(put("k", "2")))));
+    assertEquals(EtcdError.DUPLICATE_KEY, txnError(txn(op(put("k", "1")), op(put("k", "2")))));
     assertEquals(
-        EtcdError.DUPLICATE_KEY, refused(txn(op(delete("a", "z")), op(txn(op(put("k", "")))))));
-    assertEquals(EtcdError.EMPTY_KEY, refused(txn(op(range("")))));
-    assertEquals(EtcdError.KEY_NOT_FOUND, refused(txn(RequestOp.getDefaultInstance())));
+        EtcdError.DUPLICATE_KEY, txnError(txn(op(delete("a", "z")), op(txn(op(put("k", "")))))));
+    assertEquals(EtcdError.EMPTY_KEY, txnError(txn(op(range("")))));
+    assertEquals(EtcdError.KEY_NOT_FOUND, txnError(txn(RequestOp.getDefaultInstance())));
     List<RequestOp> many = new ArrayList<>();
     for (int i = 0; i < 500; i++) {
       many.add(op(put("k" + i, "")));
     }
     assertEquals(
         header(2),
-        machine.txn(txn(List.of(), many, List.of())).getHeader(),
+        fixture.txn(txn(List.of(), many, List.of())).getHeader(),
         "the limit is the edge's, and may differ between members");
   }
 
   @Test
-  void anOpenEndedDeleteMayMeetAPut() {
-    machine.put("k", "1");
-    TxnResponse response = machine.txn(txn(op(put("k", "2")), op(delete("a", OPEN))));
+  void openEndedDeleteMayOverlapPut() {
+    fixture.put("k", "1");
+    TxnResponse response = fixture.txn(txn(op(put("k", "2")), op(delete("a", OPEN_END))));
     assertEquals(1, response.getResponses(1).getResponseDeleteRange().getDeleted());
-    KeyValue previous = pair("k", "1", 2, 2, 1);
+    KeyValue previous = kv("k", "1", 2, 2, 1);
     assertEquals(
         List.of(
-            new Change(false, pair("k", "2", 2, 3, 2), previous),
+            new Change(false, kv("k", "2", 2, 3, 2), previous),
             new Change(true, tombstone("k", 3), previous)),
-        machine.published().get(1).changes());
+        fixture.published().get(1).changes());
 
-    TxnResponse back = machine.txn(txn(op(delete("a", OPEN)), op(put("k", "3"))));
+    TxnResponse back = fixture.txn(txn(op(delete("a", OPEN_END)), op(put("k", "3"))));
     assertEquals(0, back.getResponses(0).getResponseDeleteRange().getDeleted());
-    TxnResponse again = machine.txn(txn(op(delete("a", OPEN)), op(put("k", "4"))));
+    TxnResponse again = fixture.txn(txn(op(delete("a", OPEN_END)), op(put("k", "4"))));
     assertEquals(1, again.getResponses(0).getResponseDeleteRange().getDeleted());
     assertEquals(
         List.of(
-            new Change(true, tombstone("k", 5), pair("k", "3", 4, 4, 1)),
-            new Change(false, pair("k", "4", 5, 5, 1), null)),
-        machine.published().get(3).changes());
+            new Change(true, tombstone("k", 5), kv("k", "3", 4, 4, 1)),
+            new Change(false, kv("k", "4", 5, 5, 1), null)),
+        fixture.published().get(3).changes());
   }
 
   @Test
-  void aPutThatKeepsWhatTheSameTransactionDeletesIsRefused() {
-    machine.put("k", "1");
-    PutRequest keeps = put("k", "").toBuilder().setIgnoreValue(true).build();
-    assertEquals(EtcdError.KEY_NOT_FOUND, refused(txn(op(delete("a", OPEN)), op(keeps))));
-    assertEquals(header(3), machine.txn(txn(op(keeps), op(delete("a", OPEN)))).getHeader());
+  void rejectsIgnoreValuePutOfKeyDeletedInSameTxn() {
+    fixture.put("k", "1");
+    PutRequest ignoreValuePut = put("k", "").toBuilder().setIgnoreValue(true).build();
+    assertEquals(
+        EtcdError.KEY_NOT_FOUND, txnError(txn(op(delete("a", OPEN_END)), op(ignoreValuePut))));
+    assertEquals(
+        header(3), fixture.txn(txn(op(ignoreValuePut), op(delete("a", OPEN_END)))).getHeader());
   }
 
   @Test
   void aSiblingMayDeleteWhatAnotherHasPut() {
     TxnResponse response =
-        machine.txn(txn(op(txn(op(put("k", "1")))), op(txn(op(delete("k")))), op(range("k"))));
+        fixture.txn(txn(op(txn(op(put("k", "1")))), op(txn(op(delete("k")))), op(range("k"))));
     assertEquals(
         1,
         response
@@ -285,37 +288,37 @@ final class TxnApplyTest {
     assertEquals(0, response.getResponses(2).getResponseRange().getCount());
     assertEquals(
         List.of(
-            new Change(false, pair("k", "1", 2, 2, 1), null),
+            new Change(false, kv("k", "1", 2, 2, 1), null),
             new Change(true, tombstone("k", 2), null)),
-        machine.published().get(0).changes());
+        fixture.published().get(0).changes());
   }
 
   @Test
-  void whatAnEdgeCanParseCanBeApplied() {
+  void appliesTxnNestedDeeperThanGrpcParserAllows() {
     TxnRequest deepest = txn(op(put("k", "1")));
     for (int level = 0; level < 60; level++) { // two messages each; edges stop at 100
       deepest = txn(op(deepest));
     }
-    AppliedEntry applied = machine.apply(new Command.Txn(deepest));
+    AppliedEntry applied = fixture.apply(new Command.Txn(deepest));
     assertEquals(1, applied.batches().size());
-    assertEquals(2, machine.store().revision());
+    assertEquals(2, fixture.store().revision());
   }
 
   /** etcd issue 17247: an event was delivered twice. */
   @Test
   void bug17247EachRevisionOfAKeyIsPublishedOnce() {
-    machine.put("k", "0");
-    machine.txn(txn(op(put("k", "1")), op(range("k")), op(txn(op(put("l", "1")), op(range("l"))))));
-    refused(txn(op(put("k", "2")), op(rangeAt("k", 99))));
-    machine.txn(txn(List.of(absent("k")), List.of(op(put("k", "3"))), List.of(op(range("k")))));
-    machine.txn(
+    fixture.put("k", "0");
+    fixture.txn(txn(op(put("k", "1")), op(range("k")), op(txn(op(put("l", "1")), op(range("l"))))));
+    txnError(txn(op(put("k", "2")), op(rangeAt("k", 99))));
+    fixture.txn(txn(List.of(absent("k")), List.of(op(put("k", "3"))), List.of(op(range("k")))));
+    fixture.txn(
         txn(List.of(exists("k")), List.of(op(txn(op(put("k", "4"))))), List.of(op(put("k", "5")))));
-    machine.apply(
+    fixture.apply(
         new Command.Txn(txn(op(put("k", "6")), op(rangeAt("k", 1)))),
         new Command.Txn(txn(op(put("k", "7")), op(rangeAt("k", 99)))),
         new Command.Put(put("k", "8")));
     List<String> published = new ArrayList<>();
-    for (RevisionBatch batch : machine.published()) {
+    for (RevisionBatch batch : fixture.published()) {
       for (Change change : batch.changes()) {
         published.add(
             change.current().getKey().toStringUtf8()
@@ -331,38 +334,38 @@ final class TxnApplyTest {
 
   /** etcd issue 18667: members disagreed on a range at a compacted revision inside a write. */
   @Test
-  void bug18667AnUnreadableRangeInAWriteFailsAlikeEverywhere() {
+  void bug18667UnreadableRangeInWriteTxnFailsIdenticallyOnAllMembers() {
     try (StateMachineFixture other = new StateMachineFixture()) {
-      for (StateMachineFixture each : List.of(machine, other)) {
+      for (StateMachineFixture each : List.of(fixture, other)) {
         for (int i = 0; i < 5; i++) {
           each.put("k", "v" + i);
         }
         each.compact(4);
       }
-      machine.store().physicalCompaction(4).join(); // one has removed the history, one perhaps not
-      machine.reopen();
+      fixture.store().physicalCompaction(4).join(); // one has removed the history, one perhaps not
+      fixture.reopen();
       for (TxnRequest request :
           List.of(
               txn(op(put("k", "x")), op(rangeAt("k", 3))),
               txn(op(put("k", "x")), op(rangeAt("k", 7))),
               txn(op(delete("k")), op(txn(op(rangeAt("k", 2))))))) {
-        AppliedEntry mine = machine.apply(new Command.Txn(request));
+        AppliedEntry mine = fixture.apply(new Command.Txn(request));
         AppliedEntry theirs = other.apply(new Command.Txn(request));
-        assertEquals(theirs.outcomes(), mine.outcomes());
+        assertEquals(theirs.results(), mine.results());
         assertEquals(List.of(), mine.batches());
-        StateMachineFixture.error(mine.outcomes().get(0));
+        StateMachineFixture.error(mine.results().get(0));
       }
-      assertEquals(digest(other), digest(machine));
+      assertEquals(kvHash(other), kvHash(fixture));
     }
   }
 
-  private static KvHash digest(StateMachineFixture machine) {
-    try (var view = machine.store().view()) {
+  private static KvHash kvHash(StateMachineFixture fixture) {
+    try (var view = fixture.store().view()) {
       return view.hash(view.revision());
     }
   }
 
-  private static KeyValue pair(String key, String value, long create, long mod, long version) {
+  private static KeyValue kv(String key, String value, long create, long mod, long version) {
     return KeyValue.newBuilder()
         .setKey(bytes(key))
         .setValue(bytes(value))

@@ -75,8 +75,8 @@ public final class AppliedEntryDumper implements ApplyListener {
   private static String line(AppliedEntry entry) {
     BatchId id = entry.id();
     StringJoiner outcomes = new StringJoiner(",", ",\"outcomes\":[", "]");
-    for (CommandResult outcome : entry.outcomes()) {
-      outcomes.add(outcome.on(new ResultFormatter()));
+    for (CommandResult outcome : entry.results()) {
+      outcomes.add(outcome.accept(new ResultFormatter()));
     }
     StringJoiner revisions = new StringJoiner(",", ",\"revisions\":[", "]");
     for (RevisionBatch batch : entry.batches()) {
@@ -123,7 +123,7 @@ public final class AppliedEntryDumper implements ApplyListener {
 
   private static final class ResultFormatter implements CommandResult.Visitor<String> {
     @Override
-    public String done(CommandResult.Success done) {
+    public String success(CommandResult.Success done) {
       return quoted("OK");
     }
 

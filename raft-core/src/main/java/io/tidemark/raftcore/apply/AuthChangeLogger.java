@@ -14,7 +14,7 @@ final class AuthChangeLogger implements AuthChange.Visitor<Void> {
   private AuthChangeLogger() {}
 
   static void log(AuthChange change) {
-    var unused = change.on(new AuthChangeLogger());
+    var unused = change.accept(new AuthChangeLogger());
   }
 
   @Override

@@ -113,11 +113,11 @@ public final class LocalReplica
   }
 
   /**
-   * Makes a member the only one, at a position of its own; see {@link KvStateMachine#standAlone}.
-   * Before Ratis runs.
+   * Makes a member the only one, at a position of its own; see {@link
+   * KvStateMachine#forceNewCluster}. Before Ratis runs.
    */
   public void standAlone(long term, long index, Member self) {
-    machine.standAlone(term, index, self);
+    machine.forceNewCluster(term, index, self);
   }
 
   /** Replaces the store by a copy of a snapshot. Thread: apply. */
@@ -153,12 +153,12 @@ public final class LocalReplica
   }
 
   /**
-   * What the store remembers of a batch; see {@link ProposalDeduplicator#outcomes}. Blocks on the
+   * What the store remembers of a batch; see {@link ProposalDeduplicator#results}. Blocks on the
    * disk.
    */
   public Optional<List<CommandResult>> outcomes(BatchId id) {
     try (ReadView view = view()) {
-      return ProposalDeduplicator.outcomes(view, id);
+      return ProposalDeduplicator.results(view, id);
     }
   }
 
@@ -169,7 +169,7 @@ public final class LocalReplica
 
   /** The wish to go back to an older version, as of the last applied entry. */
   public DowngradeInfo downgrade() {
-    return machine.downgrade();
+    return machine.downgradeInfo();
   }
 
   @Override
@@ -229,7 +229,7 @@ public final class LocalReplica
 
   @Override
   public boolean frozen() {
-    return machine.alarms().raised(AlarmType.CORRUPT);
+    return machine.alarms().isActive(AlarmType.CORRUPT);
   }
 
   /** The store of this moment; a snapshot may replace it. */

@@ -64,7 +64,7 @@ public final class AutoCompactor {
     CompactionRequest request = CompactionRequest.newBuilder().setRevision(revision).build();
     Futures.logFailure(
         ways.propose
-            .apply(new Command.AutoCompact(request).encoded())
+            .apply(new Command.AutoCompact(request).encode())
             .thenAcceptAsync(result -> ended(revision, result), ways.thread));
   }
 

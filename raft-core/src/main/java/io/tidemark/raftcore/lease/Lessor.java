@@ -214,7 +214,7 @@ public final class Lessor {
     lastClock = clock.now() - CLOCK_MILLIS;
     leases.forEach(
         (id, lease) -> {
-          if (!lease.isLogged()) {
+          if (!lease.hasLoggedRenewal()) {
             seenGrants.add(new Renewal(id, clock.now()));
           }
           watch(id, lease);
@@ -241,7 +241,7 @@ public final class Lessor {
     }
     InFlightEntry current = flight;
     if (own && current != null && entry.id().sequence() == current.sequence) {
-      current.outcomes = entry.outcomes();
+      current.outcomes = entry.results();
     }
   }
 
@@ -299,8 +299,8 @@ public final class Lessor {
     }
     all.addAll(grants);
     List<ByteString> commands = new ArrayList<>(1 + expiries.size());
-    commands.add(new Command.RenewLeases(new LeaseRenewals(term, told, all)).encoded());
-    expiries.forEach(expiry -> commands.add(new Command.ExpireLease(expiry).encoded()));
+    commands.add(new Command.RenewLeases(new LeaseRenewals(term, told, all)).encode());
+    expiries.forEach(expiry -> commands.add(new Command.ExpireLease(expiry).encode()));
     InFlightEntry sent = new InFlightEntry(--sequence, groups, grants, expiries);
     if (!groups.isEmpty()) {
       Failpoint.BEFORE_RENEW.hit();
@@ -338,7 +338,7 @@ public final class Lessor {
           }
           long left = lease.remainingMillis(now);
           if (left > 0) {
-            due.add(now + (lease.isLogged() ? left : CLOCK_MILLIS), id);
+            due.add(now + (lease.hasLoggedRenewal() ? left : CLOCK_MILLIS), id);
             return true;
           }
           found.add(new LeaseExpiry(term, now, id, lease.renewedAt()));

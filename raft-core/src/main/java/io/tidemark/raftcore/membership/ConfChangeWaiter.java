@@ -98,7 +98,7 @@ public final class ConfChangeWaiter {
   }
 
   private boolean inForce(MemberChange change) {
-    return change.on(
+    return change.accept(
         new MemberChange.Visitor<>() {
           @Override
           public Boolean add(MemberChange.Add add) {

@@ -83,7 +83,7 @@ public final class LearnerAutoPromoter {
   private void promote(long learner, List<Member> members) {
     MemberChange.Promote promote = new MemberChange.Promote(learner, true);
     // As in etcd, the health interval does not apply to promotions.
-    if (promote.on(new ConfChangeValidator(self, group, id -> true, members)).isPresent()) {
+    if (promote.accept(new ConfChangeValidator(self, group, id -> true, members)).isPresent()) {
       return; // not now; it is looked at again
     }
     LOG.atInfo()

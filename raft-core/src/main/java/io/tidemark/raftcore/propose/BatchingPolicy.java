@@ -60,7 +60,7 @@ final class BatchingPolicy {
   }
 
   private boolean mayJoin(ProposalBatch oldest, PendingProposal head, long sequence, boolean deep) {
-    if (sequence - oldest.sequence >= ProposalDeduplicator.SIZE) {
+    if (sequence - oldest.sequence >= ProposalDeduplicator.WINDOW_SIZE) {
       return false; // the oldest may have to be sent again, and be told apart
     }
     if (inFlight.bytes() + head.size > limits.inFlightBytes()) {

@@ -180,13 +180,13 @@ public final class Proposer {
         return;
       }
       pipeline.applied(batch, endedNanos);
-      backlog.requeue(batch.takeDisplaced(entry.outcomes()));
+      backlog.requeue(batch.takeDisplaced(entry.results()));
       end(batch);
     } finally {
       lock.unlock();
     }
     settlement.settle(
-        batch, entry.outcomes(), new ProposalTimestamps(batch.sentNanos, beganNanos, endedNanos));
+        batch, entry.results(), new ProposalTimestamps(batch.sentNanos, beganNanos, endedNanos));
   }
 
   /**

@@ -209,7 +209,7 @@ class WatchAcrossSnapshotRestoreTest {
     private AppliedEntry run(Command command) {
       index++;
       return replica.apply(
-          1, index, EntryCodec.encode(new BatchId(1, 1, index), List.of(command.encoded())));
+          1, index, EntryCodec.encode(new BatchId(1, 1, index), List.of(command.encode())));
     }
   }
 

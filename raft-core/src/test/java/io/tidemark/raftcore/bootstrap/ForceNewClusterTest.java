@@ -162,9 +162,9 @@ final class ForceNewClusterTest {
       assertEquals("1", cluster.read(1, "k"));
       assertEquals(++revision, cluster.putNow(1, "k", "2"));
       try (ReadView view = cluster.member(1).view()) {
-        assertEquals(List.of(), MemberTable.founders(view));
-        assertTrue(MemberTable.removed(view, cluster.founders().get(0).id()));
-        assertTrue(MemberTable.removed(view, cluster.founders().get(2).id()));
+        assertEquals(List.of(), MemberTable.initialMembers(view));
+        assertTrue(MemberTable.isRemoved(view, cluster.founders().get(0).id()));
+        assertTrue(MemberTable.isRemoved(view, cluster.founders().get(2).id()));
       }
       assertEquals(List.of(), List.copyOf(cluster.faults));
     }

@@ -36,7 +36,7 @@ class AutoCompactorTest {
 
   private static ByteString compaction(long revision) {
     return new Command.AutoCompact(CompactionRequest.newBuilder().setRevision(revision).build())
-        .encoded();
+        .encode();
   }
 
   private static ProposalResult applied(CommandResult outcome) {

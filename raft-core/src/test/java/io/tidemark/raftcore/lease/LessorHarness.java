@@ -139,14 +139,14 @@ final class LessorHarness implements LeaderLog, LeaseExecutor, LeaseState, AutoC
     counters.count(applied.leases(), machine.leases());
     keeper.onApplied(applied);
     run();
-    return applied.outcomes();
+    return applied.results();
   }
 
   List<CommandResult> apply(Command... commands) {
     return apply(
         EntryCodec.encode(
             new BatchId(1, 1, index + 1),
-            List.of(commands).stream().map(Command::encoded).toList()));
+            List.of(commands).stream().map(Command::encode).toList()));
   }
 
   void grant(long id, long ttl) {
@@ -189,7 +189,7 @@ final class LessorHarness implements LeaderLog, LeaseExecutor, LeaseState, AutoC
 
   @Override
   public boolean frozen() {
-    return machine.alarms().raised(AlarmType.CORRUPT);
+    return machine.alarms().isActive(AlarmType.CORRUPT);
   }
 
   /** Raises an alarm, or takes it back. */

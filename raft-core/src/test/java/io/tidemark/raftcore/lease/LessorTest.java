@@ -336,7 +336,7 @@ class LessorTest {
     rig().sent.remove().answer().complete(SubmitResult.UNKNOWN);
     rig().run();
     rig().live(1500);
-    assertTrue(Objects.requireNonNull(rig().machine.leases().find(5)).isLogged());
+    assertTrue(Objects.requireNonNull(rig().machine.leases().find(5)).hasLoggedRenewal());
     rig().live(2000);
     assertFalse(rig().lives(5));
   }

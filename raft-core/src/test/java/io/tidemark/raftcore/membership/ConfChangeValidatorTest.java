@@ -62,7 +62,7 @@ final class ConfChangeValidatorTest {
 
   private static Optional<EtcdError> permit(
       MemberChange change, Set<Long> answering, Set<Long> stable, Member... table) {
-    return change.on(
+    return change.accept(
         new ConfChangeValidator(
             1, new FakeGroup(answering, Set.of(9L)), stable::contains, List.of(table)));
   }

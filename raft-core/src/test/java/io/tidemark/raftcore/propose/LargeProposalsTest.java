@@ -83,8 +83,8 @@ class LargeProposalsTest {
   @Test
   void theLargestEntryIsTakenAndALargerOneRefused() throws Exception {
     int room = RaftLimits.ENTRY_BYTES_MAX - EntryCodec.overheadBytes();
-    int value = 2 * room - put(room).encoded().size();
-    assertEquals(room, put(value).encoded().size());
+    int value = 2 * room - put(room).encode().size();
+    assertEquals(room, put(value).encode().size());
     RaftLimits defaults = RaftLimits.defaults(MAX);
     try (TestCluster cluster = new TestCluster(directory, 3, defaults, CALM).startAll()) {
       int leader = cluster.awaitLeader(-1);
@@ -107,16 +107,16 @@ class LargeProposalsTest {
     BatchId id = new BatchId(7, 1, 1);
     // A wrong request gets its own error when it is applied.
     Command badUrl = new Command.ChangeMembers(new MemberChange.Update(7, List.of("no url")));
-    ByteString valid = EntryCodec.encode(id, List.of(badUrl.encoded(), put(1).encoded()));
+    ByteString valid = EntryCodec.encode(id, List.of(badUrl.encode(), put(1).encode()));
     Command leaderOnly = new Command.RenewLeases(new LeaseRenewals(1, -1, List.of()));
     List<ByteString> invalid =
         List.of(
             ByteString.copyFromUtf8("garbage"),
             valid.substring(0, valid.size() - 1),
             EntryCodec.encode(id, List.of(ByteString.copyFrom(new byte[] {-1, 0, 0, 0, 0}))),
-            EntryCodec.encode(id, List.of(leaderOnly.encoded())),
-            EntryCodec.encode(new BatchId(7, 1, -1), List.of(put(1).encoded())),
-            EntryCodec.encode(id, List.of(put(RaftLimits.ENTRY_BYTES_MAX).encoded())));
+            EntryCodec.encode(id, List.of(leaderOnly.encode())),
+            EntryCodec.encode(new BatchId(7, 1, -1), List.of(put(1).encode())),
+            EntryCodec.encode(id, List.of(put(RaftLimits.ENTRY_BYTES_MAX).encode())));
     try (TestCluster cluster = new TestCluster(directory, 1).startAll()) {
       RaftMemberConfig settings = cluster.founderSettings(0);
       int port = settings.listenPeerUrls().get(0).getPort();

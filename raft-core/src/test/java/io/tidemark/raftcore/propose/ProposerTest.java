@@ -181,7 +181,7 @@ class ProposerTest {
     Proposer proposer = start(Duration.ofSeconds(30));
     var oldest = proposer.propose(put("oldest"));
     SentEntry stuck = leader.next();
-    for (int n = 1; n < ProposalDeduplicator.SIZE; n++) {
+    for (int n = 1; n < ProposalDeduplicator.WINDOW_SIZE; n++) {
       var unused = proposer.propose(put("k" + n));
       SentEntry next = leader.nextOf(proposer);
       assertEquals(n + 1, next.entry.id().sequence());
@@ -327,7 +327,7 @@ class ProposerTest {
   }
 
   private static ByteString put(String key) {
-    return new Command.Put(request(key)).encoded();
+    return new Command.Put(request(key)).encode();
   }
 
   private static PutRequest request(String key) {

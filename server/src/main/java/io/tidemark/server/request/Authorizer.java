@@ -45,7 +45,7 @@ public final class Authorizer {
 
   /** Whether a call must wait for a read barrier before it can be decided about. */
   public boolean needsBarrier(Metadata headers) {
-    return authority.state().enabled() && identities.isAhead(headers);
+    return authority.state().isEnabled() && identities.isAhead(headers);
   }
 
   /**
@@ -54,7 +54,7 @@ public final class Authorizer {
    * then be cancelled a moment later.
    */
   public boolean mayLagBehindAuthEnable(Metadata headers) {
-    return !authority.state().enabled() && identities.hasToken(headers);
+    return !authority.state().isEnabled() && identities.hasToken(headers);
   }
 
   /** What a call that stays open keeps of its headers, to be asked about again and again. */
@@ -72,7 +72,7 @@ public final class Authorizer {
   public AuthorizationResult admit(
       Metadata headers, Attributes attributes, RequiredPermission right, LeaseKeyLookup attached) {
     AuthState state = authority.state();
-    if (!state.enabled()) {
+    if (!state.isEnabled()) {
       return new AuthorizationResult(state, AuthInfo.ANONYMOUS, null);
     }
     AuthenticationResult identity = identities.of(headers, attributes, state);
@@ -95,8 +95,8 @@ public final class Authorizer {
    */
   public boolean wasOutdated(AuthorizationResult admission, EtcdError refusal) {
     return refusal == EtcdError.USER_EMPTY
-        && !admission.state().enabled()
-        && authority.state().enabled();
+        && !admission.state().isEnabled()
+        && authority.state().isEnabled();
   }
 
   /** Goes on if the caller has the right, else fails the call. */

@@ -114,7 +114,7 @@ public final class ReadHandler {
       AuthState before = guard.state();
       ReadView view = replica.view();
       AuthorizationResult admission =
-          guard.admit(callHeaders, attributes, right, LeaseReader.attached(view));
+          guard.admit(callHeaders, attributes, right, LeaseReader.keyLookup(view));
       // Only then the caller's rights and the data are of one moment.
       boolean together = admission.state() == before && view.applied().index() >= before.index();
       EtcdError refusal = admission.refusal();
@@ -200,7 +200,7 @@ public final class ReadHandler {
     try {
       action.run();
     } catch (RevisionException e) {
-      reply.fail(KvReader.error(e));
+      reply.fail(KvReader.toEtcdError(e));
     } catch (OutOfMemoryError | ResponseTooLargeException e) {
       // Network buffers are bounded apart from the heap; one reply too many is no reason to stop.
       reply.fail(RpcStatus.RESPONSE_TOO_LARGE);

@@ -13,14 +13,14 @@ public interface RequiredPermission {
   RequiredPermission NONE = permissions -> null;
 
   /** To be some user. */
-  RequiredPermission KNOWN = PermissionChecker::known;
+  RequiredPermission KNOWN = PermissionChecker::checkAuthenticated;
 
   /** The root role. */
-  RequiredPermission ADMIN = PermissionChecker::admin;
+  RequiredPermission ADMIN = PermissionChecker::checkAdmin;
 
   /** To have this done. The log asks for the same again. */
   static RequiredPermission to(Command command) {
-    return permissions -> command.on(new CommandAuthorizer(permissions)).orElse(null);
+    return permissions -> command.accept(new CommandAuthorizer(permissions)).orElse(null);
   }
 
   /** Why the caller doesn't have it, or null. */

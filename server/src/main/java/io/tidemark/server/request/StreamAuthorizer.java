@@ -67,6 +67,6 @@ public final class StreamAuthorizer implements WatchAuthorizer {
   }
 
   private static RequiredPermission read(KeyRange range) {
-    return permissions -> permissions.read(range.key(), range.rangeEnd());
+    return permissions -> permissions.checkRead(range.key(), range.rangeEnd());
   }
 }

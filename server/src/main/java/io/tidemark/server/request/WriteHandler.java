@@ -131,7 +131,7 @@ public final class WriteHandler {
     @Override
     public Void applied(ProposalResult.Applied applied) {
       reply.applied(applied.times());
-      return applied.outcome().on(this);
+      return applied.outcome().accept(this);
     }
 
     @Override
@@ -145,7 +145,7 @@ public final class WriteHandler {
     }
 
     @Override
-    public Void done(CommandResult.Success done) {
+    public Void success(CommandResult.Success done) {
       onDone.accept(done.response());
       return null;
     }

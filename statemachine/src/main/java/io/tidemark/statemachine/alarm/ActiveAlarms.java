@@ -24,31 +24,31 @@ public record ActiveAlarms(List<AlarmMember> all) {
   }
 
   /** Those of a view. */
-  public static ActiveAlarms in(ReadView view) {
+  public static ActiveAlarms load(ReadView view) {
     List<AlarmMember> found = new ArrayList<>();
-    view.tableScan(SystemTable.ALARM, (key, empty) -> found.add(alarm(key)));
+    view.tableScan(SystemTable.ALARM, (key, empty) -> found.add(decodeKey(key)));
     return new ActiveAlarms(found);
   }
 
   /** Whether a member has raised one of this type. */
-  public boolean raised(AlarmType type) {
+  public boolean isActive(AlarmType type) {
     return all.stream().anyMatch(alarm -> alarm.getAlarm() == type);
   }
 
   /** Those of a type; NONE means all. */
-  public List<AlarmMember> of(AlarmType type) {
+  public List<AlarmMember> ofType(AlarmType type) {
     return type == AlarmType.NONE
         ? all
         : all.stream().filter(alarm -> alarm.getAlarm() == type).toList();
   }
 
-  static ByteString key(AlarmMember alarm) {
+  static ByteString encodeKey(AlarmMember alarm) {
     byte[] key = new byte[Long.BYTES + Integer.BYTES];
     ByteBuffer.wrap(key).putLong(alarm.getMemberID()).putInt(alarm.getAlarmValue());
     return UnsafeByteOperations.unsafeWrap(key);
   }
 
-  private static AlarmMember alarm(ByteString key) {
+  private static AlarmMember decodeKey(ByteString key) {
     ByteBuffer bytes = key.asReadOnlyByteBuffer();
     return AlarmMember.newBuilder()
         .setMemberID(bytes.getLong())

@@ -16,58 +16,59 @@ public final class AlarmApplier {
       Comparator.comparing(AlarmMember::getMemberID, Long::compareUnsigned)
           .thenComparingInt(AlarmMember::getAlarmValue);
 
-  private final WriteTxn batch;
-  private ActiveAlarms alarms;
+  private final WriteTxn txn;
+  private ActiveAlarms activeAlarms;
 
-  public AlarmApplier(WriteTxn batch, ActiveAlarms alarms) {
-    this.batch = batch;
-    this.alarms = alarms;
+  public AlarmApplier(WriteTxn txn, ActiveAlarms activeAlarms) {
+    this.txn = txn;
+    this.activeAlarms = activeAlarms;
   }
 
   /** The alarms after the commands so far. */
   public ActiveAlarms alarms() {
-    return alarms;
+    return activeAlarms;
   }
 
   /**
    * Carries out a request and gives the alarms that its answer lists: those asked for, the one that
    * is raised now, or the one that was taken back.
    */
-  public List<AlarmMember> run(AlarmRequest request) {
+  public List<AlarmMember> apply(AlarmRequest request) {
     return switch (request.getAction()) {
-      case GET -> alarms.of(request.getAlarm());
-      case ACTIVATE -> raise(named(request));
-      case DEACTIVATE -> takeBack(named(request));
+      case GET -> activeAlarms.ofType(request.getAlarm());
+      case ACTIVATE -> activate(toAlarmMember(request));
+      case DEACTIVATE -> deactivate(toAlarmMember(request));
       case UNRECOGNIZED -> List.of();
     };
   }
 
   /** Raises an alarm, unless it stands already; gives it back. */
-  public List<AlarmMember> raise(AlarmMember alarm) {
+  public List<AlarmMember> activate(AlarmMember alarm) {
     if (alarm.getAlarm() == AlarmType.NONE) {
       return List.of();
     }
-    if (!alarms.all().contains(alarm)) {
-      batch.tablePut(SystemTable.ALARM, ActiveAlarms.key(alarm), ByteString.EMPTY);
-      List<AlarmMember> more = new ArrayList<>(alarms.all());
-      more.add(alarm);
-      more.sort(ORDER);
-      alarms = new ActiveAlarms(more);
+    if (!activeAlarms.all().contains(alarm)) {
+      txn.tablePut(SystemTable.ALARM, ActiveAlarms.encodeKey(alarm), ByteString.EMPTY);
+      List<AlarmMember> updated = new ArrayList<>(activeAlarms.all());
+      updated.add(alarm);
+      updated.sort(ORDER);
+      activeAlarms = new ActiveAlarms(updated);
     }
     return List.of(alarm);
   }
 
-  private List<AlarmMember> takeBack(AlarmMember alarm) {
-    if (!alarms.all().contains(alarm)) {
+  private List<AlarmMember> deactivate(AlarmMember alarm) {
+    if (!activeAlarms.all().contains(alarm)) {
       return List.of();
     }
-    batch.tableDelete(SystemTable.ALARM, ActiveAlarms.key(alarm));
-    alarms =
-        new ActiveAlarms(alarms.all().stream().filter(raised -> !raised.equals(alarm)).toList());
+    txn.tableDelete(SystemTable.ALARM, ActiveAlarms.encodeKey(alarm));
+    activeAlarms =
+        new ActiveAlarms(
+            activeAlarms.all().stream().filter(raised -> !raised.equals(alarm)).toList());
     return List.of(alarm);
   }
 
-  private static AlarmMember named(AlarmRequest request) {
+  private static AlarmMember toAlarmMember(AlarmRequest request) {
     return AlarmMember.newBuilder()
         .setMemberID(request.getMemberID())
         .setAlarmValue(request.getAlarmValue())

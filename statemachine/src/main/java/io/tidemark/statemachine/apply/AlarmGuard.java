@@ -13,30 +13,30 @@ import java.util.Optional;
  * Which commands the raised alarms forbid, whoever sends them (contract section 4). Gives the
  * reason, or nothing.
  */
-record AlarmGuard(ActiveAlarms alarms) implements Command.Visitor<Optional<EtcdError>> {
+record AlarmGuard(ActiveAlarms activeAlarms) implements Command.Visitor<Optional<EtcdError>> {
   @Override
   public Optional<EtcdError> put(Command.Put put) {
-    return growing();
+    return checkGrowth();
   }
 
   @Override
   public Optional<EtcdError> deleteRange(Command.DeleteRange deleteRange) {
-    return changing();
+    return checkMutation();
   }
 
   @Override
   public Optional<EtcdError> txn(Command.Txn txn) {
-    return puts(txn.request()) ? growing() : changing();
+    return containsPut(txn.request()) ? checkGrowth() : checkMutation();
   }
 
   @Override
   public Optional<EtcdError> compact(Command.Compact compact) {
-    return changing();
+    return checkMutation();
   }
 
   @Override
   public Optional<EtcdError> autoCompact(Command.AutoCompact compact) {
-    return changing();
+    return checkMutation();
   }
 
   @Override
@@ -66,12 +66,12 @@ record AlarmGuard(ActiveAlarms alarms) implements Command.Visitor<Optional<EtcdE
 
   @Override
   public Optional<EtcdError> leaseGrant(Command.LeaseGrant grant) {
-    return growing();
+    return checkGrowth();
   }
 
   @Override
   public Optional<EtcdError> leaseRevoke(Command.LeaseRevoke revoke) {
-    return changing();
+    return checkMutation();
   }
 
   @Override
@@ -81,7 +81,7 @@ record AlarmGuard(ActiveAlarms alarms) implements Command.Visitor<Optional<EtcdE
 
   @Override
   public Optional<EtcdError> expireLease(Command.ExpireLease expire) {
-    return changing();
+    return checkMutation();
   }
 
   @Override
@@ -90,34 +90,36 @@ record AlarmGuard(ActiveAlarms alarms) implements Command.Visitor<Optional<EtcdE
   }
 
   @Override
-  public Optional<EtcdError> onBehalf(Command.Authenticated onBehalf) {
-    return onBehalf.command().on(this);
+  public Optional<EtcdError> authenticated(Command.Authenticated authenticated) {
+    return authenticated.command().accept(this);
   }
 
   /** What changes keys. */
-  private Optional<EtcdError> changing() {
-    return alarms.raised(AlarmType.CORRUPT) ? Optional.of(EtcdError.CORRUPT) : Optional.empty();
+  private Optional<EtcdError> checkMutation() {
+    return activeAlarms.isActive(AlarmType.CORRUPT)
+        ? Optional.of(EtcdError.CORRUPT)
+        : Optional.empty();
   }
 
   /** What needs more room. */
-  private Optional<EtcdError> growing() {
-    Optional<EtcdError> corrupt = changing();
-    return corrupt.isEmpty() && alarms.raised(AlarmType.NOSPACE)
+  private Optional<EtcdError> checkGrowth() {
+    Optional<EtcdError> corrupt = checkMutation();
+    return corrupt.isEmpty() && activeAlarms.isActive(AlarmType.NOSPACE)
         ? Optional.of(EtcdError.NO_SPACE)
         : corrupt;
   }
 
-  private static boolean puts(TxnRequest request) {
-    return puts(request.getSuccessList()) || puts(request.getFailureList());
+  private static boolean containsPut(TxnRequest request) {
+    return containsPut(request.getSuccessList()) || containsPut(request.getFailureList());
   }
 
-  private static boolean puts(List<RequestOp> operations) {
+  private static boolean containsPut(List<RequestOp> operations) {
     return operations.stream()
         .anyMatch(
             operation ->
                 switch (operation.getRequestCase()) {
                   case REQUEST_PUT -> true;
-                  case REQUEST_TXN -> puts(operation.getRequestTxn());
+                  case REQUEST_TXN -> containsPut(operation.getRequestTxn());
                   case REQUEST_RANGE, REQUEST_DELETE_RANGE, REQUEST_NOT_SET -> false;
                 });
   }

@@ -10,7 +10,7 @@ import io.tidemark.statemachine.kv.ResponseEncoder;
 final class AuthResponseEncoder {
   private AuthResponseEncoder() {}
 
-  static ByteString of(AuthChange change, long revision, String token) {
+  static ByteString encode(AuthChange change, long revision, String token) {
     if (!(change instanceof AuthChange.IssueToken)) {
       return ResponseEncoder.headerOnly(revision);
     }

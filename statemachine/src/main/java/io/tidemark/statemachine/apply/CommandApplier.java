@@ -35,69 +35,69 @@ import org.jspecify.annotations.Nullable;
  * Thread: apply.
  */
 public final class CommandApplier implements Command.Visitor<CommandResult> {
-  private final WriteTxn batch;
-  private final KvView keys;
+  private final WriteTxn txn;
+  private final KvView kvView;
 
-  /** For checks: {@link #keys} never throw, since nothing may stop a command that has written. */
-  private final KvView boundedKeys;
+  /** For checks: {@link #kvView} never throw, since nothing may stop a command that has written. */
+  private final KvView boundedView;
 
-  private final ApplyBudget room = new ApplyBudget();
+  private final ApplyBudget budget = new ApplyBudget();
   private final LeaseTxn leases;
-  private final LeaseApplier leaseSteps;
+  private final LeaseApplier leaseApplier;
   private final AuthApplier auth;
   private final AlarmApplier alarms;
   private final MemberApplier members;
-  private final KvApplier steps;
+  private final KvApplier kvApplier;
   private final KvCounters counters;
   private long compactRevision;
   private @Nullable DowngradeInfo downgrade;
 
   public CommandApplier(
       long term,
-      WriteTxn batch,
+      WriteTxn txn,
       LeaseTxn leases,
       AuthApplier auth,
       AlarmApplier alarms,
       KvCounters counters) {
     this.counters = counters;
-    this.batch = batch;
-    this.keys = new WriteTxnKvView(batch, Long.MAX_VALUE);
-    this.boundedKeys = new WriteTxnKvView(batch, ApplyBudget.ANSWER_BYTES_MAX);
+    this.txn = txn;
+    this.kvView = new WriteTxnKvView(txn, Long.MAX_VALUE);
+    this.boundedView = new WriteTxnKvView(txn, ApplyBudget.MAX_RESPONSE_BYTES);
     this.leases = leases;
-    this.leaseSteps = new LeaseApplier(term, batch, leases, keys, room, counters);
+    this.leaseApplier = new LeaseApplier(term, txn, leases, kvView, budget, counters);
     this.auth = auth;
     this.alarms = alarms;
-    this.members = new MemberApplier(batch);
-    this.steps = new KvApplier(batch, keys, leases);
+    this.members = new MemberApplier(txn);
+    this.kvApplier = new KvApplier(txn, kvView, leases);
   }
 
   /** Applies one command and seals its revision. */
   public CommandResult apply(Command command) {
-    if (batch.replacedBytes() > ApplyBudget.REPLACED_BYTES_MAX) {
+    if (txn.replacedBytes() > ApplyBudget.MAX_REPLACED_BYTES) {
       return rejected(EtcdError.TOO_MANY_REQUESTS); // it needs an entry of its own
     }
-    CommandResult outcome = applyAs(AuthInfo.ANONYMOUS, command);
-    batch.finishCommand();
-    return outcome;
+    CommandResult result = applyAs(AuthInfo.ANONYMOUS, command);
+    txn.finishCommand();
+    return result;
   }
 
   /** What somebody may not do changes nothing, whatever else is wrong with it. */
-  private CommandResult applyAs(AuthInfo caller, Command command) {
-    if (auth.state().enabled()) {
-      Optional<EtcdError> denied =
-          command.on(
-              new CommandAuthorizer(new PermissionChecker(auth.state(), caller, leases::keys)));
-      if (denied.isPresent()) {
-        return rejected(denied.get());
+  private CommandResult applyAs(AuthInfo authInfo, Command command) {
+    if (auth.state().isEnabled()) {
+      Optional<EtcdError> authError =
+          command.accept(
+              new CommandAuthorizer(new PermissionChecker(auth.state(), authInfo, leases::keys)));
+      if (authError.isPresent()) {
+        return rejected(authError.get());
       }
     }
     if (!alarms.alarms().all().isEmpty()) {
-      Optional<EtcdError> forbidden = command.on(new AlarmGuard(alarms.alarms()));
-      if (forbidden.isPresent()) {
-        return rejected(forbidden.get());
+      Optional<EtcdError> alarmError = command.accept(new AlarmGuard(alarms.alarms()));
+      if (alarmError.isPresent()) {
+        return rejected(alarmError.get());
       }
     }
-    return command.on(this);
+    return command.accept(this);
   }
 
   /** The compact revision that a command of this entry has set, or 0. */
@@ -118,42 +118,42 @@ public final class CommandApplier implements Command.Visitor<CommandResult> {
   @Override
   public CommandResult put(Command.Put command) {
     PutRequest request = command.request();
-    EtcdError refusal = putRefusal(request);
-    if (refusal != null) {
-      return rejected(refusal);
+    EtcdError error = validatePut(request);
+    if (error != null) {
+      return rejected(error);
     }
     counters.countPut(request);
-    return done(steps.putResponse(request));
+    return success(kvApplier.applyPut(request));
   }
 
   @Override
   public CommandResult deleteRange(Command.DeleteRange command) {
-    EtcdError refusal = RequestValidator.deleteRange(command.request());
-    if (refusal == null) {
+    EtcdError error = RequestValidator.validateDeleteRange(command.request());
+    if (error == null) {
       TxnPlan plan = new TxnPlan(true, List.of(new TxnPlan.Step.DeleteRange(command.request())));
-      refusal = TxnValidator.refusal(plan, boundedKeys, leases::exists, room);
+      error = TxnValidator.validate(plan, boundedView, leases::exists, budget);
     }
-    if (refusal != null) {
-      return rejected(refusal);
+    if (error != null) {
+      return rejected(error);
     }
     counters.countDeleteRange(command.request());
-    return done(steps.deleteRangeResponse(command.request()));
+    return success(kvApplier.applyDeleteRange(command.request()));
   }
 
   @Override
   public CommandResult txn(Command.Txn command) {
-    EtcdError wrong = RequestValidator.txn(command.request());
-    if (wrong != null) {
-      return rejected(wrong);
+    EtcdError validationError = RequestValidator.validateTxn(command.request());
+    if (validationError != null) {
+      return rejected(validationError);
     }
-    TxnPlan plan = TxnPlan.of(command.request(), keys);
-    EtcdError refusal = TxnValidator.refusal(plan, boundedKeys, leases::exists, room);
-    if (refusal != null) {
-      return rejected(refusal);
+    TxnPlan plan = TxnPlan.of(command.request(), kvView);
+    EtcdError error = TxnValidator.validate(plan, boundedView, leases::exists, budget);
+    if (error != null) {
+      return rejected(error);
     }
     counters.countTxn(command.request(), plan, /* readOnly= */ false);
-    List<ByteString> operations = plan.run(steps);
-    return done(ResponseEncoder.txn(keys.revision(), plan.succeeded(), operations));
+    List<ByteString> operations = plan.execute(kvApplier);
+    return success(ResponseEncoder.txn(kvView.revision(), plan.succeeded(), operations));
   }
 
   @Override
@@ -167,15 +167,15 @@ public final class CommandApplier implements Command.Visitor<CommandResult> {
   }
 
   private CommandResult compact(long revision) {
-    if (revision <= batch.compactRevision()) {
+    if (revision <= txn.compactRevision()) {
       return rejected(EtcdError.COMPACTED);
     }
-    if (revision > batch.revision()) {
+    if (revision > txn.revision()) {
       return rejected(EtcdError.FUTURE_REV);
     }
-    batch.compact(revision);
+    txn.compact(revision);
     compactRevision = revision;
-    return done(ResponseEncoder.headerOnly(keys.revision()));
+    return success(ResponseEncoder.headerOnly(kvView.revision()));
   }
 
   @Override
@@ -183,94 +183,98 @@ public final class CommandApplier implements Command.Visitor<CommandResult> {
     return members
         .publish(command.member())
         .map(CommandApplier::rejected)
-        .orElseGet(() -> done(ByteString.EMPTY));
+        .orElseGet(() -> success(ByteString.EMPTY));
   }
 
   @Override
   public CommandResult changeMembers(Command.ChangeMembers command) {
     return command
         .change()
-        .on(members)
+        .accept(members)
         .map(CommandApplier::rejected)
-        .orElseGet(() -> done(command.change().on(new MemberResponseEncoder(members.members()))));
+        .orElseGet(
+            () -> success(command.change().accept(new MemberResponseEncoder(members.members()))));
   }
 
   @Override
   public CommandResult auth(Command.Auth command) {
     return command
         .change()
-        .on(auth)
+        .accept(auth)
         .map(CommandApplier::rejected)
         .orElseGet(
-            () -> done(AuthResponseEncoder.of(command.change(), keys.revision(), auth.token())));
+            () ->
+                success(
+                    AuthResponseEncoder.encode(
+                        command.change(), kvView.revision(), auth.lastToken())));
   }
 
   @Override
-  public CommandResult onBehalf(Command.Authenticated command) {
-    return applyAs(command.caller(), command.command());
+  public CommandResult authenticated(Command.Authenticated command) {
+    return applyAs(command.authInfo(), command.command());
   }
 
   @Override
   public CommandResult alarm(Command.Alarm command) {
-    AlarmResponse listed =
-        AlarmResponse.newBuilder().addAllAlarms(alarms.run(command.request())).build();
-    return done(ResponseEncoder.headerOnly(keys.revision()).concat(listed.toByteString()));
+    AlarmResponse response =
+        AlarmResponse.newBuilder().addAllAlarms(alarms.apply(command.request())).build();
+    return success(ResponseEncoder.headerOnly(kvView.revision()).concat(response.toByteString()));
   }
 
   @Override
   public CommandResult raiseAlarm(Command.RaiseAlarm command) {
-    alarms.raise(command.alarm());
-    return done(ByteString.EMPTY);
+    alarms.activate(command.alarm());
+    return success(ByteString.EMPTY);
   }
 
   @Override
   public CommandResult downgrade(Command.Downgrade command) {
-    batch.tablePut(SystemTable.META, DowngradeSchema.KEY, command.info().toByteString());
+    txn.tablePut(SystemTable.META, DowngradeSchema.KEY, command.info().toByteString());
     downgrade = command.info();
-    return done(ResponseEncoder.headerOnly(keys.revision()));
+    return success(ResponseEncoder.headerOnly(kvView.revision()));
   }
 
   @Override
   public CommandResult leaseGrant(Command.LeaseGrant command) {
-    return leaseSteps.grant(command.request());
+    return leaseApplier.grant(command.request());
   }
 
   @Override
   public CommandResult leaseRevoke(Command.LeaseRevoke command) {
-    return leaseSteps.revoke(command.request().getID());
+    return leaseApplier.revoke(command.request().getID());
   }
 
   @Override
   public CommandResult renewLeases(Command.RenewLeases command) {
-    return leaseSteps.renew(command.renewals());
+    return leaseApplier.renew(command.renewals());
   }
 
   @Override
   public CommandResult expireLease(Command.ExpireLease command) {
-    return leaseSteps.expire(command.expiry());
+    return leaseApplier.expire(command.expiry());
   }
 
-  private @Nullable EtcdError putRefusal(PutRequest request) {
-    EtcdError wrong = RequestValidator.put(request);
-    if (wrong != null) {
-      return wrong;
+  private @Nullable EtcdError validatePut(PutRequest request) {
+    EtcdError error = RequestValidator.validatePut(request);
+    if (error != null) {
+      return error;
     }
     if (request.getLease() != 0 && !leases.exists(request.getLease())) {
       return EtcdError.LEASE_NOT_FOUND;
     }
-    boolean keeps = request.getIgnoreValue() || request.getIgnoreLease();
-    if (!keeps && !request.getPrevKv()) {
+    boolean needsExistingKey = request.getIgnoreValue() || request.getIgnoreLease();
+    if (!needsExistingKey && !request.getPrevKv()) {
       return null;
     }
-    KeyValue previous = batch.get(request.getKey());
+    KeyValue previous = txn.get(request.getKey());
     if (previous == null) {
-      return keeps ? EtcdError.KEY_NOT_FOUND : null;
+      return needsExistingKey ? EtcdError.KEY_NOT_FOUND : null;
     }
-    return request.getPrevKv() ? room.take(0, previous.getValue().size()) : null;
+    return request.getPrevKv() ? budget.tryReserve(0, previous.getValue().size()) : null;
   }
 
-  private CommandResult done(ByteString response) {
-    return new CommandResult.Success(response, keys.revision());
+  private CommandResult success(ByteString response) {
+    return new CommandResult.Success(response, kvView.revision());
   }
 
   private static CommandResult rejected(EtcdError error) {

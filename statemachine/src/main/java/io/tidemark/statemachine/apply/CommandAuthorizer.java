@@ -12,26 +12,26 @@ import java.util.Optional;
  *
  * <p>What members do of their own accord needs none.
  */
-public record CommandAuthorizer(PermissionChecker permissions)
+public record CommandAuthorizer(PermissionChecker checker)
     implements Command.Visitor<Optional<EtcdError>> {
   @Override
   public Optional<EtcdError> put(Command.Put put) {
-    return Optional.ofNullable(permissions.put(put.request()));
+    return Optional.ofNullable(checker.checkPut(put.request()));
   }
 
   @Override
   public Optional<EtcdError> deleteRange(Command.DeleteRange deleteRange) {
-    return Optional.ofNullable(permissions.deleteRange(deleteRange.request()));
+    return Optional.ofNullable(checker.checkDeleteRange(deleteRange.request()));
   }
 
   @Override
   public Optional<EtcdError> txn(Command.Txn txn) {
-    return Optional.ofNullable(permissions.txn(txn.request()));
+    return Optional.ofNullable(checker.checkTxn(txn.request()));
   }
 
   @Override
   public Optional<EtcdError> compact(Command.Compact compact) {
-    return Optional.ofNullable(permissions.admin());
+    return Optional.ofNullable(checker.checkAdmin());
   }
 
   @Override
@@ -41,7 +41,7 @@ public record CommandAuthorizer(PermissionChecker permissions)
 
   @Override
   public Optional<EtcdError> changeMembers(Command.ChangeMembers change) {
-    return Optional.ofNullable(permissions.admin());
+    return Optional.ofNullable(checker.checkAdmin());
   }
 
   @Override
@@ -51,12 +51,12 @@ public record CommandAuthorizer(PermissionChecker permissions)
 
   @Override
   public Optional<EtcdError> leaseGrant(Command.LeaseGrant grant) {
-    return Optional.ofNullable(permissions.known());
+    return Optional.ofNullable(checker.checkAuthenticated());
   }
 
   @Override
   public Optional<EtcdError> leaseRevoke(Command.LeaseRevoke revoke) {
-    return Optional.ofNullable(permissions.leaseChange(revoke.request().getID()));
+    return Optional.ofNullable(checker.checkLeaseWrite(revoke.request().getID()));
   }
 
   @Override
@@ -73,7 +73,7 @@ public record CommandAuthorizer(PermissionChecker permissions)
   public Optional<EtcdError> auth(Command.Auth auth) {
     return auth.change() instanceof AuthChange.IssueToken
         ? Optional.empty()
-        : Optional.ofNullable(permissions.admin());
+        : Optional.ofNullable(checker.checkAdmin());
   }
 
   /** Looking at the alarms needs none. */
@@ -81,7 +81,7 @@ public record CommandAuthorizer(PermissionChecker permissions)
   public Optional<EtcdError> alarm(Command.Alarm alarm) {
     return alarm.request().getAction() == AlarmRequest.AlarmAction.GET
         ? Optional.empty()
-        : Optional.ofNullable(permissions.admin());
+        : Optional.ofNullable(checker.checkAdmin());
   }
 
   @Override
@@ -91,12 +91,12 @@ public record CommandAuthorizer(PermissionChecker permissions)
 
   @Override
   public Optional<EtcdError> downgrade(Command.Downgrade downgrade) {
-    return Optional.ofNullable(permissions.admin());
+    return Optional.ofNullable(checker.checkAdmin());
   }
 
   /** Asked again for the command inside, with the caller's own permissions. */
   @Override
-  public Optional<EtcdError> onBehalf(Command.Authenticated onBehalf) {
+  public Optional<EtcdError> authenticated(Command.Authenticated authenticated) {
     return Optional.empty();
   }
 }

@@ -20,61 +20,61 @@ import java.util.List;
  * Thread: apply.
  */
 final class KvApplier implements TxnPlan.Step.Visitor<ByteString> {
-  private final WriteTxn batch;
-  private final KvView keys;
+  private final WriteTxn txn;
+  private final KvView kvView;
   private final LeaseTxn leases;
 
-  KvApplier(WriteTxn batch, KvView keys, LeaseTxn leases) {
-    this.batch = batch;
-    this.keys = keys;
+  KvApplier(WriteTxn txn, KvView kvView, LeaseTxn leases) {
+    this.txn = txn;
+    this.kvView = kvView;
     this.leases = leases;
   }
 
   @Override
   public ByteString range(RangeRequest request) {
-    return ResponseEncoder.rangeOp(RangeEvaluator.answer(request, keys));
+    return ResponseEncoder.rangeOp(RangeEvaluator.execute(request, kvView));
   }
 
   @Override
   public ByteString put(PutRequest request) {
-    return ResponseEncoder.putOp(putResponse(request));
+    return ResponseEncoder.putOp(applyPut(request));
   }
 
   @Override
   public ByteString deleteRange(DeleteRangeRequest request) {
-    return ResponseEncoder.deleteRangeOp(deleteRangeResponse(request));
+    return ResponseEncoder.deleteRangeOp(applyDeleteRange(request));
   }
 
   @Override
   public ByteString nested(TxnPlan plan) {
-    return ResponseEncoder.txnOp(ResponseEncoder.nestedTxn(plan.succeeded(), plan.run(this)));
+    return ResponseEncoder.txnOp(ResponseEncoder.nestedTxn(plan.succeeded(), plan.execute(this)));
   }
 
   /** Puts, and gives the serialized PutResponse. */
-  ByteString putResponse(PutRequest request) {
+  ByteString applyPut(PutRequest request) {
     ByteString value = request.getValue();
     long lease = request.getLease();
     if (request.getIgnoreValue() || request.getIgnoreLease()) {
-      KeyValue kept = batch.get(request.getKey());
-      if (kept == null) {
+      KeyValue existing = txn.get(request.getKey());
+      if (existing == null) {
         throw new IllegalStateException("a put that keeps a missing key passed the checks");
       }
-      value = request.getIgnoreValue() ? kept.getValue() : value;
-      lease = request.getIgnoreLease() ? kept.getLease() : lease;
+      value = request.getIgnoreValue() ? existing.getValue() : value;
+      lease = request.getIgnoreLease() ? existing.getLease() : lease;
     }
-    KeyValue previous = batch.put(request.getKey(), value, lease);
-    leases.moved(request.getKey(), previous == null ? 0 : previous.getLease(), lease);
-    return ResponseEncoder.put(keys.revision(), request.getPrevKv() ? previous : null);
+    KeyValue previous = txn.put(request.getKey(), value, lease);
+    leases.reattachKey(request.getKey(), previous == null ? 0 : previous.getLease(), lease);
+    return ResponseEncoder.put(kvView.revision(), request.getPrevKv() ? previous : null);
   }
 
   /** Deletes, and gives the serialized DeleteRangeResponse. */
-  ByteString deleteRangeResponse(DeleteRangeRequest request) {
+  ByteString applyDeleteRange(DeleteRangeRequest request) {
     KeyRange range = new KeyRange(request.getKey(), request.getRangeEnd());
     List<KeyValue> previous = new ArrayList<>();
     if (request.getPrevKv()) {
-      keys.forEach(range, previous::add);
+      kvView.forEach(range, previous::add);
     }
-    int deleted = batch.deleteRange(range, pair -> leases.moved(pair.getKey(), pair.getLease(), 0));
-    return ResponseEncoder.deleteRange(keys.revision(), deleted, previous);
+    int deleted = txn.deleteRange(range, kv -> leases.reattachKey(kv.getKey(), kv.getLease(), 0));
+    return ResponseEncoder.deleteRange(kvView.revision(), deleted, previous);
   }
 }

@@ -24,18 +24,18 @@ import java.util.List;
 /** Carries out the commands that are about leases. Thread: apply. */
 final class LeaseApplier {
   /** After so many keys further expiries of the entry have to wait for the next. */
-  private static final int EXPIRED_KEYS_MAX = 2048;
+  private static final int MAX_EXPIRED_KEYS_PER_ENTRY = 2048;
 
   /** A lease with more keys than an entry may delete loses at most so many in each, then ends. */
-  private static final int PART_KEYS = 100_000;
+  private static final int PARTIAL_EXPIRY_KEYS = 100_000;
 
-  private static final int PREFETCHED_KEYS = 1_000;
+  private static final int PREFETCH_BATCH_SIZE = 1_000;
 
   private final long term;
-  private final WriteTxn batch;
+  private final WriteTxn txn;
   private final LeaseTxn leases;
-  private final KvView keys;
-  private final ApplyBudget room;
+  private final KvView kvView;
+  private final ApplyBudget budget;
   private final KvCounters counters;
   private int expiredKeys;
 
@@ -46,23 +46,23 @@ final class LeaseApplier {
    */
   LeaseApplier(
       long term,
-      WriteTxn batch,
+      WriteTxn txn,
       LeaseTxn leases,
-      KvView keys,
-      ApplyBudget room,
+      KvView kvView,
+      ApplyBudget budget,
       KvCounters counters) {
     this.counters = counters;
     this.term = term;
-    this.batch = batch;
+    this.txn = txn;
     this.leases = leases;
-    this.keys = keys;
-    this.room = room;
+    this.kvView = kvView;
+    this.budget = budget;
   }
 
   CommandResult grant(LeaseGrantRequest request) {
-    EtcdError wrong = RequestValidator.leaseGrant(request);
-    if (wrong != null) {
-      return new CommandResult.Rejected(wrong);
+    EtcdError error = RequestValidator.validateLeaseGrant(request);
+    if (error != null) {
+      return new CommandResult.Rejected(error);
     }
     long id = request.getID();
     if (id == 0) {
@@ -74,7 +74,7 @@ final class LeaseApplier {
     // Past the edge, only a command that no member of ours proposes has none.
     long ttl = Math.max(1, request.getTTL());
     leases.grant(id, ttl);
-    return done(
+    return success(
         LeaseGrantResponse.newBuilder()
             .setHeader(header())
             .setID(id)
@@ -87,16 +87,17 @@ final class LeaseApplier {
     if (!leases.exists(id)) {
       return new CommandResult.Rejected(EtcdError.LEASE_NOT_FOUND);
     }
-    List<ByteString> attached = leases.keys(id, ApplyBudget.DELETED_KEYS_MAX + 1);
+    List<ByteString> attached = leases.keys(id, ApplyBudget.MAX_DELETED_KEYS + 1);
     boolean fits =
-        attached.size() <= ApplyBudget.DELETED_KEYS_MAX && fitting(attached) == attached.size();
-    EtcdError refusal = fits ? room.take(attached.size(), 0) : EtcdError.REQUEST_TOO_LARGE;
-    if (refusal != null) {
-      return new CommandResult.Rejected(refusal);
+        attached.size() <= ApplyBudget.MAX_DELETED_KEYS
+            && countKeysWithinBudget(attached) == attached.size();
+    EtcdError error = fits ? budget.tryReserve(attached.size(), 0) : EtcdError.REQUEST_TOO_LARGE;
+    if (error != null) {
+      return new CommandResult.Rejected(error);
     }
-    delete(id, attached);
-    leases.end(id, false);
-    return done(LeaseRevokeResponse.newBuilder().setHeader(header()).build().toByteString());
+    deleteKeys(id, attached);
+    leases.revoke(id, false);
+    return success(LeaseRevokeResponse.newBuilder().setHeader(header()).build().toByteString());
   }
 
   /** The response holds the granted TTL of each renewed lease, 8 bytes each; 0 for no lease. */
@@ -107,10 +108,10 @@ final class LeaseApplier {
     leases.advanceClock(renewals.clock());
     ByteBuffer granted = ByteBuffer.allocate(renewals.renewals().size() * Long.BYTES);
     for (LeaseRenewals.Renewal renewal : renewals.renewals()) {
-      Lease lease = leases.renew(renewal.id(), renewal.at());
+      Lease lease = leases.renew(renewal.id(), renewal.renewedAt());
       granted.putLong(lease == null ? 0 : lease.ttlSeconds());
     }
-    return done(UnsafeByteOperations.unsafeWrap(granted.array()));
+    return success(UnsafeByteOperations.unsafeWrap(granted.array()));
   }
 
   /** Refused with "too many requests" when the entry has deleted enough for one turn. */
@@ -120,62 +121,64 @@ final class LeaseApplier {
     }
     leases.advanceClock(expiry.clock());
     Lease lease = leases.find(expiry.id());
-    if (lease == null || !expiry.holdsFor(lease)) {
+    if (lease == null || !expiry.isValidFor(lease)) {
       return new CommandResult.Rejected(EtcdError.LEASE_NOT_FOUND);
     }
-    if (expiredKeys >= EXPIRED_KEYS_MAX) {
+    if (expiredKeys >= MAX_EXPIRED_KEYS_PER_ENTRY) {
       return new CommandResult.Rejected(EtcdError.TOO_MANY_REQUESTS);
     }
-    List<ByteString> attached = leases.keys(expiry.id(), ApplyBudget.DELETED_KEYS_MAX + 1);
-    int most = attached.size() > ApplyBudget.DELETED_KEYS_MAX ? PART_KEYS : attached.size();
-    List<ByteString> part = attached.subList(0, most);
-    List<ByteString> deleted = part.subList(0, fitting(part));
-    if (room.take(deleted.size(), 0) != null) {
+    List<ByteString> attached = leases.keys(expiry.id(), ApplyBudget.MAX_DELETED_KEYS + 1);
+    int limit =
+        attached.size() > ApplyBudget.MAX_DELETED_KEYS ? PARTIAL_EXPIRY_KEYS : attached.size();
+    List<ByteString> candidates = attached.subList(0, limit);
+    List<ByteString> deleted = candidates.subList(0, countKeysWithinBudget(candidates));
+    if (budget.tryReserve(deleted.size(), 0) != null) {
       return new CommandResult.Rejected(EtcdError.TOO_MANY_REQUESTS);
     }
-    delete(expiry.id(), deleted);
+    deleteKeys(expiry.id(), deleted);
     expiredKeys += deleted.size();
     if (deleted.size() < attached.size()) {
-      leases.beginEnd(expiry.id());
+      leases.markExpiring(expiry.id());
       return new CommandResult.Rejected(EtcdError.TOO_MANY_REQUESTS);
     }
-    leases.end(expiry.id(), true);
-    return done(ByteString.EMPTY);
+    leases.revoke(expiry.id(), true);
+    return success(ByteString.EMPTY);
   }
 
   /** How many of the keys, from the first on, one entry may delete with their values. */
-  private int fitting(List<ByteString> attached) {
-    if (attached.size() <= ApplyBudget.FEW_KEYS) {
+  private int countKeysWithinBudget(List<ByteString> attached) {
+    if (attached.size() <= ApplyBudget.SIZE_CHECK_KEY_THRESHOLD) {
       if (attached.size() > 1) {
-        batch.prefetch(attached);
+        txn.prefetch(attached);
       }
       return attached.size();
     }
-    long left = ApplyBudget.REPLACED_BYTES_MAX;
+    long remainingBytes = ApplyBudget.MAX_REPLACED_BYTES;
     int count = 0;
-    while (count < attached.size() && left >= 0) {
-      if (count % PREFETCHED_KEYS == 0) {
-        batch.prefetch(attached.subList(count, Math.min(attached.size(), count + PREFETCHED_KEYS)));
+    while (count < attached.size() && remainingBytes >= 0) {
+      if (count % PREFETCH_BATCH_SIZE == 0) {
+        txn.prefetch(
+            attached.subList(count, Math.min(attached.size(), count + PREFETCH_BATCH_SIZE)));
       }
-      left -= keys.valueBytes(KeyRange.single(attached.get(count)), Long.MAX_VALUE);
-      count += left >= 0 ? 1 : 0;
+      remainingBytes -= kvView.valueBytes(KeyRange.single(attached.get(count)), Long.MAX_VALUE);
+      count += remainingBytes >= 0 ? 1 : 0;
     }
     return count;
   }
 
-  private void delete(long id, List<ByteString> attached) {
+  private void deleteKeys(long id, List<ByteString> attached) {
     counters.countDeletes(attached.size());
     for (ByteString key : attached) {
-      batch.delete(key);
-      leases.moved(key, id, 0);
+      txn.delete(key);
+      leases.reattachKey(key, id, 0);
     }
   }
 
-  private CommandResult done(ByteString response) {
-    return new CommandResult.Success(response, keys.revision());
+  private CommandResult success(ByteString response) {
+    return new CommandResult.Success(response, kvView.revision());
   }
 
   private ResponseHeader header() {
-    return ResponseHeader.newBuilder().setRevision(keys.revision()).build();
+    return ResponseHeader.newBuilder().setRevision(kvView.revision()).build();
   }
 }

@@ -26,22 +26,22 @@ public final class PrefetchKeyCollector implements Command.Visitor<PrefetchKeyCo
   }
 
   /** The keys that {@code commands} name, and those of leases that they may end. */
-  public static Collection<ByteString> of(List<Command> commands, LeaseTable leases) {
-    PrefetchKeyCollector gathered = new PrefetchKeyCollector(leases);
+  public static Collection<ByteString> collect(List<Command> commands, LeaseTable leases) {
+    PrefetchKeyCollector collector = new PrefetchKeyCollector(leases);
     for (Command command : commands) {
-      command.on(gathered);
+      command.accept(collector);
     }
-    return gathered.keys;
+    return collector.keys;
   }
 
   @Override
   public PrefetchKeyCollector put(Command.Put put) {
-    return single(put.request().getKey(), ByteString.EMPTY);
+    return addIfSingleKey(put.request().getKey(), ByteString.EMPTY);
   }
 
   @Override
   public PrefetchKeyCollector deleteRange(Command.DeleteRange deleteRange) {
-    return single(deleteRange.request().getKey(), deleteRange.request().getRangeEnd());
+    return addIfSingleKey(deleteRange.request().getKey(), deleteRange.request().getRangeEnd());
   }
 
   @Override
@@ -75,8 +75,8 @@ public final class PrefetchKeyCollector implements Command.Visitor<PrefetchKeyCo
   }
 
   @Override
-  public PrefetchKeyCollector onBehalf(Command.Authenticated onBehalf) {
-    return onBehalf.command().on(this);
+  public PrefetchKeyCollector authenticated(Command.Authenticated authenticated) {
+    return authenticated.command().accept(this);
   }
 
   @Override
@@ -96,7 +96,7 @@ public final class PrefetchKeyCollector implements Command.Visitor<PrefetchKeyCo
 
   @Override
   public PrefetchKeyCollector leaseRevoke(Command.LeaseRevoke revoke) {
-    return held(revoke.request().getID());
+    return addLeaseKeys(revoke.request().getID());
   }
 
   @Override
@@ -111,30 +111,31 @@ public final class PrefetchKeyCollector implements Command.Visitor<PrefetchKeyCo
 
   @Override
   public PrefetchKeyCollector expireLease(Command.ExpireLease expire) {
-    return held(expire.expiry().id());
+    return addLeaseKeys(expire.expiry().id());
   }
 
-  private PrefetchKeyCollector held(long lease) {
-    keys.addAll(leases.knownKeys(lease));
+  private PrefetchKeyCollector addLeaseKeys(long lease) {
+    keys.addAll(leases.cachedKeys(lease));
     return this;
   }
 
   private PrefetchKeyCollector txn(TxnRequest request) {
     for (Compare compare : request.getCompareList()) {
-      single(compare.getKey(), compare.getRangeEnd());
+      addIfSingleKey(compare.getKey(), compare.getRangeEnd());
     }
-    request.getSuccessList().forEach(this::operation);
-    request.getFailureList().forEach(this::operation);
+    request.getSuccessList().forEach(this::addOperation);
+    request.getFailureList().forEach(this::addOperation);
     return this;
   }
 
-  private PrefetchKeyCollector operation(RequestOp operation) {
+  private PrefetchKeyCollector addOperation(RequestOp operation) {
     return switch (operation.getRequestCase()) {
       case REQUEST_RANGE ->
-          single(operation.getRequestRange().getKey(), operation.getRequestRange().getRangeEnd());
-      case REQUEST_PUT -> single(operation.getRequestPut().getKey(), ByteString.EMPTY);
+          addIfSingleKey(
+              operation.getRequestRange().getKey(), operation.getRequestRange().getRangeEnd());
+      case REQUEST_PUT -> addIfSingleKey(operation.getRequestPut().getKey(), ByteString.EMPTY);
       case REQUEST_DELETE_RANGE ->
-          single(
+          addIfSingleKey(
               operation.getRequestDeleteRange().getKey(),
               operation.getRequestDeleteRange().getRangeEnd());
       case REQUEST_TXN -> txn(operation.getRequestTxn());
@@ -142,7 +143,7 @@ public final class PrefetchKeyCollector implements Command.Visitor<PrefetchKeyCo
     };
   }
 
-  private PrefetchKeyCollector single(ByteString key, ByteString rangeEnd) {
+  private PrefetchKeyCollector addIfSingleKey(ByteString key, ByteString rangeEnd) {
     if (rangeEnd.isEmpty() && !key.isEmpty()) {
       keys.add(key);
     }

@@ -12,40 +12,40 @@ import org.jspecify.annotations.Nullable;
 
 /** The keys as the running command of an entry sees them. Thread: apply. */
 final class WriteTxnKvView implements KvView {
-  private final WriteTxn batch;
-  private final long answerBytesMax;
+  private final WriteTxn txn;
+  private final long maxResponseBytes;
 
   /**
-   * @param answerBytesMax larger ranges throw
+   * @param maxResponseBytes larger ranges throw
    */
-  WriteTxnKvView(WriteTxn batch, long answerBytesMax) {
-    this.batch = batch;
-    this.answerBytesMax = answerBytesMax;
+  WriteTxnKvView(WriteTxn txn, long maxResponseBytes) {
+    this.txn = txn;
+    this.maxResponseBytes = maxResponseBytes;
   }
 
   /** The revision the running command makes, as soon as it has changed something. */
   @Override
   public long revision() {
-    return batch.hasChanges() ? batch.revision() + 1 : batch.revision();
+    return txn.hasChanges() ? txn.revision() + 1 : txn.revision();
   }
 
   @Override
   public long compactRevision() {
-    return batch.compactRevision();
+    return txn.compactRevision();
   }
 
   @Override
   public @Nullable KeyValue get(ByteString key) {
-    return batch.get(key);
+    return txn.get(key);
   }
 
   @Override
   public RangeResult range(RangeQuery query) {
-    return batch.range(query, answerBytesMax);
+    return txn.range(query, maxResponseBytes);
   }
 
   @Override
   public void forEach(KeyRange range, Predicate<KeyValue> visitor) {
-    batch.forEach(range, 0, visitor);
+    txn.forEach(range, 0, visitor);
   }
 }

@@ -27,21 +27,21 @@ import org.jspecify.annotations.Nullable;
  */
 public final class AuthApplier implements AuthChange.Visitor<Optional<EtcdError>> {
 
-  private final WriteTxn batch;
+  private final WriteTxn txn;
   private final long index;
-  private final AuthState before;
-  private final List<Consumer<TokenListener>> tokens = new ArrayList<>();
+  private final AuthState initialState;
+  private final List<Consumer<TokenListener>> tokenEvents = new ArrayList<>();
   private AuthState state;
-  private String token = "";
+  private String lastToken = "";
 
   /**
    * @param index of the entry, for the tokens
    * @param state before the entry
    */
-  public AuthApplier(WriteTxn batch, long index, AuthState state) {
-    this.batch = batch;
+  public AuthApplier(WriteTxn txn, long index, AuthState state) {
+    this.txn = txn;
     this.index = index;
-    this.before = state;
+    this.initialState = state;
     this.state = state;
   }
 
@@ -51,41 +51,41 @@ public final class AuthApplier implements AuthChange.Visitor<Optional<EtcdError>
   }
 
   /** The token of the last {@link AuthChange.IssueToken}. */
-  public String token() {
-    return token;
+  public String lastToken() {
+    return lastToken;
   }
 
   /** Makes known what the entry changed. To be called just before its commit. */
-  public void publish(AuthStore authority) {
-    if (state != before || !tokens.isEmpty()) {
-      authority.publish(state == before ? state : state.at(index), tokens);
+  public void publish(AuthStore authStore) {
+    if (state != initialState || !tokenEvents.isEmpty()) {
+      authStore.publish(state == initialState ? state : state.withIndex(index), tokenEvents);
     }
   }
 
   @Override
   public Optional<EtcdError> enable(AuthChange.Enable change) {
-    if (state.enabled()) {
+    if (state.isEnabled()) {
       return Optional.empty();
     }
     if (state.user(AuthState.ROOT) == null) {
       return Optional.of(EtcdError.ROOT_USER_NOT_EXIST);
     }
-    if (!state.holds(AuthState.ROOT, AuthState.ROOT)) {
+    if (!state.hasRole(AuthState.ROOT, AuthState.ROOT)) {
       return Optional.of(EtcdError.ROOT_ROLE_NOT_EXIST);
     }
-    state = state.status(true, state.revision());
-    AuthSchema.putStatus(batch, state);
+    state = state.withStatus(true, state.revision());
+    AuthSchema.putStatus(txn, state);
     return Optional.empty();
   }
 
   @Override
   public Optional<EtcdError> disable(AuthChange.Disable change) {
-    if (!state.enabled()) {
+    if (!state.isEnabled()) {
       return Optional.empty();
     }
-    state = state.status(false, state.revision());
-    tokens.add(TokenListener::droppedAll);
-    return changed();
+    state = state.withStatus(false, state.revision());
+    tokenEvents.add(TokenListener::onAllTokensInvalidated);
+    return bumpRevision();
   }
 
   @Override
@@ -98,7 +98,7 @@ public final class AuthApplier implements AuthChange.Visitor<Optional<EtcdError>
       return Optional.of(EtcdError.USER_ALREADY_EXIST);
     }
     boolean noPassword = request.getOptions().getNoPassword();
-    ByteString hash = noPassword ? ByteString.EMPTY : hash(request.getHashedPassword());
+    ByteString hash = noPassword ? ByteString.EMPTY : decodeHash(request.getHashedPassword());
     if (hash == null) {
       return Optional.of(EtcdError.AUTH_FAILED);
     }
@@ -108,22 +108,22 @@ public final class AuthApplier implements AuthChange.Visitor<Optional<EtcdError>
             .setPassword(hash)
             .setOptions(UserAddOptions.newBuilder().setNoPassword(noPassword))
             .build());
-    return changed();
+    return bumpRevision();
   }
 
   @Override
   public Optional<EtcdError> userDelete(AuthChange.UserDelete change) {
     String name = change.request().getName();
-    if (state.enabled() && name.equals(AuthState.ROOT)) {
+    if (state.isEnabled() && name.equals(AuthState.ROOT)) {
       return Optional.of(EtcdError.INVALID_AUTH_MGMT);
     }
     if (state.user(name) == null) {
       return Optional.of(EtcdError.USER_NOT_FOUND);
     }
     state = state.withoutUser(name);
-    AuthSchema.deleteUser(batch, name);
-    tokens.add(listener -> listener.dropped(name));
-    return changed();
+    AuthSchema.deleteUser(txn, name);
+    tokenEvents.add(listener -> listener.onUserTokensInvalidated(name));
+    return bumpRevision();
   }
 
   @Override
@@ -134,13 +134,15 @@ public final class AuthApplier implements AuthChange.Visitor<Optional<EtcdError>
       return Optional.of(EtcdError.USER_NOT_FOUND);
     }
     ByteString hash =
-        user.getOptions().getNoPassword() ? ByteString.EMPTY : hash(request.getHashedPassword());
+        user.getOptions().getNoPassword()
+            ? ByteString.EMPTY
+            : decodeHash(request.getHashedPassword());
     if (hash == null) {
       return Optional.of(EtcdError.AUTH_FAILED);
     }
     put(user.toBuilder().setPassword(hash).build());
-    tokens.add(listener -> listener.dropped(request.getName()));
-    return changed();
+    tokenEvents.add(listener -> listener.onUserTokensInvalidated(request.getName()));
+    return bumpRevision();
   }
 
   @Override
@@ -161,14 +163,14 @@ public final class AuthApplier implements AuthChange.Visitor<Optional<EtcdError>
     roles.add(role);
     roles.sort(AuthState.NAME_ORDER);
     put(user.toBuilder().clearRoles().addAllRoles(roles).build());
-    return changed();
+    return bumpRevision();
   }
 
   @Override
   public Optional<EtcdError> userRevokeRole(AuthChange.UserRevokeRole change) {
     String name = change.request().getName();
     String role = change.request().getRole();
-    if (state.enabled() && name.equals(AuthState.ROOT) && role.equals(AuthState.ROOT)) {
+    if (state.isEnabled() && name.equals(AuthState.ROOT) && role.equals(AuthState.ROOT)) {
       return Optional.of(EtcdError.INVALID_AUTH_MGMT);
     }
     User user = state.user(name);
@@ -178,8 +180,8 @@ public final class AuthApplier implements AuthChange.Visitor<Optional<EtcdError>
     if (!user.getRolesList().contains(role)) {
       return Optional.of(EtcdError.ROLE_NOT_GRANTED);
     }
-    put(without(user, role));
-    return changed();
+    put(withoutRole(user, role));
+    return bumpRevision();
   }
 
   @Override
@@ -192,24 +194,24 @@ public final class AuthApplier implements AuthChange.Visitor<Optional<EtcdError>
       return Optional.of(EtcdError.ROLE_ALREADY_EXIST);
     }
     put(Role.newBuilder().setName(ByteString.copyFromUtf8(name)).build());
-    return changed();
+    return bumpRevision();
   }
 
   @Override
   public Optional<EtcdError> roleDelete(AuthChange.RoleDelete change) {
     String name = change.request().getRole();
-    if (state.enabled() && name.equals(AuthState.ROOT)) {
+    if (state.isEnabled() && name.equals(AuthState.ROOT)) {
       return Optional.of(EtcdError.INVALID_AUTH_MGMT);
     }
     if (state.role(name) == null) {
       return Optional.of(EtcdError.ROLE_NOT_FOUND);
     }
-    for (User holder : state.usersWith(name)) {
-      put(without(holder, name));
+    for (User holder : state.usersWithRole(name)) {
+      put(withoutRole(holder, name));
     }
     state = state.withoutRole(name);
-    AuthSchema.deleteRole(batch, name);
-    return changed();
+    AuthSchema.deleteRole(txn, name);
+    return bumpRevision();
   }
 
   @Override
@@ -218,11 +220,11 @@ public final class AuthApplier implements AuthChange.Visitor<Optional<EtcdError>
     if (!request.hasPerm()) {
       return Optional.of(EtcdError.PERMISSION_NOT_GIVEN);
     }
-    Permission wanted = request.getPerm();
-    boolean holdsKeys =
-        !wanted.getKey().isEmpty()
-            && !PermissionRanges.Interval.of(wanted.getKey(), wanted.getRangeEnd()).isEmpty();
-    if (!holdsKeys) {
+    Permission requested = request.getPerm();
+    boolean isValidRange =
+        !requested.getKey().isEmpty()
+            && !PermissionRanges.Interval.of(requested.getKey(), requested.getRangeEnd()).isEmpty();
+    if (!isValidRange) {
       return Optional.of(EtcdError.INVALID_AUTH_MGMT);
     }
     Role role = state.role(request.getName());
@@ -230,11 +232,11 @@ public final class AuthApplier implements AuthChange.Visitor<Optional<EtcdError>
       return Optional.of(EtcdError.ROLE_NOT_FOUND);
     }
     List<Permission> permissions = new ArrayList<>(role.getKeyPermissionList());
-    permissions.removeIf(held -> AuthSchema.PERMISSION_ORDER.compare(held, wanted) == 0);
-    permissions.add(wanted);
+    permissions.removeIf(existing -> AuthSchema.PERMISSION_ORDER.compare(existing, requested) == 0);
+    permissions.add(requested);
     permissions.sort(AuthSchema.PERMISSION_ORDER);
     put(role.toBuilder().clearKeyPermission().addAllKeyPermission(permissions).build());
-    return changed();
+    return bumpRevision();
   }
 
   @Override
@@ -245,21 +247,21 @@ public final class AuthApplier implements AuthChange.Visitor<Optional<EtcdError>
       return Optional.of(EtcdError.ROLE_NOT_FOUND);
     }
     List<Permission> permissions = new ArrayList<>(role.getKeyPermissionList());
-    boolean held =
+    boolean removed =
         permissions.removeIf(
             permission ->
                 permission.getKey().equals(request.getKey())
                     && permission.getRangeEnd().equals(request.getRangeEnd()));
-    if (!held) {
+    if (!removed) {
       return Optional.of(EtcdError.PERMISSION_NOT_GRANTED);
     }
     put(role.toBuilder().clearKeyPermission().addAllKeyPermission(permissions).build());
-    return changed();
+    return bumpRevision();
   }
 
   @Override
   public Optional<EtcdError> issueToken(AuthChange.IssueToken change) {
-    if (!state.enabled()) {
+    if (!state.isEnabled()) {
       return Optional.of(EtcdError.AUTH_NOT_ENABLED);
     }
     if (change.authRevision() != state.revision()) {
@@ -269,35 +271,35 @@ public final class AuthApplier implements AuthChange.Visitor<Optional<EtcdError>
     if (user == null || user.getOptions().getNoPassword()) {
       return Optional.of(EtcdError.AUTH_FAILED);
     }
-    String issued = change.letters() + "." + index;
-    token = issued;
-    tokens.add(listener -> listener.issued(issued, change.user()));
+    String issued = change.tokenPrefix() + "." + index;
+    lastToken = issued;
+    tokenEvents.add(listener -> listener.onTokenIssued(issued, change.user()));
     return Optional.empty();
   }
 
   private void put(User user) {
     state = state.withUser(user);
-    AuthSchema.putUser(batch, user);
+    AuthSchema.putUser(txn, user);
   }
 
   private void put(Role role) {
     state = state.withRole(role);
-    AuthSchema.putRole(batch, role);
+    AuthSchema.putRole(txn, role);
   }
 
-  private Optional<EtcdError> changed() {
-    state = state.status(state.enabled(), state.revision() + 1);
-    AuthSchema.putStatus(batch, state);
+  private Optional<EtcdError> bumpRevision() {
+    state = state.withStatus(state.isEnabled(), state.revision() + 1);
+    AuthSchema.putStatus(txn, state);
     return Optional.empty();
   }
 
-  private static User without(User user, String role) {
+  private static User withoutRole(User user, String role) {
     List<String> roles = new ArrayList<>(user.getRolesList());
     roles.remove(role);
     return user.toBuilder().clearRoles().addAllRoles(roles).build();
   }
 
-  private static @Nullable ByteString hash(String base64) {
+  private static @Nullable ByteString decodeHash(String base64) {
     try {
       return ByteString.copyFrom(Base64.getDecoder().decode(base64));
     } catch (IllegalArgumentException e) {

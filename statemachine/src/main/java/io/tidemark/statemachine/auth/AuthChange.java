@@ -16,8 +16,8 @@ import io.tidemark.api.etcdserverpb.AuthUserRevokeRoleRequest;
  */
 public sealed interface AuthChange {
 
-  /** Calls the one method of {@code cases} that belongs to this change. */
-  <R> R on(Visitor<R> cases);
+  /** Calls the one method of {@code visitor} that belongs to this change. */
+  <R> R accept(Visitor<R> visitor);
 
   /** One method for each kind of change. */
   interface Visitor<R> {
@@ -49,79 +49,79 @@ public sealed interface AuthChange {
   /** From now on rights are asked for. */
   record Enable() implements AuthChange {
     @Override
-    public <R> R on(Visitor<R> cases) {
-      return cases.enable(this);
+    public <R> R accept(Visitor<R> visitor) {
+      return visitor.enable(this);
     }
   }
 
   /** From now on everybody may do everything. */
   record Disable() implements AuthChange {
     @Override
-    public <R> R on(Visitor<R> cases) {
-      return cases.disable(this);
+    public <R> R accept(Visitor<R> visitor) {
+      return visitor.disable(this);
     }
   }
 
   record UserAdd(AuthUserAddRequest request) implements AuthChange {
     @Override
-    public <R> R on(Visitor<R> cases) {
-      return cases.userAdd(this);
+    public <R> R accept(Visitor<R> visitor) {
+      return visitor.userAdd(this);
     }
   }
 
   record UserDelete(AuthUserDeleteRequest request) implements AuthChange {
     @Override
-    public <R> R on(Visitor<R> cases) {
-      return cases.userDelete(this);
+    public <R> R accept(Visitor<R> visitor) {
+      return visitor.userDelete(this);
     }
   }
 
   record UserChangePassword(AuthUserChangePasswordRequest request) implements AuthChange {
     @Override
-    public <R> R on(Visitor<R> cases) {
-      return cases.userChangePassword(this);
+    public <R> R accept(Visitor<R> visitor) {
+      return visitor.userChangePassword(this);
     }
   }
 
   record UserGrantRole(AuthUserGrantRoleRequest request) implements AuthChange {
     @Override
-    public <R> R on(Visitor<R> cases) {
-      return cases.userGrantRole(this);
+    public <R> R accept(Visitor<R> visitor) {
+      return visitor.userGrantRole(this);
     }
   }
 
   record UserRevokeRole(AuthUserRevokeRoleRequest request) implements AuthChange {
     @Override
-    public <R> R on(Visitor<R> cases) {
-      return cases.userRevokeRole(this);
+    public <R> R accept(Visitor<R> visitor) {
+      return visitor.userRevokeRole(this);
     }
   }
 
   record RoleAdd(AuthRoleAddRequest request) implements AuthChange {
     @Override
-    public <R> R on(Visitor<R> cases) {
-      return cases.roleAdd(this);
+    public <R> R accept(Visitor<R> visitor) {
+      return visitor.roleAdd(this);
     }
   }
 
   record RoleDelete(AuthRoleDeleteRequest request) implements AuthChange {
     @Override
-    public <R> R on(Visitor<R> cases) {
-      return cases.roleDelete(this);
+    public <R> R accept(Visitor<R> visitor) {
+      return visitor.roleDelete(this);
     }
   }
 
   record RoleGrantPermission(AuthRoleGrantPermissionRequest request) implements AuthChange {
     @Override
-    public <R> R on(Visitor<R> cases) {
-      return cases.roleGrantPermission(this);
+    public <R> R accept(Visitor<R> visitor) {
+      return visitor.roleGrantPermission(this);
     }
   }
 
   record RoleRevokePermission(AuthRoleRevokePermissionRequest request) implements AuthChange {
     @Override
-    public <R> R on(Visitor<R> cases) {
-      return cases.roleRevokePermission(this);
+    public <R> R accept(Visitor<R> visitor) {
+      return visitor.roleRevokePermission(this);
     }
   }
 
@@ -130,14 +130,14 @@ public sealed interface AuthChange {
    * and the index of the entry, so that a member can tell a token that it hasn't heard of yet.
    *
    * @param user who logs in
-   * @param letters what nobody can guess; ASCII
+   * @param tokenPrefix what nobody can guess; ASCII
    * @param authRevision the revision under which the password was checked; under another one it has
    *     to be checked again
    */
-  record IssueToken(String user, String letters, long authRevision) implements AuthChange {
+  record IssueToken(String user, String tokenPrefix, long authRevision) implements AuthChange {
     @Override
-    public <R> R on(Visitor<R> cases) {
-      return cases.issueToken(this);
+    public <R> R accept(Visitor<R> visitor) {
+      return visitor.issueToken(this);
     }
   }
 }

@@ -25,7 +25,7 @@ public final class AuthSchema {
   private static final byte USER = 1;
   private static final byte ROLE = 2;
 
-  /** Where the row of {@link #statusRow} lies. */
+  /** Where the row of {@link #encodeStatus} lies. */
   public static final ByteString STATUS_KEY = ByteString.copyFrom(new byte[] {STATUS});
 
   private static final int STATUS_BYTES = 1 + Long.BYTES;
@@ -35,16 +35,16 @@ public final class AuthSchema {
   /** All rows of a view. Blocks on the disk. */
   public static AuthState load(ReadView view) {
     Loader loader = new Loader();
-    view.tableScan(SystemTable.AUTH, loader::row);
-    return loader.state().at(view.applied().index());
+    view.tableScan(SystemTable.AUTH, loader::addRow);
+    return loader.state().withIndex(view.applied().index());
   }
 
-  static void putStatus(WriteTxn batch, AuthState state) {
-    batch.tablePut(SystemTable.AUTH, STATUS_KEY, statusRow(state.enabled(), state.revision()));
+  static void putStatus(WriteTxn txn, AuthState state) {
+    txn.tablePut(SystemTable.AUTH, STATUS_KEY, encodeStatus(state.isEnabled(), state.revision()));
   }
 
   /** Whether rights count, and how often they were changed. */
-  public static ByteString statusRow(boolean enabled, long revision) {
+  public static ByteString encodeStatus(boolean enabled, long revision) {
     byte[] row = new byte[STATUS_BYTES];
     ByteBuffer.wrap(row).put((byte) (enabled ? 1 : 0)).putLong(revision);
     return UnsafeByteOperations.unsafeWrap(row);
@@ -60,20 +60,20 @@ public final class AuthSchema {
     return key(ROLE, name);
   }
 
-  static void putUser(WriteTxn batch, User user) {
-    batch.tablePut(SystemTable.AUTH, key(USER, user.getName()), user.toByteString());
+  static void putUser(WriteTxn txn, User user) {
+    txn.tablePut(SystemTable.AUTH, key(USER, user.getName()), user.toByteString());
   }
 
-  static void deleteUser(WriteTxn batch, String name) {
-    batch.tableDelete(SystemTable.AUTH, key(USER, ByteString.copyFromUtf8(name)));
+  static void deleteUser(WriteTxn txn, String name) {
+    txn.tableDelete(SystemTable.AUTH, key(USER, ByteString.copyFromUtf8(name)));
   }
 
-  static void putRole(WriteTxn batch, Role role) {
-    batch.tablePut(SystemTable.AUTH, key(ROLE, role.getName()), role.toByteString());
+  static void putRole(WriteTxn txn, Role role) {
+    txn.tablePut(SystemTable.AUTH, key(ROLE, role.getName()), role.toByteString());
   }
 
-  static void deleteRole(WriteTxn batch, String name) {
-    batch.tableDelete(SystemTable.AUTH, key(ROLE, ByteString.copyFromUtf8(name)));
+  static void deleteRole(WriteTxn txn, String name) {
+    txn.tableDelete(SystemTable.AUTH, key(ROLE, ByteString.copyFromUtf8(name)));
   }
 
   private static ByteString key(byte kind, ByteString name) {
@@ -83,10 +83,10 @@ public final class AuthSchema {
   private static final class Loader {
     private final Map<String, User> users = new TreeMap<>();
     private final Map<String, Role> roles = new TreeMap<>();
-    private boolean enabled = AuthState.INITIAL.enabled();
+    private boolean enabled = AuthState.INITIAL.isEnabled();
     private long revision = AuthState.INITIAL.revision();
 
-    void row(ByteString key, ByteString value) {
+    void addRow(ByteString key, ByteString value) {
       try {
         switch (key.isEmpty() ? -1 : key.byteAt(0)) {
           case STATUS -> {

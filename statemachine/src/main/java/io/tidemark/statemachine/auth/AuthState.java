@@ -35,7 +35,8 @@ public final class AuthState {
   private final long revision;
   private final Map<String, User> users;
   private final Map<String, Role> roles;
-  private final ConcurrentHashMap<String, UserPermissions> rights = new ConcurrentHashMap<>();
+  private final ConcurrentHashMap<String, UserPermissions> permissionCache =
+      new ConcurrentHashMap<>();
 
   private AuthState(
       long index,
@@ -57,7 +58,7 @@ public final class AuthState {
   }
 
   /** The same, of another entry. */
-  AuthState at(long newIndex) {
+  AuthState withIndex(long newIndex) {
     return new AuthState(newIndex, enabled, revision, users, roles);
   }
 
@@ -67,7 +68,7 @@ public final class AuthState {
   }
 
   /** Whether callers need rights at all. */
-  public boolean enabled() {
+  public boolean isEnabled() {
     return enabled;
   }
 
@@ -97,21 +98,21 @@ public final class AuthState {
   }
 
   /** Whether there is such a user who holds such a role; the role itself need not exist. */
-  public boolean holds(String user, String role) {
+  public boolean hasRole(String user, String role) {
     User found = users.get(user);
     return found != null && found.getRolesList().contains(role);
   }
 
   /** What the roles of a user allow together; the root role allows no more here than it says. */
-  UserPermissions rights(User user) {
-    return rights.computeIfAbsent(
+  UserPermissions permissionsOf(User user) {
+    return permissionCache.computeIfAbsent(
         user.getName().toStringUtf8(),
         name ->
             UserPermissions.of(
                 user.getRolesList().stream().map(roles::get).filter(Objects::nonNull).toList()));
   }
 
-  List<User> usersWith(String role) {
+  List<User> usersWithRole(String role) {
     List<User> holders = new ArrayList<>();
     for (String name : userNames()) {
       User user = Objects.requireNonNull(users.get(name));
@@ -122,34 +123,34 @@ public final class AuthState {
     return holders;
   }
 
-  AuthState status(boolean newEnabled, long newRevision) {
+  AuthState withStatus(boolean newEnabled, long newRevision) {
     return new AuthState(index, newEnabled, newRevision, users, roles);
   }
 
   AuthState withUser(User user) {
-    return users(map -> map.put(user.getName().toStringUtf8(), user));
+    return updateUsers(map -> map.put(user.getName().toStringUtf8(), user));
   }
 
   AuthState withoutUser(String name) {
-    return users(map -> map.remove(name));
+    return updateUsers(map -> map.remove(name));
   }
 
   AuthState withRole(Role role) {
-    return roles(map -> map.put(role.getName().toStringUtf8(), role));
+    return updateRoles(map -> map.put(role.getName().toStringUtf8(), role));
   }
 
   AuthState withoutRole(String name) {
-    return roles(map -> map.remove(name));
+    return updateRoles(map -> map.remove(name));
   }
 
   // Copying a TreeMap is linear; copying a HashMap is not when the names collide.
-  private AuthState users(Consumer<Map<String, User>> change) {
+  private AuthState updateUsers(Consumer<Map<String, User>> change) {
     Map<String, User> changed = new TreeMap<>(users);
     change.accept(changed);
     return new AuthState(index, enabled, revision, changed, roles);
   }
 
-  private AuthState roles(Consumer<Map<String, Role>> change) {
+  private AuthState updateRoles(Consumer<Map<String, Role>> change) {
     Map<String, Role> changed = new TreeMap<>(roles);
     change.accept(changed);
     return new AuthState(index, enabled, revision, users, changed);

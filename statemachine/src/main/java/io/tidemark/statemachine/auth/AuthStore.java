@@ -14,7 +14,7 @@ import java.util.function.Consumer;
 public final class AuthStore {
   private volatile AuthState state = AuthState.INITIAL;
   private volatile TokenListener listener = new NoOpTokenListener();
-  private volatile Runnable onChange = () -> {};
+  private volatile Runnable changeListener = () -> {};
 
   /** The newest state. */
   public AuthState state() {
@@ -22,43 +22,43 @@ public final class AuthStore {
   }
 
   /** Tells one listener from now on; what was issued before is not told again. */
-  public void listen(TokenListener tokens) {
-    listener = tokens;
+  public void setTokenListener(TokenListener tokenListener) {
+    listener = tokenListener;
   }
 
   /**
    * Sets the one listener for changes of users, roles and the enabled flag. It runs on the apply
    * thread when the new state is visible here and before its entry is readable, and must not block.
    */
-  public void onChange(Runnable changeListener) {
-    onChange = changeListener;
+  public void setChangeListener(Runnable callback) {
+    changeListener = callback;
   }
 
   /** Takes over what a store holds, which may be another one than before. Thread: apply. */
   public void load(ReadView view) {
     state = AuthSchema.load(view);
-    listener.droppedAll();
-    onChange.run();
+    listener.onAllTokensInvalidated();
+    changeListener.run();
   }
 
   /** Thread: apply. */
-  public void publish(AuthState changed, List<Consumer<TokenListener>> tokens) {
+  public void publish(AuthState changed, List<Consumer<TokenListener>> tokenEvents) {
     AuthState before = state;
     state = changed;
-    tokens.forEach(token -> token.accept(listener));
+    tokenEvents.forEach(event -> event.accept(listener));
     if (changed != before) {
-      onChange.run();
+      changeListener.run();
     }
   }
 
   private static final class NoOpTokenListener implements TokenListener {
     @Override
-    public void issued(String token, String user) {}
+    public void onTokenIssued(String token, String user) {}
 
     @Override
-    public void dropped(String user) {}
+    public void onUserTokensInvalidated(String user) {}
 
     @Override
-    public void droppedAll() {}
+    public void onAllTokensInvalidated() {}
   }
 }

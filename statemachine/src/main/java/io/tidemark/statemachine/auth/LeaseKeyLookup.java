@@ -9,10 +9,10 @@ public interface LeaseKeyLookup {
   LeaseKeyLookup NONE = lease -> List.of();
 
   /** The keys of a lease, in no order; none for an unknown lease. */
-  Iterable<ByteString> of(long lease);
+  Iterable<ByteString> keysOf(long lease);
 
   /** The keys of all leases together. */
-  default Iterable<ByteString> all() {
+  default Iterable<ByteString> allKeys() {
     throw new UnsupportedOperationException("one lease at a time");
   }
 }

@@ -23,176 +23,179 @@ import org.jspecify.annotations.Nullable;
  */
 public final class PermissionChecker {
   private final AuthState state;
-  private final AuthInfo caller;
-  private final LeaseKeyLookup attached;
+  private final AuthInfo authInfo;
+  private final LeaseKeyLookup leaseKeys;
 
   /** Leases whose keys the caller may write. A Txn may name one lease in thousands of puts. */
   private final Set<Long> writableLeases = new TreeSet<>();
 
-  public PermissionChecker(AuthState state, AuthInfo caller, LeaseKeyLookup attached) {
+  public PermissionChecker(AuthState state, AuthInfo authInfo, LeaseKeyLookup leaseKeys) {
     this.state = state;
-    this.caller = caller;
-    this.attached = attached;
+    this.authInfo = authInfo;
+    this.leaseKeys = leaseKeys;
   }
 
   /** Any user will do. */
-  public @Nullable EtcdError known() {
-    return state.enabled() && caller.isAnonymous() ? EtcdError.USER_EMPTY : null;
+  public @Nullable EtcdError checkAuthenticated() {
+    return state.isEnabled() && authInfo.isAnonymous() ? EtcdError.USER_EMPTY : null;
   }
 
   /** Only the root role will do. */
-  public @Nullable EtcdError admin() {
-    if (!state.enabled()) {
+  public @Nullable EtcdError checkAdmin() {
+    if (!state.isEnabled()) {
       return null;
     }
-    if (caller.isAnonymous()) {
+    if (authInfo.isAnonymous()) {
       return EtcdError.USER_EMPTY;
     }
     return isRoot() ? null : EtcdError.PERMISSION_DENIED;
   }
 
   /** The root role, or being that user. */
-  public @Nullable EtcdError userGet(String name) {
-    return caller.user().equals(name) && !caller.isAnonymous() ? null : admin();
+  public @Nullable EtcdError checkUserGet(String name) {
+    return authInfo.user().equals(name) && !authInfo.isAnonymous() ? null : checkAdmin();
   }
 
   /** The root role, or holding that role. */
-  public @Nullable EtcdError roleGet(String name) {
-    return state.holds(caller.user(), name) ? null : admin();
+  public @Nullable EtcdError checkRoleGet(String name) {
+    return state.hasRole(authInfo.user(), name) ? null : checkAdmin();
   }
 
   /** Reading the keys of a range; the range's end as the request has it. */
-  public @Nullable EtcdError read(ByteString key, ByteString rangeEnd) {
-    return keys(key, rangeEnd, false);
+  public @Nullable EtcdError checkRead(ByteString key, ByteString rangeEnd) {
+    return checkKeyRange(key, rangeEnd, false);
   }
 
   /** Writing or deleting the keys of a range; the range's end as the request has it. */
-  public @Nullable EtcdError write(ByteString key, ByteString rangeEnd) {
-    return keys(key, rangeEnd, true);
+  public @Nullable EtcdError checkWrite(ByteString key, ByteString rangeEnd) {
+    return checkKeyRange(key, rangeEnd, true);
   }
 
-  public @Nullable EtcdError range(RangeRequest request) {
-    return read(request.getKey(), request.getRangeEnd());
+  public @Nullable EtcdError checkRange(RangeRequest request) {
+    return checkRead(request.getKey(), request.getRangeEnd());
   }
 
   /** Also writing each key that hangs on the lease already: it would live and die by this one. */
-  public @Nullable EtcdError put(PutRequest request) {
-    EtcdError refusal = write(request.getKey(), ByteString.EMPTY);
+  public @Nullable EtcdError checkPut(PutRequest request) {
+    EtcdError error = checkWrite(request.getKey(), ByteString.EMPTY);
     long lease = request.getLease();
-    if (refusal == null && lease != 0 && !writableLeases.contains(lease)) {
-      refusal = lease(lease, true);
-      if (refusal == null) {
+    if (error == null && lease != 0 && !writableLeases.contains(lease)) {
+      error = checkAttachedKeys(lease, true);
+      if (error == null) {
         writableLeases.add(lease);
       }
     }
-    if (refusal == null && request.getPrevKv()) {
-      refusal = read(request.getKey(), ByteString.EMPTY);
+    if (error == null && request.getPrevKv()) {
+      error = checkRead(request.getKey(), ByteString.EMPTY);
     }
-    return refusal;
+    return error;
   }
 
-  public @Nullable EtcdError deleteRange(DeleteRangeRequest request) {
-    EtcdError refusal = write(request.getKey(), request.getRangeEnd());
-    if (refusal == null && request.getPrevKv()) {
-      refusal = read(request.getKey(), request.getRangeEnd());
+  public @Nullable EtcdError checkDeleteRange(DeleteRangeRequest request) {
+    EtcdError error = checkWrite(request.getKey(), request.getRangeEnd());
+    if (error == null && request.getPrevKv()) {
+      error = checkRead(request.getKey(), request.getRangeEnd());
     }
-    return refusal;
+    return error;
   }
 
   /**
    * All that it compares and all that either branch may do, at every depth. One that does nothing
    * still needs some user: it may be large, and stand in the log.
    */
-  public @Nullable EtcdError txn(TxnRequest request) {
-    EtcdError unknown = known();
-    if (unknown != null) {
-      return unknown;
+  public @Nullable EtcdError checkTxn(TxnRequest request) {
+    EtcdError authError = checkAuthenticated();
+    if (authError != null) {
+      return authError;
     }
     for (Compare compare : request.getCompareList()) {
-      EtcdError refusal = read(compare.getKey(), compare.getRangeEnd());
-      if (refusal != null) {
-        return refusal;
+      EtcdError error = checkRead(compare.getKey(), compare.getRangeEnd());
+      if (error != null) {
+        return error;
       }
     }
-    EtcdError refusal = operations(request.getSuccessList());
-    return refusal != null ? refusal : operations(request.getFailureList());
+    EtcdError error = checkOperations(request.getSuccessList());
+    return error != null ? error : checkOperations(request.getFailureList());
   }
 
   /** Seeing which keys hang on a lease. */
-  public @Nullable EtcdError leaseKeys(long lease) {
-    EtcdError unknown = known();
-    return unknown != null ? unknown : lease(lease, false);
+  public @Nullable EtcdError checkLeaseRead(long lease) {
+    EtcdError authError = checkAuthenticated();
+    return authError != null ? authError : checkAttachedKeys(lease, false);
   }
 
   /** Seeing which leases there are: a question of all keys that hang on any. */
-  public @Nullable EtcdError allLeases() {
-    EtcdError unknown = known();
-    return unknown != null || admin() == null ? unknown : all(attached.all(), false);
+  public @Nullable EtcdError checkLeaseList() {
+    EtcdError authError = checkAuthenticated();
+    return authError != null || checkAdmin() == null
+        ? authError
+        : checkKeys(leaseKeys.allKeys(), false);
   }
 
   /** Ending a lease or keeping it alive, which is the end or the life of its keys. */
-  public @Nullable EtcdError leaseChange(long lease) {
-    EtcdError unknown = known();
-    return unknown != null ? unknown : lease(lease, true);
+  public @Nullable EtcdError checkLeaseWrite(long lease) {
+    EtcdError authError = checkAuthenticated();
+    return authError != null ? authError : checkAttachedKeys(lease, true);
   }
 
-  private @Nullable EtcdError operations(List<RequestOp> operations) {
+  private @Nullable EtcdError checkOperations(List<RequestOp> operations) {
     for (RequestOp operation : operations) {
-      EtcdError refusal =
+      EtcdError error =
           switch (operation.getRequestCase()) {
-            case REQUEST_RANGE -> range(operation.getRequestRange());
-            case REQUEST_PUT -> put(operation.getRequestPut());
-            case REQUEST_DELETE_RANGE -> deleteRange(operation.getRequestDeleteRange());
-            case REQUEST_TXN -> txn(operation.getRequestTxn());
+            case REQUEST_RANGE -> checkRange(operation.getRequestRange());
+            case REQUEST_PUT -> checkPut(operation.getRequestPut());
+            case REQUEST_DELETE_RANGE -> checkDeleteRange(operation.getRequestDeleteRange());
+            case REQUEST_TXN -> checkTxn(operation.getRequestTxn());
             case REQUEST_NOT_SET -> null;
           };
-      if (refusal != null) {
-        return refusal;
+      if (error != null) {
+        return error;
       }
     }
     return null;
   }
 
-  private @Nullable EtcdError lease(long lease, boolean writing) {
-    return admin() == null ? null : all(attached.of(lease), writing);
+  private @Nullable EtcdError checkAttachedKeys(long lease, boolean writing) {
+    return checkAdmin() == null ? null : checkKeys(leaseKeys.keysOf(lease), writing);
   }
 
-  private @Nullable EtcdError all(Iterable<ByteString> keys, boolean writing) {
+  private @Nullable EtcdError checkKeys(Iterable<ByteString> keys, boolean writing) {
     for (ByteString key : keys) {
-      EtcdError refusal = keys(key, ByteString.EMPTY, writing);
-      if (refusal != null) {
-        return refusal;
+      EtcdError error = checkKeyRange(key, ByteString.EMPTY, writing);
+      if (error != null) {
+        return error;
       }
     }
     return null;
   }
 
-  private @Nullable EtcdError keys(ByteString key, ByteString rangeEnd, boolean writing) {
-    if (!state.enabled()) {
+  private @Nullable EtcdError checkKeyRange(ByteString key, ByteString rangeEnd, boolean writing) {
+    if (!state.isEnabled()) {
       return null;
     }
-    if (caller.authRevision() == 0) {
+    if (authInfo.authRevision() == 0) {
       return EtcdError.USER_EMPTY;
     }
     // What was given under a state that this one doesn't know yet, or that a restored backup took
     // back, says nothing about this one. etcd, too, lets it write only.
-    if (caller.authRevision() < state.revision()
-        || (!writing && caller.authRevision() > state.revision())) {
+    if (authInfo.authRevision() < state.revision()
+        || (!writing && authInfo.authRevision() > state.revision())) {
       return EtcdError.AUTH_OLD_REVISION;
     }
-    User user = state.user(caller.user());
+    User user = state.user(authInfo.user());
     if (user == null) {
       return EtcdError.PERMISSION_DENIED;
     }
     if (isRoot()) {
       return null;
     }
-    UserPermissions rights = state.rights(user);
-    boolean may = writing ? rights.mayWrite(key, rangeEnd) : rights.mayRead(key, rangeEnd);
-    return may ? null : EtcdError.PERMISSION_DENIED;
+    UserPermissions permissions = state.permissionsOf(user);
+    boolean permitted =
+        writing ? permissions.canWrite(key, rangeEnd) : permissions.canRead(key, rangeEnd);
+    return permitted ? null : EtcdError.PERMISSION_DENIED;
   }
 
   private boolean isRoot() {
-    return state.holds(caller.user(), AuthState.ROOT);
+    return state.hasRole(authInfo.user(), AuthState.ROOT);
   }
 }

@@ -11,14 +11,14 @@ import org.jspecify.annotations.Nullable;
  * question costs the logarithm of their number. Immutable.
  */
 final class PermissionRanges {
-  static final PermissionRanges NOTHING = new PermissionRanges(List.of());
+  static final PermissionRanges EMPTY = new PermissionRanges(List.of());
 
   private static final Comparator<ByteString> ORDER =
       ByteString.unsignedLexicographicalComparator();
   private static final ByteString ZERO = ByteString.copyFrom(new byte[1]);
 
   /** Neither overlapping nor touching. */
-  private final List<Interval> spans;
+  private final List<Interval> intervals;
 
   /**
    * Half-open.
@@ -39,24 +39,24 @@ final class PermissionRanges {
     }
   }
 
-  private PermissionRanges(List<Interval> spans) {
-    this.spans = spans;
+  private PermissionRanges(List<Interval> intervals) {
+    this.intervals = intervals;
   }
 
-  static PermissionRanges of(List<Interval> wanted) {
-    List<Interval> sorted = new ArrayList<>(wanted);
+  static PermissionRanges of(List<Interval> ranges) {
+    List<Interval> sorted = new ArrayList<>(ranges);
     sorted.removeIf(Interval::isEmpty);
     sorted.sort(Comparator.comparing(Interval::begin, ORDER));
     List<Interval> merged = new ArrayList<>();
-    for (Interval span : sorted) {
+    for (Interval interval : sorted) {
       Interval last = merged.isEmpty() ? null : merged.get(merged.size() - 1);
-      if (last == null || !reaches(last.end(), span.begin())) {
-        merged.add(span);
-      } else if (!reaches(last.end(), span.end())) {
-        merged.set(merged.size() - 1, new Interval(last.begin(), span.end()));
+      if (last == null || !reaches(last.end(), interval.begin())) {
+        merged.add(interval);
+      } else if (!reaches(last.end(), interval.end())) {
+        merged.set(merged.size() - 1, new Interval(last.begin(), interval.end()));
       }
     }
-    return merged.isEmpty() ? NOTHING : new PermissionRanges(List.copyOf(merged));
+    return merged.isEmpty() ? EMPTY : new PermissionRanges(List.copyOf(merged));
   }
 
   /**
@@ -64,11 +64,11 @@ final class PermissionRanges {
    * first key, so that asking for nothing tells nothing either.
    */
   boolean covers(ByteString key, ByteString rangeEnd) {
-    Interval span = floor(key);
-    if (span == null) {
+    Interval interval = floor(key);
+    if (interval == null) {
       return false;
     }
-    ByteString end = span.end();
+    ByteString end = interval.end();
     if (end != null && ORDER.compare(key, end) >= 0) {
       return false;
     }
@@ -76,22 +76,22 @@ final class PermissionRanges {
   }
 
   /** Whether an interval that begins early enough and ends at {@code end} goes on up to there. */
-  private static boolean reaches(@Nullable ByteString end, @Nullable ByteString wanted) {
-    return end == null || (wanted != null && ORDER.compare(end, wanted) >= 0);
+  private static boolean reaches(@Nullable ByteString end, @Nullable ByteString target) {
+    return end == null || (target != null && ORDER.compare(end, target) >= 0);
   }
 
   /** The last interval that doesn't begin after the key. */
   private @Nullable Interval floor(ByteString key) {
     int low = 0;
-    int high = spans.size();
+    int high = intervals.size();
     while (low < high) {
       int middle = (low + high) >>> 1;
-      if (ORDER.compare(spans.get(middle).begin(), key) <= 0) {
+      if (ORDER.compare(intervals.get(middle).begin(), key) <= 0) {
         low = middle + 1;
       } else {
         high = middle;
       }
     }
-    return low == 0 ? null : spans.get(low - 1);
+    return low == 0 ? null : intervals.get(low - 1);
   }
 }

@@ -8,11 +8,11 @@ package io.tidemark.statemachine.auth;
  */
 public interface TokenListener {
   /** Somebody has logged in. */
-  void issued(String token, String user);
+  void onTokenIssued(String token, String user);
 
   /** No token of this user holds any longer. */
-  void dropped(String user);
+  void onUserTokensInvalidated(String user);
 
   /** No token holds any longer. */
-  void droppedAll();
+  void onAllTokensInvalidated();
 }

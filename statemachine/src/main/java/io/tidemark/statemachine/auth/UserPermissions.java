@@ -13,14 +13,14 @@ record UserPermissions(PermissionRanges read, PermissionRanges write) {
     List<PermissionRanges.Interval> write = new ArrayList<>();
     for (Role role : roles) {
       for (Permission permission : role.getKeyPermissionList()) {
-        PermissionRanges.Interval span =
+        PermissionRanges.Interval interval =
             PermissionRanges.Interval.of(permission.getKey(), permission.getRangeEnd());
         switch (permission.getPermType()) {
-          case READ -> read.add(span);
-          case WRITE -> write.add(span);
+          case READ -> read.add(interval);
+          case WRITE -> write.add(interval);
           case READWRITE -> {
-            read.add(span);
-            write.add(span);
+            read.add(interval);
+            write.add(interval);
           }
           case UNRECOGNIZED -> {} // allows nothing, as in etcd
         }
@@ -29,11 +29,11 @@ record UserPermissions(PermissionRanges read, PermissionRanges write) {
     return new UserPermissions(PermissionRanges.of(read), PermissionRanges.of(write));
   }
 
-  boolean mayRead(ByteString key, ByteString rangeEnd) {
+  boolean canRead(ByteString key, ByteString rangeEnd) {
     return read.covers(key, rangeEnd);
   }
 
-  boolean mayWrite(ByteString key, ByteString rangeEnd) {
+  boolean canWrite(ByteString key, ByteString rangeEnd) {
     return write.covers(key, rangeEnd);
   }
 }

@@ -19,19 +19,19 @@ final class AlarmBucket implements BucketCodec {
   }
 
   @Override
-  public void write(ReadView view, EntrySink out) throws IOException {
+  public void export(ReadView view, EntrySink entrySink) throws IOException {
     List<ByteString> raised =
-        ActiveAlarms.in(view).all().stream()
+        ActiveAlarms.load(view).all().stream()
             .map(AlarmMember::toByteString)
             .sorted(ByteString.unsignedLexicographicalComparator())
             .toList();
     for (ByteString alarm : raised) {
-      out.put(alarm, ByteString.EMPTY);
+      entrySink.put(alarm, ByteString.EMPTY);
     }
   }
 
   @Override
-  public void read(ByteString key, ByteString value, BulkLoader into) {
+  public void restore(ByteString key, ByteString value, BulkLoader loader) {
     // the old cluster's
   }
 }

@@ -35,16 +35,16 @@ final class AuthBuckets {
     }
 
     @Override
-    public void write(ReadView view, EntrySink out) throws IOException {
+    public void export(ReadView view, EntrySink entrySink) throws IOException {
       AuthState state = AuthSchema.load(view);
-      out.put(ENABLED, ByteString.copyFrom(new byte[] {(byte) (state.enabled() ? 1 : 0)}));
+      entrySink.put(ENABLED, ByteString.copyFrom(new byte[] {(byte) (state.isEnabled() ? 1 : 0)}));
       byte[] number = new byte[Long.BYTES];
       ByteBuffer.wrap(number).putLong(state.revision());
-      out.put(REVISION, UnsafeByteOperations.unsafeWrap(number));
+      entrySink.put(REVISION, UnsafeByteOperations.unsafeWrap(number));
     }
 
     @Override
-    public void read(ByteString key, ByteString value, BulkLoader into)
+    public void restore(ByteString key, ByteString value, BulkLoader loader)
         throws CorruptFileException {
       if (key.equals(ENABLED) && value.size() == 1) {
         enabled = value.byteAt(0) == 1;
@@ -53,8 +53,8 @@ final class AuthBuckets {
       } else {
         throw new CorruptFileException("an entry of bucket auth can't be read");
       }
-      into.tablePut(
-          SystemTable.AUTH, AuthSchema.STATUS_KEY, AuthSchema.statusRow(enabled, revision));
+      loader.tablePut(
+          SystemTable.AUTH, AuthSchema.STATUS_KEY, AuthSchema.encodeStatus(enabled, revision));
     }
   }
 
@@ -66,19 +66,19 @@ final class AuthBuckets {
     }
 
     @Override
-    public void write(ReadView view, EntrySink out) throws IOException {
+    public void export(ReadView view, EntrySink entrySink) throws IOException {
       AuthState state = AuthSchema.load(view);
       for (String name : state.userNames()) {
         User user = Objects.requireNonNull(state.user(name));
-        out.put(user.getName(), user.toByteString());
+        entrySink.put(user.getName(), user.toByteString());
       }
     }
 
     @Override
-    public void read(ByteString key, ByteString value, BulkLoader into)
+    public void restore(ByteString key, ByteString value, BulkLoader loader)
         throws CorruptFileException {
       try {
-        into.tablePut(
+        loader.tablePut(
             SystemTable.AUTH, AuthSchema.userKey(key), User.parseFrom(value).toByteString());
       } catch (InvalidProtocolBufferException e) {
         throw new CorruptFileException("a user can't be read");
@@ -94,23 +94,23 @@ final class AuthBuckets {
     }
 
     @Override
-    public void write(ReadView view, EntrySink out) throws IOException {
+    public void export(ReadView view, EntrySink entrySink) throws IOException {
       AuthState state = AuthSchema.load(view);
       for (String name : state.roleNames()) {
         Role role = Objects.requireNonNull(state.role(name));
-        out.put(role.getName(), role.toByteString());
+        entrySink.put(role.getName(), role.toByteString());
       }
     }
 
     @Override
-    public void read(ByteString key, ByteString value, BulkLoader into)
+    public void restore(ByteString key, ByteString value, BulkLoader loader)
         throws CorruptFileException {
       try {
         Role role = Role.parseFrom(value);
         List<Permission> sorted = new ArrayList<>(role.getKeyPermissionList());
         sorted.sort(AuthSchema.PERMISSION_ORDER);
         Role row = role.toBuilder().clearKeyPermission().addAllKeyPermission(sorted).build();
-        into.tablePut(SystemTable.AUTH, AuthSchema.roleKey(key), row.toByteString());
+        loader.tablePut(SystemTable.AUTH, AuthSchema.roleKey(key), row.toByteString());
       } catch (InvalidProtocolBufferException e) {
         throw new CorruptFileException("a role can't be read");
       }

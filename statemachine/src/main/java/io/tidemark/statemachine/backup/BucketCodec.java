@@ -18,8 +18,8 @@ interface BucketCodec {
   String name();
 
   /** Gives the bucket's entries, ascending by key and the same each time. */
-  void write(ReadView view, EntrySink out) throws IOException;
+  void export(ReadView view, EntrySink entrySink) throws IOException;
 
   /** Takes over an entry of a file; what a new cluster decides for itself is left out. */
-  void read(ByteString key, ByteString value, BulkLoader into) throws CorruptFileException;
+  void restore(ByteString key, ByteString value, BulkLoader loader) throws CorruptFileException;
 }

@@ -7,12 +7,12 @@ import io.tidemark.mvcc.ReadView;
 /** A bucket that etcd has and whose content belongs to a running cluster, not to its data. */
 record EmptyBucket(String name) implements BucketCodec {
   @Override
-  public void write(ReadView view, EntrySink out) {
+  public void export(ReadView view, EntrySink entrySink) {
     // nothing of it outlives the cluster
   }
 
   @Override
-  public void read(ByteString key, ByteString value, BulkLoader into) {
+  public void restore(ByteString key, ByteString value, BulkLoader loader) {
     // nothing of it outlives the cluster
   }
 }

@@ -17,9 +17,9 @@ import java.nio.ByteBuffer;
  * a serialized {@link KeyValue}, which for a deletion holds the key alone. An entry without a value
  * only says that its revision has been.
  *
- * @param pause called while it looks for rows
+ * @param throttle called while it looks for rows
  */
-record KeyBucket(Runnable pause) implements BucketCodec {
+record KeyBucket(Runnable throttle) implements BucketCodec {
   static final String NAME = "key";
   private static final int KEY_BYTES = 17;
   private static final byte SEPARATOR = '_';
@@ -31,29 +31,30 @@ record KeyBucket(Runnable pause) implements BucketCodec {
   }
 
   @Override
-  public void write(ReadView view, EntrySink out) throws IOException {
+  public void export(ReadView view, EntrySink entrySink) throws IOException {
     long newest = 0;
-    try (BackupCursor records = view.backupCursor(pause)) {
+    try (BackupCursor records = view.backupCursor(throttle)) {
       for (StoredRecord next = records.next(); next != null; next = records.next()) {
         newest = next.main();
-        out.put(revisionKey(next.main(), next.sub(), next.tombstone()), value(next));
+        entrySink.put(revisionKey(next.main(), next.sub(), next.tombstone()), encodeValue(next));
       }
     }
     // The store's revision is that of its last entry. A new store is at 1 without having any.
     if (newest < view.revision() && view.revision() > 1) {
-      out.put(revisionKey(view.revision(), 0, false), ByteString.EMPTY);
+      entrySink.put(revisionKey(view.revision(), 0, false), ByteString.EMPTY);
     }
   }
 
-  private static ByteString value(StoredRecord record) {
+  private static ByteString encodeValue(StoredRecord record) {
     return record.tombstone()
         ? KeyValue.newBuilder().setKey(record.kv().getKey()).build().toByteString()
         : record.kv().toByteString();
   }
 
   @Override
-  public void read(ByteString key, ByteString value, BulkLoader into) throws CorruptFileException {
-    long main = main(key);
+  public void restore(ByteString key, ByteString value, BulkLoader loader)
+      throws CorruptFileException {
+    long main = mainRevision(key);
     long sub = key.substring(9, KEY_BYTES).asReadOnlyByteBuffer().getLong();
     if (sub < 0 || sub > Integer.MAX_VALUE) {
       throw new CorruptFileException("revision " + main + " has no part " + sub);
@@ -62,17 +63,17 @@ record KeyBucket(Runnable pause) implements BucketCodec {
     if (value.isEmpty() && !tombstone) {
       return;
     }
-    KeyValue pair;
+    KeyValue kv;
     try {
-      pair = KeyValue.parseFrom(value);
+      kv = KeyValue.parseFrom(value);
     } catch (InvalidProtocolBufferException e) {
       throw new CorruptFileException("revision " + main + " can't be read");
     }
-    if (!tombstone && pair.getModRevision() != main) {
+    if (!tombstone && kv.getModRevision() != main) {
       throw new CorruptFileException(
-          "revision " + main + " holds a key of revision " + pair.getModRevision());
+          "revision " + main + " holds a key of revision " + kv.getModRevision());
     }
-    into.add(new StoredRecord(main, (int) sub, tombstone, pair));
+    loader.add(new StoredRecord(main, (int) sub, tombstone, kv));
   }
 
   static boolean isTombstone(ByteString key) {
@@ -80,7 +81,7 @@ record KeyBucket(Runnable pause) implements BucketCodec {
   }
 
   /** The main revision of an entry. */
-  static long main(ByteString key) throws CorruptFileException {
+  static long mainRevision(ByteString key) throws CorruptFileException {
     boolean tombstone = key.size() == KEY_BYTES + 1 && key.byteAt(KEY_BYTES) == TOMBSTONE;
     if ((key.size() != KEY_BYTES && !tombstone) || key.byteAt(8) != SEPARATOR) {
       throw new CorruptFileException("an entry of bucket key has no revision");

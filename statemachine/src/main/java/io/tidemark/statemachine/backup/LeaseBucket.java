@@ -22,8 +22,8 @@ import java.util.List;
  * field 2. The time that is left isn't told: a restored lease begins anew, as in etcd.
  */
 final class LeaseBucket implements BucketCodec {
-  private static final int ID = 1;
-  private static final int TTL = 2;
+  private static final int ID_FIELD_NUMBER = 1;
+  private static final int TTL_FIELD_NUMBER = 2;
 
   private record LeaseRecord(long id, long ttlSeconds) {}
 
@@ -33,34 +33,35 @@ final class LeaseBucket implements BucketCodec {
   }
 
   @Override
-  public void write(ReadView view, EntrySink out) throws IOException {
+  public void export(ReadView view, EntrySink entrySink) throws IOException {
     List<LeaseRecord> leases = new ArrayList<>();
     LeaseReader.forEach(view, (id, lease) -> leases.add(new LeaseRecord(id, lease.ttlSeconds())));
     for (LeaseRecord lease : leases) {
-      out.put(LeaseSchema.idBytes(lease.id()), message(lease));
+      entrySink.put(LeaseSchema.encodeId(lease.id()), encode(lease));
     }
   }
 
-  private static ByteString message(LeaseRecord lease) throws IOException {
+  private static ByteString encode(LeaseRecord lease) throws IOException {
     int size =
-        CodedOutputStream.computeInt64Size(ID, lease.id())
-            + CodedOutputStream.computeInt64Size(TTL, lease.ttlSeconds());
+        CodedOutputStream.computeInt64Size(ID_FIELD_NUMBER, lease.id())
+            + CodedOutputStream.computeInt64Size(TTL_FIELD_NUMBER, lease.ttlSeconds());
     byte[] bytes = new byte[size];
     CodedOutputStream out = CodedOutputStream.newInstance(bytes);
-    out.writeInt64(ID, lease.id());
-    out.writeInt64(TTL, lease.ttlSeconds());
+    out.writeInt64(ID_FIELD_NUMBER, lease.id());
+    out.writeInt64(TTL_FIELD_NUMBER, lease.ttlSeconds());
     out.checkNoSpaceLeft();
     return UnsafeByteOperations.unsafeWrap(bytes);
   }
 
   @Override
-  public void read(ByteString key, ByteString value, BulkLoader into) throws CorruptFileException {
-    LeaseRecord granted = parse(value);
-    if (!key.equals(LeaseSchema.idBytes(granted.id())) || granted.ttlSeconds() <= 0) {
+  public void restore(ByteString key, ByteString value, BulkLoader loader)
+      throws CorruptFileException {
+    LeaseRecord parsed = parse(value);
+    if (!key.equals(LeaseSchema.encodeId(parsed.id())) || parsed.ttlSeconds() <= 0) {
       throw new CorruptFileException("a lease can't be read");
     }
-    Lease lease = new Lease(granted.ttlSeconds(), Lease.NOT_LOGGED);
-    into.tablePut(SystemTable.LEASE, key, LeaseSchema.row(lease));
+    Lease lease = new Lease(parsed.ttlSeconds(), Lease.NOT_LOGGED);
+    loader.tablePut(SystemTable.LEASE, key, LeaseSchema.encodeLease(lease));
   }
 
   private static LeaseRecord parse(ByteString value) throws CorruptFileException {
@@ -70,8 +71,8 @@ final class LeaseBucket implements BucketCodec {
       CodedInputStream in = value.newCodedInput();
       for (int tag = in.readTag(); tag != 0; tag = in.readTag()) {
         switch (WireFormat.getTagFieldNumber(tag)) {
-          case ID -> id = in.readInt64();
-          case TTL -> ttl = in.readInt64();
+          case ID_FIELD_NUMBER -> id = in.readInt64();
+          case TTL_FIELD_NUMBER -> ttl = in.readInt64();
           default -> in.skipField(tag);
         }
       }
@@ -84,12 +85,13 @@ final class LeaseBucket implements BucketCodec {
   }
 
   /** Keeps the rows of the keys that leases hold. */
-  static void moved(BulkLoader into, ByteString key, long from, long to) {
+  static void reattachKey(BulkLoader loader, ByteString key, long from, long to) {
     if (from != 0) {
-      into.tableDelete(SystemTable.LEASE_KEY, LeaseSchema.attachment(from, key));
+      loader.tableDelete(SystemTable.LEASE_KEY, LeaseSchema.encodeAttachment(from, key));
     }
     if (to != 0) {
-      into.tablePut(SystemTable.LEASE_KEY, LeaseSchema.attachment(to, key), ByteString.EMPTY);
+      loader.tablePut(
+          SystemTable.LEASE_KEY, LeaseSchema.encodeAttachment(to, key), ByteString.EMPTY);
     }
   }
 }

@@ -22,42 +22,42 @@ final class MembersBucket implements BucketCodec {
   }
 
   @Override
-  public void write(ReadView view, EntrySink out) throws IOException {
+  public void export(ReadView view, EntrySink entrySink) throws IOException {
     Map<String, String> rows = new TreeMap<>();
     for (Member member : MemberTable.members(view)) {
-      rows.put(Long.toHexString(member.getID()), json(member));
+      rows.put(Long.toHexString(member.getID()), toJson(member));
     }
     for (Map.Entry<String, String> row : rows.entrySet()) {
-      out.put(ByteString.copyFromUtf8(row.getKey()), ByteString.copyFromUtf8(row.getValue()));
+      entrySink.put(ByteString.copyFromUtf8(row.getKey()), ByteString.copyFromUtf8(row.getValue()));
     }
   }
 
   @Override
-  public void read(ByteString key, ByteString value, BulkLoader into) {
+  public void restore(ByteString key, ByteString value, BulkLoader loader) {
     // the old cluster's
   }
 
-  private static String json(Member member) {
+  private static String toJson(Member member) {
     StringBuilder json = new StringBuilder();
     json.append("{\"id\":").append(Long.toUnsignedString(member.getID()));
-    json.append(",\"peerURLs\":").append(list(member.getPeerURLsList()));
+    json.append(",\"peerURLs\":").append(toJsonArray(member.getPeerURLsList()));
     if (member.getIsLearner()) {
       json.append(",\"isLearner\":true");
     }
     if (!member.getName().isEmpty()) {
-      json.append(",\"name\":").append(quoted(member.getName()));
+      json.append(",\"name\":").append(quote(member.getName()));
     }
     if (member.getClientURLsCount() > 0) {
-      json.append(",\"clientURLs\":").append(list(member.getClientURLsList()));
+      json.append(",\"clientURLs\":").append(toJsonArray(member.getClientURLsList()));
     }
     return json.append('}').toString();
   }
 
-  private static String list(List<String> texts) {
-    return texts.stream().map(MembersBucket::quoted).collect(Collectors.joining(",", "[", "]"));
+  private static String toJsonArray(List<String> texts) {
+    return texts.stream().map(MembersBucket::quote).collect(Collectors.joining(",", "[", "]"));
   }
 
-  private static String quoted(String text) {
+  private static String quote(String text) {
     StringBuilder out = new StringBuilder("\"");
     for (char c : text.toCharArray()) {
       if (c < ' ' || c == '"' || c == '\\') {

@@ -28,19 +28,19 @@ final class MetaBucket implements BucketCodec {
   }
 
   @Override
-  public void write(ReadView view, EntrySink out) throws IOException {
-    put(out, "confState", ByteString.copyFromUtf8(voters(MemberTable.members(view))));
-    put(out, "consistent_index", number(Math.max(0, view.applied().index())));
+  public void export(ReadView view, EntrySink entrySink) throws IOException {
+    put(entrySink, "confState", ByteString.copyFromUtf8(confStateJson(MemberTable.members(view))));
+    put(entrySink, "consistent_index", encodeLong(Math.max(0, view.applied().index())));
     if (view.compactRevision() > 0) {
       ByteString revision = KeyBucket.revisionKey(view.compactRevision(), 0, false);
-      put(out, FINISHED_COMPACTION, revision);
-      put(out, SCHEDULED_COMPACTION, revision);
+      put(entrySink, FINISHED_COMPACTION, revision);
+      put(entrySink, SCHEDULED_COMPACTION, revision);
     }
-    put(out, "term", number(view.applied().term()));
+    put(entrySink, "term", encodeLong(view.applied().term()));
   }
 
   @Override
-  public void read(ByteString key, ByteString value, BulkLoader into) {
+  public void restore(ByteString key, ByteString value, BulkLoader loader) {
     // Positions and voters are the old cluster's; compaction is asked for beforehand.
   }
 
@@ -71,7 +71,7 @@ final class MetaBucket implements BucketCodec {
 
   private static Optional<ByteString> value(BboltReader file, String name) throws IOException {
     List<ByteString> found = new ArrayList<>();
-    file.entries(
+    file.forEachEntry(
         NAME,
         (key, value) -> {
           if (key.toStringUtf8().equals(name)) {
@@ -81,7 +81,7 @@ final class MetaBucket implements BucketCodec {
     return found.stream().findFirst();
   }
 
-  private static String voters(List<Member> members) {
+  private static String confStateJson(List<Member> members) {
     String ids =
         members.stream()
             .filter(member -> !member.getIsLearner())
@@ -90,11 +90,11 @@ final class MetaBucket implements BucketCodec {
     return "{\"voters\":[" + ids + "],\"auto_leave\":false}";
   }
 
-  private static void put(EntrySink out, String name, ByteString value) throws IOException {
-    out.put(ByteString.copyFromUtf8(name), value);
+  private static void put(EntrySink entrySink, String name, ByteString value) throws IOException {
+    entrySink.put(ByteString.copyFromUtf8(name), value);
   }
 
-  private static ByteString number(long value) {
+  private static ByteString encodeLong(long value) {
     byte[] bytes = new byte[Long.BYTES];
     ByteBuffer.wrap(bytes).putLong(value);
     return UnsafeByteOperations.unsafeWrap(bytes);

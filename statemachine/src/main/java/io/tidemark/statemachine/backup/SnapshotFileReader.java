@@ -19,8 +19,8 @@ import java.util.zip.CRC32C;
 public final class SnapshotFileReader implements AutoCloseable {
   // A file's pages are a multiple of this, so the rest of the division tells whether there's a
   // tail.
-  private static final int SECTOR = 512;
-  private static final int READ_BYTES = 256 * 1024;
+  private static final int SECTOR_BYTES = 512;
+  private static final int READ_BUFFER_BYTES = 256 * 1024;
 
   private final BboltReader file;
 
@@ -55,31 +55,31 @@ public final class SnapshotFileReader implements AutoCloseable {
    * @throws CorruptFileException if it is cut short, altered or something else; the message is for
    *     the user
    */
-  public static SnapshotFileReader open(Path path, HashCheck digest) throws IOException {
+  public static SnapshotFileReader open(Path path, HashCheck hashCheck) throws IOException {
     long size = Files.size(path);
-    boolean tail = size % SECTOR == SnapshotChecksum.BYTES;
-    if (!tail && digest == HashCheck.REQUIRED) {
+    boolean hasChecksum = size % SECTOR_BYTES == SnapshotChecksum.BYTES;
+    if (!hasChecksum && hashCheck == HashCheck.REQUIRED) {
       throw new CorruptFileException("snapshot missing hash but --skip-hash-check=false");
     }
-    long body = tail ? size - SnapshotChecksum.BYTES : size;
-    if (tail && digest != HashCheck.IGNORED) {
-      verify(path, body);
+    long bodyBytes = hasChecksum ? size - SnapshotChecksum.BYTES : size;
+    if (hasChecksum && hashCheck != HashCheck.IGNORED) {
+      verifyChecksum(path, bodyBytes);
     }
-    return new SnapshotFileReader(BboltReader.open(path, body));
+    return new SnapshotFileReader(BboltReader.open(path, bodyBytes));
   }
 
-  private static void verify(Path path, long body) throws IOException {
+  private static void verifyChecksum(Path path, long bodyBytes) throws IOException {
     MessageDigest digest = SnapshotChecksum.sha256();
-    byte[] buffer = new byte[READ_BYTES];
+    byte[] buffer = new byte[READ_BUFFER_BYTES];
     try (InputStream in = Files.newInputStream(path)) {
-      long left = body;
-      while (left > 0) {
-        int read = in.readNBytes(buffer, 0, (int) Math.min(buffer.length, left));
+      long remaining = bodyBytes;
+      while (remaining > 0) {
+        int read = in.readNBytes(buffer, 0, (int) Math.min(buffer.length, remaining));
         if (read == 0) {
           throw new CorruptFileException("the file is cut short");
         }
         digest.update(buffer, 0, read);
-        left -= read;
+        remaining -= read;
       }
       byte[] expected = in.readNBytes(SnapshotChecksum.BYTES);
       byte[] actual = digest.digest();
@@ -93,34 +93,34 @@ public final class SnapshotFileReader implements AutoCloseable {
 
   /** Reads all of it. */
   public Status status() throws IOException {
-    StatusAccumulator count = new StatusAccumulator();
+    StatusAccumulator accumulator = new StatusAccumulator();
     SnapshotKeyCounter liveKeys =
         new SnapshotKeyCounter(
             MetaBucket.compactRevision(file), MetaBucket.isCompactionFinished(file));
-    file.buckets(
+    file.forEachBucket(
         (name, bucket) -> {
-          count.add(name);
-          boolean keys = name.toStringUtf8().equals(KeyBucket.NAME);
-          file.entriesOf(
+          accumulator.add(name);
+          boolean isKeyBucket = name.toStringUtf8().equals(KeyBucket.NAME);
+          file.forEachEntryOf(
               bucket,
               (key, value) -> {
-                count.add(key);
-                count.add(value);
-                if (keys) {
-                  count.revision = KeyBucket.main(key);
+                accumulator.add(key);
+                accumulator.add(value);
+                if (isKeyBucket) {
+                  accumulator.revision = KeyBucket.mainRevision(key);
                   liveKeys.add(key, value);
                 }
               });
         });
     return new Status(
-        count.crc.getValue(),
-        count.revision,
+        accumulator.crc.getValue(),
+        accumulator.revision,
         liveKeys.count(),
         file.contentBytes(),
         MetaBucket.storageVersion(file));
   }
 
-  BboltReader pages() {
+  BboltReader bbolt() {
     return file;
   }
 

@@ -29,26 +29,26 @@ public final class SnapshotFileWriter {
    * Goes through the view for the first time.
    *
    * @param view stays the caller's, and open until the file is written
-   * @param pause called often, also while the file is written: for who wants to leave time to
+   * @param throttle called often, also while the file is written: for who wants to leave time to
    *     others; throws to give up
    */
-  public static SnapshotFileWriter measure(ReadView view, Runnable pause) throws IOException {
-    List<BucketCodec> buckets = BucketCodecs.all(pause);
+  public static SnapshotFileWriter measure(ReadView view, Runnable throttle) throws IOException {
+    List<BucketCodec> buckets = BucketCodecs.all(throttle);
     BboltWriter.Source source =
         out -> {
           for (BucketCodec bucket : buckets) {
             out.beginBucket();
-            bucket.write(view, out::put);
+            bucket.export(view, out::put);
             out.endBucket(bucket.name());
           }
         };
     return new SnapshotFileWriter(
-        source, BboltWriter.measure(source, (bytes, length) -> pause.run()));
+        source, BboltWriter.measure(source, (bytes, length) -> throttle.run()));
   }
 
   /** Size of the file without the digest at its end. */
-  public long bytes() {
-    return layout.bytes();
+  public long sizeBytes() {
+    return layout.sizeBytes();
   }
 
   /**

@@ -28,22 +28,22 @@ final class SnapshotKeyCounter {
   }
 
   void add(ByteString revisionKey, ByteString value) throws CorruptFileException {
-    long revision = KeyBucket.main(revisionKey);
+    long revision = KeyBucket.mainRevision(revisionKey);
     boolean tombstone = KeyBucket.isTombstone(revisionKey);
-    KeyValue pair;
+    KeyValue kv;
     try {
-      pair = KeyValue.parseFrom(value);
+      kv = KeyValue.parseFrom(value);
     } catch (InvalidProtocolBufferException e) {
       throw new CorruptFileException("revision " + revision + " can't be read");
     }
     if (revision > compactRevision) {
-      count += tombstone ? -1 : pair.getVersion() <= 1 ? 1 : 0;
+      count += tombstone ? -1 : kv.getVersion() <= 1 ? 1 : 0;
     } else if (compactionFinished) {
       count += tombstone ? 0 : 1;
     } else if (tombstone) {
-      partlyCompacted.remove(pair.getKey());
+      partlyCompacted.remove(kv.getKey());
     } else {
-      partlyCompacted.add(pair.getKey());
+      partlyCompacted.add(kv.getKey());
     }
   }
 

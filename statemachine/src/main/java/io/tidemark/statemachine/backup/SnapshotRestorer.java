@@ -26,7 +26,7 @@ public final class SnapshotRestorer {
    * The position of a restored store. It isn't the one before all entries: a founder that comes
    * without the restored store must get it, and would replay the log over nothing otherwise.
    */
-  private static final AppliedPosition RESTORED = new AppliedPosition(1, 1);
+  private static final AppliedPosition RESTORED_POSITION = new AppliedPosition(1, 1);
 
   private SnapshotRestorer() {}
 
@@ -58,48 +58,53 @@ public final class SnapshotRestorer {
    * @throws CorruptFileException if the file holds what etcd never writes; the message is for the
    *     user, the directory is of no use then
    */
-  public static Result load(
+  public static Result restore(
       SnapshotFileReader file,
       Path store,
       MvccLimits limits,
-      InitialCluster genesis,
-      Options changes)
+      InitialCluster initialCluster,
+      Options options)
       throws IOException {
-    BboltReader pages = file.pages();
-    long compacted = MetaBucket.compactRevision(pages);
-    long revision = Math.addExact(revisionOf(pages, compacted), changes.bumpRevision());
-    long compactRevision = changes.markCompacted() ? revision : compacted;
-    Map<ByteString, BucketCodec> known = new TreeMap<>(KeyComparator::compare);
+    BboltReader bbolt = file.bbolt();
+    long compacted = MetaBucket.compactRevision(bbolt);
+    long revision = Math.addExact(lastRevision(bbolt, compacted), options.bumpRevision());
+    long compactRevision = options.markCompacted() ? revision : compacted;
+    Map<ByteString, BucketCodec> codecs = new TreeMap<>(KeyComparator::compare);
     for (BucketCodec bucket : BucketCodecs.all(() -> {})) {
-      known.put(ByteString.copyFromUtf8(bucket.name()), bucket);
+      codecs.put(ByteString.copyFromUtf8(bucket.name()), bucket);
     }
-    try (BulkLoader load = BulkLoader.create(store, limits, compactRevision, LeaseBucket::moved)) {
-      pages.buckets(
+    try (BulkLoader loader =
+        BulkLoader.create(store, limits, compactRevision, LeaseBucket::reattachKey)) {
+      bbolt.forEachBucket(
           (name, bucket) -> {
-            BucketCodec rows = known.get(name);
-            if (rows != null) {
-              pages.entriesOf(bucket, (key, value) -> rows.read(key, value, load));
+            BucketCodec codec = codecs.get(name);
+            if (codec != null) {
+              bbolt.forEachEntryOf(bucket, (key, value) -> codec.restore(key, value, loader));
             }
           });
-      found(load, genesis);
-      load.finish(revision, RESTORED);
+      writeInitialCluster(loader, initialCluster);
+      loader.finish(revision, RESTORED_POSITION);
     }
     return new Result(revision, compactRevision);
   }
 
-  private static long revisionOf(BboltReader pages, long compacted) throws IOException {
-    ByteString last = pages.lastKey(KeyBucket.NAME);
-    long newest = last == null ? 1 : KeyBucket.main(last);
+  private static long lastRevision(BboltReader bbolt, long compacted) throws IOException {
+    ByteString last = bbolt.lastKey(KeyBucket.NAME);
+    long newest = last == null ? 1 : KeyBucket.mainRevision(last);
     return Math.max(newest, compacted);
   }
 
-  private static void found(BulkLoader load, InitialCluster genesis) {
-    load.tablePut(
-        SystemTable.META, MemberTable.CLUSTER_ID_KEY, MemberTable.idBytes(genesis.clusterId()));
-    load.tablePut(SystemTable.META, LeaseSchema.RESTORED_KEY, ByteString.EMPTY);
-    for (Member founder : genesis.founders()) {
-      load.tablePut(
-          SystemTable.MEMBER, MemberTable.idBytes(founder.getID()), founder.toByteString());
+  private static void writeInitialCluster(BulkLoader loader, InitialCluster initialCluster) {
+    loader.tablePut(
+        SystemTable.META,
+        MemberTable.CLUSTER_ID_KEY,
+        MemberTable.encodeId(initialCluster.clusterId()));
+    loader.tablePut(SystemTable.META, LeaseSchema.RESTORED_KEY, ByteString.EMPTY);
+    for (Member initialMember : initialCluster.initialMembers()) {
+      loader.tablePut(
+          SystemTable.MEMBER,
+          MemberTable.encodeId(initialMember.getID()),
+          initialMember.toByteString());
     }
   }
 }

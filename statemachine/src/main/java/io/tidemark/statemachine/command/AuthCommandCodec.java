@@ -21,7 +21,7 @@ import java.nio.charset.StandardCharsets;
 
 /** The kinds of {@link CommandCodec} that have to do with users and roles: 32 to 44. */
 final class AuthCommandCodec implements AuthChange.Visitor<ByteString> {
-  static final byte ON_BEHALF = 32;
+  static final byte AUTHENTICATED = 32;
   static final byte ENABLE = 33;
   static final byte DISABLE = 34;
   static final byte USER_ADD = 35;
@@ -38,26 +38,26 @@ final class AuthCommandCodec implements AuthChange.Visitor<ByteString> {
   private AuthCommandCodec() {}
 
   static ByteString encode(AuthChange change) {
-    return change.on(new AuthCommandCodec());
+    return change.accept(new AuthCommandCodec());
   }
 
   /** Revision (8), length of the user's name (4), name, then the command: kind (1), message. */
-  static ByteString encode(AuthInfo caller, ByteString command) {
-    byte[] user = caller.user().getBytes(StandardCharsets.UTF_8);
+  static ByteString encode(AuthInfo authInfo, ByteString command) {
+    byte[] user = authInfo.user().getBytes(StandardCharsets.UTF_8);
     byte kind = command.byteAt(0);
     ByteString message = command.substring(CommandCodec.HEADER_BYTES);
     int length = Long.BYTES + Integer.BYTES + user.length + 1 + message.size();
     byte[] bytes = new byte[CommandCodec.HEADER_BYTES + length];
     ByteBuffer out = ByteBuffer.wrap(bytes);
-    out.put(ON_BEHALF).putInt(length);
-    out.putLong(caller.authRevision()).putInt(user.length).put(user).put(kind);
+    out.put(AUTHENTICATED).putInt(length);
+    out.putLong(authInfo.authRevision()).putInt(user.length).put(user).put(kind);
     message.copyTo(out);
     return UnsafeByteOperations.unsafeWrap(bytes);
   }
 
   static Command decode(byte kind, ByteString message) throws InvalidProtocolBufferException {
     return switch (kind) {
-      case ON_BEHALF -> onBehalf(message);
+      case AUTHENTICATED -> decodeAuthenticated(message);
       case ENABLE -> {
         CommandCodec.parse(AuthEnableRequest.parser(), message);
         yield new Command.Auth(new AuthChange.Enable());
@@ -93,15 +93,15 @@ final class AuthCommandCodec implements AuthChange.Visitor<ByteString> {
     return new Command.Auth(change);
   }
 
-  private static Command onBehalf(ByteString message) {
+  private static Command decodeAuthenticated(ByteString message) {
     ByteBuffer in = message.asReadOnlyByteBuffer().slice();
-    long revision = number(in);
-    String user = text(in, message);
+    long revision = readRevision(in);
+    String user = readString(in, message);
     if (!in.hasRemaining()) {
       throw new EntryFormatException("nothing on behalf of somebody");
     }
     byte kind = in.get();
-    if (kind == ON_BEHALF) {
+    if (kind == AUTHENTICATED) {
       throw new EntryFormatException("on behalf of two");
     }
     return new Command.Authenticated(
@@ -110,23 +110,23 @@ final class AuthCommandCodec implements AuthChange.Visitor<ByteString> {
 
   private static AuthChange issueToken(ByteString message) {
     ByteBuffer in = message.asReadOnlyByteBuffer().slice();
-    long revision = number(in);
-    String user = text(in, message);
-    String letters = text(in, message);
+    long revision = readRevision(in);
+    String user = readString(in, message);
+    String tokenPrefix = readString(in, message);
     if (in.hasRemaining()) {
       throw new EntryFormatException(in.remaining() + " bytes after a token");
     }
-    return new AuthChange.IssueToken(user, letters, revision);
+    return new AuthChange.IssueToken(user, tokenPrefix, revision);
   }
 
-  private static long number(ByteBuffer in) {
+  private static long readRevision(ByteBuffer in) {
     if (in.remaining() < Long.BYTES) {
       throw new EntryFormatException("a command ends before its revision");
     }
     return in.getLong();
   }
 
-  private static String text(ByteBuffer in, ByteString message) {
+  private static String readString(ByteBuffer in, ByteString message) {
     int length = in.remaining() < Integer.BYTES ? -1 : in.getInt();
     if (length < 0 || length > in.remaining()) {
       throw new EntryFormatException("a command announces a text of " + length + " bytes");
@@ -194,12 +194,12 @@ final class AuthCommandCodec implements AuthChange.Visitor<ByteString> {
   @Override
   public ByteString issueToken(AuthChange.IssueToken change) {
     byte[] user = change.user().getBytes(StandardCharsets.UTF_8);
-    byte[] letters = change.letters().getBytes(StandardCharsets.UTF_8);
-    int length = Long.BYTES + 2 * Integer.BYTES + user.length + letters.length;
+    byte[] tokenPrefix = change.tokenPrefix().getBytes(StandardCharsets.UTF_8);
+    int length = Long.BYTES + 2 * Integer.BYTES + user.length + tokenPrefix.length;
     byte[] bytes = new byte[CommandCodec.HEADER_BYTES + length];
     ByteBuffer out = ByteBuffer.wrap(bytes);
     out.put(ISSUE_TOKEN).putInt(length).putLong(change.authRevision());
-    out.putInt(user.length).put(user).putInt(letters.length).put(letters);
+    out.putInt(user.length).put(user).putInt(tokenPrefix.length).put(tokenPrefix);
     return UnsafeByteOperations.unsafeWrap(bytes);
   }
 }

@@ -26,10 +26,10 @@ import io.tidemark.statemachine.member.MemberChange;
 public sealed interface Command {
 
   /** Kind, length and request, ready to be put into an entry by {@link EntryCodec#encode}. */
-  ByteString encoded();
+  ByteString encode();
 
-  /** Calls the one method of {@code cases} that belongs to this command. */
-  <R> R on(Visitor<R> cases);
+  /** Calls the one method of {@code visitor} that belongs to this command. */
+  <R> R accept(Visitor<R> visitor);
 
   /** One method for each kind of command. */
   interface Visitor<R> {
@@ -63,58 +63,58 @@ public sealed interface Command {
 
     R auth(Auth auth);
 
-    R onBehalf(Authenticated onBehalf);
+    R authenticated(Authenticated authenticated);
   }
 
   /** Sets one key. */
   record Put(PutRequest request) implements Command {
     @Override
-    public ByteString encoded() {
+    public ByteString encode() {
       return CommandCodec.encode(CommandCodec.PUT, request);
     }
 
     @Override
-    public <R> R on(Visitor<R> cases) {
-      return cases.put(this);
+    public <R> R accept(Visitor<R> visitor) {
+      return visitor.put(this);
     }
   }
 
   /** Deletes every key of a range. */
   record DeleteRange(DeleteRangeRequest request) implements Command {
     @Override
-    public ByteString encoded() {
+    public ByteString encode() {
       return CommandCodec.encode(CommandCodec.DELETE_RANGE, request);
     }
 
     @Override
-    public <R> R on(Visitor<R> cases) {
-      return cases.deleteRange(this);
+    public <R> R accept(Visitor<R> visitor) {
+      return visitor.deleteRange(this);
     }
   }
 
   /** Compares, then runs one of two lists of operations in one revision. */
   record Txn(TxnRequest request) implements Command {
     @Override
-    public ByteString encoded() {
+    public ByteString encode() {
       return CommandCodec.encode(CommandCodec.TXN, request);
     }
 
     @Override
-    public <R> R on(Visitor<R> cases) {
-      return cases.txn(this);
+    public <R> R accept(Visitor<R> visitor) {
+      return visitor.txn(this);
     }
   }
 
   /** Gives up the history below a revision. */
   record Compact(CompactionRequest request) implements Command {
     @Override
-    public ByteString encoded() {
+    public ByteString encode() {
       return CommandCodec.encode(CommandCodec.COMPACT, request);
     }
 
     @Override
-    public <R> R on(Visitor<R> cases) {
-      return cases.compact(this);
+    public <R> R accept(Visitor<R> visitor) {
+      return visitor.compact(this);
     }
   }
 
@@ -124,13 +124,13 @@ public sealed interface Command {
    */
   record AutoCompact(CompactionRequest request) implements Command {
     @Override
-    public ByteString encoded() {
+    public ByteString encode() {
       return CommandCodec.encode(CommandCodec.AUTO_COMPACT, request);
     }
 
     @Override
-    public <R> R on(Visitor<R> cases) {
-      return cases.autoCompact(this);
+    public <R> R accept(Visitor<R> visitor) {
+      return visitor.autoCompact(this);
     }
   }
 
@@ -142,52 +142,52 @@ public sealed interface Command {
    */
   record PublishMember(Member member) implements Command {
     @Override
-    public ByteString encoded() {
+    public ByteString encode() {
       return CommandCodec.encode(CommandCodec.PUBLISH_MEMBER, member);
     }
 
     @Override
-    public <R> R on(Visitor<R> cases) {
-      return cases.publishMember(this);
+    public <R> R accept(Visitor<R> visitor) {
+      return visitor.publishMember(this);
     }
   }
 
   /** Adds, removes, changes or promotes a member. */
   record ChangeMembers(MemberChange change) implements Command {
     @Override
-    public ByteString encoded() {
-      return change.on(new MemberCommandCodec());
+    public ByteString encode() {
+      return change.accept(new MemberCommandCodec());
     }
 
     @Override
-    public <R> R on(Visitor<R> cases) {
-      return cases.changeMembers(this);
+    public <R> R accept(Visitor<R> visitor) {
+      return visitor.changeMembers(this);
     }
   }
 
   /** A member raises an alarm of its own accord. */
   record RaiseAlarm(AlarmMember alarm) implements Command {
     @Override
-    public ByteString encoded() {
+    public ByteString encode() {
       return CommandCodec.encode(CommandCodec.RAISE_ALARM, alarm);
     }
 
     @Override
-    public <R> R on(Visitor<R> cases) {
-      return cases.raiseAlarm(this);
+    public <R> R accept(Visitor<R> visitor) {
+      return visitor.raiseAlarm(this);
     }
   }
 
   /** Lists, raises or takes back alarms. */
   record Alarm(AlarmRequest request) implements Command {
     @Override
-    public ByteString encoded() {
+    public ByteString encode() {
       return CommandCodec.encode(CommandCodec.ALARM, request);
     }
 
     @Override
-    public <R> R on(Visitor<R> cases) {
-      return cases.alarm(this);
+    public <R> R accept(Visitor<R> visitor) {
+      return visitor.alarm(this);
     }
   }
 
@@ -198,13 +198,13 @@ public sealed interface Command {
    */
   record Downgrade(DowngradeInfo info) implements Command {
     @Override
-    public ByteString encoded() {
+    public ByteString encode() {
       return CommandCodec.encode(CommandCodec.DOWNGRADE, info);
     }
 
     @Override
-    public <R> R on(Visitor<R> cases) {
-      return cases.downgrade(this);
+    public <R> R accept(Visitor<R> visitor) {
+      return visitor.downgrade(this);
     }
   }
 
@@ -216,75 +216,75 @@ public sealed interface Command {
    */
   record LeaseGrant(LeaseGrantRequest request) implements Command {
     @Override
-    public ByteString encoded() {
+    public ByteString encode() {
       return CommandCodec.encode(CommandCodec.LEASE_GRANT, request);
     }
 
     @Override
-    public <R> R on(Visitor<R> cases) {
-      return cases.leaseGrant(this);
+    public <R> R accept(Visitor<R> visitor) {
+      return visitor.leaseGrant(this);
     }
   }
 
   /** Ends a lease and deletes its keys in one revision. */
   record LeaseRevoke(LeaseRevokeRequest request) implements Command {
     @Override
-    public ByteString encoded() {
+    public ByteString encode() {
       return CommandCodec.encode(CommandCodec.LEASE_REVOKE, request);
     }
 
     @Override
-    public <R> R on(Visitor<R> cases) {
-      return cases.leaseRevoke(this);
+    public <R> R accept(Visitor<R> visitor) {
+      return visitor.leaseRevoke(this);
     }
   }
 
   /** The leader tells its lease clock and who was renewed. */
   record RenewLeases(LeaseRenewals renewals) implements Command {
     @Override
-    public ByteString encoded() {
+    public ByteString encode() {
       return CommandCodec.encode(CommandCodec.RENEW_LEASES, renewals.encode());
     }
 
     @Override
-    public <R> R on(Visitor<R> cases) {
-      return cases.renewLeases(this);
+    public <R> R accept(Visitor<R> visitor) {
+      return visitor.renewLeases(this);
     }
   }
 
   /** The leader finds that a lease is over. */
   record ExpireLease(LeaseExpiry expiry) implements Command {
     @Override
-    public ByteString encoded() {
+    public ByteString encode() {
       return CommandCodec.encode(CommandCodec.EXPIRE_LEASE, expiry.encode());
     }
 
     @Override
-    public <R> R on(Visitor<R> cases) {
-      return cases.expireLease(this);
+    public <R> R accept(Visitor<R> visitor) {
+      return visitor.expireLease(this);
     }
   }
 
   /** Changes users or roles. */
   record Auth(AuthChange change) implements Command {
     @Override
-    public ByteString encoded() {
+    public ByteString encode() {
       return AuthCommandCodec.encode(change);
     }
 
     @Override
-    public <R> R on(Visitor<R> cases) {
-      return cases.auth(this);
+    public <R> R accept(Visitor<R> visitor) {
+      return visitor.auth(this);
     }
   }
 
   /**
    * A command of somebody with credentials. What a client sends without credentials stands alone.
    *
-   * @param caller who, and under which revision of users and roles that was found
+   * @param authInfo who, and under which revision of users and roles that was found
    * @param command anything but another one on behalf
    */
-  record Authenticated(AuthInfo caller, Command command) implements Command {
+  record Authenticated(AuthInfo authInfo, Command command) implements Command {
     public Authenticated {
       if (command instanceof Authenticated) {
         throw new IllegalArgumentException("on behalf of two");
@@ -292,13 +292,13 @@ public sealed interface Command {
     }
 
     @Override
-    public ByteString encoded() {
-      return AuthCommandCodec.encode(caller, command.encoded());
+    public ByteString encode() {
+      return AuthCommandCodec.encode(authInfo, command.encode());
     }
 
     @Override
-    public <R> R on(Visitor<R> cases) {
-      return cases.onBehalf(this);
+    public <R> R accept(Visitor<R> visitor) {
+      return visitor.authenticated(this);
     }
   }
 }

@@ -54,7 +54,7 @@ final class CommandCodec {
    * Twice what the edge's parser lets through. A request that was accepted and cannot be read back
    * would stop every member.
    */
-  private static final int MESSAGE_DEPTH_MAX = 200;
+  private static final int MAX_MESSAGE_DEPTH = 200;
 
   private CommandCodec() {}
 
@@ -105,7 +105,7 @@ final class CommandCodec {
 
   static <T> T parse(Parser<T> parser, ByteString message) throws InvalidProtocolBufferException {
     CodedInputStream in = message.newCodedInput();
-    in.setRecursionLimit(MESSAGE_DEPTH_MAX);
+    in.setRecursionLimit(MAX_MESSAGE_DEPTH);
     return parser.parseFrom(in);
   }
 }

@@ -6,12 +6,12 @@ import io.tidemark.api.errors.EtcdError;
 /** What became of one command; the same on every member. */
 public sealed interface CommandResult {
 
-  /** Calls the one method of {@code cases} that belongs to this outcome. */
-  <R> R on(Visitor<R> cases);
+  /** Calls the one method of {@code visitor} that belongs to this outcome. */
+  <R> R accept(Visitor<R> visitor);
 
   /** One method for each kind of outcome. */
   interface Visitor<R> {
-    R done(Success done);
+    R success(Success success);
 
     R rejected(Rejected rejected);
   }
@@ -27,16 +27,16 @@ public sealed interface CommandResult {
    */
   record Success(ByteString response, long revision) implements CommandResult {
     @Override
-    public <R> R on(Visitor<R> cases) {
-      return cases.done(this);
+    public <R> R accept(Visitor<R> visitor) {
+      return visitor.success(this);
     }
   }
 
   /** The command was refused and has changed nothing. */
   record Rejected(EtcdError error) implements CommandResult {
     @Override
-    public <R> R on(Visitor<R> cases) {
-      return cases.rejected(this);
+    public <R> R accept(Visitor<R> visitor) {
+      return visitor.rejected(this);
     }
   }
 }

@@ -32,7 +32,7 @@ public final class EntryCodec {
   /**
    * Joins commands into one entry.
    *
-   * @param encodedCommands each from {@link Command#encoded()}, in the order of application
+   * @param encodedCommands each from {@link Command#encode()}, in the order of application
    */
   public static ByteString encode(BatchId id, List<ByteString> encodedCommands) {
     int size = HEADER_BYTES;

@@ -20,16 +20,16 @@ public final class EntrySummary {
     }
     Command largest = commands.get(0);
     for (Command command : commands) {
-      if (command.encoded().size() > largest.encoded().size()) {
+      if (command.encode().size() > largest.encode().size()) {
         largest = command;
       }
     }
-    String text = largest.on(SummaryVisitor.ALL);
+    String text = largest.accept(SummaryVisitor.INSTANCE);
     return commands.size() == 1 ? text : commands.size() + " commands, the largest: " + text;
   }
 
   private enum SummaryVisitor implements Command.Visitor<String> {
-    ALL;
+    INSTANCE;
 
     @Override
     public String put(Command.Put put) {
@@ -108,8 +108,8 @@ public final class EntrySummary {
     }
 
     @Override
-    public String onBehalf(Command.Authenticated onBehalf) {
-      return onBehalf.command().on(this);
+    public String authenticated(Command.Authenticated authenticated) {
+      return authenticated.command().accept(this);
     }
   }
 }

@@ -16,9 +16,9 @@ final class MemberCommandCodec implements MemberChange.Visitor<ByteString> {
     return switch (kind) {
       case CommandCodec.MEMBER_ADD -> add(message);
       case CommandCodec.MEMBER_REMOVE ->
-          new MemberChange.Remove(exact(message).getLong(1), strict(message));
+          new MemberChange.Remove(requireIdMessage(message).getLong(1), decodeStrict(message));
       case CommandCodec.MEMBER_PROMOTE ->
-          new MemberChange.Promote(exact(message).getLong(1), strict(message));
+          new MemberChange.Promote(requireIdMessage(message).getLong(1), decodeStrict(message));
       case CommandCodec.MEMBER_UPDATE -> {
         Member member = Member.parseFrom(message);
         yield new MemberChange.Update(member.getID(), member.getPeerURLsList());
@@ -33,18 +33,18 @@ final class MemberCommandCodec implements MemberChange.Visitor<ByteString> {
     }
     return new MemberChange.Add(
         Member.parseFrom(message.substring(ADD_HEADER_BYTES)),
-        strict(message),
+        decodeStrict(message),
         message.asReadOnlyByteBuffer().slice().getInt(1));
   }
 
-  private static ByteBuffer exact(ByteString message) {
+  private static ByteBuffer requireIdMessage(ByteString message) {
     if (message.size() != ID_BYTES) {
       throw new EntryFormatException("a member's id in " + message.size() + " bytes");
     }
     return message.asReadOnlyByteBuffer().slice();
   }
 
-  private static boolean strict(ByteString message) {
+  private static boolean decodeStrict(ByteString message) {
     return switch (message.byteAt(0)) {
       case 0 -> false;
       case 1 -> true;
@@ -57,8 +57,8 @@ final class MemberCommandCodec implements MemberChange.Visitor<ByteString> {
   public ByteString add(MemberChange.Add add) {
     byte[] header =
         ByteBuffer.allocate(ADD_HEADER_BYTES)
-            .put(flag(add.strict()))
-            .putInt(add.learnersMax())
+            .put(encodeFlag(add.strict()))
+            .putInt(add.maxLearners())
             .array();
     return CommandCodec.encode(
         CommandCodec.MEMBER_ADD,
@@ -68,7 +68,7 @@ final class MemberCommandCodec implements MemberChange.Visitor<ByteString> {
   /** Strict (1), id (8). */
   @Override
   public ByteString remove(MemberChange.Remove remove) {
-    return CommandCodec.encode(CommandCodec.MEMBER_REMOVE, id(remove.strict(), remove.id()));
+    return CommandCodec.encode(CommandCodec.MEMBER_REMOVE, encodeId(remove.strict(), remove.id()));
   }
 
   /** A member with nothing but id and peer URLs. */
@@ -82,15 +82,16 @@ final class MemberCommandCodec implements MemberChange.Visitor<ByteString> {
   /** Strict (1), id (8). */
   @Override
   public ByteString promote(MemberChange.Promote promote) {
-    return CommandCodec.encode(CommandCodec.MEMBER_PROMOTE, id(promote.strict(), promote.id()));
+    return CommandCodec.encode(
+        CommandCodec.MEMBER_PROMOTE, encodeId(promote.strict(), promote.id()));
   }
 
-  private static ByteString id(boolean strict, long id) {
+  private static ByteString encodeId(boolean strict, long id) {
     return UnsafeByteOperations.unsafeWrap(
-        ByteBuffer.allocate(ID_BYTES).put(flag(strict)).putLong(id).array());
+        ByteBuffer.allocate(ID_BYTES).put(encodeFlag(strict)).putLong(id).array());
   }
 
-  private static byte flag(boolean on) {
-    return (byte) (on ? 1 : 0);
+  private static byte encodeFlag(boolean value) {
+    return (byte) (value ? 1 : 0);
   }
 }

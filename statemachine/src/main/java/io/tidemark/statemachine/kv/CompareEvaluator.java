@@ -15,23 +15,23 @@ final class CompareEvaluator {
   private CompareEvaluator() {}
 
   /** True if every compare holds; true for none. */
-  static boolean allHold(KvView keys, List<Compare> compares) {
+  static boolean evaluateAll(KvView view, List<Compare> compares) {
     for (Compare compare : compares) {
-      if (!holds(keys, compare)) {
+      if (!evaluate(view, compare)) {
         return false;
       }
     }
     return true;
   }
 
-  private static boolean holds(KvView keys, Compare compare) {
+  private static boolean evaluate(KvView view, Compare compare) {
     if (compare.getRangeEnd().isEmpty()) {
-      KeyValue pair = keys.get(compare.getKey());
-      return pair == null ? holdsForNothing(compare) : holdsFor(compare, pair);
+      KeyValue kv = view.get(compare.getKey());
+      return kv == null ? matchesMissingKey(compare) : matches(compare, kv);
     }
-    RangeComparison verdict = new RangeComparison(compare);
-    keys.forEach(new KeyRange(compare.getKey(), compare.getRangeEnd()), verdict::visit);
-    return verdict.seen ? verdict.holds : holdsForNothing(compare);
+    RangeComparison comparison = new RangeComparison(compare);
+    view.forEach(new KeyRange(compare.getKey(), compare.getRangeEnd()), comparison::visit);
+    return comparison.seen ? comparison.allMatch : matchesMissingKey(compare);
   }
 
   /**
@@ -39,13 +39,13 @@ final class CompareEvaluator {
    * value cannot be told from an empty one on the wire, so a compare of values is false then,
    * whatever it asks.
    */
-  private static boolean holdsForNothing(Compare compare) {
+  private static boolean matchesMissingKey(Compare compare) {
     return compare.getTarget() != Compare.CompareTarget.VALUE
-        && holdsFor(compare, KeyValue.getDefaultInstance());
+        && matches(compare, KeyValue.getDefaultInstance());
   }
 
-  private static boolean holdsFor(Compare compare, KeyValue pair) {
-    int order = order(compare, pair);
+  private static boolean matches(Compare compare, KeyValue kv) {
+    int order = compareTarget(compare, kv);
     return switch (compare.getResult()) {
       case EQUAL -> order == 0;
       case NOT_EQUAL -> order != 0;
@@ -56,13 +56,13 @@ final class CompareEvaluator {
   }
 
   /** An operand that is absent, or belongs to another target, counts as zero or empty. */
-  private static int order(Compare compare, KeyValue pair) {
+  private static int compareTarget(Compare compare, KeyValue kv) {
     return switch (compare.getTarget()) {
-      case VERSION -> Long.compare(pair.getVersion(), compare.getVersion());
-      case CREATE -> Long.compare(pair.getCreateRevision(), compare.getCreateRevision());
-      case MOD -> Long.compare(pair.getModRevision(), compare.getModRevision());
-      case LEASE -> Long.compare(pair.getLease(), compare.getLease());
-      case VALUE -> UNSIGNED.compare(pair.getValue(), compare.getValue());
+      case VERSION -> Long.compare(kv.getVersion(), compare.getVersion());
+      case CREATE -> Long.compare(kv.getCreateRevision(), compare.getCreateRevision());
+      case MOD -> Long.compare(kv.getModRevision(), compare.getModRevision());
+      case LEASE -> Long.compare(kv.getLease(), compare.getLease());
+      case VALUE -> UNSIGNED.compare(kv.getValue(), compare.getValue());
       case UNRECOGNIZED -> 0; // as etcd has it: nothing to compare is equal
     };
   }
@@ -71,16 +71,16 @@ final class CompareEvaluator {
   private static final class RangeComparison {
     private final Compare compare;
     private boolean seen;
-    private boolean holds = true;
+    private boolean allMatch = true;
 
     RangeComparison(Compare compare) {
       this.compare = compare;
     }
 
-    boolean visit(KeyValue pair) {
+    boolean visit(KeyValue kv) {
       seen = true;
-      holds = holdsFor(compare, pair);
-      return holds;
+      allMatch = matches(compare, kv);
+      return allMatch;
     }
   }
 }

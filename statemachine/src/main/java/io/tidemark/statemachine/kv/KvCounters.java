@@ -19,18 +19,18 @@ public final class KvCounters {
   private final LongAdder deletes = new LongAdder();
   private final LongAdder txns = new LongAdder();
   private final LongAdder putBytes = new LongAdder();
-  private final OperationCounter operations = new OperationCounter();
+  private final OperationCounter operationCounter = new OperationCounter();
 
   public void countRange() {
     ranges.increment();
   }
 
   public void countPut(PutRequest request) {
-    countTransaction(operations.put(request));
+    countTransaction(operationCounter.put(request));
   }
 
   public void countDeleteRange(DeleteRangeRequest request) {
-    countTransaction(operations.deleteRange(request));
+    countTransaction(operationCounter.deleteRange(request));
   }
 
   /** Counts the deletion of a lease's keys. */
@@ -41,9 +41,9 @@ public final class KvCounters {
 
   /** Counts the compares of a Txn and the operations of the branch that it took. */
   public void countTxn(TxnRequest request, TxnPlan plan, boolean readOnly) {
-    int compares = compares(request, plan);
+    int compares = countCompares(request, plan);
     ranges.add(compares);
-    int steps = operations.nested(plan);
+    int steps = operationCounter.nested(plan);
     if (readOnly) {
       countTransaction(compares + steps);
     } else { // etcd evaluates the compares in a transaction of their own
@@ -79,12 +79,12 @@ public final class KvCounters {
     }
   }
 
-  private static int compares(TxnRequest request, TxnPlan plan) {
+  private static int countCompares(TxnRequest request, TxnPlan plan) {
     int count = request.getCompareCount();
     List<RequestOp> branch = plan.succeeded() ? request.getSuccessList() : request.getFailureList();
     for (int i = 0; i < branch.size(); i++) {
       if (plan.steps().get(i) instanceof TxnPlan.Step.Nested nested) {
-        count += compares(branch.get(i).getRequestTxn(), nested.plan());
+        count += countCompares(branch.get(i).getRequestTxn(), nested.plan());
       }
     }
     return count;
@@ -102,26 +102,26 @@ public final class KvCounters {
     public Integer put(PutRequest request) {
       puts.increment();
       putBytes.add((long) request.getKey().size() + request.getValue().size());
-      return withPrevious(
+      return countWithPrevKv(
           request.getPrevKv() || request.getIgnoreValue() || request.getIgnoreLease());
     }
 
     @Override
     public Integer deleteRange(DeleteRangeRequest request) {
       deletes.increment();
-      return withPrevious(request.getPrevKv());
+      return countWithPrevKv(request.getPrevKv());
     }
 
     @Override
     public Integer nested(TxnPlan plan) {
       int count = 0;
       for (TxnPlan.Step step : plan.steps()) {
-        count += step.on(this);
+        count += step.accept(this);
       }
       return count;
     }
 
-    private int withPrevious(boolean readsPrevious) {
+    private int countWithPrevKv(boolean readsPrevious) {
       if (readsPrevious) {
         ranges.increment();
       }

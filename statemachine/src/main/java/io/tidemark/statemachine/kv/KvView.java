@@ -37,7 +37,7 @@ public interface KvView {
   /** Bytes of the values in a range. Stops reading when they are more than {@code max}. */
   default long valueBytes(KeyRange range, long max) {
     long[] sum = new long[1];
-    forEach(range, pair -> (sum[0] += pair.getValue().size()) <= max);
+    forEach(range, kv -> (sum[0] += kv.getValue().size()) <= max);
     return sum[0];
   }
 }

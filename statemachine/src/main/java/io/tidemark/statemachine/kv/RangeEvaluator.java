@@ -22,7 +22,7 @@ public final class RangeEvaluator {
    *
    * @param request a request that has passed the request checks: its sort options are known ones
    */
-  public static RangeQuery query(RangeRequest request) {
+  public static RangeQuery toQuery(RangeRequest request) {
     RevisionBounds bounds =
         new RevisionBounds(
             request.getMinModRevision(),
@@ -33,8 +33,8 @@ public final class RangeEvaluator {
         new KeyRange(request.getKey(), request.getRangeEnd()),
         Math.max(0, request.getRevision()),
         Math.max(0, request.getLimit()),
-        order(request.getSortOrder()),
-        target(request.getSortTarget()),
+        toSortOrder(request.getSortOrder()),
+        toSortTarget(request.getSortTarget()),
         request.getKeysOnly(),
         request.getCountOnly(),
         bounds.isUnset() ? RevisionBounds.NONE : bounds);
@@ -48,7 +48,7 @@ public final class RangeEvaluator {
    *
    * @param before the state before the transaction
    */
-  static @Nullable RevisionException refusalInTxn(RangeRequest request, KvView before) {
+  static @Nullable RevisionException checkRevisionInTxn(RangeRequest request, KvView before) {
     long revision = request.getRevision();
     if (revision == 0) {
       return null;
@@ -62,8 +62,8 @@ public final class RangeEvaluator {
   }
 
   /** The error that tells a client why a revision cannot be read. */
-  public static EtcdError error(RevisionException refusal) {
-    return refusal instanceof CompactedException ? EtcdError.COMPACTED : EtcdError.FUTURE_REV;
+  public static EtcdError toEtcdError(RevisionException exception) {
+    return exception instanceof CompactedException ? EtcdError.COMPACTED : EtcdError.FUTURE_REV;
   }
 
   /**
@@ -71,11 +71,11 @@ public final class RangeEvaluator {
    *
    * @throws io.tidemark.mvcc.model.RevisionException if the revision asked for is out of bounds
    */
-  public static ByteString answer(RangeRequest request, KvView keys) {
-    return ResponseEncoder.range(keys.revision(), keys.range(query(request)));
+  public static ByteString execute(RangeRequest request, KvView view) {
+    return ResponseEncoder.range(view.revision(), view.range(toQuery(request)));
   }
 
-  private static SortOrder order(RangeRequest.SortOrder order) {
+  private static SortOrder toSortOrder(RangeRequest.SortOrder order) {
     return switch (order) {
       case NONE -> SortOrder.NONE;
       case ASCEND -> SortOrder.ASCEND;
@@ -85,7 +85,7 @@ public final class RangeEvaluator {
     };
   }
 
-  private static SortTarget target(RangeRequest.SortTarget target) {
+  private static SortTarget toSortTarget(RangeRequest.SortTarget target) {
     return switch (target) {
       case KEY -> SortTarget.KEY;
       case VERSION -> SortTarget.VERSION;

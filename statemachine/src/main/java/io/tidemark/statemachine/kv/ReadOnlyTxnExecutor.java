@@ -12,24 +12,24 @@ import io.tidemark.mvcc.model.RevisionException;
  * have to be taken back.
  */
 public final class ReadOnlyTxnExecutor implements TxnPlan.Step.Visitor<ByteString> {
-  private final KvView keys;
+  private final KvView view;
 
-  public ReadOnlyTxnExecutor(KvView keys) {
-    this.keys = keys;
+  public ReadOnlyTxnExecutor(KvView view) {
+    this.view = view;
   }
 
   @Override
   public ByteString range(RangeRequest request) {
-    RevisionException refusal = RangeEvaluator.refusalInTxn(request, keys);
-    if (refusal != null) {
-      throw refusal;
+    RevisionException error = RangeEvaluator.checkRevisionInTxn(request, view);
+    if (error != null) {
+      throw error;
     }
-    return ResponseEncoder.rangeOp(RangeEvaluator.answer(request, keys));
+    return ResponseEncoder.rangeOp(RangeEvaluator.execute(request, view));
   }
 
   @Override
   public ByteString nested(TxnPlan plan) {
-    return ResponseEncoder.txnOp(ResponseEncoder.nestedTxn(plan.succeeded(), plan.run(this)));
+    return ResponseEncoder.txnOp(ResponseEncoder.nestedTxn(plan.succeeded(), plan.execute(this)));
   }
 
   @Override

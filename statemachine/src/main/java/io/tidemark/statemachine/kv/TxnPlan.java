@@ -29,25 +29,25 @@ public record TxnPlan(boolean succeeded, List<Step> steps) {
    * @param before the state before the transaction
    */
   public static TxnPlan of(TxnRequest request, KvView before) {
-    boolean succeeded = CompareEvaluator.allHold(before, request.getCompareList());
+    boolean succeeded = CompareEvaluator.evaluateAll(before, request.getCompareList());
     List<RequestOp> branch = succeeded ? request.getSuccessList() : request.getFailureList();
     List<Step> steps = new ArrayList<>(branch.size());
     for (RequestOp operation : branch) {
-      steps.add(step(operation, before));
+      steps.add(toStep(operation, before));
     }
     return new TxnPlan(succeeded, steps);
   }
 
   /** Runs the steps in order and gives what each of them gave. */
-  public <R> List<R> run(Step.Visitor<R> execution) {
+  public <R> List<R> execute(Step.Visitor<R> executor) {
     List<R> results = new ArrayList<>(steps.size());
     for (Step step : steps) {
-      results.add(step.on(execution));
+      results.add(step.accept(executor));
     }
     return results;
   }
 
-  private static Step step(RequestOp operation, KvView before) {
+  private static Step toStep(RequestOp operation, KvView before) {
     return switch (operation.getRequestCase()) {
       case REQUEST_RANGE -> new Step.Range(operation.getRequestRange());
       case REQUEST_PUT -> new Step.Put(operation.getRequestPut());
@@ -60,8 +60,8 @@ public record TxnPlan(boolean succeeded, List<Step> steps) {
 
   /** One operation of a chosen branch. */
   public sealed interface Step {
-    /** Calls the one method of {@code cases} that belongs to this step. */
-    <R> R on(Visitor<R> cases);
+    /** Calls the one method of {@code visitor} that belongs to this step. */
+    <R> R accept(Visitor<R> visitor);
 
     /** One method for each kind of step. */
     interface Visitor<R> {
@@ -77,32 +77,32 @@ public record TxnPlan(boolean succeeded, List<Step> steps) {
     /** Reads. */
     record Range(RangeRequest request) implements Step {
       @Override
-      public <R> R on(Visitor<R> cases) {
-        return cases.range(request);
+      public <R> R accept(Visitor<R> visitor) {
+        return visitor.range(request);
       }
     }
 
     /** Sets a key. */
     record Put(PutRequest request) implements Step {
       @Override
-      public <R> R on(Visitor<R> cases) {
-        return cases.put(request);
+      public <R> R accept(Visitor<R> visitor) {
+        return visitor.put(request);
       }
     }
 
     /** Deletes a range. */
     record DeleteRange(DeleteRangeRequest request) implements Step {
       @Override
-      public <R> R on(Visitor<R> cases) {
-        return cases.deleteRange(request);
+      public <R> R accept(Visitor<R> visitor) {
+        return visitor.deleteRange(request);
       }
     }
 
     /** Runs the chosen branch of a transaction inside the transaction. */
     record Nested(TxnPlan plan) implements Step {
       @Override
-      public <R> R on(Visitor<R> cases) {
-        return cases.nested(plan);
+      public <R> R accept(Visitor<R> visitor) {
+        return visitor.nested(plan);
       }
     }
   }

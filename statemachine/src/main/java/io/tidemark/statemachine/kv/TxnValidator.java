@@ -23,32 +23,32 @@ import org.jspecify.annotations.Nullable;
  */
 public final class TxnValidator implements TxnPlan.Step.Visitor<Boolean> {
   /** What a pair takes in an answer beside key and value, and while answers are sorted. */
-  private static final long PAIR_BYTES = 200;
+  private static final long KV_OVERHEAD_BYTES = 200;
 
   /**
    * Of ranges that look at each pair before they answer, which may be few. Everybody else's writes
    * wait for that, some seconds at most.
    */
-  static final long SEARCHED_KEYS_MAX = 4_000_000;
+  static final long MAX_SCANNED_KEYS = 4_000_000;
 
   private final KvView before;
   private final LongPredicate leaseExists;
 
   /** The widest open-ended delete so far. */
-  private @Nullable KeyRange deletedFrom;
+  private @Nullable KeyRange widestOpenEndedDelete;
 
-  private long searchedKeys;
+  private long scannedKeys;
   private long replacedBytes;
   private long deletedKeys;
-  private long answerBytes;
+  private long responseBytes;
   private long putBytes;
   private final NavigableMap<ByteString, Long> putBytesByKey =
       new TreeMap<>(KeyComparator::compare);
 
   /** Ranges that may show all that was put. */
-  private int reads;
+  private int rangeReads;
 
-  private @Nullable EtcdError refusal;
+  private @Nullable EtcdError error;
 
   private TxnValidator(KvView before, LongPredicate leaseExists) {
     this.before = before;
@@ -60,38 +60,41 @@ public final class TxnValidator implements TxnPlan.Step.Visitor<Boolean> {
    * their room.
    *
    * @param before the state before the transaction; answers above {@link
-   *     ApplyBudget#ANSWER_BYTES_MAX} may throw
+   *     ApplyBudget#MAX_RESPONSE_BYTES} may throw
    * @param leaseExists tells whether a lease may be attached
    */
-  public static @Nullable EtcdError refusal(
-      TxnPlan plan, KvView before, LongPredicate leaseExists, ApplyBudget room) {
-    TxnValidator check = new TxnValidator(before, leaseExists);
-    check.nested(plan);
-    return check.refusal != null
-        ? check.refusal
-        : room.take(check.deletedKeys, check.answerBytes + check.reads * check.putBytes);
+  public static @Nullable EtcdError validate(
+      TxnPlan plan, KvView before, LongPredicate leaseExists, ApplyBudget budget) {
+    TxnValidator validator = new TxnValidator(before, leaseExists);
+    validator.nested(plan);
+    return validator.error != null
+        ? validator.error
+        : budget.tryReserve(
+            validator.deletedKeys,
+            validator.responseBytes + validator.rangeReads * validator.putBytes);
   }
 
   @Override
   public Boolean range(RangeRequest request) {
-    RevisionException unreadable = RangeEvaluator.refusalInTxn(request, before);
-    refusal = unreadable == null ? null : RangeEvaluator.error(unreadable);
-    RangeQuery query = RangeEvaluator.query(request);
-    return refusal == null && finds(query) && answers(query);
+    RevisionException revisionError = RangeEvaluator.checkRevisionInTxn(request, before);
+    error = revisionError == null ? null : RangeEvaluator.toEtcdError(revisionError);
+    RangeQuery query = RangeEvaluator.toQuery(request);
+    return error == null && checkScanLimit(query) && checkResponseSize(query);
   }
 
   @Override
   public Boolean put(PutRequest request) {
     if (request.getLease() != 0 && !leaseExists.test(request.getLease())) {
-      refusal = EtcdError.LEASE_NOT_FOUND;
+      error = EtcdError.LEASE_NOT_FOUND;
     } else if ((request.getIgnoreValue() || request.getIgnoreLease())
-        && !existsAt(request.getKey())) {
-      refusal = EtcdError.KEY_NOT_FOUND;
+        && !keyExists(request.getKey())) {
+      error = EtcdError.KEY_NOT_FOUND;
     }
     KeyRange key = KeyRange.single(request.getKey());
-    replaces(key, putBytesByKey.size() + 1);
-    boolean fits = refusal == null && (!request.getPrevKv() || answers(RangeQuery.of(key, 0)));
-    long bytes = PAIR_BYTES + request.getKey().size() + request.getValue().size();
+    checkReplacedBytes(key, putBytesByKey.size() + 1);
+    boolean fits =
+        error == null && (!request.getPrevKv() || checkResponseSize(RangeQuery.of(key, 0)));
+    long bytes = KV_OVERHEAD_BYTES + request.getKey().size() + request.getValue().size();
     putBytes += bytes;
     putBytesByKey.put(request.getKey(), bytes);
     return fits;
@@ -101,56 +104,56 @@ public final class TxnValidator implements TxnPlan.Step.Visitor<Boolean> {
   public Boolean deleteRange(DeleteRangeRequest request) {
     KeyRange range = new KeyRange(request.getKey(), request.getRangeEnd());
     if (range.isUnbounded() && !isDeleted(range.key())) {
-      deletedFrom = range;
+      widestOpenEndedDelete = range;
     }
     deletedKeys += range.isSingle() ? 1 : before.range(RangeQuery.count(range)).count();
-    refusal = deletedKeys > ApplyBudget.DELETED_KEYS_MAX ? EtcdError.REQUEST_TOO_LARGE : null;
-    replaces(range, deletedKeys);
-    return refusal == null && (!request.getPrevKv() || answers(RangeQuery.of(range, 0)));
+    error = deletedKeys > ApplyBudget.MAX_DELETED_KEYS ? EtcdError.REQUEST_TOO_LARGE : null;
+    checkReplacedBytes(range, deletedKeys);
+    return error == null && (!request.getPrevKv() || checkResponseSize(RangeQuery.of(range, 0)));
   }
 
-  private boolean finds(RangeQuery query) {
+  private boolean checkScanLimit(RangeQuery query) {
     if (query.requiresFullScan()) {
-      searchedKeys += before.range(RangeQuery.count(query.range())).count();
-      refusal = searchedKeys > SEARCHED_KEYS_MAX ? EtcdError.REQUEST_TOO_LARGE : null;
+      scannedKeys += before.range(RangeQuery.count(query.range())).count();
+      error = scannedKeys > MAX_SCANNED_KEYS ? EtcdError.REQUEST_TOO_LARGE : null;
     }
-    return refusal == null;
+    return error == null;
   }
 
   /** Sees to the values that are replaced, if there are enough keys for them to matter. */
-  private void replaces(KeyRange range, long keys) {
-    if (refusal != null || keys <= ApplyBudget.FEW_KEYS) {
+  private void checkReplacedBytes(KeyRange range, long keys) {
+    if (error != null || keys <= ApplyBudget.SIZE_CHECK_KEY_THRESHOLD) {
       return;
     }
-    replacedBytes += before.valueBytes(range, ApplyBudget.REPLACED_BYTES_MAX - replacedBytes);
-    if (replacedBytes > ApplyBudget.REPLACED_BYTES_MAX) {
-      refusal = EtcdError.REQUEST_TOO_LARGE;
+    replacedBytes += before.valueBytes(range, ApplyBudget.MAX_REPLACED_BYTES - replacedBytes);
+    if (replacedBytes > ApplyBudget.MAX_REPLACED_BYTES) {
+      error = EtcdError.REQUEST_TOO_LARGE;
     }
   }
 
   /** Whether there is room for one more answer, even if it shows all that the steps put. */
-  private boolean answers(RangeQuery query) {
+  private boolean checkResponseSize(RangeQuery query) {
     if (query.range().isSingle()) {
-      answerBytes += putBytesByKey.getOrDefault(query.range().key(), 0L);
+      responseBytes += putBytesByKey.getOrDefault(query.range().key(), 0L);
     } else {
-      reads++;
+      rangeReads++;
     }
     try {
-      answerBytes += before.range(query).kvs().size();
+      responseBytes += before.range(query).kvs().size();
     } catch (ResponseTooLargeException e) {
-      answerBytes = Long.MAX_VALUE / 2;
+      responseBytes = Long.MAX_VALUE / 2;
     }
-    refusal =
-        answerBytes + reads * putBytes > ApplyBudget.ANSWER_BYTES_MAX
+    error =
+        responseBytes + rangeReads * putBytes > ApplyBudget.MAX_RESPONSE_BYTES
             ? EtcdError.REQUEST_TOO_LARGE
             : null;
-    return refusal == null;
+    return error == null;
   }
 
   @Override
   public Boolean nested(TxnPlan plan) {
     for (TxnPlan.Step step : plan.steps()) {
-      if (!step.on(this)) {
+      if (!step.accept(this)) {
         return false;
       }
     }
@@ -161,11 +164,11 @@ public final class TxnValidator implements TxnPlan.Step.Visitor<Boolean> {
    * Whether a put that keeps something of the key will find it. The duplicate-key rule misses
    * deletes with an open end, so that one of them may have deleted the key by then.
    */
-  private boolean existsAt(ByteString key) {
+  private boolean keyExists(ByteString key) {
     return !isDeleted(key) && before.get(key) != null;
   }
 
   private boolean isDeleted(ByteString key) {
-    return deletedFrom != null && deletedFrom.contains(key);
+    return widestOpenEndedDelete != null && widestOpenEndedDelete.contains(key);
   }
 }

@@ -5,7 +5,7 @@ package io.tidemark.statemachine.lease;
  *
  * @param ttlSeconds the granted time to live
  * @param renewedAt time of the last renewal in milliseconds of the lease clock, {@link #NOT_LOGGED}
- *     or {@link #ENDING}
+ *     or {@link #EXPIRING}
  */
 public record Lease(long ttlSeconds, long renewedAt) {
   /**
@@ -15,28 +15,28 @@ public record Lease(long ttlSeconds, long renewedAt) {
   public static final long NOT_LOGGED = -1;
 
   /** The lease is over, and some of its keys are deleted already. */
-  public static final long ENDING = -2;
+  public static final long EXPIRING = -2;
 
   public Lease {
-    if (ttlSeconds <= 0 || renewedAt < ENDING) {
+    if (ttlSeconds <= 0 || renewedAt < EXPIRING) {
       throw new IllegalArgumentException("ttl " + ttlSeconds + ", renewed at " + renewedAt);
     }
   }
 
   /** Whether the log knows a renewal. */
-  public boolean isLogged() {
+  public boolean hasLoggedRenewal() {
     return renewedAt != NOT_LOGGED;
   }
 
-  public boolean isEnding() {
-    return renewedAt == ENDING;
+  public boolean isExpiring() {
+    return renewedAt == EXPIRING;
   }
 
   /** Milliseconds left at a time of the lease clock; not positive when it is over. */
   public long remainingMillis(long clock) {
-    if (isEnding()) {
+    if (isExpiring()) {
       return 0;
     }
-    return (isLogged() ? renewedAt - clock : 0) + ttlSeconds * 1000;
+    return (hasLoggedRenewal() ? renewedAt - clock : 0) + ttlSeconds * 1000;
   }
 }

@@ -41,7 +41,9 @@ public record LeaseExpiry(long term, long clock, long id, long renewedAt) {
   }
 
   /** Whether the lease, as it is now, is over at the time of the finding. */
-  public boolean holdsFor(Lease lease) {
-    return lease.isLogged() && lease.renewedAt() == renewedAt && lease.remainingMillis(clock) <= 0;
+  public boolean isValidFor(Lease lease) {
+    return lease.hasLoggedRenewal()
+        && lease.renewedAt() == renewedAt
+        && lease.remainingMillis(clock) <= 0;
   }
 }

@@ -15,8 +15,8 @@ public final class LeaseReader {
 
   /** The lease, or null if there is none. */
   public static @Nullable Lease find(ReadView view, long id) {
-    ByteString row = view.tableGet(SystemTable.LEASE, LeaseSchema.idBytes(id));
-    return row == null ? null : LeaseSchema.lease(row);
+    ByteString row = view.tableGet(SystemTable.LEASE, LeaseSchema.encodeId(id));
+    return row == null ? null : LeaseSchema.decodeLease(row);
   }
 
   /** The keys that a lease holds, ascending. */
@@ -24,25 +24,25 @@ public final class LeaseReader {
     List<ByteString> keys = new ArrayList<>();
     view.tableScan(
         SystemTable.LEASE_KEY,
-        LeaseSchema.idBytes(id),
-        (attachment, nothing) -> keys.add(LeaseSchema.attachedKey(attachment)));
+        LeaseSchema.encodeId(id),
+        (attachment, emptyValue) -> keys.add(LeaseSchema.decodeAttachedKey(attachment)));
     return keys;
   }
 
   /** The keys on leases, for questions of rights. */
-  public static LeaseKeyLookup attached(ReadView view) {
+  public static LeaseKeyLookup keyLookup(ReadView view) {
     return new LeaseKeyLookup() {
       @Override
-      public List<ByteString> of(long lease) {
+      public List<ByteString> keysOf(long lease) {
         return keys(view, lease);
       }
 
       @Override
-      public List<ByteString> all() {
+      public List<ByteString> allKeys() {
         List<ByteString> keys = new ArrayList<>();
         view.tableScan(
             SystemTable.LEASE_KEY,
-            (attachment, nothing) -> keys.add(LeaseSchema.attachedKey(attachment)));
+            (attachment, emptyValue) -> keys.add(LeaseSchema.decodeAttachedKey(attachment)));
         return keys;
       }
     };
@@ -52,12 +52,12 @@ public final class LeaseReader {
   public static void forEach(ReadView view, BiConsumer<Long, Lease> visitor) {
     view.tableScan(
         SystemTable.LEASE,
-        (key, row) -> visitor.accept(LeaseSchema.id(key), LeaseSchema.lease(row)));
+        (key, row) -> visitor.accept(LeaseSchema.decodeId(key), LeaseSchema.decodeLease(row)));
   }
 
   /** The newest clock that the log holds, in milliseconds; 0 before the first. */
   public static long clock(ReadView view) {
     ByteString row = view.tableGet(SystemTable.META, LeaseSchema.CLOCK_KEY);
-    return row == null ? 0 : LeaseSchema.clock(row);
+    return row == null ? 0 : LeaseSchema.decodeClock(row);
   }
 }

@@ -24,16 +24,16 @@ public record LeaseRenewals(long term, long clock, List<Renewal> renewals) {
   /**
    * One lease.
    *
-   * @param at when it was renewed, on the same clock
+   * @param renewedAt when it was renewed, on the same clock
    */
-  public record Renewal(long id, long at) {}
+  public record Renewal(long id, long renewedAt) {}
 
   /** Term (8), clock (8), then id (8) and time (8) of each. */
   public ByteString encode() {
     ByteBuffer out = ByteBuffer.allocate(HEADER_BYTES + renewals.size() * RENEWAL_BYTES);
     out.putLong(term).putLong(clock);
     for (Renewal renewal : renewals) {
-      out.putLong(renewal.id()).putLong(renewal.at());
+      out.putLong(renewal.id()).putLong(renewal.renewedAt());
     }
     return UnsafeByteOperations.unsafeWrap(out.array());
   }
@@ -44,14 +44,14 @@ public record LeaseRenewals(long term, long clock, List<Renewal> renewals) {
    * @throws IllegalArgumentException if it is anything else
    */
   public static LeaseRenewals decode(ByteString bytes) {
-    int rest = bytes.size() - HEADER_BYTES;
-    if (rest < 0 || rest % RENEWAL_BYTES != 0) {
+    int bodyBytes = bytes.size() - HEADER_BYTES;
+    if (bodyBytes < 0 || bodyBytes % RENEWAL_BYTES != 0) {
       throw new IllegalArgumentException("renewals of " + bytes.size() + " bytes");
     }
     ByteBuffer in = bytes.asReadOnlyByteBuffer();
     long term = in.getLong();
     long clock = in.getLong();
-    List<Renewal> renewals = new ArrayList<>(rest / RENEWAL_BYTES);
+    List<Renewal> renewals = new ArrayList<>(bodyBytes / RENEWAL_BYTES);
     while (in.hasRemaining()) {
       renewals.add(new Renewal(in.getLong(), in.getLong()));
     }

@@ -19,42 +19,42 @@ public final class LeaseSchema {
   private LeaseSchema() {}
 
   /** The key of a lease's row. */
-  public static ByteString idBytes(long id) {
-    return longs(id);
+  public static ByteString encodeId(long id) {
+    return encodeLongs(id);
   }
 
-  static long id(ByteString key) {
+  static long decodeId(ByteString key) {
     return key.asReadOnlyByteBuffer().getLong();
   }
 
   /** A lease's row. */
-  public static ByteString row(Lease lease) {
-    return longs(lease.ttlSeconds(), lease.renewedAt());
+  public static ByteString encodeLease(Lease lease) {
+    return encodeLongs(lease.ttlSeconds(), lease.renewedAt());
   }
 
-  static Lease lease(ByteString row) {
+  static Lease decodeLease(ByteString row) {
     ByteBuffer in = row.asReadOnlyByteBuffer();
     return new Lease(in.getLong(), in.getLong());
   }
 
-  static ByteString clockRow(long clock) {
-    return longs(clock);
+  static ByteString encodeClock(long clock) {
+    return encodeLongs(clock);
   }
 
-  static long clock(ByteString row) {
+  static long decodeClock(ByteString row) {
     return row.asReadOnlyByteBuffer().getLong();
   }
 
   /** The key of the row that says that a lease holds a key. */
-  public static ByteString attachment(long id, ByteString key) {
-    return longs(id).concat(key);
+  public static ByteString encodeAttachment(long id, ByteString key) {
+    return encodeLongs(id).concat(key);
   }
 
-  static ByteString attachedKey(ByteString attachment) {
+  static ByteString decodeAttachedKey(ByteString attachment) {
     return attachment.substring(Long.BYTES);
   }
 
-  private static ByteString longs(long... numbers) {
+  private static ByteString encodeLongs(long... numbers) {
     ByteBuffer out = ByteBuffer.allocate(numbers.length * Long.BYTES);
     for (long number : numbers) {
       out.putLong(number);

@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class LeaseTable {
   private final Map<Long, Lease> leases = new ConcurrentHashMap<>();
-  private final SingleKeyLeaseCache loneKeys = new SingleKeyLeaseCache();
+  private final SingleKeyLeaseCache singleKeyCache = new SingleKeyLeaseCache();
   private volatile long clock;
   private boolean restored;
 
@@ -57,17 +57,17 @@ public final class LeaseTable {
   }
 
   /** Thread: apply. */
-  SingleKeyLeaseCache loneKeys() {
-    return loneKeys;
+  SingleKeyLeaseCache singleKeyCache() {
+    return singleKeyCache;
   }
 
   /**
    * The keys that a lease holds, as far as that is known without asking the store: a hint of what
    * will be read. Thread: apply.
    */
-  public List<ByteString> knownKeys(long id) {
-    List<ByteString> known = loneKeys.of(id);
-    return known == null ? List.of() : known;
+  public List<ByteString> cachedKeys(long id) {
+    List<ByteString> cached = singleKeyCache.get(id);
+    return cached == null ? List.of() : cached;
   }
 
   /** Visits every lease in no order. */
@@ -76,8 +76,8 @@ public final class LeaseTable {
   }
 
   /** Takes over what an entry changed, once it is committed. Thread: apply. */
-  void publish(Map<Long, Optional<Lease>> edits, long newClock) {
-    edits.forEach(
+  void publish(Map<Long, Optional<Lease>> changes, long newClock) {
+    changes.forEach(
         (id, lease) ->
             lease.ifPresentOrElse(present -> leases.put(id, present), () -> leases.remove(id)));
     clock = newClock;

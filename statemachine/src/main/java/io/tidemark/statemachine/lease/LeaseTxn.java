@@ -15,25 +15,25 @@ import org.jspecify.annotations.Nullable;
  * into the entry's batch, the table changes with {@link #publish}. Thread: apply.
  */
 public final class LeaseTxn {
-  private final WriteTxn batch;
+  private final WriteTxn txn;
   private final LeaseTable table;
-  private final SingleKeyLeaseCache loneKeys;
-  private final Map<Long, Optional<Lease>> edits = new LinkedHashMap<>();
+  private final SingleKeyLeaseCache singleKeyCache;
+  private final Map<Long, Optional<Lease>> pendingChanges = new LinkedHashMap<>();
   private final List<Long> granted = new ArrayList<>();
   private long clock;
   private int revoked;
   private int expired;
 
-  public LeaseTxn(WriteTxn batch, LeaseTable table) {
-    this.batch = batch;
+  public LeaseTxn(WriteTxn txn, LeaseTable table) {
+    this.txn = txn;
     this.table = table;
-    this.loneKeys = table.loneKeys();
+    this.singleKeyCache = table.singleKeyCache();
     this.clock = table.clock();
   }
 
   /** The lease, or null if there is none. */
   public @Nullable Lease find(long id) {
-    Optional<Lease> edit = edits.get(id);
+    Optional<Lease> edit = pendingChanges.get(id);
     return edit != null ? edit.orElse(null) : table.find(id);
   }
 
@@ -46,23 +46,23 @@ public final class LeaseTxn {
   public void grant(long id, long ttlSeconds) {
     set(id, new Lease(ttlSeconds, Lease.NOT_LOGGED));
     if (!table.isRestored() || keys(id, 1).isEmpty()) {
-      loneKeys.granted(id);
+      singleKeyCache.onGrant(id);
     }
     granted.add(id);
   }
 
   /** What is left of the lease goes in later entries; nothing renews it any more. */
-  public void beginEnd(long id) {
+  public void markExpiring(long id) {
     Lease lease = find(id);
     if (lease != null) {
-      set(id, new Lease(lease.ttlSeconds(), Lease.ENDING));
+      set(id, new Lease(lease.ttlSeconds(), Lease.EXPIRING));
     }
   }
 
   /** Notes a renewal; an older one than is known changes nothing. Null if there is no lease. */
   public @Nullable Lease renew(long id, long renewedAt) {
     Lease lease = find(id);
-    if (lease == null || lease.isEnding()) {
+    if (lease == null || lease.isExpiring()) {
       return null;
     }
     if (lease.renewedAt() >= renewedAt) {
@@ -77,7 +77,7 @@ public final class LeaseTxn {
   public void advanceClock(long to) {
     if (to > clock) {
       clock = to;
-      batch.tablePut(SystemTable.META, LeaseSchema.CLOCK_KEY, LeaseSchema.clockRow(to));
+      txn.tablePut(SystemTable.META, LeaseSchema.CLOCK_KEY, LeaseSchema.encodeClock(to));
     }
   }
 
@@ -88,56 +88,56 @@ public final class LeaseTxn {
 
   /** As above, but no more than {@code max} of them. */
   public List<ByteString> keys(long id, int max) {
-    List<ByteString> known = loneKeys.of(id);
-    if (known != null) {
-      return known;
+    List<ByteString> cached = singleKeyCache.get(id);
+    if (cached != null) {
+      return cached;
     }
     List<ByteString> keys = new ArrayList<>();
-    batch.tableScan(
+    txn.tableScan(
         SystemTable.LEASE_KEY,
-        LeaseSchema.idBytes(id),
+        LeaseSchema.encodeId(id),
         max,
-        (attachment, nothing) -> keys.add(LeaseSchema.attachedKey(attachment)));
+        (attachment, emptyValue) -> keys.add(LeaseSchema.decodeAttachedKey(attachment)));
     return keys;
   }
 
   /** Ends a lease that holds no keys any more. */
-  public void end(long id, boolean byExpiry) {
-    edits.put(id, Optional.empty());
-    batch.tableDelete(SystemTable.LEASE, LeaseSchema.idBytes(id));
-    loneKeys.ended(id);
+  public void revoke(long id, boolean byExpiry) {
+    pendingChanges.put(id, Optional.empty());
+    txn.tableDelete(SystemTable.LEASE, LeaseSchema.encodeId(id));
+    singleKeyCache.onRevoke(id);
     revoked++;
     expired += byExpiry ? 1 : 0;
   }
 
   /** A key now belongs to another lease; 0 stands for none. */
-  public void moved(ByteString key, long from, long to) {
+  public void reattachKey(ByteString key, long from, long to) {
     if (from == to) {
       return;
     }
     if (from != 0) {
-      batch.tableDelete(SystemTable.LEASE_KEY, LeaseSchema.attachment(from, key));
-      loneKeys.detached(from, key);
+      txn.tableDelete(SystemTable.LEASE_KEY, LeaseSchema.encodeAttachment(from, key));
+      singleKeyCache.onDetach(from, key);
     }
     if (to != 0) {
-      batch.tablePut(SystemTable.LEASE_KEY, LeaseSchema.attachment(to, key), ByteString.EMPTY);
-      loneKeys.attached(to, key);
+      txn.tablePut(SystemTable.LEASE_KEY, LeaseSchema.encodeAttachment(to, key), ByteString.EMPTY);
+      singleKeyCache.onAttach(to, key);
     }
   }
 
   /** The table shows from now on what the entry did, which is committed; tells what that was. */
   public LeaseChanges publish() {
     boolean clockMoved = clock != table.clock();
-    if (edits.isEmpty() && !clockMoved) {
+    if (pendingChanges.isEmpty() && !clockMoved) {
       return LeaseChanges.NONE;
     }
-    table.publish(edits, clock);
+    table.publish(pendingChanges, clock);
     return new LeaseChanges(
-        clockMoved ? clock : LeaseChanges.SAME_CLOCK, granted, revoked, expired);
+        clockMoved ? clock : LeaseChanges.CLOCK_UNCHANGED, granted, revoked, expired);
   }
 
   private void set(long id, Lease lease) {
-    edits.put(id, Optional.of(lease));
-    batch.tablePut(SystemTable.LEASE, LeaseSchema.idBytes(id), LeaseSchema.row(lease));
+    pendingChanges.put(id, Optional.of(lease));
+    txn.tablePut(SystemTable.LEASE, LeaseSchema.encodeId(id), LeaseSchema.encodeLease(lease));
   }
 }

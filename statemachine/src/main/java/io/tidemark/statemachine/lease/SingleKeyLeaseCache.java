@@ -16,40 +16,40 @@ import org.jspecify.annotations.Nullable;
  * fails, all of this is given up. Thread: apply.
  */
 final class SingleKeyLeaseCache {
-  static final long BYTES_MAX = 32L << 20;
+  static final long MAX_BYTES = 32L << 20;
 
   /** What an entry takes beside the bytes of its key. */
-  static final int LEASE_BYTES = 128;
+  static final int ENTRY_OVERHEAD_BYTES = 128;
 
   private final Map<Long, ByteString> keys = new HashMap<>();
   private long bytes;
 
   /** A new lease, which holds no key. */
-  void granted(long id) {
-    know(id, ByteString.EMPTY);
+  void onGrant(long id) {
+    putIfFits(id, ByteString.EMPTY);
   }
 
-  void attached(long id, ByteString key) {
-    ByteString before = forget(id);
+  void onAttach(long id, ByteString key) {
+    ByteString before = remove(id);
     if (before != null && before.isEmpty()) {
-      know(id, key);
+      putIfFits(id, key);
     }
   }
 
-  void detached(long id, ByteString key) {
+  void onDetach(long id, ByteString key) {
     ByteString before = keys.get(id);
     if (before != null && before.equals(key)) {
-      forget(id);
-      know(id, ByteString.EMPTY);
+      remove(id);
+      putIfFits(id, ByteString.EMPTY);
     }
   }
 
-  void ended(long id) {
-    forget(id);
+  void onRevoke(long id) {
+    remove(id);
   }
 
   /** All keys of the lease, or null if that isn't known here. */
-  @Nullable List<ByteString> of(long id) {
+  @Nullable List<ByteString> get(long id) {
     ByteString key = keys.get(id);
     if (key == null) {
       return null;
@@ -57,19 +57,19 @@ final class SingleKeyLeaseCache {
     return key.isEmpty() ? List.of() : List.of(key);
   }
 
-  private void know(long id, ByteString key) {
-    long needed = LEASE_BYTES + key.size();
-    if (bytes + needed <= BYTES_MAX) {
+  private void putIfFits(long id, ByteString key) {
+    long needed = ENTRY_OVERHEAD_BYTES + key.size();
+    if (bytes + needed <= MAX_BYTES) {
       bytes += needed;
       // A copy: the key may be a part of a whole entry of the log.
       keys.put(id, ByteString.copyFrom(key.toByteArray()));
     }
   }
 
-  private @Nullable ByteString forget(long id) {
+  private @Nullable ByteString remove(long id) {
     ByteString key = keys.remove(id);
     if (key != null) {
-      bytes -= LEASE_BYTES + key.size();
+      bytes -= ENTRY_OVERHEAD_BYTES + key.size();
     }
     return key;
   }

@@ -18,7 +18,7 @@ public final class DowngradeSchema {
    *
    * @throws IllegalStateException if the store is damaged
    */
-  public static DowngradeInfo in(ReadView view) {
+  public static DowngradeInfo load(ReadView view) {
     ByteString row = view.tableGet(SystemTable.META, KEY);
     if (row == null) {
       return DowngradeInfo.getDefaultInstance();

@@ -8,10 +8,10 @@ import java.util.List;
  * first position on, and the same on every founder.
  *
  * @param clusterId the cluster's id, unsigned
- * @param founders the first members, each with id and peer URLs; the order does not matter
+ * @param initialMembers the first members, each with id and peer URLs; the order does not matter
  */
-public record InitialCluster(long clusterId, List<Member> founders) {
+public record InitialCluster(long clusterId, List<Member> initialMembers) {
   public InitialCluster {
-    founders = List.copyOf(founders);
+    initialMembers = List.copyOf(initialMembers);
   }
 }

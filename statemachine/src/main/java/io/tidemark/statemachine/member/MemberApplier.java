@@ -20,44 +20,44 @@ import org.jspecify.annotations.Nullable;
  * was proposed. Thread: apply.
  */
 public final class MemberApplier implements MemberChange.Visitor<Optional<EtcdError>> {
-  private final WriteTxn batch;
-  private final Set<Long> removed = new LinkedHashSet<>();
+  private final WriteTxn txn;
+  private final Set<Long> removedIds = new LinkedHashSet<>();
   private boolean changed;
 
-  public MemberApplier(WriteTxn batch) {
-    this.batch = batch;
+  public MemberApplier(WriteTxn txn) {
+    this.txn = txn;
   }
 
   /** The members after the changes so far, ascending by unsigned id. */
   public List<Member> members() {
     List<Member> members = new ArrayList<>();
-    batch.tableScan(SystemTable.MEMBER, (id, row) -> members.add(MemberTable.member(row)));
+    txn.tableScan(SystemTable.MEMBER, (id, row) -> members.add(MemberTable.decodeMember(row)));
     return members;
   }
 
   /** Whether there was any change. */
-  public boolean changed() {
+  public boolean hasChanges() {
     return changed;
   }
 
   /** Those that this entry has removed. */
-  public Set<Long> removed() {
-    return removed;
+  public Set<Long> removedIds() {
+    return removedIds;
   }
 
   /** Takes over name and client URLs of a member that has started. */
   public Optional<EtcdError> publish(Member member) {
-    Member known = find(member.getID());
-    if (known == null) {
+    Member existing = find(member.getID());
+    if (existing == null) {
       return Optional.of(EtcdError.MEMBER_NOT_FOUND);
     }
     Member published =
-        known.toBuilder()
+        existing.toBuilder()
             .setName(member.getName())
             .clearClientURLs()
             .addAllClientURLs(member.getClientURLsList())
             .build();
-    if (!published.equals(known)) {
+    if (!published.equals(existing)) {
       write(published);
     } // else it was only started again, which is no reason for all the others to do anything
     return Optional.empty();
@@ -66,38 +66,38 @@ public final class MemberApplier implements MemberChange.Visitor<Optional<EtcdEr
   @Override
   public Optional<EtcdError> add(MemberChange.Add add) {
     List<Member> members = members();
-    Optional<EtcdError> risky = new StrictReconfigCheck(members).add(add);
-    if (risky.isPresent()) {
-      return risky;
+    Optional<EtcdError> quorumError = new StrictReconfigCheck(members).add(add);
+    if (quorumError.isPresent()) {
+      return quorumError;
     }
-    Member fresh = add.member();
-    if (wasRemoved(fresh.getID())) {
+    Member newMember = add.member();
+    if (wasRemoved(newMember.getID())) {
       return Optional.of(EtcdError.MEMBER_NOT_FOUND);
     }
-    if (find(fresh.getID()) != null) {
+    if (find(newMember.getID()) != null) {
       return Optional.of(EtcdError.MEMBER_EXIST);
     }
-    if (taken(fresh.getPeerURLsList(), fresh.getID(), members)) {
+    if (isPeerUrlInUse(newMember.getPeerURLsList(), newMember.getID(), members)) {
       return Optional.of(EtcdError.PEER_URL_EXIST);
     }
     long learners = members.stream().filter(Member::getIsLearner).count();
-    if (fresh.getIsLearner() && learners + 1 > add.learnersMax()) {
+    if (newMember.getIsLearner() && learners + 1 > add.maxLearners()) {
       return Optional.of(EtcdError.TOO_MANY_LEARNERS);
     }
-    write(fresh);
+    write(newMember);
     return Optional.empty();
   }
 
   @Override
   public Optional<EtcdError> remove(MemberChange.Remove remove) {
-    Optional<EtcdError> risky = new StrictReconfigCheck(members()).remove(remove);
-    if (risky.isPresent()) {
-      return risky;
+    Optional<EtcdError> quorumError = new StrictReconfigCheck(members()).remove(remove);
+    if (quorumError.isPresent()) {
+      return quorumError;
     }
     if (find(remove.id()) == null) {
       return Optional.of(EtcdError.MEMBER_NOT_FOUND);
     }
-    drop(remove.id());
+    markRemoved(remove.id());
     return Optional.empty();
   }
 
@@ -107,71 +107,71 @@ public final class MemberApplier implements MemberChange.Visitor<Optional<EtcdEr
    *
    * @param self with id and peer URLs, for a table that doesn't have it yet
    */
-  public void leaveOnly(Member self) {
+  public void removeAllExcept(Member self) {
     for (Member member : members()) {
       if (member.getID() != self.getID()) {
-        drop(member.getID());
+        markRemoved(member.getID());
       }
     }
-    Member known = find(self.getID());
-    write((known == null ? self : known).toBuilder().setIsLearner(false).build());
+    Member existing = find(self.getID());
+    write((existing == null ? self : existing).toBuilder().setIsLearner(false).build());
   }
 
-  private void drop(long id) {
-    ByteString key = MemberTable.idBytes(id);
-    batch.tableDelete(SystemTable.MEMBER, key);
-    batch.tablePut(SystemTable.REMOVED_MEMBER, key, ByteString.EMPTY);
-    removed.add(id);
+  private void markRemoved(long id) {
+    ByteString key = MemberTable.encodeId(id);
+    txn.tableDelete(SystemTable.MEMBER, key);
+    txn.tablePut(SystemTable.REMOVED_MEMBER, key, ByteString.EMPTY);
+    removedIds.add(id);
     changed = true;
   }
 
   @Override
   public Optional<EtcdError> update(MemberChange.Update update) {
-    Member known = find(update.id());
-    if (known == null) {
+    Member existing = find(update.id());
+    if (existing == null) {
       return Optional.of(EtcdError.MEMBER_NOT_FOUND);
     }
-    if (taken(update.peerUrls(), update.id(), members())) {
+    if (isPeerUrlInUse(update.peerUrls(), update.id(), members())) {
       return Optional.of(EtcdError.PEER_URL_EXIST);
     }
-    write(known.toBuilder().clearPeerURLs().addAllPeerURLs(update.peerUrls()).build());
+    write(existing.toBuilder().clearPeerURLs().addAllPeerURLs(update.peerUrls()).build());
     return Optional.empty();
   }
 
   @Override
   public Optional<EtcdError> promote(MemberChange.Promote promote) {
-    Optional<EtcdError> risky = new StrictReconfigCheck(members()).promote(promote);
-    if (risky.isPresent()) {
-      return risky;
+    Optional<EtcdError> quorumError = new StrictReconfigCheck(members()).promote(promote);
+    if (quorumError.isPresent()) {
+      return quorumError;
     }
-    Member known = find(promote.id());
-    if (known == null) {
+    Member existing = find(promote.id());
+    if (existing == null) {
       return Optional.of(EtcdError.MEMBER_NOT_FOUND);
     }
-    if (!known.getIsLearner()) {
+    if (!existing.getIsLearner()) {
       return Optional.of(EtcdError.MEMBER_NOT_LEARNER);
     }
-    write(known.toBuilder().setIsLearner(false).build());
+    write(existing.toBuilder().setIsLearner(false).build());
     return Optional.empty();
   }
 
-  private static boolean taken(List<String> urls, long id, List<Member> members) {
+  private static boolean isPeerUrlInUse(List<String> urls, long id, List<Member> members) {
     return members.stream()
         .filter(member -> member.getID() != id)
         .anyMatch(member -> urls.stream().anyMatch(member.getPeerURLsList()::contains));
   }
 
   private boolean wasRemoved(long id) {
-    return batch.tableGet(SystemTable.REMOVED_MEMBER, MemberTable.idBytes(id)) != null;
+    return txn.tableGet(SystemTable.REMOVED_MEMBER, MemberTable.encodeId(id)) != null;
   }
 
   private @Nullable Member find(long id) {
-    ByteString row = batch.tableGet(SystemTable.MEMBER, MemberTable.idBytes(id));
-    return row == null ? null : MemberTable.member(row);
+    ByteString row = txn.tableGet(SystemTable.MEMBER, MemberTable.encodeId(id));
+    return row == null ? null : MemberTable.decodeMember(row);
   }
 
   private void write(Member member) {
-    batch.tablePut(SystemTable.MEMBER, MemberTable.idBytes(member.getID()), member.toByteString());
+    txn.tablePut(SystemTable.MEMBER, MemberTable.encodeId(member.getID()), member.toByteString());
     changed = true;
   }
 }

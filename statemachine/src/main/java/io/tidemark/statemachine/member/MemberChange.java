@@ -8,8 +8,8 @@ import java.util.List;
  * decide alike.
  */
 public sealed interface MemberChange {
-  /** Calls the one method of {@code cases} that belongs to this change. */
-  <R> R on(Visitor<R> cases);
+  /** Calls the one method of {@code visitor} that belongs to this change. */
+  <R> R accept(Visitor<R> visitor);
 
   /** One method for each kind of change. */
   interface Visitor<R> {
@@ -27,12 +27,12 @@ public sealed interface MemberChange {
    *
    * @param member id, peer URLs, and whether it is a learner; nothing else
    * @param strict refuse what could lose the quorum
-   * @param learnersMax how many learners there may be with this one
+   * @param maxLearners how many learners there may be with this one
    */
-  record Add(Member member, boolean strict, int learnersMax) implements MemberChange {
+  record Add(Member member, boolean strict, int maxLearners) implements MemberChange {
     @Override
-    public <R> R on(Visitor<R> cases) {
-      return cases.add(this);
+    public <R> R accept(Visitor<R> visitor) {
+      return visitor.add(this);
     }
   }
 
@@ -43,8 +43,8 @@ public sealed interface MemberChange {
    */
   record Remove(long id, boolean strict) implements MemberChange {
     @Override
-    public <R> R on(Visitor<R> cases) {
-      return cases.remove(this);
+    public <R> R accept(Visitor<R> visitor) {
+      return visitor.remove(this);
     }
   }
 
@@ -59,8 +59,8 @@ public sealed interface MemberChange {
     }
 
     @Override
-    public <R> R on(Visitor<R> cases) {
-      return cases.update(this);
+    public <R> R accept(Visitor<R> visitor) {
+      return visitor.update(this);
     }
   }
 
@@ -71,8 +71,8 @@ public sealed interface MemberChange {
    */
   record Promote(long id, boolean strict) implements MemberChange {
     @Override
-    public <R> R on(Visitor<R> cases) {
-      return cases.promote(this);
+    public <R> R accept(Visitor<R> visitor) {
+      return visitor.promote(this);
     }
   }
 }

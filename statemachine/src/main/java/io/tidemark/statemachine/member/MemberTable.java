@@ -22,28 +22,28 @@ public final class MemberTable {
   public static final ByteString CLUSTER_ID_KEY = ByteString.copyFromUtf8("cluster_id");
 
   /** Where the META table holds the founders as they were, a {@code MemberListResponse}. */
-  public static final ByteString FOUNDERS_KEY = ByteString.copyFromUtf8("founders");
+  public static final ByteString INITIAL_MEMBERS_KEY = ByteString.copyFromUtf8("founders");
 
   private MemberTable() {}
 
   /** All members, ascending by unsigned id. */
   public static List<Member> members(ReadView view) {
     List<Member> members = new ArrayList<>();
-    view.tableScan(SystemTable.MEMBER, (id, row) -> members.add(member(row)));
+    view.tableScan(SystemTable.MEMBER, (id, row) -> members.add(decodeMember(row)));
     return members;
   }
 
   /** Whether a member was removed; its id never comes back. */
-  public static boolean removed(ReadView view, long id) {
-    return view.tableGet(SystemTable.REMOVED_MEMBER, idBytes(id)) != null;
+  public static boolean isRemoved(ReadView view, long id) {
+    return view.tableGet(SystemTable.REMOVED_MEMBER, encodeId(id)) != null;
   }
 
   /**
    * The members that the cluster was founded with, which its first position wrote; empty if the
    * store was restored from a backup or has no position yet.
    */
-  public static List<Member> founders(ReadView view) {
-    ByteString row = view.tableGet(SystemTable.META, FOUNDERS_KEY);
+  public static List<Member> initialMembers(ReadView view) {
+    ByteString row = view.tableGet(SystemTable.META, INITIAL_MEMBERS_KEY);
     try {
       return row == null ? List.of() : MemberListResponse.parseFrom(row).getMembersList();
     } catch (InvalidProtocolBufferException e) {
@@ -60,7 +60,7 @@ public final class MemberTable {
   }
 
   /** An id as a row's key: big-endian, so that the table's order is the unsigned one. */
-  public static ByteString idBytes(long id) {
+  public static ByteString encodeId(long id) {
     byte[] bytes = new byte[Long.BYTES];
     ByteBuffer.wrap(bytes).putLong(id);
     return UnsafeByteOperations.unsafeWrap(bytes);
@@ -71,7 +71,7 @@ public final class MemberTable {
    *
    * @throws IllegalStateException if the store is damaged
    */
-  public static Member member(ByteString row) {
+  public static Member decodeMember(ByteString row) {
     try {
       return Member.parseFrom(row);
     } catch (InvalidProtocolBufferException e) {

@@ -12,7 +12,7 @@ import java.util.Optional;
 public record StrictReconfigCheck(List<Member> members)
     implements MemberChange.Visitor<Optional<EtcdError>> {
   private static final Optional<EtcdError> ALLOWED = Optional.empty();
-  private static final Optional<EtcdError> TOO_FEW =
+  private static final Optional<EtcdError> NOT_ENOUGH_STARTED =
       Optional.of(EtcdError.MEMBER_NOT_ENOUGH_STARTED);
 
   public StrictReconfigCheck {
@@ -24,10 +24,10 @@ public record StrictReconfigCheck(List<Member> members)
     if (!add.strict() || add.member().getIsLearner()) {
       return ALLOWED;
     }
-    long voters = voters(0, false) + 1;
-    long started = voters(0, true);
+    long voters = countVoters(0, false) + 1;
+    long started = countVoters(0, true);
     // A lone member may get company: how else would it ever.
-    return voters == 2 && started == 1 ? ALLOWED : enough(voters, started);
+    return voters == 2 && started == 1 ? ALLOWED : checkQuorum(voters, started);
   }
 
   @Override
@@ -38,10 +38,10 @@ public record StrictReconfigCheck(List<Member> members)
       return ALLOWED;
     }
     boolean voter = members.stream().anyMatch(m -> m.getID() == id);
-    if (voter && voters(id, false) == 0) {
-      return TOO_FEW; // nobody would be left to undo it, strict or not
+    if (voter && countVoters(id, false) == 0) {
+      return NOT_ENOUGH_STARTED; // nobody would be left to undo it, strict or not
     }
-    return remove.strict() ? enough(voters(id, false), voters(id, true)) : ALLOWED;
+    return remove.strict() ? checkQuorum(countVoters(id, false), countVoters(id, true)) : ALLOWED;
   }
 
   @Override
@@ -52,18 +52,20 @@ public record StrictReconfigCheck(List<Member> members)
   /** The learner counts as started: it is in sync. */
   @Override
   public Optional<EtcdError> promote(MemberChange.Promote promote) {
-    return promote.strict() ? enough(voters(0, false) + 1, voters(0, true) + 1) : ALLOWED;
+    return promote.strict()
+        ? checkQuorum(countVoters(0, false) + 1, countVoters(0, true) + 1)
+        : ALLOWED;
   }
 
   /** Voters but one; an id of 0 leaves none out. */
-  private long voters(long but, boolean startedOnly) {
+  private long countVoters(long excludedId, boolean startedOnly) {
     return members.stream()
-        .filter(member -> !member.getIsLearner() && member.getID() != but)
+        .filter(member -> !member.getIsLearner() && member.getID() != excludedId)
         .filter(member -> !startedOnly || !member.getName().isEmpty())
         .count();
   }
 
-  private static Optional<EtcdError> enough(long voters, long started) {
-    return started < voters / 2 + 1 ? TOO_FEW : ALLOWED;
+  private static Optional<EtcdError> checkQuorum(long voters, long started) {
+    return started < voters / 2 + 1 ? NOT_ENOUGH_STARTED : ALLOWED;
   }
 }

@@ -27,8 +27,8 @@ public final class KvReader {
   private KvReader() {}
 
   /** The store's query for a range request. */
-  public static RangeQuery query(RangeRequest request) {
-    return RangeEvaluator.query(request);
+  public static RangeQuery toQuery(RangeRequest request) {
+    return RangeEvaluator.toQuery(request);
   }
 
   /**
@@ -37,7 +37,7 @@ public final class KvReader {
    * @throws RevisionException if its revision is compacted or in the future
    */
   public static RangeResult range(ReadView view, RangeRequest request) {
-    return view.range(RangeEvaluator.query(request));
+    return view.range(RangeEvaluator.toQuery(request));
   }
 
   /**
@@ -46,7 +46,7 @@ public final class KvReader {
    * @throws RevisionException if its revision is compacted or in the future
    */
   public static ByteString rangeResponse(ReadView view, RangeRequest request) {
-    return RangeEvaluator.answer(request, new ReadOnlyKvView(view));
+    return RangeEvaluator.execute(request, new ReadOnlyKvView(view));
   }
 
   /**
@@ -69,15 +69,15 @@ public final class KvReader {
    */
   public static ByteString readOnlyTxnResponse(
       ReadView view, TxnRequest request, KvCounters counters) {
-    KvView keys = new ReadOnlyKvView(view);
-    TxnPlan plan = TxnPlan.of(request, keys);
+    KvView kvView = new ReadOnlyKvView(view);
+    TxnPlan plan = TxnPlan.of(request, kvView);
     counters.countTxn(request, plan, /* readOnly= */ true);
     return ResponseEncoder.txn(
-        view.revision(), plan.succeeded(), plan.run(new ReadOnlyTxnExecutor(keys)));
+        view.revision(), plan.succeeded(), plan.execute(new ReadOnlyTxnExecutor(kvView)));
   }
 
   /** The error that tells a client why a revision cannot be read. */
-  public static EtcdError error(RevisionException refusal) {
-    return RangeEvaluator.error(refusal);
+  public static EtcdError toEtcdError(RevisionException exception) {
+    return RangeEvaluator.toEtcdError(exception);
   }
 }

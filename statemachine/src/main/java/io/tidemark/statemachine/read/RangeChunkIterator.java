@@ -27,18 +27,19 @@ import java.util.NoSuchElementException;
  * when they are large, measured against {@code --max-request-bytes}. A range that is sorted by
  * anything but the key is sent as one chunk, under the size limit of a unary Range.
  *
- * <p>The request must be one that can be streamed ({@code AdmissionValidator.streamRefusal}). The
- * view stays the caller's: it must be open until the last element, and be closed by the caller.
- * Thread: the one that holds the view; each element blocks on disk.
+ * <p>The request must be one that can be streamed ({@code
+ * AdmissionValidator.unsupportedStreamReason}). The view stays the caller's: it must be open until
+ * the last element, and be closed by the caller. Thread: the one that holds the view; each element
+ * blocks on disk.
  */
 public final class RangeChunkIterator implements Iterator<ByteString> {
-  private static final long FIRST_CHUNK = 10;
+  private static final long INITIAL_CHUNK_LIMIT = 10;
 
   /**
    * A chunk that gets larger than that many times the size aimed at, or megabytes if that is more,
    * is given up and read again with fewer pairs.
    */
-  private static final long SIZES_MAX = 16;
+  private static final long MAX_CHUNK_SIZE_FACTOR = 16;
 
   private static final long MIB = 1 << 20;
 
@@ -46,11 +47,11 @@ public final class RangeChunkIterator implements Iterator<ByteString> {
   private static final ByteString ZERO = ByteString.copyFrom(new byte[1]);
 
   private final ReadView view;
-  private final RangeQuery whole;
+  private final RangeQuery query;
   private final long chunkBytes;
 
   private ByteString nextKey;
-  private long chunkLimit = FIRST_CHUNK;
+  private long chunkLimit = INITIAL_CHUNK_LIMIT;
   private long remaining;
   private long count = -1;
   private boolean finished;
@@ -62,10 +63,10 @@ public final class RangeChunkIterator implements Iterator<ByteString> {
    */
   public RangeChunkIterator(ReadView view, RangeRequest request, int chunkBytes) {
     this.view = view;
-    this.whole = RangeEvaluator.query(request);
+    this.query = RangeEvaluator.toQuery(request);
     this.chunkBytes = chunkBytes;
     this.nextKey = request.getKey();
-    this.remaining = whole.limit() == 0 ? Long.MAX_VALUE : whole.limit();
+    this.remaining = query.limit() == 0 ? Long.MAX_VALUE : query.limit();
   }
 
   @Override
@@ -84,52 +85,52 @@ public final class RangeChunkIterator implements Iterator<ByteString> {
     if (finished) {
       throw new NoSuchElementException("the last chunk is out");
     }
-    if (whole.target() != SortTarget.KEY) {
+    if (query.target() != SortTarget.KEY) {
       finished = true;
-      return ResponseEncoder.range(view.revision(), view.range(whole));
+      return ResponseEncoder.range(view.revision(), view.range(query));
     }
-    RangeResult page = page();
+    RangeResult page = readChunk();
     if (count < 0) {
       count = page.count(); // the first chunk's range is the whole one
     }
     remaining -= page.size();
-    finished = whole.countOnly() || !page.more() || remaining == 0;
+    finished = query.countOnly() || !page.more() || remaining == 0;
     if (finished) {
       return ResponseEncoder.range(
           view.revision(), new RangeResult(page.kvs(), page.size(), count, page.more()));
     }
     nextKey = lastKey(page.kvs()).concat(ZERO);
-    resize(page.kvs().size());
+    adjustChunkLimit(page.kvs().size());
     return page.kvs();
   }
 
   /** Values may be much larger than those before, by which the number of rows was chosen. */
-  private RangeResult page() {
+  private RangeResult readChunk() {
     while (true) {
       // One pair has to fit, whatever it takes.
       view.limitResponseBytes(
-          chunkLimit == 1 ? Long.MAX_VALUE : SIZES_MAX * Math.max(MIB, chunkBytes));
+          chunkLimit == 1 ? Long.MAX_VALUE : MAX_CHUNK_SIZE_FACTOR * Math.max(MIB, chunkBytes));
       try {
-        return view.range(chunk());
+        return view.range(chunkQuery());
       } catch (ResponseTooLargeException e) {
         chunkLimit = Math.max(1, Math.min(chunkLimit, remaining) / 16);
       }
     }
   }
 
-  private RangeQuery chunk() {
+  private RangeQuery chunkQuery() {
     return new RangeQuery(
-        new KeyRange(nextKey, whole.range().rangeEnd()),
-        whole.revision(),
+        new KeyRange(nextKey, query.range().rangeEnd()),
+        query.revision(),
         Math.min(chunkLimit, remaining),
-        whole.order(),
-        whole.target(),
-        whole.keysOnly(),
-        whole.countOnly(),
-        whole.bounds());
+        query.order(),
+        query.target(),
+        query.keysOnly(),
+        query.countOnly(),
+        query.bounds());
   }
 
-  private void resize(long lastBytes) {
+  private void adjustChunkLimit(long lastBytes) {
     if (lastBytes < chunkBytes / 2) {
       chunkLimit = Math.min(chunkLimit * 2, Integer.MAX_VALUE);
     } else if (lastBytes > 2 * chunkBytes) {

@@ -27,34 +27,34 @@ public final class AdmissionValidator {
   }
 
   /** The error of a put, or null. */
-  public @Nullable EtcdError put(PutRequest request) {
-    EtcdError wrong = RequestValidator.put(request);
-    return wrong != null ? wrong : size(request);
+  public @Nullable EtcdError validatePut(PutRequest request) {
+    EtcdError error = RequestValidator.validatePut(request);
+    return error != null ? error : validateSize(request);
   }
 
   /** The error of a delete, or null. */
-  public @Nullable EtcdError deleteRange(DeleteRangeRequest request) {
-    EtcdError wrong = RequestValidator.deleteRange(request);
-    return wrong != null ? wrong : size(request);
+  public @Nullable EtcdError validateDeleteRange(DeleteRangeRequest request) {
+    EtcdError error = RequestValidator.validateDeleteRange(request);
+    return error != null ? error : validateSize(request);
   }
 
   /** The error of a transaction, or null. A read-only one has no size limit: no log sees it. */
-  public @Nullable EtcdError txn(TxnRequest request) {
-    EtcdError wrong = RequestValidator.txn(request, limits.maxTxnOps());
-    if (wrong != null) {
-      return wrong;
+  public @Nullable EtcdError validateTxn(TxnRequest request) {
+    EtcdError error = RequestValidator.validateTxn(request, limits.maxTxnOps());
+    if (error != null) {
+      return error;
     }
-    return isReadOnly(request) ? null : size(request);
+    return isReadOnly(request) ? null : validateSize(request);
   }
 
   /** The error of a range, or null. */
-  public @Nullable EtcdError range(RangeRequest request) {
-    return RequestValidator.range(request);
+  public @Nullable EtcdError validateRange(RangeRequest request) {
+    return RequestValidator.validateRange(request);
   }
 
   /** The error of a compaction, or null. Its revision is judged when it is applied. */
-  public @Nullable EtcdError compact(CompactionRequest request) {
-    return size(request);
+  public @Nullable EtcdError validateCompact(CompactionRequest request) {
+    return validateSize(request);
   }
 
   /**
@@ -63,7 +63,7 @@ public final class AdmissionValidator {
    * <p>The rule is etcd's: no revision filters, and no sort order except ascending by key. A sort
    * target without a sort order is allowed.
    */
-  public @Nullable String streamRefusal(RangeRequest request) {
+  public @Nullable String unsupportedStreamReason(RangeRequest request) {
     boolean byKey = request.getSortTarget() == RangeRequest.SortTarget.KEY;
     boolean ascending = request.getSortOrder() == RangeRequest.SortOrder.ASCEND;
     if (request.getSortOrder() != RangeRequest.SortOrder.NONE && !(byKey && ascending)) {
@@ -79,7 +79,7 @@ public final class AdmissionValidator {
 
   /** Whether both branches hold nothing but ranges, so that the log need not see it. */
   public boolean isReadOnly(TxnRequest request) {
-    return everyOperation(request, RequestOp::hasRequestRange);
+    return allOperationsMatch(request, RequestOp::hasRequestRange);
   }
 
   /**
@@ -87,25 +87,26 @@ public final class AdmissionValidator {
    * transaction without operations counts, whatever it compares, as in etcd.
    */
   public boolean isSerializableRead(TxnRequest request) {
-    return everyOperation(
+    return allOperationsMatch(
         request,
         operation -> operation.hasRequestRange() && operation.getRequestRange().getSerializable());
   }
 
-  private static boolean everyOperation(TxnRequest request, Predicate<RequestOp> wanted) {
-    return every(request.getSuccessList(), wanted) && every(request.getFailureList(), wanted);
+  private static boolean allOperationsMatch(TxnRequest request, Predicate<RequestOp> predicate) {
+    return allMatch(request.getSuccessList(), predicate)
+        && allMatch(request.getFailureList(), predicate);
   }
 
-  private static boolean every(List<RequestOp> operations, Predicate<RequestOp> wanted) {
+  private static boolean allMatch(List<RequestOp> operations, Predicate<RequestOp> predicate) {
     for (RequestOp operation : operations) {
-      if (!wanted.test(operation)) {
+      if (!predicate.test(operation)) {
         return false;
       }
     }
     return true;
   }
 
-  private @Nullable EtcdError size(MessageLite request) {
+  private @Nullable EtcdError validateSize(MessageLite request) {
     return request.getSerializedSize() > limits.maxRequestBytes()
         ? EtcdError.REQUEST_TOO_LARGE
         : null;

@@ -21,9 +21,9 @@ final class DuplicateKeyDetector {
 
   private DuplicateKeyDetector() {}
 
-  static boolean foundIn(TxnRequest request) {
-    return new Branch().clashes(request.getSuccessList())
-        || new Branch().clashes(request.getFailureList());
+  static boolean hasDuplicates(TxnRequest request) {
+    return new Branch().addAndCheckConflict(request.getSuccessList())
+        || new Branch().addAndCheckConflict(request.getFailureList());
   }
 
   /** What the operations of one branch write, nested ones included. */
@@ -32,14 +32,14 @@ final class DuplicateKeyDetector {
     private final IntervalSet deletes = new IntervalSet();
 
     /** Reads a list of operations into this branch; true if a key is written twice. */
-    boolean clashes(List<RequestOp> operations) {
+    boolean addAndCheckConflict(List<RequestOp> operations) {
       for (RequestOp operation : operations) {
         if (operation.hasRequestDeleteRange()) {
-          delete(operation.getRequestDeleteRange());
+          addDelete(operation.getRequestDeleteRange());
         }
       }
       for (RequestOp operation : operations) {
-        if (operation.hasRequestTxn() && nestedClashes(operation.getRequestTxn())) {
+        if (operation.hasRequestTxn() && addNestedAndCheckConflict(operation.getRequestTxn())) {
           return true;
         }
       }
@@ -58,7 +58,7 @@ final class DuplicateKeyDetector {
      * An open end (one zero byte) is taken for the key that it looks like, and then the interval is
      * empty: etcd does not see such deletes here, and lets them meet a put.
      */
-    private void delete(DeleteRangeRequest request) {
+    private void addDelete(DeleteRangeRequest request) {
       ByteString key = request.getKey();
       if (request.getRangeEnd().isEmpty()) {
         deletes.addSingle(key);
@@ -67,13 +67,14 @@ final class DuplicateKeyDetector {
       }
     }
 
-    private boolean nestedClashes(TxnRequest request) {
+    private boolean addNestedAndCheckConflict(TxnRequest request) {
       Branch success = new Branch();
       Branch failure = new Branch();
-      if (success.clashes(request.getSuccessList()) || failure.clashes(request.getFailureList())) {
+      if (success.addAndCheckConflict(request.getSuccessList())
+          || failure.addAndCheckConflict(request.getFailureList())) {
         return true;
       }
-      if (meets(success) || meets(failure)) {
+      if (conflictsWith(success) || conflictsWith(failure)) {
         return true;
       }
       puts.addAll(success.puts);
@@ -83,7 +84,7 @@ final class DuplicateKeyDetector {
       return false;
     }
 
-    private boolean meets(Branch nested) {
+    private boolean conflictsWith(Branch nested) {
       for (ByteString key : nested.puts) {
         if (puts.contains(key) || deletes.contains(key)) {
           return true;

@@ -19,10 +19,10 @@ import java.util.List;
  * may hold a secret nothing at all. A few hundred characters at most, near to etcd's spelling.
  */
 public final class RequestSummary {
-  private static final int KEY_BYTES_MAX = 64;
+  private static final int MAX_KEY_BYTES = 64;
 
   /** Of one list. */
-  private static final int PARTS_MAX = 3;
+  private static final int MAX_LIST_ITEMS = 3;
 
   private final StringBuilder text = new StringBuilder();
 
@@ -31,61 +31,65 @@ public final class RequestSummary {
   /** The summary of a request; empty for one of which nothing is to be shown. */
   public static String of(MessageLite request) {
     RequestSummary summary = new RequestSummary();
-    summary.add(request);
+    summary.appendRequest(request);
     return summary.text.toString();
   }
 
-  private void add(MessageLite request) {
+  private void appendRequest(MessageLite request) {
     if (request instanceof RangeRequest range) {
-      range(range);
+      appendRange(range);
     } else if (request instanceof PutRequest put) {
-      key(put.getKey(), ByteString.EMPTY);
-      word("value_size:" + put.getValue().size());
-      number("lease", put.getLease());
+      appendKey(put.getKey(), ByteString.EMPTY);
+      append("value_size:" + put.getValue().size());
+      appendNumber("lease", put.getLease());
     } else if (request instanceof DeleteRangeRequest delete) {
-      key(delete.getKey(), delete.getRangeEnd());
+      appendKey(delete.getKey(), delete.getRangeEnd());
     } else if (request instanceof TxnRequest txn) {
-      txn(txn);
+      appendTxn(txn);
     } else if (request instanceof CompactionRequest compaction) {
-      number("revision", compaction.getRevision());
-      flag("physical", compaction.getPhysical());
+      appendNumber("revision", compaction.getRevision());
+      appendFlag("physical", compaction.getPhysical());
     } else if (request instanceof LeaseGrantRequest grant) {
-      number("TTL", grant.getTTL());
-      number("ID", grant.getID());
+      appendNumber("TTL", grant.getTTL());
+      appendNumber("ID", grant.getID());
     } else if (request instanceof LeaseRevokeRequest revoke) {
-      number("ID", revoke.getID());
+      appendNumber("ID", revoke.getID());
     }
   }
 
-  private void range(RangeRequest range) {
-    key(range.getKey(), range.getRangeEnd());
-    number("limit", range.getLimit());
-    number("revision", range.getRevision());
-    flag("serializable", range.getSerializable());
-    flag("keys_only", range.getKeysOnly());
-    flag("count_only", range.getCountOnly());
+  private void appendRange(RangeRequest range) {
+    appendKey(range.getKey(), range.getRangeEnd());
+    appendNumber("limit", range.getLimit());
+    appendNumber("revision", range.getRevision());
+    appendFlag("serializable", range.getSerializable());
+    appendFlag("keys_only", range.getKeysOnly());
+    appendFlag("count_only", range.getCountOnly());
   }
 
-  private void txn(TxnRequest txn) {
-    list("compare", txn.getCompareList().stream().limit(PARTS_MAX).map(this::compare).toList());
-    more(txn.getCompareCount());
-    operations("success", txn.getSuccessList());
-    operations("failure", txn.getFailureList());
+  private void appendTxn(TxnRequest txn) {
+    appendList(
+        "compare",
+        txn.getCompareList().stream().limit(MAX_LIST_ITEMS).map(this::summarizeCompare).toList());
+    appendOmittedCount(txn.getCompareCount());
+    appendOperations("success", txn.getSuccessList());
+    appendOperations("failure", txn.getFailureList());
   }
 
-  private String compare(Compare compare) {
+  private String summarizeCompare(Compare compare) {
     RequestSummary part = new RequestSummary();
-    part.word(compare.getTarget().name());
-    part.key(compare.getKey(), compare.getRangeEnd());
+    part.append(compare.getTarget().name());
+    part.appendKey(compare.getKey(), compare.getRangeEnd());
     return part.text.toString();
   }
 
-  private void operations(String name, List<RequestOp> operations) {
-    list(name, operations.stream().limit(PARTS_MAX).map(RequestSummary::operation).toList());
-    more(operations.size());
+  private void appendOperations(String name, List<RequestOp> operations) {
+    appendList(
+        name,
+        operations.stream().limit(MAX_LIST_ITEMS).map(RequestSummary::summarizeOperation).toList());
+    appendOmittedCount(operations.size());
   }
 
-  private static String operation(RequestOp operation) {
+  private static String summarizeOperation(RequestOp operation) {
     return switch (operation.getRequestCase()) {
       case REQUEST_RANGE -> "range " + of(operation.getRequestRange());
       case REQUEST_PUT -> "put " + of(operation.getRequestPut());
@@ -96,48 +100,48 @@ public final class RequestSummary {
     };
   }
 
-  private void list(String name, List<String> parts) {
+  private void appendList(String name, List<String> parts) {
     if (!parts.isEmpty()) {
-      word(name + ":<" + String.join("; ", parts) + ">");
+      append(name + ":<" + String.join("; ", parts) + ">");
     }
   }
 
-  private void more(int size) {
-    if (size > PARTS_MAX) {
-      word("and " + (size - PARTS_MAX) + " more");
+  private void appendOmittedCount(int size) {
+    if (size > MAX_LIST_ITEMS) {
+      append("and " + (size - MAX_LIST_ITEMS) + " more");
     }
   }
 
-  private void key(ByteString key, ByteString rangeEnd) {
-    word("key:" + quoted(key));
+  private void appendKey(ByteString key, ByteString rangeEnd) {
+    append("key:" + quote(key));
     if (!rangeEnd.isEmpty()) {
-      word("range_end:" + quoted(rangeEnd));
+      append("range_end:" + quote(rangeEnd));
     }
   }
 
-  private static String quoted(ByteString key) {
-    if (key.size() <= KEY_BYTES_MAX) {
+  private static String quote(ByteString key) {
+    if (key.size() <= MAX_KEY_BYTES) {
       return '"' + TextFormat.escapeBytes(key) + '"';
     }
-    return '"' + TextFormat.escapeBytes(key.substring(0, KEY_BYTES_MAX)) + "\"..." + key.size();
+    return '"' + TextFormat.escapeBytes(key.substring(0, MAX_KEY_BYTES)) + "\"..." + key.size();
   }
 
-  private void number(String name, long value) {
+  private void appendNumber(String name, long value) {
     if (value != 0) {
-      word(name + ":" + value);
+      append(name + ":" + value);
     }
   }
 
-  private void flag(String name, boolean value) {
+  private void appendFlag(String name, boolean value) {
     if (value) {
-      word(name + ":true");
+      append(name + ":true");
     }
   }
 
-  private void word(String word) {
+  private void append(String token) {
     if (!text.isEmpty()) {
       text.append(' ');
     }
-    text.append(word);
+    text.append(token);
   }
 }

@@ -18,12 +18,12 @@ import org.jspecify.annotations.Nullable;
  * asks them again, so that a command that has come past the edge does no harm.
  */
 public final class RequestValidator {
-  private static final long LEASE_TTL_MAX_SECONDS = 9_000_000_000L;
+  private static final long MAX_LEASE_TTL_SECONDS = 9_000_000_000L;
 
   private RequestValidator() {}
 
   /** What is wrong with a range, or null. */
-  public static @Nullable EtcdError range(RangeRequest request) {
+  public static @Nullable EtcdError validateRange(RangeRequest request) {
     if (request.getKey().isEmpty()) {
       return EtcdError.EMPTY_KEY;
     }
@@ -34,7 +34,7 @@ public final class RequestValidator {
   }
 
   /** What is wrong with a put, or null. */
-  public static @Nullable EtcdError put(PutRequest request) {
+  public static @Nullable EtcdError validatePut(PutRequest request) {
     if (request.getKey().isEmpty()) {
       return EtcdError.EMPTY_KEY;
     }
@@ -48,30 +48,30 @@ public final class RequestValidator {
   }
 
   /** What is wrong with a delete, or null. */
-  public static @Nullable EtcdError deleteRange(DeleteRangeRequest request) {
+  public static @Nullable EtcdError validateDeleteRange(DeleteRangeRequest request) {
     return request.getKey().isEmpty() ? EtcdError.EMPTY_KEY : null;
   }
 
   /** What is wrong with the grant of a lease, or null. */
-  public static @Nullable EtcdError leaseGrant(LeaseGrantRequest request) {
-    return request.getTTL() > LEASE_TTL_MAX_SECONDS ? EtcdError.LEASE_TTL_TOO_LARGE : null;
+  public static @Nullable EtcdError validateLeaseGrant(LeaseGrantRequest request) {
+    return request.getTTL() > MAX_LEASE_TTL_SECONDS ? EtcdError.LEASE_TTL_TOO_LARGE : null;
   }
 
   /** What is wrong with a transaction of any size, or null. */
-  public static @Nullable EtcdError txn(TxnRequest request) {
-    return txn(request, Integer.MAX_VALUE);
+  public static @Nullable EtcdError validateTxn(TxnRequest request) {
+    return validateTxn(request, Integer.MAX_VALUE);
   }
 
-  static @Nullable EtcdError txn(TxnRequest request, int maxOps) {
-    EtcdError wrong = operations(request, maxOps);
-    if (wrong != null) {
-      return wrong;
+  static @Nullable EtcdError validateTxn(TxnRequest request, int maxOps) {
+    EtcdError error = validateOperations(request, maxOps);
+    if (error != null) {
+      return error;
     }
     // Only now, when the lists are known to be short.
-    return DuplicateKeyDetector.foundIn(request) ? EtcdError.DUPLICATE_KEY : null;
+    return DuplicateKeyDetector.hasDuplicates(request) ? EtcdError.DUPLICATE_KEY : null;
   }
 
-  private static @Nullable EtcdError operations(TxnRequest request, int maxOps) {
+  private static @Nullable EtcdError validateOperations(TxnRequest request, int maxOps) {
     int longest =
         Math.max(
             request.getCompareCount(),
@@ -84,26 +84,26 @@ public final class RequestValidator {
         return EtcdError.EMPTY_KEY;
       }
     }
-    EtcdError wrong = branch(request.getSuccessList(), maxOps - longest);
-    return wrong != null ? wrong : branch(request.getFailureList(), maxOps - longest);
+    EtcdError error = validateBranch(request.getSuccessList(), maxOps - longest);
+    return error != null ? error : validateBranch(request.getFailureList(), maxOps - longest);
   }
 
-  private static @Nullable EtcdError branch(List<RequestOp> branch, int maxNestedOps) {
+  private static @Nullable EtcdError validateBranch(List<RequestOp> branch, int maxNestedOps) {
     for (RequestOp operation : branch) {
-      EtcdError wrong = operation(operation, maxNestedOps);
-      if (wrong != null) {
-        return wrong;
+      EtcdError error = validateOperation(operation, maxNestedOps);
+      if (error != null) {
+        return error;
       }
     }
     return null;
   }
 
-  private static @Nullable EtcdError operation(RequestOp operation, int maxNestedOps) {
+  private static @Nullable EtcdError validateOperation(RequestOp operation, int maxNestedOps) {
     return switch (operation.getRequestCase()) {
-      case REQUEST_RANGE -> range(operation.getRequestRange());
-      case REQUEST_PUT -> put(operation.getRequestPut());
-      case REQUEST_DELETE_RANGE -> deleteRange(operation.getRequestDeleteRange());
-      case REQUEST_TXN -> operations(operation.getRequestTxn(), maxNestedOps);
+      case REQUEST_RANGE -> validateRange(operation.getRequestRange());
+      case REQUEST_PUT -> validatePut(operation.getRequestPut());
+      case REQUEST_DELETE_RANGE -> validateDeleteRange(operation.getRequestDeleteRange());
+      case REQUEST_TXN -> validateOperations(operation.getRequestTxn(), maxNestedOps);
       case REQUEST_NOT_SET -> EtcdError.KEY_NOT_FOUND;
     };
   }

@@ -43,7 +43,7 @@ final class PermissionRangesProperties {
     return length > 8 ? OPEN : bytes(begin + length);
   }
 
-  private static boolean holds(ByteString key, ByteString end, ByteString candidate) {
+  private static boolean contains(ByteString key, ByteString end, ByteString candidate) {
     var order = ByteString.unsignedLexicographicalComparator();
     if (end.isEmpty()) {
       return key.equals(candidate);
@@ -58,29 +58,30 @@ final class PermissionRangesProperties {
       @ForAll @Size(value = 8) List<@IntRange(min = -2, max = 9) Integer> lengths,
       @ForAll @IntRange(min = 118, max = 136) int begin,
       @ForAll @IntRange(min = 0, max = 9) int length) {
-    List<PermissionRanges.Interval> spans = new ArrayList<>();
+    List<PermissionRanges.Interval> intervals = new ArrayList<>();
     List<ByteString> covered = new ArrayList<>();
     for (int i = 0; i < begins.size(); i++) {
       ByteString key = bytes(begins.get(i));
       ByteString end = end(begins.get(i), lengths.get(i));
-      spans.add(PermissionRanges.Interval.of(key, end));
-      UNIVERSE.stream().filter(candidate -> holds(key, end, candidate)).forEach(covered::add);
+      intervals.add(PermissionRanges.Interval.of(key, end));
+      UNIVERSE.stream().filter(candidate -> contains(key, end, candidate)).forEach(covered::add);
     }
     ByteString key = bytes(begin);
     ByteString end = end(begin, length);
     boolean expected =
         UNIVERSE.stream()
-            .filter(candidate -> holds(key, end, candidate))
+            .filter(candidate -> contains(key, end, candidate))
             .allMatch(covered::contains);
-    assertEquals(expected, PermissionRanges.of(spans).covers(key, end));
+    assertEquals(expected, PermissionRanges.of(intervals).covers(key, end));
   }
 
   @Property(tries = 200, seed = "1")
   void aRangeWithoutKeysCountsAsItsFirstKey(
       @ForAll @IntRange(min = 118, max = 136) int begin,
       @ForAll @IntRange(min = -8, max = 0) int length) {
-    PermissionRanges coverage =
+    PermissionRanges permissionRanges =
         PermissionRanges.of(List.of(PermissionRanges.Interval.of(bytes(120), bytes(130))));
-    assertEquals(begin >= 120 && begin < 130, coverage.covers(bytes(begin), bytes(begin + length)));
+    assertEquals(
+        begin >= 120 && begin < 130, permissionRanges.covers(bytes(begin), bytes(begin + length)));
   }
 }

@@ -19,7 +19,7 @@ import java.util.function.Consumer;
 
 /** Stores for tests, and what is done with them. */
 final class BackupFixtures {
-  static final InitialCluster GENESIS =
+  static final InitialCluster INITIAL_CLUSTER =
       new InitialCluster(
           0x1234,
           List.of(
@@ -33,7 +33,7 @@ final class BackupFixtures {
   }
 
   /** Does one command in an entry of its own. */
-  static void command(MvccStore store, Consumer<WriteTxn> command) {
+  static void applyCommand(MvccStore store, Consumer<WriteTxn> command) {
     try (WriteTxn batch = store.begin(3, store.applied().index() + 1)) {
       command.accept(batch);
       batch.finishCommand();
@@ -42,7 +42,7 @@ final class BackupFixtures {
   }
 
   static void put(MvccStore store, String key, String value) {
-    command(store, batch -> batch.put(utf8(key), utf8(value), 0));
+    applyCommand(store, batch -> batch.put(utf8(key), utf8(value), 0));
   }
 
   static ByteString utf8(String text) {
@@ -60,11 +60,12 @@ final class BackupFixtures {
     }
   }
 
-  static SnapshotRestorer.Result restore(Path file, Path store, SnapshotRestorer.Options changes)
+  static SnapshotRestorer.Result restore(Path file, Path store, SnapshotRestorer.Options options)
       throws IOException {
     try (SnapshotFileReader snapshot =
         SnapshotFileReader.open(file, SnapshotFileReader.HashCheck.REQUIRED)) {
-      return SnapshotRestorer.load(snapshot, store, MvccLimits.defaults(), GENESIS, changes);
+      return SnapshotRestorer.restore(
+          snapshot, store, MvccLimits.defaults(), INITIAL_CLUSTER, options);
     }
   }
 

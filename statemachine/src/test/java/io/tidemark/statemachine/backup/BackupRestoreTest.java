@@ -1,7 +1,7 @@
 package io.tidemark.statemachine.backup;
 
+import static io.tidemark.statemachine.backup.BackupFixtures.applyCommand;
 import static io.tidemark.statemachine.backup.BackupFixtures.backup;
-import static io.tidemark.statemachine.backup.BackupFixtures.command;
 import static io.tidemark.statemachine.backup.BackupFixtures.hash;
 import static io.tidemark.statemachine.backup.BackupFixtures.history;
 import static io.tidemark.statemachine.backup.BackupFixtures.open;
@@ -50,11 +50,11 @@ class BackupRestoreTest {
   void emptyStore() throws IOException {
     try (MvccStore store = open(directory.resolve("a"))) {
       SnapshotFileWriter written = backup(store, directory.resolve("f"));
-      assertEquals(written.bytes() + 32, Files.size(directory.resolve("f")));
+      assertEquals(written.sizeBytes() + 32, Files.size(directory.resolve("f")));
       assertEquals(
           new SnapshotRestorer.Result(1, -1),
           restore(directory.resolve("f"), directory.resolve("b"), SnapshotRestorer.Options.NONE));
-      assertSame(store, directory.resolve("b"));
+      assertSameContents(store, directory.resolve("b"));
     }
   }
 
@@ -63,33 +63,33 @@ class BackupRestoreTest {
     try (MvccStore store = open(directory.resolve("a"))) {
       put(store, "b", "1");
       put(store, "a", "1");
-      command(
+      applyCommand(
           store,
           batch -> {
             batch.put(utf8("z"), utf8("2"), 5);
-            batch.deleteRange(KeyRange.single(utf8("a")), pair -> {});
+            batch.deleteRange(KeyRange.single(utf8("a")), kv -> {});
             batch.put(utf8("b"), utf8(""), 0);
           });
       backup(store, directory.resolve("f"));
       restore(directory.resolve("f"), directory.resolve("b"), SnapshotRestorer.Options.NONE);
-      assertSame(store, directory.resolve("b"));
+      assertSameContents(store, directory.resolve("b"));
       assertEquals(4, status("f").revision());
       assertEquals(2, status("f").totalKeys());
     }
   }
 
   @Test
-  void deletionsAtTheCompactRevisionStay() throws IOException {
+  void keepsTombstonesAtCompactRevision() throws IOException {
     try (MvccStore store = open(directory.resolve("a"))) {
       put(store, "a", "1");
       put(store, "b", "1");
-      command(store, batch -> batch.deleteRange(KeyRange.ALL, pair -> {}));
-      command(store, batch -> batch.compact(4));
+      applyCommand(store, batch -> batch.deleteRange(KeyRange.ALL, kv -> {}));
+      applyCommand(store, batch -> batch.compact(4));
       backup(store, directory.resolve("f"));
       assertEquals(
           new SnapshotRestorer.Result(4, 4),
           restore(directory.resolve("f"), directory.resolve("b"), SnapshotRestorer.Options.NONE));
-      assertSame(store, directory.resolve("b"));
+      assertSameContents(store, directory.resolve("b"));
     }
   }
 
@@ -101,7 +101,7 @@ class BackupRestoreTest {
       }
       backup(store, directory.resolve("f"));
       restore(directory.resolve("f"), directory.resolve("b"), SnapshotRestorer.Options.NONE);
-      assertSame(store, directory.resolve("b"));
+      assertSameContents(store, directory.resolve("b"));
     }
   }
 
@@ -110,13 +110,13 @@ class BackupRestoreTest {
     for (int seed = 0; seed < 6; seed++) {
       Path store = directory.resolve("a" + seed);
       try (MvccStore random = open(store)) {
-        write(random, new Random(seed), 1_500, 200);
+        writeRandomHistory(random, new Random(seed), 1_500, 200);
         backup(random, directory.resolve("f" + seed));
         restore(
             directory.resolve("f" + seed),
             directory.resolve("b" + seed),
             SnapshotRestorer.Options.NONE);
-        assertSame(random, directory.resolve("b" + seed));
+        assertSameContents(random, directory.resolve("b" + seed));
       }
     }
   }
@@ -125,18 +125,18 @@ class BackupRestoreTest {
   @Tag("long")
   void hundredThousandKeysWithHistory() throws IOException {
     try (MvccStore store = open(directory.resolve("a"))) {
-      write(store, new Random(1), 300_000, 100_000);
+      writeRandomHistory(store, new Random(1), 300_000, 100_000);
       backup(store, directory.resolve("f"));
       restore(directory.resolve("f"), directory.resolve("b"), SnapshotRestorer.Options.NONE);
-      try (MvccStore back = open(directory.resolve("b"))) {
-        assertEquals(store.revision(), back.revision());
-        assertEquals(hash(store), hash(back));
+      try (MvccStore restored = open(directory.resolve("b"))) {
+        assertEquals(store.revision(), restored.revision());
+        assertEquals(hash(store), hash(restored));
       }
     }
   }
 
   @Test
-  void leasesUsersAndRolesComeBack() throws IOException {
+  void restoresLeasesUsersAndRoles() throws IOException {
     User user =
         User.newBuilder()
             .setName(utf8("ann"))
@@ -149,16 +149,17 @@ class BackupRestoreTest {
             .addKeyPermission(Permission.newBuilder().setKey(utf8("k")).setRangeEnd(utf8("l")))
             .build();
     try (MvccStore store = open(directory.resolve("a"))) {
-      command(
+      applyCommand(
           store,
           batch -> {
             for (long id : new long[] {5, 9, -3}) {
               batch.tablePut(
                   SystemTable.LEASE,
-                  LeaseSchema.idBytes(id),
-                  LeaseSchema.row(new Lease(60 + id, 12)));
+                  LeaseSchema.encodeId(id),
+                  LeaseSchema.encodeLease(new Lease(60 + id, 12)));
             }
-            batch.tablePut(SystemTable.AUTH, AuthSchema.STATUS_KEY, AuthSchema.statusRow(true, 8));
+            batch.tablePut(
+                SystemTable.AUTH, AuthSchema.STATUS_KEY, AuthSchema.encodeStatus(true, 8));
             batch.tablePut(
                 SystemTable.AUTH, AuthSchema.userKey(user.getName()), user.toByteString());
             batch.tablePut(
@@ -166,19 +167,19 @@ class BackupRestoreTest {
             batch.put(utf8("k1"), utf8("v"), 5);
             batch.put(utf8("k2"), utf8("v"), 5);
           });
-      command(store, batch -> batch.put(utf8("k1"), utf8("v"), -3));
-      command(store, batch -> batch.put(utf8("gone"), utf8("v"), 9));
-      command(store, batch -> batch.deleteRange(KeyRange.single(utf8("gone")), pair -> {}));
+      applyCommand(store, batch -> batch.put(utf8("k1"), utf8("v"), -3));
+      applyCommand(store, batch -> batch.put(utf8("gone"), utf8("v"), 9));
+      applyCommand(store, batch -> batch.deleteRange(KeyRange.single(utf8("gone")), kv -> {}));
       backup(store, directory.resolve("f"));
     }
     restore(directory.resolve("f"), directory.resolve("b"), SnapshotRestorer.Options.NONE);
-    try (MvccStore back = open(directory.resolve("b"));
-        ReadView view = back.view()) {
+    try (MvccStore restored = open(directory.resolve("b"));
+        ReadView view = restored.view()) {
       Map<Long, Long> leases = new TreeMap<>();
       LeaseReader.forEach(
           view,
           (id, lease) -> {
-            assertFalse(lease.isLogged());
+            assertFalse(lease.hasLoggedRenewal());
             leases.put(id, lease.ttlSeconds());
           });
       assertEquals(Map.of(5L, 65L, 9L, 69L, -3L, 57L), leases);
@@ -186,7 +187,7 @@ class BackupRestoreTest {
       assertEquals(List.of(utf8("k1")), LeaseReader.keys(view, -3));
       assertEquals(List.of(), LeaseReader.keys(view, 9));
       AuthState auth = AuthSchema.load(view);
-      assertTrue(auth.enabled());
+      assertTrue(auth.isEnabled());
       assertEquals(8, auth.revision());
       assertEquals(user, auth.user("ann"));
       assertEquals(role, auth.role("writer"));
@@ -198,7 +199,7 @@ class BackupRestoreTest {
     try (MvccStore store = open(directory.resolve("a"))) {
       put(store, "a", "1");
       put(store, "a", "2");
-      command(store, batch -> batch.deleteRange(KeyRange.single(utf8("a")), pair -> {}));
+      applyCommand(store, batch -> batch.deleteRange(KeyRange.single(utf8("a")), kv -> {}));
       put(store, "b", "1");
       backup(store, directory.resolve("f"));
     }
@@ -233,9 +234,9 @@ class BackupRestoreTest {
   }
 
   @Test
-  void equalStoresForAllFounders() throws IOException {
+  void restoresIdenticalStoresForAllInitialMembers() throws IOException {
     try (MvccStore store = open(directory.resolve("a"))) {
-      write(store, new Random(9), 400, 50);
+      writeRandomHistory(store, new Random(9), 400, 50);
       backup(store, directory.resolve("f"));
     }
     restore(directory.resolve("f"), directory.resolve("b"), SnapshotRestorer.Options.NONE);
@@ -246,7 +247,7 @@ class BackupRestoreTest {
       assertEquals(hash(one), hash(two));
       assertEquals(new AppliedPosition(1, 1), one.applied());
       assertEquals(new AppliedPosition(1, 1), two.applied());
-      assertEquals(BackupFixtures.GENESIS.founders(), MemberTable.members(view));
+      assertEquals(BackupFixtures.INITIAL_CLUSTER.initialMembers(), MemberTable.members(view));
       assertEquals(0x1234, MemberTable.clusterId(view).orElseThrow());
     }
   }
@@ -259,9 +260,9 @@ class BackupRestoreTest {
   }
 
   /** Puts, deletions, transactions and now and then a compaction. */
-  private static void write(MvccStore store, Random random, int commands, int keys) {
+  private static void writeRandomHistory(MvccStore store, Random random, int commands, int keys) {
     for (int i = 0; i < commands; i++) {
-      command(
+      applyCommand(
           store,
           batch -> {
             int size = random.nextInt(10) == 0 ? 1 + random.nextInt(5) : 1;
@@ -269,7 +270,7 @@ class BackupRestoreTest {
             for (int k = 0; k < size; k++) {
               ByteString key = utf8("key/" + (first + k) % keys);
               if (random.nextInt(6) == 0) {
-                batch.deleteRange(KeyRange.single(key), pair -> {});
+                batch.deleteRange(KeyRange.single(key), kv -> {});
               } else {
                 int length = random.nextInt(50) == 0 ? random.nextInt(9_000) : random.nextInt(40);
                 batch.put(key, utf8("v".repeat(length)), random.nextInt(3));
@@ -279,13 +280,13 @@ class BackupRestoreTest {
       if (i > 0 && i % (commands / 4) == 0) {
         long target = store.revision() - random.nextInt(Math.max(1, commands / 10));
         if (target > Math.max(1, store.compactRevision())) {
-          command(store, batch -> batch.compact(target));
+          applyCommand(store, batch -> batch.compact(target));
         }
       }
     }
   }
 
-  private static void assertSame(MvccStore expected, Path directory) {
+  private static void assertSameContents(MvccStore expected, Path directory) {
     try (MvccStore actual = open(directory);
         ReadView before = expected.view();
         ReadView after = actual.view()) {
@@ -293,16 +294,16 @@ class BackupRestoreTest {
       assertEquals(before.compactRevision(), after.compactRevision());
       long oldest = Math.max(1, before.compactRevision());
       for (long at = oldest; at <= before.revision(); at += 1 + before.revision() / 20) {
-        assertEquals(pairs(before, at), pairs(after, at), "at revision " + at);
+        assertEquals(kvs(before, at), kvs(after, at), "at revision " + at);
       }
       assertEquals(history(expected, oldest), history(actual, oldest));
       assertEquals(before.hash(0).hash(), after.hash(0).hash());
     }
   }
 
-  private static List<KeyValue> pairs(ReadView view, long revision) {
-    List<KeyValue> pairs = new ArrayList<>();
-    view.forEach(KeyRange.ALL, revision, pairs::add);
-    return pairs;
+  private static List<KeyValue> kvs(ReadView view, long revision) {
+    List<KeyValue> kvs = new ArrayList<>();
+    view.forEach(KeyRange.ALL, revision, kvs::add);
+    return kvs;
   }
 }

@@ -19,7 +19,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** A file that is cut short or altered is refused, with words and not with a crash. */
 class CorruptSnapshotFileTest {
   @TempDir Path directory;
-  private byte[] good = {};
+  private byte[] validFile = {};
 
   @BeforeEach
   void writeBackup() throws IOException {
@@ -31,40 +31,40 @@ class CorruptSnapshotFileTest {
       put(store, "large", "v".repeat(10_000));
       BackupFixtures.backup(store, file);
     }
-    good = Files.readAllBytes(file);
+    validFile = Files.readAllBytes(file);
   }
 
   @Test
-  void everyAlteredByteIsFound() throws IOException {
+  void detectsBitFlips() throws IOException {
     Random random = new Random(4);
     for (int i = 0; i < 300; i++) {
-      byte[] altered = good.clone();
+      byte[] altered = validFile.clone();
       altered[random.nextInt(altered.length)] ^= (byte) (1 << random.nextInt(8));
-      refused(altered, SnapshotFileReader.HashCheck.REQUIRED);
-      refused(altered, SnapshotFileReader.HashCheck.IF_PRESENT);
+      assertRejected(altered, SnapshotFileReader.HashCheck.REQUIRED);
+      assertRejected(altered, SnapshotFileReader.HashCheck.IF_PRESENT);
     }
   }
 
   @Test
-  void everyLengthButTheRightOneIsRefused() throws IOException {
-    for (int length = 0; length < good.length; length += 97) {
-      refused(Arrays.copyOf(good, length), SnapshotFileReader.HashCheck.REQUIRED);
+  void rejectsTruncatedFiles() throws IOException {
+    for (int length = 0; length < validFile.length; length += 97) {
+      assertRejected(Arrays.copyOf(validFile, length), SnapshotFileReader.HashCheck.REQUIRED);
     }
-    for (int length = 512 + 32; length < good.length; length += 512) {
-      refused(Arrays.copyOf(good, length), SnapshotFileReader.HashCheck.REQUIRED);
-      refused(Arrays.copyOf(good, length), SnapshotFileReader.HashCheck.IGNORED);
+    for (int length = 512 + 32; length < validFile.length; length += 512) {
+      assertRejected(Arrays.copyOf(validFile, length), SnapshotFileReader.HashCheck.REQUIRED);
+      assertRejected(Arrays.copyOf(validFile, length), SnapshotFileReader.HashCheck.IGNORED);
     }
   }
 
   @Test
-  void withoutItsDigest() throws IOException {
-    byte[] body = Arrays.copyOf(good, good.length - 32);
+  void missingChecksumIsRejectedOnlyWhenRequired() throws IOException {
+    byte[] body = Arrays.copyOf(validFile, validFile.length - 32);
     Path file = Files.write(directory.resolve("body"), body);
-    CorruptFileException refusal =
+    CorruptFileException error =
         assertThrows(
             CorruptFileException.class,
             () -> SnapshotFileReader.open(file, SnapshotFileReader.HashCheck.REQUIRED));
-    assertEquals("snapshot missing hash but --skip-hash-check=false", refusal.getMessage());
+    assertEquals("snapshot missing hash but --skip-hash-check=false", error.getMessage());
     try (SnapshotFileReader open =
         SnapshotFileReader.open(file, SnapshotFileReader.HashCheck.IF_PRESENT)) {
       assertEquals(302, open.status().revision());
@@ -76,30 +76,31 @@ class CorruptSnapshotFileTest {
   void alteredPagesNeverCrashTheReader() throws IOException {
     Random random = new Random(5);
     for (int i = 0; i < 2_000; i++) {
-      byte[] altered = good.clone();
-      int page = random.nextInt(good.length / 4096) * 4096;
+      byte[] altered = validFile.clone();
+      int page = random.nextInt(validFile.length / 4096) * 4096;
       int at = page + (random.nextBoolean() ? random.nextInt(80) : random.nextInt(4096));
       altered[at] = (byte) random.nextInt(256);
       Path file = Files.write(directory.resolve("altered"), altered);
       try (SnapshotFileReader open =
           SnapshotFileReader.open(file, SnapshotFileReader.HashCheck.IGNORED)) {
         open.status();
-      } catch (CorruptFileException refused) {
-        assertEquals(false, String.valueOf(refused.getMessage()).isBlank());
+      } catch (CorruptFileException expected) {
+        assertEquals(false, String.valueOf(expected.getMessage()).isBlank());
       }
     }
   }
 
   @Test
-  void somethingElse() throws IOException {
-    refused("no snapshot at all".repeat(400).getBytes(), SnapshotFileReader.HashCheck.IGNORED);
-    refused(new byte[8192], SnapshotFileReader.HashCheck.IGNORED);
+  void rejectsNonSnapshotFiles() throws IOException {
+    assertRejected(
+        "no snapshot at all".repeat(400).getBytes(), SnapshotFileReader.HashCheck.IGNORED);
+    assertRejected(new byte[8192], SnapshotFileReader.HashCheck.IGNORED);
   }
 
   @Test
-  void oneGoodMetaPageIsEnough() throws IOException {
+  void oneValidMetaPageIsEnough() throws IOException {
     for (int meta = 0; meta < 2; meta++) {
-      byte[] altered = good.clone();
+      byte[] altered = validFile.clone();
       altered[meta * 4096 + 20] ^= 1;
       Path file = Files.write(directory.resolve("altered"), altered);
       try (SnapshotFileReader open =
@@ -107,15 +108,16 @@ class CorruptSnapshotFileTest {
         assertEquals(302, open.status().revision());
       }
     }
-    assertArrayEquals(good, Files.readAllBytes(directory.resolve("good")));
+    assertArrayEquals(validFile, Files.readAllBytes(directory.resolve("good")));
   }
 
-  private void refused(byte[] content, SnapshotFileReader.HashCheck digest) throws IOException {
+  private void assertRejected(byte[] content, SnapshotFileReader.HashCheck hashCheck)
+      throws IOException {
     Path file = Files.write(directory.resolve("refused"), content);
     assertThrows(
         CorruptFileException.class,
         () -> {
-          try (SnapshotFileReader open = SnapshotFileReader.open(file, digest)) {
+          try (SnapshotFileReader open = SnapshotFileReader.open(file, hashCheck)) {
             open.status();
           }
         },

@@ -12,9 +12,9 @@ class SnapshotKeyCounterTest {
 
   private static void add(SnapshotKeyCounter counter, long revision, String key, int version)
       throws IOException {
-    KeyValue pair =
+    KeyValue kv =
         KeyValue.newBuilder().setKey(ByteString.copyFromUtf8(key)).setVersion(version).build();
-    counter.add(KeyBucket.revisionKey(revision, 0, version == TOMBSTONE), pair.toByteString());
+    counter.add(KeyBucket.revisionKey(revision, 0, version == TOMBSTONE), kv.toByteString());
   }
 
   @Test

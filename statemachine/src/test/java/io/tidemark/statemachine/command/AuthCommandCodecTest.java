@@ -31,7 +31,8 @@ final class AuthCommandCodecTest {
               TestAuthCommands.userWithoutPassword("u"), "23" + "00000007" + "0a0175" + "1a020801"),
           Map.entry(TestAuthCommands.userDelete("u"), "24" + "00000003" + "0a0175"),
           Map.entry(
-              TestAuthCommands.passwd("u", "h"), "25" + "00000009" + "0a01751a04" + "61413d3d"),
+              TestAuthCommands.changePassword("u", "h"),
+              "25" + "00000009" + "0a01751a04" + "61413d3d"),
           Map.entry(TestAuthCommands.grantRole("u", "r"), "26" + "00000006" + "0a0175120172"),
           Map.entry(TestAuthCommands.revokeRole("u", "r"), "27" + "00000006" + "0a0175120172"),
           Map.entry(TestAuthCommands.roleAdd("r"), "28" + "00000003" + "0a0172"),
@@ -43,7 +44,7 @@ final class AuthCommandCodecTest {
               TestAuthCommands.revoke("r", "a", "b"),
               "2b" + "00000009" + "0a0172" + "1201611a0162"),
           Map.entry(
-              TestAuthCommands.login("u", "xy", 9),
+              TestAuthCommands.issueToken("u", "xy", 9),
               "2c" + "00000013" + "0000000000000009" + "00000001" + "75" + "00000002" + "7879"));
 
   private static ByteString entry(String hex) {
@@ -54,13 +55,13 @@ final class AuthCommandCodecTest {
   void writesAndReadsTheDocumentedBytes() {
     GOLDEN.forEach(
         (command, bytes) -> {
-          assertEquals(bytes, HexFormat.of().formatHex(command.encoded().toByteArray()));
+          assertEquals(bytes, HexFormat.of().formatHex(command.encode().toByteArray()));
           assertEquals(List.of(command), EntryCodec.decode(entry(bytes)).commands());
         });
   }
 
   @Test
-  void refusesWhatItWouldNotHaveWritten() {
+  void rejectsMalformedCommands() {
     for (String bytes :
         List.of(
             "20" + "00000004" + "00000000", // no revision

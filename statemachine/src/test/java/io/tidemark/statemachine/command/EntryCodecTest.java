@@ -100,7 +100,7 @@ final class EntryCodecTest {
   }
 
   private static ByteString encoded() {
-    return EntryCodec.encode(ID, COMMANDS.stream().map(Command::encoded).toList());
+    return EntryCodec.encode(ID, COMMANDS.stream().map(Command::encode).toList());
   }
 
   @Test
@@ -122,15 +122,16 @@ final class EntryCodecTest {
   }
 
   @Test
-  void refusesEveryCutOffEntry() {
+  void rejectsEveryTruncatedEntry() {
     for (int size = 0; size < golden().size(); size++) {
-      ByteString cut = golden().substring(0, size);
-      assertThrows(EntryFormatException.class, () -> EntryCodec.decode(cut), "cut at " + size);
+      ByteString truncated = golden().substring(0, size);
+      assertThrows(
+          EntryFormatException.class, () -> EntryCodec.decode(truncated), "cut at " + size);
     }
   }
 
   @Test
-  void refusesTrailingBytes() {
+  void rejectsTrailingBytes() {
     ByteString longer = golden().concat(hex("00"));
     assertEquals(
         "1 bytes after the last command",
@@ -138,7 +139,7 @@ final class EntryCodecTest {
   }
 
   @Test
-  void namesBothVersionsWhenItMeetsAnotherOne() {
+  void versionMismatchErrorNamesBothVersions() {
     ByteString newer = hex("02").concat(golden().substring(1));
     String expected = "entry format version 2, this build reads 1";
     assertEquals(
@@ -150,31 +151,31 @@ final class EntryCodecTest {
   }
 
   @Test
-  void refusesUnknownKinds() {
+  void rejectsUnknownKinds() {
     for (String kind : List.of("00", "0f", "ff")) {
       ByteString entry = EntryCodec.encode(ID, List.of(hex(kind + "00000000")));
-      EntryFormatException fault =
+      EntryFormatException exception =
           assertThrows(EntryFormatException.class, () -> EntryCodec.decode(entry));
-      assertEquals("unknown command kind " + Integer.parseInt(kind, 16), fault.getMessage());
+      assertEquals("unknown command kind " + Integer.parseInt(kind, 16), exception.getMessage());
     }
   }
 
   @Test
-  void refusesLengthsAndCountsThatCannotBe() {
+  void rejectsInvalidLengthsAndCounts() {
     ByteString header = golden().substring(0, 25);
-    for (String rest :
+    for (String body :
         List.of(
             "ffffffff", // a negative count
             "7fffffff", // more commands than bytes
             "00000001" + "01" + "ffffffff", // a negative length
             "00000001" + "01" + "00000001")) { // longer than the entry
       assertThrows(
-          EntryFormatException.class, () -> EntryCodec.decode(header.concat(hex(rest))), rest);
+          EntryFormatException.class, () -> EntryCodec.decode(header.concat(hex(body))), body);
     }
   }
 
   @Test
-  void refusesMessagesThatAreNone() {
+  void rejectsMalformedMessages() {
     for (String command :
         List.of(
             "01" + "00000002" + "0a05",

@@ -11,11 +11,11 @@ import org.jspecify.annotations.Nullable;
 
 /** A few pairs in a map, at revision 9, compacted at 4. Queries find nothing. */
 final class InMemoryKvView implements KvView {
-  private final TreeMap<ByteString, KeyValue> pairs =
+  private final TreeMap<ByteString, KeyValue> kvs =
       new TreeMap<>(ByteString.unsignedLexicographicalComparator());
 
-  InMemoryKvView with(KeyValue pair) {
-    pairs.put(pair.getKey(), pair);
+  InMemoryKvView with(KeyValue kv) {
+    kvs.put(kv.getKey(), kv);
     return this;
   }
 
@@ -31,7 +31,7 @@ final class InMemoryKvView implements KvView {
 
   @Override
   public @Nullable KeyValue get(ByteString key) {
-    return pairs.get(key);
+    return kvs.get(key);
   }
 
   @Override
@@ -41,8 +41,8 @@ final class InMemoryKvView implements KvView {
 
   @Override
   public void forEach(KeyRange range, Predicate<KeyValue> visitor) {
-    for (KeyValue pair : pairs.values()) {
-      if (range.contains(pair.getKey()) && !visitor.test(pair)) {
+    for (KeyValue kv : kvs.values()) {
+      if (range.contains(kv.getKey()) && !visitor.test(kv)) {
         return;
       }
     }

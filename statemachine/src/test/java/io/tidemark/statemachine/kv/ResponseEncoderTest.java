@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Test;
 /** Every response is what the generated class would have written, byte for byte. */
 final class ResponseEncoderTest {
   private static final List<Long> REVISIONS = List.of(1L, 127L, 128L, 1L << 40, Long.MAX_VALUE);
-  private static final KeyValue PAIR =
+  private static final KeyValue KV =
       KeyValue.newBuilder().setKey(bytes("k")).setValue(bytes("v".repeat(300))).build();
 
   private static ResponseHeader header(long revision) {
@@ -32,7 +32,7 @@ final class ResponseEncoderTest {
       PutResponse.Builder expected = PutResponse.newBuilder().setHeader(header(revision));
       assertEquals(expected.build().toByteString(), ResponseEncoder.put(revision, null));
       assertEquals(
-          expected.setPrevKv(PAIR).build().toByteString(), ResponseEncoder.put(revision, PAIR));
+          expected.setPrevKv(KV).build().toByteString(), ResponseEncoder.put(revision, KV));
     }
   }
 
@@ -42,19 +42,19 @@ final class ResponseEncoderTest {
     assertEquals(expected.build().toByteString(), ResponseEncoder.deleteRange(5, 0, List.of()));
     expected.setDeleted(2);
     assertEquals(expected.build().toByteString(), ResponseEncoder.deleteRange(5, 2, List.of()));
-    expected.addPrevKvs(PAIR).addPrevKvs(PAIR);
+    expected.addPrevKvs(KV).addPrevKvs(KV);
     assertEquals(
-        expected.build().toByteString(), ResponseEncoder.deleteRange(5, 2, List.of(PAIR, PAIR)));
+        expected.build().toByteString(), ResponseEncoder.deleteRange(5, 2, List.of(KV, KV)));
   }
 
   @Test
   void range() {
-    ByteString kvs = RangeResponse.newBuilder().addKvs(PAIR).addKvs(PAIR).build().toByteString();
+    ByteString kvs = RangeResponse.newBuilder().addKvs(KV).addKvs(KV).build().toByteString();
     RangeResponse.Builder expected = RangeResponse.newBuilder().setHeader(header(300));
     assertEquals(
         expected.build().toByteString(),
         ResponseEncoder.range(300, new RangeResult(ByteString.EMPTY, 0, 0, false)));
-    expected.addKvs(PAIR).addKvs(PAIR).setCount(2);
+    expected.addKvs(KV).addKvs(KV).setCount(2);
     assertEquals(
         expected.build().toByteString(),
         ResponseEncoder.range(300, new RangeResult(kvs, 2, 2, false)));
@@ -73,7 +73,7 @@ final class ResponseEncoderTest {
 
   @Test
   void txn() {
-    PutResponse put = PutResponse.newBuilder().setHeader(header(8)).setPrevKv(PAIR).build();
+    PutResponse put = PutResponse.newBuilder().setHeader(header(8)).setPrevKv(KV).build();
     DeleteRangeResponse delete = DeleteRangeResponse.newBuilder().setHeader(header(8)).build();
     RangeResponse range = RangeResponse.newBuilder().setHeader(header(8)).build();
     TxnResponse nested =

@@ -29,9 +29,9 @@ import org.junit.jupiter.api.Test;
 
 final class TxnPlanTest {
   private final InMemoryKvView keys =
-      new InMemoryKvView().with(pair("a", "1", 3, 5, 2, 7)).with(pair("b", "2", 6, 6, 1, 0));
+      new InMemoryKvView().with(kv("a", "1", 3, 5, 2, 7)).with(kv("b", "2", 6, 6, 1, 0));
 
-  private static KeyValue pair(
+  private static KeyValue kv(
       String key, String value, long create, long mod, long version, long lease) {
     return KeyValue.newBuilder()
         .setKey(bytes(key))
@@ -43,7 +43,7 @@ final class TxnPlanTest {
         .build();
   }
 
-  private boolean holds(Compare compare) {
+  private boolean evaluate(Compare compare) {
     return TxnPlan.of(txn(List.of(compare), List.of(), List.of()), keys).succeeded();
   }
 
@@ -51,89 +51,95 @@ final class TxnPlanTest {
     return Compare.newBuilder().setKey(bytes(key)).setTarget(target).setResult(result);
   }
 
-  private void only(CompareResult wanted, Compare.Builder compare) {
-    boolean equal = wanted == CompareResult.EQUAL;
-    assertEquals(equal, holds(compare.setResult(CompareResult.EQUAL).build()));
-    assertEquals(!equal, holds(compare.setResult(CompareResult.NOT_EQUAL).build()));
+  private void assertRelation(CompareResult expected, Compare.Builder compare) {
+    boolean equal = expected == CompareResult.EQUAL;
+    assertEquals(equal, evaluate(compare.setResult(CompareResult.EQUAL).build()));
+    assertEquals(!equal, evaluate(compare.setResult(CompareResult.NOT_EQUAL).build()));
     assertEquals(
-        wanted == CompareResult.GREATER, holds(compare.setResult(CompareResult.GREATER).build()));
+        expected == CompareResult.GREATER,
+        evaluate(compare.setResult(CompareResult.GREATER).build()));
     assertEquals(
-        wanted == CompareResult.LESS, holds(compare.setResult(CompareResult.LESS).build()));
+        expected == CompareResult.LESS, evaluate(compare.setResult(CompareResult.LESS).build()));
   }
 
   @Test
   void comparesEachTargetBothWays() {
     CompareResult any = CompareResult.EQUAL;
-    only(CompareResult.EQUAL, compare("a", CompareTarget.VERSION, any).setVersion(2));
-    only(CompareResult.LESS, compare("a", CompareTarget.VERSION, any).setVersion(3));
-    only(CompareResult.GREATER, compare("a", CompareTarget.VERSION, any).setVersion(1));
-    only(CompareResult.EQUAL, compare("a", CompareTarget.CREATE, any).setCreateRevision(3));
-    only(CompareResult.LESS, compare("a", CompareTarget.CREATE, any).setCreateRevision(4));
-    only(CompareResult.EQUAL, compare("a", CompareTarget.MOD, any).setModRevision(5));
-    only(CompareResult.GREATER, compare("a", CompareTarget.MOD, any).setModRevision(4));
-    only(CompareResult.EQUAL, compare("a", CompareTarget.LEASE, any).setLease(7));
-    only(CompareResult.GREATER, compare("a", CompareTarget.LEASE, any).setLease(-1));
-    only(CompareResult.EQUAL, compare("a", CompareTarget.VALUE, any).setValue(bytes("1")));
-    only(CompareResult.LESS, compare("a", CompareTarget.VALUE, any).setValue(bytes("é")));
-    only(CompareResult.GREATER, compare("a", CompareTarget.VALUE, any).setValue(bytes("0ff")));
+    assertRelation(CompareResult.EQUAL, compare("a", CompareTarget.VERSION, any).setVersion(2));
+    assertRelation(CompareResult.LESS, compare("a", CompareTarget.VERSION, any).setVersion(3));
+    assertRelation(CompareResult.GREATER, compare("a", CompareTarget.VERSION, any).setVersion(1));
+    assertRelation(
+        CompareResult.EQUAL, compare("a", CompareTarget.CREATE, any).setCreateRevision(3));
+    assertRelation(
+        CompareResult.LESS, compare("a", CompareTarget.CREATE, any).setCreateRevision(4));
+    assertRelation(CompareResult.EQUAL, compare("a", CompareTarget.MOD, any).setModRevision(5));
+    assertRelation(CompareResult.GREATER, compare("a", CompareTarget.MOD, any).setModRevision(4));
+    assertRelation(CompareResult.EQUAL, compare("a", CompareTarget.LEASE, any).setLease(7));
+    assertRelation(CompareResult.GREATER, compare("a", CompareTarget.LEASE, any).setLease(-1));
+    assertRelation(
+        CompareResult.EQUAL, compare("a", CompareTarget.VALUE, any).setValue(bytes("1")));
+    assertRelation(CompareResult.LESS, compare("a", CompareTarget.VALUE, any).setValue(bytes("é")));
+    assertRelation(
+        CompareResult.GREATER, compare("a", CompareTarget.VALUE, any).setValue(bytes("0ff")));
   }
 
   @Test
   void anAbsentOperandIsZeroOrEmpty() {
-    only(CompareResult.GREATER, compare("a", CompareTarget.VERSION, CompareResult.EQUAL));
-    only(CompareResult.GREATER, compare("a", CompareTarget.VALUE, CompareResult.EQUAL));
-    only(CompareResult.EQUAL, compare("b", CompareTarget.LEASE, CompareResult.EQUAL));
-    only(
+    assertRelation(CompareResult.GREATER, compare("a", CompareTarget.VERSION, CompareResult.EQUAL));
+    assertRelation(CompareResult.GREATER, compare("a", CompareTarget.VALUE, CompareResult.EQUAL));
+    assertRelation(CompareResult.EQUAL, compare("b", CompareTarget.LEASE, CompareResult.EQUAL));
+    assertRelation(
         CompareResult.GREATER,
         compare("a", CompareTarget.MOD, CompareResult.EQUAL).setVersion(5)); // not its operand
   }
 
   @Test
   void aMissingKeyComparesLikeZeroes() {
-    only(CompareResult.EQUAL, compare("x", CompareTarget.VERSION, CompareResult.EQUAL));
-    only(CompareResult.EQUAL, compare("x", CompareTarget.CREATE, CompareResult.EQUAL));
-    only(CompareResult.EQUAL, compare("x", CompareTarget.MOD, CompareResult.EQUAL));
-    only(CompareResult.EQUAL, compare("x", CompareTarget.LEASE, CompareResult.EQUAL));
-    only(
+    assertRelation(CompareResult.EQUAL, compare("x", CompareTarget.VERSION, CompareResult.EQUAL));
+    assertRelation(CompareResult.EQUAL, compare("x", CompareTarget.CREATE, CompareResult.EQUAL));
+    assertRelation(CompareResult.EQUAL, compare("x", CompareTarget.MOD, CompareResult.EQUAL));
+    assertRelation(CompareResult.EQUAL, compare("x", CompareTarget.LEASE, CompareResult.EQUAL));
+    assertRelation(
         CompareResult.LESS, compare("x", CompareTarget.VERSION, CompareResult.EQUAL).setVersion(1));
   }
 
   @Test
-  void aValueOfAMissingKeyIsNeverAnything() {
+  void valueCompareOnMissingKeyAlwaysFails() {
     for (CompareResult result :
         List.of(
             CompareResult.EQUAL,
             CompareResult.NOT_EQUAL,
             CompareResult.GREATER,
             CompareResult.LESS)) {
-      assertFalse(holds(value("x", result, "")));
-      assertFalse(holds(value("x", result, "1")));
-      assertFalse(holds(value("x", result, "1").toBuilder().setRangeEnd(bytes("z")).build()));
+      assertFalse(evaluate(value("x", result, "")));
+      assertFalse(evaluate(value("x", result, "1")));
+      assertFalse(evaluate(value("x", result, "1").toBuilder().setRangeEnd(bytes("z")).build()));
     }
   }
 
   @Test
-  void everyKeyOfARangeMustHold() {
+  void rangeCompareMustMatchEveryKey() {
     Compare both = version("a", CompareResult.GREATER, 0);
-    assertTrue(holds(both.toBuilder().setRangeEnd(bytes("c")).build()));
-    assertTrue(holds(both.toBuilder().setRangeEnd(bytes("\0")).build()));
-    assertFalse(holds(both.toBuilder().setVersion(1).setRangeEnd(bytes("c")).build()));
-    assertTrue(holds(both.toBuilder().setVersion(1).setRangeEnd(bytes("b")).build()));
+    assertTrue(evaluate(both.toBuilder().setRangeEnd(bytes("c")).build()));
+    assertTrue(evaluate(both.toBuilder().setRangeEnd(bytes("\0")).build()));
+    assertFalse(evaluate(both.toBuilder().setVersion(1).setRangeEnd(bytes("c")).build()));
+    assertTrue(evaluate(both.toBuilder().setVersion(1).setRangeEnd(bytes("b")).build()));
   }
 
   @Test
   void anEmptyRangeComparesLikeZeroes() {
-    assertTrue(holds(absent("x").toBuilder().setRangeEnd(bytes("z")).build()));
-    assertTrue(holds(absent("b").toBuilder().setRangeEnd(bytes("a")).build()));
-    assertFalse(holds(exists("x").toBuilder().setRangeEnd(bytes("z")).build()));
+    assertTrue(evaluate(absent("x").toBuilder().setRangeEnd(bytes("z")).build()));
+    assertTrue(evaluate(absent("b").toBuilder().setRangeEnd(bytes("a")).build()));
+    assertFalse(evaluate(exists("x").toBuilder().setRangeEnd(bytes("z")).build()));
   }
 
   @Test
-  void relationsOfALaterVersionForbidNothing() {
-    assertTrue(holds(exists("x").toBuilder().setResultValue(77).build()));
+  void unknownCompareResultSucceedsAndUnknownTargetIsEqual() {
+    assertTrue(evaluate(exists("x").toBuilder().setResultValue(77).build()));
     assertTrue(
-        holds(absent("a").toBuilder().setTargetValue(77).build()), "nothing to compare is equal");
-    assertFalse(holds(exists("a").toBuilder().setTargetValue(77).build()));
+        evaluate(absent("a").toBuilder().setTargetValue(77).build()),
+        "nothing to compare is equal");
+    assertFalse(evaluate(exists("a").toBuilder().setTargetValue(77).build()));
   }
 
   @Test
@@ -153,58 +159,58 @@ final class TxnPlanTest {
   }
 
   @Test
-  void noComparesHold() {
+  void txnWithoutComparesSucceeds() {
     assertTrue(TxnPlan.of(txn(), keys).succeeded());
   }
 
-  private @Nullable EtcdError refusal(RequestOp... operations) {
-    return TxnValidator.refusal(
+  private @Nullable EtcdError validate(RequestOp... operations) {
+    return TxnValidator.validate(
         TxnPlan.of(txn(operations), keys), keys, id -> id == 7, new ApplyBudget());
   }
 
   @Test
   void rangesMustBeReadable() {
-    assertNull(refusal(op(rangeAt("a", 0)), op(rangeAt("a", 4)), op(rangeAt("a", 9))));
-    assertEquals(EtcdError.COMPACTED, refusal(op(rangeAt("a", 3))));
-    assertEquals(EtcdError.COMPACTED, refusal(op(rangeAt("a", -1))));
-    assertEquals(EtcdError.FUTURE_REV, refusal(op(rangeAt("a", 10))));
-    assertEquals(EtcdError.FUTURE_REV, refusal(op(put("a", "")), op(rangeAt("a", 10))));
-    assertEquals(EtcdError.FUTURE_REV, refusal(op(txn(op(rangeAt("a", 10))))));
+    assertNull(validate(op(rangeAt("a", 0)), op(rangeAt("a", 4)), op(rangeAt("a", 9))));
+    assertEquals(EtcdError.COMPACTED, validate(op(rangeAt("a", 3))));
+    assertEquals(EtcdError.COMPACTED, validate(op(rangeAt("a", -1))));
+    assertEquals(EtcdError.FUTURE_REV, validate(op(rangeAt("a", 10))));
+    assertEquals(EtcdError.FUTURE_REV, validate(op(put("a", "")), op(rangeAt("a", 10))));
+    assertEquals(EtcdError.FUTURE_REV, validate(op(txn(op(rangeAt("a", 10))))));
   }
 
   @Test
   void leasesMustExist() {
-    assertNull(refusal(op(put("a", "").toBuilder().setLease(7).build())));
+    assertNull(validate(op(put("a", "").toBuilder().setLease(7).build())));
     assertEquals(
-        EtcdError.LEASE_NOT_FOUND, refusal(op(put("a", "").toBuilder().setLease(8).build())));
+        EtcdError.LEASE_NOT_FOUND, validate(op(put("a", "").toBuilder().setLease(8).build())));
   }
 
   @Test
-  void keptThingsMustExistBefore() {
-    PutRequest keeps = put("x", "").toBuilder().setIgnoreValue(true).build();
-    PutRequest keepsLease = put("x", "").toBuilder().setIgnoreLease(true).build();
-    assertEquals(EtcdError.KEY_NOT_FOUND, refusal(op(keeps)));
-    assertEquals(EtcdError.KEY_NOT_FOUND, refusal(op(keepsLease)));
+  void ignoreValueAndIgnoreLeaseNeedExistingKey() {
+    PutRequest ignoreValuePut = put("x", "").toBuilder().setIgnoreValue(true).build();
+    PutRequest ignoreLeasePut = put("x", "").toBuilder().setIgnoreLease(true).build();
+    assertEquals(EtcdError.KEY_NOT_FOUND, validate(op(ignoreValuePut)));
+    assertEquals(EtcdError.KEY_NOT_FOUND, validate(op(ignoreLeasePut)));
     assertEquals(
         EtcdError.LEASE_NOT_FOUND,
-        refusal(op(keeps.toBuilder().setLease(8).build())),
+        validate(op(ignoreValuePut.toBuilder().setLease(8).build())),
         "the lease comes first");
-    PutRequest present = keeps.toBuilder().setKey(bytes("a")).build();
-    assertNull(refusal(op(present)));
+    PutRequest present = ignoreValuePut.toBuilder().setKey(bytes("a")).build();
+    assertNull(validate(op(present)));
     assertEquals(
         EtcdError.KEY_NOT_FOUND,
-        refusal(op(delete("a", "\0")), op(present)),
+        validate(op(delete("a", "\0")), op(present)),
         "an open-ended delete has taken it by then");
   }
 
   @Test
-  void theFirstRefusalInExecutionOrderWins() {
+  void firstErrorInExecutionOrderWins() {
     PutRequest unknownLease = put("n", "").toBuilder().setLease(8).build();
-    assertEquals(EtcdError.COMPACTED, refusal(op(rangeAt("a", 1)), op(unknownLease)));
-    assertEquals(EtcdError.LEASE_NOT_FOUND, refusal(op(unknownLease), op(rangeAt("a", 1))));
+    assertEquals(EtcdError.COMPACTED, validate(op(rangeAt("a", 1)), op(unknownLease)));
+    assertEquals(EtcdError.LEASE_NOT_FOUND, validate(op(unknownLease), op(rangeAt("a", 1))));
     assertEquals(
         EtcdError.FUTURE_REV,
-        refusal(op(txn(op(range("a")), op(rangeAt("a", 99)))), op(unknownLease)));
+        validate(op(txn(op(range("a")), op(rangeAt("a", 99)))), op(unknownLease)));
   }
 
   @Test
@@ -213,6 +219,6 @@ final class TxnPlanTest {
         TxnPlan.of(
             txn(List.of(absent("a")), List.of(op(rangeAt("a", 99))), List.of(op(range("a")))),
             keys);
-    assertNull(TxnValidator.refusal(plan, keys, id -> false, new ApplyBudget()));
+    assertNull(TxnValidator.validate(plan, keys, id -> false, new ApplyBudget()));
   }
 }

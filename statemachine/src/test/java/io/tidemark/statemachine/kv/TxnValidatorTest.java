@@ -53,81 +53,84 @@ final class TxnValidatorTest {
     }
   }
 
-  private static @Nullable EtcdError refusal(long keys, int ranges, ApplyBudget room) {
-    TxnPlan.Step delete = new TxnPlan.Step.DeleteRange(TestRequests.delete("a", TestRequests.OPEN));
+  private static @Nullable EtcdError validate(long keys, int ranges, ApplyBudget budget) {
+    TxnPlan.Step delete =
+        new TxnPlan.Step.DeleteRange(TestRequests.delete("a", TestRequests.OPEN_END));
     TxnPlan nested = new TxnPlan(true, Collections.nCopies(ranges, delete));
     TxnPlan plan = new TxnPlan(true, List.of(new TxnPlan.Step.Nested(nested)));
-    return TxnValidator.refusal(plan, new FakeKvView(keys), lease -> true, room);
+    return TxnValidator.validate(plan, new FakeKvView(keys), lease -> true, budget);
   }
 
   @Test
-  void deletionsOfOneTransactionAreBoundedTogether() {
-    int max = ApplyBudget.DELETED_KEYS_MAX;
-    assertNull(refusal(max, 1, new ApplyBudget()));
-    assertEquals(EtcdError.REQUEST_TOO_LARGE, refusal(max + 1, 1, new ApplyBudget()));
-    assertNull(refusal(max / 2, 2, new ApplyBudget()));
-    assertEquals(EtcdError.REQUEST_TOO_LARGE, refusal(max / 2 + 1, 2, new ApplyBudget()));
+  void limitsDeletedKeysPerTxn() {
+    int max = ApplyBudget.MAX_DELETED_KEYS;
+    assertNull(validate(max, 1, new ApplyBudget()));
+    assertEquals(EtcdError.REQUEST_TOO_LARGE, validate(max + 1, 1, new ApplyBudget()));
+    assertNull(validate(max / 2, 2, new ApplyBudget()));
+    assertEquals(EtcdError.REQUEST_TOO_LARGE, validate(max / 2 + 1, 2, new ApplyBudget()));
   }
 
   /** Commands that came at the same time share an entry; who comes again has another one. */
   @Test
-  void deletionsOfOneEntryAreBoundedTogether() {
-    int max = ApplyBudget.DELETED_KEYS_MAX;
-    ApplyBudget room = new ApplyBudget();
-    assertNull(refusal(max - 10, 1, room));
-    assertEquals(EtcdError.TOO_MANY_REQUESTS, refusal(11, 1, room));
-    assertNull(refusal(10, 1, room));
+  void limitsDeletedKeysPerEntry() {
+    int max = ApplyBudget.MAX_DELETED_KEYS;
+    ApplyBudget budget = new ApplyBudget();
+    assertNull(validate(max - 10, 1, budget));
+    assertEquals(EtcdError.TOO_MANY_REQUESTS, validate(11, 1, budget));
+    assertNull(validate(10, 1, budget));
   }
 
   /** What is replaced becomes history in the same write. */
   @Test
-  void replacedValuesAreBoundedTogether() {
+  void limitsReplacedBytesPerTxn() {
     List<TxnPlan.Step> puts = new ArrayList<>();
     for (int key = 0; key < 836; key++) { // the first 300 are few
       puts.add(new TxnPlan.Step.Put(TestRequests.put("" + key, "")));
     }
-    assertNull(refusal(new FakeKvView(1), puts));
+    assertNull(validate(new FakeKvView(1), puts));
     puts.add(new TxnPlan.Step.Put(TestRequests.put("one more", "")));
-    assertEquals(EtcdError.REQUEST_TOO_LARGE, refusal(new FakeKvView(1), puts));
-    TxnPlan.Step delete = new TxnPlan.Step.DeleteRange(TestRequests.delete("a", TestRequests.OPEN));
+    assertEquals(EtcdError.REQUEST_TOO_LARGE, validate(new FakeKvView(1), puts));
+    TxnPlan.Step delete =
+        new TxnPlan.Step.DeleteRange(TestRequests.delete("a", TestRequests.OPEN_END));
     puts.set(836, delete);
-    assertNull(refusal(new FakeKvView(300), puts));
-    assertEquals(EtcdError.REQUEST_TOO_LARGE, refusal(new FakeKvView(2000), puts));
+    assertNull(validate(new FakeKvView(300), puts));
+    assertEquals(EtcdError.REQUEST_TOO_LARGE, validate(new FakeKvView(2000), puts));
   }
 
   /** An answer may be empty, and still keep all others waiting. */
   @Test
-  void pairsThatAreLookedAtAreBounded() {
-    RangeRequest all = TestRequests.range("a", TestRequests.OPEN);
+  void limitsScannedKeysPerTxn() {
+    RangeRequest all = TestRequests.range("a", TestRequests.OPEN_END);
     RangeRequest filtered = all.toBuilder().setMinModRevision(9).build();
     RangeRequest sorted = all.toBuilder().setSortOrder(RangeRequest.SortOrder.DESCEND).build();
-    FakeKvView half = new FakeKvView(TxnValidator.SEARCHED_KEYS_MAX / 2);
-    assertNull(refusal(half, all, all, all, filtered, sorted));
-    assertEquals(EtcdError.REQUEST_TOO_LARGE, refusal(half, filtered, sorted, filtered));
+    FakeKvView half = new FakeKvView(TxnValidator.MAX_SCANNED_KEYS / 2);
+    assertNull(validate(half, all, all, all, filtered, sorted));
+    assertEquals(EtcdError.REQUEST_TOO_LARGE, validate(half, filtered, sorted, filtered));
   }
 
-  private static @Nullable EtcdError refusal(KvView before, RangeRequest... ranges) {
-    return refusal(
+  private static @Nullable EtcdError validate(KvView before, RangeRequest... ranges) {
+    return validate(
         before, Arrays.stream(ranges).<TxnPlan.Step>map(TxnPlan.Step.Range::new).toList());
   }
 
-  private static @Nullable EtcdError refusal(KvView before, List<TxnPlan.Step> steps) {
-    return TxnValidator.refusal(new TxnPlan(true, steps), before, lease -> true, new ApplyBudget());
+  private static @Nullable EtcdError validate(KvView before, List<TxnPlan.Step> steps) {
+    return TxnValidator.validate(
+        new TxnPlan(true, steps), before, lease -> true, new ApplyBudget());
   }
 
   /** Each new pair may be in each answer, with its revisions and tags. */
   @Test
-  void manySmallPairsInManyAnswers() {
+  void countsNewKeysInEveryRangeResponse() {
     List<TxnPlan.Step> steps = new ArrayList<>();
     for (int key = 0; key < 1000; key++) {
       steps.add(new TxnPlan.Step.Put(TestRequests.put("" + key, "")));
     }
     steps.addAll(
         Collections.nCopies(
-            1000, new TxnPlan.Step.Range(TestRequests.range("0", TestRequests.OPEN))));
+            1000, new TxnPlan.Step.Range(TestRequests.range("0", TestRequests.OPEN_END))));
     TxnPlan plan = new TxnPlan(true, steps);
     assertEquals(
         EtcdError.REQUEST_TOO_LARGE,
-        TxnValidator.refusal(plan, new FakeKvView(0), lease -> true, new ApplyBudget()));
+        TxnValidator.validate(plan, new FakeKvView(0), lease -> true, new ApplyBudget()));
   }
 }

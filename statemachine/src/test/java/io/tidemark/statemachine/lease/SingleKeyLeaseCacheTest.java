@@ -11,56 +11,58 @@ final class SingleKeyLeaseCacheTest {
   private static final ByteString A = ByteString.copyFromUtf8("a");
   private static final ByteString B = ByteString.copyFromUtf8("b");
 
-  private final SingleKeyLeaseCache keys = new SingleKeyLeaseCache();
+  private final SingleKeyLeaseCache cache = new SingleKeyLeaseCache();
 
   @Test
-  void knowsNothingOfALeaseThatWasThereBefore() {
-    assertNull(keys.of(1));
-    keys.attached(1, A);
-    assertNull(keys.of(1), "there may be others");
-    keys.detached(1, A);
-    assertNull(keys.of(1));
+  void missesForPreexistingLease() {
+    assertNull(cache.get(1));
+    cache.onAttach(1, A);
+    assertNull(cache.get(1), "there may be others");
+    cache.onDetach(1, A);
+    assertNull(cache.get(1));
   }
 
   @Test
-  void knowsTheOneKeyAndThatThereIsNone() {
-    keys.granted(1);
-    assertEquals(List.of(), keys.of(1));
-    keys.attached(1, A);
-    assertEquals(List.of(A), keys.of(1));
-    keys.detached(1, A);
-    assertEquals(List.of(), keys.of(1));
-    keys.attached(1, B);
-    assertEquals(List.of(B), keys.of(1));
-    keys.ended(1);
-    assertNull(keys.of(1));
+  void cachesSingleKeyOrNoKey() {
+    cache.onGrant(1);
+    assertEquals(List.of(), cache.get(1));
+    cache.onAttach(1, A);
+    assertEquals(List.of(A), cache.get(1));
+    cache.onDetach(1, A);
+    assertEquals(List.of(), cache.get(1));
+    cache.onAttach(1, B);
+    assertEquals(List.of(B), cache.get(1));
+    cache.onRevoke(1);
+    assertNull(cache.get(1));
   }
 
   @Test
-  void asksTheStoreAfterASecondKeyForEver() {
-    keys.granted(1);
-    keys.attached(1, A);
-    keys.attached(1, B);
-    assertNull(keys.of(1));
-    keys.detached(1, B);
-    keys.detached(1, A);
-    assertNull(keys.of(1));
+  void missesPermanentlyAfterSecondKey() {
+    cache.onGrant(1);
+    cache.onAttach(1, A);
+    cache.onAttach(1, B);
+    assertNull(cache.get(1));
+    cache.onDetach(1, B);
+    cache.onDetach(1, A);
+    assertNull(cache.get(1));
   }
 
   @Test
-  void staysWithinItsBytes() {
+  void respectsByteLimit() {
     ByteString large = ByteString.copyFrom(new byte[1 << 20]);
     int fitting =
-        (int) (SingleKeyLeaseCache.BYTES_MAX / (large.size() + SingleKeyLeaseCache.LEASE_BYTES));
+        (int)
+            (SingleKeyLeaseCache.MAX_BYTES
+                / (large.size() + SingleKeyLeaseCache.ENTRY_OVERHEAD_BYTES));
     for (int id = 1; id <= fitting + 1; id++) {
-      keys.granted(id);
-      keys.attached(id, large);
+      cache.onGrant(id);
+      cache.onAttach(id, large);
     }
-    assertEquals(List.of(large), keys.of(fitting));
-    assertNull(keys.of(fitting + 1));
-    keys.ended(1);
-    keys.granted(fitting + 2);
-    keys.attached(fitting + 2, large);
-    assertEquals(List.of(large), keys.of(fitting + 2));
+    assertEquals(List.of(large), cache.get(fitting));
+    assertNull(cache.get(fitting + 1));
+    cache.onRevoke(1);
+    cache.onGrant(fitting + 2);
+    cache.onAttach(fitting + 2, large);
+    assertEquals(List.of(large), cache.get(fitting + 2));
   }
 }

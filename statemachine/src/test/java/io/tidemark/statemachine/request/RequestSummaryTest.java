@@ -30,7 +30,7 @@ class RequestSummaryTest {
   }
 
   @Test
-  void valuesAreSizes() {
+  void showsValueSizeInsteadOfValue() {
     assertEquals("key:\"a\" value_size:6", RequestSummary.of(put("a")));
     assertEquals(
         "key:\"a\" value_size:6 lease:7",
@@ -38,13 +38,13 @@ class RequestSummaryTest {
   }
 
   @Test
-  void keysAreCutShortAndPrintable() {
+  void truncatesAndEscapesKeys() {
     String text = RequestSummary.of(put("k\n\0" + "x".repeat(997)));
     assertEquals("key:\"k\\n\\000" + "x".repeat(61) + "\"...1000 value_size:6", text);
   }
 
   @Test
-  void rangesShowWhatMakesThemLarge() {
+  void showsRangeBoundsAndOptions() {
     RangeRequest range =
         RangeRequest.newBuilder()
             .setKey(bytes("a"))
@@ -56,7 +56,7 @@ class RequestSummaryTest {
   }
 
   @Test
-  void transactionsShowTheirFirstParts() {
+  void showsFirstOperationsOfTxn() {
     TxnRequest.Builder txn =
         TxnRequest.newBuilder()
             .addCompare(
@@ -76,7 +76,7 @@ class RequestSummaryTest {
 
   /** Nothing that anybody sends makes a long line. */
   @Test
-  void theLargestTransactionIsShort() {
+  void summaryOfLargestTxnIsBounded() {
     TxnRequest.Builder txn = TxnRequest.newBuilder();
     PutRequest put = put("\0".repeat(10_000));
     for (int n = 0; n < 128; n++) {
@@ -99,9 +99,9 @@ class RequestSummaryTest {
     Command grant = new Command.LeaseGrant(LeaseGrantRequest.newBuilder().setTTL(9).build());
     ByteString entry =
         EntryCodec.encode(
-            new BatchId(1, 2, 3), List.of(grant.encoded(), new Command.Put(put("k")).encoded()));
+            new BatchId(1, 2, 3), List.of(grant.encode(), new Command.Put(put("k")).encode()));
     assertEquals("2 commands, the largest: put key:\"k\" value_size:6", EntrySummary.of(entry));
-    ByteString lone = EntryCodec.encode(new BatchId(1, 2, 3), List.of(grant.encoded()));
-    assertEquals("lease grant TTL:9", EntrySummary.of(lone));
+    ByteString single = EntryCodec.encode(new BatchId(1, 2, 3), List.of(grant.encode()));
+    assertEquals("lease grant TTL:9", EntrySummary.of(single));
   }
 }

@@ -97,14 +97,14 @@ public final class CommandArbitraries {
     return Arbitraries.frequencyOf(
         Tuple.of(4, Arbitraries.just(ByteString.EMPTY)),
         Tuple.of(2, keys()),
-        Tuple.of(2, Arbitraries.just(TestRequests.bytes(TestRequests.OPEN))));
+        Tuple.of(2, Arbitraries.just(TestRequests.bytes(TestRequests.OPEN_END))));
   }
 
   static Arbitrary<ByteString> values() {
     return Arbitraries.of("", "1", "2", "\u00e9").map(TestRequests::bytes);
   }
 
-  static Arbitrary<Boolean> rarely(int oneIn) {
+  static Arbitrary<Boolean> trueOneIn(int oneIn) {
     return Arbitraries.integers().between(1, oneIn).map(number -> number == oneIn);
   }
 
@@ -115,7 +115,7 @@ public final class CommandArbitraries {
 
   static Arbitrary<PutRequest> puts() {
     return Combinators.combine(
-            keys(), values(), rarely(6), rarely(6), rarely(2), rarely(3), leases())
+            keys(), values(), trueOneIn(6), trueOneIn(6), trueOneIn(2), trueOneIn(3), leases())
         .as(
             (key, value, ignoreValue, ignoreLease, previous, leased, lease) ->
                 PutRequest.newBuilder()
@@ -129,7 +129,7 @@ public final class CommandArbitraries {
   }
 
   static Arbitrary<DeleteRangeRequest> deletes() {
-    return Combinators.combine(keys(), ends(), rarely(2))
+    return Combinators.combine(keys(), ends(), trueOneIn(2))
         .as(
             (key, end, previous) ->
                 DeleteRangeRequest.newBuilder()
@@ -161,7 +161,7 @@ public final class CommandArbitraries {
             SortTarget.MOD,
             SortTarget.VALUE);
     return Combinators.combine(
-            plain, orders, targets, rarely(4), rarely(6), bounds(), bounds(), bounds())
+            plain, orders, targets, trueOneIn(4), trueOneIn(6), bounds(), bounds(), bounds())
         .as(
             (range, order, target, keysOnly, countOnly, minMod, maxMod, maxCreate) ->
                 range.toBuilder()

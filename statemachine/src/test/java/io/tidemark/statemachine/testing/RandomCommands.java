@@ -26,54 +26,60 @@ public final class RandomCommands {
   private static final List<AlarmType> ALARMS = List.of(AlarmType.NOSPACE, AlarmType.CORRUPT);
 
   private final Random random;
-  private final RandomGenerator<Command> clients = CommandArbitraries.commands().generator(1_000);
+  private final RandomGenerator<Command> clientCommands =
+      CommandArbitraries.commands().generator(1_000);
 
   public RandomCommands(Random random) {
     this.random = random;
   }
 
   /** A command on keys and leases, which {@link ReferenceStateMachine} knows. */
-  public Command plain() {
-    return clients.next(random).value();
+  public Command nextKvOrLeaseCommand() {
+    return clientCommands.next(random).value();
   }
 
   /** A command on members, users or roles that changes nothing for plain ones. */
-  public Command beside() {
+  public Command nextMetadataCommand() {
     return switch (random.nextInt(4)) {
-      case 0 -> members();
+      case 0 -> nextMemberChange();
       case 1 -> new Command.PublishMember(member().setName("n" + random.nextInt(3)).build());
-      case 2 -> new Command.Downgrade(DowngradeInfo.newBuilder().setEnabled(flip()).build());
-      default -> rights();
+      case 2 -> new Command.Downgrade(DowngradeInfo.newBuilder().setEnabled(nextBoolean()).build());
+      default -> nextAuthChange();
     };
   }
 
   /** A command that others are refused for, or that is refused itself. */
-  public Command forbidding() {
+  public Command nextAuthOrAlarmCommand() {
     return switch (random.nextInt(8)) {
       case 0 -> TestAuthCommands.enable();
       case 1 -> TestAuthCommands.disable();
       case 2 ->
           new Command.RaiseAlarm(
-              AlarmMember.newBuilder().setMemberID(of(MEMBERS)).setAlarm(of(ALARMS)).build());
+              AlarmMember.newBuilder().setMemberID(pick(MEMBERS)).setAlarm(pick(ALARMS)).build());
       case 3, 4 ->
           new Command.Alarm(
               AlarmRequest.newBuilder()
-                  .setAction(flip() ? AlarmAction.DEACTIVATE : AlarmAction.GET)
-                  .setMemberID(of(MEMBERS))
-                  .setAlarm(of(ALARMS))
+                  .setAction(nextBoolean() ? AlarmAction.DEACTIVATE : AlarmAction.GET)
+                  .setMemberID(pick(MEMBERS))
+                  .setAlarm(pick(ALARMS))
                   .build());
-      default -> new Command.Authenticated(new AuthInfo(of(USERS), random.nextInt(30)), plain());
+      default ->
+          new Command.Authenticated(
+              new AuthInfo(pick(USERS), random.nextInt(30)), nextKvOrLeaseCommand());
     };
   }
 
-  private Command members() {
-    long id = of(MEMBERS);
-    boolean strict = flip();
+  private Command nextMemberChange() {
+    long id = pick(MEMBERS);
+    boolean strict = nextBoolean();
     return new Command.ChangeMembers(
         switch (random.nextInt(4)) {
           case 0 ->
               new MemberChange.Add(
-                  member().setIsLearner(flip()).addPeerURLs("http://h" + random.nextInt(4)).build(),
+                  member()
+                      .setIsLearner(nextBoolean())
+                      .addPeerURLs("http://h" + random.nextInt(4))
+                      .build(),
                   strict,
                   1 + random.nextInt(2));
           case 1 -> new MemberChange.Remove(id, strict);
@@ -82,15 +88,15 @@ public final class RandomCommands {
         });
   }
 
-  private Command rights() {
-    String user = of(USERS);
-    String role = of(ROLES);
-    String key = of(KEYS);
-    String end = flip() ? "" : of(KEYS);
+  private Command nextAuthChange() {
+    String user = pick(USERS);
+    String role = pick(ROLES);
+    String key = pick(KEYS);
+    String end = nextBoolean() ? "" : pick(KEYS);
     return switch (random.nextInt(12)) {
       case 0, 1 -> TestAuthCommands.userAdd(user, "h" + random.nextInt(3));
       case 2 -> TestAuthCommands.userDelete(user);
-      case 3 -> TestAuthCommands.passwd(user, "h" + random.nextInt(3));
+      case 3 -> TestAuthCommands.changePassword(user, "h" + random.nextInt(3));
       case 4, 5 -> TestAuthCommands.roleAdd(role);
       case 6 -> TestAuthCommands.roleDelete(role);
       case 7, 8 -> TestAuthCommands.grantRole(user, role);
@@ -101,14 +107,14 @@ public final class RandomCommands {
   }
 
   private Member.Builder member() {
-    return Member.newBuilder().setID(of(MEMBERS));
+    return Member.newBuilder().setID(pick(MEMBERS));
   }
 
-  private boolean flip() {
+  private boolean nextBoolean() {
     return random.nextBoolean();
   }
 
-  private <T> T of(List<T> some) {
-    return some.get(random.nextInt(some.size()));
+  private <T> T pick(List<T> choices) {
+    return choices.get(random.nextInt(choices.size()));
   }
 }

@@ -10,12 +10,12 @@ import java.util.List;
 final class ReferenceDuplicateKeyDetector {
   private final List<ByteString> puts = new ArrayList<>();
   private final List<DeleteRangeRequest> deletes = new ArrayList<>();
-  private boolean clash;
+  private boolean conflict;
 
   private ReferenceDuplicateKeyDetector() {}
 
-  static boolean clash(List<RequestOp> branch) {
-    return of(branch).clash;
+  static boolean hasDuplicates(List<RequestOp> branch) {
+    return of(branch).conflict;
   }
 
   private static ReferenceDuplicateKeyDetector of(List<RequestOp> branch) {
@@ -29,10 +29,10 @@ final class ReferenceDuplicateKeyDetector {
       if (op.hasRequestTxn()) {
         ReferenceDuplicateKeyDetector then = of(op.getRequestTxn().getSuccessList());
         ReferenceDuplicateKeyDetector els = of(op.getRequestTxn().getFailureList());
-        found.clash |= then.clash || els.clash;
+        found.conflict |= then.conflict || els.conflict;
         List<ByteString> nested = new ArrayList<>(then.puts);
         nested.addAll(els.puts);
-        nested.forEach(key -> found.clash |= found.writes(key));
+        nested.forEach(key -> found.conflict |= found.writes(key));
         found.puts.addAll(nested);
         found.deletes.addAll(then.deletes);
         found.deletes.addAll(els.deletes);
@@ -40,7 +40,7 @@ final class ReferenceDuplicateKeyDetector {
     }
     for (RequestOp op : branch) {
       if (op.hasRequestPut()) {
-        found.clash |= found.writes(op.getRequestPut().getKey());
+        found.conflict |= found.writes(op.getRequestPut().getKey());
         found.puts.add(op.getRequestPut().getKey());
       }
     }

@@ -28,19 +28,19 @@ final class ReferenceRange {
   }
 
   static List<KeyValue> select(
-      NavigableMap<ByteString, KeyValue> pairs, ByteString key, ByteString end) {
+      NavigableMap<ByteString, KeyValue> kvs, ByteString key, ByteString end) {
     List<KeyValue> selected = new ArrayList<>();
-    for (KeyValue pair : pairs.values()) {
-      if (contains(key, end, pair.getKey())) {
-        selected.add(pair);
+    for (KeyValue kv : kvs.values()) {
+      if (contains(key, end, kv.getKey())) {
+        selected.add(kv);
       }
     }
     return selected;
   }
 
-  static RangeResponse answer(
-      RangeRequest request, NavigableMap<ByteString, KeyValue> pairs, long headerRevision) {
-    List<KeyValue> all = select(pairs, request.getKey(), request.getRangeEnd());
+  static RangeResponse execute(
+      RangeRequest request, NavigableMap<ByteString, KeyValue> kvs, long headerRevision) {
+    List<KeyValue> all = select(kvs, request.getKey(), request.getRangeEnd());
     RangeResponse.Builder response =
         RangeResponse.newBuilder()
             .setHeader(ReferenceStateMachine.header(headerRevision))
@@ -49,19 +49,19 @@ final class ReferenceRange {
       return response.build();
     }
     long limit = Math.max(0, request.getLimit());
-    boolean plain = request.getSortOrder() == SortOrder.NONE && !filtered(request);
+    boolean plain = request.getSortOrder() == SortOrder.NONE && !hasFilters(request);
     List<KeyValue> kept = new ArrayList<>(all);
     if (plain && limit > 0 && kept.size() > limit + 1) {
       kept = new ArrayList<>(kept.subList(0, (int) limit + 1)); // cut first, sort afterwards
     }
-    kept.removeIf(pair -> !admitted(request, pair));
+    kept.removeIf(kv -> !matchesFilters(request, kv));
     sort(request, kept);
     if (limit > 0 && kept.size() > limit) {
       kept = kept.subList(0, (int) limit);
       response.setMore(true);
     }
-    for (KeyValue pair : kept) {
-      response.addKvs(request.getKeysOnly() ? pair.toBuilder().clearValue().build() : pair);
+    for (KeyValue kv : kept) {
+      response.addKvs(request.getKeysOnly() ? kv.toBuilder().clearValue().build() : kv);
     }
     return response.build();
   }
@@ -86,19 +86,17 @@ final class ReferenceRange {
     };
   }
 
-  private static boolean filtered(RangeRequest request) {
+  private static boolean hasFilters(RangeRequest request) {
     return request.getMinModRevision() != 0
         || request.getMaxModRevision() != 0
         || request.getMinCreateRevision() != 0
         || request.getMaxCreateRevision() != 0;
   }
 
-  private static boolean admitted(RangeRequest request, KeyValue pair) {
-    return within(pair.getModRevision(), request.getMinModRevision(), request.getMaxModRevision())
+  private static boolean matchesFilters(RangeRequest request, KeyValue kv) {
+    return within(kv.getModRevision(), request.getMinModRevision(), request.getMaxModRevision())
         && within(
-            pair.getCreateRevision(),
-            request.getMinCreateRevision(),
-            request.getMaxCreateRevision());
+            kv.getCreateRevision(), request.getMinCreateRevision(), request.getMaxCreateRevision());
   }
 
   private static boolean within(long value, long min, long max) {

@@ -67,25 +67,25 @@ public final class ReferenceStateMachine implements Command.Visitor<CommandResul
 
   /** Applies one command. */
   public CommandResult apply(Command command) {
-    return command.on(this);
+    return command.accept(this);
   }
 
   @Override
   public CommandResult put(Command.Put command) {
     PutRequest request = command.request();
-    EtcdError shape = ReferenceTxn.shape(request);
-    if (shape != null) {
-      return new CommandResult.Rejected(shape);
+    EtcdError validationError = ReferenceTxn.validateRequest(request);
+    if (validationError != null) {
+      return new CommandResult.Rejected(validationError);
     }
-    if (!mayAttach(request.getLease())) {
+    if (!canAttach(request.getLease())) {
       return new CommandResult.Rejected(EtcdError.LEASE_NOT_FOUND);
     }
     ReferenceTxn txn = new ReferenceTxn(this);
-    if (txn.keepsMissing(request)) {
+    if (txn.requiresMissingKey(request)) {
       return new CommandResult.Rejected(EtcdError.KEY_NOT_FOUND);
     }
     MessageLite response = txn.put(request);
-    return done(txn, response);
+    return commit(txn, response);
   }
 
   @Override
@@ -96,19 +96,19 @@ public final class ReferenceStateMachine implements Command.Visitor<CommandResul
     }
     ReferenceTxn txn = new ReferenceTxn(this);
     MessageLite response = txn.delete(request);
-    return done(txn, response);
+    return commit(txn, response);
   }
 
   @Override
   public CommandResult txn(Command.Txn command) {
     TxnRequest request = command.request();
     ReferenceTxn txn = new ReferenceTxn(this);
-    EtcdError refusal = txn.refusal(request);
-    if (refusal != null) {
-      return new CommandResult.Rejected(refusal);
+    EtcdError error = txn.validate(request);
+    if (error != null) {
+      return new CommandResult.Rejected(error);
     }
     MessageLite response = txn.run(request, true);
-    return done(txn, response);
+    return commit(txn, response);
   }
 
   @Override
@@ -165,7 +165,7 @@ public final class ReferenceStateMachine implements Command.Visitor<CommandResul
   }
 
   @Override
-  public CommandResult onBehalf(Command.Authenticated onBehalf) {
+  public CommandResult authenticated(Command.Authenticated authenticated) {
     throw new UnsupportedOperationException();
   }
 
@@ -214,7 +214,7 @@ public final class ReferenceStateMachine implements Command.Visitor<CommandResul
       long ttl = 0;
       if (lease != null) {
         ttl = lease.ttl();
-        leases.put(renewal.id(), new Lease(ttl, Math.max(lease.renewedAt(), renewal.at())));
+        leases.put(renewal.id(), new Lease(ttl, Math.max(lease.renewedAt(), renewal.renewedAt())));
       }
       ttls = ttls.concat(ByteString.copyFrom(ByteBuffer.allocate(8).putLong(0, ttl)));
     }
@@ -229,12 +229,12 @@ public final class ReferenceStateMachine implements Command.Visitor<CommandResul
     }
     leaseClock = Math.max(leaseClock, expiry.clock());
     Lease lease = leases.get(expiry.id());
-    boolean over =
+    boolean expired =
         lease != null
             && lease.renewedAt() >= 0
             && lease.renewedAt() == expiry.renewedAt()
             && lease.renewedAt() + lease.ttl() * 1000 <= expiry.clock();
-    if (!over) {
+    if (!expired) {
       return new CommandResult.Rejected(EtcdError.LEASE_NOT_FOUND);
     }
     leases.remove(expiry.id());
@@ -244,15 +244,15 @@ public final class ReferenceStateMachine implements Command.Visitor<CommandResul
 
   private void deleteKeysOf(long lease) {
     ReferenceTxn txn = new ReferenceTxn(this);
-    for (KeyValue pair : state(revision()).values()) {
-      if (pair.getLease() == lease) {
-        txn.delete(DeleteRangeRequest.newBuilder().setKey(pair.getKey()).build());
+    for (KeyValue kv : state(revision()).values()) {
+      if (kv.getLease() == lease) {
+        txn.delete(DeleteRangeRequest.newBuilder().setKey(kv.getKey()).build());
       }
     }
-    done(txn, DeleteRangeRequest.getDefaultInstance());
+    commit(txn, DeleteRangeRequest.getDefaultInstance());
   }
 
-  boolean mayAttach(long lease) {
+  boolean canAttach(long lease) {
     return lease == 0 || leases.containsKey(lease);
   }
 
@@ -264,7 +264,7 @@ public final class ReferenceStateMachine implements Command.Visitor<CommandResul
   /** The keys that a lease holds, ascending. */
   public List<ByteString> leaseKeys(long lease) {
     return state(revision()).values().stream()
-        .filter(pair -> pair.getLease() == lease)
+        .filter(kv -> kv.getLease() == lease)
         .map(KeyValue::getKey)
         .toList();
   }
@@ -286,7 +286,7 @@ public final class ReferenceStateMachine implements Command.Visitor<CommandResul
     if (revision < compactRevision) {
       return new CommandResult.Rejected(EtcdError.COMPACTED);
     }
-    RangeResponse response = ReferenceRange.answer(request, state(revision), revision());
+    RangeResponse response = ReferenceRange.execute(request, state(revision), revision());
     return new CommandResult.Success(response.toByteString(), revision());
   }
 
@@ -299,10 +299,10 @@ public final class ReferenceStateMachine implements Command.Visitor<CommandResul
     return state;
   }
 
-  private CommandResult done(ReferenceTxn txn, MessageLite response) {
+  private CommandResult commit(ReferenceTxn txn, MessageLite response) {
     if (!txn.changes().isEmpty()) {
       long revision = revision() + 1;
-      states.put(revision, txn.pairs());
+      states.put(revision, txn.kvs());
       events.put(revision, new ArrayList<>(txn.changes()));
     }
     return new CommandResult.Success(response.toByteString(), revision());

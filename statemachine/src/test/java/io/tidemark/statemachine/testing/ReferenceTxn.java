@@ -26,24 +26,24 @@ import org.jspecify.annotations.Nullable;
 final class ReferenceTxn {
   private final ReferenceStateMachine store;
   private final NavigableMap<ByteString, KeyValue> before;
-  private final NavigableMap<ByteString, KeyValue> pairs;
+  private final NavigableMap<ByteString, KeyValue> kvs;
   private final List<Change> changes = new ArrayList<>();
 
   ReferenceTxn(ReferenceStateMachine store) {
     this.store = store;
     this.before = store.state(store.revision());
-    this.pairs = new TreeMap<>(before);
+    this.kvs = new TreeMap<>(before);
   }
 
-  NavigableMap<ByteString, KeyValue> pairs() {
-    return pairs;
+  NavigableMap<ByteString, KeyValue> kvs() {
+    return kvs;
   }
 
   List<Change> changes() {
     return changes;
   }
 
-  static @Nullable EtcdError shape(PutRequest request) {
+  static @Nullable EtcdError validateRequest(PutRequest request) {
     if (request.getKey().isEmpty()) {
       return EtcdError.EMPTY_KEY;
     }
@@ -54,9 +54,9 @@ final class ReferenceTxn {
     return lease ? EtcdError.LEASE_PROVIDED : null;
   }
 
-  boolean keepsMissing(PutRequest request) {
+  boolean requiresMissingKey(PutRequest request) {
     return (request.getIgnoreValue() || request.getIgnoreLease())
-        && !pairs.containsKey(request.getKey());
+        && !kvs.containsKey(request.getKey());
   }
 
   private ResponseHeader header() {
@@ -64,9 +64,9 @@ final class ReferenceTxn {
   }
 
   PutResponse put(PutRequest request) {
-    KeyValue old = pairs.get(request.getKey());
+    KeyValue old = kvs.get(request.getKey());
     long revision = store.revision() + 1;
-    KeyValue.Builder pair =
+    KeyValue.Builder kv =
         KeyValue.newBuilder()
             .setKey(request.getKey())
             .setValue(request.getValue())
@@ -75,13 +75,13 @@ final class ReferenceTxn {
             .setCreateRevision(old == null ? revision : old.getCreateRevision())
             .setVersion(old == null ? 1 : old.getVersion() + 1);
     if (request.getIgnoreValue() && old != null) {
-      pair.setValue(old.getValue());
+      kv.setValue(old.getValue());
     }
     if (request.getIgnoreLease() && old != null) {
-      pair.setLease(old.getLease());
+      kv.setLease(old.getLease());
     }
-    pairs.put(request.getKey(), pair.build());
-    changes.add(new Change(false, pair.build(), old == null ? null : before.get(request.getKey())));
+    kvs.put(request.getKey(), kv.build());
+    changes.add(new Change(false, kv.build(), old == null ? null : before.get(request.getKey())));
     PutResponse.Builder response = PutResponse.newBuilder().setHeader(header());
     if (request.getPrevKv() && old != null) {
       response.setPrevKv(old);
@@ -90,12 +90,12 @@ final class ReferenceTxn {
   }
 
   DeleteRangeResponse delete(DeleteRangeRequest request) {
-    List<KeyValue> deleted = ReferenceRange.select(pairs, request.getKey(), request.getRangeEnd());
-    for (KeyValue pair : deleted) {
-      pairs.remove(pair.getKey());
+    List<KeyValue> deleted = ReferenceRange.select(kvs, request.getKey(), request.getRangeEnd());
+    for (KeyValue kv : deleted) {
+      kvs.remove(kv.getKey());
       KeyValue tombstone =
-          KeyValue.newBuilder().setKey(pair.getKey()).setModRevision(store.revision() + 1).build();
-      changes.add(new Change(true, tombstone, before.get(pair.getKey())));
+          KeyValue.newBuilder().setKey(kv.getKey()).setModRevision(store.revision() + 1).build();
+      changes.add(new Change(true, tombstone, before.get(kv.getKey())));
     }
     DeleteRangeResponse.Builder response =
         DeleteRangeResponse.newBuilder().setHeader(header()).setDeleted(deleted.size());
@@ -105,35 +105,35 @@ final class ReferenceTxn {
   private RangeResponse range(RangeRequest request) {
     long headerRevision = header().getRevision();
     NavigableMap<ByteString, KeyValue> at =
-        request.getRevision() <= 0 ? pairs : store.state(request.getRevision());
-    return ReferenceRange.answer(request, at, headerRevision);
+        request.getRevision() <= 0 ? kvs : store.state(request.getRevision());
+    return ReferenceRange.execute(request, at, headerRevision);
   }
 
   TxnResponse run(TxnRequest request, boolean outermost) {
-    boolean succeeded = holds(request);
+    boolean succeeded = evaluate(request);
     TxnResponse.Builder response = TxnResponse.newBuilder().setSucceeded(succeeded);
     for (RequestOp op : branch(request)) {
-      ResponseOp.Builder answer = ResponseOp.newBuilder();
+      ResponseOp.Builder responseOp = ResponseOp.newBuilder();
       if (op.hasRequestRange()) {
-        answer.setResponseRange(range(op.getRequestRange()));
+        responseOp.setResponseRange(range(op.getRequestRange()));
       } else if (op.hasRequestPut()) {
-        answer.setResponsePut(put(op.getRequestPut()));
+        responseOp.setResponsePut(put(op.getRequestPut()));
       } else if (op.hasRequestDeleteRange()) {
-        answer.setResponseDeleteRange(delete(op.getRequestDeleteRange()));
+        responseOp.setResponseDeleteRange(delete(op.getRequestDeleteRange()));
       } else {
-        answer.setResponseTxn(run(op.getRequestTxn(), false));
+        responseOp.setResponseTxn(run(op.getRequestTxn(), false));
       }
-      response.addResponses(answer);
+      response.addResponses(responseOp);
     }
     return response.setHeader(outermost ? header() : ResponseHeader.getDefaultInstance()).build();
   }
 
   private List<RequestOp> branch(TxnRequest request) {
-    return holds(request) ? request.getSuccessList() : request.getFailureList();
+    return evaluate(request) ? request.getSuccessList() : request.getFailureList();
   }
 
   /** Always against the state before the whole transaction. */
-  private boolean holds(TxnRequest request) {
+  private boolean evaluate(TxnRequest request) {
     for (Compare compare : request.getCompareList()) {
       List<KeyValue> found = ReferenceRange.select(before, compare.getKey(), compare.getRangeEnd());
       if (found.isEmpty()) {
@@ -142,8 +142,8 @@ final class ReferenceTxn {
         }
         found = List.of(KeyValue.getDefaultInstance());
       }
-      for (KeyValue pair : found) {
-        if (!holds(compare, pair)) {
+      for (KeyValue kv : found) {
+        if (!evaluate(compare, kv)) {
           return false;
         }
       }
@@ -151,17 +151,17 @@ final class ReferenceTxn {
     return true;
   }
 
-  private static boolean holds(Compare compare, KeyValue pair) {
+  private static boolean evaluate(Compare compare, KeyValue kv) {
     int order = 0;
     switch (compare.getTarget()) {
-      case VERSION -> order = Long.compare(pair.getVersion(), compare.getVersion());
-      case CREATE -> order = Long.compare(pair.getCreateRevision(), compare.getCreateRevision());
-      case MOD -> order = Long.compare(pair.getModRevision(), compare.getModRevision());
-      case LEASE -> order = Long.compare(pair.getLease(), compare.getLease());
+      case VERSION -> order = Long.compare(kv.getVersion(), compare.getVersion());
+      case CREATE -> order = Long.compare(kv.getCreateRevision(), compare.getCreateRevision());
+      case MOD -> order = Long.compare(kv.getModRevision(), compare.getModRevision());
+      case LEASE -> order = Long.compare(kv.getLease(), compare.getLease());
       case VALUE ->
           order =
               ByteString.unsignedLexicographicalComparator()
-                  .compare(pair.getValue(), compare.getValue());
+                  .compare(kv.getValue(), compare.getValue());
       case UNRECOGNIZED -> throw new AssertionError("not generated");
     }
     return switch (compare.getResult()) {
@@ -173,19 +173,19 @@ final class ReferenceTxn {
     };
   }
 
-  @Nullable EtcdError refusal(TxnRequest request) {
-    EtcdError shape = shape(request);
-    if (shape != null) {
-      return shape;
+  @Nullable EtcdError validate(TxnRequest request) {
+    EtcdError validationError = validateRequest(request);
+    if (validationError != null) {
+      return validationError;
     }
-    if (ReferenceDuplicateKeyDetector.clash(request.getSuccessList())
-        || ReferenceDuplicateKeyDetector.clash(request.getFailureList())) {
+    if (ReferenceDuplicateKeyDetector.hasDuplicates(request.getSuccessList())
+        || ReferenceDuplicateKeyDetector.hasDuplicates(request.getFailureList())) {
       return EtcdError.DUPLICATE_KEY;
     }
-    return pathRefusal(request, new TreeMap<>(before));
+    return validateChosenBranch(request, new TreeMap<>(before));
   }
 
-  private static @Nullable EtcdError shape(TxnRequest request) {
+  private static @Nullable EtcdError validateRequest(TxnRequest request) {
     for (Compare compare : request.getCompareList()) {
       if (compare.getKey().isEmpty()) {
         return EtcdError.EMPTY_KEY;
@@ -194,28 +194,28 @@ final class ReferenceTxn {
     List<RequestOp> both = new ArrayList<>(request.getSuccessList());
     both.addAll(request.getFailureList());
     for (RequestOp op : both) {
-      EtcdError wrong = null;
+      EtcdError error = null;
       if (op.hasRequestRange()) {
-        wrong = op.getRequestRange().getKey().isEmpty() ? EtcdError.EMPTY_KEY : null;
+        error = op.getRequestRange().getKey().isEmpty() ? EtcdError.EMPTY_KEY : null;
       } else if (op.hasRequestPut()) {
-        wrong = shape(op.getRequestPut());
+        error = validateRequest(op.getRequestPut());
       } else if (op.hasRequestDeleteRange()) {
-        wrong = op.getRequestDeleteRange().getKey().isEmpty() ? EtcdError.EMPTY_KEY : null;
+        error = op.getRequestDeleteRange().getKey().isEmpty() ? EtcdError.EMPTY_KEY : null;
       } else if (op.hasRequestTxn()) {
-        wrong = shape(op.getRequestTxn());
+        error = validateRequest(op.getRequestTxn());
       } else {
-        wrong = EtcdError.KEY_NOT_FOUND;
+        error = EtcdError.KEY_NOT_FOUND;
       }
-      if (wrong != null) {
-        return wrong;
+      if (error != null) {
+        return error;
       }
     }
     return null;
   }
 
   /** The keys left of the state before, minus those that the path has deleted so far. */
-  private @Nullable EtcdError pathRefusal(
-      TxnRequest request, NavigableMap<ByteString, KeyValue> left) {
+  private @Nullable EtcdError validateChosenBranch(
+      TxnRequest request, NavigableMap<ByteString, KeyValue> remaining) {
     for (RequestOp op : branch(request)) {
       if (op.hasRequestRange()) {
         long revision = op.getRequestRange().getRevision();
@@ -227,20 +227,22 @@ final class ReferenceTxn {
         }
       } else if (op.hasRequestPut()) {
         PutRequest put = op.getRequestPut();
-        if (!store.mayAttach(put.getLease())) {
+        if (!store.canAttach(put.getLease())) {
           return EtcdError.LEASE_NOT_FOUND;
         }
-        if ((put.getIgnoreValue() || put.getIgnoreLease()) && !left.containsKey(put.getKey())) {
+        if ((put.getIgnoreValue() || put.getIgnoreLease())
+            && !remaining.containsKey(put.getKey())) {
           return EtcdError.KEY_NOT_FOUND;
         }
       } else if (op.hasRequestDeleteRange()) {
         DeleteRangeRequest delete = op.getRequestDeleteRange();
-        left.keySet()
+        remaining
+            .keySet()
             .removeIf(key -> ReferenceRange.contains(delete.getKey(), delete.getRangeEnd(), key));
       } else {
-        EtcdError refusal = pathRefusal(op.getRequestTxn(), left);
-        if (refusal != null) {
-          return refusal;
+        EtcdError error = validateChosenBranch(op.getRequestTxn(), remaining);
+        if (error != null) {
+          return error;
         }
       }
     }

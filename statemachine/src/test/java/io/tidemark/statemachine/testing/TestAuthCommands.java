@@ -52,7 +52,7 @@ public final class TestAuthCommands {
         new AuthChange.UserDelete(AuthUserDeleteRequest.newBuilder().setName(name).build()));
   }
 
-  public static Command passwd(String name, String hash) {
+  public static Command changePassword(String name, String hash) {
     return new Command.Auth(
         new AuthChange.UserChangePassword(
             AuthUserChangePasswordRequest.newBuilder()
@@ -92,7 +92,7 @@ public final class TestAuthCommands {
                 .build()));
   }
 
-  public static Command grantNothing(String role) {
+  public static Command grantWithoutPermission(String role) {
     return new Command.Auth(
         new AuthChange.RoleGrantPermission(
             AuthRoleGrantPermissionRequest.newBuilder().setName(role).build()));
@@ -108,8 +108,8 @@ public final class TestAuthCommands {
                 .build()));
   }
 
-  public static Command login(String user, String letters, long authRevision) {
-    return new Command.Auth(new AuthChange.IssueToken(user, letters, authRevision));
+  public static Command issueToken(String user, String tokenPrefix, long authRevision) {
+    return new Command.Auth(new AuthChange.IssueToken(user, tokenPrefix, authRevision));
   }
 
   public static Permission permission(Permission.Type type, String key, String end) {

@@ -13,7 +13,7 @@ import java.util.List;
 /** Requests in few words. */
 public final class TestRequests {
   /** A range end that means "no end". */
-  public static final String OPEN = "\0";
+  public static final String OPEN_END = "\0";
 
   private TestRequests() {}
 

@@ -209,7 +209,7 @@ public final class AuthService {
                 spliced(
                     AuthStatusResponse.newBuilder()
                         .setHeader(headers.message(revision))
-                        .setEnabled(state.enabled())
+                        .setEnabled(state.isEnabled())
                         .setAuthRevision(state.revision())
                         .build())));
   }
@@ -217,7 +217,7 @@ public final class AuthService {
   private void userGet(AuthUserGetRequest request, Responder reply) {
     answer(
         reply,
-        permissions -> permissions.userGet(request.getName()),
+        permissions -> permissions.checkUserGet(request.getName()),
         (state, revision) -> {
           User user = state.user(request.getName());
           if (user == null) {
@@ -249,7 +249,7 @@ public final class AuthService {
   private void roleGet(AuthRoleGetRequest request, Responder reply) {
     answer(
         reply,
-        permissions -> permissions.roleGet(request.getRole()),
+        permissions -> permissions.checkRoleGet(request.getRole()),
         (state, revision) -> {
           Role role = state.role(request.getRole());
           if (role == null) {

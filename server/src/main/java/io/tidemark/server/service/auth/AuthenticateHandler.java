@@ -46,7 +46,7 @@ final class AuthenticateHandler {
   /** Thread: passwords. */
   private void check(AuthenticateRequest request, Responder reply) {
     AuthState state = guard.state();
-    if (!state.enabled()) {
+    if (!state.isEnabled()) {
       reply.fail(EtcdError.AUTH_NOT_ENABLED);
       return;
     }
@@ -84,7 +84,7 @@ final class AuthenticateHandler {
   private void again(AuthenticateRequest request, ByteString checkedHash, Responder reply) {
     AuthState state = guard.state();
     User user = state.user(request.getName());
-    if (state.enabled() && user != null && user.getPassword().equals(checkedHash)) {
+    if (state.isEnabled() && user != null && user.getPassword().equals(checkedHash)) {
       issue(request, checkedHash, state, reply);
       return;
     }

@@ -62,7 +62,7 @@ public final class AuthenticationManager implements AutoCloseable {
       SimpleTokenProvider simple =
           new SimpleTokenProvider(
               choice.tokenTtl(), System::nanoTime, () -> replica.status().appliedIndex());
-      replica.authority().listen(simple);
+      replica.authority().setTokenListener(simple);
       tokens = simple;
     } else {
       tokens = jwt;

@@ -85,7 +85,7 @@ final class SimpleTokenProvider implements TokenProvider, TokenListener {
   }
 
   @Override
-  public void issued(String token, String user) {
+  public void onTokenIssued(String token, String user) {
     issuedSinceSweep++;
     if (issuedSinceSweep >= SWEEP_EVERY || sessions.size() >= TOKENS_MAX) {
       sweep();
@@ -94,12 +94,12 @@ final class SimpleTokenProvider implements TokenProvider, TokenListener {
   }
 
   @Override
-  public void dropped(String user) {
+  public void onUserTokensInvalidated(String user) {
     sessions.values().removeIf(session -> session.user.equals(user));
   }
 
   @Override
-  public void droppedAll() {
+  public void onAllTokensInvalidated() {
     sessions.clear();
   }
 

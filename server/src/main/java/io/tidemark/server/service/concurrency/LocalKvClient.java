@@ -75,7 +75,9 @@ final class LocalKvClient {
 
   CompletableFuture<TxnResponse> txn(TxnRequest request) {
     return result(
-            new Command.Txn(request), BackendQuota.cost(request), access.checks().txn(request))
+            new Command.Txn(request),
+            BackendQuota.cost(request),
+            access.checks().validateTxn(request))
         .thenApply(
             done -> {
               try {
@@ -89,7 +91,7 @@ final class LocalKvClient {
   /** The revision of the delete, or the present one if there was nothing to delete. */
   CompletableFuture<Long> delete(ByteString key) {
     DeleteRangeRequest request = WaitQueueKeys.delete(key);
-    return result(new Command.DeleteRange(request), 0, access.checks().deleteRange(request))
+    return result(new Command.DeleteRange(request), 0, access.checks().validateDeleteRange(request))
         .thenApply(CommandResult.Success::revision);
   }
 
@@ -140,7 +142,7 @@ final class LocalKvClient {
 
   /** A range of this member's newest state. Thread: a read thread; blocks on disk. */
   RangeResponse here(RangeRequest request) {
-    RequiredPermission right = permissions -> permissions.range(request);
+    RequiredPermission right = permissions -> permissions.checkRange(request);
     ReadHandler.AuthorizedView permitted =
         reads.permitted(right, caller().headers(), caller().attributes());
     ReadView allowed = permitted.view();
@@ -242,7 +244,7 @@ final class LocalKvClient {
           CommandResult.Visitor<CommandResult.Success> {
     @Override
     public CommandResult.Success applied(ProposalResult.Applied applied) {
-      return applied.outcome().on(this);
+      return applied.outcome().accept(this);
     }
 
     @Override
@@ -256,7 +258,7 @@ final class LocalKvClient {
     }
 
     @Override
-    public CommandResult.Success done(CommandResult.Success done) {
+    public CommandResult.Success success(CommandResult.Success done) {
       return done;
     }
 

@@ -51,7 +51,7 @@ record WaiterKeyCleanup(
 
   @Override
   public RetryDecision applied(ProposalResult.Applied applied) {
-    return applied.outcome().on(this);
+    return applied.outcome().accept(this);
   }
 
   @Override
@@ -70,7 +70,7 @@ record WaiterKeyCleanup(
   }
 
   @Override
-  public RetryDecision done(CommandResult.Success done) {
+  public RetryDecision success(CommandResult.Success done) {
     return RetryDecision.ENOUGH;
   }
 

@@ -107,7 +107,7 @@ public final class ConsoleService {
     reads.answer(
         false,
         lanes.scans(),
-        permissions -> permissions.read(first, range.rangeEnd()),
+        permissions -> permissions.checkRead(first, range.rangeEnd()),
         reply,
         view ->
             spliced(
@@ -124,7 +124,7 @@ public final class ConsoleService {
     reads.answer(
         false,
         lanes.scans(),
-        permissions -> permissions.read(request.getKey(), ByteString.EMPTY),
+        permissions -> permissions.checkRead(request.getKey(), ByteString.EMPTY),
         reply,
         view -> spliced(versions(view, request)));
   }

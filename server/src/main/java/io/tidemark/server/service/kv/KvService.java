@@ -77,13 +77,13 @@ public final class KvService {
   }
 
   private void range(RangeRequest request, Responder reply) {
-    if (refused(reply, checks.range(request))) {
+    if (refused(reply, checks.validateRange(request))) {
       return;
     }
     reads.answer(
         !request.getSerializable(),
         lane(request),
-        permissions -> permissions.range(request),
+        permissions -> permissions.checkRange(request),
         reply,
         view -> rangeResponse(view, request));
   }
@@ -98,10 +98,10 @@ public final class KvService {
   }
 
   private void rangeStream(RangeRequest request, Responder reply) {
-    if (refused(reply, checks.range(request))) {
+    if (refused(reply, checks.validateRange(request))) {
       return;
     }
-    String unsupported = checks.streamRefusal(request);
+    String unsupported = checks.unsupportedStreamReason(request);
     if (unsupported != null) {
       reply.fail(Status.UNIMPLEMENTED.withDescription(unsupported));
       return;
@@ -113,19 +113,19 @@ public final class KvService {
   }
 
   private void put(PutRequest request, Responder reply) {
-    if (grows(reply, BackendQuota.cost(request)) && !failed(reply, checks.put(request))) {
+    if (grows(reply, BackendQuota.cost(request)) && !failed(reply, checks.validatePut(request))) {
       writes.propose(new Command.Put(request), reply);
     }
   }
 
   private void deleteRange(DeleteRangeRequest request, Responder reply) {
-    if (!refused(reply, checks.deleteRange(request))) {
+    if (!refused(reply, checks.validateDeleteRange(request))) {
       writes.propose(new Command.DeleteRange(request), reply);
     }
   }
 
   private void txn(TxnRequest request, Responder reply) {
-    if (!grows(reply, BackendQuota.cost(request)) || failed(reply, checks.txn(request))) {
+    if (!grows(reply, BackendQuota.cost(request)) || failed(reply, checks.validateTxn(request))) {
       return;
     }
     if (!checks.isReadOnly(request)) {
@@ -136,7 +136,7 @@ public final class KvService {
     reads.answer(
         !checks.isSerializableRead(request),
         lanes.scans(),
-        permissions -> permissions.txn(request),
+        permissions -> permissions.checkTxn(request),
         reply,
         view -> headers.complete(KvReader.readOnlyTxnResponse(view, request, counters)));
   }
@@ -150,7 +150,7 @@ public final class KvService {
         reply,
         RequiredPermission.ADMIN,
         admission -> {
-          EtcdError wrong = checks.compact(request);
+          EtcdError wrong = checks.validateCompact(request);
           if (wrong != null) {
             reply.fail(wrong);
           } else if (request.getPhysical()) {

@@ -77,7 +77,7 @@ final class RangeStreamCall {
       if (over) {
         return;
       }
-      ReadView pinned = reads.view(permissions -> permissions.range(request), reply);
+      ReadView pinned = reads.view(permissions -> permissions.checkRange(request), reply);
       if (pinned == null) {
         return;
       }

@@ -50,7 +50,7 @@ final class AuthorizingLeaseRenewer {
 
   /** Never completes exceptionally. */
   CompletableFuture<KeepAliveResult> renew(long id) {
-    if (!guard.state().enabled()) {
+    if (!guard.state().isEnabled()) {
       return replica.keepAlive(id);
     }
     CompletableFuture<Optional<EtcdError>> ready =
@@ -79,9 +79,9 @@ final class AuthorizingLeaseRenewer {
   }
 
   private @Nullable EtcdError refusal(long id) {
-    RequiredPermission right = permissions -> permissions.leaseChange(id);
+    RequiredPermission right = permissions -> permissions.checkLeaseWrite(id);
     try (ReadView view = replica.view()) {
-      return guard.admit(credentials, attributes, right, LeaseReader.attached(view)).refusal();
+      return guard.admit(credentials, attributes, right, LeaseReader.keyLookup(view)).refusal();
     }
   }
 

@@ -117,7 +117,7 @@ public final class LeaseService implements AutoCloseable {
           true,
           request.getKeys() ? lanes.scans() : lanes.quick(),
           request.getKeys()
-              ? permissions -> permissions.leaseKeys(request.getID())
+              ? permissions -> permissions.checkLeaseRead(request.getID())
               : RequiredPermission.KNOWN,
           reply,
           view -> left(view, request));
@@ -144,7 +144,7 @@ public final class LeaseService implements AutoCloseable {
 
   private void leases(LeaseLeasesRequest request, Responder reply) {
     if (!refused(reply)) {
-      reads.answer(false, lanes.scans(), PermissionChecker::allLeases, reply, this::leases);
+      reads.answer(false, lanes.scans(), PermissionChecker::checkLeaseList, reply, this::leases);
     }
   }
 

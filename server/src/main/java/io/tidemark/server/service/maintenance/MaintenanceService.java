@@ -171,7 +171,7 @@ public final class MaintenanceService {
     return CompositeMessage.of(
         AlarmResponse.newBuilder()
             .setHeader(headers.message(view.revision()))
-            .addAllAlarms(ActiveAlarms.in(view).of(type))
+            .addAllAlarms(ActiveAlarms.load(view).ofType(type))
             .build()
             .toByteString());
   }

@@ -55,10 +55,10 @@ final class SnapshotCall {
       BackupThrottle pace = new BackupThrottle(System.nanoTime(), replica.revision());
       rests = () -> rest(pace.restAt(System.nanoTime(), replica.revision()));
       SnapshotFileWriter backup = SnapshotFileWriter.measure(view, rests);
-      remaining = backup.bytes();
+      remaining = backup.sizeBytes();
       long startNanos = System.nanoTime();
       LOG.atInfo()
-          .addKeyValue("total-bytes", backup.bytes())
+          .addKeyValue("total-bytes", backup.sizeBytes())
           .addKeyValue("revision", view.revision())
           .addKeyValue("storage-version", storageVersion)
           .log("sending database snapshot to client");
@@ -67,7 +67,7 @@ final class SnapshotCall {
       awaitRoom();
       reply.send(message(UnsafeByteOperations.unsafeWrap(digest)));
       LOG.atInfo()
-          .addKeyValue("total-bytes", backup.bytes())
+          .addKeyValue("total-bytes", backup.sizeBytes())
           .addKeyValue("took", GoDuration.millis(System.nanoTime() - startNanos))
           .log("successfully sent database snapshot to client");
     } catch (CallEndedException ended) {

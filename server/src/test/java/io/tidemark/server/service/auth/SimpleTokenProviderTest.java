@@ -32,7 +32,7 @@ final class SimpleTokenProviderTest {
 
   @Test
   void aTokenStandsForItsUserAtTheRevisionOfTheMoment() {
-    tokens.issued("abc.7", "ann");
+    tokens.onTokenIssued("abc.7", "ann");
     assertEquals(ANN, of("abc.7"));
     assertEquals(INVALID, of("abc.8"));
     assertEquals(INVALID, of("abc"));
@@ -41,7 +41,7 @@ final class SimpleTokenProviderTest {
 
   @Test
   void useKeepsATokenAlive() {
-    tokens.issued("abc.7", "ann");
+    tokens.onTokenIssued("abc.7", "ann");
     for (int i = 0; i < 5; i++) {
       pass(299);
       assertEquals(ANN, of("abc.7"));
@@ -54,20 +54,20 @@ final class SimpleTokenProviderTest {
 
   @Test
   void tokensOfAUserAreDroppedTogether() {
-    tokens.issued("a.1", "ann");
-    tokens.issued("b.2", "ann");
-    tokens.issued("c.3", "bob");
-    tokens.dropped("ann");
+    tokens.onTokenIssued("a.1", "ann");
+    tokens.onTokenIssued("b.2", "ann");
+    tokens.onTokenIssued("c.3", "bob");
+    tokens.onUserTokensInvalidated("ann");
     assertEquals(INVALID, of("a.1"));
     assertEquals(INVALID, of("b.2"));
     assertEquals(AuthenticationResult.of(new AuthInfo("bob", 1)), of("c.3"));
-    tokens.droppedAll();
+    tokens.onAllTokensInvalidated();
     assertEquals(INVALID, of("c.3"));
   }
 
   @Test
   void onlyAnUnknownTokenOfALaterEntryIsAhead() {
-    tokens.issued("a.9", "ann");
+    tokens.onTokenIssued("a.9", "ann");
     assertFalse(tokens.isAhead("a.9"));
     assertTrue(tokens.isAhead("b.9"));
     assertFalse(tokens.isAhead("b.7"));
@@ -81,11 +81,11 @@ final class SimpleTokenProviderTest {
   @Test
   void oldTokensAreSweptWhenNewOnesCome() {
     for (int i = 0; i < 200; i++) {
-      tokens.issued("old." + i, "ann");
+      tokens.onTokenIssued("old." + i, "ann");
     }
     pass(301);
     for (int i = 0; i < 256; i++) {
-      tokens.issued("new." + i, "ann");
+      tokens.onTokenIssued("new." + i, "ann");
     }
     assertEquals(256, tokens.size());
     assertEquals(ANN, of("new.0"));

@@ -17,8 +17,8 @@ import org.jspecify.annotations.Nullable;
  * isn't looked at.
  */
 public final class BboltReader implements AutoCloseable {
-  private static final int DEPTH_MAX = 64;
-  private static final int PAGE_BYTES_MAX = 64 * 1024;
+  private static final int MAX_DEPTH = 64;
+  private static final int MAX_PAGE_BYTES = 64 * 1024;
   private static final int[] PAGE_SIZES = {4096, 8192, 16384, 32768, 65536, 1024, 2048};
 
   private final FileChannel channel;
@@ -26,7 +26,7 @@ public final class BboltReader implements AutoCloseable {
   private final Meta meta;
 
   /** What of a meta page matters. */
-  private record Meta(int pageBytes, long root, long pages, long transaction) {}
+  private record Meta(int pageBytes, long rootPageId, long pages, long txid) {}
 
   /** Sees entries in ascending order of keys. */
   @FunctionalInterface
@@ -72,7 +72,7 @@ public final class BboltReader implements AutoCloseable {
   }
 
   /** Visits the names of the buckets. */
-  public void buckets(Visitor visitor) throws IOException {
+  public void forEachBucket(Visitor visitor) throws IOException {
     ElementVisitor names =
         (key, value, bucket) -> {
           if (!bucket) {
@@ -80,22 +80,22 @@ public final class BboltReader implements AutoCloseable {
           }
           visitor.entry(key, value);
         };
-    new TreeWalker(names).visit(page(meta.root()), 0);
+    new TreeWalker(names).visit(readPage(meta.rootPageId()), 0);
   }
 
   /** Visits a bucket's entries; none if there is no such bucket. */
-  public void entries(String name, Visitor visitor) throws IOException {
-    ByteString wanted = ByteString.copyFromUtf8(name);
-    buckets(
+  public void forEachEntry(String name, Visitor visitor) throws IOException {
+    ByteString bucketName = ByteString.copyFromUtf8(name);
+    forEachBucket(
         (key, value) -> {
-          if (key.equals(wanted)) {
-            entriesOf(value, visitor);
+          if (key.equals(bucketName)) {
+            forEachEntryOf(value, visitor);
           }
         });
   }
 
-  /** Visits the entries of the bucket that {@link #buckets} showed with this value. */
-  public void entriesOf(ByteString bucket, Visitor visitor) throws IOException {
+  /** Visits the entries of the bucket that {@link #forEachBucket} showed with this value. */
+  public void forEachEntryOf(ByteString bucket, Visitor visitor) throws IOException {
     ElementVisitor plain =
         (key, value, nested) -> {
           if (nested) {
@@ -103,16 +103,16 @@ public final class BboltReader implements AutoCloseable {
           }
           visitor.entry(key, value);
         };
-    new TreeWalker(plain).visit(root(bucket), 0);
+    new TreeWalker(plain).visit(readRoot(bucket), 0);
   }
 
   /** The greatest key of a bucket; null if it is empty or isn't there. */
   public @Nullable ByteString lastKey(String name) throws IOException {
-    ByteString wanted = ByteString.copyFromUtf8(name);
+    ByteString bucketName = ByteString.copyFromUtf8(name);
     @Nullable ByteString[] found = new @Nullable ByteString[1];
-    buckets(
+    forEachBucket(
         (key, value) -> {
-          if (key.equals(wanted)) {
+          if (key.equals(bucketName)) {
             found[0] = lastKeyOf(value);
           }
         });
@@ -120,17 +120,17 @@ public final class BboltReader implements AutoCloseable {
   }
 
   private @Nullable ByteString lastKeyOf(ByteString bucket) throws IOException {
-    TreePage node = root(bucket);
-    for (int depth = 0; !node.isLeaf() && node.count() > 0; depth++) {
-      if (depth > DEPTH_MAX) {
+    TreePage treePage = readRoot(bucket);
+    for (int depth = 0; !treePage.isLeaf() && treePage.count() > 0; depth++) {
+      if (depth > MAX_DEPTH) {
         throw new CorruptFileException("a tree is deeper than any real one");
       }
-      node = page(node.child(node.count() - 1));
+      treePage = readPage(treePage.child(treePage.count() - 1));
     }
-    return node.count() == 0 ? null : node.key(node.count() - 1);
+    return treePage.count() == 0 ? null : treePage.key(treePage.count() - 1);
   }
 
-  private TreePage root(ByteString bucket) throws IOException {
+  private TreePage readRoot(ByteString bucket) throws IOException {
     if (bucket.size() < BboltFormat.BUCKET_HEADER_BYTES) {
       throw new CorruptFileException("a bucket's header is cut short");
     }
@@ -140,7 +140,7 @@ public final class BboltReader implements AutoCloseable {
         ? TreePage.of(
             bucket.substring(BboltFormat.BUCKET_HEADER_BYTES).toByteArray(),
             "a bucket's inline page")
-        : page(page);
+        : readPage(page);
   }
 
   /** One way through a tree. */
@@ -152,23 +152,23 @@ public final class BboltReader implements AutoCloseable {
       this.visitor = visitor;
     }
 
-    void visit(TreePage node, int depth) throws IOException {
-      if (depth > DEPTH_MAX) {
+    void visit(TreePage treePage, int depth) throws IOException {
+      if (depth > MAX_DEPTH) {
         throw new CorruptFileException("a tree is deeper than any real one");
       }
-      for (int i = 0; i < node.count(); i++) {
-        ByteString key = node.key(i);
-        if (node.isLeaf()) {
-          ascending(key);
-          visitor.element(key, node.value(i), node.isBucket(i));
+      for (int i = 0; i < treePage.count(); i++) {
+        ByteString key = treePage.key(i);
+        if (treePage.isLeaf()) {
+          checkAscending(key);
+          visitor.element(key, treePage.value(i), treePage.isBucket(i));
         } else {
-          visit(page(node.child(i)), depth + 1);
+          visit(readPage(treePage.child(i)), depth + 1);
         }
       }
     }
 
     /** Also ends a walk in circles. */
-    private void ascending(ByteString key) throws CorruptFileException {
+    private void checkAscending(ByteString key) throws CorruptFileException {
       ByteString before = last;
       if (before != null
           && ByteString.unsignedLexicographicalComparator().compare(before, key) >= 0) {
@@ -178,7 +178,7 @@ public final class BboltReader implements AutoCloseable {
     }
   }
 
-  private TreePage page(long id) throws IOException {
+  private TreePage readPage(long id) throws IOException {
     String name = "page " + Long.toUnsignedString(id);
     if (id < 2 || id >= meta.pages()) {
       throw new CorruptFileException(name + " is outside of the file");
@@ -197,13 +197,13 @@ public final class BboltReader implements AutoCloseable {
 
   /** Of two metas one may be half written; the other one counts then. */
   private Meta newestMeta() throws IOException {
-    Meta first = metaAt(0);
+    Meta first = readMeta(0);
     Meta second = null;
     if (first != null) {
-      second = metaAt(first.pageBytes());
+      second = readMeta(first.pageBytes());
     } else {
       for (int size : PAGE_SIZES) {
-        second = second == null ? metaAt(size) : second;
+        second = second == null ? readMeta(size) : second;
       }
     }
     if (first == null && second == null) {
@@ -212,10 +212,10 @@ public final class BboltReader implements AutoCloseable {
     if (first == null || second == null) {
       return second == null ? Objects.requireNonNull(first) : second;
     }
-    return first.transaction() >= second.transaction() ? first : second;
+    return first.txid() >= second.txid() ? first : second;
   }
 
-  private @Nullable Meta metaAt(long offset) throws IOException {
+  private @Nullable Meta readMeta(long offset) throws IOException {
     int length = BboltFormat.PAGE_HEADER_BYTES + BboltFormat.META_BYTES + Long.BYTES;
     if (offset + length > bytes) {
       return null;
@@ -223,15 +223,15 @@ public final class BboltReader implements AutoCloseable {
     byte[] page = read(offset, length);
     int at = BboltFormat.PAGE_HEADER_BYTES;
     int pageBytes = BboltFormat.getInt(page, at + 8);
-    boolean good =
+    boolean valid =
         BboltFormat.getInt(page, at) == BboltFormat.MAGIC
             && BboltFormat.getInt(page, at + 4) == BboltFormat.VERSION
             && BboltFormat.getLong(page, at + BboltFormat.META_BYTES)
                 == BboltFormat.checksum(page, at, BboltFormat.META_BYTES)
             && pageBytes >= 512
-            && pageBytes <= PAGE_BYTES_MAX
+            && pageBytes <= MAX_PAGE_BYTES
             && Integer.bitCount(pageBytes) == 1;
-    return good
+    return valid
         ? new Meta(
             pageBytes,
             BboltFormat.getLong(page, at + 16),
@@ -242,9 +242,9 @@ public final class BboltReader implements AutoCloseable {
 
   private byte[] read(long offset, int length) throws IOException {
     byte[] out = new byte[length];
-    ByteBuffer into = ByteBuffer.wrap(out);
-    while (into.hasRemaining()) {
-      if (channel.read(into, offset + into.position()) < 0) {
+    ByteBuffer buffer = ByteBuffer.wrap(out);
+    while (buffer.hasRemaining()) {
+      if (channel.read(buffer, offset + buffer.position()) < 0) {
         throw new CorruptFileException("the file is cut short");
       }
     }

@@ -39,7 +39,7 @@ public final class BboltWriter {
    */
   public record Layout(long root, long pages) {
     /** Size of the file. */
-    public long bytes() {
+    public long sizeBytes() {
       return pages * BboltFormat.PAGE_BYTES;
     }
   }
@@ -47,10 +47,10 @@ public final class BboltWriter {
   /**
    * Goes through the content without keeping it.
    *
-   * @param passing sees pages of the right sizes; throws to give up
+   * @param sink sees pages of the right sizes; throws to give up
    */
-  public static Layout measure(Source source, PageSink passing) throws IOException {
-    return run(source, new Layout(0, 0), passing);
+  public static Layout measure(Source source, PageSink sink) throws IOException {
+    return run(source, new Layout(0, 0), sink);
   }
 
   /**
@@ -69,15 +69,15 @@ public final class BboltWriter {
     PageWriter pages = new PageWriter(sink);
     BboltWriter writer = new BboltWriter(pages);
     for (int i = 0; i < META_PAGES; i++) {
-      writer.meta(i, layout);
+      writer.writeMeta(i, layout);
     }
-    writer.emptyFreelist();
+    writer.writeEmptyFreelist();
     source.writeTo(writer);
     if (writer.bucket != null) {
       throw new IllegalStateException("a bucket is still open");
     }
     long root = writer.root.finishPages();
-    return new Layout(root, pages.next());
+    return new Layout(root, pages.nextPageId());
   }
 
   /** Begins the next bucket. */
@@ -90,17 +90,17 @@ public final class BboltWriter {
 
   /** Adds an entry to the bucket that was begun; keys ascend. */
   public void put(ByteString key, ByteString value) throws IOException {
-    open().add(0, key, value);
+    currentBucket().add(0, key, value);
   }
 
   /** Ends the bucket. */
   public void endBucket(String name) throws IOException {
-    ByteString element = open().finish();
+    ByteString element = currentBucket().finish();
     bucket = null;
     root.add(BboltFormat.BUCKET_ELEMENT, ByteString.copyFromUtf8(name), element);
   }
 
-  private TreeWriter open() {
+  private TreeWriter currentBucket() {
     TreeWriter current = bucket;
     if (current == null) {
       throw new IllegalStateException("no bucket is open");
@@ -109,8 +109,8 @@ public final class BboltWriter {
   }
 
   /** Both metas are good; the one with the higher transaction counts. */
-  private void meta(int number, Layout layout) throws IOException {
-    byte[] page = pages.blank(BboltFormat.PAGE_BYTES);
+  private void writeMeta(int number, Layout layout) throws IOException {
+    byte[] page = pages.zeroedBuffer(BboltFormat.PAGE_BYTES);
     int at = BboltFormat.PAGE_HEADER_BYTES;
     BboltFormat.putHeader(page, number, BboltFormat.META_PAGE, 0, 0);
     BboltFormat.putInt(page, at, BboltFormat.MAGIC);
@@ -125,8 +125,8 @@ public final class BboltWriter {
     pages.write(page, BboltFormat.PAGE_BYTES);
   }
 
-  private void emptyFreelist() throws IOException {
-    byte[] page = pages.blank(BboltFormat.PAGE_BYTES);
+  private void writeEmptyFreelist() throws IOException {
+    byte[] page = pages.zeroedBuffer(BboltFormat.PAGE_BYTES);
     BboltFormat.putHeader(page, FREELIST_PAGE, BboltFormat.FREELIST_PAGE, 0, 0);
     pages.write(page, BboltFormat.PAGE_BYTES);
   }

@@ -47,7 +47,7 @@ final class TreePage {
   }
 
   ByteString key(int index) throws CorruptFileException {
-    int at = element(index);
+    int at = elementOffset(index);
     return leaf
         ? slice(at, BboltFormat.getInt(bytes, at + 4), 0, BboltFormat.getInt(bytes, at + 8))
         : slice(at, BboltFormat.getInt(bytes, at), 0, BboltFormat.getInt(bytes, at + 4));
@@ -55,7 +55,7 @@ final class TreePage {
 
   /** For a leaf. */
   ByteString value(int index) throws CorruptFileException {
-    int at = element(index);
+    int at = elementOffset(index);
     return slice(
         at,
         BboltFormat.getInt(bytes, at + 4),
@@ -65,15 +65,15 @@ final class TreePage {
 
   /** For a leaf. */
   boolean isBucket(int index) {
-    return (BboltFormat.getInt(bytes, element(index)) & BboltFormat.BUCKET_ELEMENT) != 0;
+    return (BboltFormat.getInt(bytes, elementOffset(index)) & BboltFormat.BUCKET_ELEMENT) != 0;
   }
 
   /** For a branch. */
   long child(int index) {
-    return BboltFormat.getLong(bytes, element(index) + 8);
+    return BboltFormat.getLong(bytes, elementOffset(index) + 8);
   }
 
-  private static int element(int index) {
+  private static int elementOffset(int index) {
     return BboltFormat.PAGE_HEADER_BYTES + index * BboltFormat.ELEMENT_BYTES;
   }
 

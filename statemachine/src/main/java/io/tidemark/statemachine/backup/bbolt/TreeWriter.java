@@ -12,7 +12,7 @@ import java.util.List;
  */
 final class TreeWriter {
   /** Buckets up to this size lie inside their parent's element. */
-  private static final int INLINE_BYTES = BboltFormat.PAGE_BYTES / 4;
+  private static final int MAX_INLINE_BYTES = BboltFormat.PAGE_BYTES / 4;
 
   private record Leaf(int flags, ByteString key, ByteString value) {}
 
@@ -28,17 +28,17 @@ final class TreeWriter {
   private final List<Leaf> leaf = new ArrayList<>();
   private final List<Branch> branches = new ArrayList<>();
   private int leafBytes = BboltFormat.PAGE_HEADER_BYTES;
-  private ByteString last = ByteString.EMPTY;
+  private ByteString lastKey = ByteString.EMPTY;
 
   TreeWriter(PageWriter pages) {
     this.pages = pages;
   }
 
   void add(int flags, ByteString key, ByteString value) throws IOException {
-    if (ByteString.unsignedLexicographicalComparator().compare(last, key) >= 0) {
+    if (ByteString.unsignedLexicographicalComparator().compare(lastKey, key) >= 0) {
       throw new IllegalArgumentException("keys don't ascend");
     }
-    last = key;
+    lastKey = key;
     int bytes = Math.addExact(BboltFormat.ELEMENT_BYTES + key.size(), value.size());
     if (!leaf.isEmpty() && (long) leafBytes + bytes > BboltFormat.PAGE_BYTES) {
       flushLeaf();
@@ -49,7 +49,7 @@ final class TreeWriter {
 
   /** Ends the tree and returns the value of the bucket's element in its parent. */
   ByteString finish() throws IOException {
-    if (branches.isEmpty() && leafBytes <= INLINE_BYTES) {
+    if (branches.isEmpty() && leafBytes <= MAX_INLINE_BYTES) {
       byte[] element = new byte[BboltFormat.BUCKET_HEADER_BYTES + leafBytes];
       byte[] page = new byte[leafBytes];
       fillLeaf(page, 0, 0);
@@ -75,8 +75,8 @@ final class TreeWriter {
 
   private void flushLeaf() throws IOException {
     ByteString first = leaf.isEmpty() ? ByteString.EMPTY : leaf.get(0).key();
-    byte[] page = pages.blank(leafBytes);
-    fillLeaf(page, pages.next(), PageWriter.pages(leafBytes) - 1);
+    byte[] page = pages.zeroedBuffer(leafBytes);
+    fillLeaf(page, pages.nextPageId(), PageWriter.pageCount(leafBytes) - 1);
     Child child = new Child(first, pages.write(page, leafBytes));
     leaf.clear();
     leafBytes = BboltFormat.PAGE_HEADER_BYTES;
@@ -116,13 +116,13 @@ final class TreeWriter {
 
   private void flushBranch(int level) throws IOException {
     Branch branch = branches.get(level);
-    byte[] page = pages.blank(branch.bytes);
+    byte[] page = pages.zeroedBuffer(branch.bytes);
     BboltFormat.putHeader(
         page,
-        pages.next(),
+        pages.nextPageId(),
         BboltFormat.BRANCH_PAGE,
         branch.children.size(),
-        PageWriter.pages(branch.bytes) - 1);
+        PageWriter.pageCount(branch.bytes) - 1);
     int element = BboltFormat.PAGE_HEADER_BYTES;
     int content = element + branch.children.size() * BboltFormat.ELEMENT_BYTES;
     for (Child child : branch.children) {

@@ -72,7 +72,7 @@ class BboltFormatTest {
   }
 
   @Test
-  void largeValuesRunOverSeveralPages() throws IOException {
+  void largeValuesUseOverflowPages() throws IOException {
     Map<String, String> entries = new LinkedHashMap<>();
     entries.put("a", "x");
     entries.put("b", "y".repeat(9_000));
@@ -119,7 +119,7 @@ class BboltFormatTest {
   }
 
   @Test
-  void contentThatChangedBetweenThePassesIsNoticed() throws IOException {
+  void detectsContentChangeBetweenPasses() throws IOException {
     int[] pass = {0};
     BboltWriter.Source source =
         out -> {
@@ -161,7 +161,7 @@ class BboltFormatTest {
     ByteArrayOutputStream file = new ByteArrayOutputStream();
     BboltWriter.Layout layout = BboltWriter.measure(source, (bytes, length) -> {});
     BboltWriter.write(source, layout, (bytes, length) -> file.write(bytes, 0, length));
-    assertEquals(layout.bytes(), file.size());
+    assertEquals(layout.sizeBytes(), file.size());
     return file.toByteArray();
   }
 
@@ -169,7 +169,7 @@ class BboltFormatTest {
     Path path = Files.write(directory.resolve("file"), file);
     Map<String, String> found = new LinkedHashMap<>();
     try (BboltReader open = BboltReader.open(path, file.length)) {
-      open.entries(bucket, (key, value) -> found.put(utf8(key), utf8(value)));
+      open.forEachEntry(bucket, (key, value) -> found.put(utf8(key), utf8(value)));
     }
     return found;
   }
