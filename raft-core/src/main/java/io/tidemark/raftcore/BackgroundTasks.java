@@ -26,33 +26,34 @@ import java.util.function.Consumer;
  * with the others, giving learners their vote. Any thread.
  */
 final class BackgroundTasks implements AutoCloseable {
-  private static final long PROMOTION_MILLIS = 1_000;
-  private static final long ASK_NANOS = TimeUnit.SECONDS.toNanos(1);
+  private static final long PROMOTION_CHECK_MILLIS = 1_000;
+  private static final long RPC_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   private final MemberCore core;
-  private final BackgroundHasher digests;
-  private final HashCheckContext ways = new MemberHashCheckContext();
+  private final BackgroundHasher hasher;
+  private final HashCheckContext hashCheckContext = new MemberHashCheckContext();
 
-  BackgroundTasks(MemberCore core, Consumer<RuntimeException> faults) {
+  BackgroundTasks(MemberCore core, Consumer<RuntimeException> errorHandler) {
     this.core = core;
-    this.digests = new BackgroundHasher(core.replica::view, core.threads.digest, faults);
+    this.hasher = new BackgroundHasher(core.replica::view, core.executors.hash, errorHandler);
   }
 
   void start() {
-    CorruptionChecker comparison =
-        new CorruptionChecker(core.settings.name(), core.settings.upkeep(), ways, System::nanoTime);
-    core.threads.every(CorruptionChecker.TICK.toMillis(), comparison::tick);
-    CompactionSchedule.of(core.settings.upkeep(), System.nanoTime(), core.replica.revision())
-        .ifPresent(this::compactBy);
-    if (core.settings.upkeep().promoteLearners()) {
-      LearnerAutoPromoter promotion =
+    CorruptionChecker checker =
+        new CorruptionChecker(
+            core.config.name(), core.config.backgroundTasks(), hashCheckContext, System::nanoTime);
+    core.executors.schedulePeriodic(CorruptionChecker.TICK.toMillis(), checker::tick);
+    CompactionSchedule.of(core.config.backgroundTasks(), System.nanoTime(), core.replica.revision())
+        .ifPresent(this::startAutoCompactor);
+    if (core.config.backgroundTasks().autoPromoteLearners()) {
+      LearnerAutoPromoter promoter =
           new LearnerAutoPromoter(
-              core.settings.memberId(),
+              core.config.memberId(),
               core.node.group(),
-              core.membership::table,
+              core.membership::members,
               this::propose,
-              core.threads.timer);
-      core.threads.every(PROMOTION_MILLIS, promotion::tick);
+              core.executors.timer);
+      core.executors.schedulePeriodic(PROMOTION_CHECK_MILLIS, promoter::tick);
     }
   }
 
@@ -62,67 +63,68 @@ final class BackgroundTasks implements AutoCloseable {
         .thenApply(result -> result instanceof ProposalResult.Applied);
   }
 
-  private void compactBy(CompactionSchedule schedule) {
+  private void startAutoCompactor(CompactionSchedule schedule) {
     AutoCompactor compactor =
         new AutoCompactor(
-            core.settings.name(),
+            core.config.name(),
             schedule,
             new AutoCompactor.Dependencies(
                 System::nanoTime,
                 core.replica::revision,
-                core.node::leads,
+                core.node::isLeader,
                 core.proposer::propose,
-                core.threads.timer));
-    core.threads.every(schedule.pause().toMillis(), compactor::tick);
+                core.executors.timer));
+    core.executors.schedulePeriodic(schedule.pollInterval().toMillis(), compactor::tick);
   }
 
-  CompletableFuture<PeerHashKvResponse> digest(PeerHashKvRequest question) {
-    return CompletableFuture.supplyAsync(() -> digests.ask(question), core.threads.complete);
-  }
-
-  CompletableFuture<List<Long>> differing() {
+  CompletableFuture<PeerHashKvResponse> hashKv(PeerHashKvRequest request) {
     return CompletableFuture.supplyAsync(
-            () -> CorruptionChecker.differing(ways), core.threads.timer)
-        .thenCompose(differing -> differing);
+        () -> hasher.getOrStart(request), core.executors.completion);
+  }
+
+  CompletableFuture<List<Long>> findHashMismatches() {
+    return CompletableFuture.supplyAsync(
+            () -> CorruptionChecker.findMismatches(hashCheckContext), core.executors.timer)
+        .thenCompose(mismatches -> mismatches);
   }
 
   @Override
   public void close() {
-    digests.close();
+    hasher.close();
   }
 
   private final class MemberHashCheckContext implements HashCheckContext {
     @Override
-    public long self() {
-      return core.settings.memberId();
+    public long localMemberId() {
+      return core.config.memberId();
     }
 
     @Override
-    public List<Long> members() {
-      return core.membership.started();
+    public List<Long> memberIds() {
+      return core.membership.startedMemberIds();
     }
 
     @Override
-    public boolean leads() {
-      return core.node.leads();
+    public boolean isLeader() {
+      return core.node.isLeader();
     }
 
     @Override
-    public PeerHashKvRequest now() {
+    public PeerHashKvRequest currentRequest() {
       try (ReadView view = core.replica.view()) {
         return new PeerHashKvRequest(view.revision(), view.compactRevision());
       }
     }
 
     @Override
-    public CompletableFuture<PeerHashKvResponse> ask(long member, PeerHashKvRequest question) {
-      return member == self()
-          ? digest(question)
-          : core.channels.digest(RatisNode.peerId(member), question, ASK_NANOS);
+    public CompletableFuture<PeerHashKvResponse> fetchHash(long member, PeerHashKvRequest request) {
+      return member == localMemberId()
+          ? hashKv(request)
+          : core.peerClient.hashKv(RatisNode.peerId(member), request, RPC_TIMEOUT_NANOS);
     }
 
     @Override
-    public void alarm(long member) {
+    public void raiseCorruptAlarm(long member) {
       AlarmMember alarm =
           AlarmMember.newBuilder().setMemberID(member).setAlarm(AlarmType.CORRUPT).build();
       if (!core.replica.alarms().all().contains(alarm)) {
@@ -131,13 +133,13 @@ final class BackgroundTasks implements AutoCloseable {
     }
 
     @Override
-    public void later(Runnable task) {
-      core.threads.later(task);
+    public void retryLater(Runnable task) {
+      core.executors.retryLater(task);
     }
 
     @Override
-    public Executor thread() {
-      return core.threads.timer;
+    public Executor executor() {
+      return core.executors.timer;
     }
   }
 }

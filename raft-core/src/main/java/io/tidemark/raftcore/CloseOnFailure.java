@@ -7,19 +7,19 @@ import java.util.ArrayDeque;
  * fails. One thread.
  */
 final class CloseOnFailure {
-  private final ArrayDeque<AutoCloseable> parts = new ArrayDeque<>();
+  private final ArrayDeque<AutoCloseable> resources = new ArrayDeque<>();
 
   /** Remembers a part that has just been opened. */
-  <T extends AutoCloseable> T opened(T part) {
-    parts.push(part);
-    return part;
+  <T extends AutoCloseable> T register(T resource) {
+    resources.push(resource);
+    return resource;
   }
 
   /** Closes everything, last one first; what fails on the way is told with the cause. */
-  void closeAfter(Throwable cause) {
-    while (!parts.isEmpty()) {
+  void closeAll(Throwable cause) {
+    while (!resources.isEmpty()) {
       try {
-        parts.pop().close();
+        resources.pop().close();
       } catch (Exception e) {
         cause.addSuppressed(e);
       }

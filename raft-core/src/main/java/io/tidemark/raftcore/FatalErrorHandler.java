@@ -12,17 +12,17 @@ public interface FatalErrorHandler {
    * Reports the fault.
    *
    * @param member the member's name
-   * @param what what was being done, for a log line
+   * @param operation what was being done, for a log line
    * @param cause why it failed
    */
-  void onFault(String member, String what, Throwable cause);
+  void onFatalError(String member, String operation, Throwable cause);
 
   /**
    * The member was removed from its cluster and has stopped serving. That is no fault of its own;
    * whoever doesn't tell it apart hears of a fault.
    */
   default void onRemoved(String member) {
-    onFault(
+    onFatalError(
         member,
         "membership",
         new IllegalStateException("the member has been permanently removed from the cluster"));

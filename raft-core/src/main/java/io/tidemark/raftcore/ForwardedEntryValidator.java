@@ -23,14 +23,14 @@ final class ForwardedEntryValidator {
    * @throws EntryFormatException if it is too large or malformed, or if no follower would send it
    */
   static void validate(byte[] bytes) {
-    if (bytes.length > RaftLimits.ENTRY_BYTES_MAX) {
-      throw new EntryFormatException("entry exceeds " + RaftLimits.ENTRY_BYTES_MAX + " bytes");
+    if (bytes.length > RaftLimits.MAX_ENTRY_BYTES) {
+      throw new EntryFormatException("entry exceeds " + RaftLimits.MAX_ENTRY_BYTES + " bytes");
     }
-    CommandBatch entry = EntryCodec.decode(UnsafeByteOperations.unsafeWrap(bytes));
-    if (entry.id().sequence() < 0) {
+    CommandBatch commandBatch = EntryCodec.decode(UnsafeByteOperations.unsafeWrap(bytes));
+    if (commandBatch.id().sequence() < 0) {
       throw new EntryFormatException("negative sequence numbers are reserved for the leader");
     }
-    entry.commands().forEach(ForwardedEntryValidator::validate);
+    commandBatch.commands().forEach(ForwardedEntryValidator::validate);
   }
 
   private static void validate(Command command) {

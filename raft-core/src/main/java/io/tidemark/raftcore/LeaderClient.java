@@ -17,23 +17,24 @@ import org.jspecify.annotations.Nullable;
 /** The way to the leader: this member's own Ratis when it leads, else the peer port of who does. */
 final class LeaderClient implements ProposalTransport, ReadIndexSource, RenewalTransport {
   /** A renewal needs a majority; who gets no answer for so long asks again. */
-  private static final long RENEW_NANOS = TimeUnit.SECONDS.toNanos(2);
+  private static final long RENEW_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(2);
 
   private final RatisNode node;
-  private final PeerClient channels;
-  private final Lessor keeper;
-  private final long askNanos;
+  private final PeerClient peerClient;
+  private final Lessor lessor;
+  private final long readIndexTimeoutNanos;
 
   /**
    * The way from a node.
    *
-   * @param asking how long a question for an index may stay open: nobody waits longer for it
+   * @param readIndexTimeout how long a question for an index may stay open: nobody waits longer for
+   *     it
    */
-  LeaderClient(RatisNode node, PeerClient channels, Lessor keeper, Duration asking) {
+  LeaderClient(RatisNode node, PeerClient peerClient, Lessor lessor, Duration readIndexTimeout) {
     this.node = node;
-    this.channels = channels;
-    this.keeper = keeper;
-    this.askNanos = asking.toNanos();
+    this.peerClient = peerClient;
+    this.lessor = lessor;
+    this.readIndexTimeoutNanos = readIndexTimeout.toNanos();
   }
 
   @Override
@@ -45,18 +46,18 @@ final class LeaderClient implements ProposalTransport, ReadIndexSource, RenewalT
   public CompletableFuture<SubmitResult> send(String leader, ByteString entry, long timeoutNanos) {
     return leader.equals(node.id())
         ? node.submit(entry)
-        : channels.forward(leader, entry.toByteArray(), timeoutNanos);
+        : peerClient.forward(leader, entry.toByteArray(), timeoutNanos);
   }
 
   @Override
-  public CompletableFuture<Long> ask() {
+  public CompletableFuture<Long> readIndex() {
     String leader = node.leader();
     if (leader == null) {
       return CompletableFuture.failedFuture(new NotLeaderException());
     }
     return leader.equals(node.id())
-        ? node.rounds().request()
-        : channels.readIndex(leader, askNanos);
+        ? node.readIndexCoordinator().readIndex()
+        : peerClient.readIndex(leader, readIndexTimeoutNanos);
   }
 
   @Override
@@ -66,7 +67,7 @@ final class LeaderClient implements ProposalTransport, ReadIndexSource, RenewalT
       return CompletableFuture.failedFuture(new NotLeaderException());
     }
     return leader.equals(node.id())
-        ? keeper.renew(ids)
-        : channels.keepAlive(leader, ids, RENEW_NANOS);
+        ? lessor.renew(ids)
+        : peerClient.keepAlive(leader, ids, RENEW_TIMEOUT_NANOS);
   }
 }

@@ -56,328 +56,342 @@ import org.slf4j.LoggerFactory;
  * The parts of a running member and the calls between them.
  *
  * <p>Built whole before Ratis starts, so that Ratis's threads see every field. The order of what
- * happens to an applied entry stands in {@link #applied}.
+ * happens to an applied entry stands in {@link #onApplied}.
  */
 final class MemberCore implements ApplyListener, RaftEventListener {
   private static final Logger LOG = LoggerFactory.getLogger(MemberCore.class);
 
   /** A member that still has much to catch up with by then needs a store in good order. */
-  private static final Duration SETTLES_AFTER = Duration.ofSeconds(15);
+  private static final Duration DEFERRED_WORK_DELAY = Duration.ofSeconds(15);
 
-  final RaftMemberConfig settings;
-  final MemberExecutors threads;
+  final RaftMemberConfig config;
+  final MemberExecutors executors;
   final LocalReplica replica;
-  final WatchableStore watch;
+  final WatchableStore watchableStore;
   final AppliedIndexTracker appliedIndex;
   final RatisNode node;
-  final PeerClient channels;
+  final PeerClient peerClient;
   final Proposer proposer;
-  final ReadIndexBatcher barriers;
+  final ReadIndexBatcher readIndexBatcher;
   final MembershipManager membership;
-  final BackgroundTasks upkeep;
+  final BackgroundTasks backgroundTasks;
   final LeaseClock leaseClock;
-  final Lessor leaseKeeper;
-  final KeepAliveBatcher keepAlives;
-  final LeaseMetrics leaseCounters;
+  final Lessor lessor;
+  final KeepAliveBatcher keepAliveBatcher;
+  final LeaseMetrics leaseMetrics;
   final WriteMetrics writeMetrics;
-  final PeerMetrics traffic = new PeerMetrics();
-  final ElectionLogger elections;
-  final StatusReporter figures = new StatusReporter(this);
+  final PeerMetrics peerMetrics = new PeerMetrics();
+  final ElectionLogger electionLogger;
+  final StatusReporter statusReporter = new StatusReporter(this);
 
   private final PeerTransport transport;
   private final ReverseStreamDialer reverseDialer;
-  private final FatalErrorHandler faults;
+  private final FatalErrorHandler errorHandler;
   private final SnapshotStorage snapshots = new SnapshotStorage();
-  private final Snapshotter checkpoints;
-  private final LeaderContactMonitor silence;
-  private final CompactionMetrics compactions;
-  final ApplyLatencyRecorder applyTimes;
-  private final AtomicBoolean closed = new AtomicBoolean();
-  private final AtomicBoolean ended = new AtomicBoolean();
-  private final AtomicBoolean settled = new AtomicBoolean();
+  private final Snapshotter snapshotter;
+  private final LeaderContactMonitor leaderContact;
+  private final CompactionMetrics compactionMetrics;
+  final ApplyLatencyRecorder applyLatency;
+  private final AtomicBoolean groupClosed = new AtomicBoolean();
+  private final AtomicBoolean terminated = new AtomicBoolean();
+  private final AtomicBoolean deferredWorkStarted = new AtomicBoolean();
 
   /** Builds a member; nothing stays open when that fails. {@link #start} follows. */
   static MemberCore open(
-      RaftMemberConfig settings,
-      MemberEnvironment surroundings,
-      FatalErrorHandler faults,
+      RaftMemberConfig config,
+      MemberEnvironment environment,
+      FatalErrorHandler errorHandler,
       MetricRegistry registry)
       throws IOException {
-    CloseOnFailure parts = new CloseOnFailure();
+    CloseOnFailure resources = new CloseOnFailure();
     try {
-      return new MemberCore(settings, surroundings, faults, registry, parts);
+      return new MemberCore(config, environment, errorHandler, registry, resources);
     } catch (IOException | RuntimeException | Error e) {
-      parts.closeAfter(e);
+      resources.closeAll(e);
       throw e;
     }
   }
 
   private MemberCore(
-      RaftMemberConfig settings,
-      MemberEnvironment surroundings,
-      FatalErrorHandler faults,
+      RaftMemberConfig config,
+      MemberEnvironment environment,
+      FatalErrorHandler errorHandler,
       MetricRegistry registry,
-      CloseOnFailure parts)
+      CloseOnFailure resources)
       throws IOException {
-    this.settings = settings;
-    this.faults = faults;
-    this.elections = new ElectionLogger(RatisNode.peerId(settings.memberId()));
-    this.compactions = new CompactionMetrics(registry);
+    this.config = config;
+    this.errorHandler = errorHandler;
+    this.electionLogger = new ElectionLogger(RatisNode.peerId(config.memberId()));
+    this.compactionMetrics = new CompactionMetrics(registry);
     SnapshotMetrics metrics = new SnapshotMetrics(registry);
-    Path member = settings.dataDirectory().resolve("member");
+    Path member = config.dataDirectory().resolve("member");
     Path raft = member.resolve("raft");
-    Path building = member.resolve("checkpoint");
+    Path stagingDir = member.resolve("checkpoint");
     // Both before anything else is touched: what is made here stays usable under other flags.
-    StorageOpener.probePeerPort(settings);
+    StorageOpener.probePeerPort(config);
     Files.createDirectories(raft);
-    MemberIdentityFile.claim(member, settings);
-    WalDirectory.attach(settings);
-    Path received = raft.resolve(RatisNode.group(settings.clusterId()).toString()).resolve("sm");
-    this.transport = parts.opened(new PeerTransport(settings));
-    this.threads =
-        parts.opened(
-            new MemberExecutors(settings.name(), e -> fault("working in the background", e)));
+    MemberIdentityFile.verifyOrCreate(member, config);
+    WalDirectory.attach(config);
+    Path snapshotDir = raft.resolve(RatisNode.group(config.clusterId()).toString()).resolve("sm");
+    this.transport = resources.register(new PeerTransport(config));
+    this.executors =
+        resources.register(
+            new MemberExecutors(config.name(), e -> onFatalError("working in the background", e)));
     this.replica =
-        parts.opened(
-            StorageOpener.store(
+        resources.register(
+            StorageOpener.openReplica(
                 member.resolve("kv"),
                 new StoreDirectory(
-                    member.resolve("kv"), received, settings.mvccLimits(), settings.name()),
-                settings.genesis(),
+                    member.resolve("kv"), snapshotDir, config.mvccLimits(), config.name()),
+                config.initialCluster(),
                 metrics));
-    this.watch =
-        parts.opened(
+    this.watchableStore =
+        resources.register(
             new WatchableStore(
-                settings.name(),
+                config.name(),
                 replica,
-                settings.watchLimits(),
-                e -> fault("serving watchers", e)));
-    replica.authority().setChangeListener(watch::permissionsChanged);
-    this.appliedIndex = new AppliedIndexTracker(replica.applied().index(), threads.complete);
-    UUID group = RatisNode.group(settings.clusterId());
-    String self = RatisNode.peerId(settings.memberId());
+                config.watchLimits(),
+                e -> onFatalError("serving watchers", e)));
+    replica.authStore().setChangeListener(watchableStore::permissionsChanged);
+    this.appliedIndex = new AppliedIndexTracker(replica.applied().index(), executors.completion);
+    UUID group = RatisNode.group(config.clusterId());
+    String self = RatisNode.peerId(config.memberId());
     PeerRpcHandler peerHandler = new PeerRpcHandler(this);
-    ReverseStreamRegistry reverse =
-        new ReverseStreamRegistry(group, self, settings.electionTimeout());
+    ReverseStreamRegistry reverseStreams =
+        new ReverseStreamRegistry(group, self, config.electionTimeout());
     this.node =
         new RatisNode(
-            settings,
-            surroundings.routes(),
+            config,
+            environment.addressMapper(),
             raft,
-            building,
+            stagingDir,
             replica,
             snapshots,
-            AppliedEntryDumper.before(this, settings.name()),
+            AppliedEntryDumper.wrapIfEnabled(this, config.name()),
             this,
             peerHandler,
-            reverse,
+            reverseStreams,
             transport,
-            traffic);
-    parts.opened(node::close);
-    metrics.watchLog(node.log());
-    metrics.watchStore(replica::memoryBytes);
-    this.channels = new PeerClient(group, node::openChannel, reverse, traffic);
-    this.reverseDialer = new ReverseStreamDialer(group, self, channels, peerHandler);
-    this.checkpoints =
+            peerMetrics);
+    resources.register(node::close);
+    metrics.registerLogGauges(node.log());
+    metrics.registerStoreGauges(replica::memoryBytes);
+    this.peerClient = new PeerClient(group, node::openChannel, reverseStreams, peerMetrics);
+    this.reverseDialer = new ReverseStreamDialer(group, self, peerClient, peerHandler);
+    this.snapshotter =
         new Snapshotter(
             replica,
             snapshots,
-            building,
-            settings.limits(),
-            threads.background,
+            stagingDir,
+            config.limits(),
+            executors.background,
             node::purge,
             metrics);
-    BatchId run = new BatchId(settings.memberId(), IncarnationFile.begin(member), 0);
-    this.leaseClock = new LeaseClock(surroundings.leaseNanos(), replica.leases().clock());
-    this.leaseCounters = new LeaseMetrics(registry);
-    this.leaseKeeper =
+    BatchId incarnationId = new BatchId(config.memberId(), IncarnationFile.increment(member), 0);
+    this.leaseClock = new LeaseClock(environment.leaseNanoClock(), replica.leases().clock());
+    this.leaseMetrics = new LeaseMetrics(registry);
+    this.lessor =
         new Lessor(
             node,
             replica,
             leaseClock,
-            settings.electionTimeout(),
-            run,
-            threads.leaseThread(),
-            leaseCounters);
-    LeaderClient line = new LeaderClient(node, channels, leaseKeeper, settings.requestTimeout());
-    this.keepAlives =
+            config.electionTimeout(),
+            incarnationId,
+            executors.leaseExecutor(),
+            leaseMetrics);
+    LeaderClient leaderClient = new LeaderClient(node, peerClient, lessor, config.requestTimeout());
+    this.keepAliveBatcher =
         new KeepAliveBatcher(
-            line, () -> node.leader() != null, settings.requestTimeout(), threads.complete);
-    this.silence =
-        new LeaderContactMonitor(settings.name(), settings.electionTimeout().multipliedBy(3));
+            leaderClient,
+            () -> node.leader() != null,
+            config.requestTimeout(),
+            executors.completion);
+    this.leaderContact =
+        new LeaderContactMonitor(config.name(), config.electionTimeout().multipliedBy(3));
     this.writeMetrics = new WriteMetrics(registry);
     this.proposer =
         new Proposer(
-            settings.name(),
-            run,
-            settings.limits(),
-            RaftLimits.ENTRY_BYTES_MAX,
-            settings.requestTimeout(),
-            line,
-            threads.complete,
+            config.name(),
+            incarnationId,
+            config.limits(),
+            RaftLimits.MAX_ENTRY_BYTES,
+            config.requestTimeout(),
+            leaderClient,
+            executors.completion,
             writeMetrics,
-            e -> fault("proposing", e));
-    this.barriers =
-        new ReadIndexBatcher(line, appliedIndex, settings.requestTimeout(), threads.complete);
+            e -> onFatalError("proposing", e));
+    this.readIndexBatcher =
+        new ReadIndexBatcher(
+            leaderClient, appliedIndex, config.requestTimeout(), executors.completion);
     this.membership =
         new MembershipManager(
-            settings, replica, appliedIndex, node, channels, threads, this::leave);
-    this.applyTimes = new ApplyLatencyRecorder(writeMetrics, settings.slowApply());
-    this.upkeep = new BackgroundTasks(this, e -> fault("hashing the store", e));
+            config,
+            replica,
+            appliedIndex,
+            node,
+            peerClient,
+            executors,
+            this::terminateAfterRemoval);
+    this.applyLatency = new ApplyLatencyRecorder(writeMetrics, config.slowApplyThreshold());
+    this.backgroundTasks = new BackgroundTasks(this, e -> onFatalError("hashing the store", e));
   }
 
   void start() throws IOException {
     if (replica.store().resumedCompaction()) {
-      compactions.scheduled(replica.store(), replica.compactRevision());
+      compactionMetrics.onScheduled(replica.store(), replica.compactRevision());
     }
-    watch.start();
+    watchableStore.start();
     proposer.start();
-    StorageOpener.log(settings, node);
-    long tick = Math.max(20, Math.min(100, settings.electionTimeout().toMillis() / 10));
-    threads.every(tick, this::tick);
+    StorageOpener.openLog(config, node);
+    long tick = Math.max(20, Math.min(100, config.electionTimeout().toMillis() / 10));
+    executors.schedulePeriodic(tick, this::tick);
     membership.start();
-    upkeep.start();
-    threads.everyForLeases(Lessor.TICK_MILLIS, leaseKeeper::tick);
-    threads.every(settings.heartbeatInterval().toMillis(), node.transfers()::checkQuorum);
-    threads.every(settings.heartbeatInterval().toMillis(), node.transfers()::checkLog);
-    threads.every(settings.electionTimeout().toMillis() / 2, node::lookForVoters);
+    backgroundTasks.start();
+    executors.schedulePeriodicLeaseTask(Lessor.TICK_MILLIS, lessor::tick);
+    executors.schedulePeriodic(
+        config.heartbeatInterval().toMillis(), node.leadershipTransfers()::checkQuorum);
+    executors.schedulePeriodic(
+        config.heartbeatInterval().toMillis(), node.leadershipTransfers()::checkLogStall);
+    executors.schedulePeriodic(
+        config.electionTimeout().toMillis() / 2, node::reconnectIfLeaderless);
     PeerProber prober =
-        new PeerProber(settings, membership::others, channels, traffic, threads.timer);
-    threads.every(PeerProber.INTERVAL.toMillis(), prober::tick);
-    threads.every(settings.electionTimeout().toMillis() / 2, this::maintainReverseStreams);
-    threads.after(SETTLES_AFTER, this::settle);
+        new PeerProber(config, membership::peerIds, peerClient, peerMetrics, executors.timer);
+    executors.schedulePeriodic(PeerProber.INTERVAL.toMillis(), prober::tick);
+    executors.schedulePeriodic(
+        config.electionTimeout().toMillis() / 2, this::maintainReverseStreams);
+    executors.schedule(DEFERRED_WORK_DELAY, this::startDeferredWork);
   }
 
   /**
    * Begins what a start has put off, as it takes disk and cores from whoever waits for this member.
    * To be called when it serves. Any thread; doesn't block.
    */
-  void settle() {
-    if (settled.compareAndSet(false, true)) {
-      threads.background.execute(() -> replica.store().enableAutoCompaction());
-      threads.background.execute(snapshots::prune);
+  void startDeferredWork() {
+    if (deferredWorkStarted.compareAndSet(false, true)) {
+      executors.background.execute(() -> replica.store().enableAutoCompaction());
+      executors.background.execute(snapshots::prune);
     }
   }
 
   /** Thread: apply. */
   @Override
-  public void applied(AppliedEntry entry, long index, ByteString bytes, long beganNanos) {
-    long endedNanos = System.nanoTime();
-    applyTimes.applied(bytes, index, beganNanos, endedNanos);
+  public void onApplied(AppliedEntry entry, long index, ByteString bytes, long startNanos) {
+    long endNanos = System.nanoTime();
+    applyLatency.record(bytes, index, startNanos, endNanos);
     if (!entry.batches().isEmpty()) {
-      watch.notify(entry.batches());
+      watchableStore.notify(entry.batches());
     }
     if (entry.compactRevision() != 0) {
       Failpoint.AFTER_COMPACT.hit();
-      watch.onCompaction(entry.compactRevision());
-      compactions.scheduled(replica.store(), entry.compactRevision());
+      watchableStore.onCompaction(entry.compactRevision());
+      compactionMetrics.onScheduled(replica.store(), entry.compactRevision());
     }
     if (entry.membersChanged()) {
       Failpoint.BEFORE_CONF_CHANGE.hit();
     }
-    boolean firstTable = !membership.known();
-    if (entry.membersChanged() || firstTable) {
-      membership.read();
+    boolean firstMembershipLoad = !membership.isLoaded();
+    if (entry.membersChanged() || firstMembershipLoad) {
+      membership.reload();
     }
     appliedIndex.advance(index);
-    leasesApplied(entry);
-    proposer.onApplied(entry, beganNanos, endedNanos);
+    onLeasesApplied(entry);
+    proposer.onApplied(entry, startNanos, endNanos);
     if (entry.membersChanged()) {
-      membersChanged();
-    } else if (firstTable) {
-      membership.follow();
+      onMembersChanged();
+    } else if (firstMembershipLoad) {
+      membership.propagate();
     }
 
-    checkpoints.onApplied(bytes.size());
+    snapshotter.onApplied(bytes.size());
   }
 
-  private void membersChanged() {
-    membership.follow();
-    checkpoints.onMembersChanged();
-    if (membership.removed()) {
+  private void onMembersChanged() {
+    membership.propagate();
+    snapshotter.onMembersChanged();
+    if (membership.isRemoved()) {
       proposer.close(); // nothing of a removed member is applied any more
     }
   }
 
-  private void leasesApplied(AppliedEntry entry) {
+  private void onLeasesApplied(AppliedEntry entry) {
     if (entry.leases() != LeaseChanges.NONE) {
-      leaseCounters.count(entry.leases(), replica.leases());
+      leaseMetrics.record(entry.leases(), replica.leases());
       if (entry.leases().clock() != LeaseChanges.CLOCK_UNCHANGED) {
-        leaseClock.heard(entry.leases().clock());
+        leaseClock.onLoggedTime(entry.leases().clock());
       }
     }
-    leaseKeeper.onApplied(entry);
+    lessor.onApplied(entry);
   }
 
   /** Thread: apply. */
   @Override
-  public void advanced(long index) {
-    if (!membership.known()) {
-      membership.read(); // the first position brings the founders
-      membership.follow();
+  public void onAdvanced(long index) {
+    if (!membership.isLoaded()) {
+      membership.reload(); // the first position brings the founders
+      membership.propagate();
     }
     appliedIndex.advance(index);
   }
 
   /** Thread: apply. */
   @Override
-  public void restored(long index) {
-    watch.restore();
-    leaseClock.heard(replica.leases().clock());
+  public void onRestored(long index) {
+    watchableStore.restore();
+    leaseClock.onLoggedTime(replica.leases().clock());
     LOG.atInfo()
-        .addKeyValue("watchers", watch.stats().watchers())
+        .addKeyValue("watchers", watchableStore.stats().watchers())
         .log("resuming watchers on the restored store");
-    membership.read();
+    membership.reload();
     appliedIndex.advance(index);
-    proposer.onRestored(replica::outcomes);
-    membersChanged();
+    proposer.onRestored(replica::storedResults);
+    onMembersChanged();
   }
 
   /** Called on Ratis's threads, under its lock. */
   @Override
-  public void groupClosed() {
-    if (closed.compareAndSet(false, true)) {
-      threads.timer.execute(
+  public void onGroupClosed() {
+    if (groupClosed.compareAndSet(false, true)) {
+      executors.timer.execute(
           () -> {
-            Futures.logFailure(membership.closed().thenAccept(this::onClosed));
+            Futures.logFailure(membership.onGroupClosed().thenAccept(this::onGroupClosed));
           });
     }
   }
 
-  private void onClosed(boolean left) {
-    if (!left) {
-      fault("replicating", new IllegalStateException("Ratis closed this member's group"));
+  private void onGroupClosed(boolean removed) {
+    if (!removed) {
+      onFatalError("replicating", new IllegalStateException("Ratis closed this member's group"));
     }
   }
 
   /** Thread: timer. */
-  private void leave() {
-    end("removed", () -> faults.onRemoved(settings.name()));
+  private void terminateAfterRemoval() {
+    terminate("removed", () -> errorHandler.onRemoved(config.name()));
   }
 
   /** Called under Ratis's lock: only hands over. */
   @Override
-  public void leadershipChanged() {
-    threads.timer.execute(this::onLeaderEvent);
+  public void onLeadershipChanged() {
+    executors.timer.execute(this::onLeaderEvent);
   }
 
   @Override
-  public void fault(String what, Throwable cause) {
-    end("fault", () -> faults.onFault(settings.name(), what, cause));
+  public void onFatalError(String operation, Throwable cause) {
+    terminate("fault", () -> errorHandler.onFatalError(config.name(), operation, cause));
   }
 
-  private void end(String role, Runnable tell) {
-    if (!ended.compareAndSet(false, true)) {
+  private void terminate(String role, Runnable notification) {
+    if (!terminated.compareAndSet(false, true)) {
       return;
     }
     node.expectClose();
     proposer.close();
-    barriers.close();
-    keepAlives.close();
+    readIndexBatcher.close();
+    keepAliveBatcher.close();
     // A thread of its own: the handler may end the process, which must not wait for this thread.
-    Thread teller = new Thread(tell, "tidemark-" + settings.name() + "-" + role);
-    teller.setDaemon(true);
-    teller.start();
+    Thread notifier = new Thread(notification, "tidemark-" + config.name() + "-" + role);
+    notifier.setDaemon(true);
+    notifier.start();
   }
 
   /** Ends everything, Ratis first; the store is flushed. */
@@ -386,51 +400,52 @@ final class MemberCore implements ApplyListener, RaftEventListener {
   }
 
   /** As above, but what the store hasn't flushed is lost. */
-  void abandon() {
-    close(LocalReplica::abandon);
+  void closeWithoutFlush() {
+    close(LocalReplica::closeWithoutFlush);
   }
 
-  private void close(Consumer<LocalReplica> last) {
+  private void close(Consumer<LocalReplica> closeStore) {
     proposer.close();
-    boolean quiet = node.close();
-    barriers.close();
-    keepAlives.close();
+    boolean applyStopped = node.close();
+    readIndexBatcher.close();
+    keepAliveBatcher.close();
     membership.close();
-    leaseKeeper.close();
-    upkeep.close();
+    lessor.close();
+    backgroundTasks.close();
     proposer.stop();
-    channels.close();
+    peerClient.close();
     transport.close();
-    watch.close();
-    threads.close();
-    if (quiet) {
-      last.accept(replica);
+    watchableStore.close();
+    executors.close();
+    if (applyStopped) {
+      closeStore.accept(replica);
     } // else an apply may still run on its files
   }
 
   private void tick() {
-    elections.sample(node);
-    silence.look(node.leaderCommit().heard().age(), appliedIndex.get(), replica.revision());
-    node.rounds().tick();
-    channels.tick();
+    electionLogger.sample(node);
+    leaderContact.check(
+        node.leaderCommitTracker().observe().age(), appliedIndex.get(), replica.revision());
+    node.readIndexCoordinator().tick();
+    peerClient.tick();
     proposer.tick();
-    barriers.tick();
-    keepAlives.tick();
+    readIndexBatcher.tick();
+    keepAliveBatcher.tick();
   }
 
   private void maintainReverseStreams() {
     reverseDialer.maintain(
-        membership.others().stream().map(RatisNode::peerId).toList(), node.leads());
+        membership.peerIds().stream().map(RatisNode::peerId).toList(), node.isLeader());
   }
 
   private void onLeaderEvent() {
-    elections.sample(node);
-    if (!node.leads()) {
-      node.rounds().onLeadershipLost();
+    electionLogger.sample(node);
+    if (!node.isLeader()) {
+      node.readIndexCoordinator().onLeadershipLost();
     }
     proposer.onLeaderEvent();
-    barriers.onLeaderEvent();
-    leaseKeeper.lookSoon();
-    keepAlives.onLeaderEvent();
+    readIndexBatcher.onLeaderEvent();
+    lessor.wakeUp();
+    keepAliveBatcher.onLeaderEvent();
   }
 }

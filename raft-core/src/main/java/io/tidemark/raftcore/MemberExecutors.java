@@ -21,11 +21,11 @@ import org.slf4j.LoggerFactory;
 /**
  * A member's own threads, one per role.
  *
- * <p>{@code complete} completes callers, in order: its queue holds at most one task per caller or
+ * <p>{@code completion} completes callers, in order: its queue holds at most one task per caller or
  * applied entry that somebody waits for. {@code timer} ticks and reacts to leader events; nothing
  * on it blocks. {@code lease} owns the {@link io.tidemark.raftcore.lease.Lessor}: its queue holds
  * at most one task per applied entry that grants, and three more. {@code background} does what may
- * take long, one thing at a time. {@code digest} hashes the store in slices: its queue holds one
+ * take long, one thing at a time. {@code hash} hashes the store in slices: its queue holds one
  * task.
  *
  * <p>An {@link Error} that a task ends with is told to the member: nobody else would hear of it,
@@ -35,46 +35,46 @@ final class MemberExecutors implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(MemberExecutors.class);
 
   /** Far above what the proposer's byte bound lets wait; reached only if callers are stuck. */
-  private static final int QUEUE_MAX = 1 << 16;
+  private static final int QUEUE_CAPACITY = 1 << 16;
 
-  private static final RejectedExecutionHandler FULL_OR_CLOSED = MemberExecutors::fullOrClosed;
+  private static final RejectedExecutionHandler BACKPRESSURE_POLICY = MemberExecutors::onRejected;
 
-  final ExecutorService complete;
+  final ExecutorService completion;
   final ScheduledThreadPoolExecutor timer;
   final ExecutorService background;
   final ScheduledThreadPoolExecutor lease;
-  final ScheduledThreadPoolExecutor digest;
+  final ScheduledThreadPoolExecutor hash;
 
-  private final Consumer<Error> fault;
+  private final Consumer<Error> errorHandler;
 
   /**
    * Threads that start when they are needed.
    *
-   * @param fault hears of errors, on the thread that met them
+   * @param errorHandler hears of errors, on the thread that met them
    */
-  MemberExecutors(String member, Consumer<Error> fault) {
-    this.fault = fault;
-    this.complete = single(named(member, "complete"));
-    this.timer = scheduled(named(member, "timer"));
+  MemberExecutors(String member, Consumer<Error> errorHandler) {
+    this.errorHandler = errorHandler;
+    this.completion = newSingleThreadExecutor(threadFactory(member, "complete"));
+    this.timer = newScheduledExecutor(threadFactory(member, "timer"));
     this.timer.setExecuteExistingDelayedTasksAfterShutdownPolicy(false);
-    this.lease = scheduled(named(member, "lease"));
+    this.lease = newScheduledExecutor(threadFactory(member, "lease"));
     this.lease.setExecuteExistingDelayedTasksAfterShutdownPolicy(false);
-    this.digest = scheduled(named(member, "digest"));
-    this.background = single(named(member, "background"));
+    this.hash = newScheduledExecutor(threadFactory(member, "digest"));
+    this.background = newSingleThreadExecutor(threadFactory(member, "background"));
   }
 
   /** Runs a task again and again until close. A throw is a defect: logged, and tried again. */
-  void every(long millis, Runnable task) {
-    every(timer, millis, task);
+  void schedulePeriodic(long millis, Runnable task) {
+    schedulePeriodic(timer, millis, task);
   }
 
   /** As above, on the lease thread. */
-  void everyForLeases(long millis, Runnable task) {
-    every(lease, millis, task);
+  void schedulePeriodicLeaseTask(long millis, Runnable task) {
+    schedulePeriodic(lease, millis, task);
   }
 
   /** The lease thread as its owner sees it. A throw is a defect: logged. */
-  LeaseExecutor leaseThread() {
+  LeaseExecutor leaseExecutor() {
     return new LeaseExecutor() {
       @Override
       public void execute(Runnable task) {
@@ -88,12 +88,14 @@ final class MemberExecutors implements AutoCloseable {
     };
   }
 
-  private static void every(ScheduledExecutorService thread, long millis, Runnable task) {
+  private static void schedulePeriodic(
+      ScheduledExecutorService thread, long millis, Runnable task) {
     var unused =
-        thread.scheduleWithFixedDelay(() -> guarded(task), millis, millis, TimeUnit.MILLISECONDS);
+        thread.scheduleWithFixedDelay(
+            () -> runLoggingFailure(task), millis, millis, TimeUnit.MILLISECONDS);
   }
 
-  private static void guarded(Runnable task) {
+  private static void runLoggingFailure(Runnable task) {
     try {
       task.run();
     } catch (RuntimeException e) {
@@ -106,13 +108,13 @@ final class MemberExecutors implements AutoCloseable {
   }
 
   /** Runs a task soon, unless the member has stopped by then. */
-  void later(Runnable task) {
-    after(Duration.ofMillis(200), task);
+  void retryLater(Runnable task) {
+    schedule(Duration.ofMillis(200), task);
   }
 
   /** Runs a task on the timer, unless the member has stopped by then. */
-  void after(Duration time, Runnable task) {
-    var unused = timer.schedule(task, time.toMillis(), TimeUnit.MILLISECONDS);
+  void schedule(Duration delay, Runnable task) {
+    var unused = timer.schedule(task, delay.toMillis(), TimeUnit.MILLISECONDS);
   }
 
   /** Ends the threads once they have done what is queued; waits a little for the background. */
@@ -120,7 +122,7 @@ final class MemberExecutors implements AutoCloseable {
   public void close() {
     timer.shutdownNow();
     lease.shutdownNow();
-    digest.shutdown(); // what waits there lets go of its view
+    hash.shutdown(); // what waits there lets go of its view
     background.shutdown();
     try {
       if (!background.awaitTermination(5, TimeUnit.SECONDS)) {
@@ -130,38 +132,38 @@ final class MemberExecutors implements AutoCloseable {
       background.shutdownNow();
       Thread.currentThread().interrupt();
     }
-    complete.shutdown();
+    completion.shutdown();
   }
 
-  private ScheduledThreadPoolExecutor scheduled(ThreadFactory factory) {
+  private ScheduledThreadPoolExecutor newScheduledExecutor(ThreadFactory factory) {
     return new ScheduledThreadPoolExecutor(1, factory, new ThreadPoolExecutor.DiscardPolicy()) {
       @Override
       protected void afterExecute(Runnable task, @Nullable Throwable thrown) {
-        ended(task, thrown);
+        reportFailure(task, thrown);
       }
     };
   }
 
-  private ExecutorService single(ThreadFactory factory) {
+  private ExecutorService newSingleThreadExecutor(ThreadFactory factory) {
     ThreadPoolExecutor executor =
         new ThreadPoolExecutor(
             1,
             1,
             0,
             TimeUnit.SECONDS,
-            new LinkedBlockingQueue<>(QUEUE_MAX),
+            new LinkedBlockingQueue<>(QUEUE_CAPACITY),
             factory,
-            FULL_OR_CLOSED) {
+            BACKPRESSURE_POLICY) {
           @Override
           protected void afterExecute(Runnable task, @Nullable Throwable thrown) {
-            ended(task, thrown);
+            reportFailure(task, thrown);
           }
         };
     return Executors.unconfigurableExecutorService(executor);
   }
 
   /** A scheduled task keeps what it threw to itself. */
-  private void ended(Runnable task, @Nullable Throwable thrown) {
+  private void reportFailure(Runnable task, @Nullable Throwable thrown) {
     Throwable cause = thrown;
     if (task instanceof Future<?> future && future.isDone() && !future.isCancelled()) {
       try {
@@ -173,7 +175,7 @@ final class MemberExecutors implements AutoCloseable {
       }
     }
     if (cause instanceof Error error) {
-      fault.accept(error);
+      errorHandler.accept(error);
     } else if (cause != null) {
       logFailure(cause);
     }
@@ -183,7 +185,7 @@ final class MemberExecutors implements AutoCloseable {
    * A full queue pushes back: the submitter runs the oldest task in its place and tries again.
    * After close only late answers come in, whose callers were told already: dropped.
    */
-  private static void fullOrClosed(Runnable task, ThreadPoolExecutor executor) {
+  private static void onRejected(Runnable task, ThreadPoolExecutor executor) {
     while (!executor.isShutdown() && !executor.getQueue().offer(task)) {
       Runnable oldest = executor.getQueue().poll();
       if (oldest != null) {
@@ -192,7 +194,7 @@ final class MemberExecutors implements AutoCloseable {
     }
   }
 
-  private static ThreadFactory named(String member, String role) {
+  private static ThreadFactory threadFactory(String member, String role) {
     return task -> {
       Thread thread = new Thread(task, "tidemark-" + member + "-" + role);
       thread.setDaemon(true);

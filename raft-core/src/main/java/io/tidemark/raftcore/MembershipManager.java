@@ -45,22 +45,22 @@ import org.jspecify.annotations.Nullable;
  */
 final class MembershipManager {
   private static final long TICK_MILLIS = 100;
-  private static final long ASK_NANOS = TimeUnit.SECONDS.toNanos(1);
+  private static final long RPC_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-  private final RaftMemberConfig settings;
+  private final RaftMemberConfig config;
   private final LocalReplica replica;
-  private final AppliedIndexTracker applied;
+  private final AppliedIndexTracker appliedIndex;
   private final RatisNode node;
-  private final PeerClient channels;
-  private final MemberExecutors threads;
+  private final PeerClient peerClient;
+  private final MemberExecutors executors;
   private final ReplicationGroup group;
   private final PeerHealthTracker health;
-  private final ConfStateReconciler reconfiguration;
-  private final SelfRemovalMonitor departure;
-  private final ConfChangeWaiter changes;
+  private final ConfStateReconciler reconciler;
+  private final SelfRemovalMonitor removalMonitor;
+  private final ConfChangeWaiter confChangeWaiter;
   private final MembersFile file;
   private final MembershipLogger log;
-  private volatile List<Member> table = List.of();
+  private volatile List<Member> members = List.of();
 
   /** What the table says of this member; null while it says nothing. Asked for with every call. */
   private volatile @Nullable Boolean learner;
@@ -68,144 +68,153 @@ final class MembershipManager {
   /**
    * Reads the table as it is at the start.
    *
-   * @param leave called once when this member was removed and may stop
+   * @param onRemoved called once when this member was removed and may stop
    */
   MembershipManager(
-      RaftMemberConfig settings,
+      RaftMemberConfig config,
       LocalReplica replica,
-      AppliedIndexTracker applied,
+      AppliedIndexTracker appliedIndex,
       RatisNode node,
-      PeerClient channels,
-      MemberExecutors threads,
-      Runnable leave)
+      PeerClient peerClient,
+      MemberExecutors executors,
+      Runnable onRemoved)
       throws IOException {
-    this.settings = settings;
+    this.config = config;
     this.replica = replica;
-    this.applied = applied;
+    this.appliedIndex = appliedIndex;
     this.node = node;
-    this.channels = channels;
-    this.threads = threads;
+    this.peerClient = peerClient;
+    this.executors = executors;
     this.group = node.group();
-    this.health = new PeerHealthTracker(group, settings.electionTimeout(), System::nanoTime);
-    this.file = MembersFile.open(settings.dataDirectory().resolve("member"), settings.founders());
-    long self = settings.memberId();
-    this.reconfiguration =
-        new ConfStateReconciler(self, group, () -> table, this::runs, threads.timer);
-    this.departure =
+    this.health = new PeerHealthTracker(group, config.electionTimeout(), System::nanoTime);
+    this.file = MembersFile.open(config.dataDirectory().resolve("member"), config.initialMembers());
+    long self = config.memberId();
+    this.reconciler =
+        new ConfStateReconciler(self, group, () -> members, this::isRunning, executors.timer);
+    this.removalMonitor =
         new SelfRemovalMonitor(
             self,
             group,
             new SelfRemovalMonitor.Dependencies(
-                this::others, this::word, () -> node.leader() == null, leave),
-            2 * settings.electionTimeout().toNanos(),
-            threads.timer);
-    this.changes =
+                this::peerIds, this::fetchRemovalStatus, () -> node.leader() == null, onRemoved),
+            2 * config.electionTimeout().toNanos(),
+            executors.timer);
+    this.confChangeWaiter =
         new ConfChangeWaiter(
-            self, group, reconfiguration::busy, departure::gone, threads.timer, threads.complete);
-    this.log = new MembershipLogger(settings.clusterId(), self);
+            self,
+            group,
+            reconciler::isChangeInProgress,
+            removalMonitor::isOutOfConfiguration,
+            executors.timer,
+            executors.completion);
+    this.log = new MembershipLogger(config.clusterId(), self);
     load();
-    log.recovered(table);
-    follow();
+    log.logRecovered(members);
+    propagate();
   }
 
   void start() {
-    threads.every(TICK_MILLIS, this::tick);
+    executors.schedulePeriodic(TICK_MILLIS, this::tick);
   }
 
   /** Reads the table, once it may have changed, and before anybody hears of that. Thread: apply. */
-  void read() {
-    List<Member> before = table;
+  void reload() {
+    List<Member> before = members;
     load();
-    log.changed(before, table);
+    log.logChanges(before, members);
   }
 
   private void load() {
     try (ReadView view = replica.view()) {
-      table = MemberTable.members(view);
+      members = MemberTable.members(view);
     }
-    for (Member member : table) {
-      if (member.getID() == settings.memberId()) {
+    for (Member member : members) {
+      if (member.getID() == config.memberId()) {
         learner = member.getIsLearner();
       }
     }
   }
 
   /** Acts on what was read, which may end this member. May block on the disk. Thread: apply. */
-  void follow() {
+  void propagate() {
     try (ReadView view = replica.view()) {
-      if (MemberTable.isRemoved(view, settings.memberId())) {
-        departure.removed();
+      if (MemberTable.isRemoved(view, config.memberId())) {
+        removalMonitor.markRemoved();
       }
     }
-    if (known()) {
-      file.keep(
-          replica.applied().index(), table.stream().flatMap(MembershipManager::dialable).toList());
+    if (isLoaded()) {
+      file.update(
+          replica.applied().index(),
+          members.stream().flatMap(MembershipManager::toPeerInfo).toList());
     }
-    file.members().forEach(m -> node.addresses().put(RatisNode.peerId(m.id()), m.peerUrls()));
-    threads.timer.execute(reconfiguration::tick);
+    file.members().forEach(m -> node.addressBook().put(RatisNode.peerId(m.id()), m.peerUrls()));
+    executors.timer.execute(reconciler::tick);
   }
 
-  private static Stream<PeerInfo> dialable(Member member) {
-    List<URI> urls = PeerAddressBook.usable(member.getPeerURLsList());
+  private static Stream<PeerInfo> toPeerInfo(Member member) {
+    List<URI> urls = PeerAddressBook.dialableUrls(member.getPeerURLsList());
     return urls.isEmpty()
         ? Stream.of()
         : Stream.of(new PeerInfo(member.getID(), RatisNode.peerId(member.getID()), urls));
   }
 
   /** The ids of all that have started at some time, this member's among them. */
-  List<Long> started() {
-    return table.stream().filter(member -> !member.getName().isEmpty()).map(Member::getID).toList();
+  List<Long> startedMemberIds() {
+    return members.stream()
+        .filter(member -> !member.getName().isEmpty())
+        .map(Member::getID)
+        .toList();
   }
 
   /** The members as they were last applied; empty while this member knows none. */
-  List<Member> table() {
-    return table;
+  List<Member> members() {
+    return members;
   }
 
   /** Whether there is a table. */
-  boolean known() {
-    return !table.isEmpty();
+  boolean isLoaded() {
+    return !members.isEmpty();
   }
 
   /** Whether this member was removed. */
-  boolean removed() {
-    return departure.isRemoved();
+  boolean isRemoved() {
+    return removalMonitor.isRemoved();
   }
 
   /** Whether this member has no vote: as the table says, or Ratis before there is one. */
-  boolean learner() {
-    Boolean told = learner;
-    return told == null ? node.isLearner() : told;
+  boolean isLearner() {
+    Boolean fromTable = learner;
+    return fromTable == null ? node.isLearner() : fromTable;
   }
 
   /** The group was closed. Completes with whether that is because this member was removed. */
-  CompletableFuture<Boolean> closed() {
-    return departure.closed();
+  CompletableFuture<Boolean> onGroupClosed() {
+    return removalMonitor.onGroupClosed();
   }
 
   /** Asks the leader, once there is one, whether a change may be proposed. Never exceptional. */
-  CompletableFuture<Optional<EtcdError>> ask(MemberChange change) {
+  CompletableFuture<Optional<EtcdError>> validateViaLeader(MemberChange change) {
     CompletableFuture<Optional<EtcdError>> result = new CompletableFuture<>();
-    ask(change, System.nanoTime() + settings.requestTimeout().toNanos() / 2, result);
+    validateViaLeader(change, System.nanoTime() + config.requestTimeout().toNanos() / 2, result);
     return result;
   }
 
-  private void ask(
+  private void validateViaLeader(
       MemberChange change, long deadlineNanos, CompletableFuture<Optional<EtcdError>> result) {
     String leader = node.leader();
-    CompletableFuture<Optional<EtcdError>> answer;
+    CompletableFuture<Optional<EtcdError>> response;
     if (leader == null) {
-      answer = CompletableFuture.failedFuture(new NotLeaderException());
+      response = CompletableFuture.failedFuture(new NotLeaderException());
     } else if (leader.equals(node.id())) {
-      answer = permit(change, deadlineNanos - System.nanoTime());
+      response = validateAsLeader(change, deadlineNanos - System.nanoTime());
     } else {
-      answer = channels.permit(leader, encode(change), ASK_NANOS);
+      response = peerClient.validateMemberChange(leader, encode(change), RPC_TIMEOUT_NANOS);
     }
     Futures.whenComplete(
-        answer,
-        (refusal, failure) -> {
+        response,
+        (rejection, failure) -> {
           if (failure == null) {
-            result.complete(refusal);
+            result.complete(rejection);
           } else if (System.nanoTime() - deadlineNanos > 0) {
             result.complete(
                 Optional.of(
@@ -213,16 +222,16 @@ final class MembershipManager {
                         ? EtcdError.TIMEOUT
                         : EtcdError.UNHEALTHY));
           } else {
-            threads.later(() -> ask(change, deadlineNanos, result));
+            executors.retryLater(() -> validateViaLeader(change, deadlineNanos, result));
           }
         });
   }
 
   /** As above for a peer that takes this member for the leader, out of {@link #encode}. */
-  CompletableFuture<Optional<EtcdError>> permit(byte[] entry) {
+  CompletableFuture<Optional<EtcdError>> validateAsLeader(byte[] entry) {
     List<Command> commands = EntryCodec.decode(ByteString.copyFrom(entry)).commands();
     return commands.size() == 1 && commands.get(0) instanceof Command.ChangeMembers change
-        ? permit(change.change(), ASK_NANOS / 2)
+        ? validateAsLeader(change.change(), RPC_TIMEOUT_NANOS / 2)
         : CompletableFuture.failedFuture(new IllegalArgumentException("no change of members"));
   }
 
@@ -231,19 +240,20 @@ final class MembershipManager {
    * If they take too long the older table must do: members of an overloaded cluster can be changed
    * too, and the log checks the table's rules once more.
    */
-  private CompletableFuture<Optional<EtcdError>> permit(MemberChange change, long waitNanos) {
+  private CompletableFuture<Optional<EtcdError>> validateAsLeader(
+      MemberChange change, long waitNanos) {
     CompletableFuture<Void> caughtUp = new CompletableFuture<>();
-    applied.whenReached(node.committed(), () -> caughtUp.complete(null));
+    appliedIndex.whenReached(node.commitIndex(), () -> caughtUp.complete(null));
     return caughtUp
         .completeOnTimeout(null, waitNanos, TimeUnit.NANOSECONDS)
-        .thenCompose(done -> judge(change));
+        .thenCompose(done -> validate(change));
   }
 
-  private CompletableFuture<Optional<EtcdError>> judge(MemberChange change) {
-    return group.leads()
+  private CompletableFuture<Optional<EtcdError>> validate(MemberChange change) {
+    return group.isLeaderReady()
         ? CompletableFuture.completedFuture(
             change.accept(
-                new ConfChangeValidator(settings.memberId(), group, health::isStable, table)))
+                new ConfChangeValidator(config.memberId(), group, health::isStable, members)))
         : CompletableFuture.failedFuture(new NotLeaderException());
   }
 
@@ -254,18 +264,18 @@ final class MembershipManager {
   }
 
   /** Completes with whether an applied change came into force before the request timeout. */
-  CompletableFuture<Boolean> inForce(MemberChange change) {
-    return changes.await(change, System.nanoTime() + settings.requestTimeout().toNanos());
+  CompletableFuture<Boolean> awaitCommitted(MemberChange change) {
+    return confChangeWaiter.await(change, System.nanoTime() + config.requestTimeout().toNanos());
   }
 
   /** What this member says of the cluster now. */
   DescribeClusterResponse describe(long id) {
     try (ReadView view = replica.view()) {
       return new DescribeClusterResponse(
-          settings.clusterId(),
-          settings.memberId(),
+          config.clusterId(),
+          config.memberId(),
           MemberTable.isRemoved(view, id),
-          group.composition().contains(id),
+          group.confState().contains(id),
           MemberTable.members(view),
           MemberTable.initialMembers(view));
     }
@@ -275,9 +285,9 @@ final class MembershipManager {
    * Whether a member's Raft messages are refused: it was removed, and the configuration is rid of
    * it. Before that a leader that was removed may still have to hand over.
    */
-  boolean refuses(long id) {
-    if (table.stream().anyMatch(member -> member.getID() == id)
-        || group.composition().contains(id)) {
+  boolean rejectsMessagesFrom(long id) {
+    if (members.stream().anyMatch(member -> member.getID() == id)
+        || group.confState().contains(id)) {
       return false;
     }
     try (ReadView view = replica.view()) {
@@ -287,51 +297,51 @@ final class MembershipManager {
 
   /** Ends all waits. */
   void close() {
-    changes.close();
+    confChangeWaiter.close();
   }
 
   private void tick() {
-    health.sample(others(), node.leader() != null);
-    reconfiguration.tick();
-    departure.tick();
-    changes.tick();
+    health.sample(peerIds(), node.leader() != null);
+    reconciler.tick();
+    removalMonitor.tick();
+    confChangeWaiter.tick();
   }
 
   /** The ids of the other members; before there is a table, of those that were configured. */
-  List<Long> others() {
-    List<Long> known =
-        table.isEmpty()
+  List<Long> peerIds() {
+    List<Long> ids =
+        members.isEmpty()
             ? file.members().stream().map(PeerInfo::id).toList()
-            : table.stream().map(Member::getID).toList();
-    return known.stream().filter(id -> id != settings.memberId()).toList();
+            : members.stream().map(Member::getID).toList();
+    return ids.stream().filter(id -> id != config.memberId()).toList();
   }
 
-  private CompletableFuture<Boolean> runs(long id) {
-    return channels
-        .describe(RatisNode.peerId(id), new DescribeClusterRequest(false, 0), ASK_NANOS)
+  private CompletableFuture<Boolean> isRunning(long id) {
+    return peerClient
+        .describe(RatisNode.peerId(id), new DescribeClusterRequest(false, 0), RPC_TIMEOUT_NANOS)
         .handle(
-            (answer, failure) ->
+            (response, failure) ->
                 failure == null
-                    && answer.memberId() == id
-                    && answer.clusterId() == settings.clusterId());
+                    && response.memberId() == id
+                    && response.clusterId() == config.clusterId());
   }
 
-  private CompletableFuture<SelfRemovalMonitor.RemovalStatus> word(long other) {
-    return channels
+  private CompletableFuture<SelfRemovalMonitor.RemovalStatus> fetchRemovalStatus(long peerId) {
+    return peerClient
         .describe(
-            RatisNode.peerId(other),
-            new DescribeClusterRequest(false, settings.memberId()),
-            ASK_NANOS)
+            RatisNode.peerId(peerId),
+            new DescribeClusterRequest(false, config.memberId()),
+            RPC_TIMEOUT_NANOS)
         .handle(
-            (answer, failure) -> {
+            (response, failure) -> {
               if (failure != null
-                  || answer.clusterId() != settings.clusterId()
-                  || !answer.removed()) {
-                return SelfRemovalMonitor.RemovalStatus.STAYS;
+                  || response.clusterId() != config.clusterId()
+                  || !response.removed()) {
+                return SelfRemovalMonitor.RemovalStatus.MEMBER;
               }
-              return answer.configured()
-                  ? SelfRemovalMonitor.RemovalStatus.LEAVING
-                  : SelfRemovalMonitor.RemovalStatus.GONE;
+              return response.inConfiguration()
+                  ? SelfRemovalMonitor.RemovalStatus.REMOVAL_PENDING
+                  : SelfRemovalMonitor.RemovalStatus.REMOVED;
             });
   }
 }

@@ -22,7 +22,7 @@ import org.slf4j.LoggerFactory;
  */
 final class PeerRpcHandler implements PeerHandler {
   /** A member that joins should hear of its own addition, but a lost quorum mustn't keep it. */
-  private static final long FRESH_SECONDS = 2;
+  private static final long LINEARIZABLE_WAIT_SECONDS = 2;
 
   private static final Logger LOG = LoggerFactory.getLogger(PeerRpcHandler.class);
 
@@ -41,52 +41,52 @@ final class PeerRpcHandler implements PeerHandler {
           .addKeyValue("size", entry.length)
           .addKeyValue("error", e.getMessage())
           .log("rejected an invalid forwarded proposal");
-      return CompletableFuture.completedFuture(SubmitResult.REFUSED);
+      return CompletableFuture.completedFuture(SubmitResult.REJECTED);
     }
     return core.node.submit(entry);
   }
 
   @Override
   public CompletableFuture<Long> readIndex() {
-    return core.node.rounds().request();
+    return core.node.readIndexCoordinator().readIndex();
   }
 
   @Override
   public CompletableFuture<long[]> keepAlive(long[] ids) {
-    return core.leaseKeeper.renew(ids);
+    return core.lessor.renew(ids);
   }
 
   @Override
-  public CompletableFuture<Optional<EtcdError>> permit(byte[] entry) {
-    return core.membership.permit(entry);
+  public CompletableFuture<Optional<EtcdError>> validateMemberChange(byte[] entry) {
+    return core.membership.validateAsLeader(entry);
   }
 
   @Override
-  public CompletableFuture<PeerHashKvResponse> digest(PeerHashKvRequest question) {
-    return core.upkeep.digest(question);
+  public CompletableFuture<PeerHashKvResponse> hashKv(PeerHashKvRequest request) {
+    return core.backgroundTasks.hashKv(request);
   }
 
   @Override
-  public CompletableFuture<MemberFigures> figures() {
-    return core.figures.own();
+  public CompletableFuture<MemberFigures> memberStats() {
+    return core.statusReporter.localStats();
   }
 
   @Override
-  public CompletableFuture<DescribeClusterResponse> describe(DescribeClusterRequest question) {
-    if (!question.fresh()) {
+  public CompletableFuture<DescribeClusterResponse> describe(DescribeClusterRequest request) {
+    if (!request.linearizable()) {
       return CompletableFuture.supplyAsync(
-          () -> core.membership.describe(question.memberId()), core.threads.complete);
+          () -> core.membership.describe(request.memberId()), core.executors.completion);
     }
-    CompletableFuture<Void> asFreshAsCanBe = new CompletableFuture<>();
-    Futures.logFailure(core.barriers.request().thenRun(() -> asFreshAsCanBe.complete(null)));
-    return asFreshAsCanBe
-        .completeOnTimeout(null, FRESH_SECONDS, TimeUnit.SECONDS)
+    CompletableFuture<Void> caughtUp = new CompletableFuture<>();
+    Futures.logFailure(core.readIndexBatcher.readBarrier().thenRun(() -> caughtUp.complete(null)));
+    return caughtUp
+        .completeOnTimeout(null, LINEARIZABLE_WAIT_SECONDS, TimeUnit.SECONDS)
         .thenApplyAsync(
-            any -> core.membership.describe(question.memberId()), core.threads.complete);
+            any -> core.membership.describe(request.memberId()), core.executors.completion);
   }
 
   @Override
-  public boolean refuses(long memberId) {
-    return core.membership.refuses(memberId);
+  public boolean rejectsMessagesFrom(long memberId) {
+    return core.membership.rejectsMessagesFrom(memberId);
   }
 }

@@ -56,7 +56,7 @@ import org.slf4j.LoggerFactory;
 public final class RaftMember implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(RaftMember.class);
 
-  private static final Duration STOP_BUDGET = Duration.ofSeconds(2);
+  private static final Duration STOP_TIMEOUT = Duration.ofSeconds(2);
 
   private final MemberCore core;
   private final CountDownLatch published = new CountDownLatch(1);
@@ -69,29 +69,29 @@ public final class RaftMember implements AutoCloseable {
   /**
    * Opens the store and the log and joins the cluster. Returns without waiting for a leader.
    *
-   * @param surroundings clock and routes
-   * @param faults told once if the member can't go on
+   * @param environment clock and routes
+   * @param errorHandler told once if the member can't go on
    * @param metrics where the metrics of this member and of its Ratis go
    * @throws UncheckedIOException if the directory or the peer port can't be used
    */
   public static RaftMember start(
-      RaftMemberConfig settings,
-      MemberEnvironment surroundings,
-      FatalErrorHandler faults,
+      RaftMemberConfig config,
+      MemberEnvironment environment,
+      FatalErrorHandler errorHandler,
       MetricRegistry metrics) {
-    String peerId = RatisNode.peerId(settings.memberId());
-    TidemarkMetricRegistries.claim(peerId, metrics);
+    String peerId = RatisNode.peerId(config.memberId());
+    TidemarkMetricRegistries.register(peerId, metrics);
     MemberCore core = null;
     try {
-      core = MemberCore.open(settings, surroundings, faults, metrics);
+      core = MemberCore.open(config, environment, errorHandler, metrics);
       core.start();
     } catch (IOException | RuntimeException e) {
       if (core != null) {
         core.close();
       }
-      TidemarkMetricRegistries.release(peerId);
+      TidemarkMetricRegistries.unregister(peerId);
       throw e instanceof IOException io
-          ? new UncheckedIOException(reason(io), io)
+          ? new UncheckedIOException(describe(io), io)
           : (RuntimeException) e;
     }
     RaftMember member = new RaftMember(core);
@@ -100,7 +100,7 @@ public final class RaftMember implements AutoCloseable {
   }
 
   /** Messages of the file system's exceptions are bare paths: their class says what is wrong. */
-  private static String reason(IOException e) {
+  private static String describe(IOException e) {
     String message = e.getMessage();
     return e instanceof FileSystemException || message == null ? e.toString() : message;
   }
@@ -113,30 +113,33 @@ public final class RaftMember implements AutoCloseable {
     return core.proposer.propose(command.encode());
   }
 
-  /** As above; if the command is applied, the future completes on the thread of {@code caller}. */
-  public CompletableFuture<ProposalResult> propose(Command command, Executor caller) {
-    return core.proposer.propose(command.encode(), caller);
+  /**
+   * As above; if the command is applied, the future completes on the thread of {@code
+   * callbackExecutor}.
+   */
+  public CompletableFuture<ProposalResult> propose(Command command, Executor callbackExecutor) {
+    return core.proposer.propose(command.encode(), callbackExecutor);
   }
 
   /**
    * Asks the leader whether a change of the members may be proposed now. The future never completes
    * exceptionally; threads as above, a few seconds at most.
    */
-  public CompletableFuture<Optional<EtcdError>> permit(MemberChange change) {
-    return core.membership.ask(change);
+  public CompletableFuture<Optional<EtcdError>> validateMemberChange(MemberChange change) {
+    return core.membership.validateViaLeader(change);
   }
 
   /**
    * Waits until the group's configuration has followed a change of the members that this member has
    * applied; false after the request timeout. Threads as above.
    */
-  public CompletableFuture<Boolean> inForce(MemberChange change) {
-    return core.membership.inForce(change);
+  public CompletableFuture<Boolean> awaitMemberChange(MemberChange change) {
+    return core.membership.awaitCommitted(change);
   }
 
   /** Whether this member has no vote. */
   public boolean isLearner() {
-    return core.membership.learner();
+    return core.membership.isLearner();
   }
 
   /**
@@ -144,7 +147,7 @@ public final class RaftMember implements AutoCloseable {
    * anywhere when this was called. The future never completes exceptionally; threads as above.
    */
   public CompletableFuture<ReadBarrierResult> readBarrier() {
-    return core.barriers.request();
+    return core.readIndexBatcher.readBarrier();
   }
 
   /**
@@ -156,7 +159,7 @@ public final class RaftMember implements AutoCloseable {
     return core.node
         .logFlushed()
         .thenApply(flushed -> true)
-        .completeOnTimeout(false, core.settings.requestTimeout().toMillis(), TimeUnit.MILLISECONDS);
+        .completeOnTimeout(false, core.config.requestTimeout().toMillis(), TimeUnit.MILLISECONDS);
   }
 
   /**
@@ -164,7 +167,7 @@ public final class RaftMember implements AutoCloseable {
    * longest wait as for {@link #propose}.
    */
   public CompletableFuture<KeepAliveResult> keepAlive(long leaseId) {
-    return core.keepAlives.request(leaseId);
+    return core.keepAliveBatcher.keepAlive(leaseId);
   }
 
   /** The lease clock in milliseconds, as far as this member knows it; see {@link LeaseClock}. */
@@ -173,8 +176,8 @@ public final class RaftMember implements AutoCloseable {
   }
 
   /** What this member has applied of leases. */
-  public LeaseMetrics leaseCounters() {
-    return core.leaseCounters;
+  public LeaseMetrics leaseMetrics() {
+    return core.leaseMetrics;
   }
 
   /** What the stages of its writes cost. */
@@ -183,23 +186,23 @@ public final class RaftMember implements AutoCloseable {
   }
 
   /** The commands that this member has taken and that aren't over. */
-  public ProposerStats waiting() {
-    return core.proposer.waiting();
+  public ProposerStats proposerStats() {
+    return core.proposer.stats();
   }
 
   /** What went to the other members and came from them. */
-  public PeerMetrics traffic() {
-    return core.traffic;
+  public PeerMetrics peerMetrics() {
+    return core.peerMetrics;
   }
 
   /** Leaders that this member has come to know since its start, one after the other. */
   public long leaderChanges() {
-    return core.elections.leaderChanges();
+    return core.electionLogger.leaderChanges();
   }
 
   /** Whether this member is a candidate or pre-candidate. */
-  public boolean campaigns() {
-    return core.node.campaigns();
+  public boolean isCampaigning() {
+    return core.node.isCandidate();
   }
 
   /**
@@ -211,7 +214,7 @@ public final class RaftMember implements AutoCloseable {
 
   /** The member table as last applied; empty before the first entry. */
   public List<Member> members() {
-    return core.membership.table();
+    return core.membership.members();
   }
 
   /** Store operations since the start. */
@@ -230,8 +233,8 @@ public final class RaftMember implements AutoCloseable {
   }
 
   /** The barriers of this member's reads. */
-  public ReadIndexBatcher barriers() {
-    return core.barriers;
+  public ReadIndexBatcher readIndexBatcher() {
+    return core.readIndexBatcher;
   }
 
   /** A consistent view of this member's store as it is now. The caller closes it. */
@@ -240,13 +243,13 @@ public final class RaftMember implements AutoCloseable {
   }
 
   /** What this member knows of users and roles. */
-  public AuthStore authority() {
-    return core.replica.authority();
+  public AuthStore authStore() {
+    return core.replica.authStore();
   }
 
   /** This member's watchers. */
-  public WatchableStore watch() {
-    return core.watch;
+  public WatchableStore watchableStore() {
+    return core.watchableStore;
   }
 
   /** Revision of this member's store. */
@@ -284,7 +287,7 @@ public final class RaftMember implements AutoCloseable {
               Failpoint.BEFORE_DEFRAG.hit();
               Failpoint.DEFRAG_FAIL.hitOrFail();
             },
-            core.threads.background)
+            core.executors.background)
         .thenCompose(unused -> physicalCompaction(core.replica.compactRevision()));
   }
 
@@ -294,8 +297,8 @@ public final class RaftMember implements AutoCloseable {
    *
    * @return ids of members that hold something else
    */
-  public CompletableFuture<List<Long>> differingMembers() {
-    return core.upkeep.differing();
+  public CompletableFuture<List<Long>> findHashMismatches() {
+    return core.backgroundTasks.findHashMismatches();
   }
 
   /** The alarms that are raised, as this member knows them. */
@@ -304,8 +307,8 @@ public final class RaftMember implements AutoCloseable {
   }
 
   /** Whether the cluster is to go back to an older version, as this member knows it. */
-  public DowngradeInfo downgrade() {
-    return core.replica.downgrade();
+  public DowngradeInfo downgradeInfo() {
+    return core.replica.downgradeInfo();
   }
 
   /** The bound peer port; -1 for a Unix socket. */
@@ -325,15 +328,15 @@ public final class RaftMember implements AutoCloseable {
 
   /** This member's own view of itself and of the leader. */
   public RaftStatus status() {
-    return core.figures.status();
+    return core.statusReporter.status();
   }
 
   /**
    * Every member of the table in its order with what it says of itself now, or without where it
    * doesn't answer in a second. The future never completes exceptionally; threads as above.
    */
-  public CompletableFuture<List<MemberView>> everyone() {
-    return core.figures.everyone();
+  public CompletableFuture<List<MemberView>> clusterStatus() {
+    return core.statusReporter.clusterStatus();
   }
 
   /**
@@ -341,13 +344,13 @@ public final class RaftMember implements AutoCloseable {
    * it completes on a thread of the member that must not be blocked, after the request timeout at
    * the latest.
    */
-  public CompletableFuture<LeadershipTransferResult> moveLeadership(long targetId) {
-    return moveLeadership(targetId, core.settings.requestTimeout());
+  public CompletableFuture<LeadershipTransferResult> transferLeadership(long targetId) {
+    return transferLeadership(targetId, core.config.requestTimeout());
   }
 
   /** As above, but the other one has only so long to take over. */
-  CompletableFuture<LeadershipTransferResult> moveLeadership(long targetId, Duration timeout) {
-    return core.node.transfers().move(RatisNode.peerId(targetId), timeout);
+  CompletableFuture<LeadershipTransferResult> transferLeadership(long targetId, Duration timeout) {
+    return core.node.leadershipTransfers().transferLeadership(RatisNode.peerId(targetId), timeout);
   }
 
   /**
@@ -363,24 +366,25 @@ public final class RaftMember implements AutoCloseable {
   /**
    * Stops the member: refuses new commands, hands leadership over if it leads others, closes.
    *
-   * @param budget bounds the hand-over; closing comes on top
+   * @param timeout bounds the hand-over; closing comes on top
    */
-  public void stop(Duration budget) {
+  public void stop(Duration timeout) {
     if (!stopped.compareAndSet(false, true)) {
       return;
     }
     core.node.expectClose();
     core.proposer.close();
     core.node
-        .transfers()
-        .handOver(budget.compareTo(STOP_BUDGET) < 0 ? budget : STOP_BUDGET.dividedBy(2));
+        .leadershipTransfers()
+        .transferBeforeShutdown(
+            timeout.compareTo(STOP_TIMEOUT) < 0 ? timeout : STOP_TIMEOUT.dividedBy(2));
     core.close();
-    TidemarkMetricRegistries.release(core.node.id());
+    TidemarkMetricRegistries.unregister(core.node.id());
   }
 
   @Override
   public void close() {
-    stop(STOP_BUDGET);
+    stop(STOP_TIMEOUT);
   }
 
   /**
@@ -393,24 +397,24 @@ public final class RaftMember implements AutoCloseable {
       return;
     }
     core.node.expectClose();
-    core.abandon();
-    TidemarkMetricRegistries.release(core.node.id());
+    core.closeWithoutFlush();
+    TidemarkMetricRegistries.unregister(core.node.id());
   }
 
   /**
    * For a process that ends while this member is still being closed: nothing in the background of
    * its store keeps it any more. The store takes no writes after that.
    */
-  public void endBackgroundWork() {
+  public void cancelBackgroundWork() {
     core.replica.store().cancelBackgroundWork();
   }
 
   private void publish() {
     Member member =
         Member.newBuilder()
-            .setID(core.settings.memberId())
-            .setName(core.settings.name())
-            .addAllClientURLs(core.settings.clientUrls())
+            .setID(core.config.memberId())
+            .setName(core.config.name())
+            .addAllClientURLs(core.config.clientUrls())
             .build();
     ByteString command = new Command.PublishMember(member).encode();
     Futures.logFailure(core.proposer.propose(command).thenAccept(this::onPublished));
@@ -420,15 +424,15 @@ public final class RaftMember implements AutoCloseable {
     if (result instanceof ProposalResult.Applied) {
       LOG.atInfo()
           .addKeyValue("local-member-id", core.node.id())
-          .addKeyValue("name", core.settings.name())
-          .addKeyValue("client-urls", core.settings.clientUrls())
-          .addKeyValue("cluster-id", Long.toHexString(core.settings.clusterId()))
+          .addKeyValue("name", core.config.name())
+          .addKeyValue("client-urls", core.config.clientUrls())
+          .addKeyValue("cluster-id", Long.toHexString(core.config.clusterId()))
           .log("published local member to cluster through raft");
-      core.applyTimes.logFromNowOn();
+      core.applyLatency.enableLogging();
       published.countDown();
-      core.settle();
+      core.startDeferredWork();
     } else {
-      core.threads.later(this::publish);
+      core.executors.retryLater(this::publish);
     }
   }
 }

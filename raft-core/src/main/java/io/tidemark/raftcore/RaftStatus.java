@@ -11,7 +11,7 @@ import java.time.Duration;
  * @param commitIndex highest index it knows to be committed
  * @param appliedIndex highest index in its store
  * @param isLearner whether it doesn't vote
- * @param leaderCommitHeard the leader's commit index as last heard
+ * @param leaderCommitIndex the leader's commit index as last heard
  * @param leaderCommitAge how long ago that was; a lag of 0 is worth only as much as this is small
  * @param appliedRevision revision of its store
  * @param dispatchedRevision revision up to which its watchers were served
@@ -25,7 +25,7 @@ public record RaftStatus(
     long commitIndex,
     long appliedIndex,
     boolean isLearner,
-    long leaderCommitHeard,
+    long leaderCommitIndex,
     Duration leaderCommitAge,
     long appliedRevision,
     long dispatchedRevision,

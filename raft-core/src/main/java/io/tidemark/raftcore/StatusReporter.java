@@ -14,10 +14,10 @@ import java.util.concurrent.TimeUnit;
 
 /** What members say of themselves: this one, and the others over their peer ports. Any thread. */
 final class StatusReporter {
-  private static final long ASK_NANOS = TimeUnit.SECONDS.toNanos(1);
+  private static final long RPC_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   /** A dispatcher takes far less; one that has ended never answers. */
-  private static final long SLOWEST_MILLIS = 500;
+  private static final long SLOW_WATCHERS_TIMEOUT_MILLIS = 500;
 
   private final MemberCore core;
 
@@ -28,32 +28,32 @@ final class StatusReporter {
   /** This member's own view of itself and of the leader. */
   RaftStatus status() {
     String leader = core.node.leader();
-    LeaderCommitTracker.Observation heard = core.node.leaderCommit().heard();
+    LeaderCommitTracker.Observation leaderCommit = core.node.leaderCommitTracker().observe();
     return new RaftStatus(
-        core.settings.memberId(),
+        core.config.memberId(),
         leader == null ? 0 : Long.parseUnsignedLong(leader, 16),
         core.node.term(),
-        core.node.committed(),
+        core.node.commitIndex(),
         core.appliedIndex.get(),
-        core.membership.learner(),
-        heard.commitIndex(),
-        heard.age(),
+        core.membership.isLearner(),
+        leaderCommit.commitIndex(),
+        leaderCommit.age(),
         core.replica.revision(),
-        core.watch.notifiedRevision(),
+        core.watchableStore.notifiedRevision(),
         core.replica.logicalBytes(),
         core.replica.logicalBytesInUse());
   }
 
   /** The same and its watchers, the slowest by name. Never completes exceptionally. */
-  CompletableFuture<MemberFigures> own() {
-    return core.watch
+  CompletableFuture<MemberFigures> localStats() {
+    return core.watchableStore
         .slowestWatchers()
         .copy() // others may wait for the same answer
-        .completeOnTimeout(List.of(), SLOWEST_MILLIS, TimeUnit.MILLISECONDS)
-        .thenApplyAsync(this::own, core.threads.complete);
+        .completeOnTimeout(List.of(), SLOW_WATCHERS_TIMEOUT_MILLIS, TimeUnit.MILLISECONDS)
+        .thenApplyAsync(this::localStats, core.executors.completion);
   }
 
-  private MemberFigures own(List<SlowWatcherInfo> slowest) {
+  private MemberFigures localStats(List<SlowWatcherInfo> slowest) {
     RaftStatus status = status();
     return MemberFigures.newBuilder()
         .setMemberId(status.memberId())
@@ -61,19 +61,19 @@ final class StatusReporter {
         .setTerm(status.term())
         .setCommitIndex(status.commitIndex())
         .setAppliedIndex(status.appliedIndex())
-        .setLeaderCommitHeard(status.leaderCommitHeard())
+        .setLeaderCommitHeard(status.leaderCommitIndex())
         .setLeaderCommitAgeMillis(status.leaderCommitAge().toMillis())
         .setRevision(status.appliedRevision())
         .setCompactRevision(core.replica.compactRevision())
         .setDbSize(status.dbSize())
         .setDbSizeInUse(status.dbSizeInUse())
         .setIsLearner(status.isLearner())
-        .setWatchers(watchers(status, slowest))
+        .setWatchers(watcherStats(status, slowest))
         .build();
   }
 
-  private WatcherFigures watchers(RaftStatus status, List<SlowWatcherInfo> slowest) {
-    WatchStats gauges = core.watch.stats();
+  private WatcherFigures watcherStats(RaftStatus status, List<SlowWatcherInfo> slowest) {
+    WatchStats gauges = core.watchableStore.stats();
     return WatcherFigures.newBuilder()
         .setStreams(gauges.streams())
         .setSynced(gauges.synced())
@@ -83,11 +83,11 @@ final class StatusReporter {
         .setPendingEvents(gauges.pendingEvents())
         .setEvents(gauges.events())
         .setDispatchedRevision(status.dispatchedRevision())
-        .addAllSlowest(slowest.stream().map(StatusReporter::named).toList())
+        .addAllSlowest(slowest.stream().map(StatusReporter::toProto).toList())
         .build();
   }
 
-  private static io.tidemark.api.tidemarkpb.SlowWatcher named(SlowWatcherInfo slow) {
+  private static io.tidemark.api.tidemarkpb.SlowWatcher toProto(SlowWatcherInfo slow) {
     return io.tidemark.api.tidemarkpb.SlowWatcher.newBuilder()
         .setWatchId(slow.watchId())
         .setOwner(slow.owner())
@@ -102,29 +102,29 @@ final class StatusReporter {
    * Every member of the table in its order, without figures where there is no answer in a second.
    * Never completes exceptionally.
    */
-  CompletableFuture<List<MemberView>> everyone() {
+  CompletableFuture<List<MemberView>> clusterStatus() {
     List<CompletableFuture<MemberView>> views =
-        core.membership.table().stream().map(this::view).toList();
+        core.membership.members().stream().map(this::memberView).toList();
     return CompletableFuture.allOf(views.toArray(CompletableFuture<?>[]::new))
         .thenApply(all -> views.stream().map(CompletableFuture::join).toList());
   }
 
-  private CompletableFuture<MemberView> view(Member member) {
+  private CompletableFuture<MemberView> memberView(Member member) {
     MemberView.Builder view = MemberView.newBuilder().setMember(member);
-    if (member.getID() == core.settings.memberId()) {
-      return own().thenApply(figures -> view.setFigures(figures).build());
+    if (member.getID() == core.config.memberId()) {
+      return localStats().thenApply(stats -> view.setFigures(stats).build());
     }
-    long asked = System.nanoTime();
-    return core.channels
-        .figures(RatisNode.peerId(member.getID()), ASK_NANOS)
+    long startNanos = System.nanoTime();
+    return core.peerClient
+        .memberStats(RatisNode.peerId(member.getID()), RPC_TIMEOUT_NANOS)
         .handle(
-            (figures, failure) ->
-                failure != null || figures.getMemberId() != member.getID()
+            (stats, failure) ->
+                failure != null || stats.getMemberId() != member.getID()
                     ? view.build()
-                    : view.setFigures(figures).setRoundTripMicros(since(asked)).build());
+                    : view.setFigures(stats).setRoundTripMicros(microsSince(startNanos)).build());
   }
 
-  private static long since(long nanos) {
+  private static long microsSince(long nanos) {
     return Math.max(1, TimeUnit.NANOSECONDS.toMicros(System.nanoTime() - nanos));
   }
 }

@@ -20,8 +20,8 @@ class BackgroundTasksTest {
   @TempDir Path directory;
 
   @Test
-  void historyIsGivenUpOnAllMembersAndAfterAChangeOfLeader() throws Exception {
-    BackgroundTasksConfig second = BackgroundTasksConfig.NONE.keeping(Duration.ofSeconds(1));
+  void autoCompactsOnAllMembersAcrossLeaderChange() throws Exception {
+    BackgroundTasksConfig second = BackgroundTasksConfig.NONE.withRetention(Duration.ofSeconds(1));
     try (TestCluster cluster = new TestCluster(directory, 3, second).startAll()) {
       int leader = cluster.awaitLeader(-1);
       awaitCompaction(cluster, leader, 0);
@@ -29,28 +29,31 @@ class BackgroundTasksTest {
       int next = (leader + 1) % 3;
       assertEquals(
           LeadershipTransferResult.DONE,
-          cluster.member(leader).moveLeadership(cluster.member(next).status().memberId()).get());
+          cluster
+              .member(leader)
+              .transferLeadership(cluster.member(next).status().memberId())
+              .get());
       awaitCompaction(cluster, next, before);
-      assertEquals(List.of(), List.copyOf(cluster.faults));
+      assertEquals(List.of(), List.copyOf(cluster.fatalErrors));
     }
   }
 
   @Test
-  void membersThatAgreeAreComparedInSilence() throws Exception {
+  void matchingHashesRaiseNoAlarm() throws Exception {
     BackgroundTasksConfig often =
         BackgroundTasksConfig.NONE
-            .keeping(Duration.ofSeconds(1))
-            .comparing(Duration.ofMillis(1), Duration.ofMillis(1));
+            .withRetention(Duration.ofSeconds(1))
+            .withHashChecks(Duration.ofMillis(1), Duration.ofMillis(1));
     try (TestCluster cluster = new TestCluster(directory, 3, often).startAll()) {
       int leader = cluster.awaitLeader(-1);
       for (int i = 0; i < 5; i++) {
         awaitCompaction(cluster, i % 3, cluster.member(leader).compactRevision());
-        assertEquals(List.of(), cluster.member(i % 3).differingMembers().get());
+        assertEquals(List.of(), cluster.member(i % 3).findHashMismatches().get());
       }
       for (int i = 0; i < 3; i++) {
         assertEquals(ActiveAlarms.NONE, cluster.member(i).alarms());
       }
-      assertEquals(List.of(), List.copyOf(cluster.faults));
+      assertEquals(List.of(), List.copyOf(cluster.fatalErrors));
     }
   }
 
@@ -59,7 +62,7 @@ class BackgroundTasksTest {
       throws Exception {
     for (int i = 0; i < 3; i++) {
       while (cluster.member(i).compactRevision() <= Math.max(1, beyond)) {
-        cluster.putNow(writer, "k", "v");
+        cluster.putSync(writer, "k", "v");
       }
       assertTrue(cluster.member(i).compactRevision() < cluster.member(writer).revision());
     }

@@ -26,24 +26,24 @@ final class FailedStartTest {
   @ParameterizedTest
   @ValueSource(
       strings = {"owner", "kv/CURRENT", "kv/store-1/CURRENT", "raft-meta", "incarnation", "log"})
-  void nothingStaysOpen(String damaged) throws Exception {
+  void failedStartReleasesAllResources(String damaged) throws Exception {
     try (TestCluster cluster = new TestCluster(directory, 1).startAll()) {
-      long revision = cluster.putNow(0, "k", "1");
+      long revision = cluster.putSync(0, "k", "1");
       cluster.stop(0);
       Path file = find(cluster.directoryOf(0).resolve("member"), damaged);
-      byte[] whole = Files.readAllBytes(file);
+      byte[] intact = Files.readAllBytes(file);
       Files.write(file, "damaged\n".getBytes(StandardCharsets.US_ASCII));
 
-      String name = cluster.founders().get(0).name();
+      String name = cluster.initialMembers().get(0).name();
       TestCluster.await("the end of the run before", () -> threadsOf(name).isEmpty());
       assertThrows(Exception.class, () -> cluster.start(0));
       TestCluster.await("the end of all threads", () -> threadsOf(name).isEmpty());
 
-      Files.write(file, whole);
+      Files.write(file, intact);
       cluster.start(0);
       TestCluster.await("what was written before", () -> cluster.member(0).revision() == revision);
-      assertEquals(revision + 1, cluster.putNow(0, "k", "2"));
-      assertEquals(List.of(), List.copyOf(cluster.faults));
+      assertEquals(revision + 1, cluster.putSync(0, "k", "2"));
+      assertEquals(List.of(), List.copyOf(cluster.fatalErrors));
     }
   }
 

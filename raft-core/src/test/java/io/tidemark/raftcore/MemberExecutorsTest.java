@@ -18,40 +18,40 @@ import org.slf4j.LoggerFactory;
 
 /** An error on any of a member's threads reaches the member. */
 class MemberExecutorsTest {
-  private final BlockingQueue<Error> faults = new LinkedBlockingQueue<>();
-  private final MemberExecutors threads = new MemberExecutors("t", faults::add);
+  private final BlockingQueue<Error> errors = new LinkedBlockingQueue<>();
+  private final MemberExecutors executors = new MemberExecutors("t", errors::add);
 
   @AfterEach
   void close() {
-    threads.close();
+    executors.close();
   }
 
   @Test
-  void everyErrorIsTold() throws InterruptedException {
+  void reportsErrorsFromEveryExecutor() throws InterruptedException {
     Error error = new OutOfMemoryError("on purpose");
     Runnable failing =
         () -> {
           throw error;
         };
-    List<Runnable> ways = new ArrayList<>(oneOffSubmissions(failing));
-    ways.add(() -> threads.every(1, failing));
-    ways.add(() -> threads.everyForLeases(1, failing));
-    for (Runnable way : ways) {
-      way.run();
-      assertEquals(error, faults.poll(5, TimeUnit.SECONDS));
+    List<Runnable> submissions = new ArrayList<>(oneOffSubmissions(failing));
+    submissions.add(() -> executors.schedulePeriodic(1, failing));
+    submissions.add(() -> executors.schedulePeriodicLeaseTask(1, failing));
+    for (Runnable submission : submissions) {
+      submission.run();
+      assertEquals(error, errors.poll(5, TimeUnit.SECONDS));
     }
-    assertEquals(0, faults.size());
+    assertEquals(0, errors.size());
   }
 
   private List<Runnable> oneOffSubmissions(Runnable task) {
     return List.of(
-        () -> threads.leaseThread().execute(task),
-        () -> threads.leaseThread().schedule(task, 1),
-        () -> threads.after(Duration.ofMillis(1), task),
-        () -> threads.timer.execute(task),
-        () -> threads.digest.execute(task),
-        () -> threads.background.execute(task),
-        () -> threads.complete.execute(task));
+        () -> executors.leaseExecutor().execute(task),
+        () -> executors.leaseExecutor().schedule(task, 1),
+        () -> executors.schedule(Duration.ofMillis(1), task),
+        () -> executors.timer.execute(task),
+        () -> executors.hash.execute(task),
+        () -> executors.background.execute(task),
+        () -> executors.completion.execute(task));
   }
 
   @Test
@@ -79,19 +79,19 @@ class MemberExecutorsTest {
     } finally {
       logger.detachAppender(appender);
     }
-    assertEquals(0, faults.size());
+    assertEquals(0, errors.size());
   }
 
   @Test
-  void anExceptionOfAPeriodicTaskIsNoReasonToEnd() throws InterruptedException {
+  void periodicTaskSurvivesException() throws InterruptedException {
     CountDownLatch runs = new CountDownLatch(3);
-    threads.every(
+    executors.schedulePeriodic(
         1,
         () -> {
           runs.countDown();
           throw new IllegalStateException("on purpose");
         });
     assertEquals(true, runs.await(5, TimeUnit.SECONDS));
-    assertEquals(0, faults.size());
+    assertEquals(0, errors.size());
   }
 }

@@ -16,16 +16,16 @@ class SingleMemberClusterTest {
   @Test
   void writesReadsAndRestarts() throws Exception {
     try (TestCluster cluster = new TestCluster(directory, 1).startAll()) {
-      assertEquals(2, cluster.putNow(0, "a", "1"));
+      assertEquals(2, cluster.putSync(0, "a", "1"));
       assertEquals("1", cluster.read(0, "a"));
       RaftStatus status = cluster.member(0).status();
       assertEquals(status.memberId(), status.leaderId());
       cluster.stop(0);
       cluster.startAll();
       assertEquals("1", cluster.read(0, "a"));
-      assertEquals(3, cluster.putNow(0, "a", "2"));
+      assertEquals(3, cluster.putSync(0, "a", "2"));
       assertTrue(cluster.member(0).dbSize() > 0);
-      assertEquals(List.of(), List.copyOf(cluster.faults));
+      assertEquals(List.of(), List.copyOf(cluster.fatalErrors));
     }
   }
 }

@@ -30,13 +30,14 @@ class ThreeMemberClusterTest {
     try (TestCluster cluster = new TestCluster(directory, 3).startAll()) {
       long revision = 1;
       for (int i = 0; i < 3; i++) {
-        assertEquals(++revision, cluster.putNow(i, "key", "by " + i));
-        assertEquals("by " + i, cluster.local(i, "key"), "own write is readable at once");
+        assertEquals(++revision, cluster.putSync(i, "key", "by " + i));
+        assertEquals(
+            "by " + i, cluster.readSerializable(i, "key"), "own write is readable at once");
         for (int reader = 0; reader < 3; reader++) {
           assertEquals("by " + i, cluster.read(reader, "key"));
         }
       }
-      assertEquals(List.of(), List.copyOf(cluster.faults));
+      assertEquals(List.of(), List.copyOf(cluster.fatalErrors));
     }
   }
 
@@ -52,7 +53,7 @@ class ThreeMemberClusterTest {
         revisions.add(TestCluster.revision(write.get(20, TimeUnit.SECONDS)));
       }
       assertEquals(3000, revisions.size());
-      assertInstanceOf(ReadBarrierResult.Passed.class, cluster.barrier(0));
+      assertInstanceOf(ReadBarrierResult.Passed.class, cluster.readBarrier(0));
       assertEquals(3001, cluster.member(0).revision());
       long applied = cluster.committedIndex(0);
       assertTrue(applied < 1500, "commands share entries, but there are " + applied);
@@ -60,44 +61,44 @@ class ThreeMemberClusterTest {
   }
 
   @Test
-  void leadershipMovesToTheWantedVoter() throws Exception {
+  void transfersLeadershipToRequestedVoter() throws Exception {
     try (TestCluster cluster = new TestCluster(directory, 3).startAll()) {
       int leader = cluster.awaitLeader(-1);
       int follower = (leader + 1) % 3;
       long followerId = cluster.member(follower).status().memberId();
       long leaderId = cluster.member(leader).status().memberId();
-      assertEquals(LeadershipTransferResult.NOT_LEADING, move(cluster, follower, followerId));
-      assertEquals(LeadershipTransferResult.NO_SUCH_VOTER, move(cluster, leader, 77));
-      assertEquals(LeadershipTransferResult.DONE, move(cluster, leader, leaderId));
+      assertEquals(LeadershipTransferResult.NOT_LEADING, transfer(cluster, follower, followerId));
+      assertEquals(LeadershipTransferResult.NO_SUCH_VOTER, transfer(cluster, leader, 77));
+      assertEquals(LeadershipTransferResult.DONE, transfer(cluster, leader, leaderId));
       assertEquals(leader, cluster.awaitLeader(-1));
-      assertEquals(LeadershipTransferResult.DONE, move(cluster, leader, followerId));
+      assertEquals(LeadershipTransferResult.DONE, transfer(cluster, leader, followerId));
       assertEquals(follower, cluster.awaitLeader(leader));
-      assertEquals(2, cluster.putNow(leader, "after", "x"));
+      assertEquals(2, cluster.putSync(leader, "after", "x"));
     }
   }
 
   /** Until a transfer is over, no write passes. */
   @Test
-  void writesHardlyWaitForATransferToADeadMember() throws Exception {
+  void transferToDeadMemberBarelyDelaysWrites() throws Exception {
     try (TestCluster cluster = new TestCluster(directory, 3).startAll()) {
       int leader = cluster.awaitLeader(-1);
       int dead = (leader + 1) % 3;
       long deadId = cluster.member(dead).status().memberId();
       cluster.abort(dead);
-      var unused = cluster.member(leader).moveLeadership(deadId);
+      var unused = cluster.member(leader).transferLeadership(deadId);
       long begin = System.nanoTime();
-      assertEquals(2, cluster.putNow(leader, "meanwhile", "x"));
+      assertEquals(2, cluster.putSync(leader, "meanwhile", "x"));
       Duration took = Duration.ofNanos(System.nanoTime() - begin);
       assertTrue(took.toSeconds() < 7, "it waited as long as the transfer may take: " + took);
       TestCluster.await(
-          "a refusal at once", () -> cluster.member(leader).moveLeadership(deadId).isDone());
-      assertEquals(LeadershipTransferResult.TIMED_OUT, move(cluster, leader, deadId));
+          "a refusal at once", () -> cluster.member(leader).transferLeadership(deadId).isDone());
+      assertEquals(LeadershipTransferResult.TIMED_OUT, transfer(cluster, leader, deadId));
     }
   }
 
   /** As many do when the other one has just died. */
   @Test
-  void writesPassAfterATransferThatFailsAtOnce() throws Exception {
+  void writesSucceedAfterTransferFailsImmediately() throws Exception {
     RaftLimits limits = RaftLimits.defaults(1 << 20);
     Duration election = Duration.ofSeconds(4); // for so long the dead one may still be asked
     try (TestCluster cluster = new TestCluster(directory, 3, limits, election).startAll()) {
@@ -107,17 +108,17 @@ class ThreeMemberClusterTest {
       cluster.abort(dead);
       CompletableFuture<LeadershipTransferResult> move;
       do {
-        move = cluster.member(leader).moveLeadership(deadId, Duration.ofMillis(10));
+        move = cluster.member(leader).transferLeadership(deadId, Duration.ofMillis(10));
       } while (!move.isDone()
           && move.get(20, TimeUnit.SECONDS) == LeadershipTransferResult.TIMED_OUT);
       assertEquals(LeadershipTransferResult.TIMED_OUT, move.get());
-      assertEquals(2, cluster.putNow(leader, "after", "x"));
+      assertEquals(2, cluster.putSync(leader, "after", "x"));
     }
   }
 
-  private static LeadershipTransferResult move(TestCluster cluster, int through, long target)
+  private static LeadershipTransferResult transfer(TestCluster cluster, int member, long target)
       throws Exception {
-    return cluster.member(through).moveLeadership(target).get(20, TimeUnit.SECONDS);
+    return cluster.member(member).transferLeadership(target).get(20, TimeUnit.SECONDS);
   }
 
   @Test
@@ -127,7 +128,7 @@ class ThreeMemberClusterTest {
       int follower = (leader + 1) % 3;
       long last = 0;
       for (int n = 0; n < 50; n++) {
-        last = cluster.putNow(follower, "k" + n, "v" + n);
+        last = cluster.putSync(follower, "k" + n, "v" + n);
       }
       long begin = System.nanoTime();
       cluster.stop(leader);
@@ -135,7 +136,7 @@ class ThreeMemberClusterTest {
       assertTrue(
           Duration.ofNanos(stopped - begin).toMillis() < 4000,
           "stop took " + Duration.ofNanos(stopped - begin));
-      assertEquals(last + 1, cluster.putNow(follower, "after", "x"));
+      assertEquals(last + 1, cluster.putSync(follower, "after", "x"));
       Duration outage = Duration.ofNanos(System.nanoTime() - stopped);
       assertTrue(outage.toMillis() < 4000, "no writes for " + outage);
       for (int n = 0; n < 50; n++) {
@@ -144,12 +145,12 @@ class ThreeMemberClusterTest {
       cluster.start(leader);
       cluster.awaitRevision(leader, last + 1);
       assertEquals("x", cluster.read(leader, "after"));
-      assertEquals(List.of(), List.copyOf(cluster.faults));
+      assertEquals(List.of(), List.copyOf(cluster.fatalErrors));
     }
   }
 
   @Test
-  void statusTellsTheLeaderAndAnHonestLag() throws Exception {
+  void statusReportsLeaderAndCommitAge() throws Exception {
     try (TestCluster cluster = new TestCluster(directory, 3).startAll()) {
       int leader = cluster.awaitLeader(-1);
       int follower = (leader + 1) % 3;
@@ -175,7 +176,7 @@ class ThreeMemberClusterTest {
       cluster.stop((leader + 2) % 3);
       CompletableFuture<ProposalResult> write =
           cluster.put(leader, "k", ByteString.copyFromUtf8("v"));
-      ReadBarrierResult barrier = cluster.barrier(leader);
+      ReadBarrierResult barrier = cluster.readBarrier(leader);
       assertInstanceOf(ReadBarrierResult.Failed.class, barrier);
       ProposalResult result = write.get(20, TimeUnit.SECONDS);
       assertTrue(!(result instanceof ProposalResult.Applied), result.toString());

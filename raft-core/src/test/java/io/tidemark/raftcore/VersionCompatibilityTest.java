@@ -46,45 +46,45 @@ final class VersionCompatibilityTest {
 
   /** Upgraded one after the other, and the last one with a follower's work in between. */
   @Test
-  void aStoreOfAnOlderFormatIsUpgradedWhileTheOthersGoOn() throws Exception {
+  void upgradesOlderStoreFormatInRollingRestart() throws Exception {
     try (TestCluster cluster = new TestCluster(directory, 3).startAll()) {
       for (int n = 0; n < 30; n++) {
-        cluster.putNow(n % 3, "k" + n % 4, "v" + n);
+        cluster.putSync(n % 3, "k" + n % 4, "v" + n);
       }
       long revision = cluster.member(0).revision();
       for (int i = 0; i < 3; i++) {
         cluster.awaitRevision(i, revision);
         cluster.stop(i);
         makeFormat1(liveStore(cluster.directoryOf(i)));
-        revision = cluster.putNow((i + 1) % 3, "meanwhile", "m" + i);
+        revision = cluster.putSync((i + 1) % 3, "meanwhile", "m" + i);
         cluster.start(i);
-        revision = cluster.putNow(i, "after", "a" + i);
+        revision = cluster.putSync(i, "after", "a" + i);
         for (int other = 0; other < 3; other++) {
           cluster.awaitRevision(other, revision);
-          assertEquals(cluster.digest(i), cluster.digest(other));
+          assertEquals(cluster.kvHash(i), cluster.kvHash(other));
         }
       }
-      assertEquals(List.of(), List.copyOf(cluster.faults));
+      assertEquals(List.of(), List.copyOf(cluster.fatalErrors));
     }
   }
 
   @Test
-  void aStoreOfANewerFormatIsLeftAlone() throws Exception {
+  void rejectsNewerStoreFormatWithoutChanges() throws Exception {
     try (TestCluster cluster = new TestCluster(directory, 1).startAll()) {
-      long revision = cluster.putNow(0, "k", "1");
+      long revision = cluster.putSync(0, "k", "1");
       cluster.stop(0);
       Path store = liveStore(cluster.directoryOf(0));
       put(store, FORMAT, new byte[] {4});
       for (int attempt = 0; attempt < 2; attempt++) {
-        RuntimeException refused = assertThrows(RuntimeException.class, () -> cluster.start(0));
+        RuntimeException rejected = assertThrows(RuntimeException.class, () -> cluster.start(0));
         assertTrue(
-            refused.toString().contains("has format 04, and this version reads formats 01 to 03"),
-            refused::toString);
+            rejected.toString().contains("has format 04, and this version reads formats 01 to 03"),
+            rejected::toString);
       }
       put(store, FORMAT, new byte[] {3});
       cluster.start(0);
       TestCluster.await("what was there", () -> cluster.member(0).revision() == revision);
-      assertEquals(revision + 1, cluster.putNow(0, "k", "2"));
+      assertEquals(revision + 1, cluster.putSync(0, "k", "2"));
     }
   }
 
@@ -92,7 +92,7 @@ final class VersionCompatibilityTest {
   @Test
   void aSnapshotOfANewerFormatIsNeverTheLiveStore() throws Exception {
     try (TestCluster cluster = new TestCluster(directory, 1).startAll()) {
-      cluster.putNow(0, "k", "1");
+      cluster.putSync(0, "k", "1");
       cluster.stop(0);
       Path member = cluster.directoryOf(0).resolve("member");
       Path live = liveStore(cluster.directoryOf(0));
@@ -101,10 +101,10 @@ final class VersionCompatibilityTest {
       copy(live, received);
       put(received, "state".getBytes(StandardCharsets.US_ASCII), state(9, 9999));
       put(received, FORMAT, new byte[] {4});
-      RuntimeException refused = assertThrows(RuntimeException.class, () -> cluster.start(0));
+      RuntimeException rejected = assertThrows(RuntimeException.class, () -> cluster.start(0));
       assertTrue(
-          refused.toString().contains("has format 04, and this version reads formats 01 to 03"),
-          refused::toString);
+          rejected.toString().contains("has format 04, and this version reads formats 01 to 03"),
+          rejected::toString);
       assertEquals(live, liveStore(cluster.directoryOf(0)));
       put(received, FORMAT, new byte[] {3}); // as after an upgrade of the program
       cluster.start(0);
@@ -116,26 +116,26 @@ final class VersionCompatibilityTest {
   @Test
   void anEntryOfANewerVersionStopsTheMember() throws Exception {
     try (TestCluster cluster = new TestCluster(directory, 1).startAll()) {
-      long revision = cluster.putNow(0, "k", "1");
+      long revision = cluster.putSync(0, "k", "1");
       byte[] entry = EntryCodec.encode(new BatchId(77, 1, 1), List.<ByteString>of()).toByteArray();
       entry[0] = 2;
       // As a newer leader would append it: a forwarded entry of this format is rejected.
       Field core = RaftMember.class.getDeclaredField("core");
       core.setAccessible(true);
       var unused = ((MemberCore) core.get(cluster.member(0))).node.submit(entry);
-      TestCluster.await("the fault", () -> !cluster.faults.isEmpty());
-      String fault = cluster.faults.remove();
+      TestCluster.await("the fault", () -> !cluster.fatalErrors.isEmpty());
+      String fault = cluster.fatalErrors.remove();
       assertTrue(
           fault.contains("applying entry ")
               && fault.contains("entry format version 2, this build reads 1"),
           fault);
       assertEquals(revision, cluster.member(0).revision());
-      ProposalResult refused = cluster.put(0, "k", ByteString.EMPTY).get(20, TimeUnit.SECONDS);
-      assertTrue(!(refused instanceof ProposalResult.Applied), refused::toString);
+      ProposalResult rejected = cluster.put(0, "k", ByteString.EMPTY).get(20, TimeUnit.SECONDS);
+      assertTrue(!(rejected instanceof ProposalResult.Applied), rejected::toString);
       cluster.stop(0);
       cluster.start(0); // the log still has it
-      TestCluster.await("the same fault", () -> !cluster.faults.isEmpty());
-      assertEquals(fault, cluster.faults.remove());
+      TestCluster.await("the same fault", () -> !cluster.fatalErrors.isEmpty());
+      assertEquals(fault, cluster.fatalErrors.remove());
     }
   }
 
@@ -174,7 +174,7 @@ final class VersionCompatibilityTest {
   }
 
   private interface DbEdit {
-    void on(RocksDB db, List<ColumnFamilyHandle> families) throws RocksDBException;
+    void apply(RocksDB db, List<ColumnFamilyHandle> families) throws RocksDBException;
   }
 
   private static void put(Path store, byte[] key, byte[] value) throws Exception {
@@ -202,7 +202,7 @@ final class VersionCompatibilityTest {
         });
   }
 
-  private static void edit(Path store, DbEdit edit) throws Exception {
+  private static void edit(Path store, DbEdit dbEdit) throws Exception {
     RocksDB.loadLibrary();
     List<ColumnFamilyDescriptor> descriptors = new ArrayList<>();
     try (Options options = new Options()) {
@@ -214,7 +214,7 @@ final class VersionCompatibilityTest {
     try (DBOptions options = new DBOptions().setAtomicFlush(true);
         RocksDB db = RocksDB.open(options, store.toString(), descriptors, families);
         FlushOptions flush = new FlushOptions().setWaitForFlush(true)) {
-      edit.on(db, families);
+      dbEdit.apply(db, families);
       db.flush(flush, families.get(0));
       families.forEach(ColumnFamilyHandle::close);
     }

@@ -22,11 +22,11 @@ public record EmbeddingOptions(
 
   /** Real time, real addresses, and faults in the log. */
   public static EmbeddingOptions plain() {
-    PeerAddressMapper routes = PeerAddressMapper.ofProperty();
+    PeerAddressMapper routes = PeerAddressMapper.fromSystemProperty();
     return new EmbeddingOptions(
         (member, what, cause) -> LOG.error("member {} can't go on: {}", member, what, cause),
         System::nanoTime,
-        routes::dialed);
+        routes::map);
   }
 
   /** The same with somebody else to tell of faults. */

@@ -181,7 +181,7 @@ public final class Main {
     if (address.isEmpty() && assignments.isEmpty()) {
       return;
     }
-    Failpoint.endBy(
+    Failpoint.setPanicHandler(
         message -> {
           System.err.println("tidemark: " + message);
           Runtime.getRuntime().halt(PANICKED);
@@ -272,12 +272,13 @@ public final class Main {
     }
 
     @Override
-    public void onFault(String member, String what, Throwable cause) {
+    public void onFatalError(String member, String what, Throwable cause) {
       if (over) {
         return;
       }
       log.error("member {} can't go on: {}", member, what, cause);
-      System.err.println("tidemark: can't go on: " + what + ": " + RecoveryAdvice.of(cause));
+      System.err.println(
+          "tidemark: can't go on: " + what + ": " + RecoveryAdvice.forFailure(cause));
       status.complete(FAILED);
     }
 

@@ -174,7 +174,7 @@ public final class Member implements AutoCloseable {
    * store keeps it any more. The member can't be used after that.
    */
   public void endBackgroundWork() {
-    raft.endBackgroundWork();
+    raft.cancelBackgroundWork();
   }
 
   private void watchForReadiness() {

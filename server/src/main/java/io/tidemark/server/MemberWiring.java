@@ -130,7 +130,7 @@ final class MemberWiring {
   private RaftMemberConfig settle() throws IOException {
     RaftMemberConfig configured = MemberConfigMapper.raft(config);
     if (config.bootstrap().forceNewCluster()) {
-      Optional<RaftMemberConfig> alone = ForceNewCluster.settle(configured);
+      Optional<RaftMemberConfig> alone = ForceNewCluster.apply(configured);
       if (alone.isPresent()) {
         return alone.get();
       }
@@ -138,7 +138,8 @@ final class MemberWiring {
           .addKeyValue("data-dir", configured.dataDirectory())
           .log("--force-new-cluster is ignored: the data directory holds no member");
     }
-    return ClusterBootstrap.settle(configured, bootstrapMode(), surroundings.routes());
+    return ClusterBootstrap.resolveConfig(
+        configured, bootstrapMode(), surroundings.addressMapper());
   }
 
   private ClusterBootstrap.Mode bootstrapMode() {
@@ -233,7 +234,7 @@ final class MemberWiring {
   /** Nobody is served what the others would contradict. Blocks for as long as hashing takes. */
   private static void requireSameData(RaftMember raft) throws IOException {
     try {
-      List<Long> differing = raft.differingMembers().get();
+      List<Long> differing = raft.findHashMismatches().get();
       if (!differing.isEmpty()) {
         throw new IOException(
             "found data inconsistency with peers: "

@@ -34,14 +34,14 @@ final class RaftGauges {
   void addTo(MetricFamilies lines) {
     WriteMetrics writes = raft.writeMetrics();
     lines.counter("etcd_server_leader_changes_seen_total", (double) raft.leaderChanges());
-    ProposerStats waiting = raft.waiting();
+    ProposerStats waiting = raft.proposerStats();
     lines.gauge("etcd_server_proposals_pending", waiting.commands());
-    lines.counter("etcd_server_proposals_failed_total", (double) writes.failed());
+    lines.counter("etcd_server_proposals_failed_total", (double) writes.failedProposals());
     lines.counter(
         "etcd_server_slow_apply_total", (double) (writes.slowApplies() + slow.slowReads()));
-    ReadIndexBatcher barriers = raft.barriers();
-    lines.counter("etcd_server_slow_read_indexes_total", (double) barriers.slow());
-    lines.counter("etcd_server_read_indexes_failed_total", (double) barriers.failed());
+    ReadIndexBatcher barriers = raft.readIndexBatcher();
+    lines.counter("etcd_server_slow_read_indexes_total", (double) barriers.slowReadIndexes());
+    lines.counter("etcd_server_read_indexes_failed_total", (double) barriers.failedReads());
     lines.gauge("tidemark_write_queued_bytes", (double) waiting.queuedBytes());
     lines.histograms(
         "etcd_server_apply_duration_seconds", "op", ",version=\"v3\"", raft.applyDurations());
@@ -75,25 +75,25 @@ final class RaftGauges {
   }
 
   private void addPeers(MetricFamilies lines) {
-    PeerMetrics traffic = raft.traffic();
+    PeerMetrics traffic = raft.peerMetrics();
     lines.counter(
         "tidemark_connections_rejected_total{listener=\"peer\"}",
-        (double) traffic.connections().rejections());
+        (double) traffic.connectionQuota().rejections());
     lines.counter("etcd_server_heartbeat_send_failures_total", (double) traffic.lateHeartbeats());
     lines.histogram("etcd_snap_db_fsync_duration_seconds", traffic.snapshotFsyncSeconds());
     lines.histogram("etcd_snap_db_save_total_duration_seconds", traffic.snapshotSaveSeconds());
     String self = MemberIds.hex(raft.status().memberId());
     Function<String, String> pair = id -> "{Local=\"" + self + "\",Remote=\"" + id + "\"}";
     Map<String, Integer> known = new TreeMap<>(Map.of(self, 0));
-    traffic.ids().forEach(id -> known.put(id, 0));
+    traffic.peerIds().forEach(id -> known.put(id, 0));
     raft.members().forEach(member -> known.put(MemberIds.hex(member.getID()), 1));
     known.forEach((id, value) -> lines.gauge("etcd_network_known_peers" + pair.apply(id), value));
 
-    for (String id : traffic.ids()) {
+    for (String id : traffic.peerIds()) {
       PeerMetrics.Peer peer = traffic.peer(id);
       String to = "{To=\"" + id + "\"}";
       lines.counter("etcd_network_peer_sent_bytes_total" + to, (double) peer.sentBytes());
-      lines.counter("etcd_network_peer_sent_failures_total" + to, (double) peer.failures());
+      lines.counter("etcd_network_peer_sent_failures_total" + to, (double) peer.sendFailures());
       String from = "{From=\"" + id + "\"}";
       lines.counter("etcd_network_peer_received_bytes_total" + from, (double) peer.receivedBytes());
       lines.counter(

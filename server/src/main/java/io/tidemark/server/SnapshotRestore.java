@@ -111,7 +111,8 @@ public final class SnapshotRestore {
       return "revision %d, last log entry: term %d, index %d"
           .formatted(saved.revision(), saved.term(), saved.index());
     } catch (UncheckedIOException | StorageException e) {
-      throw new IOException("cannot read " + dataDirectory + ": " + RecoveryAdvice.of(e), e);
+      throw new IOException(
+          "cannot read " + dataDirectory + ": " + RecoveryAdvice.forFailure(e), e);
     }
   }
 
@@ -135,7 +136,7 @@ public final class SnapshotRestore {
       SnapshotRestorer.Options changes =
           new SnapshotRestorer.Options(wish.bumpRevision(), wish.markCompacted());
       SnapshotRestorer.Result loaded =
-          RestoredDataDir.layOut(
+          RestoredDataDir.create(
               settings,
               (store, genesis) ->
                   SnapshotRestorer.restore(file, store, settings.mvccLimits(), genesis, changes));
@@ -158,7 +159,7 @@ public final class SnapshotRestore {
       return;
     }
     try (Stream<Path> children = Files.list(data)) {
-      if (children.anyMatch(child -> !child.endsWith(RestoredDataDir.BUILDING))) {
+      if (children.anyMatch(child -> !child.endsWith(RestoredDataDir.STAGING_DIRECTORY))) {
         throw new IOException("data-dir \"" + data + "\" not empty or could not be read");
       }
     }

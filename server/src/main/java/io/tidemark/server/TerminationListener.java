@@ -13,10 +13,10 @@ final class TerminationListener implements FatalErrorHandler {
   }
 
   @Override
-  public void onFault(String member, String what, Throwable cause) {
+  public void onFatalError(String member, String what, Throwable cause) {
     ended.completeExceptionally(
         new IllegalStateException("member " + member + " can't go on: " + what, cause));
-    next.onFault(member, what, cause);
+    next.onFatalError(member, what, cause);
   }
 
   @Override

@@ -27,44 +27,44 @@ public final class AppliedEntryDumper implements ApplyListener {
   public static final String PROPERTY = "tidemark.applied.dump";
 
   private final Path file;
-  private final ApplyListener next;
+  private final ApplyListener delegate;
 
-  private AppliedEntryDumper(Path file, ApplyListener next) {
+  private AppliedEntryDumper(Path file, ApplyListener delegate) {
     this.file = file;
-    this.next = next;
+    this.delegate = delegate;
   }
 
   /** A dump that passes everything on, if the property asks for one; else the listener itself. */
-  public static ApplyListener before(ApplyListener next, String member) {
+  public static ApplyListener wrapIfEnabled(ApplyListener delegate, String member) {
     String directory = System.getProperty(PROPERTY, "");
     return directory.isEmpty()
-        ? next
-        : new AppliedEntryDumper(Path.of(directory, member + ".jsonl"), next);
+        ? delegate
+        : new AppliedEntryDumper(Path.of(directory, member + ".jsonl"), delegate);
   }
 
   @Override
-  public void applied(AppliedEntry entry, long index, ByteString bytes, long beganNanos) {
-    write(index, line(entry));
-    next.applied(entry, index, bytes, beganNanos);
+  public void onApplied(AppliedEntry entry, long index, ByteString bytes, long startNanos) {
+    write(index, entryJson(entry));
+    delegate.onApplied(entry, index, bytes, startNanos);
   }
 
   @Override
-  public void advanced(long index) {
+  public void onAdvanced(long index) {
     write(index, "");
-    next.advanced(index);
+    delegate.onAdvanced(index);
   }
 
   @Override
-  public void restored(long index) {
+  public void onRestored(long index) {
     write(index, ",\"restored\":true");
-    next.restored(index);
+    delegate.onRestored(index);
   }
 
-  private void write(long index, String rest) {
+  private void write(long index, String fields) {
     try {
       Files.writeString(
           file,
-          "{\"index\":" + index + rest + "}\n",
+          "{\"index\":" + index + fields + "}\n",
           StandardOpenOption.CREATE,
           StandardOpenOption.APPEND);
     } catch (IOException e) {
@@ -72,15 +72,15 @@ public final class AppliedEntryDumper implements ApplyListener {
     }
   }
 
-  private static String line(AppliedEntry entry) {
+  private static String entryJson(AppliedEntry entry) {
     BatchId id = entry.id();
     StringJoiner outcomes = new StringJoiner(",", ",\"outcomes\":[", "]");
-    for (CommandResult outcome : entry.results()) {
-      outcomes.add(outcome.accept(new ResultFormatter()));
+    for (CommandResult commandResult : entry.results()) {
+      outcomes.add(commandResult.accept(new ResultFormatter()));
     }
     StringJoiner revisions = new StringJoiner(",", ",\"revisions\":[", "]");
     for (RevisionBatch batch : entry.batches()) {
-      revisions.add("{\"revision\":" + batch.revision() + events(batch.changes()) + "}");
+      revisions.add("{\"revision\":" + batch.revision() + eventsJson(batch.changes()) + "}");
     }
     return ",\"batch\":"
         + quoted(id.memberId() + "." + id.incarnation() + "." + id.sequence())
@@ -89,24 +89,24 @@ public final class AppliedEntryDumper implements ApplyListener {
         + revisions;
   }
 
-  private static String events(List<Change> changes) {
+  private static String eventsJson(List<Change> changes) {
     StringJoiner events = new StringJoiner(",", ",\"events\":[", "]");
     for (Change change : changes) {
-      KeyValue pair = change.current();
+      KeyValue kv = change.current();
       events.add(
           change.deletion()
-              ? "{\"type\":\"DELETE\",\"key\":" + quoted(pair.getKey()) + "}"
+              ? "{\"type\":\"DELETE\",\"key\":" + quoted(kv.getKey()) + "}"
               : "{\"type\":\"PUT\",\"key\":"
-                  + quoted(pair.getKey())
+                  + quoted(kv.getKey())
                   + ",\"value\":"
-                  + quoted(pair.getValue())
+                  + quoted(kv.getValue())
                   + ",\"createRevision\":"
-                  + pair.getCreateRevision()
+                  + kv.getCreateRevision()
                   + ",\"version\":"
-                  + pair.getVersion()
+                  + kv.getVersion()
                   + ",\"lease\":"
                   // As in protobuf's JSON: ids use all 64 bits, which numbers of JSON may not have.
-                  + quoted(Long.toString(pair.getLease()))
+                  + quoted(Long.toString(kv.getLease()))
                   + "}");
     }
     return events.toString();
@@ -123,7 +123,7 @@ public final class AppliedEntryDumper implements ApplyListener {
 
   private static final class ResultFormatter implements CommandResult.Visitor<String> {
     @Override
-    public String success(CommandResult.Success done) {
+    public String success(CommandResult.Success success) {
       return quoted("OK");
     }
 

@@ -10,41 +10,41 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Measures how long entries take to be applied, and logs the slow ones with etcd's message. The
- * clock is read around applying, never by it. Thread: apply, but for {@link #logFromNowOn}.
+ * clock is read around applying, never by it. Thread: apply, but for {@link #enableLogging}.
  */
 public final class ApplyLatencyRecorder {
   private static final Logger LOG = LoggerFactory.getLogger(ApplyLatencyRecorder.class);
 
   private final WriteMetrics metrics;
-  private final Duration slow;
+  private final Duration slowThreshold;
 
-  private volatile boolean told;
+  private volatile boolean loggingEnabled;
 
   /**
-   * @param slow applying for longer than this is logged
+   * @param slowThreshold applying for longer than this is logged
    */
-  public ApplyLatencyRecorder(WriteMetrics metrics, Duration slow) {
+  public ApplyLatencyRecorder(WriteMetrics metrics, Duration slowThreshold) {
     this.metrics = metrics;
-    this.slow = slow;
+    this.slowThreshold = slowThreshold;
   }
 
   /** From now on slow ones are logged: until then everything in a new process is slow. */
-  public void logFromNowOn() {
-    told = true;
+  public void enableLogging() {
+    loggingEnabled = true;
   }
 
   /** An entry was applied between these two times of {@link System#nanoTime}. */
-  public void applied(ByteString entry, long index, long beganNanos, long endedNanos) {
-    long nanos = endedNanos - beganNanos;
-    metrics.applied(nanos);
-    if (nanos <= slow.toNanos()) {
+  public void record(ByteString entry, long index, long startNanos, long endNanos) {
+    long nanos = endNanos - startNanos;
+    metrics.recordApplied(nanos);
+    if (nanos <= slowThreshold.toNanos()) {
       return;
     }
-    metrics.applyWasSlow();
-    if (told) {
+    metrics.recordSlowApply();
+    if (loggingEnabled) {
       LOG.atWarn()
           .addKeyValue("took", GoDuration.millis(nanos))
-          .addKeyValue("expected-duration", GoDuration.millis(slow.toNanos()))
+          .addKeyValue("expected-duration", GoDuration.millis(slowThreshold.toNanos()))
           .addKeyValue("index", index)
           .addKeyValue("request", EntrySummary.of(entry))
           .log("apply request took too long");

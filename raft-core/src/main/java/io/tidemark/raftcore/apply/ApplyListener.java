@@ -9,13 +9,13 @@ public interface ApplyListener {
    * An entry with commands was applied.
    *
    * @param bytes the entry as it stands in the log
-   * @param beganNanos when applying it began, on the clock of {@link System#nanoTime}
+   * @param startNanos when applying it began, on the clock of {@link System#nanoTime}
    */
-  void applied(AppliedEntry entry, long index, ByteString bytes, long beganNanos);
+  void onApplied(AppliedEntry entry, long index, ByteString bytes, long startNanos);
 
   /** An entry without commands was passed. */
-  void advanced(long index);
+  void onAdvanced(long index);
 
   /** A snapshot replaced the store, which now stands at {@code index}. */
-  void restored(long index);
+  void onRestored(long index);
 }

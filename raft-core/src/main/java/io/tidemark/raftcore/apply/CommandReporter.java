@@ -41,11 +41,11 @@ final class CommandReporter implements CommandObserver {
           Map.entry(AuthChange.RoleGrantPermission.class, "AuthRoleGrantPermission"),
           Map.entry(AuthChange.RoleRevokePermission.class, "AuthRoleRevokePermission"));
 
-  private final OperationHistograms durations;
+  private final OperationHistograms operationHistograms;
   private long startNanos;
 
-  CommandReporter(OperationHistograms durations) {
-    this.durations = durations;
+  CommandReporter(OperationHistograms operationHistograms) {
+    this.operationHistograms = operationHistograms;
   }
 
   @Override
@@ -54,14 +54,15 @@ final class CommandReporter implements CommandObserver {
   }
 
   @Override
-  public void commandApplied(Command applied, CommandResult outcome) {
+  public void commandApplied(Command applied, CommandResult commandResult) {
     Command command =
         applied instanceof Command.Authenticated wrapper ? wrapper.command() : applied;
     Class<?> type =
         command instanceof Command.Auth auth ? auth.change().getClass() : command.getClass();
-    boolean success = outcome instanceof CommandResult.Success;
+    boolean success = commandResult instanceof CommandResult.Success;
     long now = System.nanoTime();
-    durations.observe(OPERATIONS.getOrDefault(type, "unknown"), success, now - startNanos);
+    operationHistograms.observe(
+        OPERATIONS.getOrDefault(type, "unknown"), success, now - startNanos);
     startNanos = now;
     if (success && command instanceof Command.Auth auth) {
       AuthChangeLogger.log(auth.change());

@@ -44,25 +44,26 @@ public final class LocalReplica
     implements HistorySource, CheckpointSource, LeaseState, AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(LocalReplica.class);
 
-  private final StoreDirectory home;
-  private final InitialCluster genesis;
-  private final AuthStore authority = new AuthStore();
+  private final StoreDirectory storeDirectory;
+  private final InitialCluster initialCluster;
+  private final AuthStore authStore = new AuthStore();
   private final SnapshotMetrics metrics;
   private final KvCounters counters = new KvCounters();
   private final OperationHistograms applyDurations =
       new OperationHistograms(() -> BucketHistogram.exponential(0.0001, 2, 20));
   private final CommandReporter reporter = new CommandReporter(applyDurations);
   private volatile MvccStore store;
-  private volatile KvStateMachine machine;
+  private volatile KvStateMachine stateMachine;
 
   /** Opens the store, or restores it from a newer snapshot that a crash left half installed. */
-  public LocalReplica(StoreDirectory home, InitialCluster genesis, SnapshotMetrics metrics) {
-    this.home = home;
-    this.genesis = genesis;
+  public LocalReplica(
+      StoreDirectory storeDirectory, InitialCluster initialCluster, SnapshotMetrics metrics) {
+    this.storeDirectory = storeDirectory;
+    this.initialCluster = initialCluster;
     this.metrics = metrics;
-    this.store = home.open();
+    this.store = storeDirectory.open();
     try {
-      this.machine = new KvStateMachine(store, genesis, authority, counters, reporter);
+      this.stateMachine = new KvStateMachine(store, initialCluster, authStore, counters, reporter);
     } catch (RuntimeException | Error e) {
       store.close(); // or nobody could open it again
       throw e;
@@ -72,7 +73,7 @@ public final class LocalReplica
   /** Applies an entry; it is readable when this returns. Thread: apply. A throw is a fault. */
   public AppliedEntry apply(long term, long index, ByteString entry) {
     ActiveAlarms before = alarms();
-    AppliedEntry applied = machine.apply(term, index, entry);
+    AppliedEntry applied = stateMachine.apply(term, index, entry);
     logAlarmChanges(before);
     return applied;
   }
@@ -109,54 +110,54 @@ public final class LocalReplica
 
   /** Takes note of an entry without commands. Thread: apply. A throw is a fault. */
   public void advance(long term, long index) {
-    machine.advance(term, index);
+    stateMachine.advance(term, index);
   }
 
   /**
    * Makes a member the only one, at a position of its own; see {@link
    * KvStateMachine#forceNewCluster}. Before Ratis runs.
    */
-  public void standAlone(long term, long index, Member self) {
-    machine.forceNewCluster(term, index, self);
+  public void forceNewCluster(long term, long index, Member self) {
+    stateMachine.forceNewCluster(term, index, self);
   }
 
   /** Replaces the store by a copy of a snapshot. Thread: apply. */
   public void restore(Path snapshot) {
-    long began = System.nanoTime();
-    metrics.installing();
+    long startNanos = System.nanoTime();
+    metrics.recordInstallStarted();
     MvccStore old = store;
     ActiveAlarms alarmsBefore = alarms();
     LOG.atInfo()
         .addKeyValue("current-applied-index", old.applied().index())
         .log("applying snapshot");
-    long retired = home.live();
-    MvccStore fresh = home.replaceBy(snapshot);
-    machine = new KvStateMachine(fresh, genesis, authority, counters, reporter);
-    store = fresh;
+    long retired = storeDirectory.currentGeneration();
+    MvccStore restored = storeDirectory.replaceWith(snapshot);
+    stateMachine = new KvStateMachine(restored, initialCluster, authStore, counters, reporter);
+    store = restored;
     old.close();
-    Futures.logFailure(old.released().thenRun(() -> home.deleteRetired(retired)));
-    metrics.installed();
+    Futures.logFailure(old.released().thenRun(() -> storeDirectory.deleteGeneration(retired)));
+    metrics.recordInstallFinished();
     LOG.atInfo()
-        .addKeyValue("incoming-leader-snapshot-index", fresh.applied().index())
-        .addKeyValue("incoming-leader-snapshot-term", fresh.applied().term())
+        .addKeyValue("incoming-leader-snapshot-index", restored.applied().index())
+        .addKeyValue("incoming-leader-snapshot-term", restored.applied().term())
         .addKeyValue("previous-revision", old.revision())
-        .addKeyValue("current-revision", fresh.revision())
-        .addKeyValue("size-bytes", SnapshotStorage.bytesBelow(snapshot))
-        .addKeyValue("took", GoDuration.millis(System.nanoTime() - began))
+        .addKeyValue("current-revision", restored.revision())
+        .addKeyValue("size-bytes", SnapshotStorage.directorySize(snapshot))
+        .addKeyValue("took", GoDuration.millis(System.nanoTime() - startNanos))
         .log("applied snapshot");
     logAlarmChanges(alarmsBefore);
   }
 
   /** Users and roles; follows every store that a snapshot brings. */
-  public AuthStore authority() {
-    return authority;
+  public AuthStore authStore() {
+    return authStore;
   }
 
   /**
    * What the store remembers of a batch; see {@link ProposalDeduplicator#results}. Blocks on the
    * disk.
    */
-  public Optional<List<CommandResult>> outcomes(BatchId id) {
+  public Optional<List<CommandResult>> storedResults(BatchId id) {
     try (ReadView view = view()) {
       return ProposalDeduplicator.results(view, id);
     }
@@ -164,12 +165,12 @@ public final class LocalReplica
 
   /** The alarms after the last applied entry. */
   public ActiveAlarms alarms() {
-    return machine.alarms();
+    return stateMachine.alarms();
   }
 
   /** The wish to go back to an older version, as of the last applied entry. */
-  public DowngradeInfo downgrade() {
-    return machine.downgradeInfo();
+  public DowngradeInfo downgradeInfo() {
+    return stateMachine.downgradeInfo();
   }
 
   @Override
@@ -224,12 +225,12 @@ public final class LocalReplica
 
   @Override
   public LeaseTable leases() {
-    return machine.leases();
+    return stateMachine.leases();
   }
 
   @Override
-  public boolean frozen() {
-    return machine.alarms().isActive(AlarmType.CORRUPT);
+  public boolean isExpiryBlocked() {
+    return stateMachine.alarms().isActive(AlarmType.CORRUPT);
   }
 
   /** The store of this moment; a snapshot may replace it. */
@@ -243,7 +244,7 @@ public final class LocalReplica
   }
 
   /** Closes as a killed process would: the log has what the store hasn't flushed. */
-  public void abandon() {
+  public void closeWithoutFlush() {
     store.closeWithoutFlush();
   }
 }

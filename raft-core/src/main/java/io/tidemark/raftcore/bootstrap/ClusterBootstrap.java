@@ -41,7 +41,7 @@ import org.slf4j.LoggerFactory;
  */
 public final class ClusterBootstrap {
   private static final Logger LOG = LoggerFactory.getLogger(ClusterBootstrap.class);
-  private static final long ANSWER_SECONDS = 5;
+  private static final long RPC_TIMEOUT_SECONDS = 5;
 
   /** Covers a restart of the other members, and DNS records that appear after the pod does. */
   private static final Duration JOIN_TIMEOUT = Duration.ofMinutes(1);
@@ -59,14 +59,14 @@ public final class ClusterBootstrap {
   }
 
   private final RaftMemberConfig configured;
-  private final PeerAddressMapper routes;
+  private final PeerAddressMapper addressMapper;
 
   /** Why the latest request to each peer URL failed. */
   private final Map<URI, String> failures = new LinkedHashMap<>();
 
-  private ClusterBootstrap(RaftMemberConfig configured, PeerAddressMapper routes) {
+  private ClusterBootstrap(RaftMemberConfig configured, PeerAddressMapper addressMapper) {
     this.configured = configured;
-    this.routes = routes;
+    this.addressMapper = addressMapper;
   }
 
   /**
@@ -75,26 +75,27 @@ public final class ClusterBootstrap {
    * @param configured as the flags have them: founders are the initial cluster, this member
    *     included, and the ids are those of founders
    * @param mode how the member finds its cluster at its first start
-   * @param routes where to dial the others
+   * @param addressMapper where to dial the others
    * @throws IOException why the member can't start, in etcd's words where etcd has any
    */
-  public static RaftMemberConfig settle(
-      RaftMemberConfig configured, Mode mode, PeerAddressMapper routes) throws IOException {
+  public static RaftMemberConfig resolveConfig(
+      RaftMemberConfig configured, Mode mode, PeerAddressMapper addressMapper) throws IOException {
     Path directory = configured.dataDirectory().resolve("member");
-    Optional<MemberIdentityFile.Ids> owner = MemberIdentityFile.read(directory);
-    ClusterBootstrap arrival = new ClusterBootstrap(configured, routes);
-    if (owner.isEmpty()) {
-      return mode == Mode.JOIN ? arrival.join() : arrival.found();
+    Optional<MemberIdentityFile.Ids> storedIds = MemberIdentityFile.read(directory);
+    ClusterBootstrap bootstrap = new ClusterBootstrap(configured, addressMapper);
+    if (storedIds.isEmpty()) {
+      return mode == Mode.JOIN ? bootstrap.joinExistingCluster() : bootstrap.bootstrapNewCluster();
     }
-    RaftMemberConfig stored = MemberIdentityFile.settings(directory, owner.get(), configured);
-    arrival.warnOfIgnoredFlags(
-        stored, MembersFile.open(directory, stored.founders()).members(), mode);
+    RaftMemberConfig stored =
+        MemberIdentityFile.storedConfig(directory, storedIds.get(), configured);
+    bootstrap.warnAboutIgnoredFlags(
+        stored, MembersFile.open(directory, stored.initialMembers()).members(), mode);
     return stored;
   }
 
   /** As in etcd, the data directory wins over the {@code --initial-*} flags. */
-  private void warnOfIgnoredFlags(RaftMemberConfig stored, List<PeerInfo> members, Mode mode) {
-    Set<URI> advertised = peerUrls(configured.founders(), configured.memberId());
+  private void warnAboutIgnoredFlags(RaftMemberConfig stored, List<PeerInfo> members, Mode mode) {
+    Set<URI> advertised = peerUrls(configured.initialMembers(), configured.memberId());
     Set<URI> registered = peerUrls(members, stored.memberId());
     if (!registered.isEmpty() && !registered.equals(advertised)) {
       LOG.atWarn()
@@ -106,14 +107,15 @@ public final class ClusterBootstrap {
                   + " dial the stored URLs until they are changed with `member update`");
     }
     // The ids of a member that joined don't follow from its flags, so its URLs are compared.
-    boolean agrees =
+    boolean matches =
         mode == Mode.DISCOVERY
             || configured.clusterId() == stored.clusterId()
-            || (mode == Mode.JOIN && peerUrls(configured.founders()).equals(peerUrls(members)));
-    if (!agrees) {
+            || (mode == Mode.JOIN
+                && peerUrls(configured.initialMembers()).equals(peerUrls(members)));
+    if (!matches) {
       LOG.atWarn()
           .addKeyValue("cluster-id", Long.toHexString(stored.clusterId()))
-          .addKeyValue("initial-cluster", peerUrls(configured.founders()))
+          .addKeyValue("initial-cluster", peerUrls(configured.initialMembers()))
           .addKeyValue("stored-cluster", peerUrls(members))
           .log(
               "--initial-cluster, --initial-cluster-state or --initial-cluster-token differs from"
@@ -132,47 +134,47 @@ public final class ClusterBootstrap {
   }
 
   /** A founder, unless the others know it already: then its log, and its votes, are lost. */
-  private RaftMemberConfig found() throws IOException {
-    for (DescribeClusterResponse answer :
-        ask(new DescribeClusterRequest(false, configured.memberId()))) {
-      if (answer.clusterId() != configured.clusterId()) {
+  private RaftMemberConfig bootstrapNewCluster() throws IOException {
+    for (DescribeClusterResponse response :
+        describeFromPeers(new DescribeClusterRequest(false, configured.memberId()))) {
+      if (response.clusterId() != configured.clusterId()) {
         continue;
       }
-      if (answer.removed()) {
+      if (response.removed()) {
         throw new IOException(
             "member "
                 + Long.toHexString(configured.memberId())
                 + " has been permanently removed from the cluster");
       }
-      for (Member member : answer.members()) {
+      for (Member member : response.members()) {
         if (member.getID() == configured.memberId()) {
-          refuseIfStarted(member);
+          failIfAlreadyBootstrapped(member);
         }
       }
     }
     return configured;
   }
 
-  private RaftMemberConfig join() throws IOException {
-    List<DescribeClusterResponse> answers = fetchCluster();
+  private RaftMemberConfig joinExistingCluster() throws IOException {
+    List<DescribeClusterResponse> responses = fetchCluster();
     // One that has just restarted may know a table from before this member was added.
     DescribeClusterResponse cluster =
-        answers.stream().filter(this::namesThis).findFirst().orElse(answers.get(0));
-    Member self = matched(cluster);
+        responses.stream().filter(this::containsLocalMember).findFirst().orElse(responses.get(0));
+    Member self = findLocalMember(cluster);
     LOG.atInfo()
         .addKeyValue("name", configured.name())
         .addKeyValue("cluster-id", Long.toHexString(cluster.clusterId()))
         .addKeyValue("local-member-id", Long.toHexString(self.getID()))
         .log("joining an existing cluster");
-    List<PeerInfo> founders = new ArrayList<>();
-    for (Member founder : cluster.founders()) {
-      founders.add(
+    List<PeerInfo> initialMembers = new ArrayList<>();
+    for (Member initialMember : cluster.initialMembers()) {
+      initialMembers.add(
           new PeerInfo(
-              founder.getID(),
-              Long.toHexString(founder.getID()),
-              founder.getPeerURLsList().stream().map(URI::create).toList()));
+              initialMember.getID(),
+              Long.toHexString(initialMember.getID()),
+              initialMember.getPeerURLsList().stream().map(URI::create).toList()));
     }
-    return configured.as(cluster.clusterId(), self.getID(), founders);
+    return configured.withIdentity(cluster.clusterId(), self.getID(), initialMembers);
   }
 
   /** Retries until a member responds. A failure is logged when its cause changes. */
@@ -180,7 +182,8 @@ public final class ClusterBootstrap {
     long deadline = System.nanoTime() + JOIN_TIMEOUT.toNanos();
     while (true) {
       Map<URI, String> logged = Map.copyOf(failures);
-      List<DescribeClusterResponse> responses = ask(new DescribeClusterRequest(true, 0));
+      List<DescribeClusterResponse> responses =
+          describeFromPeers(new DescribeClusterRequest(true, 0));
       if (!responses.isEmpty()) {
         return responses;
       }
@@ -207,59 +210,62 @@ public final class ClusterBootstrap {
   }
 
   /** The gRPC status, and the socket, DNS or TLS error behind it. */
-  private static String describe(Throwable failure) {
+  private static String describeFailure(Throwable failure) {
     Status status = Status.fromThrowable(failure);
     if (status.getCode() == Status.Code.DEADLINE_EXCEEDED) {
-      return "no response within " + ANSWER_SECONDS + " s";
+      return "no response within " + RPC_TIMEOUT_SECONDS + " s";
     }
     Throwable cause = status.getCause();
     return status.getCode()
         + ": "
         + status.getDescription()
-        + (cause == null ? "" : ": " + RecoveryAdvice.reason(cause));
+        + (cause == null ? "" : ": " + RecoveryAdvice.rootCauseMessage(cause));
   }
 
-  private boolean namesThis(DescribeClusterResponse cluster) {
-    return cluster.members().stream().anyMatch(this::isThis);
+  private boolean containsLocalMember(DescribeClusterResponse cluster) {
+    return cluster.members().stream().anyMatch(this::isLocalMember);
   }
 
-  private boolean isThis(Member member) {
-    return entry(member).filter(named -> named.name().equals(configured.name())).isPresent();
+  private boolean isLocalMember(Member member) {
+    return findInitialClusterEntry(member)
+        .filter(entry -> entry.name().equals(configured.name()))
+        .isPresent();
   }
 
   /**
    * This member's row, by its peer URLs; each other row must have its entry in the initial cluster.
    * What matters most comes first: a member that forgot its log is told so, whatever else is wrong.
    */
-  private Member matched(DescribeClusterResponse cluster) throws IOException {
+  private Member findLocalMember(DescribeClusterResponse cluster) throws IOException {
     Member self = null;
     for (Member member : cluster.members()) {
-      if (isThis(member)) {
-        refuseIfStarted(member);
+      if (isLocalMember(member)) {
+        failIfAlreadyBootstrapped(member);
         self = member;
       }
     }
-    if (cluster.members().size() != configured.founders().size()) {
-      throw mismatch(cluster, "member count is unequal");
+    if (cluster.members().size() != configured.initialMembers().size()) {
+      throw peerUrlMismatch(cluster, "member count is unequal");
     }
-    if (self == null || cluster.members().stream().anyMatch(m -> entry(m).isEmpty())) {
-      throw mismatch(cluster, "unmatched member while checking PeerURLs");
+    if (self == null
+        || cluster.members().stream().anyMatch(m -> findInitialClusterEntry(m).isEmpty())) {
+      throw peerUrlMismatch(cluster, "unmatched member while checking PeerURLs");
     }
     return self;
   }
 
   /** The entry of the initial cluster that has a member's peer URLs. */
-  private Optional<PeerInfo> entry(Member member) {
+  private Optional<PeerInfo> findInitialClusterEntry(Member member) {
     Set<String> urls = Set.copyOf(member.getPeerURLsList());
-    return configured.founders().stream()
+    return configured.initialMembers().stream()
         .filter(
-            named ->
+            entry ->
                 urls.equals(
-                    named.peerUrls().stream().map(URI::toString).collect(Collectors.toSet())))
+                    entry.peerUrls().stream().map(URI::toString).collect(Collectors.toSet())))
         .findFirst();
   }
 
-  private static IOException mismatch(DescribeClusterResponse cluster, String why) {
+  private static IOException peerUrlMismatch(DescribeClusterResponse cluster, String reason) {
     String members =
         cluster.members().stream()
             .map(m -> Long.toHexString(m.getID()) + "=" + String.join(",", m.getPeerURLsList()))
@@ -270,10 +276,10 @@ public final class ClusterBootstrap {
             + " Members:["
             + members
             + "]}: "
-            + why);
+            + reason);
   }
 
-  private static void refuseIfStarted(Member member) throws IOException {
+  private static void failIfAlreadyBootstrapped(Member member) throws IOException {
     if (!member.getName().isEmpty()) {
       throw new IOException(
           "member "
@@ -287,30 +293,31 @@ public final class ClusterBootstrap {
    * All answers of the other members of the initial cluster. The others are noted in {@link
    * #failures}.
    */
-  private List<DescribeClusterResponse> ask(DescribeClusterRequest question) throws IOException {
+  private List<DescribeClusterResponse> describeFromPeers(DescribeClusterRequest request)
+      throws IOException {
     List<ManagedChannel> channels = new ArrayList<>();
-    Map<URI, CompletableFuture<DescribeClusterResponse>> asked = new LinkedHashMap<>();
+    Map<URI, CompletableFuture<DescribeClusterResponse>> inFlight = new LinkedHashMap<>();
     try (PeerTransport transport = new PeerTransport(configured)) {
-      for (PeerInfo other : configured.founders()) {
+      for (PeerInfo other : configured.initialMembers()) {
         if (other.name().equals(configured.name())) {
           continue;
         }
         for (URI url : other.peerUrls()) {
-          ManagedChannel channel = transport.open(url, routes);
+          ManagedChannel channel = transport.openChannel(url, addressMapper);
           channels.add(channel);
-          asked.put(url, question.ask(channel, TimeUnit.SECONDS.toNanos(ANSWER_SECONDS)));
+          inFlight.put(url, request.send(channel, TimeUnit.SECONDS.toNanos(RPC_TIMEOUT_SECONDS)));
         }
       }
-      List<DescribeClusterResponse> answers = new ArrayList<>();
-      asked.forEach(
+      List<DescribeClusterResponse> responses = new ArrayList<>();
+      inFlight.forEach(
           (url, response) -> {
             try {
-              answers.add(response.join());
+              responses.add(response.join());
             } catch (CompletionException e) {
-              failures.put(url, describe(e));
+              failures.put(url, describeFailure(e));
             }
           });
-      return answers;
+      return responses;
     } finally {
       channels.forEach(ManagedChannel::shutdownNow);
     }

@@ -41,64 +41,68 @@ public final class ForceNewCluster {
    * @return the settings to start with; nothing if the directory holds no member
    * @throws IOException if the member runs, was removed, or its files can't be used
    */
-  public static Optional<RaftMemberConfig> settle(RaftMemberConfig configured) throws IOException {
+  public static Optional<RaftMemberConfig> apply(RaftMemberConfig configured) throws IOException {
     Path directory = configured.dataDirectory().resolve("member");
-    Optional<MemberIdentityFile.Ids> owner = MemberIdentityFile.read(directory);
-    if (owner.isEmpty()) {
+    Optional<MemberIdentityFile.Ids> storedIds = MemberIdentityFile.read(directory);
+    if (storedIds.isEmpty()) {
       return Optional.empty();
     }
-    RaftMemberConfig settings = alone(configured, owner.get());
-    WalDirectory.attach(settings);
+    RaftMemberConfig config = singleMemberConfig(configured, storedIds.get());
+    WalDirectory.attach(config);
     // The store may be older than the log's first entry, which founds the cluster.
-    InitialCluster genesis =
-        MemberIdentityFile.settings(directory, owner.get(), configured).genesis();
+    InitialCluster initialCluster =
+        MemberIdentityFile.storedConfig(directory, storedIds.get(), configured).initialCluster();
     Path raft = directory.resolve("raft");
-    long cluster = settings.clusterId();
+    long cluster = config.clusterId();
     try (OfflineLog log = OfflineLog.open(raft, cluster)) {
       LocalReplica replica =
-          LogReplayer.openStore(directory, genesis, settings.mvccLimits(), settings.name());
-      AppliedPosition position = takeOver(log, settings, replica);
-      log.replace(position, settings.memberId());
+          LogReplayer.openStore(directory, initialCluster, config.mvccLimits(), config.name());
+      AppliedPosition position = replayAndRemovePeers(log, config, replica);
+      log.resetToSingleMember(position, config.memberId());
     }
-    MemberIdentityFile.mark(directory, settings);
-    return Optional.of(settings);
+    MemberIdentityFile.write(directory, config);
+    return Optional.of(config);
   }
 
   /** The same member as the only founder, whatever its id was worked out from. */
-  private static RaftMemberConfig alone(RaftMemberConfig configured, MemberIdentityFile.Ids owner) {
+  private static RaftMemberConfig singleMemberConfig(
+      RaftMemberConfig configured, MemberIdentityFile.Ids storedIds) {
     List<PeerInfo> self =
-        configured.founders().stream()
-            .filter(founder -> founder.name().equals(configured.name()))
-            .map(founder -> new PeerInfo(owner.memberId(), founder.name(), founder.peerUrls()))
+        configured.initialMembers().stream()
+            .filter(initialMember -> initialMember.name().equals(configured.name()))
+            .map(
+                initialMember ->
+                    new PeerInfo(
+                        storedIds.memberId(), initialMember.name(), initialMember.peerUrls()))
             .toList();
-    return configured.as(owner.clusterId(), owner.memberId(), self);
+    return configured.withIdentity(storedIds.clusterId(), storedIds.memberId(), self);
   }
 
   /** Closes the replica. */
-  private static AppliedPosition takeOver(
-      OfflineLog log, RaftMemberConfig settings, LocalReplica replica) throws IOException {
+  private static AppliedPosition replayAndRemovePeers(
+      OfflineLog log, RaftMemberConfig config, LocalReplica replica) throws IOException {
     try {
       AppliedPosition before = replica.applied();
-      LogReplayer.run(log, replica);
+      LogReplayer.replay(log, replica);
       AppliedPosition last = replica.applied();
       List<Member> members = members(replica);
       Member self =
           Member.newBuilder()
-              .setID(settings.memberId())
+              .setID(config.memberId())
               .addAllPeerURLs(
-                  settings.founders().get(0).peerUrls().stream().map(URI::toString).toList())
+                  config.initialMembers().get(0).peerUrls().stream().map(URI::toString).toList())
               .build();
       // Above the first position of a new store, so that nobody takes the one for the other.
-      replica.standAlone(Math.max(1, last.term()), Math.max(1, last.index() + 1), self);
+      replica.forceNewCluster(Math.max(1, last.term()), Math.max(1, last.index() + 1), self);
       LOG.warn(
           "{}: forced to be a new cluster of one; entries {} to {} of the log were applied,"
               + " members removed: {}",
-          settings.name(),
+          config.name(),
           before.index() + 1,
           last.index(),
           members.stream()
               .map(Member::getID)
-              .filter(id -> id != settings.memberId())
+              .filter(id -> id != config.memberId())
               .map(Long::toHexString)
               .collect(Collectors.joining(", ")));
       return replica.applied();

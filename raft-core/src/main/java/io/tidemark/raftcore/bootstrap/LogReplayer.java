@@ -27,15 +27,15 @@ final class LogReplayer implements OfflineLog.EntryVisitor {
 
   /** Opens the store in a {@code member} directory. The caller closes it. */
   static LocalReplica openStore(
-      Path member, InitialCluster genesis, MvccLimits limits, String name) {
-    Path received =
+      Path member, InitialCluster initialCluster, MvccLimits limits, String name) {
+    Path snapshotDir =
         member
             .resolve("raft")
-            .resolve(RatisNode.group(genesis.clusterId()).toString())
+            .resolve(RatisNode.group(initialCluster.clusterId()).toString())
             .resolve("sm");
     return new LocalReplica(
-        new StoreDirectory(member.resolve("kv"), received, limits, name),
-        genesis,
+        new StoreDirectory(member.resolve("kv"), snapshotDir, limits, name),
+        initialCluster,
         new SnapshotMetrics(new MetricRegistry()));
   }
 
@@ -44,8 +44,8 @@ final class LogReplayer implements OfflineLog.EntryVisitor {
    *
    * @throws IOException if the log cannot be read, or entries are missing from it
    */
-  static void run(OfflineLog log, LocalReplica replica) throws IOException {
-    log.cutIncomplete(replica.applied().index());
+  static void replay(OfflineLog log, LocalReplica replica) throws IOException {
+    log.repairTornWrite(replica.applied().index());
     try {
       log.read(new LogReplayer(replica));
     } catch (IllegalStateException e) {
@@ -54,13 +54,13 @@ final class LogReplayer implements OfflineLog.EntryVisitor {
   }
 
   @Override
-  public void commands(long term, long index, ByteString entry) {
+  public void onCommandEntry(long term, long index, ByteString entry) {
     requireNoGapBefore(index);
     replica.apply(term, index, entry);
   }
 
   @Override
-  public void other(long term, long index) {
+  public void onRatisEntry(long term, long index) {
     requireNoGapBefore(index);
     replica.advance(term, index);
   }

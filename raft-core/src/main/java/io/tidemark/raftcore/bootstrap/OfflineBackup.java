@@ -59,7 +59,8 @@ public final class OfflineBackup {
         MemberIdentityFile.read(member)
             .orElseThrow(() -> new IOException(dataDirectory + " is not a Tidemark data directory"))
             .clusterId();
-    InitialCluster genesis = RaftMemberConfig.genesis(clusterId, InitialClusterFile.read(member));
+    InitialCluster initialCluster =
+        RaftMemberConfig.initialCluster(clusterId, InitialClusterFile.read(member));
     StorageOpener.requireLog(member, clusterId);
     Path scratch = Files.createTempDirectory(scratchParent, "tidemark-backup");
     try {
@@ -67,18 +68,18 @@ public final class OfflineBackup {
       try (FileChannel unused = lock(member, clusterId)) {
         copy(member, copy);
       }
-      return replayAndWrite(copy, genesis, out);
+      return replayAndWrite(copy, initialCluster, out);
     } finally {
       SnapshotFiles.delete(scratch);
     }
   }
 
-  private static Result replayAndWrite(Path member, InitialCluster genesis, OutputStream out)
+  private static Result replayAndWrite(Path member, InitialCluster initialCluster, OutputStream out)
       throws IOException {
-    try (OfflineLog log = OfflineLog.open(member.resolve("raft"), genesis.clusterId());
+    try (OfflineLog log = OfflineLog.open(member.resolve("raft"), initialCluster.clusterId());
         LocalReplica replica =
-            LogReplayer.openStore(member, genesis, MvccLimits.defaults(), "backup")) {
-      LogReplayer.run(log, replica);
+            LogReplayer.openStore(member, initialCluster, MvccLimits.defaults(), "backup")) {
+      LogReplayer.replay(log, replica);
       try (ReadView view = replica.view()) {
         SnapshotFileWriter file = SnapshotFileWriter.measure(view, () -> {});
         out.write(file.writeTo((bytes, length) -> out.write(bytes, 0, length)));

@@ -18,7 +18,7 @@ import java.nio.file.StandardCopyOption;
  */
 public final class RestoredDataDir {
   /** The member directory in the data directory until the restore is complete. */
-  public static final String BUILDING = "member.restoring";
+  public static final String STAGING_DIRECTORY = "member.restoring";
 
   private RestoredDataDir() {}
 
@@ -34,7 +34,7 @@ public final class RestoredDataDir {
      *
      * @throws IOException if there is no store to be had
      */
-    T fill(Path store, InitialCluster genesis) throws IOException;
+    T load(Path store, InitialCluster initialCluster) throws IOException;
   }
 
   /**
@@ -44,18 +44,18 @@ public final class RestoredDataDir {
    * @return what the filler returned
    * @throws IOException if the directory holds a member already, or the store can't be filled
    */
-  public static <T> T layOut(RaftMemberConfig settings, StoreLoader<T> filler) throws IOException {
-    Path data = settings.dataDirectory();
+  public static <T> T create(RaftMemberConfig config, StoreLoader<T> loader) throws IOException {
+    Path data = config.dataDirectory();
     Path member = data.resolve("member");
     if (Files.exists(member)) {
       throw new IOException(member + " is there already");
     }
-    Path building = data.resolve(BUILDING);
-    Path store = StoreDirectory.layOut(building.resolve("kv"));
-    MemberIdentityFile.mark(building, settings); // and closes it to others
-    T told = filler.fill(store, settings.genesis());
-    Files.move(building, member, StandardCopyOption.ATOMIC_MOVE);
-    DurableFiles.syncEntries(data);
-    return told;
+    Path staging = data.resolve(STAGING_DIRECTORY);
+    Path store = StoreDirectory.initialize(staging.resolve("kv"));
+    MemberIdentityFile.write(staging, config); // and closes it to others
+    T result = loader.load(store, config.initialCluster());
+    Files.move(staging, member, StandardCopyOption.ATOMIC_MOVE);
+    DurableFiles.fsyncDirectory(data);
+    return result;
   }
 }

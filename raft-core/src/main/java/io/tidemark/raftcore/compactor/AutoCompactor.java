@@ -23,55 +23,58 @@ public final class AutoCompactor {
 
   private final String member;
   private final CompactionSchedule schedule;
-  private final Dependencies ways;
-  private boolean busy;
+  private final Dependencies dependencies;
+  private boolean proposalInFlight;
 
   /**
    * What a compactor needs of its member. Calls don't block.
    *
-   * @param nanos a clock that never goes back
+   * @param nanoClock a clock that never goes back
    * @param revision the newest revision
-   * @param leads whether this member leads
+   * @param isLeader whether this member leads
    * @param propose puts an encoded command into the log
-   * @param thread the thread that owns the compactor
+   * @param executor the thread that owns the compactor
    */
   public record Dependencies(
-      LongSupplier nanos,
+      LongSupplier nanoClock,
       LongSupplier revision,
-      BooleanSupplier leads,
+      BooleanSupplier isLeader,
       Function<ByteString, CompletableFuture<ProposalResult>> propose,
-      Executor thread) {}
+      Executor executor) {}
 
-  public AutoCompactor(String member, CompactionSchedule schedule, Dependencies ways) {
+  public AutoCompactor(String member, CompactionSchedule schedule, Dependencies dependencies) {
     this.member = member;
     this.schedule = schedule;
-    this.ways = ways;
+    this.dependencies = dependencies;
   }
 
   /** Called once in the schedule's pause. */
   public void tick() {
-    long revision = ways.revision.getAsLong();
-    boolean may = ways.leads.getAsBoolean() && !busy;
-    schedule.look(ways.nanos.getAsLong(), revision, may).ifPresent(this::compact);
+    long revision = dependencies.revision.getAsLong();
+    boolean mayCompact = dependencies.isLeader.getAsBoolean() && !proposalInFlight;
+    schedule
+        .poll(dependencies.nanoClock.getAsLong(), revision, mayCompact)
+        .ifPresent(this::compact);
   }
 
   private void compact(long revision) {
-    busy = true;
+    proposalInFlight = true;
     LOG.atInfo()
         .addKeyValue("name", member)
         .addKeyValue("revision", revision)
         .log("starting auto {} compaction", mode());
     CompactionRequest request = CompactionRequest.newBuilder().setRevision(revision).build();
     Futures.logFailure(
-        ways.propose
+        dependencies
+            .propose
             .apply(new Command.AutoCompact(request).encode())
-            .thenAcceptAsync(result -> ended(revision, result), ways.thread));
+            .thenAcceptAsync(result -> onResult(revision, result), dependencies.executor));
   }
 
-  private void ended(long revision, ProposalResult result) {
-    busy = false;
+  private void onResult(long revision, ProposalResult result) {
+    proposalInFlight = false;
     if (isCompacted(result)) {
-      schedule.done(ways.nanos.getAsLong(), revision);
+      schedule.onCompacted(dependencies.nanoClock.getAsLong(), revision);
       LOG.atInfo()
           .addKeyValue("name", member)
           .addKeyValue("revision", revision)
@@ -94,7 +97,7 @@ public final class AutoCompactor {
     if (!(result instanceof ProposalResult.Applied applied)) {
       return false;
     }
-    return applied.outcome() instanceof CommandResult.Success
-        || applied.outcome().equals(new CommandResult.Rejected(EtcdError.COMPACTED));
+    return applied.commandResult() instanceof CommandResult.Success
+        || applied.commandResult().equals(new CommandResult.Rejected(EtcdError.COMPACTED));
   }
 }

@@ -12,27 +12,27 @@ import java.util.OptionalLong;
 public sealed interface CompactionSchedule
     permits PeriodicCompactionSchedule, RevisionCompactionSchedule {
   /** The schedule that was configured, or nothing. */
-  static Optional<CompactionSchedule> of(BackgroundTasksConfig settings, long now, long revision) {
-    if (!settings.keptTime().isZero()) {
-      return Optional.of(new PeriodicCompactionSchedule(settings.keptTime(), now, revision));
+  static Optional<CompactionSchedule> of(BackgroundTasksConfig config, long now, long revision) {
+    if (!config.retentionPeriod().isZero()) {
+      return Optional.of(new PeriodicCompactionSchedule(config.retentionPeriod(), now, revision));
     }
-    return settings.keptRevisions() > 0
-        ? Optional.of(new RevisionCompactionSchedule(settings.keptRevisions()))
+    return config.retentionRevisions() > 0
+        ? Optional.of(new RevisionCompactionSchedule(config.retentionRevisions()))
         : Optional.empty();
   }
 
   /** The time between two looks. */
-  Duration pause();
+  Duration pollInterval();
 
   /**
-   * Looks, on any member and in every case, once in a {@link #pause}.
+   * Looks, on any member and in every case, once in a {@link #pollInterval}.
    *
    * @param revision the newest one
-   * @param leads whether this member may compact
+   * @param isLeader whether this member may compact
    * @return the revision below which history is to be given up now
    */
-  OptionalLong look(long now, long revision, boolean leads);
+  OptionalLong poll(long now, long revision, boolean isLeader);
 
-  /** A compaction that {@link #look} asked for is done, by this member or earlier by another. */
-  void done(long now, long revision);
+  /** A compaction that {@link #poll} asked for is done, by this member or earlier by another. */
+  void onCompacted(long now, long revision);
 }

@@ -14,50 +14,50 @@ import java.util.OptionalLong;
  * once.
  */
 final class PeriodicCompactionSchedule implements CompactionSchedule {
-  private static final Duration LONGEST_INTERVAL = Duration.ofHours(1);
-  private static final int LOOKS = 10;
-  private static final Duration SHORTEST_PAUSE = Duration.ofMillis(1);
+  private static final Duration MAX_INTERVAL = Duration.ofHours(1);
+  private static final int POLLS_PER_INTERVAL = 10;
+  private static final Duration MIN_POLL_INTERVAL = Duration.ofMillis(1);
 
   private final Duration interval;
-  private final Duration pause;
-  private final int notesKept;
-  private final Deque<Long> notes = new ArrayDeque<>();
-  private Duration wait;
-  private long lastDone;
+  private final Duration pollInterval;
+  private final int maxSamples;
+  private final Deque<Long> revisionSamples = new ArrayDeque<>();
+  private Duration nextDelay;
+  private long lastCompactionNanos;
   private long lastRevision;
 
   PeriodicCompactionSchedule(Duration period, long now, long revision) {
-    this.interval = period.compareTo(LONGEST_INTERVAL) < 0 ? period : LONGEST_INTERVAL;
-    Duration tenth = interval.dividedBy(LOOKS);
-    this.pause = tenth.compareTo(SHORTEST_PAUSE) < 0 ? SHORTEST_PAUSE : tenth;
-    this.notesKept = (int) Math.min(Integer.MAX_VALUE - 1, period.dividedBy(pause)) + 1;
-    this.wait = period;
-    this.lastDone = now;
-    notes.add(revision);
+    this.interval = period.compareTo(MAX_INTERVAL) < 0 ? period : MAX_INTERVAL;
+    Duration tenth = interval.dividedBy(POLLS_PER_INTERVAL);
+    this.pollInterval = tenth.compareTo(MIN_POLL_INTERVAL) < 0 ? MIN_POLL_INTERVAL : tenth;
+    this.maxSamples = (int) Math.min(Integer.MAX_VALUE - 1, period.dividedBy(pollInterval)) + 1;
+    this.nextDelay = period;
+    this.lastCompactionNanos = now;
+    revisionSamples.add(revision);
   }
 
   @Override
-  public Duration pause() {
-    return pause;
+  public Duration pollInterval() {
+    return pollInterval;
   }
 
   @Override
-  public OptionalLong look(long now, long revision, boolean leads) {
-    long oldest = notes.getFirst();
-    notes.addLast(revision);
-    if (notes.size() > notesKept) {
-      notes.removeFirst();
+  public OptionalLong poll(long now, long revision, boolean isLeader) {
+    long oldest = revisionSamples.getFirst();
+    revisionSamples.addLast(revision);
+    if (revisionSamples.size() > maxSamples) {
+      revisionSamples.removeFirst();
     }
-    boolean early = now - lastDone < wait.toNanos();
-    return !leads || early || oldest == lastRevision
+    boolean early = now - lastCompactionNanos < nextDelay.toNanos();
+    return !isLeader || early || oldest == lastRevision
         ? OptionalLong.empty()
         : OptionalLong.of(oldest);
   }
 
   @Override
-  public void done(long now, long revision) {
-    wait = interval;
-    lastDone = now;
+  public void onCompacted(long now, long revision) {
+    nextDelay = interval;
+    lastCompactionNanos = now;
     lastRevision = revision;
   }
 }

@@ -5,30 +5,30 @@ import java.util.OptionalLong;
 
 /** Keeps so many newest revisions; looks every five minutes. */
 final class RevisionCompactionSchedule implements CompactionSchedule {
-  private static final Duration PAUSE = Duration.ofMinutes(5);
+  private static final Duration POLL_INTERVAL = Duration.ofMinutes(5);
 
-  private final long kept;
+  private final long retentionRevisions;
   private long lastRevision;
 
-  RevisionCompactionSchedule(long kept) {
-    this.kept = kept;
+  RevisionCompactionSchedule(long retentionRevisions) {
+    this.retentionRevisions = retentionRevisions;
   }
 
   @Override
-  public Duration pause() {
-    return PAUSE;
+  public Duration pollInterval() {
+    return POLL_INTERVAL;
   }
 
   @Override
-  public OptionalLong look(long now, long revision, boolean leads) {
-    long oldest = revision - kept;
-    return !leads || oldest <= 0 || oldest == lastRevision
+  public OptionalLong poll(long now, long revision, boolean isLeader) {
+    long oldest = revision - retentionRevisions;
+    return !isLeader || oldest <= 0 || oldest == lastRevision
         ? OptionalLong.empty()
         : OptionalLong.of(oldest);
   }
 
   @Override
-  public void done(long now, long revision) {
+  public void onCompacted(long now, long revision) {
     lastRevision = revision;
   }
 }

@@ -5,12 +5,12 @@ import java.util.function.LongSupplier;
 /**
  * What a member takes from the process around it rather than from its configuration.
  *
- * @param leaseNanos the pace of the lease clock, as {@link System#nanoTime}: never goes back
- * @param routes where to dial peers
+ * @param leaseNanoClock the pace of the lease clock, as {@link System#nanoTime}: never goes back
+ * @param addressMapper where to dial peers
  */
-public record MemberEnvironment(LongSupplier leaseNanos, PeerAddressMapper routes) {
+public record MemberEnvironment(LongSupplier leaseNanoClock, PeerAddressMapper addressMapper) {
   /** Those of a process of its own. */
   public static MemberEnvironment ofProcess() {
-    return new MemberEnvironment(System::nanoTime, PeerAddressMapper.ofProperty());
+    return new MemberEnvironment(System::nanoTime, PeerAddressMapper.fromSystemProperty());
   }
 }

@@ -15,23 +15,23 @@ public interface PeerAddressMapper {
    */
   String PROPERTY = "tidemark.peer.routes";
 
-  /** Where to dial when a peer URL says {@code asked}. */
-  HostPort dialed(HostPort asked);
+  /** Where to dial when a peer URL says {@code advertised}. */
+  HostPort map(HostPort advertised);
 
   /** What the property says; read anew at each dialing. */
-  static PeerAddressMapper ofProperty() {
-    return asked -> {
+  static PeerAddressMapper fromSystemProperty() {
+    return advertised -> {
       for (String route : System.getProperty(PROPERTY, "").split(",", -1)) {
         int equals = route.indexOf('=');
-        if (equals > 0 && hostPort(route.substring(0, equals)).equals(asked)) {
-          return hostPort(route.substring(equals + 1));
+        if (equals > 0 && parseHostPort(route.substring(0, equals)).equals(advertised)) {
+          return parseHostPort(route.substring(equals + 1));
         }
       }
-      return asked;
+      return advertised;
     };
   }
 
-  private static HostPort hostPort(String text) {
+  private static HostPort parseHostPort(String text) {
     String trimmed = text.trim();
     int colon = trimmed.lastIndexOf(':');
     return new HostPort(

@@ -18,7 +18,8 @@ import org.jspecify.annotations.Nullable;
  * @param clusterId id of the cluster
  * @param memberId id of this member
  * @param name name of this member
- * @param founders the members that the cluster began with; a member that isn't among them joins
+ * @param initialMembers the members that the cluster began with; a member that isn't among them
+ *     joins
  * @param clientUrls URLs that this member announces to clients
  * @param dataDirectory directory of this member alone
  * @param wal where and how the Raft log is written
@@ -27,17 +28,17 @@ import org.jspecify.annotations.Nullable;
  * @param peerTls TLS between members, all of them; null for plain text
  * @param heartbeatInterval how often a leader sends heartbeats and checks its quorum
  * @param electionTimeout how long a follower waits for the leader before it campaigns, at least
- * @param slowApply applying an entry for longer than this is logged
+ * @param slowApplyThreshold applying an entry for longer than this is logged
  * @param limits sizes of log and write path
  * @param mvccLimits sizes of the store
  * @param watchLimits sizes of the watch store
- * @param upkeep what a member does of its own accord
+ * @param backgroundTasks what a member does of its own accord
  */
 public record RaftMemberConfig(
     long clusterId,
     long memberId,
     String name,
-    List<PeerInfo> founders,
+    List<PeerInfo> initialMembers,
     List<String> clientUrls,
     Path dataDirectory,
     WalConfig wal,
@@ -45,20 +46,20 @@ public record RaftMemberConfig(
     @Nullable TlsConfig peerTls,
     Duration heartbeatInterval,
     Duration electionTimeout,
-    Duration slowApply,
+    Duration slowApplyThreshold,
     RaftLimits limits,
     MvccLimits mvccLimits,
     WatchLimits watchLimits,
-    BackgroundTasksConfig upkeep) {
+    BackgroundTasksConfig backgroundTasks) {
   public RaftMemberConfig {
-    founders = List.copyOf(founders);
+    initialMembers = List.copyOf(initialMembers);
     clientUrls = List.copyOf(clientUrls);
     listenPeerUrls = List.copyOf(listenPeerUrls);
   }
 
   /** Whether this member is a founder; any other one joins. */
-  public boolean founds() {
-    return founders.stream().anyMatch(founder -> founder.id() == memberId);
+  public boolean isInitialMember() {
+    return initialMembers.stream().anyMatch(initialMember -> initialMember.id() == memberId);
   }
 
   /** Whether this member listens for peers on Unix domain sockets instead of TCP. */
@@ -67,12 +68,13 @@ public record RaftMemberConfig(
   }
 
   /** The same as another member, in a cluster that was founded by others. */
-  public RaftMemberConfig as(long cluster, long member, List<PeerInfo> began) {
+  public RaftMemberConfig withIdentity(
+      long newClusterId, long newMemberId, List<PeerInfo> newInitialMembers) {
     return new RaftMemberConfig(
-        cluster,
-        member,
+        newClusterId,
+        newMemberId,
         name,
-        began,
+        newInitialMembers,
         clientUrls,
         dataDirectory,
         wal,
@@ -80,11 +82,11 @@ public record RaftMemberConfig(
         peerTls,
         heartbeatInterval,
         electionTimeout,
-        slowApply,
+        slowApplyThreshold,
         limits,
         mvccLimits,
         watchLimits,
-        upkeep);
+        backgroundTasks);
   }
 
   /** Longest wait of a request: 5 s and two election timeouts. */
@@ -93,20 +95,21 @@ public record RaftMemberConfig(
   }
 
   /** Returns the cluster ID and the initial members, as the state machine records them. */
-  public InitialCluster genesis() {
-    return genesis(clusterId, founders);
+  public InitialCluster initialCluster() {
+    return initialCluster(clusterId, initialMembers);
   }
 
   /** Returns the state machine's record of a cluster with these initial members. */
-  public static InitialCluster genesis(long clusterId, List<PeerInfo> founders) {
+  public static InitialCluster initialCluster(long clusterId, List<PeerInfo> initialMembers) {
     return new InitialCluster(
         clusterId,
-        founders.stream()
+        initialMembers.stream()
             .map(
-                founder ->
+                initialMember ->
                     Member.newBuilder()
-                        .setID(founder.id())
-                        .addAllPeerURLs(founder.peerUrls().stream().map(URI::toString).toList())
+                        .setID(initialMember.id())
+                        .addAllPeerURLs(
+                            initialMember.peerUrls().stream().map(URI::toString).toList())
                         .build())
             .toList());
   }

@@ -20,21 +20,21 @@ import org.jspecify.annotations.Nullable;
  * <p>Any thread may ask; it opens a view at most. Hashing is done on a thread of its own.
  */
 public final class BackgroundHasher implements AutoCloseable {
-  private static final int KEPT = 8;
-  private static final int ROWS_AT_ONCE = 256;
+  private static final int CACHE_SIZE = 8;
+  private static final int ROWS_PER_STEP = 256;
   private static final long SLICE_NANOS = TimeUnit.MILLISECONDS.toNanos(4);
 
   /** Pauses are so many times as long as the slices before them. */
-  private static final int PAUSES = 4;
+  private static final int PAUSE_TO_WORK_RATIO = 4;
 
   private final Supplier<ReadView> views;
-  private final ScheduledExecutorService thread;
-  private final Consumer<RuntimeException> faults;
+  private final ScheduledExecutorService executor;
+  private final Consumer<RuntimeException> errorHandler;
   private final Object lock = new Object();
 
   /** The eldest goes. */
   @GuardedBy("lock")
-  private final Map<PeerHashKvRequest, PeerHashKvResponse> kept = new LinkedHashMap<>();
+  private final Map<PeerHashKvRequest, PeerHashKvResponse> cache = new LinkedHashMap<>();
 
   @GuardedBy("lock")
   private @Nullable PeerHashKvRequest running;
@@ -45,86 +45,88 @@ public final class BackgroundHasher implements AutoCloseable {
   /**
    * Nothing is hashed yet.
    *
-   * @param thread one thread
-   * @param faults hears when the store can't be read
+   * @param executor one thread
+   * @param errorHandler hears when the store can't be read
    */
   public BackgroundHasher(
       Supplier<ReadView> views,
-      ScheduledExecutorService thread,
-      Consumer<RuntimeException> faults) {
+      ScheduledExecutorService executor,
+      Consumer<RuntimeException> errorHandler) {
     this.views = views;
-    this.thread = thread;
-    this.faults = faults;
+    this.executor = executor;
+    this.errorHandler = errorHandler;
   }
 
   /** The hash if it is known; otherwise it is begun if that is possible now. */
-  public PeerHashKvResponse ask(PeerHashKvRequest question) {
+  public PeerHashKvResponse getOrStart(PeerHashKvRequest request) {
     synchronized (lock) {
-      PeerHashKvResponse known = kept.get(question);
-      if (known != null) {
-        return known;
+      PeerHashKvResponse cached = cache.get(request);
+      if (cached != null) {
+        return cached;
       }
       if (running != null || closed) {
         return new PeerHashKvResponse.Retry(true);
       }
-      PeerHashKvResponse answer = begin(question);
-      if (answer.equals(new PeerHashKvResponse.Retry(true))) {
-        running = question;
+      PeerHashKvResponse response = startHashing(request);
+      if (response.equals(new PeerHashKvResponse.Retry(true))) {
+        running = request;
       }
-      return answer;
+      return response;
     }
   }
 
-  private PeerHashKvResponse begin(PeerHashKvRequest question) {
+  private PeerHashKvResponse startHashing(PeerHashKvRequest request) {
     try (ReadView view = views.get()) {
-      if (view.compactRevision() > question.compactRevision()) {
+      if (view.compactRevision() > request.compactRevision()) {
         return new PeerHashKvResponse.Unavailable();
       }
-      if (view.revision() < question.revision()
-          || view.compactRevision() < question.compactRevision()) {
+      if (view.revision() < request.revision()
+          || view.compactRevision() < request.compactRevision()) {
         return new PeerHashKvResponse.Retry(false);
       }
-      KvHashCursor cursor = view.hashCursor(question.revision());
-      thread.execute(() -> slice(question, cursor));
+      KvHashCursor cursor = view.hashCursor(request.revision());
+      executor.execute(() -> hashSlice(request, cursor));
       return new PeerHashKvResponse.Retry(true);
     }
   }
 
-  private void slice(PeerHashKvRequest question, KvHashCursor cursor) {
+  private void hashSlice(PeerHashKvRequest request, KvHashCursor cursor) {
     try {
-      long began = System.nanoTime();
+      long startNanos = System.nanoTime();
       boolean done = false;
-      while (!done && System.nanoTime() - began < SLICE_NANOS) {
-        done = cursor.advance(ROWS_AT_ONCE);
+      while (!done && System.nanoTime() - startNanos < SLICE_NANOS) {
+        done = cursor.advance(ROWS_PER_STEP);
       }
       if (done) {
         PeerHashKvResponse hash = new PeerHashKvResponse.Hash(cursor.result().hash());
         cursor.close();
-        ended(question, hash);
-      } else if (!goesOn(question, cursor, PAUSES * (System.nanoTime() - began))) {
+        onHashed(request, hash);
+      } else if (!scheduleNextSlice(
+          request, cursor, PAUSE_TO_WORK_RATIO * (System.nanoTime() - startNanos))) {
         cursor.close();
       }
     } catch (RuntimeException e) {
       cursor.close();
-      faults.accept(e);
+      errorHandler.accept(e);
     }
   }
 
-  private void ended(PeerHashKvRequest question, PeerHashKvResponse hash) {
+  private void onHashed(PeerHashKvRequest request, PeerHashKvResponse hash) {
     synchronized (lock) {
       running = null;
-      kept.put(question, hash);
-      if (kept.size() > KEPT) {
-        kept.remove(kept.keySet().iterator().next());
+      cache.put(request, hash);
+      if (cache.size() > CACHE_SIZE) {
+        cache.remove(cache.keySet().iterator().next());
       }
     }
   }
 
-  private boolean goesOn(PeerHashKvRequest question, KvHashCursor cursor, long pauseNanos) {
+  private boolean scheduleNextSlice(
+      PeerHashKvRequest request, KvHashCursor cursor, long pauseNanos) {
     synchronized (lock) {
       if (!closed) {
         var unused =
-            thread.schedule(() -> slice(question, cursor), pauseNanos, TimeUnit.NANOSECONDS);
+            executor.schedule(() -> hashSlice(request, cursor), pauseNanos, TimeUnit.NANOSECONDS);
       }
       return !closed;
     }

@@ -25,82 +25,86 @@ public final class CorruptionChecker {
   private static final Logger LOG = LoggerFactory.getLogger(CorruptionChecker.class);
 
   private final String member;
-  private final BackgroundTasksConfig settings;
-  private final HashCheckContext ways;
-  private final LongSupplier nanos;
-  private boolean busy;
-  private long comparedCompaction = -1;
-  private long lastAfterCompaction;
-  private long lastAtAll;
+  private final BackgroundTasksConfig config;
+  private final HashCheckContext context;
+  private final LongSupplier nanoClock;
+  private boolean checkInProgress;
+  private long lastCheckedCompactRevision = -1;
+  private long lastCompactCheckNanos;
+  private long lastPeriodicCheckNanos;
 
   public CorruptionChecker(
-      String member, BackgroundTasksConfig settings, HashCheckContext ways, LongSupplier nanos) {
+      String member,
+      BackgroundTasksConfig config,
+      HashCheckContext context,
+      LongSupplier nanoClock) {
     this.member = member;
-    this.settings = settings;
-    this.ways = ways;
-    this.nanos = nanos;
-    this.lastAfterCompaction = nanos.getAsLong();
-    this.lastAtAll = lastAfterCompaction;
+    this.config = config;
+    this.context = context;
+    this.nanoClock = nanoClock;
+    this.lastCompactCheckNanos = nanoClock.getAsLong();
+    this.lastPeriodicCheckNanos = lastCompactCheckNanos;
   }
 
   /** Looks whether a comparison is due. */
   public void tick() {
-    if (busy || !ways.leads()) {
+    if (checkInProgress || !context.isLeader()) {
       return;
     }
-    long now = nanos.getAsLong();
-    boolean any = isOver(settings.comparePeriod(), now, lastAtAll);
-    boolean compaction = isOver(settings.compareAfterCompaction(), now, lastAfterCompaction);
-    if (!any && !compaction) {
+    long now = nanoClock.getAsLong();
+    boolean periodicDue = isDue(config.corruptCheckInterval(), now, lastPeriodicCheckNanos);
+    boolean compactCheckDue = isDue(config.compactHashCheckInterval(), now, lastCompactCheckNanos);
+    if (!periodicDue && !compactCheckDue) {
       return;
     }
-    lastAfterCompaction = compaction ? now : lastAfterCompaction;
-    lastAtAll = any ? now : lastAtAll;
-    PeerHashKvRequest question = ways.now();
-    List<Long> members = ways.members();
-    if (members.size() > 1 && (any || question.compactRevision() > comparedCompaction)) {
-      compare(question, members);
+    lastCompactCheckNanos = compactCheckDue ? now : lastCompactCheckNanos;
+    lastPeriodicCheckNanos = periodicDue ? now : lastPeriodicCheckNanos;
+    PeerHashKvRequest request = context.currentRequest();
+    List<Long> members = context.memberIds();
+    if (members.size() > 1
+        && (periodicDue || request.compactRevision() > lastCheckedCompactRevision)) {
+      startCheck(request, members);
     }
   }
 
-  private static boolean isOver(Duration period, long now, long last) {
+  private static boolean isDue(Duration period, long now, long last) {
     return !period.isZero() && now - last >= period.toNanos();
   }
 
-  private void compare(PeerHashKvRequest question, List<Long> members) {
-    busy = true;
+  private void startCheck(PeerHashKvRequest request, List<Long> members) {
+    checkInProgress = true;
     Futures.logFailure(
-        HashCheckRound.ask(question, members, ways, ways::leads)
+        HashCheckRound.run(request, members, context, context::isLeader)
             .thenAccept(
                 hashes -> {
-                  busy = false;
-                  judge(question, members.size(), hashes);
+                  checkInProgress = false;
+                  evaluate(request, members.size(), hashes);
                 }));
   }
 
-  private void judge(PeerHashKvRequest question, int members, Map<Long, Integer> hashes) {
-    HashCheckResult verdict = HashCheckResult.of(hashes, members);
-    for (long corrupt : verdict.corrupt()) {
+  private void evaluate(PeerHashKvRequest request, int members, Map<Long, Integer> hashes) {
+    HashCheckResult result = HashCheckResult.of(hashes, members);
+    for (long corrupt : result.corruptMemberIds()) {
       LOG.atError()
           .addKeyValue("name", member)
-          .addKeyValue("revision", question.revision())
-          .addKeyValue("compact-revision", question.compactRevision())
+          .addKeyValue("revision", request.revision())
+          .addKeyValue("compact-revision", request.compactRevision())
           .addKeyValue("hashes", hex(hashes))
           .addKeyValue("corrupt-member-id", Long.toHexString(corrupt))
           .log("found different hash values from remote peer");
-      ways.alarm(corrupt);
+      context.raiseCorruptAlarm(corrupt);
     }
-    if (verdict.corrupt().isEmpty() && hashes.size() == members) {
+    if (result.corruptMemberIds().isEmpty() && hashes.size() == members) {
       LOG.atInfo()
           .addKeyValue("name", member)
           .addKeyValue("number-of-peers-checked", members - 1)
-          .addKeyValue("revision", question.revision())
-          .addKeyValue("compact-revision", question.compactRevision())
+          .addKeyValue("revision", request.revision())
+          .addKeyValue("compact-revision", request.compactRevision())
           .log("successfully checked hash on whole cluster");
-      if (question.compactRevision() > comparedCompaction) {
+      if (request.compactRevision() > lastCheckedCompactRevision) {
         LOG.atInfo().addKeyValue("name", member).log("finished compaction hash check");
       }
-      comparedCompaction = question.compactRevision();
+      lastCheckedCompactRevision = request.compactRevision();
     }
   }
 
@@ -109,15 +113,15 @@ public final class CorruptionChecker {
    *
    * @return the members that hold something else; those that can't be compared are left out
    */
-  public static CompletableFuture<List<Long>> differing(HashCheckContext ways) {
-    return HashCheckRound.ask(ways.now(), ways.members(), ways, () -> true)
+  public static CompletableFuture<List<Long>> findMismatches(HashCheckContext context) {
+    return HashCheckRound.run(context.currentRequest(), context.memberIds(), context, () -> true)
         .thenApply(
             hashes ->
                 hashes.entrySet().stream()
                     .filter(
                         other ->
-                            hashes.containsKey(ways.self())
-                                && !other.getValue().equals(hashes.get(ways.self())))
+                            hashes.containsKey(context.localMemberId())
+                                && !other.getValue().equals(hashes.get(context.localMemberId())))
                     .map(Map.Entry::getKey)
                     .toList());
   }

@@ -9,26 +9,26 @@ import java.util.concurrent.Executor;
 /** What comparing members needs of the member that does it. Calls don't block. */
 public interface HashCheckContext {
   /** This member's id. */
-  long self();
+  long localMemberId();
 
   /** All members, this one included. */
-  List<Long> members();
+  List<Long> memberIds();
 
   /** Whether this member leads. */
-  boolean leads();
+  boolean isLeader();
 
   /** What to ask for now: this member's revision and compact revision. */
-  PeerHashKvRequest now();
+  PeerHashKvRequest currentRequest();
 
   /** Asks a member; this one, too. */
-  CompletableFuture<PeerHashKvResponse> ask(long member, PeerHashKvRequest question);
+  CompletableFuture<PeerHashKvResponse> fetchHash(long member, PeerHashKvRequest request);
 
   /** Raises the alarm of corruption for a member; 0 for all. */
-  void alarm(long member);
+  void raiseCorruptAlarm(long member);
 
-  /** Runs a task some time later on {@link #thread}. */
-  void later(Runnable task);
+  /** Runs a task some time later on {@link #executor}. */
+  void retryLater(Runnable task);
 
   /** The thread that owns what compares. */
-  Executor thread();
+  Executor executor();
 }

@@ -8,15 +8,15 @@ import java.util.Map;
 /**
  * What different hashes of the same say about members.
  *
- * @param corrupt the members outside the majority, ascending; 0 alone if there is no majority that
- *     agrees
+ * @param corruptMemberIds the members outside the majority, ascending; 0 alone if there is no
+ *     majority that agrees
  */
-record HashCheckResult(List<Long> corrupt) {
+record HashCheckResult(List<Long> corruptMemberIds) {
   /** In doubt about who is right, all are meant. */
-  private static final long EVERYBODY = 0;
+  private static final long ALL_MEMBERS = 0;
 
   HashCheckResult {
-    corrupt = List.copyOf(corrupt);
+    corruptMemberIds = List.copyOf(corruptMemberIds);
   }
 
   /**
@@ -26,18 +26,19 @@ record HashCheckResult(List<Long> corrupt) {
    * @param members how many there are
    */
   static HashCheckResult of(Map<Long, Integer> hashes, int members) {
-    Map<Integer, List<Long>> camps = new HashMap<>();
-    hashes.forEach((id, hash) -> camps.computeIfAbsent(hash, any -> new ArrayList<>()).add(id));
-    if (camps.size() <= 1) {
+    Map<Integer, List<Long>> membersByHash = new HashMap<>();
+    hashes.forEach(
+        (id, hash) -> membersByHash.computeIfAbsent(hash, any -> new ArrayList<>()).add(id));
+    if (membersByHash.size() <= 1) {
       return new HashCheckResult(List.of());
     }
     int majority = members / 2 + 1;
-    for (List<Long> camp : camps.values()) {
-      if (camp.size() >= majority) {
+    for (List<Long> agreeing : membersByHash.values()) {
+      if (agreeing.size() >= majority) {
         return new HashCheckResult(
-            hashes.keySet().stream().filter(id -> !camp.contains(id)).sorted().toList());
+            hashes.keySet().stream().filter(id -> !agreeing.contains(id)).sorted().toList());
       }
     }
-    return new HashCheckResult(List.of(EVERYBODY));
+    return new HashCheckResult(List.of(ALL_MEMBERS));
   }
 }

@@ -18,22 +18,25 @@ import java.util.function.BooleanSupplier;
  */
 final class HashCheckRound {
   /** Looks without anybody at work after which the rest is given up. */
-  private static final int PATIENCE = 5;
+  private static final int MAX_IDLE_POLLS = 5;
 
-  private final PeerHashKvRequest question;
+  private final PeerHashKvRequest request;
   private final List<Long> members;
-  private final HashCheckContext ways;
-  private final BooleanSupplier goOn;
-  private final Map<Long, Optional<Integer>> answers = new TreeMap<>();
+  private final HashCheckContext context;
+  private final BooleanSupplier shouldContinue;
+  private final Map<Long, Optional<Integer>> responses = new TreeMap<>();
   private final CompletableFuture<Map<Long, Integer>> hashes = new CompletableFuture<>();
-  private int idle;
+  private int idlePolls;
 
   private HashCheckRound(
-      PeerHashKvRequest question, List<Long> members, HashCheckContext ways, BooleanSupplier goOn) {
-    this.question = question;
+      PeerHashKvRequest request,
+      List<Long> members,
+      HashCheckContext context,
+      BooleanSupplier shouldContinue) {
+    this.request = request;
     this.members = members;
-    this.ways = ways;
-    this.goOn = goOn;
+    this.context = context;
+    this.shouldContinue = shouldContinue;
   }
 
   /**
@@ -42,60 +45,65 @@ final class HashCheckRound {
    * @return the hash of each member that gave one; completes on the thread of its ways, empty if
    *     the round was broken off
    */
-  static CompletableFuture<Map<Long, Integer>> ask(
-      PeerHashKvRequest question, List<Long> members, HashCheckContext ways, BooleanSupplier goOn) {
-    HashCheckRound round = new HashCheckRound(question, members, ways, goOn);
-    round.look();
-    return round.hashes;
+  static CompletableFuture<Map<Long, Integer>> run(
+      PeerHashKvRequest request,
+      List<Long> members,
+      HashCheckContext context,
+      BooleanSupplier shouldContinue) {
+    HashCheckRound hashCheckRound = new HashCheckRound(request, members, context, shouldContinue);
+    hashCheckRound.poll();
+    return hashCheckRound.hashes;
   }
 
-  private void look() {
-    if (!goOn.getAsBoolean()) {
+  private void poll() {
+    if (!shouldContinue.getAsBoolean()) {
       hashes.complete(Map.of());
       return;
     }
-    List<Long> asked = members.stream().filter(id -> !answers.containsKey(id)).toList();
-    List<CompletableFuture<Boolean>> works = new ArrayList<>();
-    for (long id : asked) {
-      works.add(
-          ways.ask(id, question)
+    List<Long> remaining = members.stream().filter(id -> !responses.containsKey(id)).toList();
+    List<CompletableFuture<Boolean>> stillHashing = new ArrayList<>();
+    for (long id : remaining) {
+      stillHashing.add(
+          context
+              .fetchHash(id, request)
               .handleAsync(
-                  (answer, failure) -> failure == null && note(id, answer), ways.thread()));
+                  (response, failure) -> failure == null && recordResponse(id, response),
+                  context.executor()));
     }
     Futures.logFailure(
-        CompletableFuture.allOf(works.toArray(CompletableFuture<?>[]::new))
-            .thenRunAsync(() -> looked(works), ways.thread()));
+        CompletableFuture.allOf(stillHashing.toArray(CompletableFuture<?>[]::new))
+            .thenRunAsync(() -> onPollFinished(stillHashing), context.executor()));
   }
 
-  private void looked(List<CompletableFuture<Boolean>> works) {
-    idle = works.stream().anyMatch(CompletableFuture::join) ? 0 : idle + 1;
-    if (answers.size() == members.size() || idle > PATIENCE) {
-      Map<Long, Integer> given = new TreeMap<>();
-      answers.forEach((id, hash) -> hash.ifPresent(value -> given.put(id, value)));
-      hashes.complete(given);
+  private void onPollFinished(List<CompletableFuture<Boolean>> stillHashing) {
+    idlePolls = stillHashing.stream().anyMatch(CompletableFuture::join) ? 0 : idlePolls + 1;
+    if (responses.size() == members.size() || idlePolls > MAX_IDLE_POLLS) {
+      Map<Long, Integer> collected = new TreeMap<>();
+      responses.forEach((id, hash) -> hash.ifPresent(value -> collected.put(id, value)));
+      hashes.complete(collected);
     } else {
-      ways.later(this::look);
+      context.retryLater(this::poll);
     }
   }
 
   /** Takes note of an answer; true if the member is at work. */
-  private boolean note(long id, PeerHashKvResponse answer) {
-    return answer.on(
+  private boolean recordResponse(long id, PeerHashKvResponse response) {
+    return response.accept(
         new PeerHashKvResponse.Visitor<>() {
           @Override
           public Boolean hash(PeerHashKvResponse.Hash hash) {
-            answers.put(id, Optional.of(hash.hash()));
+            responses.put(id, Optional.of(hash.hash()));
             return false;
           }
 
           @Override
-          public Boolean later(PeerHashKvResponse.Retry later) {
-            return later.working();
+          public Boolean retry(PeerHashKvResponse.Retry retry) {
+            return retry.hashing();
           }
 
           @Override
-          public Boolean never(PeerHashKvResponse.Unavailable never) {
-            answers.put(id, Optional.empty());
+          public Boolean unavailable(PeerHashKvResponse.Unavailable unavailable) {
+            responses.put(id, Optional.empty());
             return false;
           }
         });

@@ -22,11 +22,11 @@ public final class IncarnationFile {
    * @param directory exists
    * @throws IOException if the directory can't be read or written
    */
-  public static long begin(Path directory) throws IOException {
+  public static long increment(Path directory) throws IOException {
     Path file = directory.resolve(FILE);
     long last = Files.exists(file) ? read(file) : 0;
     long next = Math.max(last + 1, System.currentTimeMillis());
-    DurableFiles.write(file, next + "\n");
+    DurableFiles.writeAtomically(file, next + "\n");
     return next;
   }
 

@@ -13,14 +13,15 @@ import java.util.List;
  * that out from its flags, and needs it until its first entry is applied.
  */
 public final class InitialClusterFile {
-  static final String FILE = "founders";
+  static final String FILE_NAME = "founders";
   private static final String VERSION = "1";
 
   private InitialClusterFile() {}
 
   /** Writes the file; on disk when this returns. */
-  static void write(Path directory, List<PeerInfo> founders) throws IOException {
-    DurableFiles.write(directory.resolve(FILE), VERSION + "\n" + PeerListCodec.text(founders));
+  static void write(Path directory, List<PeerInfo> initialMembers) throws IOException {
+    DurableFiles.writeAtomically(
+        directory.resolve(FILE_NAME), VERSION + "\n" + PeerListCodec.format(initialMembers));
   }
 
   /**
@@ -29,7 +30,7 @@ public final class InitialClusterFile {
    * @throws IOException if there is none, or it isn't readable
    */
   public static List<PeerInfo> read(Path directory) throws IOException {
-    Path file = directory.resolve(FILE);
+    Path file = directory.resolve(FILE_NAME);
     List<String> lines = Files.readAllLines(file, StandardCharsets.UTF_8);
     if (lines.isEmpty() || !lines.get(0).equals(VERSION)) {
       throw new IOException(file + " has a format that this program doesn't know");

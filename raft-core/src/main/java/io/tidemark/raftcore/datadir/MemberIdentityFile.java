@@ -33,35 +33,37 @@ public final class MemberIdentityFile {
    * @param directory exists
    * @throws IOException if the directory is another member's, or can't be read or written
    */
-  public static void claim(Path directory, RaftMemberConfig settings) throws IOException {
+  public static void verifyOrCreate(Path directory, RaftMemberConfig config) throws IOException {
     Path file = directory.resolve(FILE);
     if (!Files.exists(file)) {
-      mark(directory, settings);
+      write(directory, config);
       return;
     }
-    Ids found = parse(file);
-    if (found.memberId() == settings.memberId() && found.clusterId() == settings.clusterId()) {
-      keepPrivate(directory);
+    Ids stored = parse(file);
+    if (stored.memberId() == config.memberId() && stored.clusterId() == config.clusterId()) {
+      restrictPermissions(directory);
       return;
     }
     throw new IOException(
         String.format(
             "data directory %s belongs to member %s of cluster %s, not to member %x of cluster %x",
-            settings.dataDirectory(),
-            Long.toHexString(found.memberId()),
-            Long.toHexString(found.clusterId()),
-            settings.memberId(),
-            settings.clusterId()));
+            config.dataDirectory(),
+            Long.toHexString(stored.memberId()),
+            Long.toHexString(stored.clusterId()),
+            config.memberId(),
+            config.clusterId()));
   }
 
   /** Marks a directory as a member's, whatever it was before. */
-  public static void mark(Path directory, RaftMemberConfig settings) throws IOException {
-    keepPrivate(directory);
-    InitialClusterFile.write(directory, settings.founders()); // before: the owner makes it count
-    DurableFiles.write(directory.resolve(FILE), text(settings.memberId(), settings.clusterId()));
+  public static void write(Path directory, RaftMemberConfig config) throws IOException {
+    restrictPermissions(directory);
+    InitialClusterFile.write(
+        directory, config.initialMembers()); // before: the owner makes it count
+    DurableFiles.writeAtomically(
+        directory.resolve(FILE), format(config.memberId(), config.clusterId()));
   }
 
-  static void keepPrivate(Path directory) throws IOException {
+  static void restrictPermissions(Path directory) throws IOException {
     try {
       Files.setPosixFilePermissions(directory, PosixFilePermissions.fromString("rwx------"));
     } catch (UnsupportedOperationException noSuchPermissions) {
@@ -76,29 +78,29 @@ public final class MemberIdentityFile {
   }
 
   /** The settings of a directory's owner, whatever ids and founders the flags give. */
-  public static RaftMemberConfig settings(Path directory, Ids owner, RaftMemberConfig configured)
+  public static RaftMemberConfig storedConfig(Path directory, Ids ids, RaftMemberConfig configured)
       throws IOException {
-    List<PeerInfo> founders =
-        Files.exists(directory.resolve(InitialClusterFile.FILE))
+    List<PeerInfo> initialMembers =
+        Files.exists(directory.resolve(InitialClusterFile.FILE_NAME))
             ? InitialClusterFile.read(directory)
-            : configured.founders();
-    return configured.as(owner.clusterId(), owner.memberId(), founders);
+            : configured.initialMembers();
+    return configured.withIdentity(ids.clusterId(), ids.memberId(), initialMembers);
   }
 
   private static Ids parse(Path file) throws IOException {
-    String[] words = Files.readString(file, StandardCharsets.UTF_8).strip().split(" ", -1);
-    if (words.length != 3 || !words[0].equals(VERSION)) {
+    String[] fields = Files.readString(file, StandardCharsets.UTF_8).strip().split(" ", -1);
+    if (fields.length != 3 || !fields[0].equals(VERSION)) {
       throw new IOException(
-          file + " has format '" + words[0] + "', this program knows '" + VERSION + "'");
+          file + " has format '" + fields[0] + "', this program knows '" + VERSION + "'");
     }
     try {
-      return new Ids(Long.parseUnsignedLong(words[1], 16), Long.parseUnsignedLong(words[2], 16));
+      return new Ids(Long.parseUnsignedLong(fields[1], 16), Long.parseUnsignedLong(fields[2], 16));
     } catch (NumberFormatException e) {
       throw new IOException(file + " names no member", e);
     }
   }
 
-  private static String text(long memberId, long clusterId) {
+  private static String format(long memberId, long clusterId) {
     return String.format("%s %x %x\n", VERSION, memberId, clusterId);
   }
 }

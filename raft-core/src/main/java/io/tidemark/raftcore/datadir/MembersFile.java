@@ -14,10 +14,10 @@ import java.util.List;
  * store flushes; a member that lost it applies its log again, but only once a leader says how much
  * of it counts. If the founders have gone or moved since, nobody would find anybody.
  *
- * <p>{@link #keep} is called by one thread at a time, {@link #members} by any.
+ * <p>{@link #update} is called by one thread at a time, {@link #members} by any.
  */
 public final class MembersFile {
-  static final String FILE = "members";
+  static final String FILE_NAME = "members";
   private static final String VERSION = "1";
 
   private final Path file;
@@ -34,23 +34,23 @@ public final class MembersFile {
   /**
    * Opens the file.
    *
-   * @param founders are the members if there is no file yet
+   * @param initialMembers are the members if there is no file yet
    */
-  public static MembersFile open(Path directory, List<PeerInfo> founders) throws IOException {
-    Path file = directory.resolve(FILE);
+  public static MembersFile open(Path directory, List<PeerInfo> initialMembers) throws IOException {
+    Path file = directory.resolve(FILE_NAME);
     return new MembersFile(
-        file, Files.exists(file) ? read(file) : new Content(-1, List.copyOf(founders)));
+        file, Files.exists(file) ? read(file) : new Content(-1, List.copyOf(initialMembers)));
   }
 
   private static Content read(Path file) throws IOException {
     List<String> lines = Files.readAllLines(file, StandardCharsets.UTF_8);
-    String[] words = lines.isEmpty() ? new String[0] : lines.get(0).split(" ", -1);
-    if (words.length != 2 || !words[0].equals(VERSION)) {
+    String[] fields = lines.isEmpty() ? new String[0] : lines.get(0).split(" ", -1);
+    if (fields.length != 2 || !fields[0].equals(VERSION)) {
       throw new IOException(file + " has a format that this program doesn't know");
     }
     try {
       return new Content(
-          Long.parseLong(words[1]), PeerListCodec.parse(file, lines.subList(1, lines.size())));
+          Long.parseLong(fields[1]), PeerListCodec.parse(file, lines.subList(1, lines.size())));
     } catch (NumberFormatException e) {
       throw new IOException(file + " isn't readable", e);
     }
@@ -65,20 +65,22 @@ public final class MembersFile {
    * Takes down the members after an entry, unless those after a later one are known. On disk when
    * this returns; blocks on it only if something has changed.
    */
-  public void keep(long index, List<PeerInfo> members) {
-    Content known = content;
-    if (index < known.index() || (known.index() >= 0 && same(members, known.members()))) {
+  public void update(long index, List<PeerInfo> members) {
+    Content current = content;
+    if (index < current.index()
+        || (current.index() >= 0 && sameMembers(members, current.members()))) {
       return;
     }
     try {
-      DurableFiles.write(file, VERSION + " " + index + "\n" + PeerListCodec.text(members));
+      DurableFiles.writeAtomically(
+          file, VERSION + " " + index + "\n" + PeerListCodec.format(members));
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
     content = new Content(index, List.copyOf(members));
   }
 
-  private static boolean same(List<PeerInfo> some, List<PeerInfo> others) {
-    return PeerListCodec.text(some).equals(PeerListCodec.text(others));
+  private static boolean sameMembers(List<PeerInfo> left, List<PeerInfo> right) {
+    return PeerListCodec.format(left).equals(PeerListCodec.format(right));
   }
 }

@@ -13,7 +13,7 @@ import java.util.stream.Collectors;
 final class PeerListCodec {
   private PeerListCodec() {}
 
-  static String text(List<PeerInfo> members) {
+  static String format(List<PeerInfo> members) {
     StringBuilder text = new StringBuilder();
     for (PeerInfo member : members) {
       text.append(Long.toHexString(member.id()))
@@ -34,12 +34,12 @@ final class PeerListCodec {
     List<PeerInfo> members = new ArrayList<>();
     try {
       for (String line : lines) {
-        String[] words = line.split(" ", -1);
+        String[] fields = line.split(" ", -1);
         members.add(
             new PeerInfo(
-                Long.parseUnsignedLong(words[0], 16),
-                words[0],
-                Arrays.stream(words[1].split(",", -1)).map(URI::create).toList()));
+                Long.parseUnsignedLong(fields[0], 16),
+                fields[0],
+                Arrays.stream(fields[1].split(",", -1)).map(URI::create).toList()));
       }
     } catch (IllegalArgumentException | ArrayIndexOutOfBoundsException e) {
       throw new IOException(file + " isn't readable", e);

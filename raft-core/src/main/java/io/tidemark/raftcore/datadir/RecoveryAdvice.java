@@ -15,15 +15,15 @@ import org.apache.ratis.protocol.exceptions.ChecksumException;
  * has failed. Pure.
  */
 public final class RecoveryAdvice {
-  private static final String FULL = "No space left on device";
+  private static final String ENOSPC_MESSAGE = "No space left on device";
 
-  private static final String MAKE_ROOM =
+  private static final String FREE_SPACE_ADVICE =
       "the disk is full: make room and start the member again; nothing that was acknowledged is lost";
 
-  private static final String RESTART =
+  private static final String RESTART_ADVICE =
       "keep the data directory, fix the cause and start the member again";
 
-  private static final String REPLACE =
+  private static final String REPLACE_MEMBER_ADVICE =
       "remove this member from the cluster and add it again with an empty data directory; never start it"
           + " on an older copy of its files. If the other members are not a majority, keep the files"
           + " and restore a backup instead";
@@ -35,37 +35,46 @@ public final class RecoveryAdvice {
    *
    * @param cause as told to a {@link FatalErrorHandler}
    */
-  public static String of(Throwable cause) {
-    return reason(cause)
+  public static String forFailure(Throwable cause) {
+    return rootCauseMessage(cause)
         + "; "
-        + (isCorruption(cause) ? "the member's files are damaged: " + REPLACE : remedy(cause));
+        + (isCorruption(cause)
+            ? "the member's files are damaged: " + REPLACE_MEMBER_ADVICE
+            : remedy(cause));
   }
 
   /**
    * The failure to open a member's files, with what to do.
    *
-   * @param what such as {@code the log}
+   * @param component such as {@code the log}
    */
-  static IOException opening(String what, Path where, Exception failure) {
+  static IOException openFailure(String component, Path path, Exception failure) {
     if (!isCorruption(failure)) {
       return new IOException(
-          "can't open " + what + " in " + where + ": " + reason(failure) + "; " + remedy(failure),
+          "can't open "
+              + component
+              + " in "
+              + path
+              + ": "
+              + rootCauseMessage(failure)
+              + "; "
+              + remedy(failure),
           failure);
     }
     return new IOException(
-        what
+        component
             + " in "
-            + where
+            + path
             + " is damaged or not whole: "
-            + reason(failure)
+            + rootCauseMessage(failure)
             + "; nothing was changed. If files were lost or altered by accident, put the very same files"
             + " back; else "
-            + REPLACE,
+            + REPLACE_MEMBER_ADVICE,
         failure);
   }
 
   /** The innermost message, in which a library says what it met. */
-  public static String reason(Throwable failure) {
+  public static String rootCauseMessage(Throwable failure) {
     Throwable root = failure;
     while (root.getCause() != null && root.getCause() != root) {
       root = root.getCause();
@@ -76,9 +85,9 @@ public final class RecoveryAdvice {
   }
 
   private static String remedy(Throwable failure) {
-    return anyCause(failure, cause -> String.valueOf(cause.getMessage()).contains(FULL))
-        ? MAKE_ROOM
-        : RESTART;
+    return anyCause(failure, cause -> String.valueOf(cause.getMessage()).contains(ENOSPC_MESSAGE))
+        ? FREE_SPACE_ADVICE
+        : RESTART_ADVICE;
   }
 
   private static boolean isCorruption(Throwable failure) {
@@ -91,8 +100,8 @@ public final class RecoveryAdvice {
   }
 
   private static boolean anyCause(Throwable failure, Predicate<Throwable> test) {
-    for (Throwable at = failure; at != null; at = at.getCause()) {
-      if (test.test(at)) {
+    for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
+      if (test.test(cause)) {
         return true;
       }
     }

@@ -27,54 +27,57 @@ import java.util.stream.Collectors;
  * could vote twice in a term, and would count as having what it has no more.
  */
 public final class StorageOpener {
-  static final String LOG_BEGUN = "log-begun";
-  private static final String META = "raft-meta";
+  static final String LOG_CREATED_MARKER = "log-begun";
+  private static final String RAFT_META_FILE = "raft-meta";
 
   private StorageOpener() {}
 
-  public static LocalReplica store(
-      Path where, StoreDirectory home, InitialCluster genesis, SnapshotMetrics metrics)
+  public static LocalReplica openReplica(
+      Path path,
+      StoreDirectory storeDirectory,
+      InitialCluster initialCluster,
+      SnapshotMetrics metrics)
       throws IOException {
     try {
-      return new LocalReplica(home, genesis, metrics);
+      return new LocalReplica(storeDirectory, initialCluster, metrics);
     } catch (RuntimeException e) {
-      throw RecoveryAdvice.opening("the store", where, e);
+      throw RecoveryAdvice.openFailure("the store", path, e);
     }
   }
 
   /** Opens the log and joins the group. */
-  public static void log(RaftMemberConfig settings, RatisNode node) throws IOException {
-    Path member = settings.dataDirectory().resolve("member");
+  public static void openLog(RaftMemberConfig config, RatisNode node) throws IOException {
+    Path member = config.dataDirectory().resolve("member");
     Path raft = member.resolve("raft");
-    Path mark = member.resolve(LOG_BEGUN);
-    boolean begun = Files.exists(mark);
+    Path marker = member.resolve(LOG_CREATED_MARKER);
+    boolean logCreated = Files.exists(marker);
     try {
-      requireLog(member, settings.clusterId());
+      requireLog(member, config.clusterId());
       node.start();
     } catch (IOException | RuntimeException e) {
-      if (isFailureToBind(e)) {
-        throw cannotListen(settings.listenPeerUrls(), e);
+      if (isBindFailure(e)) {
+        throw cannotListen(config.listenPeerUrls(), e);
       }
-      throw RecoveryAdvice.opening("the log", raft, e);
+      throw RecoveryAdvice.openFailure("the log", raft, e);
     }
-    if (!begun) {
-      DurableFiles.write(mark, "1\n");
+    if (!logCreated) {
+      DurableFiles.writeAtomically(marker, "1\n");
     }
   }
 
   /** Fails if a {@code member} directory once had a Raft log and now has none. */
   public static void requireLog(Path member, long clusterId) throws IOException {
     Path group = member.resolve("raft").resolve(RatisNode.group(clusterId).toString());
-    Path meta = group.resolve("current").resolve(META);
+    Path meta = group.resolve("current").resolve(RAFT_META_FILE);
     // Not !exists, which is also true of a file that merely can't be reached.
-    if (Files.exists(member.resolve(LOG_BEGUN)) && Files.notExists(meta)) {
+    if (Files.exists(member.resolve(LOG_CREATED_MARKER)) && Files.notExists(meta)) {
       throw new CorruptDataException("there was a log, and now there is no " + meta);
     }
   }
 
   /** Ratis would log a failure to bind at length, and name no cause. */
-  public static void probePeerPort(RaftMemberConfig settings) throws IOException {
-    for (URI url : settings.listenPeerUrls()) {
+  public static void probePeerPort(RaftMemberConfig config) throws IOException {
+    for (URI url : config.listenPeerUrls()) {
       try {
         if (Urls.isUnix(url)) {
           UnixSocketProbe.probe(Path.of(Urls.address(url)));
@@ -97,7 +100,7 @@ public final class StorageOpener {
   /**
    * Somebody else took the port since it was probed; Netty's own transport has no type for that.
    */
-  static boolean isFailureToBind(Throwable failure) {
+  static boolean isBindFailure(Throwable failure) {
     for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
       if (cause instanceof BindException
           || String.valueOf(cause.getMessage()).startsWith("bind(")) {
@@ -108,8 +111,8 @@ public final class StorageOpener {
   }
 
   private static IOException cannotListen(List<URI> urls, Exception cause) {
-    String named = urls.stream().map(Urls::address).collect(Collectors.joining(", "));
+    String addresses = urls.stream().map(Urls::address).collect(Collectors.joining(", "));
     return new IOException(
-        "cannot listen for peers on " + named + ": " + cause.getMessage(), cause);
+        "cannot listen for peers on " + addresses + ": " + cause.getMessage(), cause);
   }
 }

@@ -18,7 +18,7 @@ import java.nio.file.Path;
  * acknowledged writes, so every mismatch is rejected. Thread: the one that starts the member.
  */
 public final class WalDirectory {
-  private static final String META = "raft-meta";
+  private static final String RAFT_META_FILE = "raft-meta";
 
   /** What Ratis writes when it formats its storage; formatting would also delete the link. */
   private static final String INITIAL_META = "term=0\nvotedFor=\n";
@@ -30,12 +30,12 @@ public final class WalDirectory {
    *
    * @throws IOException if the log is elsewhere; nothing has been changed then
    */
-  public static void attach(RaftMemberConfig settings) throws IOException {
-    Path member = settings.dataDirectory().resolve("member");
-    Path group = member.resolve("raft").resolve(RatisNode.group(settings.clusterId()).toString());
+  public static void attach(RaftMemberConfig config) throws IOException {
+    Path member = config.dataDirectory().resolve("member");
+    Path group = member.resolve("raft").resolve(RatisNode.group(config.clusterId()).toString());
     Path current = group.resolve("current");
     Path linked = Files.isSymbolicLink(current) ? Files.readSymbolicLink(current) : null;
-    Path wal = settings.wal().directory();
+    Path wal = config.wal().directory();
     if (wal == null) {
       if (linked != null) {
         throw new IOException(
@@ -46,26 +46,28 @@ public final class WalDirectory {
     }
 
     Path target =
-        wal.toAbsolutePath().resolve("%x-%x".formatted(settings.clusterId(), settings.memberId()));
+        wal.toAbsolutePath().resolve("%x-%x".formatted(config.clusterId(), config.memberId()));
     if (Files.isDirectory(current, LinkOption.NOFOLLOW_LINKS)) {
       throw new IOException(
           ("--wal-dir is set, but the Raft log is in the data directory; start without the flag, or"
                   + " move the log: mkdir -p '%s' && mv -T '%s' '%s' && sync")
               .formatted(target.getParent(), current.toAbsolutePath(), target));
     }
-    boolean hasLog = Files.exists(target.resolve(META));
-    boolean begun = Files.exists(member.resolve(StorageOpener.LOG_BEGUN));
-    if (begun && !hasLog) {
+    boolean hasLog = Files.exists(target.resolve(RAFT_META_FILE));
+    boolean logCreated = Files.exists(member.resolve(StorageOpener.LOG_CREATED_MARKER));
+    if (logCreated && !hasLog) {
       throw new IOException(
           "--wal-dir=%s does not contain the Raft log of this member (%s); check the flag and the mount%s"
               .formatted(
-                  wal, target.resolve(META), linked == null ? "" : "; it was last in " + linked));
+                  wal,
+                  target.resolve(RAFT_META_FILE),
+                  linked == null ? "" : "; it was last in " + linked));
     }
-    if (!begun && hasLog && linked == null) {
+    if (!logCreated && hasLog && linked == null) {
       throw new IOException(
           ("--wal-dir=%s already contains a Raft log of this member (%s), but data directory %s has"
                   + " never used it; check --data-dir, or remove that log to start without it")
-              .formatted(wal, target, settings.dataDirectory()));
+              .formatted(wal, target, config.dataDirectory()));
     }
 
     // The link comes first: after a crash it shows that the new log is this data directory's.
@@ -73,18 +75,18 @@ public final class WalDirectory {
       Files.createDirectories(group);
       Files.deleteIfExists(current);
       Files.createSymbolicLink(current, target);
-      DurableFiles.syncEntries(group);
+      DurableFiles.fsyncDirectory(group);
     }
     if (!hasLog) {
       Files.createDirectories(target);
-      DurableFiles.write(target.resolve(META), INITIAL_META);
+      DurableFiles.writeAtomically(target.resolve(RAFT_META_FILE), INITIAL_META);
       for (Path parent = target.getParent(); parent != null; parent = parent.getParent()) {
         if (Files.isWritable(parent)) {
-          DurableFiles.syncEntries(parent);
+          DurableFiles.fsyncDirectory(parent);
         }
       }
     }
     // Log entries contain keys, values and password hashes.
-    MemberIdentityFile.keepPrivate(target);
+    MemberIdentityFile.restrictPermissions(target);
   }
 }

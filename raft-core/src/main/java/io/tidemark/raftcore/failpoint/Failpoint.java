@@ -99,7 +99,7 @@ public final class Failpoint {
   /** At the same place; {@code return} fails the request with its text. Thread: background. */
   public static final Failpoint DEFRAG_FAIL = new Failpoint("defragdbFail");
 
-  private static volatile Consumer<String> ending =
+  private static volatile Consumer<String> panicHandler =
       message -> {
         throw new IllegalStateException(message);
       };
@@ -114,15 +114,15 @@ public final class Failpoint {
   }
 
   /** What {@code panic} does; unless told it throws. Only a program's main may end the process. */
-  public static void endBy(Consumer<String> how) {
-    ending = how;
+  public static void setPanicHandler(Consumer<String> handler) {
+    panicHandler = handler;
   }
 
   /** Does what was set, if anything. May block, throw or not return. */
   public void hit() {
-    FailpointTerms set = terms;
-    if (set != null) {
-      act(set.next());
+    FailpointTerms current = terms;
+    if (current != null) {
+      execute(current.next());
     }
   }
 
@@ -132,31 +132,33 @@ public final class Failpoint {
    * @throws UncheckedIOException with the text of a {@code return} term
    */
   public void hitOrFail() {
-    FailpointTerms set = terms;
-    FailpointTerms.Effect effect = set == null ? FailpointTerms.Effect.NONE : set.next();
-    act(effect);
+    FailpointTerms current = terms;
+    FailpointTerms.Effect effect = current == null ? FailpointTerms.Effect.NONE : current.next();
+    execute(effect);
     if (effect.kind() == FailpointTerms.Kind.RETURN) {
       throw new UncheckedIOException(new IOException(effect.value()));
     }
   }
 
-  private void act(FailpointTerms.Effect effect) {
+  private void execute(FailpointTerms.Effect effect) {
     if (effect.kind() == FailpointTerms.Kind.OFF) {
       return;
     }
     hits.incrementAndGet();
     LOG.warn("fault point {}: {}", name, effect);
     switch (effect.kind()) {
-      case SLEEP -> pause(effect.time());
-      case PANIC -> ending.accept("failpoint panic: " + name);
+      case SLEEP -> sleep(effect.time());
+      case PANIC -> panicHandler.accept("failpoint panic: " + name);
       case PRINT, RETURN, OFF -> {}
     }
   }
 
-  private static void pause(Duration time) {
-    long deadline = System.nanoTime() + time.toNanos();
-    for (long left = time.toNanos(); left > 0; left = deadline - System.nanoTime()) {
-      LockSupport.parkNanos(left);
+  private static void sleep(Duration duration) {
+    long deadline = System.nanoTime() + duration.toNanos();
+    for (long remaining = duration.toNanos();
+        remaining > 0;
+        remaining = deadline - System.nanoTime()) {
+      LockSupport.parkNanos(remaining);
     }
   }
 
@@ -172,7 +174,7 @@ public final class Failpoint {
     parse(assignments)
         .forEach(
             (name, terms) ->
-                named(name).ifPresentOrElse(point -> point.set(terms), () -> unknown.add(name)));
+                find(name).ifPresentOrElse(point -> point.set(terms), () -> unknown.add(name)));
     return unknown;
   }
 
@@ -191,7 +193,7 @@ public final class Failpoint {
   }
 
   /** The point of that name. */
-  static Optional<Failpoint> named(String name) {
+  static Optional<Failpoint> find(String name) {
     return Optional.ofNullable(ALL.get(name));
   }
 
@@ -204,8 +206,8 @@ public final class Failpoint {
 
   /** What is set; empty if nothing is. */
   String terms() {
-    FailpointTerms set = terms;
-    return set == null ? "" : set.toString();
+    FailpointTerms current = terms;
+    return current == null ? "" : current.toString();
   }
 
   /** How often it did something since it was set. */

@@ -17,8 +17,8 @@ import java.util.stream.Collectors;
  */
 public final class FailpointServer implements AutoCloseable {
   private static final int BODY_BYTES_MAX = 64 << 10;
-  private static final String NONE = "failpoint: failpoint does not exist";
-  private static final String DISABLED = "failpoint: failpoint is disabled";
+  private static final String NOT_FOUND_MESSAGE = "failpoint: failpoint does not exist";
+  private static final String DISABLED_MESSAGE = "failpoint: failpoint is disabled";
 
   private final HttpServer server;
 
@@ -34,17 +34,17 @@ public final class FailpointServer implements AutoCloseable {
    */
   public static FailpointServer listen(String address) throws IOException {
     int colon = address.lastIndexOf(':');
-    InetSocketAddress at;
+    InetSocketAddress socketAddress;
     try {
-      at =
+      socketAddress =
           new InetSocketAddress(
               address.substring(0, Math.max(0, colon)),
               Integer.parseInt(address.substring(colon + 1)));
-    } catch (IllegalArgumentException wrong) {
-      throw new IOException("not HOST:PORT: " + address, wrong);
+    } catch (IllegalArgumentException invalid) {
+      throw new IOException("not HOST:PORT: " + address, invalid);
     }
-    HttpServer server = HttpServer.create(at, 0);
-    server.createContext("/", FailpointServer::answer);
+    HttpServer server = HttpServer.create(socketAddress, 0);
+    server.createContext("/", FailpointServer::handle);
     server.start();
     return new FailpointServer(server);
   }
@@ -56,10 +56,10 @@ public final class FailpointServer implements AutoCloseable {
 
   private record Response(int code, String text) {}
 
-  private static void answer(HttpExchange exchange) throws IOException {
+  private static void handle(HttpExchange exchange) throws IOException {
     try (exchange) {
       String key = exchange.getRequestURI().getPath().substring(1);
-      Response answer =
+      Response response =
           switch (exchange.getRequestMethod()) {
             case "GET" -> get(key);
             case "PUT" ->
@@ -71,8 +71,8 @@ public final class FailpointServer implements AutoCloseable {
             case "DELETE" -> delete(key);
             default -> new Response(405, "Method not allowed\n");
           };
-      byte[] body = answer.text().getBytes(StandardCharsets.UTF_8);
-      exchange.sendResponseHeaders(answer.code(), body.length == 0 ? -1 : body.length);
+      byte[] body = response.text().getBytes(StandardCharsets.UTF_8);
+      exchange.sendResponseHeaders(response.code(), body.length == 0 ? -1 : body.length);
       exchange.getResponseBody().write(body);
     }
   }
@@ -87,45 +87,45 @@ public final class FailpointServer implements AutoCloseable {
     }
     boolean count = key.endsWith("/count");
     String name = count ? key.substring(0, key.length() - "/count".length()) : key;
-    Optional<Failpoint> point = Failpoint.named(name);
+    Optional<Failpoint> point = Failpoint.find(name);
     if (point.isEmpty()) {
-      return new Response(404, "failed to GET: " + NONE + "\n");
+      return new Response(404, "failed to GET: " + NOT_FOUND_MESSAGE + "\n");
     }
     if (count) {
       return new Response(200, Long.toString(point.get().hits()));
     }
     String terms = point.get().terms();
     return terms.isEmpty()
-        ? new Response(404, "failed to GET: " + DISABLED + "\n")
+        ? new Response(404, "failed to GET: " + DISABLED_MESSAGE + "\n")
         : new Response(200, terms + "\n");
   }
 
   private static Response put(String key, String body) {
-    Map<String, String> wanted;
+    Map<String, String> assignments;
     try {
-      wanted = key.equals("failpoints") ? Failpoint.parse(body) : Map.of(key, body);
+      assignments = key.equals("failpoints") ? Failpoint.parse(body) : Map.of(key, body);
     } catch (IllegalArgumentException malformed) {
       return new Response(400, malformed.getMessage() + "\n");
     }
-    for (Map.Entry<String, String> one : wanted.entrySet()) {
-      Optional<Failpoint> point = Failpoint.named(one.getKey());
+    for (Map.Entry<String, String> assignment : assignments.entrySet()) {
+      Optional<Failpoint> point = Failpoint.find(assignment.getKey());
       if (point.isEmpty()) {
-        return new Response(400, "fail to set failpoint: " + NONE + "\n");
+        return new Response(400, "fail to set failpoint: " + NOT_FOUND_MESSAGE + "\n");
       }
       try {
-        point.get().set(one.getValue());
-      } catch (IllegalArgumentException wrong) {
-        return new Response(400, "fail to set failpoint: " + wrong.getMessage() + "\n");
+        point.get().set(assignment.getValue());
+      } catch (IllegalArgumentException invalid) {
+        return new Response(400, "fail to set failpoint: " + invalid.getMessage() + "\n");
       }
     }
     return new Response(204, "");
   }
 
   private static Response delete(String key) {
-    Optional<Failpoint> point = Failpoint.named(key);
+    Optional<Failpoint> point = Failpoint.find(key);
     if (point.isEmpty() || point.get().terms().isEmpty()) {
-      String why = point.isEmpty() ? NONE : DISABLED;
-      return new Response(400, "failed to delete failpoint " + why + "\n");
+      String reason = point.isEmpty() ? NOT_FOUND_MESSAGE : DISABLED_MESSAGE;
+      return new Response(400, "failed to delete failpoint " + reason + "\n");
     }
     point.get().clear();
     return new Response(204, "");

@@ -35,7 +35,7 @@ final class FailpointTerms {
     static final Effect NONE = new Effect(Kind.OFF, Duration.ZERO, "");
   }
 
-  private record Term(double chance, AtomicLong left, Effect effect) {}
+  private record Term(double probability, AtomicLong remaining, Effect effect) {}
 
   private final String text;
   private final List<Term> terms = new ArrayList<>();
@@ -57,17 +57,17 @@ final class FailpointTerms {
       if (!term.matches()) {
         throw new IllegalArgumentException("failpoint: could not parse terms: " + text.strip());
       }
-      double chance = term.group(1) == null ? 1 : Double.parseDouble(term.group(1)) / 100;
+      double probability = term.group(1) == null ? 1 : Double.parseDouble(term.group(1)) / 100;
       long count = term.group(2) == null ? Long.MAX_VALUE : Long.parseLong(term.group(2));
       String value = term.group(4) == null ? "" : term.group(4).replace("\"", "");
-      all.terms.add(new Term(chance, new AtomicLong(count), effect(term.group(3), value)));
+      all.terms.add(new Term(probability, new AtomicLong(count), effect(term.group(3), value)));
     }
     return all;
   }
 
   private static Effect effect(String kind, String value) {
-    Kind known = Kind.valueOf(kind.toUpperCase(Locale.ROOT));
-    return new Effect(known, known == Kind.SLEEP ? duration(value) : Duration.ZERO, value);
+    Kind parsed = Kind.valueOf(kind.toUpperCase(Locale.ROOT));
+    return new Effect(parsed, parsed == Kind.SLEEP ? duration(value) : Duration.ZERO, value);
   }
 
   private static Duration duration(String value) {
@@ -92,11 +92,11 @@ final class FailpointTerms {
   /** What to do at this hit. */
   Effect next() {
     for (Term term : terms) {
-      if (term.chance < 1 && random.nextDouble() >= term.chance) {
+      if (term.probability < 1 && random.nextDouble() >= term.probability) {
         continue;
       }
-      if (term.left.get() == Long.MAX_VALUE
-          || term.left.getAndUpdate(n -> Math.max(0, n - 1)) > 0) {
+      if (term.remaining.get() == Long.MAX_VALUE
+          || term.remaining.getAndUpdate(n -> Math.max(0, n - 1)) > 0) {
         return term.effect;
       }
     }

@@ -22,165 +22,172 @@ import org.jspecify.annotations.Nullable;
  * Bound: requests; policy: refuse with "too many requests". Thread-safe; never blocks.
  */
 public final class KeepAliveBatcher {
-  private static final int WAITING_MAX = 1 << 18;
-  private static final int QUESTION_LEASES = 2048;
+  private static final int MAX_WAITERS = 1 << 18;
+  private static final int MAX_LEASES_PER_REQUEST = 2048;
 
   /** As many have a question of their own while others are out. */
-  private static final int CROWD = 64;
+  private static final int MIN_PIPELINED_BATCH = 64;
 
-  private static final int QUESTIONS_MAX = 32;
+  private static final int MAX_IN_FLIGHT_REQUESTS = 32;
 
-  private final RenewalTransport source;
+  private final RenewalTransport transport;
   private final BooleanSupplier hasLeader;
   private final long timeoutNanos;
   private final Executor completions;
 
   @GuardedBy("this")
-  private final Deque<Waiter> forming = new ArrayDeque<>();
+  private final Deque<Waiter> unsent = new ArrayDeque<>();
 
   @GuardedBy("this")
   private final Deque<Waiter> byDeadline = new ArrayDeque<>();
 
   /** Questions that aren't answered, the oldest first. */
   @GuardedBy("this")
-  private final Deque<RenewRequest> questions = new ArrayDeque<>();
+  private final Deque<RenewRequest> inFlight = new ArrayDeque<>();
 
   /** The last question failed: no use asking before something changes. */
   @GuardedBy("this")
-  private boolean resting;
+  private boolean backingOff;
 
   @GuardedBy("this")
-  private @Nullable EtcdError closedWith;
+  private @Nullable EtcdError closeError;
 
   /** Requests that last at most {@code timeout}. */
   public KeepAliveBatcher(
-      RenewalTransport source, BooleanSupplier hasLeader, Duration timeout, Executor completions) {
-    this.source = source;
+      RenewalTransport transport,
+      BooleanSupplier hasLeader,
+      Duration timeout,
+      Executor completions) {
+    this.transport = transport;
     this.hasLeader = hasLeader;
     this.timeoutNanos = timeout.toNanos();
     this.completions = completions;
   }
 
   /** Renews a lease. The future never completes exceptionally. */
-  public CompletableFuture<KeepAliveResult> request(long id) {
+  public CompletableFuture<KeepAliveResult> keepAlive(long id) {
     Waiter waiter = new Waiter(id, System.nanoTime() + timeoutNanos);
     synchronized (this) {
-      EtcdError refusal =
-          byDeadline.size() >= WAITING_MAX ? EtcdError.TOO_MANY_REQUESTS : closedWith;
-      if (refusal != null) {
-        return CompletableFuture.completedFuture(new KeepAliveResult.Failed(refusal));
+      EtcdError rejection =
+          byDeadline.size() >= MAX_WAITERS ? EtcdError.TOO_MANY_REQUESTS : closeError;
+      if (rejection != null) {
+        return CompletableFuture.completedFuture(new KeepAliveResult.Failed(rejection));
       }
-      forming.add(waiter);
+      unsent.add(waiter);
       byDeadline.add(waiter);
     }
-    ask(false);
+    maybeSend(false);
     return waiter.future;
   }
 
   /** A leader came or became ready. Open questions are asked again: the old one may only hang. */
   public void onLeaderEvent() {
     synchronized (this) {
-      while (!questions.isEmpty()) {
-        putBack(questions.removeLast());
+      while (!inFlight.isEmpty()) {
+        requeue(inFlight.removeLast());
       }
     }
-    ask(true);
+    maybeSend(true);
   }
 
   /** Called several times a second: ends what is overdue, asks again what failed. */
   public void tick() {
     long now = System.nanoTime();
-    List<Waiter> overdue = new ArrayList<>();
+    List<Waiter> expired = new ArrayList<>();
     synchronized (this) {
       for (Waiter head = byDeadline.peek();
           head != null && (head.future.isDone() || head.deadlineNanos - now <= 0);
           head = byDeadline.peek()) {
-        overdue.add(byDeadline.remove());
+        expired.add(byDeadline.remove());
       }
-      if (!overdue.isEmpty()) {
-        forming.removeIf(w -> w.future.isDone() || w.deadlineNanos - now <= 0);
+      if (!expired.isEmpty()) {
+        unsent.removeIf(w -> w.future.isDone() || w.deadlineNanos - now <= 0);
       }
     }
-    fail(overdue, hasLeader.getAsBoolean() ? EtcdError.TIMEOUT : EtcdError.NO_LEADER);
-    ask(true);
+    fail(expired, hasLeader.getAsBoolean() ? EtcdError.TIMEOUT : EtcdError.NO_LEADER);
+    maybeSend(true);
   }
 
   /** Fails all that wait and all that come. */
   public void close() {
     List<Waiter> all;
     synchronized (this) {
-      closedWith = EtcdError.STOPPED;
+      closeError = EtcdError.STOPPED;
       all = List.copyOf(byDeadline);
       byDeadline.clear();
-      forming.clear();
+      unsent.clear();
     }
     fail(all, EtcdError.STOPPED);
   }
 
-  private void ask(boolean somethingChanged) {
-    RenewRequest question = new RenewRequest();
-    List<Waiter> group = question.group;
+  private void maybeSend(boolean resetBackoff) {
+    RenewRequest request = new RenewRequest();
+    List<Waiter> waiters = request.waiters;
     synchronized (this) {
-      resting = resting && !somethingChanged;
-      boolean early = !questions.isEmpty() && forming.size() < CROWD;
-      if (early || resting || forming.isEmpty() || questions.size() == QUESTIONS_MAX) {
+      backingOff = backingOff && !resetBackoff;
+      boolean batchTooSmall = !inFlight.isEmpty() && unsent.size() < MIN_PIPELINED_BATCH;
+      if (batchTooSmall
+          || backingOff
+          || unsent.isEmpty()
+          || inFlight.size() == MAX_IN_FLIGHT_REQUESTS) {
         return;
       }
-      while (!forming.isEmpty() && group.size() < QUESTION_LEASES) {
-        group.add(forming.remove());
+      while (!unsent.isEmpty() && waiters.size() < MAX_LEASES_PER_REQUEST) {
+        waiters.add(unsent.remove());
       }
-      questions.add(question);
+      inFlight.add(request);
     }
-    long[] ids = group.stream().mapToLong(w -> w.id).toArray();
-    Futures.whenComplete(source.renew(ids), (ttls, failure) -> onAnswer(question, ttls, failure));
+    long[] ids = waiters.stream().mapToLong(w -> w.id).toArray();
+    Futures.whenComplete(
+        transport.renew(ids), (ttls, failure) -> onResponse(request, ttls, failure));
   }
 
-  private void onAnswer(
-      RenewRequest question, long @Nullable [] ttls, @Nullable Throwable failure) {
-    List<Waiter> group = question.group;
-    boolean answered = ttls != null && ttls.length == group.size() && failure == null;
+  private void onResponse(
+      RenewRequest request, long @Nullable [] ttls, @Nullable Throwable failure) {
+    List<Waiter> waiters = request.waiters;
+    boolean succeeded = ttls != null && ttls.length == waiters.size() && failure == null;
     synchronized (this) {
-      if (questions.remove(question)) {
-        resting = !answered;
-        if (!answered) {
-          putBack(question);
+      if (inFlight.remove(request)) {
+        backingOff = !succeeded;
+        if (!succeeded) {
+          requeue(request);
         }
       }
     }
-    if (!answered || ttls == null) {
+    if (!succeeded || ttls == null) {
       return; // asked again at the next event or tick
     }
     completions.execute(
         () -> {
           for (int i = 0; i < ttls.length; i++) {
-            group.get(i).future.complete(new KeepAliveResult.Renewed(ttls[i]));
+            waiters.get(i).future.complete(new KeepAliveResult.Renewed(ttls[i]));
           }
         });
-    ask(false);
+    maybeSend(false);
   }
 
   /** To the front, in order. */
   @GuardedBy("this")
-  private void putBack(RenewRequest question) {
-    for (int i = question.group.size() - 1; i >= 0; i--) {
-      Waiter waiter = question.group.get(i);
+  private void requeue(RenewRequest request) {
+    for (int i = request.waiters.size() - 1; i >= 0; i--) {
+      Waiter waiter = request.waiters.get(i);
       if (!waiter.future.isDone()) {
-        forming.addFirst(waiter);
+        unsent.addFirst(waiter);
       }
     }
   }
 
   private void fail(List<Waiter> waiters, EtcdError error) {
-    List<Waiter> open = waiters.stream().filter(w -> !w.future.isDone()).toList();
-    if (!open.isEmpty()) {
+    List<Waiter> pending = waiters.stream().filter(w -> !w.future.isDone()).toList();
+    if (!pending.isEmpty()) {
       completions.execute(
-          () -> open.forEach(w -> w.future.complete(new KeepAliveResult.Failed(error))));
+          () -> pending.forEach(w -> w.future.complete(new KeepAliveResult.Failed(error))));
     }
   }
 
   /** Known by its identity: the same waiters may be asked for twice. */
   private static final class RenewRequest {
-    final List<Waiter> group = new ArrayList<>();
+    final List<Waiter> waiters = new ArrayList<>();
   }
 
   private static final class Waiter {

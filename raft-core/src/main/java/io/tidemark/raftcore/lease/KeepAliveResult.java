@@ -12,7 +12,7 @@ public sealed interface KeepAliveResult {
   }
 
   /** Calls the method for this kind. */
-  <R> R on(Visitor<R> cases);
+  <R> R accept(Visitor<R> visitor);
 
   /**
    * The log holds the renewal.
@@ -22,16 +22,16 @@ public sealed interface KeepAliveResult {
    */
   record Renewed(long ttlSeconds) implements KeepAliveResult {
     @Override
-    public <R> R on(Visitor<R> cases) {
-      return cases.renewed(this);
+    public <R> R accept(Visitor<R> visitor) {
+      return visitor.renewed(this);
     }
   }
 
   /** It isn't known to be renewed. */
   record Failed(EtcdError error) implements KeepAliveResult {
     @Override
-    public <R> R on(Visitor<R> cases) {
-      return cases.failed(this);
+    public <R> R accept(Visitor<R> visitor) {
+      return visitor.failed(this);
     }
   }
 }

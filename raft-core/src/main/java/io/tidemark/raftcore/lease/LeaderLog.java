@@ -10,7 +10,7 @@ public interface LeaderLog {
    * The term in which this member leads and has applied everything from before that term; -1 when
    * it doesn't.
    */
-  long leadingTerm();
+  long readyLeaderTerm();
 
   /** Tries once to append an entry here; done when it is applied here. Never exceptional. */
   CompletableFuture<SubmitResult> submit(ByteString entry);

@@ -15,12 +15,12 @@ import java.util.function.LongSupplier;
 public final class LeaseClock {
   private final LongSupplier nanoTime;
   private volatile Anchor anchor;
-  private boolean leading;
+  private boolean isLeader;
 
-  /** A clock that stands at {@code logged} now. */
-  public LeaseClock(LongSupplier nanoTime, long logged) {
+  /** A clock that stands at {@code loggedMillis} now. */
+  public LeaseClock(LongSupplier nanoTime, long loggedMillis) {
     this.nanoTime = nanoTime;
-    this.anchor = new Anchor(logged, nanoTime.getAsLong());
+    this.anchor = new Anchor(loggedMillis, nanoTime.getAsLong());
   }
 
   /** The time now. */
@@ -35,21 +35,21 @@ public final class LeaseClock {
   }
 
   /** The log tells a time. Thread: apply. */
-  public synchronized void heard(long logged) {
-    if (!leading) {
-      anchor = new Anchor(logged, nanoTime.getAsLong());
+  public synchronized void onLoggedTime(long loggedMillis) {
+    if (!isLeader) {
+      anchor = new Anchor(loggedMillis, nanoTime.getAsLong());
     }
   }
 
   /** This member leads from now on; everything before its term is applied. */
-  synchronized void lead(long logged) {
-    leading = true;
-    anchor = new Anchor(logged, nanoTime.getAsLong());
+  synchronized void promote(long loggedMillis) {
+    isLeader = true;
+    anchor = new Anchor(loggedMillis, nanoTime.getAsLong());
   }
 
   /** This member doesn't lead any more. */
-  synchronized void follow() {
-    leading = false;
+  synchronized void demote() {
+    isLeader = false;
   }
 
   private record Anchor(long clock, long nanos) {}

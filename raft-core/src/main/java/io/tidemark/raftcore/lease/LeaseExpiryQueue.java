@@ -36,7 +36,7 @@ final class LeaseExpiryQueue {
   }
 
   /** Takes out what is due, one after the other, until the visitor says false. */
-  void takeDue(long now, LongPredicate visitor) {
+  void drainDue(long now, LongPredicate visitor) {
     long due = Math.floorDiv(now, SLOT_MILLIS);
     boolean more = true;
     while (more) {
@@ -44,12 +44,12 @@ final class LeaseExpiryQueue {
       if (first == null || first.getKey() > due) {
         return;
       }
-      Slot ids = first.getValue();
-      while (more && ids.size > 0) {
+      Slot slot = first.getValue();
+      while (more && slot.size > 0) {
         size--;
-        more = visitor.test(ids.takeLast());
+        more = visitor.test(slot.removeLast());
       }
-      if (ids.size == 0) {
+      if (slot.size == 0) {
         slots.remove(first.getKey());
       }
     }
@@ -66,7 +66,7 @@ final class LeaseExpiryQueue {
       ids[size++] = id;
     }
 
-    long takeLast() {
+    long removeLast() {
       return ids[--size];
     }
   }

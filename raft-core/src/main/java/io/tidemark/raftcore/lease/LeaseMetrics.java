@@ -25,7 +25,7 @@ public final class LeaseMetrics {
    *
    * @param leases as they are after it
    */
-  public void count(LeaseChanges changes, LeaseTable leases) {
+  public void record(LeaseChanges changes, LeaseTable leases) {
     granted.add(changes.granted().size());
     revoked.add(changes.revoked());
     expired.add(changes.expired());
@@ -38,7 +38,7 @@ public final class LeaseMetrics {
   }
 
   /** This member, as the leader, has answered so many renewals of leases that live. */
-  void countRenewed(int leases) {
+  void recordRenewals(int leases) {
     renewed.add(leases);
   }
 

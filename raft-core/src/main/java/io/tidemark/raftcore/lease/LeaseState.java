@@ -11,5 +11,5 @@ public interface LeaseState {
    * Whether applying refuses to end leases at present, as it does under a CORRUPT alarm: proposing
    * it would be vain, for every lease and again and again.
    */
-  boolean frozen();
+  boolean isExpiryBlocked();
 }

@@ -40,56 +40,56 @@ public final class Lessor {
   public static final long TICK_MILLIS = 100;
 
   /** The longest time between two words of the clock while there are leases. */
-  private static final long CLOCK_MILLIS = 1000;
+  private static final long CLOCK_CHECKPOINT_MILLIS = 1000;
 
   /** Entries for renewals leave at most this often: more only cost, as each is answered in time. */
-  private static final long GATHER_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
+  private static final long RENEWAL_LINGER_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
 
   /** Some milliseconds on the apply thread. */
-  private static final int ENTRY_RENEWALS = 2048;
+  private static final int MAX_RENEWALS_PER_ENTRY = 2048;
 
   /** Each deletes its keys on the apply thread, so an entry holds it up for some milliseconds. */
-  private static final int ENTRY_EXPIRIES = 128;
+  private static final int MAX_EXPIRIES_PER_ENTRY = 128;
 
   /**
    * Entries with expiries leave this often, on average, so that a crowd that ends together, at more
    * than ten thousand a second, leaves time for everything else on the log and on the apply thread.
    */
-  private static final long EXPIRY_NANOS = TimeUnit.MILLISECONDS.toNanos(11);
+  private static final long EXPIRY_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(11);
 
   /** What a pause of this member or of its disk has cost is made up for; longer times are not. */
-  private static final long CATCH_UP_NANOS = 10 * EXPIRY_NANOS;
+  private static final long MAX_CATCH_UP_NANOS = 10 * EXPIRY_INTERVAL_NANOS;
 
   /** No stall is shorter, whatever the election time-out: the time between two ticks isn't one. */
-  private static final long LEAST_STALL_NANOS = TimeUnit.MILLISECONDS.toNanos(3 * TICK_MILLIS);
+  private static final long MIN_STALL_NANOS = TimeUnit.MILLISECONDS.toNanos(3 * TICK_MILLIS);
 
   /** No lease may end later than a second after an election that it has waited for. */
-  private static final long LONGEST_HOLD_NANOS = TimeUnit.SECONDS.toNanos(1);
+  private static final long MAX_GRACE_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   /** The ids of ended leases wait for their time, unless they outnumber the others by so many. */
-  private static final int ENDED_IDS_MAX = 4096;
+  private static final int MAX_STALE_IDS = 4096;
 
-  private static final long NOBODY = -1;
+  private static final long NOT_LEADER = -1;
 
   private final LeaderLog log;
   private final LeaseState state;
   private final LeaseClock clock;
-  private final long newLeadersHoldNanos;
+  private final long newLeaderGraceNanos;
   private final long stallNanos;
-  private final BatchId run;
-  private final LeaseExecutor thread;
-  private final LeaseMetrics counters;
-  private final RenewalQueue renewals = new RenewalQueue();
-  private final AtomicBoolean called = new AtomicBoolean();
+  private final BatchId incarnationId;
+  private final LeaseExecutor executor;
+  private final LeaseMetrics metrics;
+  private final RenewalQueue renewalQueue = new RenewalQueue();
+  private final AtomicBoolean pollScheduled = new AtomicBoolean();
 
-  private final LeaseExpiryQueue due = new LeaseExpiryQueue();
+  private final LeaseExpiryQueue expiryQueue = new LeaseExpiryQueue();
 
   /** Grants whose time the log doesn't know yet. */
-  private final Deque<Renewal> seenGrants = new ArrayDeque<>();
+  private final Deque<Renewal> unloggedGrants = new ArrayDeque<>();
 
-  private long term = NOBODY;
+  private long term = NOT_LEADER;
   private long sequence;
-  private @Nullable InFlightEntry flight;
+  private @Nullable InFlightEntry inFlight;
   private long lastSentNanos;
 
   /** When the last entry with expiries was due; it may have left a little later. */
@@ -98,56 +98,57 @@ public final class Lessor {
   /** The last entry had no room for all that was over. */
   private boolean moreExpired;
 
-  private long lastClock;
+  private long lastLoggedClock;
   private long lastStepNanos;
   private long noExpiryUntilNanos;
 
   /**
    * A keeper that isn't started.
    *
-   * @param election the election time-out; a new leader ends no lease for so long, a second at
-   *     most, and who sleeps for half of it waits as long before it believes its clock again
-   * @param run names this run's entries; its sequence is ignored, and the entries' own are negative
-   * @param thread one thread, the owner of this object
-   * @param counters hear of renewals
+   * @param electionTimeout the election time-out; a new leader ends no lease for so long, a second
+   *     at most, and who sleeps for half of it waits as long before it believes its clock again
+   * @param incarnationId names this run's entries; its sequence is ignored, and the entries' own
+   *     are negative
+   * @param executor one thread, the owner of this object
+   * @param metrics hear of renewals
    */
   public Lessor(
       LeaderLog log,
       LeaseState state,
       LeaseClock clock,
-      Duration election,
-      BatchId run,
-      LeaseExecutor thread,
-      LeaseMetrics counters) {
+      Duration electionTimeout,
+      BatchId incarnationId,
+      LeaseExecutor executor,
+      LeaseMetrics metrics) {
     this.log = log;
     this.state = state;
     this.clock = clock;
-    this.newLeadersHoldNanos = Math.min(election.toNanos(), LONGEST_HOLD_NANOS);
-    this.stallNanos = Math.max(election.toNanos() / 2, LEAST_STALL_NANOS);
-    this.run = run;
-    this.thread = thread;
-    this.counters = counters;
+    this.newLeaderGraceNanos = Math.min(electionTimeout.toNanos(), MAX_GRACE_NANOS);
+    this.stallNanos = Math.max(electionTimeout.toNanos() / 2, MIN_STALL_NANOS);
+    this.incarnationId = incarnationId;
+    this.executor = executor;
+    this.metrics = metrics;
     this.lastStepNanos = clock.nanos();
     this.noExpiryUntilNanos = lastStepNanos;
-    this.lastExpiryNanos = lastStepNanos - EXPIRY_NANOS;
+    this.lastExpiryNanos = lastStepNanos - EXPIRY_INTERVAL_NANOS;
   }
 
   /** Renews leases, from now on. Exceptional when this member couldn't; ask again then. */
   public CompletableFuture<long[]> renew(long[] ids) {
-    CompletableFuture<long[]> future = renewals.add(ids, clock::now);
-    lookSoon();
+    CompletableFuture<long[]> future = renewalQueue.add(ids, clock::now);
+    wakeUp();
     return future;
   }
 
   /** An entry was applied here, with effect on leases or proposed by this keeper. Thread: apply. */
   public void onApplied(AppliedEntry entry) {
     boolean own =
-        entry.id().memberId() == run.memberId()
-            && entry.id().incarnation() == run.incarnation()
+        entry.id().memberId() == incarnationId.memberId()
+            && entry.id().incarnation() == incarnationId.incarnation()
             && entry.id().sequence() < 0; // the others are the proposer's
     List<Long> granted = entry.leases().granted();
     if (own || !granted.isEmpty()) {
-      thread.execute(() -> applied(entry, own, granted));
+      executor.execute(() -> handleApplied(entry, own, granted));
     }
   }
 
@@ -158,13 +159,13 @@ public final class Lessor {
 
   /** Fails everything that waits, and all that comes. Thread: any. */
   public void close() {
-    renewals.close();
+    renewalQueue.close();
   }
 
   /** Has the lease thread look whether there is something to do. Thread: any. */
-  public void lookSoon() {
-    if (called.compareAndSet(false, true)) {
-      thread.execute(this::look);
+  public void wakeUp() {
+    if (pollScheduled.compareAndSet(false, true)) {
+      executor.execute(this::poll);
     }
   }
 
@@ -172,209 +173,215 @@ public final class Lessor {
     long now = clock.nanos();
     if (now - lastStepNanos > stallNanos) {
       // We slept; so did those who came with renewals. Let them in first.
-      holdExpiries(stallNanos);
+      deferExpiries(stallNanos);
     }
     lastStepNanos = now;
-    long leading = log.leadingTerm();
-    if (leading != term) {
-      changeTerm(leading);
+    long leaderTerm = log.readyLeaderTerm();
+    if (leaderTerm != term) {
+      changeTerm(leaderTerm);
     }
-    if (term == NOBODY) {
-      renewals.fail();
-    } else if (flight == null) {
-      forgetEnded();
-      send();
+    if (term == NOT_LEADER) {
+      renewalQueue.failAll();
+    } else if (inFlight == null) {
+      pruneExpiryQueue();
+      maybeSubmitEntry();
     }
   }
 
-  private void holdExpiries(long nanos) {
+  private void deferExpiries(long nanos) {
     long until = clock.nanos() + nanos;
     if (until - noExpiryUntilNanos > 0) {
       noExpiryUntilNanos = until;
     }
   }
 
-  private void changeTerm(long leading) {
-    term = leading;
-    due.clear();
-    seenGrants.clear();
-    InFlightEntry lost = flight;
-    flight = null;
+  private void changeTerm(long leaderTerm) {
+    term = leaderTerm;
+    expiryQueue.clear();
+    unloggedGrants.clear();
+    InFlightEntry lost = inFlight;
+    inFlight = null;
     if (lost != null) {
       lost.fail();
     }
-    if (leading == NOBODY) {
-      clock.follow();
+    if (leaderTerm == NOT_LEADER) {
+      clock.demote();
       return;
     }
     LeaseTable leases = state.leases();
-    clock.lead(leases.clock() + 1); // followers set theirs only when the log's moves
-    renewals.fail(); // their times are of the clock before; they come again
-    holdExpiries(newLeadersHoldNanos); // who had nobody to renew with has to find this one first
-    lastClock = clock.now() - CLOCK_MILLIS;
+    clock.promote(leases.clock() + 1); // followers set theirs only when the log's moves
+    renewalQueue.failAll(); // their times are of the clock before; they come again
+    deferExpiries(newLeaderGraceNanos); // who had nobody to renew with has to find this one first
+    lastLoggedClock = clock.now() - CLOCK_CHECKPOINT_MILLIS;
     leases.forEach(
         (id, lease) -> {
           if (!lease.hasLoggedRenewal()) {
-            seenGrants.add(new Renewal(id, clock.now()));
+            unloggedGrants.add(new Renewal(id, clock.now()));
           }
-          watch(id, lease);
+          scheduleExpiry(id, lease);
         });
   }
 
   /** Sees to it that the lease is looked at when it may be over. */
-  private void watch(long id, Lease lease) {
+  private void scheduleExpiry(long id, Lease lease) {
     long now = clock.now();
-    due.add(now + lease.remainingMillis(now), id);
+    expiryQueue.add(now + lease.remainingMillis(now), id);
   }
 
-  private void applied(AppliedEntry entry, boolean own, List<Long> granted) {
-    if (term != NOBODY) {
+  private void handleApplied(AppliedEntry entry, boolean own, List<Long> granted) {
+    if (term != NOT_LEADER) {
       LeaseTable leases = state.leases();
       for (long id : granted) {
         Lease lease = leases.find(id);
         if (lease != null) {
           // Even if it has a time: that may be of an earlier lease with its id.
-          seenGrants.add(new Renewal(id, clock.now()));
-          watch(id, lease);
+          unloggedGrants.add(new Renewal(id, clock.now()));
+          scheduleExpiry(id, lease);
         }
       }
     }
-    InFlightEntry current = flight;
+    InFlightEntry current = inFlight;
     if (own && current != null && entry.id().sequence() == current.sequence) {
-      current.outcomes = entry.results();
+      current.results = entry.results();
     }
   }
 
-  private void forgetEnded() {
+  private void pruneExpiryQueue() {
     LeaseTable leases = state.leases();
-    if (due.size() > 2L * leases.size() + ENDED_IDS_MAX) {
-      due.clear();
-      leases.forEach(this::watch);
+    if (expiryQueue.size() > 2L * leases.size() + MAX_STALE_IDS) {
+      expiryQueue.clear();
+      leases.forEach(this::scheduleExpiry);
     }
   }
 
   /** For tests: how many ids wait to be looked at. Thread: lease. */
-  long watched() {
-    return due.size();
+  long expiryQueueSize() {
+    return expiryQueue.size();
   }
 
-  private void send() {
+  private void maybeSubmitEntry() {
     long nanos = clock.nanos();
     long now = clock.now();
-    long rest = lastExpiryNanos + EXPIRY_NANOS - nanos;
-    boolean none = rest > 0 || nanos - noExpiryUntilNanos < 0 || state.frozen();
-    List<LeaseExpiry> expiries = none ? List.of() : expiries(now);
-    boolean clockDue = now - lastClock >= CLOCK_MILLIS && state.leases().size() > 0;
-    boolean full = seenGrants.size() >= ENTRY_RENEWALS;
+    long untilNextExpiry = lastExpiryNanos + EXPIRY_INTERVAL_NANOS - nanos;
+    boolean expiriesPaused =
+        untilNextExpiry > 0 || nanos - noExpiryUntilNanos < 0 || state.isExpiryBlocked();
+    List<LeaseExpiry> expiries = expiriesPaused ? List.of() : findExpired(now);
+    boolean clockDue =
+        now - lastLoggedClock >= CLOCK_CHECKPOINT_MILLIS && state.leases().size() > 0;
+    boolean full = unloggedGrants.size() >= MAX_RENEWALS_PER_ENTRY;
     if (expiries.isEmpty() && !clockDue && !full) {
-      if (renewals.isEmpty()) {
-        if (moreExpired && rest > 0) {
-          later(rest);
+      if (renewalQueue.isEmpty()) {
+        if (moreExpired && untilNextExpiry > 0) {
+          schedulePoll(untilNextExpiry);
         }
         return;
       }
-      long wait = lastSentNanos + GATHER_NANOS - nanos;
+      long wait = lastSentNanos + RENEWAL_LINGER_NANOS - nanos;
       if (wait > 0) {
-        later(wait);
+        schedulePoll(wait);
         return;
       }
     }
     if (!expiries.isEmpty()) {
       // Who comes late goes on by the plan, or a busy machine would slow the crowd down.
-      boolean inStep = rest > -CATCH_UP_NANOS;
-      lastExpiryNanos = inStep ? lastExpiryNanos + EXPIRY_NANOS : nanos;
-      moreExpired = expiries.size() >= ENTRY_EXPIRIES;
+      boolean onSchedule = untilNextExpiry > -MAX_CATCH_UP_NANOS;
+      lastExpiryNanos = onSchedule ? lastExpiryNanos + EXPIRY_INTERVAL_NANOS : nanos;
+      moreExpired = expiries.size() >= MAX_EXPIRIES_PER_ENTRY;
     }
-    launch(nanos, expiries);
+    submitEntry(nanos, expiries);
   }
 
-  private void launch(long nanos, List<LeaseExpiry> expiries) {
-    List<RenewalQueue.RenewalBatch> groups = renewals.take(ENTRY_RENEWALS);
-    long told = clock.now(); // after them: no renewal is later than its entry
+  private void submitEntry(long nanos, List<LeaseExpiry> expiries) {
+    List<RenewalQueue.RenewalBatch> batches = renewalQueue.take(MAX_RENEWALS_PER_ENTRY);
+    long clockMillis = clock.now(); // after them: no renewal is later than its entry
     List<Renewal> all = new ArrayList<>();
-    groups.forEach(group -> group.addTo(all));
+    batches.forEach(batch -> batch.addTo(all));
     List<Renewal> grants = new ArrayList<>();
-    while (!seenGrants.isEmpty() && all.size() + grants.size() < ENTRY_RENEWALS) {
-      grants.add(seenGrants.remove());
+    while (!unloggedGrants.isEmpty() && all.size() + grants.size() < MAX_RENEWALS_PER_ENTRY) {
+      grants.add(unloggedGrants.remove());
     }
     all.addAll(grants);
     List<ByteString> commands = new ArrayList<>(1 + expiries.size());
-    commands.add(new Command.RenewLeases(new LeaseRenewals(term, told, all)).encode());
+    commands.add(new Command.RenewLeases(new LeaseRenewals(term, clockMillis, all)).encode());
     expiries.forEach(expiry -> commands.add(new Command.ExpireLease(expiry).encode()));
-    InFlightEntry sent = new InFlightEntry(--sequence, groups, grants, expiries);
-    if (!groups.isEmpty()) {
+    InFlightEntry sent = new InFlightEntry(--sequence, batches, grants, expiries);
+    if (!batches.isEmpty()) {
       Failpoint.BEFORE_RENEW.hit();
     }
-    flight = sent;
+    inFlight = sent;
     lastSentNanos = nanos;
-    lastClock = told;
+    lastLoggedClock = clockMillis;
     ByteString entry =
-        EntryCodec.encode(new BatchId(run.memberId(), run.incarnation(), sent.sequence), commands);
+        EntryCodec.encode(
+            new BatchId(incarnationId.memberId(), incarnationId.incarnation(), sent.sequence),
+            commands);
     Futures.logFailure(
-        log.submit(entry).thenAccept(result -> thread.execute(() -> landed(sent, result))));
+        log.submit(entry)
+            .thenAccept(result -> executor.execute(() -> onSubmitResult(sent, result))));
   }
 
-  private void later(long nanos) {
-    if (called.compareAndSet(false, true)) {
-      thread.schedule(this::look, nanos);
+  private void schedulePoll(long nanos) {
+    if (pollScheduled.compareAndSet(false, true)) {
+      executor.schedule(this::poll, nanos);
     }
   }
 
-  private void look() {
-    called.set(false);
+  private void poll() {
+    pollScheduled.set(false);
     step();
   }
 
   /** What is over at {@code now}; the log has the last word. */
-  private List<LeaseExpiry> expiries(long now) {
-    List<LeaseExpiry> found = new ArrayList<>();
+  private List<LeaseExpiry> findExpired(long now) {
+    List<LeaseExpiry> expired = new ArrayList<>();
     LeaseTable leases = state.leases();
-    due.takeDue(
+    expiryQueue.drainDue(
         now,
         id -> {
           Lease lease = leases.find(id);
           if (lease == null) {
             return true;
           }
-          long left = lease.remainingMillis(now);
-          if (left > 0) {
-            due.add(now + (lease.hasLoggedRenewal() ? left : CLOCK_MILLIS), id);
+          long remaining = lease.remainingMillis(now);
+          if (remaining > 0) {
+            expiryQueue.add(
+                now + (lease.hasLoggedRenewal() ? remaining : CLOCK_CHECKPOINT_MILLIS), id);
             return true;
           }
-          found.add(new LeaseExpiry(term, now, id, lease.renewedAt()));
+          expired.add(new LeaseExpiry(term, now, id, lease.renewedAt()));
           // Looked at again in case this attempt comes to nothing.
-          due.add(now + CLOCK_MILLIS, id);
-          return found.size() < ENTRY_EXPIRIES;
+          expiryQueue.add(now + CLOCK_CHECKPOINT_MILLIS, id);
+          return expired.size() < MAX_EXPIRIES_PER_ENTRY;
         });
-    return found;
+    return expired;
   }
 
-  private void landed(InFlightEntry landed, SubmitResult result) {
-    if (flight != landed) {
+  private void onSubmitResult(InFlightEntry entry, SubmitResult result) {
+    if (inFlight != entry) {
       return; // given up when the term changed
     }
-    flight = null;
-    List<CommandResult> outcomes = landed.outcomes;
-    if (result == SubmitResult.DONE
-        && outcomes != null
-        && outcomes.get(0) instanceof CommandResult.Success done) {
-      ByteBuffer ttls = done.response().asReadOnlyByteBuffer();
-      landed.groups.forEach(group -> counters.countRenewed(group.complete(ttls)));
-      putBack(landed.expiries, outcomes.subList(1, outcomes.size()));
+    inFlight = null;
+    List<CommandResult> results = entry.results;
+    if (result == SubmitResult.APPLIED
+        && results != null
+        && results.get(0) instanceof CommandResult.Success success) {
+      ByteBuffer ttls = success.response().asReadOnlyByteBuffer();
+      entry.batches.forEach(batch -> metrics.recordRenewals(batch.complete(ttls)));
+      requeueExpiries(entry.expiries, results.subList(1, results.size()));
     } else {
-      landed.fail();
-      seenGrants.addAll(landed.grants);
+      entry.fail();
+      unloggedGrants.addAll(entry.grants);
     }
     step();
   }
 
   /** Those for which there was no room in the entry come first in the next. */
-  private void putBack(List<LeaseExpiry> expiries, List<CommandResult> outcomes) {
+  private void requeueExpiries(List<LeaseExpiry> expiries, List<CommandResult> results) {
     for (int i = 0; i < expiries.size(); i++) {
-      if (outcomes.get(i) instanceof CommandResult.Rejected rejected
+      if (results.get(i) instanceof CommandResult.Rejected rejected
           && rejected.error() == EtcdError.TOO_MANY_REQUESTS) {
         moreExpired = true;
-        due.add(expiries.get(i).clock(), expiries.get(i).id());
+        expiryQueue.add(expiries.get(i).clock(), expiries.get(i).id());
       }
     }
   }
@@ -382,24 +389,24 @@ public final class Lessor {
   /** An entry on its way. */
   private static final class InFlightEntry {
     final long sequence;
-    final List<RenewalQueue.RenewalBatch> groups;
+    final List<RenewalQueue.RenewalBatch> batches;
     final List<Renewal> grants;
     final List<LeaseExpiry> expiries;
-    @Nullable List<CommandResult> outcomes;
+    @Nullable List<CommandResult> results;
 
     InFlightEntry(
         long sequence,
-        List<RenewalQueue.RenewalBatch> groups,
+        List<RenewalQueue.RenewalBatch> batches,
         List<Renewal> grants,
         List<LeaseExpiry> expiries) {
       this.sequence = sequence;
-      this.groups = groups;
+      this.batches = batches;
       this.grants = grants;
       this.expiries = expiries;
     }
 
     void fail() {
-      groups.forEach(RenewalQueue.RenewalBatch::fail);
+      batches.forEach(RenewalQueue.RenewalBatch::failAll);
     }
   }
 }

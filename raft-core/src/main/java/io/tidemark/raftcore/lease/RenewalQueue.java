@@ -16,13 +16,13 @@ import java.util.function.LongSupplier;
  * <p>Bound: leases; policy: refuse, and the member that asked tries again. Thread-safe.
  */
 final class RenewalQueue {
-  private static final int WAITING_MAX = 1 << 19;
+  private static final int MAX_QUEUED_LEASES = 1 << 19;
 
   @GuardedBy("this")
-  private final Deque<RenewalBatch> waiting = new ArrayDeque<>();
+  private final Deque<RenewalBatch> queue = new ArrayDeque<>();
 
   @GuardedBy("this")
-  private int leases;
+  private int queuedLeases;
 
   @GuardedBy("this")
   private boolean closed;
@@ -30,38 +30,39 @@ final class RenewalQueue {
   /**
    * A group; its future completes with the granted TTL of each lease, 0 for none.
    *
-   * @param clock read under the lock, so that {@link #fail} gets all that have an earlier reading
+   * @param clock read under the lock, so that {@link #failAll} gets all that have an earlier
+   *     reading
    */
   synchronized CompletableFuture<long[]> add(long[] ids, LongSupplier clock) {
-    if (closed || leases + ids.length > WAITING_MAX) {
+    if (closed || queuedLeases + ids.length > MAX_QUEUED_LEASES) {
       return CompletableFuture.failedFuture(new LeaseRenewalException());
     }
-    RenewalBatch group = new RenewalBatch(ids, clock.getAsLong(), new CompletableFuture<>());
-    waiting.add(group);
-    leases += ids.length;
-    return group.future;
+    RenewalBatch batch = new RenewalBatch(ids, clock.getAsLong(), new CompletableFuture<>());
+    queue.add(batch);
+    queuedLeases += ids.length;
+    return batch.future;
   }
 
   synchronized boolean isEmpty() {
-    return waiting.isEmpty();
+    return queue.isEmpty();
   }
 
-  /** Takes whole groups, at least one if there is one, up to about {@code wanted} leases. */
-  synchronized List<RenewalBatch> take(int wanted) {
+  /** Takes whole groups, at least one if there is one, up to about {@code maxLeases} leases. */
+  synchronized List<RenewalBatch> take(int maxLeases) {
     List<RenewalBatch> taken = new ArrayList<>();
     int count = 0;
-    while (!waiting.isEmpty() && (taken.isEmpty() || count + waiting.peek().ids.length <= wanted)) {
-      RenewalBatch group = waiting.remove();
-      taken.add(group);
-      count += group.ids.length;
+    while (!queue.isEmpty() && (taken.isEmpty() || count + queue.peek().ids.length <= maxLeases)) {
+      RenewalBatch batch = queue.remove();
+      taken.add(batch);
+      count += batch.ids.length;
     }
-    leases -= count;
+    queuedLeases -= count;
     return taken;
   }
 
   /** Fails all that wait. */
-  void fail() {
-    take(Integer.MAX_VALUE).forEach(RenewalBatch::fail);
+  void failAll() {
+    take(Integer.MAX_VALUE).forEach(RenewalBatch::failAll);
   }
 
   /** Fails all that wait, and all that come. */
@@ -69,7 +70,7 @@ final class RenewalQueue {
     synchronized (this) {
       closed = true;
     }
-    fail();
+    failAll();
   }
 
   /**
@@ -86,17 +87,17 @@ final class RenewalQueue {
 
     /** Reads this group's share of what applying gave; tells how many of its leases live. */
     int complete(ByteBuffer ttls) {
-      long[] mine = new long[ids.length];
+      long[] batchTtls = new long[ids.length];
       int alive = 0;
-      for (int i = 0; i < mine.length; i++) {
-        mine[i] = ttls.getLong();
-        alive += mine[i] > 0 ? 1 : 0;
+      for (int i = 0; i < batchTtls.length; i++) {
+        batchTtls[i] = ttls.getLong();
+        alive += batchTtls[i] > 0 ? 1 : 0;
       }
-      future.complete(mine);
+      future.complete(batchTtls);
       return alive;
     }
 
-    void fail() {
+    void failAll() {
       future.completeExceptionally(new LeaseRenewalException());
     }
   }

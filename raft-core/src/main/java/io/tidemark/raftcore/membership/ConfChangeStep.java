@@ -26,38 +26,38 @@ sealed interface ConfChangeStep {
    * The step of a leader.
    *
    * @param self the leader
-   * @param now its configuration, settled
+   * @param current its configuration, settled
    * @param table the member table
-   * @param present members that were seen running; the others aren't added yet
+   * @param running members that were seen running; the others aren't added yet
    */
-  static ConfChangeStep of(long self, ConfState now, List<Member> table, Set<Long> present) {
-    Set<Long> wantedVoters = new TreeSet<>(Long::compareUnsigned);
-    Set<Long> wantedLearners = new TreeSet<>(Long::compareUnsigned);
+  static ConfChangeStep next(long self, ConfState current, List<Member> table, Set<Long> running) {
+    Set<Long> targetVoters = new TreeSet<>(Long::compareUnsigned);
+    Set<Long> targetLearners = new TreeSet<>(Long::compareUnsigned);
     for (Member member : table) {
-      (member.getIsLearner() ? wantedLearners : wantedVoters).add(member.getID());
+      (member.getIsLearner() ? targetLearners : targetVoters).add(member.getID());
     }
-    SetConfiguration kept = kept(self, now, wantedVoters, wantedLearners);
-    if (!kept.voters().equals(now.voters()) || !kept.learners().equals(now.learners())) {
-      return kept;
+    SetConfiguration step = removeOrPromoteOne(self, current, targetVoters, targetLearners);
+    if (!step.voters().equals(current.voters()) || !step.learners().equals(current.learners())) {
+      return step;
     }
     List<Long> absent = new ArrayList<>();
     for (Member member : table) {
       long id = member.getID();
-      if (now.contains(id)) {
+      if (current.contains(id)) {
         continue;
       }
-      if (present.contains(id)) {
-        Set<Long> grown = member.getIsLearner() ? kept.learners() : kept.voters();
-        grown.add(id);
-        return kept;
+      if (running.contains(id)) {
+        Set<Long> extended = member.getIsLearner() ? step.learners() : step.voters();
+        extended.add(id);
+        return step;
       }
       absent.add(id);
     }
-    if (!wantedVoters.contains(self)) {
-      Set<Long> heirs = new TreeSet<>(kept.voters());
-      heirs.retainAll(wantedVoters);
-      if (!heirs.isEmpty()) {
-        return new TransferLeadership(heirs);
+    if (!targetVoters.contains(self)) {
+      Set<Long> transferees = new TreeSet<>(step.voters());
+      transferees.retainAll(targetVoters);
+      if (!transferees.isEmpty()) {
+        return new TransferLeadership(transferees);
       }
     }
     return new AwaitMembers(absent);
@@ -68,10 +68,10 @@ sealed interface ConfChangeStep {
    * Ratis's leaves a joint configuration that isn't committed, which is safe for no larger step.
    * The leader itself stays.
    */
-  private static SetConfiguration kept(
-      long self, ConfState now, Set<Long> voters, Set<Long> learners) {
-    Set<Long> keptVoters = new TreeSet<>(now.voters());
-    Set<Long> keptLearners = new TreeSet<>(now.learners());
+  private static SetConfiguration removeOrPromoteOne(
+      long self, ConfState current, Set<Long> voters, Set<Long> learners) {
+    Set<Long> keptVoters = new TreeSet<>(current.voters());
+    Set<Long> keptLearners = new TreeSet<>(current.learners());
     keptLearners.removeIf(id -> !voters.contains(id) && !learners.contains(id));
     Optional<Long> removed =
         keptVoters.stream()

@@ -16,34 +16,34 @@ import java.util.function.LongPredicate;
  *
  * @param stable whether a peer has had no outage for the health interval; see {@link
  *     PeerHealthTracker}
- * @param table the member table of the leader
+ * @param members the member table of the leader
  */
 public record ConfChangeValidator(
-    long self, ReplicationGroup group, LongPredicate stable, List<Member> table)
+    long self, ReplicationGroup group, LongPredicate stable, List<Member> members)
     implements MemberChange.Visitor<Optional<EtcdError>> {
   private static final Optional<EtcdError> UNHEALTHY = Optional.of(EtcdError.UNHEALTHY);
 
   @Override
   public Optional<EtcdError> add(MemberChange.Add add) {
-    Optional<EtcdError> risky = new StrictReconfigCheck(table).add(add);
-    if (risky.isPresent()) {
-      return risky;
+    Optional<EtcdError> violation = new StrictReconfigCheck(members).add(add);
+    if (violation.isPresent()) {
+      return violation;
     }
-    boolean quorum = voters() == 1 || healthyVoters() >= (voters() + 1) / 2 + 1;
+    boolean quorum = voterCount() == 1 || healthyVoterCount() >= (voterCount() + 1) / 2 + 1;
     return add.strict() && !quorum ? UNHEALTHY : Optional.empty();
   }
 
   @Override
   public Optional<EtcdError> remove(MemberChange.Remove remove) {
-    Optional<EtcdError> risky = new StrictReconfigCheck(table).remove(remove);
-    if (risky.isPresent() || !remove.strict()) {
-      return risky;
+    Optional<EtcdError> violation = new StrictReconfigCheck(members).remove(remove);
+    if (violation.isPresent() || !remove.strict()) {
+      return violation;
     }
-    boolean voter = table.stream().anyMatch(m -> m.getID() == remove.id() && !m.getIsLearner());
+    boolean voter = members.stream().anyMatch(m -> m.getID() == remove.id() && !m.getIsLearner());
     if (!voter || !isActive(remove.id())) {
       return Optional.empty(); // it takes no part in the quorum as it is
     }
-    return healthyVoters() - 1 < 1 + (voters() - 1) / 2 ? UNHEALTHY : Optional.empty();
+    return healthyVoterCount() - 1 < 1 + (voterCount() - 1) / 2 ? UNHEALTHY : Optional.empty();
   }
 
   @Override
@@ -53,22 +53,22 @@ public record ConfChangeValidator(
 
   @Override
   public Optional<EtcdError> promote(MemberChange.Promote promote) {
-    Optional<Member> member = table.stream().filter(m -> m.getID() == promote.id()).findFirst();
+    Optional<Member> member = members.stream().filter(m -> m.getID() == promote.id()).findFirst();
     if (member.isEmpty()) {
       return Optional.of(EtcdError.MEMBER_NOT_FOUND);
     }
-    if (member.get().getIsLearner() && !group.inSync(promote.id())) {
+    if (member.get().getIsLearner() && !group.isCaughtUp(promote.id())) {
       return Optional.of(EtcdError.LEARNER_NOT_READY);
     }
-    return new StrictReconfigCheck(table).promote(promote);
+    return new StrictReconfigCheck(members).promote(promote);
   }
 
-  private long voters() {
-    return table.stream().filter(member -> !member.getIsLearner()).count();
+  private long voterCount() {
+    return members.stream().filter(member -> !member.getIsLearner()).count();
   }
 
-  private long healthyVoters() {
-    return table.stream()
+  private long healthyVoterCount() {
+    return members.stream()
         .filter(member -> !member.getIsLearner() && isHealthy(member.getID()))
         .count();
   }
@@ -78,6 +78,6 @@ public record ConfChangeValidator(
   }
 
   private boolean isActive(long id) {
-    return id == self || (group.isConnected(id) && group.answers(id));
+    return id == self || (group.isConnected(id) && group.isRecentlyActive(id));
   }
 }

@@ -18,9 +18,9 @@ import java.util.function.BooleanSupplier;
  */
 public final class ConfChangeWaiter {
   private final ReplicationGroup group;
-  private final BooleanSupplier gone;
+  private final BooleanSupplier selfRemoved;
   private final long self;
-  private final BooleanSupplier stepping;
+  private final BooleanSupplier changeInProgress;
   private final Executor timer;
   private final Executor completions;
 
@@ -33,22 +33,22 @@ public final class ConfChangeWaiter {
   /**
    * One without waiters.
    *
-   * @param stepping whether this member is just changing the configuration
-   * @param gone whether this member itself has left the configuration
+   * @param changeInProgress whether this member is just changing the configuration
+   * @param selfRemoved whether this member itself has left the configuration
    * @param timer the thread that calls {@link #tick}
    * @param completions runs what hangs on the futures
    */
   public ConfChangeWaiter(
       long self,
       ReplicationGroup group,
-      BooleanSupplier stepping,
-      BooleanSupplier gone,
+      BooleanSupplier changeInProgress,
+      BooleanSupplier selfRemoved,
       Executor timer,
       Executor completions) {
     this.self = self;
     this.group = group;
-    this.stepping = stepping;
-    this.gone = gone;
+    this.changeInProgress = changeInProgress;
+    this.selfRemoved = selfRemoved;
     this.timer = timer;
     this.completions = completions;
   }
@@ -74,9 +74,9 @@ public final class ConfChangeWaiter {
     }
     long now = System.nanoTime();
     for (Waiter waiter : all) {
-      boolean well = inForce(waiter.change());
-      if (well || now - waiter.deadlineNanos() > 0) {
-        end(waiter, well);
+      boolean committed = isInEffect(waiter.change());
+      if (committed || now - waiter.deadlineNanos() > 0) {
+        complete(waiter, committed);
       }
     }
   }
@@ -87,17 +87,17 @@ public final class ConfChangeWaiter {
     synchronized (this) {
       all = List.copyOf(waiters);
     }
-    all.forEach(waiter -> end(waiter, inForce(waiter.change())));
+    all.forEach(waiter -> complete(waiter, isInEffect(waiter.change())));
   }
 
-  private void end(Waiter waiter, boolean well) {
+  private void complete(Waiter waiter, boolean committed) {
     synchronized (this) {
       waiters.remove(waiter);
     }
-    completions.execute(() -> waiter.future().complete(well));
+    completions.execute(() -> waiter.future().complete(committed));
   }
 
-  private boolean inForce(MemberChange change) {
+  private boolean isInEffect(MemberChange change) {
     return change.accept(
         new MemberChange.Visitor<>() {
           @Override
@@ -107,9 +107,12 @@ public final class ConfChangeWaiter {
 
           @Override
           public Boolean remove(MemberChange.Remove remove) {
-            ConfState now = group.composition();
-            boolean out = now.settled() && !now.contains(remove.id()) && !stepping.getAsBoolean();
-            return out || (remove.id() == self && gone.getAsBoolean());
+            ConfState confState = group.confState();
+            boolean removed =
+                confState.isStable()
+                    && !confState.contains(remove.id())
+                    && !changeInProgress.getAsBoolean();
+            return removed || (remove.id() == self && selfRemoved.getAsBoolean());
           }
 
           @Override
@@ -119,8 +122,8 @@ public final class ConfChangeWaiter {
 
           @Override
           public Boolean promote(MemberChange.Promote promote) {
-            ConfState now = group.composition();
-            return now.settled() && now.voters().contains(promote.id());
+            ConfState confState = group.confState();
+            return confState.isStable() && confState.voters().contains(promote.id());
           }
         });
   }

@@ -24,105 +24,105 @@ public final class ConfStateReconciler {
 
   private final long self;
   private final ReplicationGroup group;
-  private final Supplier<List<Member>> table;
-  private final LongFunction<CompletableFuture<Boolean>> presence;
-  private final Executor thread;
-  private final Set<Long> present = new HashSet<>();
-  private final Set<Long> asked = new HashSet<>();
-  private volatile boolean busy;
+  private final Supplier<List<Member>> memberTable;
+  private final LongFunction<CompletableFuture<Boolean>> runningProbe;
+  private final Executor executor;
+  private final Set<Long> running = new HashSet<>();
+  private final Set<Long> probing = new HashSet<>();
+  private volatile boolean changeInProgress;
 
   /**
    * One that has done nothing yet.
    *
-   * @param table the member table as it was last applied
-   * @param presence asks whether a member runs; never completes exceptionally
-   * @param thread the one that owns this object
+   * @param memberTable the member table as it was last applied
+   * @param runningProbe asks whether a member runs; never completes exceptionally
+   * @param executor the one that owns this object
    */
   public ConfStateReconciler(
       long self,
       ReplicationGroup group,
-      Supplier<List<Member>> table,
-      LongFunction<CompletableFuture<Boolean>> presence,
-      Executor thread) {
+      Supplier<List<Member>> memberTable,
+      LongFunction<CompletableFuture<Boolean>> runningProbe,
+      Executor executor) {
     this.self = self;
     this.group = group;
-    this.table = table;
-    this.presence = presence;
-    this.thread = thread;
+    this.memberTable = memberTable;
+    this.runningProbe = runningProbe;
+    this.executor = executor;
   }
 
   /**
    * Whether a step is under way that began with an older table, perhaps. Exact on the owner thread.
    */
-  public boolean busy() {
-    return busy;
+  public boolean isChangeInProgress() {
+    return changeInProgress;
   }
 
   /** Looks whether there is something to do, and begins it. */
   public void tick() {
-    if (!group.leads()) {
-      present.clear();
+    if (!group.isLeaderReady()) {
+      running.clear();
       return;
     }
-    if (busy) {
+    if (changeInProgress) {
       return;
     }
-    ConfState now = group.composition();
-    List<Member> members = table.get();
-    if (!now.settled() || members.isEmpty()) {
+    ConfState current = group.confState();
+    List<Member> members = memberTable.get();
+    if (!current.isStable() || members.isEmpty()) {
       return;
     }
-    ConfChangeStep step = ConfChangeStep.of(self, now, members, present);
-    if (step instanceof ConfChangeStep.SetConfiguration change) {
+    ConfChangeStep step = ConfChangeStep.next(self, current, members, running);
+    if (step instanceof ConfChangeStep.SetConfiguration setConfiguration) {
       LOG.atInfo()
           .addKeyValue("local-member-id", Long.toHexString(self))
-          .addKeyValue("old-voters", hex(now.voters()))
-          .addKeyValue("old-learners", hex(now.learners()))
-          .addKeyValue("voters", hex(change.voters()))
-          .addKeyValue("learners", hex(change.learners()))
+          .addKeyValue("old-voters", hex(current.voters()))
+          .addKeyValue("old-learners", hex(current.learners()))
+          .addKeyValue("voters", hex(setConfiguration.voters()))
+          .addKeyValue("learners", hex(setConfiguration.learners()))
           .log("changing Raft configuration");
-      busy = true;
-      await(group.change(change.voters(), change.learners()));
-    } else if (step instanceof ConfChangeStep.TransferLeadership handOver) {
+      changeInProgress = true;
+      onCompletion(group.setConfiguration(setConfiguration.voters(), setConfiguration.learners()));
+    } else if (step instanceof ConfChangeStep.TransferLeadership transfer) {
       LOG.atInfo()
           .addKeyValue("local-member-id", Long.toHexString(self))
           .log("local member was removed; transferring leadership");
-      busy = true;
-      await(group.handOver(handOver.candidates()));
-    } else if (step instanceof ConfChangeStep.AwaitMembers await) {
-      await.absent().forEach(this::ask);
+      changeInProgress = true;
+      onCompletion(group.transferLeadership(transfer.candidates()));
+    } else if (step instanceof ConfChangeStep.AwaitMembers awaitMembers) {
+      awaitMembers.absent().forEach(this::probe);
     }
   }
 
-  private void await(CompletableFuture<Boolean> done) {
+  private void onCompletion(CompletableFuture<Boolean> done) {
     Futures.logFailure(
         done.thenAcceptAsync(
-            well -> {
-              busy = false;
-              present.clear(); // whoever wasn't added may be gone again
-              if (well) {
+            succeeded -> {
+              changeInProgress = false;
+              running.clear(); // whoever wasn't added may be gone again
+              if (succeeded) {
                 tick();
               }
             },
-            thread));
+            executor));
   }
 
-  private void ask(long id) {
-    if (!asked.add(id)) {
+  private void probe(long id) {
+    if (!probing.add(id)) {
       return;
     }
     Futures.logFailure(
-        presence
+        runningProbe
             .apply(id)
             .thenAcceptAsync(
-                there -> {
-                  asked.remove(id);
-                  if (there) {
-                    present.add(id);
+                isRunning -> {
+                  probing.remove(id);
+                  if (isRunning) {
+                    running.add(id);
                     tick();
                   }
                 },
-                thread));
+                executor));
   }
 
   private static List<String> hex(Set<Long> ids) {

@@ -25,55 +25,57 @@ public final class LearnerAutoPromoter {
 
   private final long self;
   private final ReplicationGroup group;
-  private final Supplier<List<Member>> table;
+  private final Supplier<List<Member>> memberTable;
   private final Function<MemberChange, CompletableFuture<Boolean>> propose;
-  private final Executor thread;
+  private final Executor executor;
 
   /** How far each learner has to come, by its id. */
-  private final Map<Long, Long> goals = new HashMap<>();
+  private final Map<Long, Long> targetIndexes = new HashMap<>();
 
-  private boolean busy;
+  private boolean proposalInFlight;
 
   /**
    * One that has looked at nothing yet.
    *
-   * @param table the member table as it was last applied
+   * @param memberTable the member table as it was last applied
    * @param propose proposes a change; completes, never exceptionally, with whether it was applied
-   * @param thread the one that owns this object
+   * @param executor the one that owns this object
    */
   public LearnerAutoPromoter(
       long self,
       ReplicationGroup group,
-      Supplier<List<Member>> table,
+      Supplier<List<Member>> memberTable,
       Function<MemberChange, CompletableFuture<Boolean>> propose,
-      Executor thread) {
+      Executor executor) {
     this.self = self;
     this.group = group;
-    this.table = table;
+    this.memberTable = memberTable;
     this.propose = propose;
-    this.thread = thread;
+    this.executor = executor;
   }
 
   /** Looks whether a learner has caught up, and has it promoted. */
   public void tick() {
-    if (!group.leads()) {
-      goals.clear();
+    if (!group.isLeaderReady()) {
+      targetIndexes.clear();
       return;
     }
-    if (busy) {
+    if (proposalInFlight) {
       return;
     }
-    List<Member> members = table.get();
+    List<Member> members = memberTable.get();
     List<Long> learners =
         members.stream()
             .filter(member -> member.getIsLearner() && !member.getName().isEmpty())
             .map(Member::getID)
             .toList();
-    goals.keySet().retainAll(learners);
-    long newest = group.newest();
+    targetIndexes.keySet().retainAll(learners);
+    long lastIndex = group.lastIndex();
     for (long learner : learners) {
-      Long goal = goals.put(learner, newest);
-      if (goal != null && group.answers(learner) && group.holds(learner, goal)) {
+      Long targetIndex = targetIndexes.put(learner, lastIndex);
+      if (targetIndex != null
+          && group.isRecentlyActive(learner)
+          && group.hasReplicated(learner, targetIndex)) {
         promote(learner, members);
         return;
       }
@@ -90,7 +92,8 @@ public final class LearnerAutoPromoter {
         .addKeyValue("local-member-id", Long.toHexString(self))
         .addKeyValue("learner-member-id", Long.toHexString(learner))
         .log("learner has caught up; promoting it");
-    busy = true;
-    Futures.logFailure(propose.apply(promote).thenAcceptAsync(done -> busy = false, thread));
+    proposalInFlight = true;
+    Futures.logFailure(
+        propose.apply(promote).thenAcceptAsync(done -> proposalInFlight = false, executor));
   }
 }

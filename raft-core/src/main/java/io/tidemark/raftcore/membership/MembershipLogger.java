@@ -19,19 +19,20 @@ public record MembershipLogger(long clusterId, long self) {
   private static final Logger LOG = LoggerFactory.getLogger(MembershipLogger.class);
 
   /** Logs the table that was found in the store at start. */
-  public void recovered(List<Member> table) {
+  public void logRecovered(List<Member> table) {
     table.forEach(
-        member -> line("recovered-remote-peer", member).log("recovered/added member from store"));
+        member ->
+            logEvent("recovered-remote-peer", member).log("recovered/added member from store"));
   }
 
   /** Logs the differences between two tables. */
-  public void changed(List<Member> before, List<Member> after) {
+  public void logChanges(List<Member> before, List<Member> after) {
     Map<Long, Member> previous = new LinkedHashMap<>();
     before.forEach(member -> previous.put(member.getID(), member));
     for (Member member : after) {
       Member old = previous.remove(member.getID());
       if (old == null) {
-        line()
+        logEvent()
             .addKeyValue("added-peer-id", Long.toHexString(member.getID()))
             .addKeyValue("added-peer-peer-urls", member.getPeerURLsList())
             .addKeyValue("added-peer-is-learner", member.getIsLearner())
@@ -39,25 +40,27 @@ public record MembershipLogger(long clusterId, long self) {
         continue;
       }
       if (!old.getPeerURLsList().equals(member.getPeerURLsList())) {
-        line("updated-remote-peer", member).log("updated member");
+        logEvent("updated-remote-peer", member).log("updated member");
       }
       if (old.getIsLearner() && !member.getIsLearner()) {
-        line()
+        logEvent()
             .addKeyValue("promoted-member-id", Long.toHexString(member.getID()))
             .log("promote member");
       }
     }
-    previous.values().forEach(member -> line("removed-remote-peer", member).log("removed member"));
+    previous
+        .values()
+        .forEach(member -> logEvent("removed-remote-peer", member).log("removed member"));
   }
 
-  private LoggingEventBuilder line(String prefix, Member member) {
-    return line()
+  private LoggingEventBuilder logEvent(String prefix, Member member) {
+    return logEvent()
         .addKeyValue(prefix + "-id", Long.toHexString(member.getID()))
         .addKeyValue(prefix + "-urls", member.getPeerURLsList())
         .addKeyValue(prefix + "-is-learner", member.getIsLearner());
   }
 
-  private LoggingEventBuilder line() {
+  private LoggingEventBuilder logEvent() {
     return LOG.atInfo()
         .addKeyValue("cluster-id", Long.toHexString(clusterId))
         .addKeyValue("local-member-id", Long.toHexString(self));

@@ -56,7 +56,7 @@ public final class PeerHealthTracker {
       joinedNanos = now;
     }
     lastOutageNanos.keySet().retainAll(peers);
-    if (group.leads()) {
+    if (group.isLeaderReady()) {
       peers.stream()
           .filter(id -> !group.isConnected(id))
           .forEach(id -> lastOutageNanos.put(id, now));

@@ -14,68 +14,73 @@ import java.util.function.Supplier;
  * may be needed to remove it.
  *
  * <p>A member that was down when it was removed hears of it from nobody; when it has known no
- * leader for a while, it asks the others. Thread: one, given at construction; {@link #gone} any.
+ * leader for a while, it asks the others. Thread: one, given at construction; {@link
+ * #outOfConfiguration} any.
  */
 public final class SelfRemovalMonitor {
   /** Time for the last answers to reach their callers, as etcd takes it. */
-  private static final long FAREWELL_NANOS = TimeUnit.SECONDS.toNanos(1);
+  private static final long SHUTDOWN_GRACE_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-  private static final long ASK_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
+  private static final long POLL_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 
   /** What another member says of this one. */
   public enum RemovalStatus {
     /** It belongs to the cluster, or the other one can't tell. */
-    STAYS,
+    MEMBER,
     /** It was removed, and is still in the configuration. */
-    LEAVING,
+    REMOVAL_PENDING,
     /** It was removed, and the configuration has done without it since. */
-    GONE
+    REMOVED
   }
 
   private final long self;
   private final ReplicationGroup group;
-  private final Supplier<List<Long>> others;
-  private final LongFunction<CompletableFuture<RemovalStatus>> ask;
+  private final Supplier<List<Long>> peerIds;
+  private final LongFunction<CompletableFuture<RemovalStatus>> fetchStatus;
   private final BooleanSupplier leaderless;
-  private final long patienceNanos;
-  private final Executor thread;
-  private final Runnable leave;
+  private final long leaderlessTimeoutNanos;
+  private final Executor executor;
+  private final Runnable onRemoved;
 
-  private volatile boolean gone;
+  private volatile boolean outOfConfiguration;
   private volatile boolean removed;
   private long leaderlessSinceNanos = -1;
-  private long askedNanos;
-  private long goneNanos;
-  private boolean left;
+  private long lastPollNanos;
+  private long outOfConfigurationNanos;
+  private boolean notified;
 
   /** How a member asks and goes. */
   public record Dependencies(
-      Supplier<List<Long>> others,
-      LongFunction<CompletableFuture<RemovalStatus>> ask,
+      Supplier<List<Long>> peerIds,
+      LongFunction<CompletableFuture<RemovalStatus>> fetchStatus,
       BooleanSupplier leaderless,
-      Runnable leave) {}
+      Runnable onRemoved) {}
 
   /**
    * One that knows of nothing.
    *
-   * @param patienceNanos how long this member may know no leader before it asks
-   * @param thread the one that owns this object
+   * @param leaderlessTimeoutNanos how long this member may know no leader before it asks
+   * @param executor the one that owns this object
    */
   public SelfRemovalMonitor(
-      long self, ReplicationGroup group, Dependencies ways, long patienceNanos, Executor thread) {
+      long self,
+      ReplicationGroup group,
+      Dependencies dependencies,
+      long leaderlessTimeoutNanos,
+      Executor executor) {
     this.self = self;
     this.group = group;
-    this.others = ways.others();
-    this.ask = ways.ask();
-    this.leaderless = ways.leaderless();
-    this.leave = ways.leave();
-    this.patienceNanos = patienceNanos;
-    this.thread = thread;
-    this.askedNanos = System.nanoTime();
+    this.peerIds = dependencies.peerIds();
+    this.fetchStatus = dependencies.fetchStatus();
+    this.leaderless = dependencies.leaderless();
+    this.onRemoved = dependencies.onRemoved();
+    this.leaderlessTimeoutNanos = leaderlessTimeoutNanos;
+    this.executor = executor;
+    this.lastPollNanos = System.nanoTime();
   }
 
   /** This member's own table says that it was removed. Any thread. */
-  public void removed() {
+  public void markRemoved() {
     removed = true;
   }
 
@@ -85,31 +90,31 @@ public final class SelfRemovalMonitor {
   }
 
   /** Whether the configuration is rid of this member. */
-  public boolean gone() {
-    return gone;
+  public boolean isOutOfConfiguration() {
+    return outOfConfiguration;
   }
 
   /** Looks whether it is time to go. */
   public void tick() {
     long now = System.nanoTime();
-    if (gone) {
-      if (!left && now - goneNanos >= FAREWELL_NANOS) {
-        left = true;
-        leave.run();
+    if (outOfConfiguration) {
+      if (!notified && now - outOfConfigurationNanos >= SHUTDOWN_GRACE_NANOS) {
+        notified = true;
+        onRemoved.run();
       }
       return;
     }
     if (removed) {
-      ConfState composition = group.composition();
-      if (composition.settled() && !composition.contains(self)) {
-        go();
+      ConfState confState = group.confState();
+      if (confState.isStable() && !confState.contains(self)) {
+        markOutOfConfiguration();
         return;
       }
     }
-    if ((removed || lost(now)) && now - askedNanos >= ASK_NANOS) {
-      askedNanos = now;
-      for (long other : others.get()) {
-        Futures.logFailure(ask.apply(other).thenAcceptAsync(this::heard, thread));
+    if ((removed || isLeaderlessTooLong(now)) && now - lastPollNanos >= POLL_INTERVAL_NANOS) {
+      lastPollNanos = now;
+      for (long peerId : peerIds.get()) {
+        Futures.logFailure(fetchStatus.apply(peerId).thenAcceptAsync(this::onStatus, executor));
       }
     }
   }
@@ -118,42 +123,42 @@ public final class SelfRemovalMonitor {
    * The group was closed under this member. Completes with whether that is because it left. Thread:
    * the owner.
    */
-  public CompletableFuture<Boolean> closed() {
+  public CompletableFuture<Boolean> onGroupClosed() {
     if (removed) {
-      thread.execute(this::go);
+      executor.execute(this::markOutOfConfiguration);
       return CompletableFuture.completedFuture(true);
     }
-    List<CompletableFuture<Void>> asked =
-        others.get().stream()
-            .map(other -> ask.apply(other).thenAcceptAsync(this::heard, thread))
+    List<CompletableFuture<Void>> polls =
+        peerIds.get().stream()
+            .map(peerId -> fetchStatus.apply(peerId).thenAcceptAsync(this::onStatus, executor))
             .toList();
-    return CompletableFuture.allOf(asked.toArray(CompletableFuture[]::new))
+    return CompletableFuture.allOf(polls.toArray(CompletableFuture[]::new))
         .thenApply(
             all -> {
               if (removed) {
-                go();
+                markOutOfConfiguration();
               }
               return removed;
             });
   }
 
-  private void heard(RemovalStatus word) {
-    if (word != RemovalStatus.STAYS) {
+  private void onStatus(RemovalStatus status) {
+    if (status != RemovalStatus.MEMBER) {
       removed = true;
     }
-    if (word == RemovalStatus.GONE) {
-      go();
+    if (status == RemovalStatus.REMOVED) {
+      markOutOfConfiguration();
     }
   }
 
-  private void go() {
-    if (!gone) {
-      gone = true;
-      goneNanos = System.nanoTime();
+  private void markOutOfConfiguration() {
+    if (!outOfConfiguration) {
+      outOfConfiguration = true;
+      outOfConfigurationNanos = System.nanoTime();
     }
   }
 
-  private boolean lost(long now) {
+  private boolean isLeaderlessTooLong(long now) {
     if (!leaderless.getAsBoolean()) {
       leaderlessSinceNanos = -1;
       return false;
@@ -161,6 +166,6 @@ public final class SelfRemovalMonitor {
     if (leaderlessSinceNanos == -1) {
       leaderlessSinceNanos = now;
     }
-    return now - leaderlessSinceNanos >= patienceNanos;
+    return now - leaderlessSinceNanos >= leaderlessTimeoutNanos;
   }
 }

@@ -32,8 +32,8 @@ public final class BucketHistogram implements Metric {
   }
 
   public void observe(double value) {
-    int at = Arrays.binarySearch(bounds, value);
-    counts[at < 0 ? -at - 1 : at].increment();
+    int index = Arrays.binarySearch(bounds, value);
+    counts[index < 0 ? -index - 1 : index].increment();
     sum.add(value);
   }
 

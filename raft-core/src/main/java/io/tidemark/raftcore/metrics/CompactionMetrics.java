@@ -14,14 +14,15 @@ import org.slf4j.LoggerFactory;
 public final class CompactionMetrics {
   private static final Logger LOG = LoggerFactory.getLogger(CompactionMetrics.class);
 
-  private final BucketHistogram millis = BucketHistogram.exponential(100, 2, 14);
+  private final BucketHistogram durationMillis = BucketHistogram.exponential(100, 2, 14);
   private final Meter keys;
   private volatile long lastEpochSeconds;
 
   /** Registers the metrics of one member. */
   public CompactionMetrics(MetricRegistry registry) {
     this.keys = registry.meter("etcd_debugging_mvcc_db_compaction_keys");
-    registry.register("etcd_debugging_mvcc_db_compaction_total_duration_milliseconds", millis);
+    registry.register(
+        "etcd_debugging_mvcc_db_compaction_total_duration_milliseconds", durationMillis);
     registry.<Gauge<Long>>register(
         "etcd_debugging_mvcc_db_compaction_last", () -> lastEpochSeconds);
   }
@@ -30,19 +31,19 @@ public final class CompactionMetrics {
    * A compaction up to {@code revision} was applied; reports it once its history is removed. Does
    * not block.
    */
-  public void scheduled(MvccStore store, long revision) {
+  public void onScheduled(MvccStore store, long revision) {
     long startNanos = System.nanoTime();
     Futures.logFailure(
         store
             .physicalCompaction(revision)
-            .thenRun(() -> finished(store, revision, System.nanoTime() - startNanos)));
+            .thenRun(() -> onFinished(store, revision, System.nanoTime() - startNanos)));
   }
 
-  private void finished(MvccStore store, long revision, long nanos) {
+  private void onFinished(MvccStore store, long revision, long nanos) {
     long removed = store.getAndResetCompactedVersions();
     keys.mark(removed);
     lastEpochSeconds = Instant.now().getEpochSecond();
-    millis.observe(nanos / 1e6);
+    durationMillis.observe(nanos / 1e6);
     LOG.atInfo()
         .addKeyValue("compact-revision", revision)
         .addKeyValue("took", GoDuration.millis(nanos))

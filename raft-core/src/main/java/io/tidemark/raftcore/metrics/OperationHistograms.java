@@ -7,24 +7,26 @@ import java.util.function.Supplier;
 
 /** Histograms of durations by operation and success, each created at its first use. Thread-safe. */
 public final class OperationHistograms {
-  private final Supplier<BucketHistogram> buckets;
+  private final Supplier<BucketHistogram> histogramFactory;
   private final Map<String, BucketHistogram> succeeded = new ConcurrentHashMap<>();
   private final Map<String, BucketHistogram> failed = new ConcurrentHashMap<>();
 
   /**
-   * @param buckets creates an empty histogram in seconds
+   * @param histogramFactory creates an empty histogram in seconds
    */
-  public OperationHistograms(Supplier<BucketHistogram> buckets) {
-    this.buckets = buckets;
+  public OperationHistograms(Supplier<BucketHistogram> histogramFactory) {
+    this.histogramFactory = histogramFactory;
   }
 
   /**
    * @param operation one of a fixed set of names, never client input
    */
   public void observe(String operation, boolean success, long nanos) {
-    Map<String, BucketHistogram> all = success ? succeeded : failed;
-    BucketHistogram known = all.get(operation);
-    (known != null ? known : all.computeIfAbsent(operation, unused -> buckets.get()))
+    Map<String, BucketHistogram> histograms = success ? succeeded : failed;
+    BucketHistogram histogram = histograms.get(operation);
+    (histogram != null
+            ? histogram
+            : histograms.computeIfAbsent(operation, unused -> histogramFactory.get()))
         .observe(nanos / 1e9);
   }
 

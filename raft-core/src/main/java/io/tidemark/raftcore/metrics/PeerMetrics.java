@@ -21,7 +21,7 @@ public final class PeerMetrics {
       new ConnectionQuota("peer", FileDescriptorLimits.ofProcess().peerConnections());
 
   /** The quota of the connections that the peer port accepts. */
-  public ConnectionQuota connections() {
+  public ConnectionQuota connectionQuota() {
     return connections;
   }
 
@@ -29,7 +29,7 @@ public final class PeerMetrics {
   public static final class Peer {
     private final LongAdder sent = new LongAdder();
     private final LongAdder received = new LongAdder();
-    private final LongAdder unsent = new LongAdder();
+    private final LongAdder sendFailures = new LongAdder();
 
     private final LongAdder receiveFailures = new LongAdder();
     private final LongAdder disconnects = new LongAdder();
@@ -59,7 +59,7 @@ public final class PeerMetrics {
     }
 
     /** A Raft RPC from the peer broke off. */
-    public void receiveFailed() {
+    public void recordReceiveFailure() {
       receiveFailures.increment();
     }
 
@@ -76,18 +76,18 @@ public final class PeerMetrics {
     }
 
     /** A message of so many bytes goes there. */
-    public void sends(long bytes) {
+    public void recordSent(long bytes) {
       sent.add(bytes);
     }
 
     /** A message of so many bytes came from there. */
-    public void receives(long bytes) {
+    public void recordReceived(long bytes) {
       received.add(bytes);
     }
 
     /** A message got no answer. */
-    public void failsToSend() {
-      unsent.increment();
+    public void recordSendFailure() {
+      sendFailures.increment();
     }
 
     /** Bytes sent there. */
@@ -101,21 +101,21 @@ public final class PeerMetrics {
     }
 
     /** Messages without an answer. */
-    public long failures() {
-      return unsent.sum();
+    public long sendFailures() {
+      return sendFailures.sum();
     }
   }
 
   /** The counters of a member, by its Ratis id, which is its id in hexadecimal digits. */
   public Peer peer(String id) {
-    Peer known = peers.get(id);
-    return known != null ? known : peers.computeIfAbsent(id, fresh -> new Peer());
+    Peer existing = peers.get(id);
+    return existing != null ? existing : peers.computeIfAbsent(id, key -> new Peer());
   }
 
   /**
    * This member, as the leader, sent a heartbeat more than two intervals after the previous one.
    */
-  public void heartbeatWasLate() {
+  public void recordLateHeartbeat() {
     lateHeartbeats.increment();
   }
 
@@ -134,7 +134,7 @@ public final class PeerMetrics {
   }
 
   /** The members that there was anything with. */
-  public Set<String> ids() {
+  public Set<String> peerIds() {
     return Set.copyOf(peers.keySet());
   }
 }

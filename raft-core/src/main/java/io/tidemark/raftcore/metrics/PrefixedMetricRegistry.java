@@ -36,14 +36,14 @@ final class PrefixedMetricRegistry implements RatisMetricRegistry {
           "ratis.log_worker.appendEntryLatency", "tidemark_write_append_seconds");
 
   /** Its timers of a follower: from a request to the answer, with entries and without. */
-  private static final Pattern FOLLOWER =
+  private static final Pattern FOLLOWER_TIMER =
       Pattern.compile("ratis\\.log_appender\\.([0-9a-f]+)_latency(_heartbeat)?");
 
   /**
    * Quantiles are of the last so many. The registry's own choice, samples that fade with time, took
    * a twentieth of a follower's CPU time under single puts.
    */
-  private static final int SAMPLES = 1024;
+  private static final int RESERVOIR_SIZE = 1024;
 
   /** Prometheus works rates out of counts. */
   private static final Meter NO_RATES =
@@ -72,27 +72,27 @@ final class PrefixedMetricRegistry implements RatisMetricRegistry {
   }
 
   private Timekeeper newTimer(String name) {
-    String full = own(name);
+    String fullName = trackName(name);
     Timer timer =
         registry.timer(
-            full,
+            fullName,
             () ->
                 new Timer(
                     NO_RATES,
-                    new Histogram(new SlidingWindowReservoir(SAMPLES)),
+                    new Histogram(new SlidingWindowReservoir(RESERVOIR_SIZE)),
                     Clock.defaultClock()));
-    String histogram = histogram(full);
+    String histogram = histogramName(fullName);
     return histogram == null
         ? () -> timer.time()::stop
-        : new HistogramTimekeeper(timer, buckets(registry, histogram));
+        : new HistogramTimekeeper(timer, getOrRegisterHistogram(registry, histogram));
   }
 
-  private static @Nullable String histogram(String timer) {
-    String known = HISTOGRAMS.get(timer);
-    if (known != null) {
-      return known;
+  private static @Nullable String histogramName(String timer) {
+    String existing = HISTOGRAMS.get(timer);
+    if (existing != null) {
+      return existing;
     }
-    Matcher follower = FOLLOWER.matcher(timer);
+    Matcher follower = FOLLOWER_TIMER.matcher(timer);
     if (!follower.matches()) {
       return null;
     }
@@ -107,20 +107,21 @@ final class PrefixedMetricRegistry implements RatisMetricRegistry {
   /**
    * Makes what is there from the start: Ratis makes some of its timers when it first needs them.
    */
-  static void prepare(MetricRegistry registry) {
-    HISTOGRAMS.values().forEach(name -> buckets(registry, name));
+  static void registerHistograms(MetricRegistry registry) {
+    HISTOGRAMS.values().forEach(name -> getOrRegisterHistogram(registry, name));
   }
 
   /** Stays when Ratis restarts, so that it only grows. */
-  private static synchronized BucketHistogram buckets(MetricRegistry registry, String name) {
-    if (registry.getMetrics().get(name) instanceof BucketHistogram known) {
-      return known;
+  private static synchronized BucketHistogram getOrRegisterHistogram(
+      MetricRegistry registry, String name) {
+    if (registry.getMetrics().get(name) instanceof BucketHistogram existing) {
+      return existing;
     }
-    return registry.register(name, bounds(name));
+    return registry.register(name, newHistogram(name));
   }
 
   /** As etcd has them; of what it doesn't have, as those of other stages of a write. */
-  private static BucketHistogram bounds(String name) {
+  private static BucketHistogram newHistogram(String name) {
     if (name.startsWith("etcd_network_peer")) {
       return BucketHistogram.exponential(0.0001, 2, 16);
     }
@@ -130,13 +131,13 @@ final class PrefixedMetricRegistry implements RatisMetricRegistry {
   }
 
   /** Times twice: quantiles under Ratis's name, buckets under the other. */
-  private record HistogramTimekeeper(Timer timer, BucketHistogram buckets) implements Timekeeper {
+  private record HistogramTimekeeper(Timer timer, BucketHistogram histogram) implements Timekeeper {
     @Override
     public Context time() {
       Timer.Context context = timer.time();
       return () -> {
         long nanos = context.stop();
-        buckets.observe(nanos / 1e9);
+        histogram.observe(nanos / 1e9);
         return nanos;
       };
     }
@@ -144,25 +145,25 @@ final class PrefixedMetricRegistry implements RatisMetricRegistry {
 
   @Override
   public LongCounter counter(String name) {
-    Counter counter = registry.counter(own(name));
+    Counter counter = registry.counter(trackName(name));
     return new DropwizardCounter(counter);
   }
 
   @Override
   public boolean remove(String name) {
-    String full = MetricRegistry.name(prefix, name);
-    names.remove(full);
+    String fullName = MetricRegistry.name(prefix, name);
+    names.remove(fullName);
     timers.remove(name);
-    return registry.remove(full);
+    return registry.remove(fullName);
   }
 
   @Override
   public <T> void gauge(String name, Supplier<Supplier<T>> gaugeSupplier) {
-    String full = own(name);
+    String fullName = trackName(name);
     Supplier<T> supplier = gaugeSupplier.get();
     Gauge<T> gauge = supplier::get;
-    registry.remove(full); // a restarted division brings a fresh supplier
-    registry.gauge(full, () -> gauge);
+    registry.remove(fullName); // a restarted division brings a fresh supplier
+    registry.gauge(fullName, () -> gauge);
   }
 
   @Override
@@ -176,10 +177,10 @@ final class PrefixedMetricRegistry implements RatisMetricRegistry {
     timers.clear();
   }
 
-  private String own(String name) {
-    String full = MetricRegistry.name(prefix, name);
-    names.add(full);
-    return full;
+  private String trackName(String name) {
+    String fullName = MetricRegistry.name(prefix, name);
+    names.add(fullName);
+    return fullName;
   }
 
   private record DropwizardCounter(Counter counter) implements LongCounter {

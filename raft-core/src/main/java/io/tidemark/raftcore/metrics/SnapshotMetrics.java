@@ -30,37 +30,37 @@ public final class SnapshotMetrics {
   }
 
   /** Adds what the log says of itself; each is asked for whenever somebody looks. */
-  public void watchLog(LogStats log) {
-    gauge("tidemark_raft_log_bytes", log::bytes);
-    gauge("etcd_disk_wal_write_bytes_total", log::writtenBytes);
-    gauge("tidemark_raft_log_start_index", log::startIndex);
-    gauge("tidemark_raft_replayed_entries", log::replayed);
-    gauge("tidemark_snapshot_index", log::snapshotIndex);
+  public void registerLogGauges(LogStats logStats) {
+    gauge("tidemark_raft_log_bytes", logStats::bytes);
+    gauge("etcd_disk_wal_write_bytes_total", logStats::writtenBytes);
+    gauge("tidemark_raft_log_start_index", logStats::startIndex);
+    gauge("tidemark_raft_replayed_entries", logStats::replayedEntries);
+    gauge("tidemark_snapshot_index", logStats::snapshotIndex);
   }
 
   /** Adds the memory that the store takes outside the heap. */
-  public void watchStore(LongSupplier memoryBytes) {
+  public void registerStoreGauges(LongSupplier memoryBytes) {
     gauge("tidemark_store_memory_bytes", memoryBytes);
   }
 
   /** A checkpoint was published as the latest snapshot, so long after it was begun. */
-  public void published(Duration took) {
+  public void recordSaved(Duration took) {
     checkpoints.mark();
     seconds.observe(took.toNanos() / 1e9);
   }
 
   /** A checkpoint failed. */
-  public void failed() {
+  public void recordSaveFailure() {
     failures.mark();
   }
 
   /** A received snapshot begins to replace the store of the running member. */
-  public void installing() {
+  public void recordInstallStarted() {
     installing.incrementAndGet();
   }
 
   /** It has. */
-  public void installed() {
+  public void recordInstallFinished() {
     installing.decrementAndGet();
     installs.mark();
   }
@@ -82,7 +82,7 @@ public final class SnapshotMetrics {
     long startIndex();
 
     /** How many of its entries were applied again at the start. */
-    long replayed();
+    long replayedEntries();
 
     /** Index of the latest snapshot; -1 = none. */
     long snapshotIndex();

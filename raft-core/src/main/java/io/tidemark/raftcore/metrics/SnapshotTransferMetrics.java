@@ -11,13 +11,13 @@ public final class SnapshotTransferMetrics {
 
   SnapshotTransferMetrics() {}
 
-  /** A transfer starts; {@link #ended} must follow. */
-  public void started() {
+  /** A transfer starts; {@link #recordFinished} must follow. */
+  public void recordStarted() {
     inFlight.incrementAndGet();
   }
 
   /** A transfer has ended after {@code nanos}. As in etcd, only successful ones are timed. */
-  public void ended(boolean success, long nanos) {
+  public void recordFinished(boolean success, long nanos) {
     if (success) {
       seconds.observe(nanos / 1e9);
     }

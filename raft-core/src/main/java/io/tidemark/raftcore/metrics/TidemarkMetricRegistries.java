@@ -26,7 +26,7 @@ import org.apache.ratis.util.TimeDuration;
 public final class TidemarkMetricRegistries extends MetricRegistries {
   private static final Map<String, MetricRegistry> MEMBERS = new ConcurrentHashMap<>();
 
-  private final MetricRegistry unclaimed = new MetricRegistry();
+  private final MetricRegistry fallback = new MetricRegistry();
 
   @GuardedBy("this")
   private final Map<MetricRegistryInfo, Entry> entries = new HashMap<>();
@@ -35,13 +35,13 @@ public final class TidemarkMetricRegistries extends MetricRegistries {
   public TidemarkMetricRegistries() {}
 
   /** From now on Ratis's metrics of that peer go to that registry. */
-  public static void claim(String peerId, MetricRegistry registry) {
-    PrefixedMetricRegistry.prepare(registry);
+  public static void register(String peerId, MetricRegistry registry) {
+    PrefixedMetricRegistry.registerHistograms(registry);
     MEMBERS.put(peerId, registry);
   }
 
-  /** Ends {@link #claim}. */
-  public static void release(String peerId) {
+  /** Ends {@link #register}. */
+  public static void unregister(String peerId) {
     MEMBERS.remove(peerId);
   }
 
@@ -108,7 +108,7 @@ public final class TidemarkMetricRegistries extends MetricRegistries {
 
   private MetricRegistry registryOf(String prefix) {
     int end = prefix.indexOf('@');
-    return MEMBERS.getOrDefault(end < 0 ? prefix : prefix.substring(0, end), unclaimed);
+    return MEMBERS.getOrDefault(end < 0 ? prefix : prefix.substring(0, end), fallback);
   }
 
   private static final class Entry {

@@ -39,14 +39,14 @@ public final class ElectionLogger {
   /** Logs what has changed since the last call. */
   public void sample(RatisNode node) {
     long newTerm = node.term();
-    boolean campaigns = node.campaigns();
-    String newLeader = campaigns ? null : node.leader();
+    boolean campaigning = node.isCandidate();
+    String newLeader = campaigning ? null : node.leader();
     if (node.term() != newTerm || !node.isRunning()) {
       return; // the next sample is consistent
     }
     if (self.equals(newLeader)) {
       logRole(Role.LEADER, newTerm);
-    } else if (campaigns) {
+    } else if (campaigning) {
       // Ratis has one role for both phases; only a real candidate has incremented the term.
       logRole(
           newTerm == term && role != Role.CANDIDATE ? Role.PRE_CANDIDATE : Role.CANDIDATE, newTerm);
@@ -68,10 +68,10 @@ public final class ElectionLogger {
     }
     if (newRole != Role.FOLLOWER && role != Role.PRE_CANDIDATE && role != Role.CANDIDATE) {
       long from = newRole == Role.PRE_CANDIDATE ? newTerm : newTerm - 1;
-      line(from).log("{} is starting a new election at term {}", self, from);
+      logEvent(from).log("{} is starting a new election at term {}", self, from);
     }
     role = newRole;
-    line(newTerm)
+    logEvent(newTerm)
         .log(
             "{} became {} at term {}",
             self,
@@ -82,26 +82,26 @@ public final class ElectionLogger {
   private void logLeader(@Nullable String newLeader, long newTerm) {
     if (newLeader == null) {
       if (leader != null) {
-        line(newTerm).log("raft.node: {} lost leader {} at term {}", self, leader, newTerm);
+        logEvent(newTerm).log("raft.node: {} lost leader {} at term {}", self, leader, newTerm);
       }
     } else if (!newLeader.equals(leader) || newTerm != term) {
       leaderChanges.incrementAndGet();
-      LoggingEventBuilder line = line(newTerm).addKeyValue("leader-member-id", newLeader);
+      LoggingEventBuilder event = logEvent(newTerm).addKeyValue("leader-member-id", newLeader);
       if (leader != null && !leader.equals(newLeader)) {
-        line.log(
+        event.log(
             "raft.node: {} changed leader from {} to {} at term {}",
             self,
             leader,
             newLeader,
             newTerm);
       } else {
-        line.log("raft.node: {} elected leader {} at term {}", self, newLeader, newTerm);
+        event.log("raft.node: {} elected leader {} at term {}", self, newLeader, newTerm);
       }
     }
     leader = newLeader;
   }
 
-  private LoggingEventBuilder line(long atTerm) {
+  private LoggingEventBuilder logEvent(long atTerm) {
     return LOG.atInfo().addKeyValue("local-member-id", self).addKeyValue("term", atTerm);
   }
 }

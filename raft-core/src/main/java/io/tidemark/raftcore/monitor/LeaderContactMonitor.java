@@ -13,17 +13,17 @@ public final class LeaderContactMonitor {
   private static final Logger LOG = LoggerFactory.getLogger(LeaderContactMonitor.class);
 
   private final String member;
-  private final Duration bound;
-  private Duration longest = Duration.ZERO;
+  private final Duration threshold;
+  private Duration silentFor = Duration.ZERO;
 
   /**
    * Nothing is wrong yet.
    *
-   * @param bound the age of the last news from which on it is worth a warning
+   * @param threshold the age of the last news from which on it is worth a warning
    */
-  public LeaderContactMonitor(String member, Duration bound) {
+  public LeaderContactMonitor(String member, Duration threshold) {
     this.member = member;
-    this.bound = bound;
+    this.threshold = threshold;
   }
 
   /**
@@ -33,24 +33,24 @@ public final class LeaderContactMonitor {
    * @param revision revision of its own store
    * @return whether there is silence now
    */
-  public boolean look(Duration age, long index, long revision) {
-    boolean silent = age.compareTo(bound) > 0;
-    if (silent && longest.isZero()) {
+  public boolean check(Duration age, long index, long revision) {
+    boolean silent = age.compareTo(threshold) > 0;
+    if (silent && silentFor.isZero()) {
       LOG.atWarn()
           .addKeyValue("name", member)
           .addKeyValue("elapsed", GoDuration.millis(age.toNanos()))
           .addKeyValue("revision", revision)
           .addKeyValue("applied-index", index)
           .log("no heartbeat from the leader; serializable reads may be stale");
-    } else if (!silent && !longest.isZero()) {
+    } else if (!silent && !silentFor.isZero()) {
       LOG.atInfo()
           .addKeyValue("name", member)
-          .addKeyValue("elapsed", GoDuration.millis(longest.toNanos()))
+          .addKeyValue("elapsed", GoDuration.millis(silentFor.toNanos()))
           .addKeyValue("revision", revision)
           .addKeyValue("applied-index", index)
           .log("heartbeats from the leader have resumed");
     }
-    longest = silent ? age : Duration.ZERO;
+    silentFor = silent ? age : Duration.ZERO;
     return silent;
   }
 }

@@ -34,10 +34,10 @@ public final class PeerProber {
   /** etcd's read timeout for peer connections, and the interval of its warnings. */
   private static final long TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(5);
 
-  private final RaftMemberConfig settings;
+  private final RaftMemberConfig config;
   private final Supplier<List<Long>> members;
-  private final PeerClient channels;
-  private final PeerMetrics traffic;
+  private final PeerClient peerClient;
+  private final PeerMetrics peerMetrics;
   private final Executor timer;
   private final Map<Long, Probe> probes = new HashMap<>();
 
@@ -45,15 +45,15 @@ public final class PeerProber {
    * @param members the ids of the other members
    */
   public PeerProber(
-      RaftMemberConfig settings,
+      RaftMemberConfig config,
       Supplier<List<Long>> members,
-      PeerClient channels,
-      PeerMetrics traffic,
+      PeerClient peerClient,
+      PeerMetrics peerMetrics,
       Executor timer) {
-    this.settings = settings;
+    this.config = config;
     this.members = members;
-    this.channels = channels;
-    this.traffic = traffic;
+    this.peerClient = peerClient;
+    this.peerMetrics = peerMetrics;
     this.timer = timer;
   }
 
@@ -79,32 +79,32 @@ public final class PeerProber {
     Probe(long id) {
       this.id = id;
       this.peerId = RatisNode.peerId(id);
-      this.peer = traffic.peer(peerId);
+      this.peer = peerMetrics.peer(peerId);
     }
 
     void send() {
       if (!inFlight) {
         CompletableFuture<DescribeClusterResponse> response =
-            channels.describe(peerId, new DescribeClusterRequest(false, 0), TIMEOUT_NANOS);
+            peerClient.describe(peerId, new DescribeClusterRequest(false, 0), TIMEOUT_NANOS);
         inFlight = true;
-        Futures.whenComplete(response, this::completed, timer);
+        Futures.whenComplete(response, this::onResponse, timer);
       }
     }
 
-    private void completed(
+    private void onResponse(
         @Nullable DescribeClusterResponse response, @Nullable Throwable failure) {
       inFlight = false;
       if (probes.get(id) != this) {
         return; // removed in the meantime
       }
       if (response == null) {
-        failed(RecoveryAdvice.reason(Objects.requireNonNull(failure)));
-      } else if (response.clusterId() != settings.clusterId()) {
-        failed(
+        onFailure(RecoveryAdvice.rootCauseMessage(Objects.requireNonNull(failure)));
+      } else if (response.clusterId() != config.clusterId()) {
+        onFailure(
             "cluster ID mismatch: the peer URL leads to cluster "
                 + Long.toHexString(response.clusterId()));
       } else if (response.memberId() != id) {
-        failed(
+        onFailure(
             "member ID mismatch: the peer URL leads to member "
                 + Long.toHexString(response.memberId()));
       } else if (peer.setActive(true)) {
@@ -112,7 +112,7 @@ public final class PeerProber {
       }
     }
 
-    private void failed(String error) {
+    private void onFailure(String error) {
       long now = System.nanoTime();
       if (peer.setActive(false)) {
         LOG.atWarn()

@@ -15,10 +15,10 @@ import org.apache.ratis.thirdparty.io.grpc.stub.StreamObserver;
  * who is there. Fresh (1), id of the member in question (8, 0 for none); answered by a {@link
  * DescribeClusterResponse}.
  *
- * @param fresh whether the answer must show everything that was committed before the question, as
- *     far as that can be had in two seconds
+ * @param linearizable whether the answer must show everything that was committed before the
+ *     question, as far as that can be had in two seconds
  */
-public record DescribeClusterRequest(boolean fresh, long memberId) {
+public record DescribeClusterRequest(boolean linearizable, long memberId) {
   static final String SERVICE = "tidemark.cluster.v1";
   static final MethodDescriptor<byte[], byte[]> METHOD =
       ByteArrayMethodDescriptors.unary(SERVICE, "Describe");
@@ -26,17 +26,17 @@ public record DescribeClusterRequest(boolean fresh, long memberId) {
   private static final int BYTES = 1 + Long.BYTES;
 
   /** Asks; exceptional when there is no answer. Doesn't block. */
-  public CompletableFuture<DescribeClusterResponse> ask(Channel channel, long timeoutNanos) {
-    return raw(channel, METHOD, encode(), options(timeoutNanos))
+  public CompletableFuture<DescribeClusterResponse> send(Channel channel, long timeoutNanos) {
+    return unaryCall(channel, METHOD, encode(), callOptions(timeoutNanos))
         .thenApply(DescribeClusterResponse::decode);
   }
 
-  static CallOptions options(long timeoutNanos) {
+  static CallOptions callOptions(long timeoutNanos) {
     return CallOptions.DEFAULT.withDeadlineAfter(Math.max(1, timeoutNanos), TimeUnit.NANOSECONDS);
   }
 
   /** A call as a future. */
-  static CompletableFuture<byte[]> raw(
+  static CompletableFuture<byte[]> unaryCall(
       Channel channel,
       MethodDescriptor<byte[], byte[]> method,
       byte[] request,
@@ -47,8 +47,8 @@ public record DescribeClusterRequest(boolean fresh, long memberId) {
         request,
         new StreamObserver<>() {
           @Override
-          public void onNext(byte[] answer) {
-            future.complete(answer);
+          public void onNext(byte[] response) {
+            future.complete(response);
           }
 
           @Override
@@ -66,7 +66,7 @@ public record DescribeClusterRequest(boolean fresh, long memberId) {
   }
 
   byte[] encode() {
-    return ByteBuffer.allocate(BYTES).put((byte) (fresh ? 1 : 0)).putLong(memberId).array();
+    return ByteBuffer.allocate(BYTES).put((byte) (linearizable ? 1 : 0)).putLong(memberId).array();
   }
 
   /**

@@ -13,24 +13,25 @@ import java.util.List;
  * @param clusterId the cluster
  * @param memberId who answers
  * @param removed whether the member asked about was removed
- * @param configured whether it is in the configuration that the answering member's log has
+ * @param inConfiguration whether it is in the configuration that the answering member's log has
  * @param members the member table
- * @param founders the members that the cluster began with; empty if it was restored from a backup
+ * @param initialMembers the members that the cluster began with; empty if it was restored from a
+ *     backup
  */
 public record DescribeClusterResponse(
     long clusterId,
     long memberId,
     boolean removed,
-    boolean configured,
+    boolean inConfiguration,
     List<Member> members,
-    List<Member> founders) {
+    List<Member> initialMembers) {
   private static final int HEADER_BYTES = 1 + Integer.BYTES;
   private static final int REMOVED = 1;
-  private static final int CONFIGURED = 2;
+  private static final int IN_CONFIGURATION = 2;
 
   public DescribeClusterResponse {
     members = List.copyOf(members);
-    founders = List.copyOf(founders);
+    initialMembers = List.copyOf(initialMembers);
   }
 
   /** Flags (1), length of the first list (4), members with a header, founders without. */
@@ -41,8 +42,9 @@ public record DescribeClusterResponse(
             .addAllMembers(members)
             .build()
             .toByteArray();
-    byte[] second = MemberListResponse.newBuilder().addAllMembers(founders).build().toByteArray();
-    int flags = (removed ? REMOVED : 0) | (configured ? CONFIGURED : 0);
+    byte[] second =
+        MemberListResponse.newBuilder().addAllMembers(initialMembers).build().toByteArray();
+    int flags = (removed ? REMOVED : 0) | (inConfiguration ? IN_CONFIGURATION : 0);
     return ByteBuffer.allocate(HEADER_BYTES + first.length + second.length)
         .put((byte) flags)
         .putInt(first.length)
@@ -71,7 +73,7 @@ public record DescribeClusterResponse(
           first.getHeader().getClusterId(),
           first.getHeader().getMemberId(),
           (flags & REMOVED) != 0,
-          (flags & CONFIGURED) != 0,
+          (flags & IN_CONFIGURATION) != 0,
           first.getMembersList(),
           second.getMembersList());
     } catch (InvalidProtocolBufferException e) {

@@ -26,47 +26,49 @@ import org.apache.ratis.thirdparty.io.grpc.Status;
  * block.
  */
 public final class PeerClient implements AutoCloseable {
-  private final PeerRpcMethods calls;
-  private final Function<String, ManagedChannel> opener;
-  private final ReverseStreamRegistry reverse;
-  private final PeerMetrics traffic;
+  private final PeerRpcMethods methods;
+  private final Function<String, ManagedChannel> channelFactory;
+  private final ReverseStreamRegistry reverseStreams;
+  private final PeerMetrics metrics;
   private final Map<String, ManagedChannel> channels = new ConcurrentHashMap<>();
 
   /** Requests to the leader that are in flight on a connection of this member's own. */
   private final Set<DialedCall> dialed = ConcurrentHashMap.newKeySet();
 
   private record DialedCall(
-      String peerId, String method, SendTracer departure, CompletableFuture<byte[]> response) {}
+      String peerId, String method, SendTracer tracer, CompletableFuture<byte[]> response) {}
 
   /**
    * Channels to the members of a group.
    *
-   * @param opener makes the channel to a peer id
-   * @param traffic counts what goes and comes
+   * @param channelFactory makes the channel to a peer id
+   * @param metrics counts what goes and comes
    */
   public PeerClient(
       UUID group,
-      Function<String, ManagedChannel> opener,
-      ReverseStreamRegistry reverse,
-      PeerMetrics traffic) {
-    this.calls = new PeerRpcMethods(group);
-    this.opener = opener;
-    this.reverse = reverse;
-    this.traffic = traffic;
+      Function<String, ManagedChannel> channelFactory,
+      ReverseStreamRegistry reverseStreams,
+      PeerMetrics metrics) {
+    this.methods = new PeerRpcMethods(group);
+    this.channelFactory = channelFactory;
+    this.reverseStreams = reverseStreams;
+    this.metrics = metrics;
   }
 
   /** Hands an entry to the member that is thought to lead. Never completes exceptionally. */
   public CompletableFuture<SubmitResult> forward(String peerId, byte[] entry, long timeoutNanos) {
-    SendTracer departure = new SendTracer();
-    return callLeader(peerId, PeerRpcMethods.FORWARD, entry, timeoutNanos, departure)
+    SendTracer tracer = new SendTracer();
+    return callLeader(peerId, PeerRpcMethods.FORWARD, entry, timeoutNanos, tracer)
         .handle(
-            (answer, failure) -> {
+            (response, failure) -> {
               if (failure != null) {
-                return departure.neverLeft() || unimplemented(failure)
-                    ? SubmitResult.REFUSED
+                return tracer.wasNeverSent() || isUnimplemented(failure)
+                    ? SubmitResult.REJECTED
                     : SubmitResult.UNKNOWN;
               }
-              return answer.length == 1 ? SubmitResult.of(answer[0]) : SubmitResult.UNKNOWN;
+              return response.length == 1
+                  ? SubmitResult.fromCode(response[0])
+                  : SubmitResult.UNKNOWN;
             });
   }
 
@@ -75,13 +77,13 @@ public final class PeerClient implements AutoCloseable {
     return callLeader(
             peerId, PeerRpcMethods.READ_INDEX, new byte[0], timeoutNanos, new SendTracer())
         .thenApply(
-            answer -> {
-              if (answer.length != Long.BYTES) {
+            response -> {
+              if (response.length != Long.BYTES) {
                 throw Status.FAILED_PRECONDITION
                     .withDescription(peerId + " doesn't lead")
                     .asRuntimeException();
               }
-              return ByteBuffer.wrap(answer).getLong();
+              return ByteBuffer.wrap(response).getLong();
             });
   }
 
@@ -97,34 +99,35 @@ public final class PeerClient implements AutoCloseable {
   }
 
   /** Asks the leader for the error that forbids a change of members; exceptional without one. */
-  public CompletableFuture<Optional<EtcdError>> permit(
+  public CompletableFuture<Optional<EtcdError>> validateMemberChange(
       String peerId, byte[] change, long timeoutNanos) {
-    return callLeader(peerId, PeerRpcMethods.PERMIT, change, timeoutNanos, new SendTracer())
+    return callLeader(
+            peerId, PeerRpcMethods.VALIDATE_MEMBER_CHANGE, change, timeoutNanos, new SendTracer())
         .thenApply(
-            answer -> {
-              if (answer.length != 1) {
+            response -> {
+              if (response.length != 1) {
                 throw Status.FAILED_PRECONDITION
                     .withDescription(peerId + " doesn't lead")
                     .asRuntimeException();
               }
-              return answer[0] == 0 ? Optional.empty() : Optional.of(EtcdError.byId(answer[0]));
+              return response[0] == 0 ? Optional.empty() : Optional.of(EtcdError.byId(response[0]));
             });
   }
 
   /** Asks a member for the hash of its data; exceptional when there is no answer. */
-  public CompletableFuture<PeerHashKvResponse> digest(
-      String peerId, PeerHashKvRequest question, long timeoutNanos) {
-    return call(peerId, calls.digest(), question.encode(), timeoutNanos, new SendTracer())
+  public CompletableFuture<PeerHashKvResponse> hashKv(
+      String peerId, PeerHashKvRequest request, long timeoutNanos) {
+    return call(peerId, methods.hashKv(), request.encode(), timeoutNanos, new SendTracer())
         .thenApply(PeerHashKvResponse::decode);
   }
 
   /** Asks a member about itself; exceptional when there is no answer. */
-  public CompletableFuture<MemberFigures> figures(String peerId, long timeoutNanos) {
-    return call(peerId, calls.figures(), new byte[0], timeoutNanos, new SendTracer())
+  public CompletableFuture<MemberFigures> memberStats(String peerId, long timeoutNanos) {
+    return call(peerId, methods.memberStats(), new byte[0], timeoutNanos, new SendTracer())
         .thenApply(
-            answer -> {
+            response -> {
               try {
-                return MemberFigures.parseFrom(answer);
+                return MemberFigures.parseFrom(response);
               } catch (InvalidProtocolBufferException e) {
                 throw Status.INTERNAL.withCause(e).asRuntimeException();
               }
@@ -133,13 +136,9 @@ public final class PeerClient implements AutoCloseable {
 
   /** Asks a member about its cluster; exceptional when there is no answer. */
   public CompletableFuture<DescribeClusterResponse> describe(
-      String peerId, DescribeClusterRequest question, long timeoutNanos) {
+      String peerId, DescribeClusterRequest request, long timeoutNanos) {
     return call(
-            peerId,
-            DescribeClusterRequest.METHOD,
-            question.encode(),
-            timeoutNanos,
-            new SendTracer())
+            peerId, DescribeClusterRequest.METHOD, request.encode(), timeoutNanos, new SendTracer())
         .thenApply(DescribeClusterResponse::decode);
   }
 
@@ -149,10 +148,10 @@ public final class PeerClient implements AutoCloseable {
    * Called several times a second.
    */
   public void tick() {
-    reverse.tick();
+    reverseStreams.tick();
     for (DialedCall call : dialed) {
-      if (reverse.isOpen(call.peerId(), call.method())) {
-        call.departure().left = true; // the RPC isn't cancelled, and may still arrive
+      if (reverseStreams.isOpen(call.peerId(), call.method())) {
+        call.tracer().maybeSent = true; // the RPC isn't cancelled, and may still arrive
         call.response().completeExceptionally(Status.ABORTED.asRuntimeException());
       }
     }
@@ -164,20 +163,20 @@ public final class PeerClient implements AutoCloseable {
   }
 
   ManagedChannel channel(String peerId) {
-    return channels.computeIfAbsent(peerId, opener);
+    return channels.computeIfAbsent(peerId, channelFactory);
   }
 
   private CompletableFuture<byte[]> callLeader(
-      String peerId, String method, byte[] request, long timeoutNanos, SendTracer departure) {
-    CompletableFuture<byte[]> streamed = reverse.call(peerId, method, request, timeoutNanos);
+      String peerId, String method, byte[] request, long timeoutNanos, SendTracer tracer) {
+    CompletableFuture<byte[]> streamed = reverseStreams.call(peerId, method, request, timeoutNanos);
     if (streamed != null) {
-      departure.left = true;
-      return counted(peerId, request, streamed);
+      tracer.maybeSent = true;
+      return recordTraffic(peerId, request, streamed);
     }
     // A copy, so that tick() can complete it without disturbing the RPC's own accounting.
     CompletableFuture<byte[]> response =
-        call(peerId, calls.unary(method), request, timeoutNanos, departure).copy();
-    DialedCall call = new DialedCall(peerId, method, departure, response);
+        call(peerId, methods.unary(method), request, timeoutNanos, tracer).copy();
+    DialedCall call = new DialedCall(peerId, method, tracer, response);
     dialed.add(call);
     return response.whenComplete((bytes, failure) -> dialed.remove(call));
   }
@@ -187,46 +186,46 @@ public final class PeerClient implements AutoCloseable {
       MethodDescriptor<byte[], byte[]> method,
       byte[] request,
       long timeoutNanos,
-      SendTracer departure) {
+      SendTracer tracer) {
     ManagedChannel channel = channel(peerId);
     if (channel.getState(false) == ConnectivityState.TRANSIENT_FAILURE) {
       // The peer may be back; gRPC's own pause between attempts grows to minutes.
       channel.resetConnectBackoff();
     }
-    return counted(
+    return recordTraffic(
         peerId,
         request,
-        DescribeClusterRequest.raw(
+        DescribeClusterRequest.unaryCall(
             channel,
             method,
             request,
-            DescribeClusterRequest.options(timeoutNanos).withStreamTracerFactory(departure)));
+            DescribeClusterRequest.callOptions(timeoutNanos).withStreamTracerFactory(tracer)));
   }
 
-  private CompletableFuture<byte[]> counted(
+  private CompletableFuture<byte[]> recordTraffic(
       String peerId, byte[] request, CompletableFuture<byte[]> response) {
-    PeerMetrics.Peer peer = traffic.peer(peerId);
-    peer.sends(request.length);
+    PeerMetrics.Peer peer = metrics.peer(peerId);
+    peer.recordSent(request.length);
     return response.whenComplete(
-        (answer, failure) -> {
+        (bytes, failure) -> {
           if (failure == null) {
-            peer.receives(answer.length);
+            peer.recordReceived(bytes.length);
           } else {
-            peer.failsToSend();
+            peer.recordSendFailure();
           }
         });
   }
 
-  private static boolean unimplemented(Throwable failure) {
+  private static boolean isUnimplemented(Throwable failure) {
     return Status.fromThrowable(failure).getCode() == Status.Code.UNIMPLEMENTED;
   }
 
   /** Whether a call got as far as a connection: before that, the peer can't have seen it. */
   private static final class SendTracer extends ClientStreamTracer.Factory {
-    private volatile boolean left;
+    private volatile boolean maybeSent;
 
-    boolean neverLeft() {
-      return !left;
+    boolean wasNeverSent() {
+      return !maybeSent;
     }
 
     @Override
@@ -234,13 +233,13 @@ public final class PeerClient implements AutoCloseable {
         ClientStreamTracer.StreamInfo info, Metadata headers) {
       return new ClientStreamTracer() {
         @Override
-        public void streamCreated(Attributes transport, Metadata sent) {
-          left = true;
+        public void streamCreated(Attributes transport, Metadata sentHeaders) {
+          maybeSent = true;
         }
 
         @Override
         public void outboundHeaders() {
-          left = true;
+          maybeSent = true;
         }
       };
     }

@@ -20,17 +20,17 @@ public interface PeerHandler {
    * The error that forbids the change of members inside an entry, or nothing; exceptional when this
    * member doesn't lead.
    */
-  CompletableFuture<Optional<EtcdError>> permit(byte[] entry);
+  CompletableFuture<Optional<EtcdError>> validateMemberChange(byte[] entry);
 
   /** The hash of this member's data, if it has it; exceptional when the store can't be read. */
-  CompletableFuture<PeerHashKvResponse> digest(PeerHashKvRequest question);
+  CompletableFuture<PeerHashKvResponse> hashKv(PeerHashKvRequest request);
 
   /** What this member says of itself. Never completes exceptionally. */
-  CompletableFuture<MemberFigures> figures();
+  CompletableFuture<MemberFigures> memberStats();
 
   /** What this member says of its cluster. Never completes exceptionally. */
-  CompletableFuture<DescribeClusterResponse> describe(DescribeClusterRequest question);
+  CompletableFuture<DescribeClusterResponse> describe(DescribeClusterRequest request);
 
   /** Whether a member's Raft messages are refused: it was removed and nobody counts on it. */
-  boolean refuses(long memberId);
+  boolean rejectsMessagesFrom(long memberId);
 }

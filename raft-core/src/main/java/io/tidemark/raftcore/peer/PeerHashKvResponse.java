@@ -10,45 +10,45 @@ public sealed interface PeerHashKvResponse {
   interface Visitor<R> {
     R hash(Hash hash);
 
-    R later(Retry later);
+    R retry(Retry retry);
 
-    R never(Unavailable never);
+    R unavailable(Unavailable unavailable);
   }
 
   /** Calls the method for this kind. */
-  <R> R on(Visitor<R> cases);
+  <R> R accept(Visitor<R> visitor);
 
   /** The hash. */
   record Hash(int hash) implements PeerHashKvResponse {
     @Override
-    public <R> R on(Visitor<R> cases) {
-      return cases.hash(this);
+    public <R> R accept(Visitor<R> visitor) {
+      return visitor.hash(this);
     }
   }
 
   /**
    * Ask again.
    *
-   * @param working whether the member is hashing; if not, it hasn't applied that much yet
+   * @param hashing whether the member is hashing; if not, it hasn't applied that much yet
    */
-  record Retry(boolean working) implements PeerHashKvResponse {
+  record Retry(boolean hashing) implements PeerHashKvResponse {
     @Override
-    public <R> R on(Visitor<R> cases) {
-      return cases.later(this);
+    public <R> R accept(Visitor<R> visitor) {
+      return visitor.retry(this);
     }
   }
 
   /** This member has another compact revision, or doesn't know this question. */
   record Unavailable() implements PeerHashKvResponse {
     @Override
-    public <R> R on(Visitor<R> cases) {
-      return cases.never(this);
+    public <R> R accept(Visitor<R> visitor) {
+      return visitor.unavailable(this);
     }
   }
 
   /** The bytes on the wire. */
   default byte[] encode() {
-    return on(
+    return accept(
         new Visitor<>() {
           @Override
           public byte[] hash(Hash hash) {
@@ -56,12 +56,12 @@ public sealed interface PeerHashKvResponse {
           }
 
           @Override
-          public byte[] later(Retry later) {
-            return new byte[] {(byte) (later.working() ? 1 : 2)};
+          public byte[] retry(Retry retry) {
+            return new byte[] {(byte) (retry.hashing() ? 1 : 2)};
           }
 
           @Override
-          public byte[] never(Unavailable never) {
+          public byte[] unavailable(Unavailable unavailable) {
             return new byte[] {3};
           }
         });

@@ -31,17 +31,18 @@ final class PeerRpcMethods {
   static final String FORWARD = "Forward";
   static final String READ_INDEX = "ReadIndex";
   static final String KEEP_ALIVE = "KeepAlive";
-  static final String PERMIT = "Permit";
-  static final List<String> TO_LEADER = List.of(FORWARD, READ_INDEX, KEEP_ALIVE, PERMIT);
+  static final String VALIDATE_MEMBER_CHANGE = "Permit";
+  static final List<String> LEADER_METHODS =
+      List.of(FORWARD, READ_INDEX, KEEP_ALIVE, VALIDATE_MEMBER_CHANGE);
 
   private final String service;
-  private final MethodDescriptor<byte[], byte[]> digest;
-  private final MethodDescriptor<byte[], byte[]> figures;
+  private final MethodDescriptor<byte[], byte[]> hashKv;
+  private final MethodDescriptor<byte[], byte[]> memberStats;
 
   PeerRpcMethods(UUID group) {
     this.service = "tidemark.peer.v1." + group;
-    this.digest = unary("Digest");
-    this.figures = unary("Figures");
+    this.hashKv = unary("Digest");
+    this.memberStats = unary("Figures");
   }
 
   String service() {
@@ -56,12 +57,12 @@ final class PeerRpcMethods {
     return ByteArrayMethodDescriptors.stream(reverseService(), method);
   }
 
-  MethodDescriptor<byte[], byte[]> digest() {
-    return digest;
+  MethodDescriptor<byte[], byte[]> hashKv() {
+    return hashKv;
   }
 
-  MethodDescriptor<byte[], byte[]> figures() {
-    return figures;
+  MethodDescriptor<byte[], byte[]> memberStats() {
+    return memberStats;
   }
 
   MethodDescriptor<byte[], byte[]> unary(String method) {

@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
 /** The server side of {@link PeerRpcMethods}. */
 public final class PeerService {
   /** The calls that writes and reads wait for, by bare names. Their handlers never wait. */
-  public static final Set<String> PROMPT =
+  public static final Set<String> INLINE_METHODS =
       Set.of(PeerRpcMethods.FORWARD, PeerRpcMethods.READ_INDEX);
 
   static final byte[] NO_RESULT = new byte[0];
@@ -28,32 +28,33 @@ public final class PeerService {
 
   /** The service for the given group, to be added to the peer port. */
   public static ServerServiceDefinition define(UUID group, PeerHandler handler) {
-    PeerRpcMethods calls = new PeerRpcMethods(group);
-    ServerServiceDefinition.Builder service = ServerServiceDefinition.builder(calls.service());
+    PeerRpcMethods methods = new PeerRpcMethods(group);
+    ServerServiceDefinition.Builder service = ServerServiceDefinition.builder(methods.service());
     leaderHandlers(handler)
         .forEach(
-            (method, serve) ->
+            (method, methodHandler) ->
                 service.addMethod(
-                    calls.unary(method),
+                    methods.unary(method),
                     ServerCalls.asyncUnaryCall(
-                        (request, observer) -> answer(observer, serve.apply(request)))));
+                        (request, observer) -> respond(observer, methodHandler.apply(request)))));
     return service
         .addMethod(
-            calls.digest(),
+            methods.hashKv(),
             ServerCalls.asyncUnaryCall(
-                (question, observer) ->
-                    answer(
-                        observer, digest(handler, question).thenApply(PeerHashKvResponse::encode))))
+                (request, observer) ->
+                    respond(
+                        observer, hashKv(handler, request).thenApply(PeerHashKvResponse::encode))))
         .addMethod(
-            calls.figures(),
+            methods.memberStats(),
             ServerCalls.asyncUnaryCall(
-                (nothing, observer) ->
-                    answer(observer, handler.figures().thenApply(MemberFigures::toByteArray))))
+                (empty, observer) ->
+                    respond(observer, handler.memberStats().thenApply(MemberFigures::toByteArray))))
         .build();
   }
 
   /**
-   * The methods of {@link PeerRpcMethods#TO_LEADER} by name, for unary calls and reverse streams.
+   * The methods of {@link PeerRpcMethods#LEADER_METHODS} by name, for unary calls and reverse
+   * streams.
    */
   static Map<String, Function<byte[], CompletableFuture<byte[]>>> leaderHandlers(
       PeerHandler handler) {
@@ -61,34 +62,34 @@ public final class PeerService {
         PeerRpcMethods.FORWARD,
         entry -> handler.forward(entry).thenApply(result -> new byte[] {(byte) result.code()}),
         PeerRpcMethods.READ_INDEX,
-        nothing -> handler.readIndex().handle((index, failure) -> encode(index, failure)),
+        empty -> handler.readIndex().handle((index, failure) -> encode(index, failure)),
         PeerRpcMethods.KEEP_ALIVE,
         ids ->
             handler
                 .keepAlive(LongArrayCodec.fromBytes(ids))
                 .handle((ttls, failure) -> encode(ttls, failure)),
-        PeerRpcMethods.PERMIT,
-        entry -> handler.permit(entry).handle((error, failure) -> encode(error, failure)));
+        PeerRpcMethods.VALIDATE_MEMBER_CHANGE,
+        entry ->
+            handler.validateMemberChange(entry).handle((error, failure) -> encode(error, failure)));
   }
 
-  private static CompletableFuture<PeerHashKvResponse> digest(
-      PeerHandler handler, byte[] question) {
-    return PeerHashKvRequest.decode(question)
-        .map(handler::digest)
+  private static CompletableFuture<PeerHashKvResponse> hashKv(PeerHandler handler, byte[] request) {
+    return PeerHashKvRequest.decode(request)
+        .map(handler::hashKv)
         .orElseGet(() -> CompletableFuture.completedFuture(new PeerHashKvResponse.Unavailable()));
   }
 
   /** The service that answers whoever asks, member of the group or not. */
-  public static ServerServiceDefinition defineForAll(PeerHandler handler) {
+  public static ServerServiceDefinition defineClusterService(PeerHandler handler) {
     return ServerServiceDefinition.builder(DescribeClusterRequest.SERVICE)
         .addMethod(
             DescribeClusterRequest.METHOD,
             ServerCalls.asyncUnaryCall(
-                (question, observer) ->
-                    answer(
+                (request, observer) ->
+                    respond(
                         observer,
                         handler
-                            .describe(DescribeClusterRequest.decode(question))
+                            .describe(DescribeClusterRequest.decode(request))
                             .thenApply(DescribeClusterResponse::encode))))
         .build();
   }
@@ -110,7 +111,7 @@ public final class PeerService {
         : ByteBuffer.allocate(Long.BYTES).putLong(index).array();
   }
 
-  private static void answer(StreamObserver<byte[]> observer, CompletableFuture<byte[]> future) {
+  private static void respond(StreamObserver<byte[]> observer, CompletableFuture<byte[]> future) {
     Futures.whenComplete(
         future,
         (bytes, failure) -> {

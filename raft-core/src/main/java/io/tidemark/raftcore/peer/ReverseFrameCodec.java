@@ -15,12 +15,12 @@ final class ReverseFrameCodec {
 
   private ReverseFrameCodec() {}
 
-  static byte[] of(long callId, byte[] payload) {
+  static byte[] encode(long callId, byte[] payload) {
     return ByteBuffer.allocate(Long.BYTES + payload.length).putLong(callId).put(payload).array();
   }
 
   static byte[] ping(String sender, String recipient) {
-    return of(PING, (sender + " " + recipient).getBytes(UTF_8));
+    return encode(PING, (sender + " " + recipient).getBytes(UTF_8));
   }
 
   static long callId(byte[] frame) {

@@ -23,9 +23,9 @@ import org.apache.ratis.thirdparty.io.grpc.Status;
  * blocks. The streams end with the channels.
  */
 public final class ReverseStreamDialer {
-  private final PeerRpcMethods calls;
+  private final PeerRpcMethods methods;
   private final String self;
-  private final PeerClient channels;
+  private final PeerClient peerClient;
   private final Map<String, Function<byte[], CompletableFuture<byte[]>>> handlers;
   private final Map<Key, Stream> streams = new HashMap<>();
 
@@ -36,10 +36,10 @@ public final class ReverseStreamDialer {
    *
    * @param self this member's peer id
    */
-  public ReverseStreamDialer(UUID group, String self, PeerClient channels, PeerHandler handler) {
-    this.calls = new PeerRpcMethods(group);
+  public ReverseStreamDialer(UUID group, String self, PeerClient peerClient, PeerHandler handler) {
+    this.methods = new PeerRpcMethods(group);
     this.self = self;
-    this.channels = channels;
+    this.peerClient = peerClient;
     this.handlers = PeerService.leaderHandlers(handler);
   }
 
@@ -59,14 +59,15 @@ public final class ReverseStreamDialer {
         });
     streams.values().removeIf(stream -> stream.closed);
     for (String peerId : peerIds) {
-      ManagedChannel channel = channels.channel(peerId);
+      ManagedChannel channel = peerClient.channel(peerId);
       boolean reopened = false;
-      for (String method : PeerRpcMethods.TO_LEADER) {
+      for (String method : PeerRpcMethods.LEADER_METHODS) {
         Key key = new Key(peerId, method);
         Stream stream = streams.get(key);
         byte[] ping = ReverseFrameCodec.ping(self, peerId);
         if (stream == null) {
-          stream = new Stream(channel.newCall(calls.reverse(method), CallOptions.DEFAULT), method);
+          stream =
+              new Stream(channel.newCall(methods.reverse(method), CallOptions.DEFAULT), method);
           streams.put(key, stream);
           stream.start(ping);
           reopened = true;
@@ -123,7 +124,7 @@ public final class ReverseStreamDialer {
           Objects.requireNonNull(handlers.get(method))
               .apply(ReverseFrameCodec.payload(frame))
               .exceptionally(failure -> PeerService.NO_RESULT)
-              .thenAccept(response -> send(ReverseFrameCodec.of(callId, response))));
+              .thenAccept(response -> send(ReverseFrameCodec.encode(callId, response))));
     }
 
     @Override

@@ -30,11 +30,11 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ReverseStreamRegistry {
   /** A stream whose pings stop for so many election timeouts is presumed dead. */
-  private static final int SILENT_TIMEOUTS = 3;
+  private static final int IDLE_ELECTION_TIMEOUTS = 3;
 
-  private final PeerRpcMethods calls;
+  private final PeerRpcMethods methods;
   private final String self;
-  private final long silenceNanos;
+  private final long idleTimeoutNanos;
   private final Map<Key, Stream> streams = new ConcurrentHashMap<>();
 
   private record Key(String peerId, String method) {}
@@ -47,18 +47,18 @@ public final class ReverseStreamRegistry {
    * @param self this member's peer id
    */
   public ReverseStreamRegistry(UUID group, String self, Duration electionTimeout) {
-    this.calls = new PeerRpcMethods(group);
+    this.methods = new PeerRpcMethods(group);
     this.self = self;
-    this.silenceNanos = electionTimeout.multipliedBy(SILENT_TIMEOUTS).toNanos();
+    this.idleTimeoutNanos = electionTimeout.multipliedBy(IDLE_ELECTION_TIMEOUTS).toNanos();
   }
 
   /** The service that accepts the streams, to be added to the peer port. */
   public ServerServiceDefinition service() {
     ServerServiceDefinition.Builder service =
-        ServerServiceDefinition.builder(calls.reverseService());
-    for (String method : PeerRpcMethods.TO_LEADER) {
+        ServerServiceDefinition.builder(methods.reverseService());
+    for (String method : PeerRpcMethods.LEADER_METHODS) {
       service.addMethod(
-          calls.reverse(method),
+          methods.reverse(method),
           ServerCalls.asyncBidiStreamingCall(
               out -> new Stream(method, (ServerCallStreamObserver<byte[]>) out)));
     }
@@ -86,7 +86,7 @@ public final class ReverseStreamRegistry {
   private final class Stream implements StreamObserver<byte[]> {
     private final String method;
     private final ServerCallStreamObserver<byte[]> out;
-    private volatile long pingedNanos;
+    private volatile long lastPingNanos;
 
     @GuardedBy("this")
     private final Map<Long, Call> inFlight = new HashMap<>();
@@ -110,7 +110,7 @@ public final class ReverseStreamRegistry {
       }
       Call call = new Call(new CompletableFuture<>(), System.nanoTime() + timeoutNanos);
       inFlight.put(++lastCallId, call);
-      out.onNext(ReverseFrameCodec.of(lastCallId, request));
+      out.onNext(ReverseFrameCodec.encode(lastCallId, request));
       return call.response();
     }
 
@@ -135,7 +135,7 @@ public final class ReverseStreamRegistry {
         close(Status.FAILED_PRECONDITION.withDescription("this is member " + self));
         return;
       }
-      pingedNanos = System.nanoTime();
+      lastPingNanos = System.nanoTime();
       Stream previous;
       synchronized (this) {
         previous = closed ? null : streams.put(new Key(sender, method), this);
@@ -146,12 +146,12 @@ public final class ReverseStreamRegistry {
     }
 
     void expire(long now) {
-      List<Call> overdue = new ArrayList<>();
+      List<Call> expired = new ArrayList<>();
       synchronized (this) {
-        inFlight.values().removeIf(call -> now - call.deadlineNanos() >= 0 && overdue.add(call));
+        inFlight.values().removeIf(call -> now - call.deadlineNanos() >= 0 && expired.add(call));
       }
-      fail(overdue, Status.DEADLINE_EXCEEDED);
-      if (now - pingedNanos > silenceNanos || (!overdue.isEmpty() && !out.isReady())) {
+      fail(expired, Status.DEADLINE_EXCEEDED);
+      if (now - lastPingNanos > idleTimeoutNanos || (!expired.isEmpty() && !out.isReady())) {
         close(Status.UNAVAILABLE.withDescription("the stream has stalled"));
       }
     }

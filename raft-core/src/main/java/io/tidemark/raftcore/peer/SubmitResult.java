@@ -3,9 +3,9 @@ package io.tidemark.raftcore.peer;
 /** What is known of an entry after an attempt to get it into the log. */
 public enum SubmitResult {
   /** Applied on the leader. */
-  DONE(0),
+  APPLIED(0),
   /** Not appended, and never will be by this attempt. */
-  REFUSED(1),
+  REJECTED(1),
   /** Perhaps appended. */
   UNKNOWN(2);
 
@@ -22,7 +22,7 @@ public enum SubmitResult {
     return code;
   }
 
-  static SubmitResult of(int code) {
+  static SubmitResult fromCode(int code) {
     return code >= 0 && code < VALUES.length ? VALUES[code] : UNKNOWN;
   }
 }

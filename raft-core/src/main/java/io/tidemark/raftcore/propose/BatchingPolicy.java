@@ -14,52 +14,53 @@ import io.tidemark.statemachine.ProposalDeduplicator;
  */
 final class BatchingPolicy {
   /** Not before another entry has ended, or a command has come. */
-  static final long LATER = Long.MAX_VALUE;
+  static final long BLOCKED = Long.MAX_VALUE;
 
   /** With at least so much waiting, more than two entries may be in flight, and none waits. */
-  private static final int DEEP_BYTES = 128 << 10;
+  private static final int DEEP_QUEUE_BYTES = 128 << 10;
 
-  private static final int DEEP_COMMANDS = 64;
+  private static final int DEEP_QUEUE_COMMANDS = 64;
 
   private final RaftLimits limits;
-  private final ProposalQueue backlog;
+  private final ProposalQueue queue;
   private final InFlightBatches inFlight;
   private final CongestionDetector congestion = new CongestionDetector();
-  private long gatheringUntilNanos = System.nanoTime();
+  private long lingerUntilNanos = System.nanoTime();
 
-  BatchingPolicy(RaftLimits limits, ProposalQueue backlog, InFlightBatches inFlight) {
+  BatchingPolicy(RaftLimits limits, ProposalQueue queue, InFlightBatches inFlight) {
     this.limits = limits;
-    this.backlog = backlog;
+    this.queue = queue;
     this.inFlight = inFlight;
   }
 
-  /** That entry was applied at {@code endedNanos}. */
-  void applied(ProposalBatch batch, long endedNanos) {
-    congestion.applied(endedNanos - batch.sentNanos);
+  /** That entry was applied at {@code endNanos}. */
+  void onApplied(ProposalBatch batch, long endNanos) {
+    congestion.recordLatency(endNanos - batch.sentNanos);
     // Who is alone on a slow machine would only lose time.
-    long gathering = batch.commands.size() > 1 ? congestion.pauseNanos() : 0;
-    gatheringUntilNanos = endedNanos + gathering;
+    long lingerNanos = batch.proposals.size() > 1 ? congestion.lingerNanos() : 0;
+    lingerUntilNanos = endNanos + lingerNanos;
   }
 
   /**
-   * Nanoseconds until the next entry may be formed; 0 for now, or {@link #LATER}.
+   * Nanoseconds until the next entry may be formed; 0 for now, or {@link #BLOCKED}.
    *
    * @param sequence of that entry
    */
-  long untilNext(long sequence) {
-    PendingProposal head = backlog.head();
+  long nanosUntilNextBatch(long sequence) {
+    PendingProposal head = queue.peek();
     if (head == null) {
-      return LATER;
+      return BLOCKED;
     }
-    boolean deep = backlog.bytes() >= DEEP_BYTES || backlog.size() >= DEEP_COMMANDS;
+    boolean deepQueue = queue.bytes() >= DEEP_QUEUE_BYTES || queue.size() >= DEEP_QUEUE_COMMANDS;
     ProposalBatch oldest = inFlight.oldest();
     if (oldest == null) {
-      return deep ? 0 : Math.max(0, gatheringUntilNanos - System.nanoTime());
+      return deepQueue ? 0 : Math.max(0, lingerUntilNanos - System.nanoTime());
     }
-    return mayJoin(oldest, head, sequence, deep) ? 0 : LATER;
+    return canPipeline(oldest, head, sequence, deepQueue) ? 0 : BLOCKED;
   }
 
-  private boolean mayJoin(ProposalBatch oldest, PendingProposal head, long sequence, boolean deep) {
+  private boolean canPipeline(
+      ProposalBatch oldest, PendingProposal head, long sequence, boolean deepQueue) {
     if (sequence - oldest.sequence >= ProposalDeduplicator.WINDOW_SIZE) {
       return false; // the oldest may have to be sent again, and be told apart
     }
@@ -67,9 +68,9 @@ final class BatchingPolicy {
       return false;
     }
     int active = inFlight.count();
-    if (deep) {
+    if (deepQueue) {
       return active < Math.max(2, limits.maxBatchesInFlight());
     }
-    return active < 2 && !congestion.holdsBack(System.nanoTime() - oldest.sentNanos);
+    return active < 2 && !congestion.shouldWaitForInFlight(System.nanoTime() - oldest.sentNanos);
   }
 }

@@ -12,43 +12,43 @@ package io.tidemark.raftcore.propose;
  * <p>Guarded by the proposer's lock.
  */
 final class CongestionDetector {
-  private static final int MUCH = 2;
+  private static final int CONGESTION_FACTOR = 2;
 
   /** An entry that takes so many times the usual waits for something else, a leader perhaps. */
-  private static final int TOO_MUCH = 8;
+  private static final int STALL_FACTOR = 8;
 
   /** A change counts in full after about so many entries. */
-  private static final int USUAL_ENTRIES = 8;
+  private static final int SMOOTHING_WINDOW = 8;
 
   /** What was the quickest grows by a part of it with each entry: doubled after 11,000. */
-  private static final int FORGETS_SLOWLY = 16_384;
+  private static final int MIN_LATENCY_DECAY = 16_384;
 
   /** The pause as a part of what an entry takes. */
-  private static final int PAUSE_PART = 4;
+  private static final int LINGER_DIVISOR = 4;
 
   /** Entries that waited for a leader took seconds; those after them needn't. */
-  private static final double PAUSE_MAX_NANOS = 5e6;
+  private static final double MAX_LINGER_NANOS = 5e6;
 
-  private double quickest;
-  private double usual;
+  private double minLatency;
+  private double smoothedLatency;
 
   /** An entry was applied so long after it was sent. */
-  void applied(long nanos) {
-    if (quickest == 0) {
-      usual = nanos;
-      quickest = nanos;
+  void recordLatency(long nanos) {
+    if (minLatency == 0) {
+      smoothedLatency = nanos;
+      minLatency = nanos;
     }
-    usual += (nanos - usual) / USUAL_ENTRIES;
-    quickest = Math.min(nanos, quickest + quickest / FORGETS_SLOWLY);
+    smoothedLatency += (nanos - smoothedLatency) / SMOOTHING_WINDOW;
+    minLatency = Math.min(nanos, minLatency + minLatency / MIN_LATENCY_DECAY);
   }
 
   /** How long the next entry should wait after the last one, for commands to take along. */
-  long pauseNanos() {
-    return isFelt() ? (long) Math.min(usual / PAUSE_PART, PAUSE_MAX_NANOS) : 0;
+  long lingerNanos() {
+    return isCongested() ? (long) Math.min(smoothedLatency / LINGER_DIVISOR, MAX_LINGER_NANOS) : 0;
   }
 
-  private boolean isFelt() {
-    return usual > MUCH * quickest;
+  private boolean isCongested() {
+    return smoothedLatency > CONGESTION_FACTOR * minLatency;
   }
 
   /**
@@ -56,7 +56,7 @@ final class CongestionDetector {
    *
    * @param nanos how long that one has been
    */
-  boolean holdsBack(long nanos) {
-    return isFelt() && nanos < TOO_MUCH * usual;
+  boolean shouldWaitForInFlight(long nanos) {
+    return isCongested() && nanos < STALL_FACTOR * smoothedLatency;
   }
 }

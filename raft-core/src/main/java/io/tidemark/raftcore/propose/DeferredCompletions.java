@@ -8,8 +8,8 @@ import java.util.concurrent.Executor;
 final class DeferredCompletions {
   private final List<Runnable> actions = new ArrayList<>();
 
-  void add(PendingProposal pending, ProposalResult result) {
-    actions.add(() -> pending.future.complete(result));
+  void add(PendingProposal proposal, ProposalResult result) {
+    actions.add(() -> proposal.future.complete(result));
   }
 
   void run(Executor executor) {

@@ -41,10 +41,10 @@ final class InFlightBatches {
   }
 
   /** Commands whose callers still wait. */
-  int commands() {
+  int commandCount() {
     int commands = 0;
     for (ProposalBatch batch : bySequence.values()) {
-      commands += batch.waiting;
+      commands += batch.waiters;
     }
     return commands;
   }

@@ -12,19 +12,19 @@ final class PendingProposal {
   final int size;
 
   /** Where the future completes when the command was applied. */
-  final Executor caller;
+  final Executor callbackExecutor;
 
   /** Dropped once the command stands in an entry. */
   ByteString encoded;
 
   @Nullable ProposalBatch batch;
-  boolean settled;
+  boolean done;
 
   /** The most commands that an entry with this one may carry; lowered each time it is requeued. */
-  int batchCommandsMax = Integer.MAX_VALUE;
+  int maxBatchCommands = Integer.MAX_VALUE;
 
-  PendingProposal(ByteString encoded, long deadlineNanos, Executor caller) {
-    this.caller = caller;
+  PendingProposal(ByteString encoded, long deadlineNanos, Executor callbackExecutor) {
+    this.callbackExecutor = callbackExecutor;
     this.encoded = encoded;
     this.size = encoded.size();
     this.deadlineNanos = deadlineNanos;

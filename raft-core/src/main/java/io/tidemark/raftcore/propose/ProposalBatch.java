@@ -14,34 +14,34 @@ final class ProposalBatch {
   /** Where an entry stands. */
   enum State {
     /** Waits for a leader that takes it. */
-    PARKED,
+    WAITING_FOR_LEADER,
     /** Handed to {@link #target}; no answer yet. */
     SENDING,
     /** Applied on the leader; our own apply will come. */
-    SENT,
+    APPLIED_ON_LEADER,
     /** Applied, or nobody waits any more. */
-    OVER
+    FINISHED
   }
 
   /** The outcome of a command for which its entry had no apply budget left. */
-  static final CommandResult DISPLACED = new CommandResult.Rejected(EtcdError.TOO_MANY_REQUESTS);
+  static final CommandResult OVER_BUDGET = new CommandResult.Rejected(EtcdError.TOO_MANY_REQUESTS);
 
   final long sequence;
 
   /** Final once {@link #sealed}; until then a command that ends leaves it. */
-  final List<PendingProposal> commands;
+  final List<PendingProposal> proposals;
 
   /** Whether the entry's bytes are fixed. */
   boolean sealed;
 
   final long bytes;
-  State state = State.PARKED;
+  State state = State.WAITING_FOR_LEADER;
 
   /** Whether an earlier attempt may have brought it into a log. */
-  boolean doubtful;
+  boolean maybeAppended;
 
   /** Commands whose callers still wait. */
-  int waiting;
+  int waiters;
 
   /** Tells the answer to the last attempt from answers to earlier ones. */
   int attempt;
@@ -52,20 +52,20 @@ final class ProposalBatch {
   @Nullable String target;
   @Nullable ByteString entry;
 
-  ProposalBatch(long sequence, List<PendingProposal> commands, long bytes) {
+  ProposalBatch(long sequence, List<PendingProposal> proposals, long bytes) {
     this.sequence = sequence;
-    this.commands = new ArrayList<>(commands);
+    this.proposals = new ArrayList<>(proposals);
     this.bytes = bytes;
-    this.waiting = commands.size();
+    this.waiters = proposals.size();
   }
 
   /** Fixes the content, and takes the commands' bytes out of them. */
   List<ByteString> seal() {
     sealed = true;
-    List<ByteString> encoded = new ArrayList<>(commands.size());
-    for (PendingProposal pending : commands) {
-      encoded.add(pending.encoded);
-      pending.encoded = ByteString.EMPTY;
+    List<ByteString> encoded = new ArrayList<>(proposals.size());
+    for (PendingProposal proposal : proposals) {
+      encoded.add(proposal.encoded);
+      proposal.encoded = ByteString.EMPTY;
     }
     return encoded;
   }
@@ -76,54 +76,55 @@ final class ProposalBatch {
    * again. The first command of an entry has the whole budget, so each round makes progress; and
    * each round halves the entries, so that few commands are evaluated in vain.
    *
-   * @param outcomes one for each command, or none if they are unknown
+   * @param results one for each command, or none if they are unknown
    * @return the commands, in order and with their bytes, that are no longer part of this batch
    */
-  List<PendingProposal> takeDisplaced(List<CommandResult> outcomes) {
-    ByteString whole = entry;
-    if (whole == null || !outcomes.contains(DISPLACED)) {
+  List<PendingProposal> takeOverBudget(List<CommandResult> results) {
+    ByteString encodedEntry = entry;
+    if (encodedEntry == null || !results.contains(OVER_BUDGET)) {
       return List.of();
     }
-    List<PendingProposal> displaced = new ArrayList<>();
+    List<PendingProposal> overBudget = new ArrayList<>();
     int offset = EntryCodec.overheadBytes();
-    for (int i = 0; i < commands.size(); i++) {
-      PendingProposal pending = commands.get(i);
-      if (!pending.settled && outcomes.get(i).equals(DISPLACED)) {
-        pending.encoded = whole.substring(offset, offset + pending.size);
-        pending.batch = null;
-        displaced.add(pending);
+    for (int i = 0; i < proposals.size(); i++) {
+      PendingProposal proposal = proposals.get(i);
+      if (!proposal.done && results.get(i).equals(OVER_BUDGET)) {
+        proposal.encoded = encodedEntry.substring(offset, offset + proposal.size);
+        proposal.batch = null;
+        overBudget.add(proposal);
       }
-      offset += pending.size;
+      offset += proposal.size;
     }
-    displaced.forEach(pending -> pending.batchCommandsMax = (displaced.size() + 1) / 2);
-    return displaced;
+    overBudget.forEach(proposal -> proposal.maxBatchCommands = (overBudget.size() + 1) / 2);
+    return overBudget;
   }
 
   /** The answer to an attempt; one to an earlier attempt means nothing any more. */
-  void answered(int toAttempt, SubmitResult result) {
-    if (state != State.SENDING || attempt != toAttempt) {
+  void onSubmitResult(int resultAttempt, SubmitResult result) {
+    if (state != State.SENDING || attempt != resultAttempt) {
       return;
     }
     switch (result) {
-      case DONE -> state = State.SENT;
-      case REFUSED -> state = State.PARKED;
-      case UNKNOWN -> doubt();
+      case APPLIED -> state = State.APPLIED_ON_LEADER;
+      case REJECTED -> state = State.WAITING_FOR_LEADER;
+      case UNKNOWN -> markMaybeAppended();
     }
   }
 
   /** The last attempt may have come to something or not; another one is needed. */
-  void doubt() {
-    doubtful = true;
-    state = State.PARKED;
+  void markMaybeAppended() {
+    maybeAppended = true;
+    state = State.WAITING_FOR_LEADER;
   }
 
   /** A caller waits no longer; returns how its command ended. */
-  ProposalResult giveUp(PendingProposal pending, EtcdError error) {
-    boolean surelyNowhere = !sealed || (state == State.PARKED && !doubtful && waiting == 1);
+  ProposalResult abandon(PendingProposal proposal, EtcdError error) {
+    boolean neverAppended =
+        !sealed || (state == State.WAITING_FOR_LEADER && !maybeAppended && waiters == 1);
     if (!sealed) {
-      commands.remove(pending); // never sent, and now it never will be
+      proposals.remove(proposal); // never sent, and now it never will be
     }
-    waiting--;
-    return surelyNowhere ? new ProposalResult.NotStarted(error) : new ProposalResult.Unknown(error);
+    waiters--;
+    return neverAppended ? new ProposalResult.NotStarted(error) : new ProposalResult.Unknown(error);
   }
 }

@@ -11,53 +11,54 @@ import java.util.concurrent.RejectedExecutionException;
 
 /** Completes the callers of entries that were applied, in apply order. Thread-safe. */
 final class ProposalCompleter {
-  private final Executor completions;
+  private final Executor completionExecutor;
   private final WriteMetrics metrics;
 
-  ProposalCompleter(Executor completions, WriteMetrics metrics) {
-    this.completions = completions;
+  ProposalCompleter(Executor completionExecutor, WriteMetrics metrics) {
+    this.completionExecutor = completionExecutor;
     this.metrics = metrics;
   }
 
   /**
    * Completes the callers of a batch that is over and was sealed, so that its commands are final.
    *
-   * @param outcomes one a command; without them, what became of the commands is unknown
+   * @param results one a command; without them, what became of the commands is unknown
    */
-  void settle(ProposalBatch batch, List<CommandResult> outcomes, ProposalTimestamps times) {
+  void complete(ProposalBatch batch, List<CommandResult> results, ProposalTimestamps timestamps) {
 
-    metrics.committed(times.applyNanos() - times.sentNanos());
-    Set<Executor> callers = new HashSet<>();
-    for (PendingProposal pending : batch.commands) {
-      if (callers.add(pending.caller)) {
-        Runnable telling = () -> tell(pending.caller, batch.commands, outcomes, times);
+    metrics.recordCommitted(timestamps.applyStartNanos() - timestamps.sentNanos());
+    Set<Executor> executors = new HashSet<>();
+    for (PendingProposal proposal : batch.proposals) {
+      if (executors.add(proposal.callbackExecutor)) {
+        Runnable task =
+            () -> completeOn(proposal.callbackExecutor, batch.proposals, results, timestamps);
         try {
-          pending.caller.execute(telling);
+          proposal.callbackExecutor.execute(task);
         } catch (RejectedExecutionException stopped) {
-          completions.execute(telling);
+          completionExecutor.execute(task);
         }
       }
     }
   }
 
   /** All callers of one thread in one go: their answers leave by one write to the network. */
-  private void tell(
-      Executor caller,
-      List<PendingProposal> commands,
-      List<CommandResult> outcomes,
-      ProposalTimestamps times) {
-    for (int i = 0; i < commands.size(); i++) {
-      PendingProposal pending = commands.get(i);
-      boolean known = outcomes.size() == commands.size();
+  private void completeOn(
+      Executor callbackExecutor,
+      List<PendingProposal> proposals,
+      List<CommandResult> results,
+      ProposalTimestamps timestamps) {
+    for (int i = 0; i < proposals.size(); i++) {
+      PendingProposal proposal = proposals.get(i);
+      boolean known = results.size() == proposals.size();
       // A displaced command was requeued, or had timed out before.
-      if (pending.caller.equals(caller)
-          && !(known && outcomes.get(i).equals(ProposalBatch.DISPLACED))) {
-        pending.future.complete(
+      if (proposal.callbackExecutor.equals(callbackExecutor)
+          && !(known && results.get(i).equals(ProposalBatch.OVER_BUDGET))) {
+        proposal.future.complete(
             known
-                ? new ProposalResult.Applied(outcomes.get(i), times)
+                ? new ProposalResult.Applied(results.get(i), timestamps)
                 : new ProposalResult.Unknown(EtcdError.TIMEOUT));
       }
     }
-    metrics.replied(System.nanoTime() - times.appliedNanos());
+    metrics.recordReplied(System.nanoTime() - timestamps.applyEndNanos());
   }
 }

@@ -14,23 +14,23 @@ import java.util.concurrent.Executor;
  */
 final class ProposalDeadlines {
   private final long timeoutNanos;
-  private final Deque<PendingProposal> waiting = new ArrayDeque<>();
+  private final Deque<PendingProposal> proposals = new ArrayDeque<>();
 
   ProposalDeadlines(Duration timeout) {
     this.timeoutNanos = timeout.toNanos();
   }
 
   /** When a command was taken in, on the clock of {@link System#nanoTime}. */
-  long begun(PendingProposal pending) {
-    return pending.deadlineNanos - timeoutNanos;
+  long startNanos(PendingProposal proposal) {
+    return proposal.deadlineNanos - timeoutNanos;
   }
 
   /** Takes a command in, whose time runs from now. */
-  PendingProposal begin(ByteString encoded, Executor caller) {
-    PendingProposal pending =
-        new PendingProposal(encoded, System.nanoTime() + timeoutNanos, caller);
-    waiting.add(pending);
-    return pending;
+  PendingProposal register(ByteString encoded, Executor callbackExecutor) {
+    PendingProposal proposal =
+        new PendingProposal(encoded, System.nanoTime() + timeoutNanos, callbackExecutor);
+    proposals.add(proposal);
+    return proposal;
   }
 
   /**
@@ -38,23 +38,23 @@ final class ProposalDeadlines {
    *
    * @param nowNanos on the clock of {@link System#nanoTime}
    */
-  List<PendingProposal> takeOverdue(long nowNanos) {
-    List<PendingProposal> overdue = new ArrayList<>();
-    for (PendingProposal head = waiting.peek();
-        head != null && (head.settled || head.deadlineNanos - nowNanos <= 0);
-        head = waiting.peek()) {
-      waiting.remove();
-      if (!head.settled) {
-        overdue.add(head);
+  List<PendingProposal> takeExpired(long nowNanos) {
+    List<PendingProposal> expired = new ArrayList<>();
+    for (PendingProposal head = proposals.peek();
+        head != null && (head.done || head.deadlineNanos - nowNanos <= 0);
+        head = proposals.peek()) {
+      proposals.remove();
+      if (!head.done) {
+        expired.add(head);
       }
     }
-    return overdue;
+    return expired;
   }
 
   /** Takes out all that have no answer, oldest first. */
   List<PendingProposal> takeAll() {
-    List<PendingProposal> all = waiting.stream().filter(pending -> !pending.settled).toList();
-    waiting.clear();
+    List<PendingProposal> all = proposals.stream().filter(proposal -> !proposal.done).toList();
+    proposals.clear();
     return all;
   }
 }

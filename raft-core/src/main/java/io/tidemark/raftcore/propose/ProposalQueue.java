@@ -11,9 +11,9 @@ final class ProposalQueue {
   private final Deque<PendingProposal> queue = new ArrayDeque<>();
   private long bytes;
 
-  void add(PendingProposal pending) {
-    queue.add(pending);
-    bytes += pending.size;
+  void add(PendingProposal proposal) {
+    queue.add(proposal);
+    bytes += proposal.size;
   }
 
   /** Puts commands back at the head, in the given order. They were admitted before. */
@@ -24,26 +24,26 @@ final class ProposalQueue {
     }
   }
 
-  @Nullable PendingProposal head() {
+  @Nullable PendingProposal peek() {
     return queue.peek();
   }
 
   /** Takes out a command that nobody waits for any more. */
-  void remove(PendingProposal pending) {
-    queue.remove(pending); // equal waits: it is at the head
-    bytes -= pending.size;
+  void remove(PendingProposal proposal) {
+    queue.remove(proposal); // equal waits: it is at the head
+    bytes -= proposal.size;
   }
 
   /** Takes out the oldest command, and those behind it as far as they fit. */
-  List<PendingProposal> take(long bytesMax) {
+  List<PendingProposal> take(long maxBytes) {
     List<PendingProposal> taken = new ArrayList<>();
     long takenBytes = 0;
-    int commandsMax = Integer.MAX_VALUE;
+    int maxCommands = Integer.MAX_VALUE;
     for (PendingProposal head = queue.peek();
-        head != null && (taken.isEmpty() || takenBytes + head.size <= bytesMax);
+        head != null && (taken.isEmpty() || takenBytes + head.size <= maxBytes);
         head = queue.peek()) {
-      commandsMax = Math.min(commandsMax, head.batchCommandsMax);
-      if (taken.size() >= commandsMax) {
+      maxCommands = Math.min(maxCommands, head.maxBatchCommands);
+      if (taken.size() >= maxCommands) {
         break;
       }
       queue.remove();

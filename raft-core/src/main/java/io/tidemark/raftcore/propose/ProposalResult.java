@@ -15,34 +15,35 @@ public sealed interface ProposalResult {
   }
 
   /** Calls the method for this kind. */
-  <R> R on(Visitor<R> cases);
+  <R> R accept(Visitor<R> visitor);
 
   /**
    * The command was applied on this member.
    *
-   * @param outcome possibly a rejection
-   * @param times when its entry got from stage to stage
+   * @param commandResult possibly a rejection
+   * @param timestamps when its entry got from stage to stage
    */
-  record Applied(CommandResult outcome, ProposalTimestamps times) implements ProposalResult {
+  record Applied(CommandResult commandResult, ProposalTimestamps timestamps)
+      implements ProposalResult {
     @Override
-    public <R> R on(Visitor<R> cases) {
-      return cases.applied(this);
+    public <R> R accept(Visitor<R> visitor) {
+      return visitor.applied(this);
     }
   }
 
   /** The command never reached a log and never will; it may be sent again freely. */
   record NotStarted(EtcdError error) implements ProposalResult {
     @Override
-    public <R> R on(Visitor<R> cases) {
-      return cases.notStarted(this);
+    public <R> R accept(Visitor<R> visitor) {
+      return visitor.notStarted(this);
     }
   }
 
   /** The command may or may not have been applied, or may be applied later. */
   record Unknown(EtcdError error) implements ProposalResult {
     @Override
-    public <R> R on(Visitor<R> cases) {
-      return cases.unknown(this);
+    public <R> R accept(Visitor<R> visitor) {
+      return visitor.unknown(this);
     }
   }
 }

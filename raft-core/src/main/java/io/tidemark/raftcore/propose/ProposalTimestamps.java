@@ -5,7 +5,7 @@ package io.tidemark.raftcore.propose;
  * clock of {@link System#nanoTime}.
  *
  * @param sentNanos when it was first handed to a leader: its commands waited until then
- * @param applyNanos when this member began to apply it: by then a majority had it on disk
- * @param appliedNanos when it could be read here
+ * @param applyStartNanos when this member began to apply it: by then a majority had it on disk
+ * @param applyEndNanos when it could be read here
  */
-public record ProposalTimestamps(long sentNanos, long applyNanos, long appliedNanos) {}
+public record ProposalTimestamps(long sentNanos, long applyStartNanos, long applyEndNanos) {}

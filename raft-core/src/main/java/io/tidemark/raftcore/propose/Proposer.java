@@ -48,18 +48,18 @@ public final class Proposer {
   private final long memberId;
   private final long incarnation;
   private final RaftLimits limits;
-  private final long entryBytes;
-  private final ProposalTransport route;
-  private final Executor completions;
+  private final long maxEntryBytes;
+  private final ProposalTransport transport;
+  private final Executor completionExecutor;
   private final WriteMetrics metrics;
-  private final ProposalCompleter settlement;
-  private final Consumer<Throwable> fault;
+  private final ProposalCompleter completer;
+  private final Consumer<Throwable> errorHandler;
   private final Thread thread;
   private final ReentrantLock lock = new ReentrantLock();
-  private final Condition work = lock.newCondition();
+  private final Condition workAvailable = lock.newCondition();
 
   @GuardedBy("lock")
-  private final ProposalQueue backlog = new ProposalQueue();
+  private final ProposalQueue queue = new ProposalQueue();
 
   @GuardedBy("lock")
   private final ProposalDeadlines deadlines;
@@ -71,11 +71,11 @@ public final class Proposer {
   private final InFlightBatches inFlight = new InFlightBatches();
 
   @GuardedBy("lock")
-  private final BatchingPolicy pipeline;
+  private final BatchingPolicy batchingPolicy;
 
   /** Whether the thread will look again by itself. */
   @GuardedBy("lock")
-  private boolean gathering;
+  private boolean lingering;
 
   @GuardedBy("lock")
   private long nextSequence = 1;
@@ -90,31 +90,31 @@ public final class Proposer {
    * A proposer that isn't started yet.
    *
    * @param name the member's name, for the thread
-   * @param run this run of the member: its id and incarnation; the sequence is ignored
-   * @param entryBytes the largest entry that a leader takes
-   * @param fault hears of what ended the thread; commands are taken, but never sent after it
+   * @param incarnationId this run of the member: its id and incarnation; the sequence is ignored
+   * @param maxEntryBytes the largest entry that a leader takes
+   * @param errorHandler hears of what ended the thread; commands are taken, but never sent after it
    */
   public Proposer(
       String name,
-      BatchId run,
+      BatchId incarnationId,
       RaftLimits limits,
-      long entryBytes,
+      long maxEntryBytes,
       Duration timeout,
-      ProposalTransport route,
-      Executor completions,
+      ProposalTransport transport,
+      Executor completionExecutor,
       WriteMetrics metrics,
-      Consumer<Throwable> fault) {
-    this.memberId = run.memberId();
-    this.incarnation = run.incarnation();
+      Consumer<Throwable> errorHandler) {
+    this.memberId = incarnationId.memberId();
+    this.incarnation = incarnationId.incarnation();
     this.limits = limits;
-    this.entryBytes = entryBytes;
+    this.maxEntryBytes = maxEntryBytes;
     this.deadlines = new ProposalDeadlines(timeout);
-    this.pipeline = new BatchingPolicy(limits, backlog, inFlight);
-    this.route = route;
-    this.completions = completions;
+    this.batchingPolicy = new BatchingPolicy(limits, queue, inFlight);
+    this.transport = transport;
+    this.completionExecutor = completionExecutor;
     this.metrics = metrics;
-    this.settlement = new ProposalCompleter(completions, metrics);
-    this.fault = fault;
+    this.completer = new ProposalCompleter(completionExecutor, metrics);
+    this.errorHandler = errorHandler;
     this.thread = new Thread(this::run, "tidemark-" + name + "-propose");
     this.thread.setDaemon(true);
   }
@@ -126,36 +126,39 @@ public final class Proposer {
 
   /** Takes a command. The future never completes exceptionally. */
   public CompletableFuture<ProposalResult> propose(ByteString encoded) {
-    return propose(encoded, completions);
+    return propose(encoded, completionExecutor);
   }
 
-  /** As above; if the command is applied, the future completes on the thread of {@code caller}. */
-  public CompletableFuture<ProposalResult> propose(ByteString encoded, Executor caller) {
+  /**
+   * As above; if the command is applied, the future completes on the thread of {@code
+   * callbackExecutor}.
+   */
+  public CompletableFuture<ProposalResult> propose(ByteString encoded, Executor callbackExecutor) {
     lock.lock();
     try {
       if (closed) {
-        return refused(EtcdError.STOPPED);
+        return reject(EtcdError.STOPPED);
       }
-      if (EntryCodec.overheadBytes() + encoded.size() > entryBytes) {
-        return refused(EtcdError.REQUEST_TOO_LARGE);
+      if (EntryCodec.overheadBytes() + encoded.size() > maxEntryBytes) {
+        return reject(EtcdError.REQUEST_TOO_LARGE);
       }
-      if (backlog.bytes() + encoded.size() > limits.queueBytes()) {
-        return refused(EtcdError.TOO_MANY_REQUESTS);
+      if (queue.bytes() + encoded.size() > limits.queueBytes()) {
+        return reject(EtcdError.TOO_MANY_REQUESTS);
       }
-      PendingProposal pending = deadlines.begin(encoded, caller);
-      backlog.add(pending);
-      wake();
-      return pending.future;
+      PendingProposal proposal = deadlines.register(encoded, callbackExecutor);
+      queue.add(proposal);
+      signalIfReady();
+      return proposal.future;
     } finally {
       lock.unlock();
     }
   }
 
   /** What it has now. */
-  public ProposerStats waiting() {
+  public ProposerStats stats() {
     lock.lock();
     try {
-      return new ProposerStats(backlog.size() + inFlight.commands(), backlog.bytes());
+      return new ProposerStats(queue.size() + inFlight.commandCount(), queue.bytes());
     } finally {
       lock.unlock();
     }
@@ -164,10 +167,10 @@ public final class Proposer {
   /**
    * An entry was applied here. Thread: apply.
    *
-   * @param beganNanos when applying it began, on the clock of {@link System#nanoTime}
-   * @param endedNanos when it was over
+   * @param startNanos when applying it began, on the clock of {@link System#nanoTime}
+   * @param endNanos when it was over
    */
-  public void onApplied(AppliedEntry entry, long beganNanos, long endedNanos) {
+  public void onApplied(AppliedEntry entry, long startNanos, long endNanos) {
     BatchId id = entry.id();
     if (id.memberId() != memberId || id.incarnation() != incarnation) {
       return;
@@ -179,23 +182,23 @@ public final class Proposer {
       if (batch == null) {
         return;
       }
-      pipeline.applied(batch, endedNanos);
-      backlog.requeue(batch.takeDisplaced(entry.results()));
-      end(batch);
+      batchingPolicy.onApplied(batch, endNanos);
+      queue.requeue(batch.takeOverBudget(entry.results()));
+      finishBatch(batch);
     } finally {
       lock.unlock();
     }
-    settlement.settle(
-        batch, entry.results(), new ProposalTimestamps(batch.sentNanos, beganNanos, endedNanos));
+    completer.complete(
+        batch, entry.results(), new ProposalTimestamps(batch.sentNanos, startNanos, endNanos));
   }
 
   /**
    * The store was replaced by a snapshot: what is inside, nobody will see applied. The rest is
    * still on its way. Thread: apply.
    *
-   * @param remembered what the restored store knows of a batch
+   * @param storedResults what the restored store knows of a batch
    */
-  public void onRestored(Function<BatchId, Optional<List<CommandResult>>> remembered) {
+  public void onRestored(Function<BatchId, Optional<List<CommandResult>>> storedResults) {
     List<ProposalBatch> all;
     lock.lock();
     try {
@@ -204,31 +207,31 @@ public final class Proposer {
       lock.unlock();
     }
     for (ProposalBatch batch : all) {
-      remembered
+      storedResults
           .apply(new BatchId(memberId, incarnation, batch.sequence))
           .ifPresent(
-              outcomes -> {
+              results -> {
                 lock.lock();
                 try {
-                  backlog.requeue(batch.takeDisplaced(outcomes));
-                  end(batch);
+                  queue.requeue(batch.takeOverBudget(results));
+                  finishBatch(batch);
                 } finally {
                   lock.unlock();
                 }
                 long now = System.nanoTime();
-                settlement.settle(
-                    batch, outcomes, new ProposalTimestamps(batch.sentNanos, now, now));
+                completer.complete(
+                    batch, results, new ProposalTimestamps(batch.sentNanos, now, now));
               });
     }
   }
 
   /** A leader came, went or became ready: what is parked may have a way now. */
   public void onLeaderEvent() {
-    String leader = route.leader();
+    String leader = transport.leader();
     lock.lock();
     try {
       for (ProposalBatch batch : inFlight.all()) {
-        if (batch.state == ProposalBatch.State.PARKED) {
+        if (batch.state == ProposalBatch.State.WAITING_FOR_LEADER) {
           if (leader != null && !sendable.contains(batch)) {
             sendable.add(batch);
           }
@@ -236,11 +239,11 @@ public final class Proposer {
             && leader != null
             && !leader.equals(batch.target)) {
           // The old leader may never answer.
-          batch.doubt();
+          batch.markMaybeAppended();
           sendable.add(batch);
         }
       }
-      work.signal();
+      workAvailable.signal();
     } finally {
       lock.unlock();
     }
@@ -248,17 +251,17 @@ public final class Proposer {
 
   /** Called several times a second: ends what is overdue and tries again what was refused. */
   public void tick() {
-    DeferredCompletions ended = new DeferredCompletions();
+    DeferredCompletions completions = new DeferredCompletions();
     long now = System.nanoTime();
     lock.lock();
     try {
-      for (PendingProposal overdue : deadlines.takeOverdue(now)) {
-        expire(overdue, ended, EtcdError.TIMEOUT);
+      for (PendingProposal expired : deadlines.takeExpired(now)) {
+        expire(expired, completions, EtcdError.TIMEOUT);
       }
     } finally {
       lock.unlock();
     }
-    ended.run(completions);
+    completions.run(completionExecutor);
     onLeaderEvent();
   }
 
@@ -274,19 +277,19 @@ public final class Proposer {
 
   /** Ends everything that still waits, and the thread. */
   public void stop() {
-    DeferredCompletions ended = new DeferredCompletions();
+    DeferredCompletions completions = new DeferredCompletions();
     lock.lock();
     try {
       closed = true;
       stopped = true;
-      for (PendingProposal pending : deadlines.takeAll()) {
-        expire(pending, ended, EtcdError.STOPPED);
+      for (PendingProposal proposal : deadlines.takeAll()) {
+        expire(proposal, completions, EtcdError.STOPPED);
       }
-      work.signalAll();
+      workAvailable.signalAll();
     } finally {
       lock.unlock();
     }
-    ended.run(completions);
+    completions.run(completionExecutor);
   }
 
   private void run() {
@@ -295,11 +298,11 @@ public final class Proposer {
         ProposalBatch batch;
         lock.lock();
         try {
-          for (batch = next(); batch == null; batch = next()) {
+          for (batch = nextBatch(); batch == null; batch = nextBatch()) {
             if (stopped) {
               return;
             }
-            rest();
+            awaitWork();
           }
         } finally {
           lock.unlock();
@@ -309,58 +312,58 @@ public final class Proposer {
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     } catch (RuntimeException | Error e) {
-      fault.accept(e);
+      errorHandler.accept(e);
     }
   }
 
   @GuardedBy("lock")
-  private @Nullable ProposalBatch next() {
+  private @Nullable ProposalBatch nextBatch() {
     for (ProposalBatch batch = sendable.poll(); batch != null; batch = sendable.poll()) {
-      if (batch.state == ProposalBatch.State.PARKED) {
+      if (batch.state == ProposalBatch.State.WAITING_FOR_LEADER) {
         return batch;
       }
     }
-    return pipeline.untilNext(nextSequence) == 0 ? form() : null;
+    return batchingPolicy.nanosUntilNextBatch(nextSequence) == 0 ? formBatch() : null;
   }
 
   /** Blocks until there may be something to send. */
   @GuardedBy("lock")
-  private void rest() throws InterruptedException {
-    long nanos = pipeline.untilNext(nextSequence);
-    if (nanos == BatchingPolicy.LATER) {
-      work.await();
+  private void awaitWork() throws InterruptedException {
+    long nanos = batchingPolicy.nanosUntilNextBatch(nextSequence);
+    if (nanos == BatchingPolicy.BLOCKED) {
+      workAvailable.await();
       return;
     }
-    gathering = true;
+    lingering = true;
     try {
-      long unused = work.awaitNanos(nanos);
+      long unused = workAvailable.awaitNanos(nanos);
     } finally {
-      gathering = false;
+      lingering = false;
     }
   }
 
   /** Has the thread look for the next entry, if there will be one and it doesn't do so anyway. */
   @GuardedBy("lock")
-  private void wake() {
-    long nanos = pipeline.untilNext(nextSequence);
-    if (nanos == 0 || (nanos != BatchingPolicy.LATER && !gathering)) {
-      work.signal();
+  private void signalIfReady() {
+    long nanos = batchingPolicy.nanosUntilNextBatch(nextSequence);
+    if (nanos == 0 || (nanos != BatchingPolicy.BLOCKED && !lingering)) {
+      workAvailable.signal();
     }
   }
 
   @GuardedBy("lock")
-  private ProposalBatch form() {
+  private ProposalBatch formBatch() {
     long overhead = EntryCodec.overheadBytes();
-    List<PendingProposal> commands = backlog.take(limits.batchBytes() - overhead);
-    long bytes = overhead + commands.stream().mapToLong(c -> c.size).sum();
-    ProposalBatch batch = new ProposalBatch(nextSequence++, commands, bytes);
-    commands.forEach(c -> c.batch = batch);
+    List<PendingProposal> proposals = queue.take(limits.batchBytes() - overhead);
+    long bytes = overhead + proposals.stream().mapToLong(c -> c.size).sum();
+    ProposalBatch batch = new ProposalBatch(nextSequence++, proposals, bytes);
+    proposals.forEach(c -> c.batch = batch);
     inFlight.add(batch);
     return batch;
   }
 
   private void send(ProposalBatch batch) {
-    String leader = route.leader();
+    String leader = transport.leader();
     if (leader == null) {
       return; // parked until a leader event
     }
@@ -369,12 +372,13 @@ public final class Proposer {
     int attempt;
     lock.lock();
     try {
-      if (batch.state != ProposalBatch.State.PARKED) {
+      if (batch.state != ProposalBatch.State.WAITING_FOR_LEADER) {
         return;
       }
       if (batch.sentNanos == 0) {
         batch.sentNanos = now;
-        metrics.sent(batch.commands.size(), now - deadlines.begun(batch.commands.get(0)));
+        metrics.recordSent(
+            batch.proposals.size(), now - deadlines.startNanos(batch.proposals.get(0)));
       }
       batch.state = ProposalBatch.State.SENDING;
       batch.target = leader;
@@ -383,15 +387,16 @@ public final class Proposer {
     } finally {
       lock.unlock();
     }
-    long left = batch.commands.get(batch.commands.size() - 1).deadlineNanos - now;
+    long timeoutNanos = batch.proposals.get(batch.proposals.size() - 1).deadlineNanos - now;
     Futures.logFailure(
-        send(leader, entry, left).thenAccept(result -> onAnswer(batch, attempt, result)));
+        send(leader, entry, timeoutNanos)
+            .thenAccept(result -> onSubmitResult(batch, attempt, result)));
   }
 
   /** What is thrown on the way, for want of memory say, may come before or after the sending. */
   private CompletableFuture<SubmitResult> send(String leader, ByteString entry, long timeoutNanos) {
     try {
-      return route.send(leader, entry, timeoutNanos);
+      return transport.send(leader, entry, timeoutNanos);
     } catch (RuntimeException | Error e) {
       LOG.atWarn()
           .addKeyValue("leader-member-id", leader)
@@ -416,44 +421,44 @@ public final class Proposer {
     return EntryCodec.encode(new BatchId(memberId, incarnation, batch.sequence), encoded);
   }
 
-  private void onAnswer(ProposalBatch batch, int attempt, SubmitResult result) {
+  private void onSubmitResult(ProposalBatch batch, int attempt, SubmitResult result) {
     lock.lock();
     try {
-      batch.answered(attempt, result);
+      batch.onSubmitResult(attempt, result);
     } finally {
       lock.unlock();
     }
   }
 
   @GuardedBy("lock")
-  private void end(ProposalBatch batch) {
+  private void finishBatch(ProposalBatch batch) {
     inFlight.remove(batch);
-    batch.state = ProposalBatch.State.OVER;
+    batch.state = ProposalBatch.State.FINISHED;
     batch.entry = null;
-    for (PendingProposal pending : batch.commands) {
-      pending.settled |= pending.batch == batch; // unless it was requeued
+    for (PendingProposal proposal : batch.proposals) {
+      proposal.done |= proposal.batch == batch; // unless it was requeued
     }
-    wake();
+    signalIfReady();
   }
 
   @GuardedBy("lock")
-  private void expire(PendingProposal pending, DeferredCompletions ended, EtcdError error) {
-    metrics.commandFailed();
-    pending.settled = true;
-    ProposalBatch batch = pending.batch;
+  private void expire(PendingProposal proposal, DeferredCompletions completions, EtcdError error) {
+    metrics.recordFailedProposal();
+    proposal.done = true;
+    ProposalBatch batch = proposal.batch;
     if (batch == null) {
-      backlog.remove(pending);
-      ended.add(pending, new ProposalResult.NotStarted(error));
+      queue.remove(proposal);
+      completions.add(proposal, new ProposalResult.NotStarted(error));
       return;
     }
-    ended.add(pending, batch.giveUp(pending, error));
-    if (batch.waiting == 0) {
-      end(batch);
+    completions.add(proposal, batch.abandon(proposal, error));
+    if (batch.waiters == 0) {
+      finishBatch(batch);
     }
   }
 
-  private CompletableFuture<ProposalResult> refused(EtcdError error) {
-    metrics.commandFailed();
+  private CompletableFuture<ProposalResult> reject(EtcdError error) {
+    metrics.recordFailedProposal();
     return CompletableFuture.completedFuture(new ProposalResult.NotStarted(error));
   }
 }

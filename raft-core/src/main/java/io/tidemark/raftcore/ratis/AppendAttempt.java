@@ -12,7 +12,7 @@ final class AppendAttempt {
     appended = true;
   }
 
-  boolean appended() {
+  boolean isAppended() {
     return appended;
   }
 }

@@ -19,26 +19,25 @@ final class InitialRaftGroup {
    * Founders begin together; whoever joins begins with nobody, and doesn't campaign. Ratis keeps
    * the first address that it hears of a peer, so these lead to this member's own book.
    */
-  static List<RaftPeer> peers(RaftMemberConfig settings, PeerAddressBook addresses) {
-    if (!settings.founds()) {
+  static List<RaftPeer> peers(RaftMemberConfig config, PeerAddressBook addresses) {
+    if (!config.isInitialMember()) {
       return List.of();
     }
     List<RaftPeer> peers = new ArrayList<>();
-    for (PeerInfo founder : settings.founders()) {
-      String founderId = RatisNode.peerId(founder.id());
-      peers.add(
-          RaftPeer.newBuilder().setId(founderId).setAddress(addresses.target(founderId)).build());
+    for (PeerInfo initialMember : config.initialMembers()) {
+      String peerId = RatisNode.peerId(initialMember.id());
+      peers.add(RaftPeer.newBuilder().setId(peerId).setAddress(addresses.target(peerId)).build());
     }
     return peers;
   }
 
   /** Whether there is no other voter to wait for at the start. */
-  static boolean alone(RaftMemberConfig settings, LocalReplica replica) {
+  static boolean isSoleVoter(RaftMemberConfig config, LocalReplica replica) {
     try (ReadView view = replica.view()) {
       List<Member> members = MemberTable.members(view);
       return members.isEmpty()
-          ? settings.founds() && settings.founders().size() == 1
-          : members.stream().allMatch(m -> m.getIsLearner() || m.getID() == settings.memberId());
+          ? config.isInitialMember() && config.initialMembers().size() == 1
+          : members.stream().allMatch(m -> m.getIsLearner() || m.getID() == config.memberId());
     }
   }
 }

@@ -35,10 +35,10 @@ public final class OfflineLog implements AutoCloseable {
   /** What is told of each entry. */
   public interface EntryVisitor {
     /** An entry with commands, as it was submitted. */
-    void commands(long term, long index, ByteString entry);
+    void onCommandEntry(long term, long index, ByteString entry);
 
     /** An entry of Ratis's own. */
-    void other(long term, long index);
+    void onRatisEntry(long term, long index);
   }
 
   private OfflineLog(RaftStorageImpl storage) {
@@ -48,21 +48,21 @@ public final class OfflineLog implements AutoCloseable {
   /**
    * Opens a log; an empty one if the directory is new.
    *
-   * @param raft Ratis's directory
+   * @param raftDir Ratis's directory
    * @throws IOException if the member runs, or the directory can't be used
    */
-  public static OfflineLog open(Path raft, long clusterId) throws IOException {
-    Path group = raft.resolve(RatisNode.group(clusterId).toString());
-    Path current = group.resolve(RaftStorageDirectory.CURRENT_DIR_NAME);
+  public static OfflineLog open(Path raftDir, long clusterId) throws IOException {
+    Path groupDir = raftDir.resolve(RatisNode.group(clusterId).toString());
+    Path current = groupDir.resolve(RaftStorageDirectory.CURRENT_DIR_NAME);
     if (Files.isSymbolicLink(current) && !Files.exists(current.resolve("raft-meta"))) {
       // Ratis would format the storage.
       throw new IOException(
           "the Raft log is missing from its --wal-dir: " + Files.readSymbolicLink(current));
     }
-    Files.createDirectories(group);
+    Files.createDirectories(groupDir);
     RaftStorageImpl storage =
         StorageImplUtils.newRaftStorage(
-            group.toFile(),
+            groupDir.toFile(),
             SizeInBytes.valueOf(0),
             RaftStorage.StartupOption.RECOVER,
             CorruptionPolicy.EXCEPTION);
@@ -74,31 +74,31 @@ public final class OfflineLog implements AutoCloseable {
    * Cuts off a last record that was never written whole, as the start of a member does; {@link
    * #read} would refuse it.
    *
-   * @param applied the store's position
+   * @param appliedIndex the store's position
    */
-  public void cutIncomplete(long applied) throws IOException {
-    TornWriteRepair.cutIncomplete(storage, applied);
+  public void repairTornWrite(long appliedIndex) throws IOException {
+    TornWriteRepair.repair(storage, appliedIndex);
   }
 
   /** Reads all entries, in their order. */
-  public void read(EntryVisitor reader) throws IOException {
+  public void read(EntryVisitor visitor) throws IOException {
     for (LogSegmentPath segment : LogSegmentPath.getLogSegmentPaths(storage)) {
       LogSegment.readSegmentFile(
           segment.getPath().toFile(),
           segment.getStartEnd(),
-          SizeInBytes.valueOf(RatisProperties.RECORD_BYTES_MAX),
+          SizeInBytes.valueOf(RatisProperties.MAX_RECORD_BYTES),
           CorruptionPolicy.EXCEPTION,
           null,
-          entry -> tell(entry, reader));
+          entry -> visit(entry, visitor));
     }
   }
 
-  private static void tell(LogEntryProto entry, EntryVisitor reader) {
+  private static void visit(LogEntryProto entry, EntryVisitor visitor) {
     if (entry.hasStateMachineLogEntry()) {
       ByteString bytes = ShadedByteStrings.fromRatis(entry.getStateMachineLogEntry().getLogData());
-      reader.commands(entry.getTerm(), entry.getIndex(), bytes);
+      visitor.onCommandEntry(entry.getTerm(), entry.getIndex(), bytes);
     } else {
-      reader.other(entry.getTerm(), entry.getIndex());
+      visitor.onRatisEntry(entry.getTerm(), entry.getIndex());
     }
   }
 
@@ -107,16 +107,16 @@ public final class OfflineLog implements AutoCloseable {
    * stay. Durable when this returns; after a failure on the way the log is as it was, or empty with
    * the configuration that it had.
    */
-  public void replace(AppliedPosition position, long member) throws IOException {
+  public void resetToSingleMember(AppliedPosition position, long memberId) throws IOException {
     List<LogSegmentPath> segments = LogSegmentPath.getLogSegmentPaths(storage);
     for (LogSegmentPath segment : segments) {
       Files.delete(segment.getPath());
     }
-    String peerId = RatisNode.peerId(member);
+    String peerId = RatisNode.peerId(memberId);
     RaftPeer peer =
         RaftPeer.newBuilder()
             .setId(peerId)
-            .setAddress(PeerNameResolverProvider.anyones(peerId))
+            .setAddress(PeerNameResolverProvider.sharedTarget(peerId))
             .build();
     storage.writeRaftConfiguration( // which only logs a failure
         LogEntryProto.newBuilder()
@@ -131,8 +131,8 @@ public final class OfflineLog implements AutoCloseable {
         || written.getPeer(RaftPeerId.valueOf(peerId)) == null) {
       throw new IOException("the configuration in " + storage + " can't be written");
     }
-    RaftStorage shown = storage; // the class of its directory is not public
-    DurableFiles.syncEntries(shown.getStorageDir().getCurrentDir().toPath());
+    RaftStorage publicStorage = storage; // the class of its directory is not public
+    DurableFiles.fsyncDirectory(publicStorage.getStorageDir().getCurrentDir().toPath());
   }
 
   @Override

@@ -56,45 +56,46 @@ final class PeerServer implements GrpcServices.Customizer, AutoCloseable {
   private final List<URI> urls;
   private final boolean unix;
   private final PeerTransport transport;
-  private final PeerMetrics traffic;
-  private final RemovedMemberInterceptor removed;
+  private final PeerMetrics peerMetrics;
+  private final RemovedMemberInterceptor removedMembers;
   private final RecipientInterceptor recipient;
-  private final PreVoteThrottle vain;
-  private final SnapshotReceiver arriving;
-  private final VoteFsyncInterceptor votes;
-  private final CommitNotificationInterceptor notices = new CommitNotificationInterceptor();
-  private final DurableMatchIndexInterceptor confirmations = new DurableMatchIndexInterceptor();
-  private final TermFenceInterceptor terms = new TermFenceInterceptor();
-  private final EventLoopGroup bosses;
-  private final EventLoopGroup workers;
-  private final ExecutorService pool;
+  private final PreVoteThrottle preVoteThrottle;
+  private final SnapshotReceiver snapshotReceiver;
+  private final VoteFsyncInterceptor voteFsync;
+  private final CommitNotificationInterceptor commitNotifications =
+      new CommitNotificationInterceptor();
+  private final DurableMatchIndexInterceptor durableMatchIndex = new DurableMatchIndexInterceptor();
+  private final TermFenceInterceptor termFence = new TermFenceInterceptor();
+  private final EventLoopGroup bossGroup;
+  private final EventLoopGroup workerGroup;
+  private final ExecutorService blockingExecutor;
   private volatile List<ServerServiceDefinition> services = List.of();
-  private volatile LongPredicate follows = term -> false;
+  private volatile LongPredicate isFollowerInTerm = term -> false;
 
   PeerServer(
       String id,
-      RaftMemberConfig settings,
-      SnapshotReceiver arriving,
-      VoteFsyncInterceptor votes,
+      RaftMemberConfig config,
+      SnapshotReceiver snapshotReceiver,
+      VoteFsyncInterceptor voteFsync,
       PeerTransport transport,
-      PeerMetrics traffic,
-      LongPredicate removed) {
-    this.urls = settings.listenPeerUrls();
-    this.unix = settings.listensOnUnixSockets();
+      PeerMetrics peerMetrics,
+      LongPredicate removedMembers) {
+    this.urls = config.listenPeerUrls();
+    this.unix = config.listensOnUnixSockets();
     this.transport = transport;
-    this.traffic = traffic;
-    this.removed = new RemovedMemberInterceptor(id, removed);
+    this.peerMetrics = peerMetrics;
+    this.removedMembers = new RemovedMemberInterceptor(id, removedMembers);
     this.recipient = new RecipientInterceptor(id);
-    this.vain = new PreVoteThrottle(settings.electionTimeout());
-    this.arriving = arriving;
-    this.votes = votes;
-    this.bosses = NettyUtils.newEventLoopGroup("tidemark-" + id + "-peer-accept", 1, true);
-    this.workers = NettyUtils.newEventLoopGroup("tidemark-" + id + "-peer-io", 1, true);
-    this.pool = InlineCallExecutorSupplier.pool("tidemark-" + id + "-peer");
+    this.preVoteThrottle = new PreVoteThrottle(config.electionTimeout());
+    this.snapshotReceiver = snapshotReceiver;
+    this.voteFsync = voteFsync;
+    this.bossGroup = NettyUtils.newEventLoopGroup("tidemark-" + id + "-peer-accept", 1, true);
+    this.workerGroup = NettyUtils.newEventLoopGroup("tidemark-" + id + "-peer-io", 1, true);
+    this.blockingExecutor = InlineCallExecutorSupplier.newCachedPool("tidemark-" + id + "-peer");
   }
 
   /** Adds our calls; set before the server is built. */
-  void serve(ServerServiceDefinition... definitions) {
+  void setServices(ServerServiceDefinition... definitions) {
     this.services = List.of(definitions);
   }
 
@@ -104,78 +105,79 @@ final class PeerServer implements GrpcServices.Customizer, AutoCloseable {
   }
 
   /** The one thread that reads and writes all calls that come. */
-  Executor loop() {
-    return workers;
+  Executor eventLoop() {
+    return workerGroup;
   }
 
   /** The division whose calls these are has started. */
-  void started(RaftServer.Division division) {
-    confirmations.attach(division.getRaftLog());
-    notices.attach(division);
-    terms.attach(division.getInfo()::getCurrentTerm);
+  void onDivisionStarted(RaftServer.Division division) {
+    durableMatchIndex.attach(division.getRaftLog());
+    commitNotifications.attach(division);
+    termFence.attach(division.getInfo()::getCurrentTerm);
   }
 
   /** Tells from now on whether this member follows the leader of a term. */
-  void following(LongPredicate leader) {
-    this.follows = leader;
+  void setFollowerCheck(LongPredicate followerCheck) {
+    this.isFollowerInTerm = followerCheck;
   }
 
   @Override
-  public NettyServerBuilder customize(NettyServerBuilder ratis, EnumSet<GrpcServices.Type> types) {
+  public NettyServerBuilder customize(
+      NettyServerBuilder ratisBuilder, EnumSet<GrpcServices.Type> types) {
     if (!types.contains(GrpcServices.Type.SERVER)) {
-      return looped(
+      return withEventLoops(
           NettyServerBuilder.forAddress(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0)),
           false);
     }
     if (types.size() > 1) {
       throw new IllegalStateException("client or admin services on the peer port: " + types);
     }
-    NettyServerBuilder builder = unix ? onUnixSocket(ratis) : ratis;
+    NettyServerBuilder builder = unix ? rebuildOnUnixSocket(ratisBuilder) : ratisBuilder;
     for (URI url : urls.subList(1, urls.size())) { // the builder has the first one
       builder.addListenAddress(address(url));
     }
     services.forEach(builder::addService);
-    InlineCallExecutorSupplier prompt =
-        new InlineCallExecutorSupplier(term -> follows.test(term), pool);
-    builder.executor(pool).callExecutor(prompt);
+    InlineCallExecutorSupplier inlineCalls =
+        new InlineCallExecutorSupplier(term -> isFollowerInTerm.test(term), blockingExecutor);
+    builder.executor(blockingExecutor).callExecutor(inlineCalls);
     // The last one comes first: what is refused was received all the same.
-    return looped(
+    return withEventLoops(
         transport
-            .secure(builder)
-            .intercept(confirmations)
-            .intercept(notices)
-            .intercept(prompt)
-            .intercept(terms)
-            .intercept(arriving)
-            .intercept(vain)
-            .intercept(votes)
+            .configureTls(builder)
+            .intercept(durableMatchIndex)
+            .intercept(commitNotifications)
+            .intercept(inlineCalls)
+            .intercept(termFence)
+            .intercept(snapshotReceiver)
+            .intercept(preVoteThrottle)
+            .intercept(voteFsync)
             .intercept(new VoteLogInterceptor())
-            .intercept(new SnapshotMetricsInterceptor(traffic))
-            .intercept(removed)
+            .intercept(new SnapshotMetricsInterceptor(peerMetrics))
+            .intercept(removedMembers)
             .intercept(recipient)
-            .intercept(new PeerTrafficInterceptor(traffic)),
+            .intercept(new PeerTrafficInterceptor(peerMetrics)),
         unix);
   }
 
   /** Ends the threads soon: Ratis has closed its servers, but late calls may still finish. */
   @Override
   public void close() {
-    var unused = bosses.shutdownGracefully(200, 2000, TimeUnit.MILLISECONDS);
-    var unused2 = workers.shutdownGracefully(200, 2000, TimeUnit.MILLISECONDS);
-    pool.shutdown();
+    var unused = bossGroup.shutdownGracefully(200, 2000, TimeUnit.MILLISECONDS);
+    var unused2 = workerGroup.shutdownGracefully(200, 2000, TimeUnit.MILLISECONDS);
+    blockingExecutor.shutdown();
   }
 
   /**
    * A builder can't drop an address, and Ratis's has a TCP one. So its services move to a new
    * builder, by way of a server that is never started.
    */
-  private NettyServerBuilder onUnixSocket(NettyServerBuilder ratis) {
-    Server unstarted = looped(ratis, false).build();
+  private NettyServerBuilder rebuildOnUnixSocket(NettyServerBuilder ratisBuilder) {
+    Server unstarted = withEventLoops(ratisBuilder, false).build();
     NettyServerBuilder builder =
         NettyServerBuilder.forAddress(address(urls.get(0)))
             .addServices(unstarted.getServices())
             .withChildOption(ChannelOption.SO_KEEPALIVE, null) // Netty would warn of a TCP option
-            .maxInboundMessageSize(RatisProperties.MESSAGE_BYTES_MAX)
+            .maxInboundMessageSize(RatisProperties.MAX_MESSAGE_BYTES)
             .flowControlWindow(RatisProperties.FLOW_CONTROL_WINDOW_BYTES);
     unstarted.shutdown();
     return builder;
@@ -189,22 +191,22 @@ final class PeerServer implements GrpcServices.Customizer, AutoCloseable {
     return new InetSocketAddress(address.host(), address.port());
   }
 
-  private ServerChannel tcpListener() {
-    return bosses instanceof EpollEventLoopGroup
+  private ServerChannel newTcpListener() {
+    return bossGroup instanceof EpollEventLoopGroup
         ? new EpollServerSocketChannel()
         : new NioServerSocketChannel();
   }
 
-  private ServerChannel listener(boolean unixSocket) {
-    ServerChannel listener = unixSocket ? new EpollServerDomainSocketChannel() : tcpListener();
-    listener.pipeline().addFirst(new PeerConnectionLimiter(traffic.connections()));
+  private ServerChannel newListener(boolean unixSocket) {
+    ServerChannel listener = unixSocket ? new EpollServerDomainSocketChannel() : newTcpListener();
+    listener.pipeline().addFirst(new PeerConnectionLimiter(peerMetrics.connectionQuota()));
     return listener;
   }
 
-  private NettyServerBuilder looped(NettyServerBuilder builder, boolean unixSocket) {
+  private NettyServerBuilder withEventLoops(NettyServerBuilder builder, boolean unixSocket) {
     return builder
-        .channelFactory(() -> listener(unixSocket))
-        .bossEventLoopGroup(bosses)
-        .workerEventLoopGroup(workers);
+        .channelFactory(() -> newListener(unixSocket))
+        .bossEventLoopGroup(bossGroup)
+        .workerEventLoopGroup(workerGroup);
   }
 }

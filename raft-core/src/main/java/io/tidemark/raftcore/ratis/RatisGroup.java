@@ -30,42 +30,42 @@ final class RatisGroup implements ReplicationGroup {
   private static final Logger LOG = LoggerFactory.getLogger(RatisGroup.class);
 
   /** Longer than any staging: Ratis gives up by itself when a new peer makes no progress. */
-  private static final long CHANGE_SECONDS = 300;
+  private static final long CONF_CHANGE_TIMEOUT_SECONDS = 300;
 
-  private static final Duration HAND_OVER = Duration.ofSeconds(3);
-  private static final double READY_SHARE = 0.9; // etcd's
+  private static final Duration TRANSFER_TIMEOUT = Duration.ofSeconds(3);
+  private static final double LEARNER_READY_RATIO = 0.9; // etcd's
 
   private final RatisNode node;
   private final RaftServer.Division division;
   private final LogAppenderRegistry appenders;
-  private final Duration election;
+  private final Duration electionTimeout;
 
   RatisGroup(
       RatisNode node,
       RaftServer.Division division,
       LogAppenderRegistry appenders,
-      Duration election) {
+      Duration electionTimeout) {
     this.node = node;
     this.division = division;
     this.appenders = appenders;
-    this.election = election;
+    this.electionTimeout = electionTimeout;
   }
 
   @Override
-  public boolean leads() {
-    return node.leadingTerm() >= 0;
+  public boolean isLeaderReady() {
+    return node.readyLeaderTerm() >= 0;
   }
 
   @Override
-  public ConfState composition() {
-    RaftConfiguration now = division.getRaftConf();
+  public ConfState confState() {
+    RaftConfiguration configuration = division.getRaftConf();
     return new ConfState(
-        ids(now.getCurrentPeers(RaftPeerRole.FOLLOWER).stream()),
-        ids(now.getCurrentPeers(RaftPeerRole.LISTENER).stream()),
+        ids(configuration.getCurrentPeers(RaftPeerRole.FOLLOWER).stream()),
+        ids(configuration.getCurrentPeers(RaftPeerRole.LISTENER).stream()),
         ids(
             Stream.concat(
-                now.getPreviousPeers(RaftPeerRole.FOLLOWER).stream(),
-                now.getPreviousPeers(RaftPeerRole.LISTENER).stream())));
+                configuration.getPreviousPeers(RaftPeerRole.FOLLOWER).stream(),
+                configuration.getPreviousPeers(RaftPeerRole.LISTENER).stream())));
   }
 
   private static Set<Long> ids(Stream<RaftPeer> peers) {
@@ -75,15 +75,15 @@ final class RatisGroup implements ReplicationGroup {
   }
 
   @Override
-  public CompletableFuture<Boolean> change(Set<Long> voters, Set<Long> learners) {
+  public CompletableFuture<Boolean> setConfiguration(Set<Long> voters, Set<Long> learners) {
     SetConfigurationRequest.Arguments arguments =
         SetConfigurationRequest.Arguments.newBuilder()
             .setServersInNewConf(peers(voters, RaftPeerRole.FOLLOWER))
             .setListenersInNewConf(peers(learners, RaftPeerRole.LISTENER))
             .setMode(SetConfigurationRequest.Mode.SET_UNCONDITIONALLY)
             .build();
-    return node.configure(arguments)
-        .orTimeout(CHANGE_SECONDS, TimeUnit.SECONDS)
+    return node.setConfiguration(arguments)
+        .orTimeout(CONF_CHANGE_TIMEOUT_SECONDS, TimeUnit.SECONDS)
         .handle(
             (reply, failure) -> {
               if (failure == null && reply.isSuccess()) {
@@ -105,7 +105,7 @@ final class RatisGroup implements ReplicationGroup {
       peers.add(
           RaftPeer.newBuilder()
               .setId(peerId)
-              .setAddress(PeerNameResolverProvider.anyones(peerId))
+              .setAddress(PeerNameResolverProvider.sharedTarget(peerId))
               .setStartupRole(role)
               .build());
     }
@@ -113,25 +113,27 @@ final class RatisGroup implements ReplicationGroup {
   }
 
   @Override
-  public CompletableFuture<Boolean> handOver(Collection<Long> candidates) {
-    Optional<String> heir =
+  public CompletableFuture<Boolean> transferLeadership(Collection<Long> candidates) {
+    Optional<String> transferee =
         candidates.stream()
-            .filter(this::answers)
+            .filter(this::isRecentlyActive)
             .map(id -> appenders.get(RatisNode.peerId(id)))
-            .max(Comparator.comparingLong(line -> line.appender().getFollower().getMatchIndex()))
+            .max(
+                Comparator.comparingLong(
+                    tracked -> tracked.appender().getFollower().getMatchIndex()))
             .map(LogAppenderRegistry.TrackedAppender::id);
-    if (heir.isEmpty()) {
+    if (transferee.isEmpty()) {
       return CompletableFuture.completedFuture(false);
     }
-    return node.transfers()
-        .move(heir.get(), HAND_OVER)
-        .thenApply(move -> move == LeadershipTransferResult.DONE);
+    return node.leadershipTransfers()
+        .transferLeadership(transferee.get(), TRANSFER_TIMEOUT)
+        .thenApply(result -> result == LeadershipTransferResult.DONE);
   }
 
   @Override
-  public boolean answers(long id) {
-    LogAppenderRegistry.TrackedAppender line = line(id);
-    return line != null && line.heardWithin(election, System.nanoTime());
+  public boolean isRecentlyActive(long id) {
+    LogAppenderRegistry.TrackedAppender tracked = appenderOf(id);
+    return tracked != null && tracked.respondedWithin(electionTimeout, System.nanoTime());
   }
 
   @Override
@@ -142,23 +144,23 @@ final class RatisGroup implements ReplicationGroup {
   }
 
   @Override
-  public boolean inSync(long id) {
-    return holds(id, (long) Math.ceil(READY_SHARE * newest()));
+  public boolean isCaughtUp(long id) {
+    return hasReplicated(id, (long) Math.ceil(LEARNER_READY_RATIO * lastIndex()));
   }
 
   @Override
-  public long newest() {
+  public long lastIndex() {
     return division.getRaftLog().getNextIndex() - 1;
   }
 
   @Override
-  public boolean holds(long id, long index) {
-    LogAppenderRegistry.TrackedAppender line = line(id);
-    return line != null && line.appender().getFollower().getMatchIndex() >= index;
+  public boolean hasReplicated(long id, long index) {
+    LogAppenderRegistry.TrackedAppender tracked = appenderOf(id);
+    return tracked != null && tracked.appender().getFollower().getMatchIndex() >= index;
   }
 
   /** Nothing if the member isn't in the configuration: its last line may still stand there. */
-  private LogAppenderRegistry.@Nullable TrackedAppender line(long id) {
-    return composition().contains(id) ? appenders.get(RatisNode.peerId(id)) : null;
+  private LogAppenderRegistry.@Nullable TrackedAppender appenderOf(long id) {
+    return confState().contains(id) ? appenders.get(RatisNode.peerId(id)) : null;
   }
 }

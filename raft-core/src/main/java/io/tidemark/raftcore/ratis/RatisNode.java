@@ -83,127 +83,148 @@ public final class RatisNode implements LeaderLog {
   private final RaftServer.Division division;
   private final TidemarkStateMachine stateMachine;
   private final PeerTransport transport;
-  private final PeerServer port;
-  private final PeerAddressBook addresses;
+  private final PeerServer peerServer;
+  private final PeerAddressBook addressBook;
   private final LogAppenderRegistry appenders;
   private final DivisionLeadership leadership;
-  private final ReadIndexCoordinator rounds;
+  private final ReadIndexCoordinator readIndexCoordinator;
   private final RatisGroup ratisGroup;
   private final DivisionLog log;
-  private final TruncationFlushIndexGuard cuts;
-  private final LogFlushTracker flush = new LogFlushTracker();
-  private final DurableIndexFile durableIndex;
+  private final TruncationFlushIndexGuard truncationGuard;
+  private final LogFlushTracker flushTracker = new LogFlushTracker();
+  private final DurableIndexFile durableIndexFile;
   private final LocalRequestFactory requests;
-  private final LeadershipTransferManager transfers;
-  private final LeaderCommitTracker leaderCommit;
-  private final PeerReconnector voterLines;
-  private final ExecutorService snapshotSyncs;
+  private final LeadershipTransferManager leadershipTransfers;
+  private final LeaderCommitTracker leaderCommitTracker;
+  private final PeerReconnector reconnector;
+  private final ExecutorService snapshotFsyncExecutor;
   private final boolean fsync;
 
   /**
    * Builds a server that isn't started yet. Its peer port is bound by {@link #start}.
    *
-   * @param storage Ratis's directory
-   * @param building directory for a checkpoint in the making
+   * @param storageDir Ratis's directory
+   * @param stagingDir directory for a checkpoint in the making
    * @param transport how members talk; stays the caller's
-   * @param traffic counts what they say
+   * @param peerMetrics counts what they say
    * @throws IOException if the directory can't be used
    */
   public RatisNode(
-      RaftMemberConfig settings,
-      PeerAddressMapper routes,
-      Path storage,
-      Path building,
+      RaftMemberConfig config,
+      PeerAddressMapper addressMapper,
+      Path storageDir,
+      Path stagingDir,
       LocalReplica replica,
       SnapshotStorage snapshots,
       ApplyListener listener,
       RaftEventListener events,
-      PeerHandler peers,
-      ReverseStreamRegistry reverse,
+      PeerHandler peerHandler,
+      ReverseStreamRegistry reverseStreams,
       PeerTransport transport,
-      PeerMetrics traffic)
+      PeerMetrics peerMetrics)
       throws IOException {
     ExitUtils.disableSystemExit(); // an embedded member never ends the JVM
-    this.id = peerId(settings.memberId());
+    this.id = peerId(config.memberId());
     RaftPeerId peerId = RaftPeerId.valueOf(id);
-    UUID group = group(settings.clusterId());
-    RaftGroupId groupId = RaftGroupId.valueOf(group);
-    Path groupDirectory = storage.resolve(group.toString());
+    UUID groupUuid = group(config.clusterId());
+    RaftGroupId groupId = RaftGroupId.valueOf(groupUuid);
+    Path groupDirectory = storageDir.resolve(groupUuid.toString());
     this.stateMachine =
         new TidemarkStateMachine(
-            replica, snapshots, building, listener, events, settings.limits().keptAtStartBytes());
+            replica,
+            snapshots,
+            stagingDir,
+            listener,
+            events,
+            config.limits().retainedLogBytesAtStart());
     this.transport = transport;
-    this.fsync = settings.wal().fsync();
-    this.appenders = new LogAppenderRegistry(traffic);
-    this.snapshotSyncs = InlineCallExecutorSupplier.pool("tidemark-" + id + "-snapshot-sync");
-    SnapshotReceiver arriving =
+    this.fsync = config.wal().fsync();
+    this.appenders = new LogAppenderRegistry(peerMetrics);
+    this.snapshotFsyncExecutor =
+        InlineCallExecutorSupplier.newCachedPool("tidemark-" + id + "-snapshot-sync");
+    SnapshotReceiver snapshotReceiver =
         new SnapshotReceiver(
             groupDirectory,
-            this::makeWayFor,
-            stateMachine::pauses,
-            e -> events.fault("bringing in a snapshot", e),
-            settings.electionTimeout().dividedBy(2),
-            fsync -> snapshotSyncs.execute(() -> traffic.snapshotFsyncSeconds().time(fsync)));
-    VoteFsyncInterceptor votes =
+            this::truncateConflicting,
+            stateMachine::pauseCount,
+            e -> events.onFatalError("bringing in a snapshot", e),
+            config.electionTimeout().dividedBy(2),
+            fsync ->
+                snapshotFsyncExecutor.execute(
+                    () -> peerMetrics.snapshotFsyncSeconds().time(fsync)));
+    VoteFsyncInterceptor voteFsync =
         new VoteFsyncInterceptor(
             groupDirectory.resolve(RaftStorageDirectory.CURRENT_DIR_NAME), events);
-    stateMachine.beforeEachLeader(votes::sync);
-    this.port = new PeerServer(id, settings, arriving, votes, transport, traffic, peers::refuses);
-    port.serve(
-        PeerService.define(group, peers), PeerService.defineForAll(peers), reverse.service());
-    this.addresses = new PeerAddressBook(id, routes);
-    for (PeerInfo founder : settings.founders()) {
-      addresses.put(peerId(founder.id()), founder.peerUrls());
+    stateMachine.beforeEachLeaderChange(voteFsync::fsync);
+    this.peerServer =
+        new PeerServer(
+            id,
+            config,
+            snapshotReceiver,
+            voteFsync,
+            transport,
+            peerMetrics,
+            peerHandler::rejectsMessagesFrom);
+    peerServer.setServices(
+        PeerService.define(groupUuid, peerHandler),
+        PeerService.defineClusterService(peerHandler),
+        reverseStreams.service());
+    this.addressBook = new PeerAddressBook(id, addressMapper);
+    for (PeerInfo initialMember : config.initialMembers()) {
+      addressBook.put(peerId(initialMember.id()), initialMember.peerUrls());
     }
     Parameters parameters = new Parameters();
-    parameters.put(TidemarkRpcFactory.APPENDERS, appenders, LogAppenderRegistry.class);
-    parameters.put(TidemarkRpcFactory.DELIVERIES, snapshots.deliveries(), SnapshotPins.class);
-    parameters.put(TidemarkRpcFactory.HEARTBEAT, settings.heartbeatInterval(), Duration.class);
-    GrpcConfigKeys.Server.setServicesCustomizer(parameters, port);
-    GrpcTlsConfig tls = transport.ratis();
+    parameters.put(TidemarkRpcFactory.APPENDERS_KEY, appenders, LogAppenderRegistry.class);
+    parameters.put(TidemarkRpcFactory.SNAPSHOT_PINS_KEY, snapshots.pins(), SnapshotPins.class);
+    parameters.put(
+        TidemarkRpcFactory.HEARTBEAT_INTERVAL_KEY, config.heartbeatInterval(), Duration.class);
+    GrpcConfigKeys.Server.setServicesCustomizer(parameters, peerServer);
+    GrpcTlsConfig tls = transport.ratisTlsConfig();
     if (tls != null) {
       GrpcConfigKeys.TLS.setConf(parameters, tls);
     }
     RaftServer.Builder builder =
         RaftServer.newBuilder()
             .setServerId(peerId)
-            .setGroup(RaftGroup.valueOf(groupId, InitialRaftGroup.peers(settings, addresses)))
+            .setGroup(RaftGroup.valueOf(groupId, InitialRaftGroup.peers(config, addressBook)))
             .setStateMachine(stateMachine)
             .setProperties(
-                RatisProperties.of(settings, storage, InitialRaftGroup.alone(settings, replica)))
+                RatisProperties.of(
+                    config, storageDir, InitialRaftGroup.isSoleVoter(config, replica)))
             .setParameters(parameters)
             .setOption(RaftStorage.StartupOption.RECOVER);
-    this.server = built(builder);
+    this.server = buildServer(builder);
     this.division = division(groupId);
-    this.durableIndex =
+    this.durableIndexFile =
         new DurableIndexFile(groupDirectory.resolve(RaftStorageDirectory.CURRENT_DIR_NAME));
-    this.cuts = new TruncationFlushIndexGuard(division, events, durableIndex, flush);
-    stateMachine.beforeEachCut(cuts::onQueued);
+    this.truncationGuard =
+        new TruncationFlushIndexGuard(division, events, durableIndexFile, flushTracker);
+    stateMachine.beforeEachTruncate(truncationGuard::onTruncateQueued);
     this.leadership = new DivisionLeadership(division, appenders);
-    port.following(leadership::follows);
+    peerServer.setFollowerCheck(leadership::isFollowerInTerm);
     this.requests = new LocalRequestFactory(peerId, groupId);
-    this.transfers =
+    this.leadershipTransfers =
         new LeadershipTransferManager(
             server,
             division,
             requests,
             leadership,
             appenders,
-            settings.heartbeatInterval(),
-            settings.electionTimeout());
-    this.leaderCommit = new LeaderCommitTracker(division, leadership);
-    this.voterLines = new PeerReconnector(server, leadership);
-    this.rounds = new ReadIndexCoordinator(leadership);
-    this.ratisGroup = new RatisGroup(this, division, appenders, settings.electionTimeout());
-    appenders.attach(rounds);
+            config.heartbeatInterval(),
+            config.electionTimeout());
+    this.leaderCommitTracker = new LeaderCommitTracker(division, leadership);
+    this.reconnector = new PeerReconnector(server, leadership);
+    this.readIndexCoordinator = new ReadIndexCoordinator(leadership);
+    this.ratisGroup = new RatisGroup(this, division, appenders, config.electionTimeout());
+    appenders.attach(readIndexCoordinator);
     this.log = new DivisionLog(division, snapshots, groupDirectory);
   }
 
-  private RaftServer built(RaftServer.Builder builder) throws IOException {
+  private RaftServer buildServer(RaftServer.Builder builder) throws IOException {
     try {
       return builder.build();
     } catch (IOException | RuntimeException e) {
-      port.close();
+      peerServer.close();
       throw e;
     }
   }
@@ -214,13 +235,13 @@ public final class RatisNode implements LeaderLog {
     } catch (IOException | RuntimeException e) {
       stateMachine.expectClose();
       server.close();
-      port.close();
+      peerServer.close();
       throw e;
     }
   }
 
-  private void makeWayFor(TermIndex snapshot) throws IOException {
-    cuts.makeWayFor(snapshot);
+  private void truncateConflicting(TermIndex snapshot) throws IOException {
+    truncationGuard.truncateConflicting(snapshot);
   }
 
   /** A member's id as Ratis knows it. */
@@ -240,29 +261,29 @@ public final class RatisNode implements LeaderLog {
 
   /** Opens a channel to a member's peer port. */
   public ManagedChannel openChannel(String peerId) {
-    return transport.open(addresses.target(peerId));
+    return transport.openChannel(addressBook.target(peerId));
   }
 
   /** Binds the peer port, opens the log and joins the group. */
   public void start() throws IOException {
-    addresses.open();
-    AppendReplyExecutor.arrange(division, port.loop());
+    addressBook.register();
+    AppendReplyExecutor.install(division, peerServer.eventLoop());
     log.open(server::start);
-    cuts.guard();
-    port.started(division);
-    ApplySignalFix.mend(division);
+    truncationGuard.install();
+    peerServer.onDivisionStarted(division);
+    ApplySignalFix.install(division);
     Runnable insertChannel =
-        SegmentFileChannel.insertion(division.getRaftLog(), fsync, log::written);
+        SegmentFileChannel.installer(division.getRaftLog(), fsync, log::recordWrite);
     stateMachine.beforeEachFlush(
         () -> {
           insertChannel.run();
-          flush.started();
+          flushTracker.onFlushStarted();
         });
   }
 
   /** Completes on the log worker when the log's flush in progress ends; at once without one. */
   public CompletableFuture<Void> logFlushed() {
-    return flush.completion();
+    return flushTracker.completion();
   }
 
   /** The configuration. */
@@ -271,13 +292,13 @@ public final class RatisNode implements LeaderLog {
   }
 
   /** Where this member finds the others. */
-  public PeerAddressBook addresses() {
-    return addresses;
+  public PeerAddressBook addressBook() {
+    return addressBook;
   }
 
   /** The bound peer port; -1 for a Unix socket. */
   public int peerPort() {
-    return port.isUnix() ? -1 : server.getServerRpc().getInetSocketAddress().getPort();
+    return peerServer.isUnix() ? -1 : server.getServerRpc().getInetSocketAddress().getPort();
   }
 
   /** This member's peer id. */
@@ -286,8 +307,8 @@ public final class RatisNode implements LeaderLog {
   }
 
   /** The index rounds of this member's leadership. */
-  public ReadIndexCoordinator rounds() {
-    return rounds;
+  public ReadIndexCoordinator readIndexCoordinator() {
+    return readIndexCoordinator;
   }
 
   /** The leader this member knows of. */
@@ -301,12 +322,12 @@ public final class RatisNode implements LeaderLog {
   }
 
   /** Whether this member leads, ready or not. */
-  public boolean leads() {
-    return leadership.leads();
+  public boolean isLeader() {
+    return leadership.isLeader();
   }
 
   /** Whether this member is a candidate or pre-candidate. */
-  public boolean campaigns() {
+  public boolean isCandidate() {
     return division.getInfo().isCandidate();
   }
 
@@ -317,7 +338,7 @@ public final class RatisNode implements LeaderLog {
 
   /** The leader's match index for each follower, by peer id; empty on other members. */
   public Map<String, Long> matchIndexes() {
-    return leads() ? appenders.matchIndexes() : Map.of();
+    return isLeader() ? appenders.matchIndexes() : Map.of();
   }
 
   /** The current term. */
@@ -326,7 +347,7 @@ public final class RatisNode implements LeaderLog {
   }
 
   /** The highest index that this member knows to be committed. */
-  public long committed() {
+  public long commitIndex() {
     return division.getRaftLog().getLastCommittedIndex();
   }
 
@@ -336,26 +357,26 @@ public final class RatisNode implements LeaderLog {
   }
 
   /** What was heard of the leader's commit index. */
-  public LeaderCommitTracker leaderCommit() {
-    return leaderCommit;
+  public LeaderCommitTracker leaderCommitTracker() {
+    return leaderCommitTracker;
   }
 
   /** Giving leadership away. */
-  public LeadershipTransferManager transfers() {
-    return transfers;
+  public LeadershipTransferManager leadershipTransfers() {
+    return leadershipTransfers;
   }
 
   /** Called now and then: while nobody leads, connects to voters that may be back. */
-  public void lookForVoters() {
+  public void reconnectIfLeaderless() {
     if (leader() == null) {
-      voterLines.connect();
+      reconnector.reconnect();
     }
   }
 
   @Override
-  public long leadingTerm() {
-    long before = term();
-    return leadership.ready() && term() == before ? before : -1;
+  public long readyLeaderTerm() {
+    long termBefore = term();
+    return leadership.isLeaderReady() && term() == termBefore ? termBefore : -1;
   }
 
   /** Tries once to append an entry here. Never completes exceptionally. */
@@ -372,28 +393,28 @@ public final class RatisNode implements LeaderLog {
   private CompletableFuture<SubmitResult> submit(
       org.apache.ratis.thirdparty.com.google.protobuf.ByteString entry) {
     long callId = requests.nextCallId();
-    AppendAttempt submission = stateMachine.announce(callId);
-    RaftClientRequest request = requests.write(callId, entry);
+    AppendAttempt attempt = stateMachine.registerAttempt(callId);
+    RaftClientRequest request = requests.newWriteRequest(callId, entry);
     try {
       // On the division: the server's own method would hop to a pool and wait there.
       return ((RaftClientAsynchronousProtocol) division)
           .submitClientRequestAsync(request)
-          .handle((reply, failure) -> conclude(callId, submission, reply, failure));
+          .handle((reply, failure) -> toSubmitResult(callId, attempt, reply, failure));
     } catch (IOException | RuntimeException e) {
-      return CompletableFuture.completedFuture(conclude(callId, submission, null, e));
+      return CompletableFuture.completedFuture(toSubmitResult(callId, attempt, null, e));
     }
   }
 
-  private SubmitResult conclude(
+  private SubmitResult toSubmitResult(
       long callId,
-      AppendAttempt submission,
+      AppendAttempt attempt,
       @Nullable RaftClientReply reply,
       @Nullable Throwable failure) {
-    stateMachine.forget(callId);
+    stateMachine.unregisterAttempt(callId);
     if (reply != null && failure == null && reply.isSuccess()) {
-      return SubmitResult.DONE;
+      return SubmitResult.APPLIED;
     }
-    return submission.appended() ? SubmitResult.UNKNOWN : SubmitResult.REFUSED;
+    return attempt.isAppended() ? SubmitResult.UNKNOWN : SubmitResult.REJECTED;
   }
 
   /**
@@ -403,7 +424,7 @@ public final class RatisNode implements LeaderLog {
    */
   public void purge(long index) {
     if (index >= 0) {
-      LogPurger.upTo(division, index);
+      LogPurger.purgeUpTo(division, index);
     }
   }
 
@@ -424,18 +445,18 @@ public final class RatisNode implements LeaderLog {
    */
   public boolean close() {
     expectClose();
-    boolean quiet =
-        new RatisServerCloser(division, server, stateMachine::logWorker, port::close).run();
-    addresses.close();
-    snapshotSyncs.shutdown();
-    durableIndex.close();
-    return quiet;
+    boolean logClosed =
+        new RatisServerCloser(division, server, stateMachine::logWorker, peerServer::close).run();
+    addressBook.close();
+    snapshotFsyncExecutor.shutdown();
+    durableIndexFile.close();
+    return logClosed;
   }
 
   /** Changes the configuration. May stay open when the majority is lost. */
-  CompletableFuture<RaftClientReply> configure(SetConfigurationRequest.Arguments arguments) {
+  CompletableFuture<RaftClientReply> setConfiguration(SetConfigurationRequest.Arguments arguments) {
     try {
-      return server.setConfigurationAsync(requests.configure(arguments));
+      return server.setConfigurationAsync(requests.newSetConfigurationRequest(arguments));
     } catch (IOException e) {
       return CompletableFuture.failedFuture(e);
     }

@@ -21,16 +21,16 @@ final class RemovedMemberInterceptor implements ServerInterceptor {
   private static final Logger LOG = LoggerFactory.getLogger(RemovedMemberInterceptor.class);
 
   private final String self;
-  private final LongPredicate removed;
+  private final LongPredicate isRemoved;
 
   /**
    * One that has refused nobody yet.
    *
-   * @param removed whether a member's messages are refused; asked for each message
+   * @param isRemoved whether a member's messages are refused; asked for each message
    */
-  RemovedMemberInterceptor(String self, LongPredicate removed) {
+  RemovedMemberInterceptor(String self, LongPredicate isRemoved) {
     this.self = self;
-    this.removed = removed;
+    this.isRemoved = isRemoved;
   }
 
   @Override
@@ -39,17 +39,17 @@ final class RemovedMemberInterceptor implements ServerInterceptor {
     return new AbortableServerCall<Q, A>(call).new AbortableListener(next, headers) {
       @Override
       public void onMessage(Q message) {
-        String sender = RaftRpcHeaders.of(message);
-        if (sender == null || !removed.test(RatisNode.memberId(sender))) {
+        String sender = RaftRpcHeaders.senderOf(message);
+        if (sender == null || !isRemoved.test(RatisNode.memberId(sender))) {
           super.onMessage(message);
         } else {
-          refuse(refusal(sender));
+          abort(logRejection(sender));
         }
       }
     };
   }
 
-  private Status refusal(String sender) {
+  private Status logRejection(String sender) {
     LOG.atWarn()
         .addKeyValue("local-member-id", self)
         .addKeyValue("removed-member-id", sender)

@@ -57,12 +57,12 @@ final class TidemarkStateMachine extends BaseStateMachine {
 
   private final LocalReplica replica;
   private final SnapshotStorage storage;
-  private final Path building;
+  private final Path stagingDir;
   private final ApplyListener listener;
   private final RaftEventListener events;
-  private final long keptLogBytes;
-  private final Map<Long, AppendAttempt> submissions = new ConcurrentHashMap<>();
-  private final AtomicInteger pauses = new AtomicInteger();
+  private final long retainedLogBytes;
+  private final Map<Long, AppendAttempt> appendAttempts = new ConcurrentHashMap<>();
+  private final AtomicInteger pauseCount = new AtomicInteger();
   private volatile boolean stopping;
   private final AtomicReference<String> loggedConfiguration = new AtomicReference<>("");
 
@@ -70,8 +70,8 @@ final class TidemarkStateMachine extends BaseStateMachine {
   private volatile @Nullable Thread logWorker;
 
   private volatile Runnable beforeFlush = () -> {};
-  private volatile Runnable beforeLeader = () -> {};
-  private volatile LongConsumer beforeCut = first -> {};
+  private volatile Runnable beforeLeaderChange = () -> {};
+  private volatile LongConsumer beforeTruncate = firstIndex -> {};
 
   /** Thread: apply. */
   private boolean threadNamed;
@@ -79,28 +79,28 @@ final class TidemarkStateMachine extends BaseStateMachine {
   TidemarkStateMachine(
       LocalReplica replica,
       SnapshotStorage storage,
-      Path building,
+      Path stagingDir,
       ApplyListener listener,
       RaftEventListener events,
-      long keptLogBytes) {
+      long retainedLogBytes) {
     this.replica = replica;
     this.storage = storage;
-    this.building = building;
+    this.stagingDir = stagingDir;
     this.listener = listener;
     this.events = events;
-    this.keptLogBytes = keptLogBytes;
+    this.retainedLogBytes = retainedLogBytes;
   }
 
   /** Announces an entry that will be submitted under this call id. */
-  AppendAttempt announce(long callId) {
-    AppendAttempt submission = new AppendAttempt();
-    submissions.put(callId, submission);
-    return submission;
+  AppendAttempt registerAttempt(long callId) {
+    AppendAttempt attempt = new AppendAttempt();
+    appendAttempts.put(callId, attempt);
+    return attempt;
   }
 
-  /** Ends {@link #announce}. */
-  void forget(long callId) {
-    submissions.remove(callId);
+  /** Ends {@link #registerAttempt}. */
+  void unregisterAttempt(long callId) {
+    appendAttempts.remove(callId);
   }
 
   /** Has the log worker run this from now on, while a segment is open. */
@@ -109,13 +109,13 @@ final class TidemarkStateMachine extends BaseStateMachine {
   }
 
   /** Tells from now on of each cut of the log, by the first entry that it takes. */
-  void beforeEachCut(LongConsumer action) {
-    beforeCut = action;
+  void beforeEachTruncate(LongConsumer action) {
+    beforeTruncate = action;
   }
 
   /** Runs this from now on before the member sends or takes the first entry of a leadership. */
-  void beforeEachLeader(Runnable action) {
-    beforeLeader = action;
+  void beforeEachLeaderChange(Runnable action) {
+    beforeLeaderChange = action;
   }
 
   /** From now on Ratis's closing is wanted. */
@@ -129,14 +129,14 @@ final class TidemarkStateMachine extends BaseStateMachine {
       throws IOException {
     super.initialize(server, group, raftStorage);
     storage.init(raftStorage);
-    storage.publishAtStart(replica, building);
+    storage.publishAtStart(replica, stagingDir);
     AppliedPosition position = replica.applied();
-    LogRecovery.refuseGap(raftStorage, position.index());
-    TornWriteRepair.cutIncomplete(raftStorage, position.index());
-    LogRecovery.dropIfBehind(raftStorage, position.index());
-    LogRecovery.dropOld(raftStorage, position.index(), keptLogBytes);
+    LogRecovery.checkNoGap(raftStorage, position.index());
+    TornWriteRepair.repair(raftStorage, position.index());
+    LogRecovery.deleteIfBehindStore(raftStorage, position.index());
+    LogRecovery.deleteAppliedSegments(raftStorage, position.index(), retainedLogBytes);
     setLastAppliedTermIndex(TermIndex.valueOf(position.term(), position.index()));
-    running();
+    transitionToRunning();
   }
 
   @Override
@@ -150,7 +150,7 @@ final class TidemarkStateMachine extends BaseStateMachine {
     return TransactionContext.newBuilder()
         .setStateMachine(this)
         .setClientRequest(request)
-        .setStateMachineContext(submissions.get(request.getCallId()))
+        .setStateMachineContext(appendAttempts.get(request.getCallId()))
         .build();
   }
 
@@ -159,8 +159,8 @@ final class TidemarkStateMachine extends BaseStateMachine {
    */
   @Override
   public TransactionContext preAppendTransaction(TransactionContext transaction) {
-    if (transaction.getStateMachineContext() instanceof AppendAttempt submission) {
-      submission.markAppended();
+    if (transaction.getStateMachineContext() instanceof AppendAttempt attempt) {
+      attempt.markAppended();
       Failpoint.BEFORE_LEADER_APPEND.hit();
     }
     return transaction;
@@ -172,19 +172,19 @@ final class TidemarkStateMachine extends BaseStateMachine {
     nameThread();
     LogEntryProto entry = transaction.getLogEntry();
     long index = entry.getIndex();
-    if (paused() || index <= getLastAppliedTermIndex().getIndex()) {
+    if (isPaused() || index <= getLastAppliedTermIndex().getIndex()) {
       return APPLIED;
     }
     try {
       ByteString bytes = ShadedByteStrings.fromRatis(entry.getStateMachineLogEntry().getLogData());
       Failpoint.BEFORE_APPLY_ENTRY.hit();
-      long began = System.nanoTime();
+      long startNanos = System.nanoTime();
       AppliedEntry applied = replica.apply(entry.getTerm(), index, bytes);
       Failpoint.AFTER_APPLY_ENTRY.hit();
       setLastAppliedTermIndex(TermIndex.valueOf(entry.getTerm(), index));
-      listener.applied(applied, index, bytes, began);
+      listener.onApplied(applied, index, bytes, startNanos);
     } catch (RuntimeException | Error e) {
-      events.fault("applying entry " + index, e);
+      events.onFatalError("applying entry " + index, e);
       throw e;
     }
     return APPLIED;
@@ -194,15 +194,15 @@ final class TidemarkStateMachine extends BaseStateMachine {
   @Override
   public void notifyTermIndexUpdated(long term, long index) {
     nameThread();
-    if (paused() || index <= getLastAppliedTermIndex().getIndex()) {
+    if (isPaused() || index <= getLastAppliedTermIndex().getIndex()) {
       return;
     }
     try {
       replica.advance(term, index);
       setLastAppliedTermIndex(TermIndex.valueOf(term, index));
-      listener.advanced(index);
+      listener.onAdvanced(index);
     } catch (RuntimeException | Error e) {
-      events.fault("passing entry " + index, e);
+      events.onFatalError("passing entry " + index, e);
       throw e;
     }
   }
@@ -212,15 +212,15 @@ final class TidemarkStateMachine extends BaseStateMachine {
   public void pause() {
     getLifeCycle().transition(LifeCycle.State.PAUSING);
     getLifeCycle().transition(LifeCycle.State.PAUSED);
-    pauses.incrementAndGet();
+    pauseCount.incrementAndGet();
   }
 
   /** How often it was paused so far, each time for a snapshot that came. Any thread. */
-  int pauses() {
-    return pauses.get();
+  int pauseCount() {
+    return pauseCount.get();
   }
 
-  private boolean paused() {
+  private boolean isPaused() {
     return getLifeCycleState().isPausingOrPaused();
   }
 
@@ -229,7 +229,7 @@ final class TidemarkStateMachine extends BaseStateMachine {
   public void reinitialize() throws IOException {
     try {
       Failpoint.BEFORE_OPEN_SNAPSHOT.hit();
-      SnapshotStorage.InstalledSnapshot snapshot = storage.installed();
+      SnapshotStorage.InstalledSnapshot snapshot = storage.loadInstalled();
       replica.restore(snapshot.directory());
       AppliedPosition position = replica.applied();
       if (position.index() < snapshot.index()) {
@@ -238,18 +238,18 @@ final class TidemarkStateMachine extends BaseStateMachine {
       }
       setLastAppliedTermIndex(TermIndex.valueOf(position.term(), position.index()));
       Failpoint.AFTER_APPLY_SNAPSHOT.hit();
-      listener.restored(position.index());
-      running();
+      listener.onRestored(position.index());
+      transitionToRunning();
     } catch (IOException | RuntimeException | Error e) {
-      events.fault("bringing in a snapshot", e);
+      events.onFatalError("bringing in a snapshot", e);
       throw e;
     }
   }
 
   @Override
   public void notifyLeaderChanged(RaftGroupMemberId member, RaftPeerId leader) {
-    beforeLeader.run();
-    events.leadershipChanged();
+    beforeLeaderChange.run();
+    events.onLeadershipChanged();
   }
 
   @Override
@@ -276,13 +276,13 @@ final class TidemarkStateMachine extends BaseStateMachine {
 
   @Override
   public void notifyLeaderReady() {
-    events.leadershipChanged();
+    events.onLeadershipChanged();
   }
 
   /** The fate of the pending entries is unknown, not failed: nothing to tell anybody here. */
   @Override
   public void notifyNotLeader(Collection<TransactionContext> pending) {
-    events.leadershipChanged();
+    events.onLeadershipChanged();
   }
 
   /** Thread: log worker. All is in the log, so there is nothing else to flush. */
@@ -295,9 +295,9 @@ final class TidemarkStateMachine extends BaseStateMachine {
 
   /** Thread: appending, under the log lock, before the log's worker gets the cut. */
   @Override
-  public CompletableFuture<Void> truncate(long first) {
-    beforeCut.accept(first);
-    return super.truncate(first);
+  public CompletableFuture<Void> truncate(long firstIndex) {
+    beforeTruncate.accept(firstIndex);
+    return super.truncate(firstIndex);
   }
 
   /**
@@ -312,19 +312,19 @@ final class TidemarkStateMachine extends BaseStateMachine {
   @Override
   public void notifyLogFailed(Throwable cause, LogEntryProto failedEntry) {
     if (!stopping) {
-      events.fault("writing the log", cause);
+      events.onFatalError("writing the log", cause);
     }
   }
 
   @Override
   public void notifyServerShutdown(RoleInfoProto role, boolean allServers) {
-    unexpectedClose();
+    reportIfUnexpectedClose();
   }
 
   @Override
   public void close() {
-    unexpectedClose();
-    submissions.clear();
+    reportIfUnexpectedClose();
+    appendAttempts.clear();
   }
 
   /**
@@ -338,13 +338,13 @@ final class TidemarkStateMachine extends BaseStateMachine {
     }
   }
 
-  private void unexpectedClose() {
+  private void reportIfUnexpectedClose() {
     if (!stopping) {
-      events.groupClosed();
+      events.onGroupClosed();
     }
   }
 
-  private void running() {
+  private void transitionToRunning() {
     getLifeCycle().transition(LifeCycle.State.STARTING);
     getLifeCycle().transition(LifeCycle.State.RUNNING);
   }

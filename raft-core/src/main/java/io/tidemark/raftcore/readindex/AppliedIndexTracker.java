@@ -13,17 +13,17 @@ import java.util.concurrent.Executor;
  * the completion executor, or at once on the caller when the index was reached before. Thread-safe.
  */
 public final class AppliedIndexTracker {
-  private final Executor completions;
+  private final Executor completionExecutor;
   private volatile long applied;
-  private volatile long lowestWanted = Long.MAX_VALUE;
+  private volatile long minWaiterIndex = Long.MAX_VALUE;
 
   @GuardedBy("this")
   private final PriorityQueue<Waiter> waiters = new PriorityQueue<>();
 
   /** Starts at the store's position. */
-  public AppliedIndexTracker(long applied, Executor completions) {
+  public AppliedIndexTracker(long applied, Executor completionExecutor) {
     this.applied = applied;
-    this.completions = completions;
+    this.completionExecutor = completionExecutor;
   }
 
   /** The highest readable index. */
@@ -34,8 +34,8 @@ public final class AppliedIndexTracker {
   /** Everything up to {@code index} is readable. Thread: apply. */
   public void advance(long index) {
     applied = index;
-    if (lowestWanted <= index) {
-      completions.execute(this::runReached);
+    if (minWaiterIndex <= index) {
+      completionExecutor.execute(this::runReached);
     }
   }
 
@@ -46,7 +46,7 @@ public final class AppliedIndexTracker {
       reached = applied >= index;
       if (!reached) {
         waiters.add(new Waiter(index, action));
-        lowestWanted = Math.min(lowestWanted, index);
+        minWaiterIndex = Math.min(minWaiterIndex, index);
       }
     }
     if (reached) {
@@ -65,7 +65,7 @@ public final class AppliedIndexTracker {
         head = waiters.peek();
       }
       Waiter head = waiters.peek();
-      lowestWanted = head == null ? Long.MAX_VALUE : head.index;
+      minWaiterIndex = head == null ? Long.MAX_VALUE : head.index;
     }
     reached.forEach(Runnable::run);
   }

@@ -12,5 +12,5 @@ public interface HeartbeatTarget {
   long nextCallId();
 
   /** Asks for a heartbeat now. May be lost when a request is just being sent. Doesn't block. */
-  void trigger();
+  void triggerHeartbeat();
 }

@@ -8,19 +8,19 @@ import java.util.function.Predicate;
  */
 public interface LeadershipView {
   /** Whether this member leads and has committed an entry of its own term. */
-  boolean ready();
+  boolean isLeaderReady();
 
   /** The current term. */
   long term();
 
   /** The highest committed index. */
-  long committed();
+  long commitIndex();
 
   /**
    * Whether this member and those for which {@code acknowledged} holds are a majority of the
    * voters, and of the previous voters too while the configuration changes.
    */
-  boolean majority(Predicate<String> acknowledged);
+  boolean hasQuorum(Predicate<String> acknowledged);
 
   /** The current lines to the followers. */
   List<HeartbeatTarget> followers();

@@ -12,21 +12,21 @@ public sealed interface ReadBarrierResult {
   }
 
   /** Calls the method for this kind. */
-  <R> R on(Visitor<R> cases);
+  <R> R accept(Visitor<R> visitor);
 
   /** The store now shows everything that was committed when the barrier was asked for. */
   record Passed(long index) implements ReadBarrierResult {
     @Override
-    public <R> R on(Visitor<R> cases) {
-      return cases.passed(this);
+    public <R> R accept(Visitor<R> visitor) {
+      return visitor.passed(this);
     }
   }
 
   /** No leader confirmed an index, or this member didn't catch up, in time. */
   record Failed(EtcdError error) implements ReadBarrierResult {
     @Override
-    public <R> R on(Visitor<R> cases) {
-      return cases.failed(this);
+    public <R> R accept(Visitor<R> visitor) {
+      return visitor.failed(this);
     }
   }
 }

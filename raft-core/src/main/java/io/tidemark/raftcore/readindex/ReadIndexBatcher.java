@@ -25,140 +25,143 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ReadIndexBatcher {
   /** As in etcd, which asks anew after so long. */
-  private static final long SLOW_NANOS = 500_000_000;
+  private static final long RETRY_TIMEOUT_NANOS = 500_000_000;
 
   private final ReadIndexSource source;
-  private final AppliedIndexTracker applied;
+  private final AppliedIndexTracker appliedIndex;
   private final long timeoutNanos;
-  private final Executor completions;
+  private final Executor completionExecutor;
   private final LongSupplier nanoClock;
   private final LongAdder slow = new LongAdder();
   private final LongAdder failed = new LongAdder();
 
   /** Who has no index yet, in the order they came. */
   @GuardedBy("this")
-  private final Deque<Waiter> unanswered = new ArrayDeque<>();
+  private final Deque<Waiter> awaitingIndex = new ArrayDeque<>();
 
   @GuardedBy("this")
   private final Deque<Waiter> byDeadline = new ArrayDeque<>();
 
   /** The number of the newest question; they count from 1. */
   @GuardedBy("this")
-  private long asked;
+  private long lastRequestId;
 
   @GuardedBy("this")
-  private long askedNanos;
+  private long lastRequestNanos;
 
   /** Whether the newest question is out and may still be answered soon. */
   @GuardedBy("this")
-  private boolean asking;
+  private boolean requestInFlight;
 
   /** The newest question failed: no use asking before something changes. */
   @GuardedBy("this")
-  private boolean resting;
+  private boolean backingOff;
 
   @GuardedBy("this")
-  private @Nullable EtcdError closedWith;
+  private @Nullable EtcdError closeError;
 
   /** Barriers that last at most {@code timeout}. */
   public ReadIndexBatcher(
-      ReadIndexSource source, AppliedIndexTracker applied, Duration timeout, Executor completions) {
-    this(source, applied, timeout, completions, System::nanoTime);
+      ReadIndexSource source,
+      AppliedIndexTracker appliedIndex,
+      Duration timeout,
+      Executor completionExecutor) {
+    this(source, appliedIndex, timeout, completionExecutor, System::nanoTime);
   }
 
   ReadIndexBatcher(
       ReadIndexSource source,
-      AppliedIndexTracker applied,
+      AppliedIndexTracker appliedIndex,
       Duration timeout,
-      Executor completions,
+      Executor completionExecutor,
       LongSupplier nanoClock) {
     this.source = source;
-    this.applied = applied;
+    this.appliedIndex = appliedIndex;
     this.timeoutNanos = timeout.toNanos();
-    this.completions = completions;
+    this.completionExecutor = completionExecutor;
     this.nanoClock = nanoClock;
   }
 
   /** Asks for a barrier. The future never completes exceptionally. */
-  public CompletableFuture<ReadBarrierResult> request() {
+  public CompletableFuture<ReadBarrierResult> readBarrier() {
     long deadlineNanos = nanoClock.getAsLong() + timeoutNanos;
     Waiter waiter;
     synchronized (this) {
-      if (closedWith != null) {
-        return CompletableFuture.completedFuture(new ReadBarrierResult.Failed(closedWith));
+      if (closeError != null) {
+        return CompletableFuture.completedFuture(new ReadBarrierResult.Failed(closeError));
       }
-      waiter = new Waiter(asked + 1, deadlineNanos);
-      unanswered.add(waiter);
+      waiter = new Waiter(lastRequestId + 1, deadlineNanos);
+      awaitingIndex.add(waiter);
       byDeadline.add(waiter);
     }
-    ask(false);
+    maybeSend(false);
     return waiter.future;
   }
 
   /** A leader came or became ready. */
   public void onLeaderEvent() {
-    ask(true);
+    maybeSend(true);
   }
 
   /** Called several times a second: ends what is overdue, asks again what failed or is slow. */
   public void tick() {
     long now = nanoClock.getAsLong();
-    List<Waiter> overdue = new ArrayList<>();
+    List<Waiter> expired = new ArrayList<>();
     synchronized (this) {
       for (Waiter head = byDeadline.peek();
           head != null && (head.future.isDone() || head.deadlineNanos - now <= 0);
           head = byDeadline.peek()) {
-        overdue.add(byDeadline.remove());
+        expired.add(byDeadline.remove());
       }
-      unanswered.removeIf(w -> w.future.isDone() || w.deadlineNanos - now <= 0);
-      asking = asking && now - askedNanos <= SLOW_NANOS;
+      awaitingIndex.removeIf(w -> w.future.isDone() || w.deadlineNanos - now <= 0);
+      requestInFlight = requestInFlight && now - lastRequestNanos <= RETRY_TIMEOUT_NANOS;
     }
-    fail(overdue, EtcdError.TIMEOUT);
-    ask(true);
+    fail(expired, EtcdError.TIMEOUT);
+    maybeSend(true);
   }
 
   /** Fails all that wait and all that come. */
   public void close() {
     List<Waiter> all;
     synchronized (this) {
-      closedWith = EtcdError.STOPPED;
+      closeError = EtcdError.STOPPED;
       all = List.copyOf(byDeadline);
       byDeadline.clear();
-      unanswered.clear();
+      awaitingIndex.clear();
     }
     fail(all, EtcdError.STOPPED);
   }
 
   /** Questions that took longer than half a second to be answered, since the start. */
-  public long slow() {
+  public long slowReadIndexes() {
     return slow.sum();
   }
 
   /** Barriers that ended without having passed, since the start. */
-  public long failed() {
+  public long failedReads() {
     return failed.sum();
   }
 
-  private void ask(boolean somethingChanged) {
-    long begin;
-    long question;
+  private void maybeSend(boolean resetBackoff) {
+    long startNanos;
+    long requestId;
     synchronized (this) {
-      resting = resting && !somethingChanged;
-      if (asking || resting || unanswered.isEmpty()) {
+      backingOff = backingOff && !resetBackoff;
+      if (requestInFlight || backingOff || awaitingIndex.isEmpty()) {
         return;
       }
-      begin = nanoClock.getAsLong();
-      question = ++asked;
-      askedNanos = begin;
-      asking = true;
+      startNanos = nanoClock.getAsLong();
+      requestId = ++lastRequestId;
+      lastRequestNanos = startNanos;
+      requestInFlight = true;
     }
     Futures.whenComplete(
-        source.ask(),
+        source.readIndex(),
         (index, failure) -> {
-          if (nanoClock.getAsLong() - begin > SLOW_NANOS) {
+          if (nanoClock.getAsLong() - startNanos > RETRY_TIMEOUT_NANOS) {
             slow.increment();
           }
-          onAnswer(question, index);
+          onResponse(requestId, index);
         });
   }
 
@@ -167,32 +170,33 @@ public final class ReadIndexBatcher {
    *
    * @param index null if it failed
    */
-  private void onAnswer(long question, @Nullable Long index) {
-    List<Waiter> group = new ArrayList<>();
+  private void onResponse(long requestId, @Nullable Long index) {
+    List<Waiter> batch = new ArrayList<>();
     synchronized (this) {
-      if (question == asked) {
-        asking = false;
-        resting = index == null;
+      if (requestId == lastRequestId) {
+        requestInFlight = false;
+        backingOff = index == null;
       }
       if (index == null) {
         return; // asked again at the next event or tick
       }
-      for (Waiter head = unanswered.peek();
-          head != null && head.question <= question;
-          head = unanswered.peek()) {
-        group.add(unanswered.remove());
+      for (Waiter head = awaitingIndex.peek();
+          head != null && head.requestId <= requestId;
+          head = awaitingIndex.peek()) {
+        batch.add(awaitingIndex.remove());
       }
     }
     ReadBarrierResult passed = new ReadBarrierResult.Passed(index);
-    applied.whenReached(
-        index, () -> completions.execute(() -> group.forEach(w -> w.future.complete(passed))));
-    ask(false);
+    appliedIndex.whenReached(
+        index,
+        () -> completionExecutor.execute(() -> batch.forEach(w -> w.future.complete(passed))));
+    maybeSend(false);
   }
 
   private void fail(List<Waiter> waiters, EtcdError error) {
     if (!waiters.isEmpty()) {
       failed.add(waiters.stream().filter(w -> !w.future.isDone()).count());
-      completions.execute(
+      completionExecutor.execute(
           () -> waiters.forEach(w -> w.future.complete(new ReadBarrierResult.Failed(error))));
     }
   }
@@ -201,12 +205,12 @@ public final class ReadIndexBatcher {
     final CompletableFuture<ReadBarrierResult> future = new CompletableFuture<>();
 
     /** The first one that leaves after this came. */
-    final long question;
+    final long requestId;
 
     final long deadlineNanos;
 
-    Waiter(long question, long deadlineNanos) {
-      this.question = question;
+    Waiter(long requestId, long deadlineNanos) {
+      this.requestId = requestId;
       this.deadlineNanos = deadlineNanos;
     }
   }

@@ -18,17 +18,17 @@ import org.jspecify.annotations.Nullable;
  * nothing. Thread-safe; never blocks; futures complete on the caller's or on Ratis's reply thread.
  */
 public final class ReadIndexCoordinator {
-  private final LeadershipView leadership;
+  private final LeadershipView leadershipView;
 
   @GuardedBy("this")
   private @Nullable Round current;
 
   @GuardedBy("this")
-  private @Nullable CompletableFuture<Long> forming;
+  private @Nullable CompletableFuture<Long> nextRound;
 
   /** Rounds about the given leadership. */
-  public ReadIndexCoordinator(LeadershipView leadership) {
-    this.leadership = leadership;
+  public ReadIndexCoordinator(LeadershipView leadershipView) {
+    this.leadershipView = leadershipView;
   }
 
   /**
@@ -36,141 +36,141 @@ public final class ReadIndexCoordinator {
    *
    * @return the index, or a {@link NotLeaderException}
    */
-  public CompletableFuture<Long> request() {
-    DeferredResults settled = new DeferredResults();
+  public CompletableFuture<Long> readIndex() {
+    DeferredResults results = new DeferredResults();
     CompletableFuture<Long> future;
     synchronized (this) {
       if (current != null) {
-        if (forming == null) {
-          forming = new CompletableFuture<>();
+        if (nextRound == null) {
+          nextRound = new CompletableFuture<>();
         }
-        return forming;
+        return nextRound;
       }
       future = new CompletableFuture<>();
-      begin(future, settled);
+      startRound(future, results);
     }
-    settled.run();
+    results.run();
     return future;
   }
 
   /** A reply came in on a line. */
-  public void onReply(HeartbeatTarget follower, boolean success, long term, long callId) {
-    DeferredResults settled = new DeferredResults();
+  public void onReply(HeartbeatTarget heartbeatTarget, boolean success, long term, long callId) {
+    DeferredResults results = new DeferredResults();
     synchronized (this) {
       Round round = current;
       if (round == null) {
         return;
       }
-      Long first = round.firstCallIds.get(follower);
-      if (first == null || !success || term != round.term) {
+      Long firstCallId = round.firstCallIds.get(heartbeatTarget);
+      if (firstCallId == null || !success || term != round.term) {
         return;
       }
-      if (callId - first < 0) {
+      if (callId - firstCallId < 0) {
         // A line that waits for answers lets triggers pass.
-        follower.trigger();
+        heartbeatTarget.triggerHeartbeat();
         return;
       }
-      if (round.acknowledged.add(follower.id())) {
-        finishIfConfirmed(round, settled);
+      if (round.acknowledged.add(heartbeatTarget.id())) {
+        finishIfConfirmed(round, results);
       }
     }
-    settled.run();
+    results.run();
   }
 
   /** A line was opened, or replaced inside this term. */
-  public void onFollower(HeartbeatTarget follower) {
+  public void onFollowerAdded(HeartbeatTarget heartbeatTarget) {
     synchronized (this) {
       Round round = current;
       if (round == null) {
         return;
       }
-      round.firstCallIds.put(follower, follower.nextCallId());
+      round.firstCallIds.put(heartbeatTarget, heartbeatTarget.nextCallId());
     }
-    follower.trigger();
+    heartbeatTarget.triggerHeartbeat();
   }
 
   /** This member no longer leads, or no longer knows. */
   public void onLeadershipLost() {
-    DeferredResults settled = new DeferredResults();
+    DeferredResults results = new DeferredResults();
     synchronized (this) {
-      failAll(settled);
+      failAll(results);
     }
-    settled.run();
+    results.run();
   }
 
   /**
    * Called now and then: triggers lines that haven't answered, gives up when leadership is gone.
    */
   public void tick() {
-    DeferredResults settled = new DeferredResults();
-    List<HeartbeatTarget> silent = new ArrayList<>();
+    DeferredResults results = new DeferredResults();
+    List<HeartbeatTarget> unacknowledged = new ArrayList<>();
     synchronized (this) {
       Round round = current;
       if (round == null) {
         return;
       }
-      if (!leadership.ready() || leadership.term() != round.term) {
-        failAll(settled);
+      if (!leadershipView.isLeaderReady() || leadershipView.term() != round.term) {
+        failAll(results);
       } else {
-        finishIfConfirmed(round, settled);
-        for (HeartbeatTarget follower : round.firstCallIds.keySet()) {
-          if (!round.acknowledged.contains(follower.id())) {
-            silent.add(follower);
+        finishIfConfirmed(round, results);
+        for (HeartbeatTarget heartbeatTarget : round.firstCallIds.keySet()) {
+          if (!round.acknowledged.contains(heartbeatTarget.id())) {
+            unacknowledged.add(heartbeatTarget);
           }
         }
       }
     }
-    settled.run();
-    silent.forEach(HeartbeatTarget::trigger);
+    results.run();
+    unacknowledged.forEach(HeartbeatTarget::triggerHeartbeat);
   }
 
   @GuardedBy("this")
-  private void begin(CompletableFuture<Long> future, DeferredResults settled) {
-    long term = leadership.term();
-    if (!leadership.ready()) {
-      settled.fail(future);
+  private void startRound(CompletableFuture<Long> future, DeferredResults results) {
+    long term = leadershipView.term();
+    if (!leadershipView.isLeaderReady()) {
+      results.fail(future);
       return;
     }
-    Round round = new Round(future, term, leadership.committed());
-    List<HeartbeatTarget> followers = leadership.followers();
-    for (HeartbeatTarget follower : followers) {
-      round.firstCallIds.put(follower, follower.nextCallId());
+    Round round = new Round(future, term, leadershipView.commitIndex());
+    List<HeartbeatTarget> followers = leadershipView.followers();
+    for (HeartbeatTarget heartbeatTarget : followers) {
+      round.firstCallIds.put(heartbeatTarget, heartbeatTarget.nextCallId());
     }
     current = round;
-    if (!finishIfConfirmed(round, settled)) {
-      followers.forEach(HeartbeatTarget::trigger);
+    if (!finishIfConfirmed(round, results)) {
+      followers.forEach(HeartbeatTarget::triggerHeartbeat);
     }
   }
 
   @GuardedBy("this")
-  private boolean finishIfConfirmed(Round round, DeferredResults settled) {
-    if (!leadership.majority(round.acknowledged::contains)) {
+  private boolean finishIfConfirmed(Round round, DeferredResults results) {
+    if (!leadershipView.hasQuorum(round.acknowledged::contains)) {
       return false;
     }
     current = null;
-    if (leadership.ready() && leadership.term() == round.term) {
-      settled.pass(round.future, round.index);
+    if (leadershipView.isLeaderReady() && leadershipView.term() == round.term) {
+      results.complete(round.future, round.index);
     } else {
-      settled.fail(round.future);
+      results.fail(round.future);
     }
-    CompletableFuture<Long> next = forming;
-    forming = null;
+    CompletableFuture<Long> next = nextRound;
+    nextRound = null;
     if (next != null) {
-      begin(next, settled);
+      startRound(next, results);
     }
     return true;
   }
 
   @GuardedBy("this")
-  private void failAll(DeferredResults settled) {
+  private void failAll(DeferredResults results) {
     if (current != null) {
-      settled.fail(current.future);
+      results.fail(current.future);
     }
-    if (forming != null) {
-      settled.fail(forming);
+    if (nextRound != null) {
+      results.fail(nextRound);
     }
     current = null;
-    forming = null;
+    nextRound = null;
   }
 
   private static final class Round {
@@ -191,7 +191,7 @@ public final class ReadIndexCoordinator {
   private static final class DeferredResults {
     private final List<Runnable> actions = new ArrayList<>(2);
 
-    void pass(CompletableFuture<Long> future, long index) {
+    void complete(CompletableFuture<Long> future, long index) {
       actions.add(() -> future.complete(index));
     }
 

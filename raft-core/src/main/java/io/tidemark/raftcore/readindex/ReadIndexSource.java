@@ -6,5 +6,5 @@ import java.util.concurrent.CompletableFuture;
 @FunctionalInterface
 public interface ReadIndexSource {
   /** Asks once. Exceptional when nobody could answer now; the caller asks again. */
-  CompletableFuture<Long> ask();
+  CompletableFuture<Long> readIndex();
 }

@@ -13,26 +13,26 @@ public final class DurableFiles {
   private DurableFiles() {}
 
   /** Replaces a small file, which is there as a whole or not at all. */
-  public static void write(Path file, String text) throws IOException {
-    Path fresh = file.resolveSibling(file.getFileName() + ".new");
-    Files.writeString(fresh, text, StandardCharsets.UTF_8);
-    syncContent(fresh);
-    Files.move(fresh, file, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
-    syncEntries(file.resolveSibling("."));
+  public static void writeAtomically(Path file, String text) throws IOException {
+    Path temp = file.resolveSibling(file.getFileName() + ".new");
+    Files.writeString(temp, text, StandardCharsets.UTF_8);
+    fsyncFile(temp);
+    Files.move(temp, file, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
+    fsyncDirectory(file.resolveSibling("."));
   }
 
   /** Makes a file's content durable. */
-  public static void syncContent(Path file) throws IOException {
-    sync(file, StandardOpenOption.WRITE);
+  public static void fsyncFile(Path file) throws IOException {
+    fsync(file, StandardOpenOption.WRITE);
   }
 
   /** Makes a directory's entries durable. */
-  public static void syncEntries(Path directory) throws IOException {
-    sync(directory, StandardOpenOption.READ);
+  public static void fsyncDirectory(Path directory) throws IOException {
+    fsync(directory, StandardOpenOption.READ);
   }
 
-  private static void sync(Path path, StandardOpenOption how) throws IOException {
-    try (FileChannel channel = FileChannel.open(path, how)) {
+  private static void fsync(Path path, StandardOpenOption mode) throws IOException {
+    try (FileChannel channel = FileChannel.open(path, mode)) {
       channel.force(true);
     }
   }

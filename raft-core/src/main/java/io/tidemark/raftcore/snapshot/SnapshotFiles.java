@@ -25,7 +25,7 @@ import java.util.stream.Stream;
  */
 public final class SnapshotFiles {
   private static final Pattern NAME = Pattern.compile("cp-(\\d+)_(\\d+)");
-  private static final String DIGEST = ".md5";
+  private static final String MD5_SUFFIX = ".md5";
 
   private SnapshotFiles() {}
 
@@ -41,12 +41,12 @@ public final class SnapshotFiles {
     if (!Files.isDirectory(directory)) {
       return List.of();
     }
-    List<SnapshotDir> found = new ArrayList<>();
+    List<SnapshotDir> snapshots = new ArrayList<>();
     try (Stream<Path> children = Files.list(directory)) {
-      children.forEach(child -> parse(child).ifPresent(found::add));
+      children.forEach(child -> parse(child).ifPresent(snapshots::add));
     }
-    found.sort(Comparator.comparingLong((SnapshotDir f) -> f.position().index()).reversed());
-    return found;
+    snapshots.sort(Comparator.comparingLong((SnapshotDir f) -> f.position().index()).reversed());
+    return snapshots;
   }
 
   private static Optional<SnapshotDir> parse(Path child) {
@@ -63,7 +63,7 @@ public final class SnapshotFiles {
   static List<Path> filesOf(Path snapshot) throws IOException {
     try (Stream<Path> tree = Files.walk(snapshot)) {
       return tree.filter(Files::isRegularFile)
-          .filter(f -> !f.getFileName().toString().endsWith(DIGEST))
+          .filter(f -> !f.getFileName().toString().endsWith(MD5_SUFFIX))
           .sorted()
           .toList();
     }
@@ -83,9 +83,9 @@ public final class SnapshotFiles {
       } else {
         Files.copy(file, copy, StandardCopyOption.REPLACE_EXISTING);
       }
-      DurableFiles.syncContent(copy); // received files were never synced
+      DurableFiles.fsyncFile(copy); // received files were never synced
     }
-    DurableFiles.syncEntries(target);
+    DurableFiles.fsyncDirectory(target);
   }
 
   private static void link(Path file, Path copy) throws IOException {

@@ -18,10 +18,10 @@ import org.apache.ratis.util.Timestamp;
  */
 public final class SnapshotPins {
   /** How long nothing may be heard of a follower; a chunk may take it twelve seconds. */
-  private static final long PATIENCE_MILLIS = 30_000;
+  private static final long FOLLOWER_TIMEOUT_MILLIS = 30_000;
 
   /** Log on disk for whose sake nobody is given up; it has about as much whenever some may go. */
-  private static final long LOG_BYTES = 400L << 20;
+  private static final long MAX_PINNED_LOG_BYTES = 400L << 20;
 
   private final Map<String, Pin> byFollower = new ConcurrentHashMap<>();
 
@@ -33,54 +33,58 @@ public final class SnapshotPins {
     long matchIndex();
 
     /** When it answered last. */
-    Timestamp heard();
+    Timestamp lastResponseTime();
   }
 
-  private record Pin(long index, long bytes, Timestamp began, FollowerProgress receiver) {
-    boolean hasArrived() {
-      return receiver.matchIndex() >= index;
+  private record Pin(long index, long bytes, Timestamp startTime, FollowerProgress progress) {
+    boolean isInstalled() {
+      return progress.matchIndex() >= index;
     }
 
     /** Who never answers isn't there: it is sent the beginning of one snapshot after the other. */
-    boolean isAnswered() {
-      return receiver.heard().compareTo(began) > 0
-          && receiver.heard().elapsedTimeMs() <= PATIENCE_MILLIS;
+    boolean isFollowerActive() {
+      return progress.lastResponseTime().compareTo(startTime) > 0
+          && progress.lastResponseTime().elapsedTimeMs() <= FOLLOWER_TIMEOUT_MILLIS;
     }
 
     /** Entries are sent with the position of the one before them, so the last it has stays too. */
-    long dispensable() {
-      return Math.max(index, receiver.matchIndex()) - 1;
+    long purgeableIndex() {
+      return Math.max(index, progress.matchIndex()) - 1;
     }
   }
 
   /** A follower is sent a snapshot from that time on, and none that was begun before. */
-  public void begin(
-      String follower, SnapshotInfo snapshot, FollowerProgress receiver, Timestamp time) {
+  public void pin(
+      String follower, SnapshotInfo snapshot, FollowerProgress progress, Timestamp time) {
     long bytes = snapshot.getFiles().stream().mapToLong(FileInfo::getFileSize).sum();
-    byFollower.put(follower, new Pin(snapshot.getIndex(), bytes, time, receiver));
+    byFollower.put(follower, new Pin(snapshot.getIndex(), bytes, time, progress));
   }
 
   /**
    * How much of the log may go.
    *
    * @param upTo index up to which it may go for everybody else
-   * @param newest index of the newest snapshot; who has that much of the log is like everybody else
+   * @param latestSnapshotIndex index of the newest snapshot; who has that much of the log is like
+   *     everybody else
    * @param logBytes what the log has on disk. When it has more than a snapshot, sending the next
    *     snapshot costs no more than sending the log.
    */
-  long dispensable(long upTo, long newest, long logBytes) {
+  long purgeableIndex(long upTo, long latestSnapshotIndex, long logBytes) {
     byFollower
         .values()
-        .removeIf(d -> d.receiver().matchIndex() >= newest || logBytes > LOG_BYTES + d.bytes());
+        .removeIf(
+            d ->
+                d.progress().matchIndex() >= latestSnapshotIndex
+                    || logBytes > MAX_PINNED_LOG_BYTES + d.bytes());
     return byFollower.values().stream()
-        .filter(Pin::isAnswered)
-        .mapToLong(Pin::dispensable)
+        .filter(Pin::isFollowerActive)
+        .mapToLong(Pin::purgeableIndex)
         .reduce(upTo, Math::min);
   }
 
   /** Whether somebody still needs the files of the snapshot at this index. */
-  boolean needs(long index) {
+  boolean isPinned(long index) {
     return byFollower.values().stream()
-        .anyMatch(d -> d.index() == index && !d.hasArrived() && d.isAnswered());
+        .anyMatch(d -> d.index() == index && !d.isInstalled() && d.isFollowerActive());
   }
 }

@@ -37,7 +37,7 @@ import org.slf4j.LoggerFactory;
 public final class SnapshotStorage implements StateMachineStorage {
   private static final Logger LOG = LoggerFactory.getLogger(SnapshotStorage.class);
 
-  private final SnapshotPins deliveries = new SnapshotPins();
+  private final SnapshotPins pins = new SnapshotPins();
   private volatile @Nullable SnapshotInfo latest;
   private @Nullable Path directory;
 
@@ -56,22 +56,22 @@ public final class SnapshotStorage implements StateMachineStorage {
    * Publishes a checkpoint of the store as it stands, so that Ratis replays only what comes after.
    * Older ones stay until {@link #prune}: deleting them can take longer than all of this.
    *
-   * @param building where the checkpoint may be built; deleted before
+   * @param stagingDir where the checkpoint may be built; deleted before
    */
-  public void publishAtStart(CheckpointSource store, Path building) throws IOException {
-    SnapshotFiles.delete(building);
+  public void publishAtStart(CheckpointSource store, Path stagingDir) throws IOException {
+    SnapshotFiles.delete(stagingDir);
     AppliedPosition position = store.applied();
     if (position.index() < 0) {
       return;
     }
     Path target = directory().resolve(SnapshotFiles.name(position));
     if (!Files.exists(target)) {
-      AppliedPosition made = store.checkpoint(building);
-      target = directory().resolve(SnapshotFiles.name(made));
-      Files.move(building, target);
-      position = made;
+      AppliedPosition checkpointPosition = store.checkpoint(stagingDir);
+      target = directory().resolve(SnapshotFiles.name(checkpointPosition));
+      Files.move(stagingDir, target);
+      position = checkpointPosition;
     }
-    latest = info(new SnapshotFiles.SnapshotDir(target, position));
+    latest = toSnapshotInfo(new SnapshotFiles.SnapshotDir(target, position));
   }
 
   /**
@@ -88,36 +88,38 @@ public final class SnapshotStorage implements StateMachineStorage {
     }
     Path target = directory().resolve(SnapshotFiles.name(position));
     Files.move(checkpoint, target);
-    latest = info(new SnapshotFiles.SnapshotDir(target, position));
+    latest = toSnapshotInfo(new SnapshotFiles.SnapshotDir(target, position));
     if (previous == null) {
       return RaftLog.INVALID_LOG_INDEX;
     }
-    long logBytes = bytesBelow(directory().resolveSibling(RaftStorageDirectory.CURRENT_DIR_NAME));
-    return deliveries.dispensable(previous.getIndex(), position.index(), logBytes);
+    long logBytes =
+        directorySize(directory().resolveSibling(RaftStorageDirectory.CURRENT_DIR_NAME));
+    return pins.purgeableIndex(previous.getIndex(), position.index(), logBytes);
   }
 
   /** What is being sent to followers. */
-  public SnapshotPins deliveries() {
-    return deliveries;
+  public SnapshotPins pins() {
+    return pins;
   }
 
   /** A snapshot's files, and the index in its name. */
   public record InstalledSnapshot(Path directory, long index) {}
 
   /** The snapshot that Ratis has just put here. */
-  public synchronized InstalledSnapshot installed() throws IOException {
+  public synchronized InstalledSnapshot loadInstalled() throws IOException {
     SnapshotFiles.SnapshotDir newest = SnapshotFiles.list(directory()).get(0);
-    latest = info(newest);
+    latest = toSnapshotInfo(newest);
     return new InstalledSnapshot(newest.directory(), newest.position().index());
   }
 
   /** Bytes of all files below a directory; those that go or are renamed meanwhile may be missed. */
-  public static long bytesBelow(Path directory) {
+  public static long directorySize(Path directory) {
     File[] children = directory.toFile().listFiles();
     return children == null
         ? 0
         : Stream.of(children)
-            .mapToLong(child -> child.isDirectory() ? bytesBelow(child.toPath()) : child.length())
+            .mapToLong(
+                child -> child.isDirectory() ? directorySize(child.toPath()) : child.length())
             .sum();
   }
 
@@ -126,7 +128,7 @@ public final class SnapshotStorage implements StateMachineStorage {
     try {
       for (SnapshotFiles.SnapshotDir old :
           SnapshotFiles.list(directory()).stream().skip(2).toList()) {
-        if (!deliveries.needs(old.position().index())) {
+        if (!pins.isPinned(old.position().index())) {
           SnapshotFiles.delete(old.directory());
         }
       }
@@ -154,11 +156,14 @@ public final class SnapshotStorage implements StateMachineStorage {
     return Objects.requireNonNull(directory, "not initialized");
   }
 
-  private static SnapshotInfo info(SnapshotFiles.SnapshotDir found) throws IOException {
+  private static SnapshotInfo toSnapshotInfo(SnapshotFiles.SnapshotDir snapshot)
+      throws IOException {
     List<FileInfo> files =
-        SnapshotFiles.filesOf(found.directory()).stream().map(f -> new FileInfo(f, null)).toList();
+        SnapshotFiles.filesOf(snapshot.directory()).stream()
+            .map(f -> new FileInfo(f, null))
+            .toList();
     return new FileListSnapshotInfo(
-        files, TermIndex.valueOf(found.position().term(), found.position().index()));
+        files, TermIndex.valueOf(snapshot.position().term(), snapshot.position().index()));
   }
 
   /** What interrupted installs left: half received snapshots, and directories moved aside. */
@@ -176,10 +181,10 @@ public final class SnapshotStorage implements StateMachineStorage {
   }
 
   /** Deletes what other attempts to send a snapshot have left beside the one that goes on. */
-  public static void deleteArrivals(Path goesOn) throws IOException {
-    try (Stream<Path> attempts = Files.list(Objects.requireNonNull(goesOn.getParent()))) {
+  public static void deleteOtherTransfers(Path currentTransfer) throws IOException {
+    try (Stream<Path> attempts = Files.list(Objects.requireNonNull(currentTransfer.getParent()))) {
       for (Path attempt : attempts.toList()) {
-        if (!attempt.equals(goesOn)) {
+        if (!attempt.equals(currentTransfer)) {
           SnapshotFiles.delete(attempt);
         }
       }

@@ -37,45 +37,46 @@ public final class Snapshotter {
    * A newcomer that would have to apply more entries than these is given a checkpoint of now: it is
    * a cold process, which applies more slowly than a warm leader writes.
    */
-  private static final int NEWCOMER_ENTRIES = 2_000;
+  private static final int NEW_MEMBER_MAX_ENTRIES = 2_000;
 
   private final CheckpointSource store;
   private final SnapshotStorage storage;
-  private final Path building;
+  private final Path stagingDir;
   private final RaftLimits limits;
   private final Executor background;
   private final LongConsumer purge;
   private final SnapshotMetrics metrics;
   private final AtomicBoolean running = new AtomicBoolean();
-  private long bytes;
-  private long entries;
+  private long bytesSinceSnapshot;
+  private long entriesSinceSnapshot;
 
   /** One is due and hasn't begun. */
-  private boolean wanted;
+  private boolean requested;
 
   /** The entry at which one was due last. */
-  private long lastDue = Long.MAX_VALUE;
+  private long lastTriggerIndex = Long.MAX_VALUE;
 
   /** The same of the time before; the background reads it. */
-  private volatile long dueBefore = Long.MAX_VALUE;
+  private volatile long previousTriggerIndex = Long.MAX_VALUE;
 
   /**
    * Checkpoints of a store.
    *
-   * @param building directory that each checkpoint is built in, on the file system of the snapshots
+   * @param stagingDir directory that each checkpoint is built in, on the file system of the
+   *     snapshots
    * @param purge lets the log up to an index go; may block
    */
   public Snapshotter(
       CheckpointSource store,
       SnapshotStorage storage,
-      Path building,
+      Path stagingDir,
       RaftLimits limits,
       Executor background,
       LongConsumer purge,
       SnapshotMetrics metrics) {
     this.store = store;
     this.storage = storage;
-    this.building = building;
+    this.stagingDir = stagingDir;
     this.limits = limits;
     this.background = background;
     this.purge = purge;
@@ -84,15 +85,15 @@ public final class Snapshotter {
 
   /** Counts an applied entry. Thread: apply. */
   public void onApplied(int entryBytes) {
-    bytes += entryBytes + ENTRY_OVERHEAD_BYTES;
-    entries++;
+    bytesSinceSnapshot += entryBytes + ENTRY_OVERHEAD_BYTES;
+    entriesSinceSnapshot++;
     boolean due =
-        bytes >= limits.snapshotBytes()
-            || (limits.snapshotEntries() > 0 && entries >= limits.snapshotEntries());
+        bytesSinceSnapshot >= limits.snapshotBytes()
+            || (limits.snapshotEntries() > 0 && entriesSinceSnapshot >= limits.snapshotEntries());
     if (due) {
-      want();
+      requestSnapshot();
     }
-    beginIfWanted();
+    startIfRequested();
   }
 
   /**
@@ -101,52 +102,52 @@ public final class Snapshotter {
    * #onApplied} of that entry.
    */
   public void onMembersChanged() {
-    if (entries >= NEWCOMER_ENTRIES) {
-      want();
+    if (entriesSinceSnapshot >= NEW_MEMBER_MAX_ENTRIES) {
+      requestSnapshot();
     }
   }
 
-  private void want() {
-    wanted = true;
-    bytes = 0;
-    entries = 0;
-    dueBefore = lastDue;
-    lastDue = store.applied().index();
+  private void requestSnapshot() {
+    requested = true;
+    bytesSinceSnapshot = 0;
+    entriesSinceSnapshot = 0;
+    previousTriggerIndex = lastTriggerIndex;
+    lastTriggerIndex = store.applied().index();
   }
 
-  private void beginIfWanted() {
-    if (!wanted || !running.compareAndSet(false, true)) {
+  private void startIfRequested() {
+    if (!requested || !running.compareAndSet(false, true)) {
       return;
     }
-    wanted = false;
+    requested = false;
     try {
-      background.execute(this::make);
+      background.execute(this::takeSnapshot);
     } catch (RejectedExecutionException e) {
       running.set(false); // stopping
     }
   }
 
-  private void make() {
-    long began = System.nanoTime();
+  private void takeSnapshot() {
+    long startNanos = System.nanoTime();
     try {
       LOG.atInfo()
           .addKeyValue("local-member-applied-index", store.applied().index())
           .log("triggering snapshot");
-      SnapshotFiles.delete(building);
-      AppliedPosition position = store.checkpoint(building);
+      SnapshotFiles.delete(stagingDir);
+      AppliedPosition position = store.checkpoint(stagingDir);
       Failpoint.BEFORE_PUBLISH.hit();
-      long dispensable = storage.publish(building, position);
-      metrics.published(Duration.ofNanos(System.nanoTime() - began));
+      long purgeIndex = storage.publish(stagingDir, position);
+      metrics.recordSaved(Duration.ofNanos(System.nanoTime() - startNanos));
       LOG.atInfo()
           .addKeyValue("snapshot-index", position.index())
-          .addKeyValue("took", GoDuration.millis(System.nanoTime() - began))
+          .addKeyValue("took", GoDuration.millis(System.nanoTime() - startNanos))
           .log("saved snapshot to disk");
       Failpoint.BEFORE_PURGE.hit();
-      purge.accept(Math.min(dispensable, dueBefore));
+      purge.accept(Math.min(purgeIndex, previousTriggerIndex));
       storage.prune();
     } catch (IOException | RuntimeException e) {
       // The next one is due soon enough, and a store that really is broken fails the apply.
-      metrics.failed();
+      metrics.recordSaveFailure();
       LOG.warn("failed to save snapshot; will retry when the next one is due", e);
     } finally {
       running.set(false);

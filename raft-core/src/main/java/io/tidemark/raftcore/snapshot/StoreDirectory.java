@@ -20,15 +20,15 @@ import org.slf4j.LoggerFactory;
  *
  * <p>A snapshot is brought in beside the live store and made durable before {@code CURRENT} is
  * moved over to it, so that a crash leaves either the one or the other. Thread: start-up, then
- * apply; {@link #deleteRetired} any thread.
+ * apply; {@link #deleteGeneration} any thread.
  */
 public final class StoreDirectory {
   private static final Logger LOG = LoggerFactory.getLogger(StoreDirectory.class);
   private static final String CURRENT = "CURRENT";
-  private static final String STORE = "store-";
-  private static final CompactionFailpoints FAULT_POINTS = new CompactionFailpoints();
+  private static final String STORE_PREFIX = "store-";
+  private static final CompactionFailpoints FAILPOINTS = new CompactionFailpoints();
 
-  private final Path home;
+  private final Path root;
   private final Path snapshots;
   private final MvccLimits limits;
   private final String member;
@@ -38,8 +38,8 @@ public final class StoreDirectory {
    *
    * @param snapshots where Ratis puts snapshots that it received
    */
-  public StoreDirectory(Path home, Path snapshots, MvccLimits limits, String member) {
-    this.home = home;
+  public StoreDirectory(Path root, Path snapshots, MvccLimits limits, String member) {
+    this.root = root;
     this.snapshots = snapshots;
     this.limits = limits;
     this.member = member;
@@ -50,11 +50,11 @@ public final class StoreDirectory {
    *
    * @return where the store belongs, not there yet
    */
-  public static Path layOut(Path home) throws IOException {
-    SnapshotFiles.delete(home);
-    Files.createDirectories(home);
-    point(home, 1);
-    return home.resolve(STORE + 1);
+  public static Path initialize(Path root) throws IOException {
+    SnapshotFiles.delete(root);
+    Files.createDirectories(root);
+    writeCurrent(root, 1);
+    return root.resolve(STORE_PREFIX + 1);
   }
 
   /**
@@ -63,15 +63,15 @@ public final class StoreDirectory {
    */
   public MvccStore open() {
     try {
-      Files.createDirectories(home);
-      if (Files.notExists(home.resolve(CURRENT))) {
-        refuseStores();
-        point(1);
+      Files.createDirectories(root);
+      if (Files.notExists(root.resolve(CURRENT))) {
+        failIfStoresExist();
+        writeCurrent(1);
       }
-      long live = number(current());
-      delete(other -> other != live); // retired ones, and copies that a crash left unfinished
+      long generation = generationOf(currentPath());
+      delete(other -> other != generation); // retired ones, and copies that a crash left unfinished
       MvccStore store =
-          MvccStore.openWithoutAutoCompaction(current(), limits, member, FAULT_POINTS);
+          MvccStore.openWithoutAutoCompaction(currentPath(), limits, member, FAILPOINTS);
       List<SnapshotFiles.SnapshotDir> received = SnapshotFiles.list(snapshots);
       if (received.isEmpty() || received.get(0).position().index() <= store.applied().index()) {
         return store;
@@ -82,26 +82,26 @@ public final class StoreDirectory {
           .log("restoring the store from a received snapshot");
       store.close();
       store.released().join();
-      MvccStore fresh = replaceBy(received.get(0).directory());
-      deleteRetired(live);
-      return fresh;
+      MvccStore restored = replaceWith(received.get(0).directory());
+      deleteGeneration(generation);
+      return restored;
     } catch (IOException e) {
-      throw new UncheckedIOException("opening the store in " + home, e);
+      throw new UncheckedIOException("opening the store in " + root, e);
     }
   }
 
   /** Opens a copy of a snapshot as the live store; the old one's files stay until retired. */
-  public MvccStore replaceBy(Path snapshot) {
+  public MvccStore replaceWith(Path snapshot) {
     try {
-      long next = number(current()) + 1;
-      Path target = home.resolve(STORE + next);
+      long next = generationOf(currentPath()) + 1;
+      Path target = root.resolve(STORE_PREFIX + next);
       SnapshotFiles.delete(target);
       SnapshotFiles.copy(snapshot, target);
       // Opened first: a copy that can't be is never the live store.
-      MvccStore store = MvccStore.open(target, limits, member, FAULT_POINTS);
+      MvccStore store = MvccStore.open(target, limits, member, FAILPOINTS);
       Failpoint.AFTER_OPEN_SNAPSHOT.hit();
       Failpoint.BEFORE_APPLY_SNAPSHOT.hit();
-      point(next);
+      writeCurrent(next);
       return store;
     } catch (IOException e) {
       throw new UncheckedIOException("bringing in snapshot " + snapshot, e);
@@ -109,11 +109,11 @@ public final class StoreDirectory {
   }
 
   /** The number of the live store. */
-  public long live() {
+  public long currentGeneration() {
     try {
-      return number(current());
+      return generationOf(currentPath());
     } catch (IOException e) {
-      throw new UncheckedIOException("finding the live store in " + home, e);
+      throw new UncheckedIOException("finding the live store in " + root, e);
     }
   }
 
@@ -121,62 +121,66 @@ public final class StoreDirectory {
    * Deletes the files of a store that isn't live any more and was released. Others that were
    * retired before may still be read, and open their files late.
    */
-  public void deleteRetired(long number) {
+  public void deleteGeneration(long generation) {
     try {
-      SnapshotFiles.delete(home.resolve(STORE + number));
+      SnapshotFiles.delete(root.resolve(STORE_PREFIX + generation));
     } catch (IOException e) {
       LOG.atWarn()
           .addKeyValue("name", member)
-          .addKeyValue("path", home)
+          .addKeyValue("path", root)
           .setCause(e)
           .log("failed to remove old store files");
     }
   }
 
   /** Which of them was the live one can't be known, and a wrong guess would delete it. */
-  private void refuseStores() throws IOException {
-    try (Stream<Path> children = Files.list(home)) {
+  private void failIfStoresExist() throws IOException {
+    try (Stream<Path> children = Files.list(root)) {
       List<Path> stores =
-          children.filter(c -> c.getFileName().toString().startsWith(STORE)).sorted().toList();
+          children
+              .filter(c -> c.getFileName().toString().startsWith(STORE_PREFIX))
+              .sorted()
+              .toList();
       if (!stores.isEmpty()) {
         throw new CorruptDataException(
             "there are stores "
                 + stores
                 + ", but no file "
-                + home.resolve(CURRENT)
+                + root.resolve(CURRENT)
                 + " that says which one is live");
       }
     }
   }
 
-  private void delete(LongPredicate dispensable) throws IOException {
-    try (Stream<Path> children = Files.list(home)) {
+  private void delete(LongPredicate obsolete) throws IOException {
+    try (Stream<Path> children = Files.list(root)) {
       for (Path child : children.toList()) {
-        if (child.getFileName().toString().startsWith(STORE) && dispensable.test(number(child))) {
+        if (child.getFileName().toString().startsWith(STORE_PREFIX)
+            && obsolete.test(generationOf(child))) {
           SnapshotFiles.delete(child);
         }
       }
     }
   }
 
-  private Path current() throws IOException {
-    Path file = home.resolve(CURRENT);
+  private Path currentPath() throws IOException {
+    Path file = root.resolve(CURRENT);
     String name = Files.readString(file, StandardCharsets.ISO_8859_1).trim();
-    if (!name.matches(STORE + "\\d{1,18}")) {
+    if (!name.matches(STORE_PREFIX + "\\d{1,18}")) {
       throw new CorruptDataException(file + " names no store");
     }
-    return home.resolve(name);
+    return root.resolve(name);
   }
 
-  private static long number(Path store) {
-    return Long.parseLong(store.getFileName().toString().substring(STORE.length()));
+  private static long generationOf(Path store) {
+    return Long.parseLong(store.getFileName().toString().substring(STORE_PREFIX.length()));
   }
 
-  private void point(long number) throws IOException {
-    point(home, number);
+  private void writeCurrent(long generation) throws IOException {
+    writeCurrent(root, generation);
   }
 
-  private static void point(Path home, long number) throws IOException {
-    DurableFiles.write(home.resolve(CURRENT), STORE + number + "\n");
+  private static void writeCurrent(Path root, long generation) throws IOException {
+    DurableFiles.writeAtomically(root.resolve(CURRENT), STORE_PREFIX + generation + "\n");
   }
 }

@@ -24,22 +24,22 @@ class AppliedEntryDumperTest {
   @TempDir Path directory;
 
   @BeforeEach
-  void ask() {
+  void enableDump() {
     System.setProperty(AppliedEntryDumper.PROPERTY, directory.toString());
   }
 
   @AfterEach
-  void askNoMore() {
+  void disableDump() {
     System.clearProperty(AppliedEntryDumper.PROPERTY);
   }
 
   @Test
-  void everyMemberWritesTheSameForEachIndex() throws Exception {
+  void allMembersDumpIdenticalEntries() throws Exception {
     try (TestCluster cluster = new TestCluster(directory, 3).startAll()) {
-      long revision = cluster.putNow(0, "key", "value");
+      long revision = cluster.putSync(0, "key", "value");
       cluster.abort(1);
       cluster.start(1);
-      long last = cluster.putNow(1, "key", "later");
+      long last = cluster.putSync(1, "key", "later");
       for (int i = 0; i < 3; i++) {
         cluster.awaitRevision(i, last);
       }
@@ -66,7 +66,7 @@ class AppliedEntryDumperTest {
 
   /** By index; an entry that was applied again must have done the same. */
   private Map<Long, String> lines(TestCluster cluster, int member) throws IOException {
-    Path file = directory.resolve(cluster.founders().get(member).name() + ".jsonl");
+    Path file = directory.resolve(cluster.initialMembers().get(member).name() + ".jsonl");
     Map<Long, String> lines = new TreeMap<>();
     for (String line : Files.readAllLines(file)) {
       Matcher index = INDEX.matcher(line);

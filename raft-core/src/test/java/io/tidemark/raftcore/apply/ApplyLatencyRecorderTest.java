@@ -25,53 +25,53 @@ class ApplyLatencyRecorderTest {
   private static final long SLOW = TimeUnit.MILLISECONDS.toNanos(200);
 
   private final Logger log = (Logger) LoggerFactory.getLogger(ApplyLatencyRecorder.class);
-  private final ListAppender<ILoggingEvent> told = new ListAppender<>();
+  private final ListAppender<ILoggingEvent> appender = new ListAppender<>();
   private final WriteMetrics metrics = new WriteMetrics(new MetricRegistry());
-  private final ApplyLatencyRecorder times =
+  private final ApplyLatencyRecorder recorder =
       new ApplyLatencyRecorder(metrics, Duration.ofMillis(100));
   private final long now = System.nanoTime();
 
   @BeforeEach
-  void listen() {
+  void attachAppender() {
     log.setAdditive(false);
-    told.start();
-    log.addAppender(told);
+    appender.start();
+    log.addAppender(appender);
   }
 
   @AfterEach
-  void stopListening() {
-    log.detachAppender(told);
+  void detachAppender() {
+    log.detachAppender(appender);
     log.setAdditive(true);
   }
 
-  private void applied(int count, long nanos) {
+  private void recordApplies(int count, long nanos) {
     for (int i = 0; i < count; i++) {
-      times.applied(ENTRY, 7, now, now + nanos);
+      recorder.record(ENTRY, 7, now, now + nanos);
     }
   }
 
   private List<Object> pairs(int line) {
-    return told.list.get(line).getKeyValuePairs().stream()
+    return appender.list.get(line).getKeyValuePairs().stream()
         .<Object>map(pair -> pair.key + "=" + pair.value)
         .toList();
   }
 
   @Test
-  void nothingIsToldOfTheStart() {
-    applied(3, SLOW);
-    assertEquals(List.of(), told.list);
+  void logsNothingDuringStartup() {
+    recordApplies(3, SLOW);
+    assertEquals(List.of(), appender.list);
     assertEquals(3, metrics.slowApplies());
   }
 
   @Test
   void slowAppliesAreLoggedAndCounted() {
-    times.logFromNowOn();
-    applied(5, TimeUnit.MILLISECONDS.toNanos(100));
-    assertEquals(List.of(), told.list, "as long as is wanted");
-    applied(3, SLOW);
-    assertEquals(3, told.list.size());
+    recorder.enableLogging();
+    recordApplies(5, TimeUnit.MILLISECONDS.toNanos(100));
+    assertEquals(List.of(), appender.list, "as long as is wanted");
+    recordApplies(3, SLOW);
+    assertEquals(3, appender.list.size());
     assertEquals(3, metrics.slowApplies());
-    for (ILoggingEvent line : told.list) {
+    for (ILoggingEvent line : appender.list) {
       assertEquals(Level.WARN, line.getLevel());
       assertEquals("apply request took too long", line.getFormattedMessage());
     }

@@ -44,8 +44,8 @@ import org.junit.jupiter.api.io.TempDir;
  */
 class WatchAcrossSnapshotRestoreTest {
   private static final ByteString WATCHED = ByteString.copyFromUtf8("watched");
-  private static final ByteString DOOR = ByteString.copyFromUtf8("door");
-  private static final long FUTURE = 600;
+  private static final ByteString BLOCKER_KEY = ByteString.copyFromUtf8("door");
+  private static final long FUTURE_REVISION = 600;
 
   @TempDir Path directory;
 
@@ -55,20 +55,20 @@ class WatchAcrossSnapshotRestoreTest {
   private WatchableStore watch;
   private WatchReader live;
   private WatchReader future;
-  private DispatcherBlocker doorman;
+  private DispatcherBlocker blocker;
 
   @BeforeEach
-  void threeWatchersInStep() {
+  void startThreeSyncedWatchers() {
     ahead = new TestReplica(directory.resolve("ahead"), new MetricRegistry());
     behind = new TestReplica(directory.resolve("behind"), metrics);
     watch = new WatchableStore("restore", behind.replica, WatchLimits.defaults());
     watch.start();
     live = new WatchReader(WatchSpec.of(KeyRange.single(WATCHED), 0));
-    future = new WatchReader(WatchSpec.of(KeyRange.single(WATCHED), FUTURE));
-    doorman = new DispatcherBlocker();
-    await("created", () -> live.created && future.created && doorman.created());
+    future = new WatchReader(WatchSpec.of(KeyRange.single(WATCHED), FUTURE_REVISION));
+    blocker = new DispatcherBlocker();
+    await("created", () -> live.created && future.created && blocker.created());
     for (int n = 0; n < 5; n++) {
-      both(WATCHED);
+      putOnBoth(WATCHED);
     }
     await("five events", () -> live.revisions().size() == 5);
     await("all in step", () -> watch.stats().synced() == 3);
@@ -76,7 +76,7 @@ class WatchAcrossSnapshotRestoreTest {
 
   @AfterEach
   void close() {
-    doorman.open();
+    blocker.release();
     watch.close();
     ahead.replica.close();
     behind.replica.close();
@@ -90,7 +90,7 @@ class WatchAcrossSnapshotRestoreTest {
     assertEquals(3, watch.stats().unsynced());
     assertEquals(1, metrics.meter("tidemark_snapshot_installs").getCount());
 
-    doorman.open();
+    blocker.release();
     for (int n = 0; n < 200; n++) {
       last = behind.publish(WATCHED);
     }
@@ -100,18 +100,18 @@ class WatchAcrossSnapshotRestoreTest {
     // Revision 7 was the doorman's.
     assertEquals(
         LongStream.rangeClosed(2, end).filter(r -> r != 7).boxed().toList(), live.revisions());
-    assertEquals(LongStream.rangeClosed(FUTURE, end).boxed().toList(), future.revisions());
+    assertEquals(LongStream.rangeClosed(FUTURE_REVISION, end).boxed().toList(), future.revisions());
     assertEquals(List.of(), live.cancels());
     assertEquals(List.of(), future.cancels());
   }
 
   @Test
-  void whoeverNeedsWhatIsCompactedIsToldOnceAndFutureWatchersStaySilent() {
+  void cancelsCompactedWatcherOnceAndKeepsFutureWatcher() {
     long last = restoreWhileTheDispatcherIsHeld(499, 300);
     assertEquals(0, watch.stats().synced());
-    doorman.open();
+    blocker.release();
     await("a cancel", () -> !live.cancels().isEmpty());
-    while (last < FUTURE - 1) {
+    while (last < FUTURE_REVISION - 1) {
       last = behind.publish(WATCHED);
     }
     WatchReader witness = new WatchReader(WatchSpec.of(KeyRange.single(WATCHED), last));
@@ -120,7 +120,7 @@ class WatchAcrossSnapshotRestoreTest {
     assertEquals(List.of(), future.revisions());
     long end = behind.publish(WATCHED);
     await("the first event of the future", () -> future.last() == end);
-    assertEquals(List.of(FUTURE), future.revisions());
+    assertEquals(List.of(FUTURE_REVISION), future.revisions());
     assertEquals(List.of(), future.cancels());
     assertEquals(List.of(300L), live.cancels());
     assertEquals(List.of(2L, 3L, 4L, 5L, 6L), live.revisions());
@@ -147,9 +147,9 @@ class WatchAcrossSnapshotRestoreTest {
 
   /** Returns the newest revision after the swap. */
   private long restoreWhileTheDispatcherIsHeld(long revision, long compact) {
-    doorman.shut();
-    both(DOOR);
-    doorman.awaitHeld();
+    blocker.block();
+    putOnBoth(BLOCKER_KEY);
+    blocker.awaitHeld();
     long last = 0;
     while (last < revision) {
       last = ahead.apply(WATCHED);
@@ -165,7 +165,7 @@ class WatchAcrossSnapshotRestoreTest {
     return last;
   }
 
-  private void both(ByteString key) {
+  private void putOnBoth(ByteString key) {
     ahead.apply(key);
     behind.publish(key);
   }
@@ -263,20 +263,20 @@ class WatchAcrossSnapshotRestoreTest {
   private final class DispatcherBlocker {
     private final WatchStream stream;
     private final CountDownLatch held = new CountDownLatch(1);
-    private final CountDownLatch opened = new CountDownLatch(1);
-    private volatile boolean shut;
+    private final CountDownLatch released = new CountDownLatch(1);
+    private volatile boolean blocking;
 
     DispatcherBlocker() {
-      stream = watch.newWatchStream(this::pass);
-      stream.create(WatchSpec.of(KeyRange.single(DOOR), 0));
+      stream = watch.newWatchStream(this::onReady);
+      stream.create(WatchSpec.of(KeyRange.single(BLOCKER_KEY), 0));
     }
 
     boolean created() {
       return stream.poll() instanceof WatchMessage.Created && stream.poll() == null;
     }
 
-    void shut() {
-      shut = true;
+    void block() {
+      blocking = true;
     }
 
     void awaitHeld() {
@@ -284,17 +284,17 @@ class WatchAcrossSnapshotRestoreTest {
           "the dispatcher at the door", () -> held.getCount() == 0);
     }
 
-    void open() {
-      opened.countDown();
+    void release() {
+      released.countDown();
     }
 
-    private void pass() {
-      if (!shut) {
+    private void onReady() {
+      if (!blocking) {
         return;
       }
       held.countDown();
       try {
-        opened.await();
+        released.await();
       } catch (InterruptedException e) {
         Thread.currentThread().interrupt();
       }

@@ -39,58 +39,58 @@ final class ForceNewClusterTest {
 
   /** The store of a member that was aborted is behind its log. */
   @Test
-  void theSurvivorGoesOnAloneWithAllThatItsLogHolds() throws Exception {
+  void survivorBecomesSingleMemberClusterWithItsWholeLog() throws Exception {
     try (TestCluster cluster = new TestCluster(directory, 3).startAll()) {
       long revision = 0;
       for (int n = 0; n < 50; n++) {
-        revision = cluster.putNow(n % 3, "k" + n % 7, "v" + n);
+        revision = cluster.putSync(n % 3, "k" + n % 7, "v" + n);
       }
       cluster.awaitRevision(0, revision);
-      String last = cluster.local(0, "k0");
+      String last = cluster.readSerializable(0, "k0");
       int leader = cluster.awaitLeader(-1);
       for (int i = 0; i < 3; i++) {
         cluster.abort(i);
       }
 
-      RaftMember alone = cluster.force(0);
-      assertTrue(alone.awaitReady(READY));
-      assertEquals(revision, alone.revision());
+      RaftMember survivor = cluster.forceNewCluster(0);
+      assertTrue(survivor.awaitReady(READY));
+      assertEquals(revision, survivor.revision());
       assertEquals(last, cluster.read(0, "k0"));
-      long self = cluster.founders().get(0).id();
-      assertEquals(List.of(self), ids(alone));
-      assertEquals(++revision, cluster.putNow(0, "k0", "alone"));
+      long self = cluster.initialMembers().get(0).id();
+      assertEquals(List.of(self), ids(survivor));
+      assertEquals(++revision, cluster.putSync(0, "k0", "alone"));
 
       // One of the others comes back: it isn't listened to, and goes when it has asked.
       int other = leader == 1 ? 1 : 2;
       cluster.start(other);
-      long gone = cluster.founders().get(other).id();
-      TestCluster.await("the farewell of a removed one", () -> cluster.removed.contains(gone));
+      long removedId = cluster.initialMembers().get(other).id();
+      TestCluster.await("the farewell of a removed one", () -> cluster.removed.contains(removedId));
       cluster.stop(other);
-      assertEquals(++revision, cluster.putNow(0, "k0", "still alone"));
+      assertEquals(++revision, cluster.putSync(0, "k0", "still alone"));
 
       // Its flags may stay as they were.
       cluster.stop(0);
       cluster.start(0);
       assertEquals("still alone", cluster.read(0, "k0"));
       assertEquals(List.of(self), ids(cluster.member(0)));
-      growsByOne(cluster, revision);
-      assertEquals(List.of(), List.copyOf(cluster.faults));
+      assertMemberCanJoin(cluster, revision);
+      assertEquals(List.of(), List.copyOf(cluster.fatalErrors));
     }
   }
 
   /** They agree among themselves, in a higher term, and know nothing of the new cluster. */
   @Test
-  void theOthersCannotTakeTheSurvivorInAgain() throws Exception {
+  void oldClusterCannotReclaimSurvivor() throws Exception {
     try (TestCluster cluster = new TestCluster(directory, 3).startAll()) {
-      long revision = cluster.putNow(0, "k", "before");
+      long revision = cluster.putSync(0, "k", "before");
       for (int i = 0; i < 3; i++) {
         cluster.awaitRevision(i, revision);
       }
       for (int i = 0; i < 3; i++) {
         cluster.abort(i);
       }
-      assertTrue(cluster.force(0).awaitReady(READY));
-      assertEquals(revision + 1, cluster.putNow(0, "k", "alone"));
+      assertTrue(cluster.forceNewCluster(0).awaitReady(READY));
+      assertEquals(revision + 1, cluster.putSync(0, "k", "alone"));
       long term = cluster.member(0).status().term();
 
       cluster.start(1);
@@ -101,47 +101,47 @@ final class ForceNewClusterTest {
         cluster.start(leader);
       }
       int leader = cluster.awaitLeader(0);
-      assertEquals(revision + 1, cluster.putNow(leader, "k", "among themselves"));
+      assertEquals(revision + 1, cluster.putSync(leader, "k", "among themselves"));
       // More than votes: those Ratis itself refuses.
-      String sender = Long.toHexString(cluster.founders().get(leader).id());
-      PeerMetrics.Peer traffic = cluster.member(0).traffic().peer(sender);
+      String sender = Long.toHexString(cluster.initialMembers().get(leader).id());
+      PeerMetrics.Peer traffic = cluster.member(0).peerMetrics().peer(sender);
       long before = traffic.receivedBytes();
       TestCluster.await(
           "what the others' leader sends", () -> traffic.receivedBytes() - before > 1_000);
 
-      assertEquals(revision + 2, cluster.putNow(0, "k", "still alone"));
+      assertEquals(revision + 2, cluster.putSync(0, "k", "still alone"));
       assertEquals("still alone", cluster.read(0, "k"));
       assertEquals(term, cluster.member(0).status().term());
-      assertEquals(List.of(cluster.founders().get(0).id()), ids(cluster.member(0)));
-      assertEquals(List.of(), List.copyOf(cluster.faults));
+      assertEquals(List.of(cluster.initialMembers().get(0).id()), ids(cluster.member(0)));
+      assertEquals(List.of(), List.copyOf(cluster.fatalErrors));
     }
   }
 
   /** Who joins has no log to begin with, and neither shares its founders. */
-  private static void growsByOne(TestCluster cluster, long revision) throws Exception {
-    PeerInfo fresh = cluster.newcomer(0xB0);
+  private static void assertMemberCanJoin(TestCluster cluster, long revision) throws Exception {
+    PeerInfo newMember = cluster.allocateMember(0xB0);
     MemberChange add =
         new MemberChange.Add(
             Member.newBuilder()
-                .setID(fresh.id())
-                .addPeerURLs(fresh.peerUrls().get(0).toString())
+                .setID(newMember.id())
+                .addPeerURLs(newMember.peerUrls().get(0).toString())
                 .build(),
             true,
             1);
     RaftMember first = cluster.member(0);
-    assertEquals(Optional.empty(), first.permit(add).get(20, TimeUnit.SECONDS));
+    assertEquals(Optional.empty(), first.validateMemberChange(add).get(20, TimeUnit.SECONDS));
     var unused = first.propose(new Command.ChangeMembers(add)).get(20, TimeUnit.SECONDS);
-    RaftMember second = cluster.join(fresh, cluster.founders().subList(0, 1));
+    RaftMember second = cluster.join(newMember, cluster.initialMembers().subList(0, 1));
     assertTrue(second.awaitReady(READY));
-    assertEquals(revision + 1, cluster.putNow(3, "k0", "two"));
+    assertEquals(revision + 1, cluster.putSync(3, "k0", "two"));
     cluster.awaitRevision(0, revision + 1);
-    assertEquals(cluster.digest(0), cluster.digest(3));
+    assertEquals(cluster.kvHash(0), cluster.kvHash(3));
   }
 
   /** Cut short after any step, it is simply done again. */
   @Test
-  void itMayBeDoneAgain() throws Exception {
-    RaftLimits small = ClusterSnapshotTest.SMALL;
+  void isIdempotent() throws Exception {
+    RaftLimits small = ClusterSnapshotTest.SMALL_LIMITS;
     try (TestCluster cluster = new TestCluster(directory, 3, small).startAll()) {
       ByteString value = ByteString.copyFrom(new byte[4 << 10]);
       long revision = 0;
@@ -153,56 +153,56 @@ final class ForceNewClusterTest {
       for (int i = 0; i < 3; i++) {
         cluster.abort(i);
       }
-      RaftMemberConfig flags = cluster.founderSettings(1);
-      assertTrue(ForceNewCluster.settle(flags).isPresent());
-      assertTrue(cluster.force(1).awaitReady(READY));
-      assertEquals(++revision, cluster.putNow(1, "k", "1"));
+      RaftMemberConfig flags = cluster.initialMemberConfig(1);
+      assertTrue(ForceNewCluster.apply(flags).isPresent());
+      assertTrue(cluster.forceNewCluster(1).awaitReady(READY));
+      assertEquals(++revision, cluster.putSync(1, "k", "1"));
       cluster.abort(1);
-      assertTrue(cluster.force(1).awaitReady(READY));
+      assertTrue(cluster.forceNewCluster(1).awaitReady(READY));
       assertEquals("1", cluster.read(1, "k"));
-      assertEquals(++revision, cluster.putNow(1, "k", "2"));
+      assertEquals(++revision, cluster.putSync(1, "k", "2"));
       try (ReadView view = cluster.member(1).view()) {
         assertEquals(List.of(), MemberTable.initialMembers(view));
-        assertTrue(MemberTable.isRemoved(view, cluster.founders().get(0).id()));
-        assertTrue(MemberTable.isRemoved(view, cluster.founders().get(2).id()));
+        assertTrue(MemberTable.isRemoved(view, cluster.initialMembers().get(0).id()));
+        assertTrue(MemberTable.isRemoved(view, cluster.initialMembers().get(2).id()));
       }
-      assertEquals(List.of(), List.copyOf(cluster.faults));
+      assertEquals(List.of(), List.copyOf(cluster.fatalErrors));
     }
   }
 
   /** As a power failure leaves it: the file has the length, but a page was never written. */
   @Test
-  void recordThatWasNeverWrittenWholeIsLeftOut() throws Exception {
+  void dropsTornRecord() throws Exception {
     try (TestCluster cluster = new TestCluster(directory, 1).startAll()) {
-      long revision = cluster.putNow(0, "k", "whole");
-      TornWriteTest.tearAWrite(cluster, "last");
+      long revision = cluster.putSync(0, "k", "whole");
+      TornWriteTest.simulateTornWrite(cluster, "last");
 
-      assertTrue(cluster.force(0).awaitReady(READY));
+      assertTrue(cluster.forceNewCluster(0).awaitReady(READY));
       assertEquals("whole", cluster.read(0, "k"));
       assertNull(cluster.read(0, "last"));
-      assertEquals(revision + 1, cluster.putNow(0, "k", "alone"));
-      assertEquals(List.of(), List.copyOf(cluster.faults));
+      assertEquals(revision + 1, cluster.putSync(0, "k", "alone"));
+      assertEquals(List.of(), List.copyOf(cluster.fatalErrors));
     }
   }
 
   @Test
-  void nothingComesOfAnEmptyDirectory() throws Exception {
+  void ignoresEmptyDirectory() throws Exception {
     try (TestCluster cluster = new TestCluster(directory, 1)) {
-      assertEquals(Optional.empty(), ForceNewCluster.settle(cluster.founderSettings(0)));
+      assertEquals(Optional.empty(), ForceNewCluster.apply(cluster.initialMemberConfig(0)));
     }
   }
 
   @Test
-  void notWhileTheMemberRuns() throws Exception {
+  void failsWhileMemberIsRunning() throws Exception {
     try (TestCluster cluster = new TestCluster(directory, 1).startAll()) {
-      RaftMemberConfig flags = cluster.founderSettings(0);
-      assertThrows(IOException.class, () -> ForceNewCluster.settle(flags));
-      cluster.putNow(0, "k", "undisturbed");
+      RaftMemberConfig flags = cluster.initialMemberConfig(0);
+      assertThrows(IOException.class, () -> ForceNewCluster.apply(flags));
+      cluster.putSync(0, "k", "undisturbed");
       assertEquals("undisturbed", cluster.read(0, "k"));
     }
   }
 
   private static List<Long> ids(RaftMember member) {
-    return new ArrayList<>(TestCluster.table(member).stream().map(Member::getID).toList());
+    return new ArrayList<>(TestCluster.memberTable(member).stream().map(Member::getID).toList());
   }
 }

@@ -1,7 +1,7 @@
 package io.tidemark.raftcore.bootstrap;
 
 import static io.tidemark.raftcore.membership.ClusterMembershipTest.addUnchecked;
-import static io.tidemark.raftcore.membership.ClusterMembershipTest.change;
+import static io.tidemark.raftcore.membership.ClusterMembershipTest.applyChange;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -22,24 +22,24 @@ final class JoinWithStalePeerTest {
   @TempDir Path directory;
 
   @Test
-  void anAnswerThatNamesTheNewcomerIsBelieved() throws Exception {
+  void prefersResponseThatListsTheJoiningMember() throws Exception {
     try (TestCluster cluster = new TestCluster(directory, 3).startAll()) {
-      long revision = cluster.putNow(0, "k", "1");
+      long revision = cluster.putSync(0, "k", "1");
       int leader = cluster.awaitLeader(-1);
       int stale = (leader + 1) % 3;
       cluster.awaitRevision(stale, revision);
       cluster.stop(stale);
-      PeerInfo fresh = cluster.newcomer(0xB0);
-      change(cluster.member(cluster.awaitLeader(stale)), addUnchecked(fresh, false));
+      PeerInfo newMember = cluster.allocateMember(0xB0);
+      applyChange(cluster.member(cluster.awaitLeader(stale)), addUnchecked(newMember, false));
       cluster.isolate(stale);
       cluster.start(stale);
-      List<PeerInfo> others = new ArrayList<>(cluster.founders());
+      List<PeerInfo> others = new ArrayList<>(cluster.initialMembers());
       others.add(0, others.remove(stale));
-      RaftMember joined = cluster.join(fresh, others);
+      RaftMember joined = cluster.join(newMember, others);
       cluster.heal();
       assertTrue(joined.awaitReady(Duration.ofSeconds(30)));
-      assertEquals(4, TestCluster.table(joined).size());
-      assertEquals(List.of(), List.copyOf(cluster.faults));
+      assertEquals(4, TestCluster.memberTable(joined).size());
+      assertEquals(List.of(), List.copyOf(cluster.fatalErrors));
     }
   }
 }

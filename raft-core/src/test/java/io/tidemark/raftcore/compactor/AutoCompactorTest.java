@@ -18,20 +18,20 @@ import org.junit.jupiter.api.Test;
 /** What a schedule asks for goes into the log once, and again if it failed. */
 class AutoCompactorTest {
   private final List<ByteString> proposed = new ArrayList<>();
-  private CompletableFuture<ProposalResult> answer = new CompletableFuture<>();
+  private CompletableFuture<ProposalResult> result = new CompletableFuture<>();
   private long revision = 110;
-  private boolean leads = true;
+  private boolean isLeader = true;
   private final AutoCompactor compactor =
       new AutoCompactor(
           "m",
-          CompactionSchedule.of(BackgroundTasksConfig.NONE.keeping(100), 0, 1).orElseThrow(),
+          CompactionSchedule.of(BackgroundTasksConfig.NONE.withRetention(100), 0, 1).orElseThrow(),
           new AutoCompactor.Dependencies(
-              () -> 0, () -> revision, () -> leads, this::propose, Runnable::run));
+              () -> 0, () -> revision, () -> isLeader, this::propose, Runnable::run));
 
   private CompletableFuture<ProposalResult> propose(ByteString command) {
     proposed.add(command);
-    answer = new CompletableFuture<>();
-    return answer;
+    result = new CompletableFuture<>();
+    return result;
   }
 
   private static ByteString compaction(long revision) {
@@ -39,16 +39,16 @@ class AutoCompactorTest {
         .encode();
   }
 
-  private static ProposalResult applied(CommandResult outcome) {
-    return new ProposalResult.Applied(outcome, new ProposalTimestamps(0, 0, 0));
+  private static ProposalResult applied(CommandResult commandResult) {
+    return new ProposalResult.Applied(commandResult, new ProposalTimestamps(0, 0, 0));
   }
 
   @Test
-  void oneAtATime() {
+  void proposesOneCompactionAtATime() {
     compactor.tick();
     compactor.tick();
     assertEquals(List.of(compaction(10)), proposed);
-    answer.complete(applied(new CommandResult.Success(ByteString.EMPTY, revision)));
+    result.complete(applied(new CommandResult.Success(ByteString.EMPTY, revision)));
     compactor.tick();
     assertEquals(List.of(compaction(10)), proposed);
     revision = 120;
@@ -57,23 +57,23 @@ class AutoCompactorTest {
   }
 
   @Test
-  void againAfterAnythingButSuccess() {
+  void retriesUntilCompacted() {
     compactor.tick();
-    answer.complete(new ProposalResult.Unknown(EtcdError.TIMEOUT));
+    result.complete(new ProposalResult.Unknown(EtcdError.TIMEOUT));
     compactor.tick();
-    answer.complete(new ProposalResult.NotStarted(EtcdError.TOO_MANY_REQUESTS));
+    result.complete(new ProposalResult.NotStarted(EtcdError.TOO_MANY_REQUESTS));
     compactor.tick();
-    answer.complete(applied(new CommandResult.Rejected(EtcdError.CORRUPT)));
+    result.complete(applied(new CommandResult.Rejected(EtcdError.CORRUPT)));
     compactor.tick();
-    answer.complete(applied(new CommandResult.Rejected(EtcdError.COMPACTED)));
+    result.complete(applied(new CommandResult.Rejected(EtcdError.COMPACTED)));
     compactor.tick();
     ByteString ten = compaction(10);
     assertEquals(List.of(ten, ten, ten, ten), proposed, "compacted already is as good as done");
   }
 
   @Test
-  void onlyWhoLeads() {
-    leads = false;
+  void onlyLeaderCompacts() {
+    isLeader = false;
     compactor.tick();
     assertEquals(List.of(), proposed);
   }

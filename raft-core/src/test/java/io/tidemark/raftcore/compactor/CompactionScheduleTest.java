@@ -19,28 +19,28 @@ class CompactionScheduleTest {
     private final CompactionSchedule schedule;
     private final List<String> compactions = new ArrayList<>();
     private Duration now = Duration.ZERO;
-    private boolean leads = true;
+    private boolean isLeader = true;
     private boolean succeeds = true;
     private boolean writes = true;
     private long revision = 1;
 
     ScheduleDriver(Duration period) {
       this.schedule =
-          CompactionSchedule.of(BackgroundTasksConfig.NONE.keeping(period), 0, revision)
+          CompactionSchedule.of(BackgroundTasksConfig.NONE.withRetention(period), 0, revision)
               .orElseThrow();
     }
 
     /** Lets time pass, look by look. */
-    ScheduleDriver pass(Duration time) {
+    ScheduleDriver advance(Duration time) {
       Duration until = now.plus(time);
       while (now.compareTo(until) < 0) {
-        now = now.plus(schedule.pause());
+        now = now.plus(schedule.pollInterval());
         revision = writes ? 1 + 10 * now.toMinutes() : revision;
-        OptionalLong due = schedule.look(now.toNanos(), revision, leads);
+        OptionalLong due = schedule.poll(now.toNanos(), revision, isLeader);
         if (due.isPresent()) {
           compactions.add(now.toMinutes() + "m:" + due.getAsLong());
           if (succeeds) {
-            schedule.done(now.toNanos(), due.getAsLong());
+            schedule.onCompacted(now.toNanos(), due.getAsLong());
           }
         }
       }
@@ -55,79 +55,80 @@ class CompactionScheduleTest {
   }
 
   @Test
-  void nothingConfiguredNothingDone() {
+  void noScheduleWithoutRetention() {
     assertEquals(Optional.empty(), CompactionSchedule.of(BackgroundTasksConfig.NONE, 0, 1));
   }
 
   @Test
   void anHourIsKeptAndCompactedHourly() {
     ScheduleDriver hour = new ScheduleDriver(Duration.ofHours(1));
-    assertEquals(MINUTE.multipliedBy(6), hour.schedule.pause());
-    assertEquals(List.of(), hour.pass(MINUTE.multipliedBy(54)).take());
-    assertEquals(List.of("60m:1"), hour.pass(MINUTE.multipliedBy(6)).take());
-    assertEquals(List.of("120m:541", "180m:1141"), hour.pass(Duration.ofHours(2)).take());
+    assertEquals(MINUTE.multipliedBy(6), hour.schedule.pollInterval());
+    assertEquals(List.of(), hour.advance(MINUTE.multipliedBy(54)).take());
+    assertEquals(List.of("60m:1"), hour.advance(MINUTE.multipliedBy(6)).take());
+    assertEquals(List.of("120m:541", "180m:1141"), hour.advance(Duration.ofHours(2)).take());
   }
 
   @Test
   void aDayIsKeptAndCompactedHourlyAfterTheFirst() {
     ScheduleDriver day = new ScheduleDriver(Duration.ofHours(24));
-    assertEquals(MINUTE.multipliedBy(6), day.schedule.pause());
-    assertEquals(List.of("1440m:1"), day.pass(Duration.ofHours(24)).take());
-    assertEquals(List.of("1500m:541", "1560m:1141"), day.pass(Duration.ofHours(2)).take());
+    assertEquals(MINUTE.multipliedBy(6), day.schedule.pollInterval());
+    assertEquals(List.of("1440m:1"), day.advance(Duration.ofHours(24)).take());
+    assertEquals(List.of("1500m:541", "1560m:1141"), day.advance(Duration.ofHours(2)).take());
   }
 
   @Test
-  void lessThanAnHourIsCompactedOnceInItsOwnTime() {
+  void retentionBelowAnHourCompactsOncePerPeriod() {
     ScheduleDriver half = new ScheduleDriver(MINUTE.multipliedBy(30));
-    assertEquals(MINUTE.multipliedBy(3), half.schedule.pause());
-    assertEquals(List.of("30m:1", "60m:271"), half.pass(Duration.ofHours(1)).take());
+    assertEquals(MINUTE.multipliedBy(3), half.schedule.pollInterval());
+    assertEquals(List.of("30m:1", "60m:271"), half.advance(Duration.ofHours(1)).take());
     assertEquals(
-        Duration.ofMillis(500), new ScheduleDriver(Duration.ofSeconds(5)).schedule.pause());
-    assertEquals(Duration.ofMillis(1), new ScheduleDriver(Duration.ofNanos(1)).schedule.pause());
+        Duration.ofMillis(500), new ScheduleDriver(Duration.ofSeconds(5)).schedule.pollInterval());
+    assertEquals(
+        Duration.ofMillis(1), new ScheduleDriver(Duration.ofNanos(1)).schedule.pollInterval());
   }
 
   @Test
-  void whatFailsIsTriedAgainAtTheNextLook() {
+  void retriesFailedCompactionAtNextPoll() {
     ScheduleDriver hour = new ScheduleDriver(Duration.ofHours(1));
     hour.succeeds = false;
-    assertEquals(List.of("60m:1", "66m:1", "72m:61"), hour.pass(MINUTE.multipliedBy(72)).take());
+    assertEquals(List.of("60m:1", "66m:1", "72m:61"), hour.advance(MINUTE.multipliedBy(72)).take());
     hour.succeeds = true;
-    assertEquals(List.of("78m:121"), hour.pass(MINUTE.multipliedBy(60)).take());
-    assertEquals(List.of("138m:721"), hour.pass(MINUTE.multipliedBy(6)).take());
+    assertEquals(List.of("78m:121"), hour.advance(MINUTE.multipliedBy(60)).take());
+    assertEquals(List.of("138m:721"), hour.advance(MINUTE.multipliedBy(6)).take());
   }
 
   @Test
-  void whoTakesOverHasKeptNotes() {
+  void newLeaderUsesRevisionsSampledAsFollower() {
     ScheduleDriver follower = new ScheduleDriver(Duration.ofHours(1));
-    follower.leads = false;
-    assertEquals(List.of(), follower.pass(Duration.ofHours(3)).take());
-    follower.leads = true;
-    assertEquals(List.of("186m:1201"), follower.pass(MINUTE.multipliedBy(6)).take());
-    follower.leads = false;
-    assertEquals(List.of(), follower.pass(Duration.ofHours(2)).take());
+    follower.isLeader = false;
+    assertEquals(List.of(), follower.advance(Duration.ofHours(3)).take());
+    follower.isLeader = true;
+    assertEquals(List.of("186m:1201"), follower.advance(MINUTE.multipliedBy(6)).take());
+    follower.isLeader = false;
+    assertEquals(List.of(), follower.advance(Duration.ofHours(2)).take());
   }
 
   @Test
   void aRevisionIsNotCompactedTwice() {
     ScheduleDriver idle = new ScheduleDriver(MINUTE.multipliedBy(30));
-    assertEquals(List.of("30m:1"), idle.pass(MINUTE.multipliedBy(30)).take());
+    assertEquals(List.of("30m:1"), idle.advance(MINUTE.multipliedBy(30)).take());
     idle.writes = false;
-    assertEquals(List.of("60m:271"), idle.pass(MINUTE.multipliedBy(30)).take());
-    assertEquals(List.of("90m:301"), idle.pass(MINUTE.multipliedBy(30)).take());
-    assertEquals(List.of(), idle.pass(Duration.ofHours(5)).take());
+    assertEquals(List.of("60m:271"), idle.advance(MINUTE.multipliedBy(30)).take());
+    assertEquals(List.of("90m:301"), idle.advance(MINUTE.multipliedBy(30)).take());
+    assertEquals(List.of(), idle.advance(Duration.ofHours(5)).take());
   }
 
   @Test
   void revisionsAreKeptByNumber() {
     CompactionSchedule thousand =
-        CompactionSchedule.of(BackgroundTasksConfig.NONE.keeping(1000), 0, 1).orElseThrow();
-    assertEquals(MINUTE.multipliedBy(5), thousand.pause());
-    assertEquals(OptionalLong.empty(), thousand.look(0, 1000, true));
-    assertEquals(OptionalLong.of(1), thousand.look(0, 1001, true));
-    assertEquals(OptionalLong.of(500), thousand.look(0, 1500, true));
-    thousand.done(0, 500);
-    assertEquals(OptionalLong.empty(), thousand.look(0, 1500, true));
-    assertEquals(OptionalLong.empty(), thousand.look(0, 1501, false));
-    assertEquals(OptionalLong.of(501), thousand.look(0, 1501, true));
+        CompactionSchedule.of(BackgroundTasksConfig.NONE.withRetention(1000), 0, 1).orElseThrow();
+    assertEquals(MINUTE.multipliedBy(5), thousand.pollInterval());
+    assertEquals(OptionalLong.empty(), thousand.poll(0, 1000, true));
+    assertEquals(OptionalLong.of(1), thousand.poll(0, 1001, true));
+    assertEquals(OptionalLong.of(500), thousand.poll(0, 1500, true));
+    thousand.onCompacted(0, 500);
+    assertEquals(OptionalLong.empty(), thousand.poll(0, 1500, true));
+    assertEquals(OptionalLong.empty(), thousand.poll(0, 1501, false));
+    assertEquals(OptionalLong.of(501), thousand.poll(0, 1501, true));
   }
 }

@@ -24,31 +24,31 @@ import org.junit.jupiter.api.io.TempDir;
 /** Which questions a member answers, with what its store says. */
 @Timeout(60)
 class BackgroundHasherTest {
-  private static final PeerHashKvResponse WORKING = new PeerHashKvResponse.Retry(true);
+  private static final PeerHashKvResponse HASHING = new PeerHashKvResponse.Retry(true);
   private static final PeerHashKvResponse BEHIND = new PeerHashKvResponse.Retry(false);
 
   @TempDir Path directory;
 
-  private final List<RuntimeException> faults = new ArrayList<>();
-  private final ScheduledThreadPoolExecutor thread = new ScheduledThreadPoolExecutor(1);
+  private final List<RuntimeException> errors = new ArrayList<>();
+  private final ScheduledThreadPoolExecutor executor = new ScheduledThreadPoolExecutor(1);
   private MvccStore store;
-  private BackgroundHasher digests;
+  private BackgroundHasher hasher;
   private long index;
 
   @BeforeEach
   void open() {
     store = MvccStore.open(directory, MvccLimits.defaults());
-    digests = new BackgroundHasher(store::view, thread, faults::add);
+    hasher = new BackgroundHasher(store::view, executor, errors::add);
   }
 
   @AfterEach
   void close() throws InterruptedException {
-    digests.close();
-    thread.shutdown();
-    assertTrue(thread.awaitTermination(30, TimeUnit.SECONDS));
+    hasher.close();
+    executor.shutdown();
+    assertTrue(executor.awaitTermination(30, TimeUnit.SECONDS));
     store.close();
     assertTrue(store.released().isDone(), "no view is left open");
-    assertEquals(List.of(), faults);
+    assertEquals(List.of(), errors);
   }
 
   private void put(String key) {
@@ -67,61 +67,63 @@ class BackgroundHasherTest {
     }
   }
 
-  private PeerHashKvResponse whole(long revision) {
+  private PeerHashKvResponse expectedHash(long revision) {
     try (ReadView view = store.view()) {
       return new PeerHashKvResponse.Hash(view.hash(revision).hash());
     }
   }
 
   /** Asks until the hashing is done. */
-  private PeerHashKvResponse await(PeerHashKvRequest question) {
-    PeerHashKvResponse answer = digests.ask(question);
-    while (answer.equals(WORKING)) {
+  private PeerHashKvResponse await(PeerHashKvRequest request) {
+    PeerHashKvResponse response = hasher.getOrStart(request);
+    while (response.equals(HASHING)) {
       Thread.onSpinWait();
-      answer = digests.ask(question);
+      response = hasher.getOrStart(request);
     }
-    return answer;
+    return response;
   }
 
   @Test
-  void aHashIsMadeInPiecesAndKept() {
+  void hashesIncrementallyAndCachesResult() {
     for (int i = 0; i < 3000; i++) {
       put("k" + i % 1000);
     }
-    PeerHashKvRequest question = new PeerHashKvRequest(2000, -1);
-    assertEquals(WORKING, digests.ask(question));
+    PeerHashKvRequest request = new PeerHashKvRequest(2000, -1);
+    assertEquals(HASHING, hasher.getOrStart(request));
     put("later");
-    assertEquals(whole(2000), await(question));
+    assertEquals(expectedHash(2000), await(request));
     compact(2500);
-    assertEquals(digests.ask(question), await(question), "known for a while");
+    assertEquals(hasher.getOrStart(request), await(request), "known for a while");
   }
 
   @Test
-  void oneAfterTheOther() {
+  void hashesOneRequestAtATime() {
     for (int i = 0; i < 3000; i++) {
       put("k" + i);
     }
-    assertEquals(WORKING, digests.ask(new PeerHashKvRequest(3001, -1)));
-    assertEquals(whole(7), await(new PeerHashKvRequest(7, -1)), "later, not never");
+    assertEquals(HASHING, hasher.getOrStart(new PeerHashKvRequest(3001, -1)));
+    assertEquals(expectedHash(7), await(new PeerHashKvRequest(7, -1)), "later, not never");
   }
 
   @Test
-  void onlyUnderTheSameCompactRevision() {
+  void requiresMatchingCompactRevision() {
     put("a");
     put("a");
     put("b");
     compact(3);
-    assertEquals(new PeerHashKvResponse.Unavailable(), digests.ask(new PeerHashKvRequest(4, -1)));
-    assertEquals(new PeerHashKvResponse.Unavailable(), digests.ask(new PeerHashKvRequest(4, 2)));
-    assertEquals(BEHIND, digests.ask(new PeerHashKvRequest(4, 4)));
-    assertEquals(BEHIND, digests.ask(new PeerHashKvRequest(5, 3)));
-    assertEquals(whole(4), await(new PeerHashKvRequest(4, 3)));
+    assertEquals(
+        new PeerHashKvResponse.Unavailable(), hasher.getOrStart(new PeerHashKvRequest(4, -1)));
+    assertEquals(
+        new PeerHashKvResponse.Unavailable(), hasher.getOrStart(new PeerHashKvRequest(4, 2)));
+    assertEquals(BEHIND, hasher.getOrStart(new PeerHashKvRequest(4, 4)));
+    assertEquals(BEHIND, hasher.getOrStart(new PeerHashKvRequest(5, 3)));
+    assertEquals(expectedHash(4), await(new PeerHashKvRequest(4, 3)));
   }
 
   @Test
-  void nothingAfterClose() {
+  void startsNoHashingAfterClose() {
     put("a");
-    digests.close();
-    assertEquals(WORKING, digests.ask(new PeerHashKvRequest(2, -1)));
+    hasher.close();
+    assertEquals(HASHING, hasher.getOrStart(new PeerHashKvRequest(2, -1)));
   }
 }

@@ -29,7 +29,7 @@ import org.junit.jupiter.api.io.TempDir;
 class CorruptDataDirTest {
   private static final int WRITES_MIN = 40;
   private static final int WRITES_MAX = 2_000;
-  private static final String WHAT_TO_DO =
+  private static final String ADVICE =
       "nothing was changed. If files were lost or altered by accident, put the very same files back; else"
           + " remove this member from the cluster and add it again with an empty data directory; never"
           + " start it on an older copy of its files";
@@ -40,7 +40,7 @@ class CorruptDataDirTest {
   private int writes;
 
   @BeforeEach
-  void write() throws Exception {
+  void populate() throws Exception {
     RaftLimits small = RaftLimits.defaults(1 << 20).withSnapshotEntries(15);
     RaftLimits limits =
         new RaftLimits(
@@ -55,17 +55,17 @@ class CorruptDataDirTest {
             small.queueBytes());
     cluster = new TestCluster(directory, 1, limits).startAll();
     member = cluster.directoryOf(0).resolve("member");
-    while (writes < WRITES_MIN || !beginIsGone()) {
-      cluster.putNow(0, "k" + writes++, "v".repeat(300));
+    while (writes < WRITES_MIN || !isLogPrefixPurged()) {
+      cluster.putSync(0, "k" + writes++, "v".repeat(300));
       assertTrue(writes < WRITES_MAX, "the begin of the log stays");
     }
     cluster.stop(0);
   }
 
-  private boolean beginIsGone() {
+  private boolean isLogPrefixPurged() {
     try {
       List<Path> closed = segments(name -> name.matches("log_\\d+-\\d+"));
-      return closed.size() > 1 && first(closed.get(0)) > 0;
+      return closed.size() > 1 && firstIndex(closed.get(0)) > 0;
     } catch (IOException | UncheckedIOException moving) {
       return false;
     }
@@ -77,16 +77,16 @@ class CorruptDataDirTest {
   }
 
   /** Files of the log by name, oldest first. */
-  private List<Path> segments(Predicate<String> wanted) throws IOException {
+  private List<Path> segments(Predicate<String> nameFilter) throws IOException {
     try (Stream<Path> files = Files.walk(member.resolve("raft"))) {
       return files
-          .filter(file -> wanted.test(file.getFileName().toString()))
-          .sorted((a, b) -> Long.compare(first(a), first(b)))
+          .filter(file -> nameFilter.test(file.getFileName().toString()))
+          .sorted((a, b) -> Long.compare(firstIndex(a), firstIndex(b)))
           .toList();
     }
   }
 
-  private static long first(Path segment) {
+  private static long firstIndex(Path segment) {
     return Long.parseLong(segment.getFileName().toString().split("[_-]")[1]);
   }
 
@@ -96,15 +96,15 @@ class CorruptDataDirTest {
     return closed.get(closed.size() - 1); // the open one follows it
   }
 
-  private void refusesWithout(Path file, String reason) throws Exception {
-    Path aside = directory.resolve("aside");
-    Files.move(file, aside);
-    refuses(reason);
+  private void assertStartFailsWithout(Path file, String reason) throws Exception {
+    Path backup = directory.resolve("aside");
+    Files.move(file, backup);
+    assertStartFails(reason);
     if (Files.isDirectory(file)) {
       deleteTree(file); // the empty one that a start makes
     }
-    Files.move(aside, file, StandardCopyOption.REPLACE_EXISTING);
-    goesOn();
+    Files.move(backup, file, StandardCopyOption.REPLACE_EXISTING);
+    assertRecovers();
   }
 
   private static void deleteTree(Path tree) throws IOException {
@@ -115,47 +115,48 @@ class CorruptDataDirTest {
     }
   }
 
-  private void refuses(String reason) {
-    UncheckedIOException refusal = assertThrows(UncheckedIOException.class, () -> cluster.start(0));
-    String message = String.valueOf(refusal.getMessage());
+  private void assertStartFails(String reason) {
+    UncheckedIOException rejection =
+        assertThrows(UncheckedIOException.class, () -> cluster.start(0));
+    String message = String.valueOf(rejection.getMessage());
     assertTrue(message.contains(reason), message);
-    assertTrue(message.contains(WHAT_TO_DO), message);
+    assertTrue(message.contains(ADVICE), message);
   }
 
-  private void goesOn() throws Exception {
+  private void assertRecovers() throws Exception {
     cluster.startAll();
     assertEquals("v".repeat(300), cluster.read(0, "k0"));
     assertEquals("v".repeat(300), cluster.read(0, "k" + (writes - 1)));
-    assertEquals(writes + 2, cluster.putNow(0, "more", "x"));
+    assertEquals(writes + 2, cluster.putSync(0, "more", "x"));
   }
 
   @Test
-  void logThatIsGone() throws Exception {
-    refusesWithout(member.resolve("raft"), "there was a log, and now there is no ");
+  void rejectsMissingLog() throws Exception {
+    assertStartFailsWithout(member.resolve("raft"), "there was a log, and now there is no ");
   }
 
   @Test
-  void segmentThatIsGone() throws Exception {
-    refusesWithout(closedSegment(), "log entries are missing between ");
+  void rejectsMissingSegment() throws Exception {
+    assertStartFailsWithout(closedSegment(), "log entries are missing between ");
   }
 
   @Test
-  void storeThatIsGoneIsMadeAgainFromTheSnapshot() throws Exception {
+  void rebuildsMissingStoreFromSnapshot() throws Exception {
     deleteTree(member.resolve("kv"));
-    goesOn();
+    assertRecovers();
   }
 
   @Test
-  void storeAndSnapshotsThatAreGone() throws Exception {
+  void rejectsMissingStoreAndSnapshots() throws Exception {
     for (Path snapshot : snapshots()) {
       deleteTree(snapshot);
     }
-    Path aside = directory.resolve("aside");
-    Files.move(member.resolve("kv"), aside);
-    refuses("the log begins with entry ");
+    Path backup = directory.resolve("aside");
+    Files.move(member.resolve("kv"), backup);
+    assertStartFails("the log begins with entry ");
     deleteTree(member.resolve("kv")); // the empty one that a start makes
-    Files.move(aside, member.resolve("kv"));
-    goesOn();
+    Files.move(backup, member.resolve("kv"));
+    assertRecovers();
   }
 
   /** Both replay the log without a leader, which could have supplied the missing entries. */
@@ -165,7 +166,7 @@ class CorruptDataDirTest {
       deleteTree(snapshot);
     }
     deleteTree(member.resolve("kv"));
-    long firstIndex = first(segments(name -> name.matches("log_\\d+-\\d+")).get(0));
+    long firstIndex = firstIndex(segments(name -> name.matches("log_\\d+-\\d+")).get(0));
     String expected =
         "entries 0 to "
             + (firstIndex - 1)
@@ -174,7 +175,8 @@ class CorruptDataDirTest {
         () ->
             OfflineBackup.write(cluster.directoryOf(0), directory, OutputStream.nullOutputStream());
     assertEquals(expected, assertThrows(IOException.class, backup).getMessage());
-    assertEquals(expected, assertThrows(IOException.class, () -> cluster.force(0)).getMessage());
+    assertEquals(
+        expected, assertThrows(IOException.class, () -> cluster.forceNewCluster(0)).getMessage());
   }
 
   private List<Path> snapshots() throws IOException {
@@ -184,47 +186,47 @@ class CorruptDataDirTest {
   }
 
   @Test
-  void pointerToTheStoreThatIsGone() throws Exception {
-    refusesWithout(member.resolve("kv").resolve("CURRENT"), "that says which one is live");
+  void rejectsMissingCurrentFile() throws Exception {
+    assertStartFailsWithout(member.resolve("kv").resolve("CURRENT"), "that says which one is live");
   }
 
   @Test
-  void oneBitOfAClosedSegment() throws Exception {
-    refusesWithOneBitChanged(closedSegment(), 100, " is invalid");
+  void rejectsBitFlipInClosedSegment() throws Exception {
+    assertStartFailsWithBitFlip(closedSegment(), 100, " is invalid");
   }
 
   @Test
-  void oneBitOfTheNewestRecord() throws Exception {
+  void rejectsBitFlipInOpenSegment() throws Exception {
     Path open = segments(name -> name.startsWith("log_inprogress_")).get(0);
-    refusesWithOneBitChanged(open, 100, " is invalid");
+    assertStartFailsWithBitFlip(open, 100, " is invalid");
   }
 
   @Test
-  void oneBitOfTheManifestOfTheStore() throws Exception {
-    refusesWithOneBitChanged(storeFile("MANIFEST-.*"), 20, "checksum mismatch");
+  void rejectsBitFlipInManifest() throws Exception {
+    assertStartFailsWithBitFlip(storeFile("MANIFEST-.*"), 20, "checksum mismatch");
   }
 
   @Test
-  void sstFileThatIsGone() throws Exception {
-    refusesWithout(storeFile(".*\\.sst"), "No such file or directory");
+  void rejectsMissingSstFile() throws Exception {
+    assertStartFailsWithout(storeFile(".*\\.sst"), "No such file or directory");
   }
 
   /** A link to itself can't be opened even by root, as with any I/O error or denied permission. */
   @Test
-  void filesThatCannotBeReadAreNotCalledDamaged() throws Exception {
-    Path aside = directory.resolve("aside");
+  void doesNotReportUnreadableFilesAsCorrupt() throws Exception {
+    Path backup = directory.resolve("aside");
     for (Path file :
         List.of(storeFile(".*\\.sst"), member.resolve("kv/CURRENT"), closedSegment())) {
-      Files.move(file, aside);
+      Files.move(file, backup);
       Files.createSymbolicLink(file, file);
       String message =
           String.valueOf(
               assertThrows(UncheckedIOException.class, () -> cluster.start(0)).getMessage());
       assertTrue(message.contains("Too many levels of symbolic links"), message);
       assertTrue(message.endsWith("fix the cause and start the member again"), message);
-      Files.move(aside, file, StandardCopyOption.REPLACE_EXISTING);
+      Files.move(backup, file, StandardCopyOption.REPLACE_EXISTING);
     }
-    goesOn();
+    assertRecovers();
   }
 
   private Path storeFile(String pattern) throws IOException {
@@ -236,13 +238,13 @@ class CorruptDataDirTest {
     }
   }
 
-  private void refusesWithOneBitChanged(Path file, int at, String reason) throws Exception {
+  private void assertStartFailsWithBitFlip(Path file, int at, String reason) throws Exception {
     byte[] bytes = Files.readAllBytes(file);
     byte[] damaged = bytes.clone();
     damaged[at] ^= 1;
     Files.write(file, damaged);
-    refuses(reason);
+    assertStartFails(reason);
     Files.write(file, bytes);
-    goesOn();
+    assertRecovers();
   }
 }

@@ -34,7 +34,7 @@ import org.junit.jupiter.api.io.TempDir;
 class MemberIdentityFileTest {
   @TempDir Path directory;
 
-  private RaftMemberConfig settings(long clusterId, long memberId, int port) {
+  private RaftMemberConfig config(long clusterId, long memberId, int port) {
     PeerInfo self = new PeerInfo(memberId, "a", List.of(URI.create("http://127.0.0.1:" + port)));
     return new RaftMemberConfig(
         clusterId,
@@ -55,9 +55,9 @@ class MemberIdentityFileTest {
         BackgroundTasksConfig.NONE);
   }
 
-  private static RaftMember start(RaftMemberConfig settings) {
+  private static RaftMember start(RaftMemberConfig config) {
     return RaftMember.start(
-        settings,
+        config,
         MemberEnvironment.ofProcess(),
         (name, what, cause) -> {
           throw new AssertionError(what, cause);
@@ -65,21 +65,21 @@ class MemberIdentityFileTest {
         new MetricRegistry());
   }
 
-  private static String refusal(RaftMemberConfig settings) {
-    var refused = assertThrows(UncheckedIOException.class, () -> start(settings).close());
-    return String.valueOf(refused.getMessage());
+  private static String startFailureMessage(RaftMemberConfig config) {
+    var failure = assertThrows(UncheckedIOException.class, () -> start(config).close());
+    return String.valueOf(failure.getMessage());
   }
 
-  private static void runOnce(RaftMemberConfig settings) throws Exception {
-    try (RaftMember member = start(settings)) {
+  private static void runOnce(RaftMemberConfig config) throws Exception {
+    try (RaftMember member = start(config)) {
       assertTrue(member.awaitReady(Duration.ofSeconds(30)));
     }
   }
 
   @Test
-  void otherMembersAndClustersAreRefusedAndChangeNothing() throws Exception {
+  void rejectsOtherMemberOrClusterIdWithoutChanges() throws Exception {
     int port = FreePorts.take();
-    RaftMemberConfig own = settings(0xC1, 0xA1, port);
+    RaftMemberConfig own = config(0xC1, 0xA1, port);
     runOnce(own);
     assertEquals("1 a1 c1\n", Files.readString(directory.resolve("member/owner")));
     assertEquals(
@@ -87,8 +87,8 @@ class MemberIdentityFileTest {
         PosixFilePermissions.toString(Files.getPosixFilePermissions(directory.resolve("member"))));
 
     for (RaftMemberConfig other :
-        List.of(settings(0xC2, 0xA1, port), settings(0xC1, 0xA2, port), settings(7, 8, port))) {
-      String message = refusal(other);
+        List.of(config(0xC2, 0xA1, port), config(0xC1, 0xA2, port), config(7, 8, port))) {
+      String message = startFailureMessage(other);
       assertTrue(message.contains("belongs to member a1 of cluster c1"), message);
     }
 
@@ -99,19 +99,19 @@ class MemberIdentityFileTest {
   }
 
   @Test
-  void aFormatOfLaterIsRefused() throws Exception {
+  void rejectsNewerFormat() throws Exception {
     Files.createDirectories(directory.resolve("member"));
     Files.writeString(directory.resolve("member/owner"), "2 x\n");
-    RaftMemberConfig own = settings(0xC1, 0xA1, FreePorts.take());
-    String message = refusal(own);
+    RaftMemberConfig own = config(0xC1, 0xA1, FreePorts.take());
+    String message = startFailureMessage(own);
     assertTrue(message.endsWith("has format '2', this program knows '1'"), message);
   }
 
   @Test
   void aPeerPortInUseLeavesTheDirectoryUnclaimed() throws Exception {
     try (ServerSocket taken = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-      RaftMemberConfig own = settings(0xC1, 0xA1, taken.getLocalPort());
-      String message = refusal(own);
+      RaftMemberConfig own = config(0xC1, 0xA1, taken.getLocalPort());
+      String message = startFailureMessage(own);
       assertEquals(
           "cannot listen for peers on 127.0.0.1:"
               + taken.getLocalPort()

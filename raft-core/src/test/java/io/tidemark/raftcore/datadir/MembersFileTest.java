@@ -28,11 +28,11 @@ class MembersFileTest {
   }
 
   @Test
-  void theNewestAreThereAfterARestart() throws Exception {
+  void latestMembersSurviveRestart() throws Exception {
     MembersFile file = MembersFile.open(directory, List.of(A));
     assertEquals(List.of(A), file.members());
-    file.keep(3, List.of(A, B));
-    file.keep(7, List.of(MOVED, B));
+    file.update(3, List.of(A, B));
+    file.update(7, List.of(MOVED, B));
     assertEquals(List.of(MOVED, B), file.members());
     assertEquals(List.of(MOVED, B), reopened());
     assertEquals(
@@ -42,26 +42,26 @@ class MembersFileTest {
 
   /** A store that lost its end applies old changes again. */
   @Test
-  void whatIsAppliedAgainDoesNotReplaceWhatIsNewer() throws Exception {
-    MembersFile.open(directory, List.of(A)).keep(7, List.of(MOVED, B));
+  void replayedChangeDoesNotOverwriteNewerOne() throws Exception {
+    MembersFile.open(directory, List.of(A)).update(7, List.of(MOVED, B));
     MembersFile file = MembersFile.open(directory, List.of(A));
-    file.keep(3, List.of(A, B));
+    file.update(3, List.of(A, B));
     assertEquals(List.of(MOVED, B), file.members());
     assertEquals(List.of(MOVED, B), reopened());
-    file.keep(9, List.of(B));
+    file.update(9, List.of(B));
     assertEquals(List.of(B), reopened());
   }
 
   @Test
-  void theSameIsNotWrittenAgain() throws Exception {
+  void skipsWriteWhenUnchanged() throws Exception {
     MembersFile file = MembersFile.open(directory, List.of(A));
-    file.keep(3, List.of(A));
-    file.keep(5, List.of(A));
+    file.update(3, List.of(A));
+    file.update(5, List.of(A));
     assertEquals("1 3\na http://10.0.0.1:2380\n", Files.readString(directory.resolve("members")));
   }
 
   @Test
-  void anotherFormatIsRefused() throws Exception {
+  void rejectsUnknownFormat() throws Exception {
     for (String text : List.of("", "2 7\n", "1\n", "1 x\n", "1 7\na\n", "1 7\nzz http://h:1\n")) {
       Files.writeString(directory.resolve("members"), text);
       assertThrows(IOException.class, this::reopened, text);

@@ -13,7 +13,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Texts for administrators, exactly. */
 class RecoveryAdviceTest {
-  private static final IOException FULL =
+  private static final IOException DISK_FULL =
       new IOException("write failed", new IOException("No space left on device"));
 
   @Test
@@ -21,14 +21,14 @@ class RecoveryAdviceTest {
     assertEquals(
         "No space left on device; the disk is full: make room and start the member again; nothing that"
             + " was acknowledged is lost",
-        RecoveryAdvice.of(new RuntimeException("log failed", FULL)));
+        RecoveryAdvice.forFailure(new RuntimeException("log failed", DISK_FULL)));
   }
 
   @Test
   void brokenDiskOfARunningMember() {
     assertEquals(
         "Input/output error; keep the data directory, fix the cause and start the member again",
-        RecoveryAdvice.of(
+        RecoveryAdvice.forFailure(
             new RuntimeException("log failed", new IOException("Input/output error"))));
   }
 
@@ -37,7 +37,7 @@ class RecoveryAdviceTest {
     assertEquals(
         "can't open the store in d: No space left on device; the disk is full: make room and start the"
             + " member again; nothing that was acknowledged is lost",
-        RecoveryAdvice.opening("the store", Path.of("d"), FULL).getMessage());
+        RecoveryAdvice.openFailure("the store", Path.of("d"), DISK_FULL).getMessage());
   }
 
   @Test
@@ -50,11 +50,11 @@ class RecoveryAdviceTest {
         "the log in d is damaged or not whole: bad; nothing was changed. If files were lost or"
             + " altered by accident, put the very same files back; else "
             + replace,
-        RecoveryAdvice.opening("the log", Path.of("d"), new CorruptDataException("bad"))
+        RecoveryAdvice.openFailure("the log", Path.of("d"), new CorruptDataException("bad"))
             .getMessage());
     assertEquals(
         "bad; the member's files are damaged: " + replace,
-        RecoveryAdvice.of(new RuntimeException(new ChecksumException("bad", 0))));
+        RecoveryAdvice.forFailure(new RuntimeException(new ChecksumException("bad", 0))));
   }
 
   @ParameterizedTest
@@ -71,7 +71,7 @@ class RecoveryAdviceTest {
         "can't open the store in d: "
             + reason
             + "; keep the data directory, fix the cause and start the member again",
-        RecoveryAdvice.opening("the store", Path.of("d"), new StorageException(reason))
+        RecoveryAdvice.openFailure("the store", Path.of("d"), new StorageException(reason))
             .getMessage());
   }
 }

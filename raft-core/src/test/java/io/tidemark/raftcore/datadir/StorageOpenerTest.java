@@ -10,13 +10,13 @@ import org.junit.jupiter.api.Test;
 final class StorageOpenerTest {
   /** A port that somebody else has says nothing of the log. */
   @Test
-  void aFailureToBindIsToldApart() {
-    assertTrue(StorageOpener.isFailureToBind(new BindException("Address already in use")));
+  void recognizesBindFailure() {
+    assertTrue(StorageOpener.isBindFailure(new BindException("Address already in use")));
     assertTrue(
-        StorageOpener.isFailureToBind(
+        StorageOpener.isBindFailure(
             new IllegalStateException(
                 new IOException("bind(..) failed with error(-98): Address already in use"))));
-    assertFalse(StorageOpener.isFailureToBind(new IOException("checksum of entry 7 is wrong")));
-    assertFalse(StorageOpener.isFailureToBind(new IllegalStateException()));
+    assertFalse(StorageOpener.isBindFailure(new IOException("checksum of entry 7 is wrong")));
+    assertFalse(StorageOpener.isBindFailure(new IllegalStateException()));
   }
 }

@@ -29,10 +29,10 @@ public class TornWriteTest {
   @TempDir Path directory;
 
   /** Leaves the files of member 0 as a power failure does during the fsync of a put. */
-  public static void tearAWrite(TestCluster cluster, String key) throws Exception {
+  public static void simulateTornWrite(TestCluster cluster, String key) throws Exception {
     Path durable = find(cluster, "current").resolve(DURABLE_INDEX);
     byte[] beforeTheFsync = Files.exists(durable) ? Files.readAllBytes(durable) : new byte[0];
-    cluster.putNow(0, key, VALUE);
+    cluster.putSync(0, key, VALUE);
     cluster.abort(0);
     Files.write(durable, beforeTheFsync);
     zero(cluster, 2 * PAGE, PAGE);
@@ -41,23 +41,23 @@ public class TornWriteTest {
   @Test
   void aTornWriteIsTruncated() throws Exception {
     try (TestCluster cluster = new TestCluster(directory, 1).startAll()) {
-      long revision = cluster.putNow(0, "k", "acknowledged");
-      tearAWrite(cluster, "torn");
+      long revision = cluster.putSync(0, "k", "acknowledged");
+      simulateTornWrite(cluster, "torn");
 
       cluster.startAll();
       assertEquals("acknowledged", cluster.read(0, "k"));
       assertNull(cluster.read(0, "torn"));
-      assertEquals(revision + 1, cluster.putNow(0, "k", "more"));
-      assertEquals(List.of(), List.copyOf(cluster.faults));
+      assertEquals(revision + 1, cluster.putSync(0, "k", "more"));
+      assertEquals(List.of(), List.copyOf(cluster.fatalErrors));
     }
   }
 
   /** Zeros to the end of the record, and then the same page as above. */
   @Test
-  void damageToAnAcknowledgedWriteIsRefusedUntilTheOperatorGivesItUp() throws Exception {
+  void corruptAcknowledgedWriteFailsStartUntilDurableIndexIsDeleted() throws Exception {
     try (TestCluster cluster = new TestCluster(directory, 1).startAll()) {
-      long revision = cluster.putNow(0, "k", "acknowledged");
-      cluster.putNow(0, "damaged", VALUE);
+      long revision = cluster.putSync(0, "k", "acknowledged");
+      cluster.putSync(0, "damaged", VALUE);
       cluster.abort(0);
       Path log = find(cluster, "log_inprogress_");
       byte[] intact = Files.readAllBytes(log);
@@ -76,7 +76,7 @@ public class TornWriteTest {
       Files.delete(find(cluster, DURABLE_INDEX));
       cluster.startAll();
       assertNull(cluster.read(0, "damaged"));
-      assertEquals(revision + 1, cluster.putNow(0, "k", "more"));
+      assertEquals(revision + 1, cluster.putSync(0, "k", "more"));
     }
   }
 

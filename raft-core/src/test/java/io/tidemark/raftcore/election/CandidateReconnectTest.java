@@ -17,7 +17,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Who was away for long is found again soon after it is back. */
 class CandidateReconnectTest {
-  private static final Duration ELECTION = Duration.ofMillis(300);
+  private static final Duration ELECTION_TIMEOUT = Duration.ofMillis(300);
   private static final int ATTEMPTS = 20;
   private static final long WITHIN_NANOS = TimeUnit.SECONDS.toNanos(5);
 
@@ -29,22 +29,23 @@ class CandidateReconnectTest {
    */
   @Test
   @Timeout(60)
-  void whoAsksForVotesKeepsTryingToConnect() throws Exception {
-    CountDownLatch often = new CountDownLatch(1);
-    try (TestCluster cluster = new TestCluster(directory, 3, ClusterSnapshotTest.SMALL, ELECTION);
-        ServerSocket gone =
+  void candidateKeepsReconnecting() throws Exception {
+    CountDownLatch enoughAttempts = new CountDownLatch(1);
+    try (TestCluster cluster =
+            new TestCluster(directory, 3, ClusterSnapshotTest.SMALL_LIMITS, ELECTION_TIMEOUT);
+        ServerSocket deadPeer =
             new ServerSocket(
-                cluster.founders().get(1).peerUrls().get(0).getPort(),
+                cluster.initialMembers().get(1).peerUrls().get(0).getPort(),
                 ATTEMPTS,
                 InetAddress.getLoopbackAddress())) {
-      Thread hangingUp = new Thread(() -> hangUp(gone, often));
-      hangingUp.start();
+      Thread acceptor = new Thread(() -> acceptAndClose(deadPeer, enoughAttempts));
+      acceptor.start();
       cluster.start(0);
-      often.await();
+      enoughAttempts.await();
     }
   }
 
-  private static void hangUp(ServerSocket server, CountDownLatch often) {
+  private static void acceptAndClose(ServerSocket server, CountDownLatch enoughAttempts) {
     Deque<Long> last = new ArrayDeque<>();
     try {
       while (true) {
@@ -52,7 +53,7 @@ class CandidateReconnectTest {
         long now = System.nanoTime();
         last.add(now);
         if (last.size() > ATTEMPTS && now - last.remove() < WITHIN_NANOS) {
-          often.countDown();
+          enoughAttempts.countDown();
         }
       }
     } catch (IOException closed) {

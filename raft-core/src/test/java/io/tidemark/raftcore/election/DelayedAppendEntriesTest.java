@@ -31,15 +31,15 @@ final class DelayedAppendEntriesTest {
   @TempDir Path directory;
 
   @Test
-  void whoConfirmsThemGivesNoVoteToOneWhoLacksThem() throws Exception {
+  void deniesVoteToCandidateThatLacksAcknowledgedEntries() throws Exception {
     try (Candidate member = new Candidate()) {
-      CompletableFuture<AppendEntriesReplyProto> late = member.takeLateEntry();
+      CompletableFuture<AppendEntriesReplyProto> late = member.sendDelayedEntry();
 
       RequestVoteReplyProto vote =
           member
               .next
-              .askForVote(1, 1)
-              .exceptionally(refused -> RequestVoteReplyProto.getDefaultInstance())
+              .requestVote(1, 1)
+              .exceptionally(rejected -> RequestVoteReplyProto.getDefaultInstance())
               .get();
       member.endElection();
 
@@ -49,30 +49,30 @@ final class DelayedAppendEntriesTest {
   }
 
   @Test
-  void theyCutOffNothingOfTheNextLeader() throws Exception {
+  void doesNotTruncateEntriesOfNextLeader() throws Exception {
     try (Candidate member = new Candidate()) {
-      CompletableFuture<AppendEntriesReplyProto> late = member.takeLateEntry();
+      CompletableFuture<AppendEntriesReplyProto> late = member.sendDelayedEntry();
 
-      boolean refused = member.next.append(1, 2, 3).handle((reply, e) -> e != null).get();
+      boolean rejected = member.next.append(1, 2, 3).handle((reply, e) -> e != null).get();
       member.endElection();
       late.get();
-      if (refused) {
+      if (rejected) {
         assertEquals(3, member.next.append(1, 2, 3).get().getMatchIndex());
       }
 
-      assertTrue(member.next.probe(3));
+      assertTrue(member.next.hasEntry(3));
     }
   }
 
   /** Ratis would answer "not the leader", and take the snapshot's configuration all the same. */
   @Test
-  void aLateChunkOfASnapshotIsNotLookedAt() throws Exception {
+  void rejectsSnapshotChunkOfOldTerm() throws Exception {
     try (Candidate member = new Candidate()) {
       assertEquals(0, member.next.append(0, 0, 0).get().getMatchIndex());
 
-      Throwable refusal = assertThrows(ExecutionException.class, member.old.sendChunk()::get);
+      Throwable rejection = assertThrows(ExecutionException.class, member.old.sendChunk()::get);
 
-      assertEquals("that term is over", Status.fromThrowable(refusal).getDescription());
+      assertEquals("that term is over", Status.fromThrowable(rejection).getDescription());
     }
   }
 
@@ -81,7 +81,7 @@ final class DelayedAppendEntriesTest {
     final FakeRaftPeer old;
     final FakeRaftPeer next;
     private final TestCluster cluster;
-    private final CompletableFuture<Void> asking = new CompletableFuture<>();
+    private final CompletableFuture<Void> voteRequested = new CompletableFuture<>();
     private final CompletableFuture<Boolean> released = new CompletableFuture<>();
 
     Candidate() {
@@ -92,18 +92,18 @@ final class DelayedAppendEntriesTest {
       next = new FakeRaftPeer(cluster, 2, 2, 0);
     }
 
-    CompletableFuture<AppendEntriesReplyProto> takeLateEntry() throws Exception {
+    CompletableFuture<AppendEntriesReplyProto> sendDelayedEntry() throws Exception {
       assertEquals(1, old.append(0, 0, 1).get().getMatchIndex());
       CodeInjectionForTesting.put(
           GrpcServicesImpl.GRPC_SEND_SERVER_REQUEST,
           (local, remote, request) -> {
             if (request[0] instanceof RequestVoteRequestProto) {
-              asking.complete(null);
+              voteRequested.complete(null);
               released.join();
             }
             return false;
           });
-      asking.get();
+      voteRequested.get();
       CompletableFuture<AppendEntriesReplyProto> late = old.append(1, 2, 2);
       TestCluster.await("the old leader", () -> cluster.member(0).status().leaderId() != 0);
       return late;

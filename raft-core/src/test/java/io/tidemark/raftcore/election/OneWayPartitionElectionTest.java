@@ -36,22 +36,22 @@ class OneWayPartitionElectionTest {
   @TempDir Path directory;
 
   @Test
-  void theOthersElectALeaderMeanwhile() throws Exception {
+  void electsLeaderDespitePreVotesFromPartitionedMember() throws Exception {
     try (TestCluster cluster = new TestCluster(directory, 3).startAll()) {
-      int old = cluster.awaitLeader(-1);
-      cluster.putNow(old, "k", "v");
-      long term = cluster.member(old).status().term();
-      RaftMemberConfig settings = cluster.founderSettings(old);
-      cluster.abort(old);
-      try (Candidate deaf = new Candidate(settings, term)) {
-        for (PeerInfo other : cluster.founders()) {
-          if (other.id() != settings.memberId()) {
-            deaf.ask(other);
+      int oldLeader = cluster.awaitLeader(-1);
+      cluster.putSync(oldLeader, "k", "v");
+      long term = cluster.member(oldLeader).status().term();
+      RaftMemberConfig config = cluster.initialMemberConfig(oldLeader);
+      cluster.abort(oldLeader);
+      try (Candidate partitioned = new Candidate(config, term)) {
+        for (PeerInfo other : cluster.initialMembers()) {
+          if (other.id() != config.memberId()) {
+            partitioned.keepRequestingPreVotes(other);
           }
         }
-        int fresh = cluster.awaitLeader(old);
-        cluster.putNow(fresh, "k", "w");
-        assertTrue(deaf.granted.get() >= 2, () -> deaf.granted + " votes");
+        int newLeader = cluster.awaitLeader(oldLeader);
+        cluster.putSync(newLeader, "k", "w");
+        assertTrue(partitioned.granted.get() >= 2, () -> partitioned.granted + " votes");
       }
     }
   }
@@ -69,7 +69,7 @@ class OneWayPartitionElectionTest {
       this.term = term;
     }
 
-    void ask(PeerInfo voter) {
+    void keepRequestingPreVotes(PeerInfo voter) {
       ManagedChannel channel =
           NettyChannelBuilder.forAddress("127.0.0.1", voter.peerUrls().get(0).getPort())
               .usePlaintext()
@@ -84,7 +84,7 @@ class OneWayPartitionElectionTest {
                   if (stub.requestVote(request).getServerReply().getSuccess()) {
                     granted.incrementAndGet();
                   }
-                } catch (StatusRuntimeException refused) {
+                } catch (StatusRuntimeException rejected) {
                   return; // one that hears nothing goes on
                 }
               },

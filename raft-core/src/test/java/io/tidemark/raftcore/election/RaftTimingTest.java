@@ -19,16 +19,17 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(120)
 @SuppressWarnings("NullAway.Init")
 final class RaftTimingTest {
-  private static final Duration ELECTION = Duration.ofSeconds(2);
+  private static final Duration ELECTION_TIMEOUT = Duration.ofSeconds(2);
 
   /** As {@link TestCluster} derives it. */
-  private static final Duration HEARTBEAT = ELECTION.dividedBy(10);
+  private static final Duration HEARTBEAT_INTERVAL = ELECTION_TIMEOUT.dividedBy(10);
 
   private static TestCluster cluster;
 
   @BeforeAll
   static void start(@TempDir Path directory) throws Exception {
-    cluster = new TestCluster(directory, 3, RaftLimits.defaults(1 << 20), ELECTION).startAll();
+    cluster =
+        new TestCluster(directory, 3, RaftLimits.defaults(1 << 20), ELECTION_TIMEOUT).startAll();
   }
 
   @AfterAll
@@ -39,13 +40,13 @@ final class RaftTimingTest {
   @Test
   void leaderSendsAHeartbeatEachInterval() {
     int leader = cluster.awaitLeader(-1);
-    String follower = RatisNode.peerId(cluster.founders().get((leader + 1) % 3).id());
+    String follower = RatisNode.peerId(cluster.initialMembers().get((leader + 1) % 3).id());
     String timer = "ratis.log_appender." + follower + "_latency_heartbeat";
-    long before = cluster.timed(leader, timer);
-    long began = System.nanoTime();
-    TestCluster.await("ten heartbeats", () -> cluster.timed(leader, timer) >= before + 10);
-    Duration took = Duration.ofNanos(System.nanoTime() - began);
-    assertTrue(took.compareTo(HEARTBEAT.multipliedBy(20)) < 0, took::toString);
+    long before = cluster.timerCount(leader, timer);
+    long startNanos = System.nanoTime();
+    TestCluster.await("ten heartbeats", () -> cluster.timerCount(leader, timer) >= before + 10);
+    Duration took = Duration.ofNanos(System.nanoTime() - startNanos);
+    assertTrue(took.compareTo(HEARTBEAT_INTERVAL.multipliedBy(20)) < 0, took::toString);
   }
 
   @Test
@@ -55,17 +56,17 @@ final class RaftTimingTest {
     long term = cluster.member(leader).status().term();
     try (FakeRaftPeer candidate = new FakeRaftPeer(cluster, (leader + 2) % 3, term, follower)) {
       long beforeLastContact = System.nanoTime();
-      cluster.putNow(follower, "k", "v");
+      cluster.putSync(follower, "k", "v");
       cluster.isolate(leader);
       TestCluster.await(
           "a pre-vote or a new term",
           () -> candidate.grantsPreVote() || cluster.member(follower).status().term() > term);
       Duration waited = Duration.ofNanos(System.nanoTime() - beforeLastContact);
-      assertTrue(waited.compareTo(ELECTION) >= 0, waited::toString);
+      assertTrue(waited.compareTo(ELECTION_TIMEOUT) >= 0, waited::toString);
       int next = cluster.awaitLeader(leader);
       cluster.heal();
       assertEquals("v", cluster.read(next, "k"));
-      cluster.awaitRevision(leader, cluster.putNow(next, "k", "w"));
+      cluster.awaitRevision(leader, cluster.putSync(next, "k", "w"));
     } finally {
       cluster.heal();
     }

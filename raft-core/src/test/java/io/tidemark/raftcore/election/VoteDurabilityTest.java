@@ -25,28 +25,28 @@ import org.junit.jupiter.api.io.TempDir;
  */
 @Timeout(120)
 final class VoteDurabilityTest {
-  private static final String SYNC = "jdk.FileForce";
+  private static final String FSYNC_EVENT = "jdk.FileForce";
   private static final String FILE = "raft-meta.tmp";
   private static final String DIRECTORY = "current";
-  private static final String ANSWER = "answer";
+  private static final String RESPONSE = "answer";
 
   @TempDir Path directory;
 
   @Test
-  void aVoteLastsBeforeItIsGiven() throws Exception {
-    assertLastsBefore(
-        other -> other.askForVote(1, 1).thenApply(vote -> vote.getServerReply().getSuccess()));
+  void fsyncsVoteBeforeGrantingIt() throws Exception {
+    assertFsyncedBeforeResponse(
+        other -> other.requestVote(1, 1).thenApply(vote -> vote.getServerReply().getSuccess()));
   }
 
   @Test
-  void aTermLastsBeforeItsFirstEntryIsConfirmed() throws Exception {
-    assertLastsBefore(
+  void fsyncsTermBeforeAcknowledgingItsFirstEntry() throws Exception {
+    assertFsyncedBeforeResponse(
         other -> other.append(1, 2, 2).thenApply(reply -> reply.getMatchIndex() == 2));
   }
 
   /** A member that has entries of term 1 gets that request in term 2. */
-  private void assertLastsBefore(Function<FakeRaftPeer, CompletableFuture<Boolean>> request)
-      throws Exception {
+  private void assertFsyncedBeforeResponse(
+      Function<FakeRaftPeer, CompletableFuture<Boolean>> request) throws Exception {
     try (TestCluster cluster = new TestCluster(directory, 3);
         FakeRaftPeer old = new FakeRaftPeer(cluster, 1, 1, 0);
         FakeRaftPeer next = new FakeRaftPeer(cluster, 2, 2, 0);
@@ -55,7 +55,7 @@ final class VoteDurabilityTest {
       assertEquals(1, old.append(0, 0, 1).get().getMatchIndex());
       // Who still hears a leader gives no vote.
       TestCluster.await("the old leader's end", () -> cluster.member(0).status().leaderId() == 0);
-      recording.enable(SYNC).withThreshold(Duration.ZERO);
+      recording.enable(FSYNC_EVENT).withThreshold(Duration.ZERO);
       recording.enable(ResponseEvent.class);
       recording.start();
 
@@ -68,18 +68,18 @@ final class VoteDurabilityTest {
           RecordingFile.readAllEvents(file).stream()
               .sorted(Comparator.comparing(RecordedEvent::getEndTime))
               .map(VoteDurabilityTest::step)
-              .filter(List.of(FILE, DIRECTORY, ANSWER)::contains)
+              .filter(List.of(FILE, DIRECTORY, RESPONSE)::contains)
               .toList();
       assertEquals(
-          List.of(FILE, DIRECTORY, ANSWER), steps.subList(steps.lastIndexOf(FILE), steps.size()));
+          List.of(FILE, DIRECTORY, RESPONSE), steps.subList(steps.lastIndexOf(FILE), steps.size()));
     }
   }
 
-  /** The name of what was synced, or {@link #ANSWER}. */
+  /** The name of what was synced, or {@link #RESPONSE}. */
   private static String step(RecordedEvent event) {
-    return event.getEventType().getName().equals(SYNC)
+    return event.getEventType().getName().equals(FSYNC_EVENT)
         ? String.valueOf(Path.of(String.valueOf(event.getString("path"))).getFileName())
-        : ANSWER;
+        : RESPONSE;
   }
 
   private static final class ResponseEvent extends Event {}

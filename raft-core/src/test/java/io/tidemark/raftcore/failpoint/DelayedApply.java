@@ -7,7 +7,7 @@ public final class DelayedApply implements AutoCloseable {
   }
 
   /** Whether that entry is committed. */
-  public boolean begun() {
+  public boolean wasHit() {
     return Failpoint.BEFORE_APPLY_ENTRY.hits() > 0;
   }
 

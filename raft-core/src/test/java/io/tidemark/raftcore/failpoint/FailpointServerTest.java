@@ -32,7 +32,7 @@ class FailpointServerTest {
   }
 
   @BeforeEach
-  void nothingIsSet() {
+  void clearFailpoint() {
     Failpoint.BEFORE_APPLY_SNAPSHOT.clear();
   }
 
@@ -43,14 +43,14 @@ class FailpointServerTest {
   }
 
   /** Status and body. */
-  private String ask(String method, String path, String body) throws Exception {
-    var answer =
+  private String send(String method, String path, String body) throws Exception {
+    var response =
         http.send(
             HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + server.port() + path))
                 .method(method, BodyPublishers.ofString(body))
                 .build(),
             BodyHandlers.ofString());
-    return answer.statusCode() + " " + answer.body();
+    return response.statusCode() + " " + response.body();
   }
 
   @Test
@@ -83,55 +83,55 @@ class FailpointServerTest {
         walAfterSync=
         walBeforeSync=
         """,
-        ask("GET", "/", ""));
+        send("GET", "/", ""));
   }
 
   @Test
   void setsShowsCountsAndClears() throws Exception {
     assertEquals(
-        "404 failed to GET: failpoint: failpoint is disabled\n", ask("GET", "/" + NAME, ""));
-    assertEquals("204 ", ask("PUT", "/" + NAME, "sleep(1)"));
-    assertEquals("200 sleep(1)\n", ask("GET", "/" + NAME, ""));
-    assertEquals("200 0", ask("GET", "/" + NAME + "/count", ""));
+        "404 failed to GET: failpoint: failpoint is disabled\n", send("GET", "/" + NAME, ""));
+    assertEquals("204 ", send("PUT", "/" + NAME, "sleep(1)"));
+    assertEquals("200 sleep(1)\n", send("GET", "/" + NAME, ""));
+    assertEquals("200 0", send("GET", "/" + NAME + "/count", ""));
     Failpoint.BEFORE_APPLY_SNAPSHOT.hit();
-    assertEquals("200 1", ask("GET", "/" + NAME + "/count", ""));
-    assertEquals("204 ", ask("DELETE", "/" + NAME, ""));
+    assertEquals("200 1", send("GET", "/" + NAME + "/count", ""));
+    assertEquals("204 ", send("DELETE", "/" + NAME, ""));
     assertEquals(
         "400 failed to delete failpoint failpoint: failpoint is disabled\n",
-        ask("DELETE", "/" + NAME, ""));
+        send("DELETE", "/" + NAME, ""));
   }
 
   @Test
   void setsSeveral() throws Exception {
-    assertEquals("204 ", ask("PUT", "/failpoints", NAME + "=off;raftAfterApplySnap=off"));
-    assertEquals("200 off\n", ask("GET", "/raftAfterApplySnap", ""));
-    assertEquals("204 ", ask("DELETE", "/raftAfterApplySnap", ""));
+    assertEquals("204 ", send("PUT", "/failpoints", NAME + "=off;raftAfterApplySnap=off"));
+    assertEquals("200 off\n", send("GET", "/raftAfterApplySnap", ""));
+    assertEquals("204 ", send("DELETE", "/raftAfterApplySnap", ""));
   }
 
   @Test
   void environmentVariableSetsKnownPointsAndReturnsUnknownNames() throws Exception {
     assertEquals(List.of("nowhere"), Failpoint.setAll(NAME + "=sleep(\"2s\");nowhere=off;"));
-    assertEquals("200 sleep(\"2s\")\n", ask("GET", "/" + NAME, ""));
+    assertEquals("200 sleep(\"2s\")\n", send("GET", "/" + NAME, ""));
     assertEquals(List.of(), Failpoint.setAll(""));
     assertThrows(IllegalArgumentException.class, () -> Failpoint.setAll(NAME));
   }
 
   @Test
-  void refusesWhatItDoesNotKnow() throws Exception {
+  void rejectsUnknownNamesAndMalformedTerms() throws Exception {
     String none = "failpoint: failpoint does not exist\n";
-    assertEquals("404 failed to GET: " + none, ask("GET", "/nowhere", ""));
-    assertEquals("404 failed to GET: " + none, ask("GET", "/nowhere/count", ""));
-    assertEquals("400 fail to set failpoint: " + none, ask("PUT", "/nowhere", "off"));
-    assertEquals("400 failed to delete failpoint " + none, ask("DELETE", "/nowhere", ""));
+    assertEquals("404 failed to GET: " + none, send("GET", "/nowhere", ""));
+    assertEquals("404 failed to GET: " + none, send("GET", "/nowhere/count", ""));
+    assertEquals("400 fail to set failpoint: " + none, send("PUT", "/nowhere", "off"));
+    assertEquals("400 failed to delete failpoint " + none, send("DELETE", "/nowhere", ""));
     assertEquals(
         "400 fail to set failpoint: failpoint: could not parse terms: explode\n",
-        ask("PUT", "/" + NAME, "explode"));
-    assertEquals("400 fail to parse failpoint: x\n", ask("PUT", "/failpoints", "x"));
-    assertEquals("405 Method not allowed\n", ask("POST", "/" + NAME, "off"));
+        send("PUT", "/" + NAME, "explode"));
+    assertEquals("400 fail to parse failpoint: x\n", send("PUT", "/failpoints", "x"));
+    assertEquals("405 Method not allowed\n", send("POST", "/" + NAME, "off"));
   }
 
   @Test
-  void panicThrowsWhereNobodySaysHowToEnd() {
+  void panicThrowsByDefault() {
     Failpoint.BEFORE_APPLY_SNAPSHOT.set("1*off->panic");
     Failpoint.BEFORE_APPLY_SNAPSHOT.hit();
     IllegalStateException end =
@@ -150,7 +150,7 @@ class FailpointServerTest {
   }
 
   @Test
-  void termsFollowEachOther() {
+  void evaluatesChainedTermsInOrder() {
     FailpointTerms terms = FailpointTerms.parse("1*print->2*sleep(\"1.5s\")->0%panic->off");
     assertEquals(
         new FailpointTerms.Effect(FailpointTerms.Kind.PRINT, Duration.ZERO, ""), terms.next());

@@ -51,14 +51,14 @@ class ClusterLeaseTest {
     TestCluster.revision(cluster.member(i).propose(new Command.Put(put)).get(20, TimeUnit.SECONDS));
   }
 
-  private static boolean lives(TestCluster cluster, int i, long id) {
+  private static boolean leaseExists(TestCluster cluster, int i, long id) {
     try (ReadView view = cluster.member(i).view()) {
       return LeaseReader.find(view, id) != null;
     }
   }
 
   @Test
-  void everyMemberRenewsAndManyShareAnEntry() throws Exception {
+  void batchesRenewalsFromAllMembers() throws Exception {
     try (TestCluster cluster = new TestCluster(directory, 3).startAll()) {
       int leader = cluster.awaitLeader(-1);
       for (long id = 1; id <= 300; id++) {
@@ -78,13 +78,13 @@ class ClusterLeaseTest {
       }
       long entries = cluster.committedIndex(leader) - before;
       assertTrue(entries < 100, "3010 renewals took " + entries + " entries");
-      assertEquals(List.of(), List.copyOf(cluster.faults));
+      assertEquals(List.of(), List.copyOf(cluster.fatalErrors));
     }
   }
 
   /** One put to an entry and one entry at a time: the last of them is thousands of syncs away. */
   @Test
-  void aRenewalPassesThePutsThatWait() throws Exception {
+  void renewalBypassesQueuedPuts() throws Exception {
     RaftLimits narrow =
         new RaftLimits(16 << 20, 1 << 20, 1, 192 << 20, 0, 1 << 10, 1, 8 << 20, 64 << 20);
     try (TestCluster cluster = new TestCluster(directory, 3, narrow).startAll()) {
@@ -101,7 +101,7 @@ class ClusterLeaseTest {
   }
 
   @Test
-  void aLeaseEndsWithItsKeysOnEveryMemberAlsoAfterAnElection() throws Exception {
+  void expiresLeaseAndKeysOnAllMembersAfterElection() throws Exception {
     try (TestCluster cluster = new TestCluster(directory, 3).startAll()) {
       int leader = cluster.awaitLeader(-1);
       long granted = System.nanoTime();
@@ -110,10 +110,10 @@ class ClusterLeaseTest {
       cluster.stop(leader);
       int next = cluster.awaitLeader(leader);
       cluster.awaitRevision(next, 2);
-      TestCluster.await("the lease to end", () -> !lives(cluster, next, 7));
+      TestCluster.await("the lease to end", () -> !leaseExists(cluster, next, 7));
       long livedMillis = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - granted);
       assertTrue(livedMillis >= 2_900, "it ended after " + livedMillis + " ms");
-      for (RaftMember member : cluster.alive()) {
+      for (RaftMember member : cluster.runningMembers()) {
         cluster.awaitRevision(next, 3);
         TestCluster.await("the key to go", () -> member.revision() == 3);
       }
@@ -140,33 +140,34 @@ class ClusterLeaseTest {
 
   /** The leases were never in this member's log, and then it leads. */
   @Test
-  void whoGotLeasesWithASnapshotKnowsWhatIsLeftAndEndsThem() throws Exception {
+  void leaderRestoredFromSnapshotKeepsRemainingTtlAndExpiresLeases() throws Exception {
     try (TestCluster cluster =
-        new TestCluster(directory, 3, ClusterSnapshotTest.SMALL).startAll()) {
+        new TestCluster(directory, 3, ClusterSnapshotTest.SMALL_LIMITS).startAll()) {
       int leader = cluster.awaitLeader(-1);
       int follower = (leader + 1) % 3;
       cluster.stop(follower);
-      long asked = System.nanoTime();
+      long grantNanos = System.nanoTime();
       grant(cluster, leader, 7, 600);
       grant(cluster, leader, 8, 8);
       TestCluster.await(
           "two seconds in the log",
           () -> millisLeft(cluster, leader, 7, clock(cluster, leader)) <= 598_000);
       ClusterSnapshotTest.writeCheckpoints(cluster, leader, 2);
-      long last = cluster.putNow(leader, "last", "l");
+      long last = cluster.putSync(leader, "last", "l");
       cluster.start(follower);
       cluster.awaitRevision(follower, last);
       TestCluster.await(
-          "an install", () -> cluster.count(follower, "tidemark_snapshot_installs") == 1);
-      var moved = cluster.member(leader).moveLeadership(cluster.founders().get(follower).id());
+          "an install", () -> cluster.meterCount(follower, "tidemark_snapshot_installs") == 1);
+      var moved =
+          cluster.member(leader).transferLeadership(cluster.initialMembers().get(follower).id());
       assertEquals(follower, cluster.awaitLeader(leader), moved::toString);
 
       long left = millisLeft(cluster, follower, 7, cluster.member(follower).leaseClock());
-      long passed = 1 + TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - asked);
+      long passed = 1 + TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - grantNanos);
       assertTrue(left >= 600_000 - passed && left <= 598_000, left + " ms left after " + passed);
-      assumeTrue(lives(cluster, follower, 8), "the machine was too slow for the rest");
-      TestCluster.await("the short one to end", () -> !lives(cluster, follower, 8));
-      assertTrue(System.nanoTime() - asked >= TimeUnit.SECONDS.toNanos(8));
+      assumeTrue(leaseExists(cluster, follower, 8), "the machine was too slow for the rest");
+      TestCluster.await("the short one to end", () -> !leaseExists(cluster, follower, 8));
+      assertTrue(System.nanoTime() - grantNanos >= TimeUnit.SECONDS.toNanos(8));
     }
   }
 
@@ -178,7 +179,7 @@ class ClusterLeaseTest {
 
   /** Either may be first in the log; a renewal that was asked for afterwards finds nothing. */
   @Test
-  void noRenewalBringsBackALeaseThatIsBeingRevoked() throws Exception {
+  void renewalDoesNotResurrectRevokedLease() throws Exception {
     try (TestCluster cluster = new TestCluster(directory, 3).startAll()) {
       for (int id = 1; id <= 30; id++) {
         int revoking = id % 3;
@@ -191,10 +192,10 @@ class ClusterLeaseTest {
                 .member(revoking)
                 .propose(
                     new Command.LeaseRevoke(LeaseRevokeRequest.newBuilder().setID(id).build()));
-        CompletableFuture<KeepAliveResult> beside = renewing.keepAlive(id);
+        CompletableFuture<KeepAliveResult> concurrent = renewing.keepAlive(id);
         assertInstanceOf(ProposalResult.Applied.class, revoked.get(20, TimeUnit.SECONDS));
         CompletableFuture<KeepAliveResult> after = renewing.keepAlive(id);
-        for (CompletableFuture<KeepAliveResult> racing : List.of(before, beside)) {
+        for (CompletableFuture<KeepAliveResult> racing : List.of(before, concurrent)) {
           KeepAliveResult result = racing.get(20, TimeUnit.SECONDS);
           long ttl = assertInstanceOf(KeepAliveResult.Renewed.class, result).ttlSeconds();
           assertTrue(ttl == 60 || ttl == 0, result::toString);
@@ -202,7 +203,7 @@ class ClusterLeaseTest {
         assertEquals(new KeepAliveResult.Renewed(0), after.get(20, TimeUnit.SECONDS));
         for (int i = 0; i < 3; i++) {
           cluster.committedIndex(i);
-          assertFalse(lives(cluster, i, id));
+          assertFalse(leaseExists(cluster, i, id));
           assertEquals(1 + 2L * id, cluster.member(i).revision());
         }
       }
@@ -226,7 +227,7 @@ class ClusterLeaseTest {
       assertTrue(
           List.of(EtcdError.NO_LEADER, EtcdError.TIMEOUT).contains(failed.error()),
           failed.toString());
-      assertTrue(lives(cluster, 0, 7));
+      assertTrue(leaseExists(cluster, 0, 7));
     }
   }
 }

@@ -14,32 +14,32 @@ import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 
 class KeepAliveBatcherTest {
-  private final List<long[]> asked = new ArrayList<>();
-  private final List<CompletableFuture<long[]>> answers = new ArrayList<>();
-  private final KeepAliveBatcher keepAlives = lasting(Duration.ofHours(1));
+  private final List<long[]> requests = new ArrayList<>();
+  private final List<CompletableFuture<long[]>> responses = new ArrayList<>();
+  private final KeepAliveBatcher batcher = batcherWithTimeout(Duration.ofHours(1));
 
-  private KeepAliveBatcher lasting(Duration timeout) {
+  private KeepAliveBatcher batcherWithTimeout(Duration timeout) {
     RenewalTransport leader =
         ids -> {
-          CompletableFuture<long[]> answer = new CompletableFuture<>();
-          asked.add(ids);
-          answers.add(answer);
-          return answer;
+          CompletableFuture<long[]> response = new CompletableFuture<>();
+          requests.add(ids);
+          responses.add(response);
+          return response;
         };
     return new KeepAliveBatcher(leader, () -> true, timeout, Runnable::run);
   }
 
   private List<CompletableFuture<KeepAliveResult>> request(int from, int to) {
-    return IntStream.range(from, to).mapToObj(keepAlives::request).toList();
+    return IntStream.range(from, to).mapToObj(batcher::keepAlive).toList();
   }
 
   private List<Integer> sizes() {
-    return asked.stream().map(ids -> ids.length).toList();
+    return requests.stream().map(ids -> ids.length).toList();
   }
 
   /** Grants each lease of a question its id as the time to live. */
-  private void answer(int question) {
-    answers.get(question).complete(asked.get(question));
+  private void respond(int index) {
+    responses.get(index).complete(requests.get(index));
   }
 
   private static KeepAliveResult renewed(long ttl) {
@@ -47,66 +47,67 @@ class KeepAliveBatcherTest {
   }
 
   @Test
-  void aFewWaitForTheAnswerBeforeTheirs() {
+  void smallBatchWaitsForInFlightRequest() {
     List<CompletableFuture<KeepAliveResult>> all = request(1, 64);
     assertEquals(List.of(1), sizes());
-    answer(0);
+    respond(0);
     assertEquals(renewed(1), all.get(0).join());
     assertFalse(all.get(1).isDone());
     assertEquals(List.of(1, 62), sizes());
-    answer(1);
+    respond(1);
     assertEquals(renewed(63), all.get(62).join());
   }
 
   @Test
-  void aCrowdWaitsForNobody() {
+  void largeBatchIsSentImmediately() {
     List<CompletableFuture<KeepAliveResult>> all = request(1, 200);
     assertEquals(List.of(1, 64, 64, 64), sizes());
-    answer(2);
+    respond(2);
     assertEquals(renewed(66), all.get(65).join());
     assertFalse(all.get(0).isDone());
     assertFalse(all.get(64).isDone());
-    answer(3);
-    answer(1);
-    assertEquals(4, asked.size());
-    answer(0);
+    respond(3);
+    respond(1);
+    assertEquals(4, requests.size());
+    respond(0);
     assertEquals(List.of(1, 64, 64, 64, 6), sizes());
-    answer(4);
+    respond(4);
     assertEquals(
         LongStream.range(1, 200).mapToObj(KeepAliveBatcherTest::renewed).toList(),
         all.stream().map(CompletableFuture::join).toList());
   }
 
   @Test
-  void thirtyTwoQuestionsAreOutAtMost() {
+  void limitsInFlightRequestsTo32() {
     request(0, 10_000);
-    assertEquals(32, asked.size());
-    answer(7);
-    assertEquals(33, asked.size());
-    assertEquals(2048, asked.get(32).length);
+    assertEquals(32, requests.size());
+    respond(7);
+    assertEquals(33, requests.size());
+    assertEquals(2048, requests.get(32).length);
   }
 
   @Test
-  void whatFailsIsAskedAgainWhenSomethingChanges() {
+  void retriesFailedRequestOnLeaderEvent() {
     List<CompletableFuture<KeepAliveResult>> all = request(1, 66);
-    answer(0);
-    answers.get(1).completeExceptionally(new LeaseRenewalException());
+    respond(0);
+    responses.get(1).completeExceptionally(new LeaseRenewalException());
     assertEquals(List.of(1, 64), sizes());
-    keepAlives.onLeaderEvent();
+    batcher.onLeaderEvent();
     assertEquals(List.of(1, 64, 64), sizes());
     assertEquals(
-        Arrays.stream(asked.get(1)).boxed().toList(), Arrays.stream(asked.get(2)).boxed().toList());
-    answer(2);
+        Arrays.stream(requests.get(1)).boxed().toList(),
+        Arrays.stream(requests.get(2)).boxed().toList());
+    respond(2);
     assertEquals(renewed(65), all.get(64).join());
   }
 
   @Test
-  void whatAHangingLeaderWasAskedGoesToTheNext() {
+  void resendsInFlightRequestsToNewLeader() {
     List<CompletableFuture<KeepAliveResult>> all = request(1, 4);
-    keepAlives.onLeaderEvent();
+    batcher.onLeaderEvent();
     assertEquals(List.of(1, 3), sizes());
-    answers.get(0).completeExceptionally(new LeaseRenewalException());
-    answer(1);
+    responses.get(0).completeExceptionally(new LeaseRenewalException());
+    respond(1);
     assertEquals(
         List.of(renewed(1), renewed(2), renewed(3)),
         all.stream().map(CompletableFuture::join).toList());
@@ -115,12 +116,12 @@ class KeepAliveBatcherTest {
   }
 
   @Test
-  void whoGetsNoAnswerInTimeIsTold() {
-    KeepAliveBatcher impatient = lasting(Duration.ZERO);
-    CompletableFuture<KeepAliveResult> overdue = impatient.request(1);
-    impatient.tick();
-    assertEquals(new KeepAliveResult.Failed(EtcdError.TIMEOUT), overdue.join());
-    impatient.close();
-    assertEquals(new KeepAliveResult.Failed(EtcdError.STOPPED), impatient.request(2).join());
+  void failsWaitersOnTimeoutAndClose() {
+    KeepAliveBatcher zeroTimeout = batcherWithTimeout(Duration.ZERO);
+    CompletableFuture<KeepAliveResult> expired = zeroTimeout.keepAlive(1);
+    zeroTimeout.tick();
+    assertEquals(new KeepAliveResult.Failed(EtcdError.TIMEOUT), expired.join());
+    zeroTimeout.close();
+    assertEquals(new KeepAliveResult.Failed(EtcdError.STOPPED), zeroTimeout.keepAlive(2).join());
   }
 }

@@ -32,11 +32,11 @@ class LeaseModelTest {
   @TempDir Path directory;
 
   @Test
-  void noLeaseEndsEarlyAndEachEnds() {
+  void leasesExpireEventuallyAndNeverEarly() {
     int expired = 0;
     for (long seed = FIRST_SEED; seed < FIRST_SEED + SEEDS; seed++) {
-      try (LessorHarness rig = new LessorHarness(directory.resolve("seed" + seed))) {
-        expired += new Run(rig, seed).run();
+      try (LessorHarness harness = new LessorHarness(directory.resolve("seed" + seed))) {
+        expired += new Run(harness, seed).run();
       }
     }
     assertTrue(expired > SEEDS, "leases expired: " + expired);
@@ -47,39 +47,39 @@ class LeaseModelTest {
     final long ttl;
 
     /** It must live until then. */
-    long heldUntil;
+    long validUntil;
 
     /** Time under a leader since anything may have renewed it, and what may have cost it time. */
-    long ledMillis;
+    long millisWithLeader;
 
     long allowance = LATE_MILLIS;
 
     ExpectedLease(long ttl, long now) {
       this.ttl = ttl;
-      this.heldUntil = now + ttl;
+      this.validUntil = now + ttl;
     }
 
-    void touched() {
-      ledMillis = 0;
+    void resetAllowance() {
+      millisWithLeader = 0;
       allowance = LATE_MILLIS;
     }
   }
 
-  private record PendingRenewal(long id, long sentAt, CompletableFuture<long[]> answer) {}
+  private record PendingRenewal(long id, long sentAt, CompletableFuture<long[]> response) {}
 
   private static final class Run {
-    private final LessorHarness rig;
+    private final LessorHarness harness;
     private final Random random;
     private final String name;
     private final Map<Long, ExpectedLease> leases = new HashMap<>();
-    private final List<PendingRenewal> asked = new ArrayList<>();
+    private final List<PendingRenewal> renewals = new ArrayList<>();
     private long term;
     private long nextId = 1;
     private boolean leading;
     private int expired;
 
-    Run(LessorHarness rig, long seed) {
-      this.rig = rig;
+    Run(LessorHarness harness, long seed) {
+      this.harness = harness;
       this.random = new Random(seed);
       this.name = "-Dlease.seed=" + seed + " -Dlease.seeds=1";
     }
@@ -89,11 +89,11 @@ class LeaseModelTest {
         act();
         check();
       }
-      lead();
-      live(20_000);
+      becomeLeader();
+      advance(20_000);
       check();
       assertEquals(Map.of(), leases, name);
-      assertEquals(0, rig.machine.leases().size(), name);
+      assertEquals(0, harness.stateMachine.leases().size(), name);
       return expired;
     }
 
@@ -103,26 +103,27 @@ class LeaseModelTest {
         case 2, 3, 4 -> renew();
         case 5 -> revoke();
         case 6 -> changeLeader();
-        case 7 -> sleep();
-        case 8 -> lose();
-        default -> live(100 + random.nextInt(1_500));
+        case 7 -> stall();
+        case 8 -> dropEntry();
+        default -> advance(100 + random.nextInt(1_500));
       }
     }
 
     private void grant() {
       long seconds = 2 + random.nextInt(5);
-      rig.grant(nextId, seconds);
-      leases.put(nextId, new ExpectedLease(seconds * 1_000, rig.millis()));
+      harness.grant(nextId, seconds);
+      leases.put(nextId, new ExpectedLease(seconds * 1_000, harness.millis()));
       nextId++;
     }
 
     private void renew() {
       for (int i = 0; i < 1 + random.nextInt(3) && nextId > 1; i++) {
         long id = 1 + random.nextLong(nextId - 1);
-        asked.add(new PendingRenewal(id, rig.millis(), rig.keeper.renew(new long[] {id})));
-        ExpectedLease known = leases.get(id);
-        if (known != null) {
-          known.touched();
+        renewals.add(
+            new PendingRenewal(id, harness.millis(), harness.lessor.renew(new long[] {id})));
+        ExpectedLease expected = leases.get(id);
+        if (expected != null) {
+          expected.resetAllowance();
         }
       }
     }
@@ -130,96 +131,98 @@ class LeaseModelTest {
     private void revoke() {
       if (!leases.isEmpty()) {
         long id = leases.keySet().iterator().next();
-        rig.apply(new Command.LeaseRevoke(LeaseRevokeRequest.newBuilder().setID(id).build()));
+        harness.apply(new Command.LeaseRevoke(LeaseRevokeRequest.newBuilder().setID(id).build()));
         leases.remove(id);
       }
     }
 
     /** What the old leader has on its way is lost, or comes too late, or just in time. */
     private void changeLeader() {
-      List<LessorHarness.SubmittedEntry> onTheirWay = List.copyOf(rig.sent);
-      rig.sent.clear();
+      List<LessorHarness.SubmittedEntry> inFlight = List.copyOf(harness.submitted);
+      harness.submitted.clear();
       if (random.nextBoolean()) {
-        onTheirWay.forEach(rig::land);
-        onTheirWay = List.of();
+        inFlight.forEach(harness::commit);
+        inFlight = List.of();
       }
       leading = false;
-      rig.lead(-1);
-      rig.pass(random.nextInt(3_000));
-      rig.sent.clear();
+      harness.setLeaderTerm(-1);
+      harness.advanceTicking(random.nextInt(3_000));
+      harness.submitted.clear();
       if (random.nextInt(3) > 0) {
-        lead();
+        becomeLeader();
       }
       // Of an older term: whatever they say, nothing may come of it.
-      onTheirWay.forEach(sent -> rig.apply(sent.entry()));
+      inFlight.forEach(submittedEntry -> harness.apply(submittedEntry.entry()));
     }
 
-    private void lead() {
+    private void becomeLeader() {
       term += 2;
       leading = true;
-      rig.lead(term);
-      leases.values().forEach(known -> known.allowance += LATE_MILLIS);
+      harness.setLeaderTerm(term);
+      leases.values().forEach(expected -> expected.allowance += LATE_MILLIS);
     }
 
-    private void sleep() {
+    private void stall() {
       long millis = 300 + random.nextInt(3_000);
-      rig.stall(millis);
-      rig.settle();
+      harness.stall(millis);
+      harness.commitAll();
       // It waits for renewals before it believes its clock again.
-      leases.values().forEach(known -> known.allowance += 1_000);
+      leases.values().forEach(expected -> expected.allowance += 1_000);
     }
 
-    private void lose() {
-      rig.run();
-      if (!rig.sent.isEmpty()) {
-        rig.sent
+    private void dropEntry() {
+      harness.runTasks();
+      if (!harness.submitted.isEmpty()) {
+        harness
+            .submitted
             .remove()
-            .answer()
-            .complete(random.nextBoolean() ? SubmitResult.REFUSED : SubmitResult.UNKNOWN);
-        rig.run();
-        leases.values().forEach(known -> known.allowance += 1_000);
+            .result()
+            .complete(random.nextBoolean() ? SubmitResult.REJECTED : SubmitResult.UNKNOWN);
+        harness.runTasks();
+        leases.values().forEach(expected -> expected.allowance += 1_000);
       }
     }
 
-    private void live(long millis) {
-      rig.live(millis);
+    private void advance(long millis) {
+      harness.advanceCommitting(millis);
       if (leading) {
-        leases.values().forEach(known -> known.ledMillis += millis);
+        leases.values().forEach(expected -> expected.millisWithLeader += millis);
       }
     }
 
     private void check() {
-      asked.removeIf(this::answered);
-      assertTrue(rig.machine.leases().clock() <= rig.clock.now(), name);
+      renewals.removeIf(this::checkIfCompleted);
+      assertTrue(harness.stateMachine.leases().clock() <= harness.clock.now(), name);
       leases
           .entrySet()
           .removeIf(
               entry -> {
-                ExpectedLease known = entry.getValue();
-                String what = name + ": lease " + entry.getKey() + " at " + rig.millis();
-                if (rig.lives(entry.getKey())) {
+                ExpectedLease expected = entry.getValue();
+                String what = name + ": lease " + entry.getKey() + " at " + harness.millis();
+                if (harness.leaseExists(entry.getKey())) {
                   assertTrue(
-                      known.ledMillis <= known.ttl + known.allowance, () -> what + " lives on");
+                      expected.millisWithLeader <= expected.ttl + expected.allowance,
+                      () -> what + " lives on");
                   return false;
                 }
                 assertTrue(
-                    rig.millis() >= known.heldUntil,
-                    () -> what + " is gone, held until " + known.heldUntil);
+                    harness.millis() >= expected.validUntil,
+                    () -> what + " is gone, held until " + expected.validUntil);
                 expired++;
                 return true;
               });
     }
 
-    private boolean answered(PendingRenewal question) {
-      if (!question.answer.isDone()) {
+    private boolean checkIfCompleted(PendingRenewal renewal) {
+      if (!renewal.response.isDone()) {
         return false;
       }
-      ExpectedLease known = leases.get(question.id);
-      if (!question.answer.isCompletedExceptionally() && known != null) {
-        long ttl = question.answer.join()[0] * 1_000;
+      ExpectedLease expected = leases.get(renewal.id);
+      if (!renewal.response.isCompletedExceptionally() && expected != null) {
+        long ttl = renewal.response.join()[0] * 1_000;
         if (ttl > 0) {
-          assertEquals(known.ttl, ttl, name);
-          known.heldUntil = Math.max(known.heldUntil, question.sentAt + ttl);
+          assertEquals(expected.ttl, ttl, name);
+          expected.validUntil = Math.max(expected.validUntil, renewal.sentAt + ttl);
         }
       }
       return true;

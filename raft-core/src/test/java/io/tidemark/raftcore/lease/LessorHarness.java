@@ -31,13 +31,13 @@ import java.util.concurrent.TimeUnit;
 
 /** A keeper over a real machine, with a log and a time that the test moves by hand. */
 final class LessorHarness implements LeaderLog, LeaseExecutor, LeaseState, AutoCloseable {
-  static final Duration ELECTION = Duration.ofSeconds(1);
+  static final Duration ELECTION_TIMEOUT = Duration.ofSeconds(1);
 
-  final Deque<SubmittedEntry> sent = new ArrayDeque<>();
+  final Deque<SubmittedEntry> submitted = new ArrayDeque<>();
   final LeaseClock clock;
-  final LeaseMetrics counters = new LeaseMetrics(new MetricRegistry());
-  final Lessor keeper;
-  final KvStateMachine machine;
+  final LeaseMetrics metrics = new LeaseMetrics(new MetricRegistry());
+  final Lessor lessor;
+  final KvStateMachine stateMachine;
   private final MvccStore store;
   private final Deque<Runnable> tasks = new ArrayDeque<>();
   private final List<DelayedTask> delayed = new ArrayList<>();
@@ -46,18 +46,18 @@ final class LessorHarness implements LeaderLog, LeaseExecutor, LeaseState, AutoC
   private long index = -1;
 
   LessorHarness(Path directory) {
-    this(directory, ELECTION);
+    this(directory, ELECTION_TIMEOUT);
   }
 
-  LessorHarness(Path directory, Duration election) {
+  LessorHarness(Path directory, Duration electionTimeout) {
     store = MvccStore.open(directory, MvccLimits.defaults());
-    machine = new KvStateMachine(store, new InitialCluster(1, List.of()), new AuthStore());
-    clock = new LeaseClock(() -> nanos, machine.leases().clock());
-    keeper = new Lessor(this, this, clock, election, new BatchId(7, 8, 0), this, counters);
+    stateMachine = new KvStateMachine(store, new InitialCluster(1, List.of()), new AuthStore());
+    clock = new LeaseClock(() -> nanos, stateMachine.leases().clock());
+    lessor = new Lessor(this, this, clock, electionTimeout, new BatchId(7, 8, 0), this, metrics);
   }
 
   /** An entry that the keeper wants in the log. */
-  record SubmittedEntry(ByteString entry, long inTerm, CompletableFuture<SubmitResult> answer) {
+  record SubmittedEntry(ByteString entry, long term, CompletableFuture<SubmitResult> result) {
     List<Command> commands() {
       return EntryCodec.decode(entry).commands();
     }
@@ -73,14 +73,14 @@ final class LessorHarness implements LeaderLog, LeaseExecutor, LeaseState, AutoC
   private record DelayedTask(long at, Runnable task) {}
 
   /** This member leads from now on, or -1, doesn't. */
-  void lead(long newTerm) {
+  void setLeaderTerm(long newTerm) {
     term = newTerm;
-    keeper.lookSoon();
-    run();
+    lessor.wakeUp();
+    runTasks();
   }
 
   /** Time passes in ticks, as on a member that isn't held up. */
-  void pass(long millis) {
+  void advanceTicking(long millis) {
     for (long left = millis; left > 0; left -= Lessor.TICK_MILLIS) {
       stall(Math.min(left, Lessor.TICK_MILLIS));
     }
@@ -88,18 +88,18 @@ final class LessorHarness implements LeaderLog, LeaseExecutor, LeaseState, AutoC
 
   /** Time passes, and this member sleeps. Then it ticks. */
   void stall(long millis) {
-    awaken(millis);
-    tasks.add(keeper::tick);
-    run();
+    advanceClock(millis);
+    tasks.add(lessor::tick);
+    runTasks();
   }
 
   /** Time passes, less than a tick. */
-  void passLittle(long millis) {
-    awaken(millis);
-    run();
+  void advanceWithoutTick(long millis) {
+    advanceClock(millis);
+    runTasks();
   }
 
-  private void awaken(long millis) {
+  private void advanceClock(long millis) {
     nanos += TimeUnit.MILLISECONDS.toNanos(millis);
     List<DelayedTask> due = delayed.stream().filter(d -> d.at <= nanos).toList();
     delayed.removeAll(due);
@@ -107,38 +107,38 @@ final class LessorHarness implements LeaderLog, LeaseExecutor, LeaseState, AutoC
   }
 
   /** Applies what the keeper has sent, and what that leads to, until nothing comes any more. */
-  void settle() {
-    run();
-    while (!sent.isEmpty()) {
-      land(sent.remove());
+  void commitAll() {
+    runTasks();
+    while (!submitted.isEmpty()) {
+      commit(submitted.remove());
     }
   }
 
   /** Passes time and lets every entry through. */
-  void live(long millis) {
+  void advanceCommitting(long millis) {
     for (long left = millis; left > 0; left -= Lessor.TICK_MILLIS) {
       stall(Math.min(left, Lessor.TICK_MILLIS));
-      settle();
+      commitAll();
     }
   }
 
   /** The entry is committed and applied here. */
-  List<CommandResult> land(SubmittedEntry entry) {
+  List<CommandResult> commit(SubmittedEntry entry) {
     List<CommandResult> outcomes = apply(entry.entry);
-    entry.answer.complete(SubmitResult.DONE);
-    run();
+    entry.result.complete(SubmitResult.APPLIED);
+    runTasks();
     return outcomes;
   }
 
   /** An entry that came from somewhere, perhaps of another leader's term. */
   List<CommandResult> apply(ByteString entry) {
-    AppliedEntry applied = machine.apply(Math.max(term, 0), ++index, entry);
+    AppliedEntry applied = stateMachine.apply(Math.max(term, 0), ++index, entry);
     if (applied.leases().clock() >= 0) {
-      clock.heard(applied.leases().clock());
+      clock.onLoggedTime(applied.leases().clock());
     }
-    counters.count(applied.leases(), machine.leases());
-    keeper.onApplied(applied);
-    run();
+    metrics.record(applied.leases(), stateMachine.leases());
+    lessor.onApplied(applied);
+    runTasks();
     return applied.results();
   }
 
@@ -172,11 +172,11 @@ final class LessorHarness implements LeaderLog, LeaseExecutor, LeaseState, AutoC
     return TimeUnit.NANOSECONDS.toMillis(nanos);
   }
 
-  boolean lives(long id) {
-    return machine.leases().find(id) != null;
+  boolean leaseExists(long id) {
+    return stateMachine.leases().find(id) != null;
   }
 
-  void run() {
+  void runTasks() {
     for (Runnable task = tasks.poll(); task != null; task = tasks.poll()) {
       task.run();
     }
@@ -184,12 +184,12 @@ final class LessorHarness implements LeaderLog, LeaseExecutor, LeaseState, AutoC
 
   @Override
   public LeaseTable leases() {
-    return machine.leases();
+    return stateMachine.leases();
   }
 
   @Override
-  public boolean frozen() {
-    return machine.alarms().isActive(AlarmType.CORRUPT);
+  public boolean isExpiryBlocked() {
+    return stateMachine.alarms().isActive(AlarmType.CORRUPT);
   }
 
   /** Raises an alarm, or takes it back. */
@@ -200,15 +200,15 @@ final class LessorHarness implements LeaderLog, LeaseExecutor, LeaseState, AutoC
   }
 
   @Override
-  public long leadingTerm() {
+  public long readyLeaderTerm() {
     return term;
   }
 
   @Override
   public CompletableFuture<SubmitResult> submit(ByteString entry) {
-    SubmittedEntry submitted = new SubmittedEntry(entry, term, new CompletableFuture<>());
-    sent.add(submitted);
-    return submitted.answer;
+    SubmittedEntry submission = new SubmittedEntry(entry, term, new CompletableFuture<>());
+    submitted.add(submission);
+    return submission.result;
   }
 
   @Override

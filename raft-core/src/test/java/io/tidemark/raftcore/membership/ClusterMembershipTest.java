@@ -36,18 +36,18 @@ public final class ClusterMembershipTest {
 
   @TempDir Path directory;
 
-  public static void change(RaftMember through, MemberChange change) throws Exception {
+  public static void applyChange(RaftMember member, MemberChange change) throws Exception {
     TestCluster.await(
         "a healthy cluster",
-        () -> !through.permit(change).join().equals(Optional.of(EtcdError.UNHEALTHY)));
-    assertEquals(Optional.empty(), through.permit(change).get(20, TimeUnit.SECONDS));
+        () -> !member.validateMemberChange(change).join().equals(Optional.of(EtcdError.UNHEALTHY)));
+    assertEquals(Optional.empty(), member.validateMemberChange(change).get(20, TimeUnit.SECONDS));
     ProposalResult result =
-        through.propose(new Command.ChangeMembers(change)).get(20, TimeUnit.SECONDS);
+        member.propose(new Command.ChangeMembers(change)).get(20, TimeUnit.SECONDS);
     assertTrue(
         result instanceof ProposalResult.Applied applied
-            && applied.outcome() instanceof CommandResult.Success,
+            && applied.commandResult() instanceof CommandResult.Success,
         () -> change + ": " + result);
-    assertTrue(through.inForce(change).get(20, TimeUnit.SECONDS));
+    assertTrue(member.awaitMemberChange(change).get(20, TimeUnit.SECONDS));
   }
 
   public static MemberChange add(PeerInfo member, boolean learner) {
@@ -71,38 +71,38 @@ public final class ClusterMembershipTest {
   }
 
   private static List<Long> ids(RaftMember member) {
-    return TestCluster.table(member).stream().map(Member::getID).toList();
+    return TestCluster.memberTable(member).stream().map(Member::getID).toList();
   }
 
-  private static List<PeerInfo> with(List<PeerInfo> some, PeerInfo one) {
-    List<PeerInfo> more = new ArrayList<>(some);
-    more.add(one);
+  private static List<PeerInfo> with(List<PeerInfo> members, PeerInfo extra) {
+    List<PeerInfo> more = new ArrayList<>(members);
+    more.add(extra);
     return more;
   }
 
   /** A follower may have answered for an entry that the leader has yet to apply. */
   @Test
-  void theLeaderJudgesAChangeByAllThatIsCommitted() throws Exception {
+  void leaderValidatesChangeAgainstAllCommittedEntries() throws Exception {
     try (TestCluster cluster = new TestCluster(directory, 1).startAll()) {
       RaftMember leader = cluster.member(0);
-      MemberChange addB = add(cluster.newcomer(B), false);
-      MemberChange addC = add(cluster.newcomer(C), false);
+      MemberChange addB = add(cluster.allocateMember(B), false);
+      MemberChange addC = add(cluster.allocateMember(C), false);
       assertEquals(
-          Optional.of(EtcdError.MEMBER_NOT_ENOUGH_STARTED), permitAfter(leader, addB, addC));
-      assertEquals(Optional.empty(), permitAfter(leader, new MemberChange.Remove(B, true), addC));
+          Optional.of(EtcdError.MEMBER_NOT_ENOUGH_STARTED), validateAfter(leader, addB, addC));
+      assertEquals(Optional.empty(), validateAfter(leader, new MemberChange.Remove(B, true), addC));
       assertEquals(
           Optional.of(EtcdError.LEARNER_NOT_READY),
-          permitAfter(
-              leader, add(cluster.newcomers().get(1), true), new MemberChange.Promote(C, true)));
+          validateAfter(
+              leader, add(cluster.addedMembers().get(1), true), new MemberChange.Promote(C, true)));
     }
   }
 
-  private static Optional<EtcdError> permitAfter(
+  private static Optional<EtcdError> validateAfter(
       RaftMember leader, MemberChange committed, MemberChange next) throws Exception {
     try (DelayedApply late = new DelayedApply()) {
       var unused = leader.propose(new Command.ChangeMembers(committed));
-      TestCluster.await("the commit", late::begun);
-      return leader.permit(next).get(20, TimeUnit.SECONDS);
+      TestCluster.await("the commit", late::wasHit);
+      return leader.validateMemberChange(next).get(20, TimeUnit.SECONDS);
     }
   }
 
@@ -110,87 +110,89 @@ public final class ClusterMembershipTest {
   void oneMemberBecomesThreeAndOneAgain() throws Exception {
     try (TestCluster cluster = new TestCluster(directory, 1).startAll()) {
       RaftMember a = cluster.member(0);
-      cluster.putNow(0, "k", "1");
-      PeerInfo newB = cluster.newcomer(B);
-      change(a, add(newB, false));
-      cluster.putNow(0, "k", "2"); // nobody waits for a member that hasn't come
-      RaftMember b = cluster.join(newB, cluster.founders());
+      cluster.putSync(0, "k", "1");
+      PeerInfo newB = cluster.allocateMember(B);
+      applyChange(a, add(newB, false));
+      cluster.putSync(0, "k", "2"); // nobody waits for a member that hasn't come
+      RaftMember b = cluster.join(newB, cluster.initialMembers());
       assertTrue(b.awaitReady(READY));
       assertEquals("2", cluster.read(1, "k"));
 
-      PeerInfo newC = cluster.newcomer(C);
-      change(b, add(newC, true));
-      RaftMember c = cluster.join(newC, with(cluster.founders(), newB));
+      PeerInfo newC = cluster.allocateMember(C);
+      applyChange(b, add(newC, true));
+      RaftMember c = cluster.join(newC, with(cluster.initialMembers(), newB));
       assertTrue(c.awaitReady(READY));
       assertTrue(c.isLearner());
       MemberChange promote = new MemberChange.Promote(C, true);
-      TestCluster.await("the learner in sync", () -> a.permit(promote).join().isEmpty());
-      change(c, promote);
+      TestCluster.await(
+          "the learner in sync", () -> a.validateMemberChange(promote).join().isEmpty());
+      applyChange(c, promote);
       assertFalse(c.isLearner());
-      cluster.putNow(2, "k", "3");
+      cluster.putSync(2, "k", "3");
 
-      long founder = cluster.founders().get(0).id();
-      change(b, new MemberChange.Remove(founder, true));
-      TestCluster.await("the founder's farewell", () -> cluster.removed.contains(founder));
+      long initialMember = cluster.initialMembers().get(0).id();
+      applyChange(b, new MemberChange.Remove(initialMember, true));
+      TestCluster.await("the founder's farewell", () -> cluster.removed.contains(initialMember));
       cluster.stop(0);
-      cluster.putNow(1, "k", "4");
+      cluster.putSync(1, "k", "4");
       assertEquals(List.of(B, C), ids(b));
       assertEquals("4", cluster.read(2, "k"));
       assertEquals(List.of(B, C), ids(c));
 
-      change(c, new MemberChange.Remove(C, true));
+      applyChange(c, new MemberChange.Remove(C, true));
       TestCluster.await("the last one's farewell", () -> cluster.removed.contains(C));
       cluster.stop(2);
-      cluster.putNow(1, "k", "5");
+      cluster.putSync(1, "k", "5");
       assertEquals("5", cluster.read(1, "k"));
       assertEquals(List.of(B), ids(b));
-      assertEquals(List.of(), List.copyOf(cluster.faults));
+      assertEquals(List.of(), List.copyOf(cluster.fatalErrors));
     }
   }
 
   @Test
-  void aLearnerIsPromotedByItself() throws Exception {
-    BackgroundTasksConfig promoting = BackgroundTasksConfig.NONE.promotingLearners();
+  void autoPromotesLearner() throws Exception {
+    BackgroundTasksConfig promoting = BackgroundTasksConfig.NONE.withLearnerAutoPromotion();
     try (TestCluster cluster = new TestCluster(directory, 1, promoting).startAll()) {
-      cluster.putNow(0, "k", "1");
-      PeerInfo fresh = cluster.newcomer(B);
-      change(cluster.member(0), add(fresh, true));
-      RaftMember b = cluster.join(fresh, cluster.founders());
+      cluster.putSync(0, "k", "1");
+      PeerInfo newMember = cluster.allocateMember(B);
+      applyChange(cluster.member(0), add(newMember, true));
+      RaftMember b = cluster.join(newMember, cluster.initialMembers());
       assertTrue(b.awaitReady(READY));
       TestCluster.await("its vote", () -> !b.isLearner());
-      cluster.putNow(1, "k", "2");
+      cluster.putSync(1, "k", "2");
       assertEquals("2", cluster.read(0, "k"));
-      assertEquals(List.of(), List.copyOf(cluster.faults));
+      assertEquals(List.of(), List.copyOf(cluster.fatalErrors));
     }
   }
 
   @Test
   void aDeadMemberIsReplaced() throws Exception {
     try (TestCluster cluster = new TestCluster(directory, 3).startAll()) {
-      long dead = cluster.founders().get(2).id();
+      long dead = cluster.initialMembers().get(2).id();
       cluster.stop(2);
       cluster.awaitLeader(2);
-      cluster.putNow(0, "k", "1");
+      cluster.putSync(0, "k", "1");
       RaftMember a = cluster.member(0);
-      MemberChange.Remove healthy = new MemberChange.Remove(cluster.founders().get(1).id(), true);
+      MemberChange.Remove healthy =
+          new MemberChange.Remove(cluster.initialMembers().get(1).id(), true);
       TestCluster.await(
           "the dead one's silence",
-          () -> a.permit(healthy).join().equals(Optional.of(EtcdError.UNHEALTHY)));
-      change(a, new MemberChange.Remove(dead, true));
-      PeerInfo fresh = cluster.newcomer(B);
-      List<PeerInfo> rest = cluster.founders().subList(0, 2);
-      IOException early = assertThrows(IOException.class, () -> cluster.join(fresh, rest));
+          () -> a.validateMemberChange(healthy).join().equals(Optional.of(EtcdError.UNHEALTHY)));
+      applyChange(a, new MemberChange.Remove(dead, true));
+      PeerInfo newMember = cluster.allocateMember(B);
+      List<PeerInfo> survivors = cluster.initialMembers().subList(0, 2);
+      IOException early = assertThrows(IOException.class, () -> cluster.join(newMember, survivors));
       assertTrue(
           String.valueOf(early.getMessage()).endsWith("member count is unequal"), early::toString);
-      change(a, add(fresh, false));
-      RaftMember b = cluster.join(fresh, rest);
+      applyChange(a, add(newMember, false));
+      RaftMember b = cluster.join(newMember, survivors);
       assertTrue(b.awaitReady(READY));
-      cluster.putNow(3, "k", "2");
+      cluster.putSync(3, "k", "2");
       assertEquals("2", cluster.read(0, "k"));
       // The removed one comes back and hears of it.
       cluster.start(2);
       TestCluster.await("the late farewell", () -> cluster.removed.contains(dead));
-      assertEquals(List.of(), List.copyOf(cluster.faults));
+      assertEquals(List.of(), List.copyOf(cluster.fatalErrors));
     }
   }
 }

@@ -21,8 +21,8 @@ final class ConfChangeStepTest {
     return Member.newBuilder().setID(id).setIsLearner(true).build();
   }
 
-  private static ConfChangeStep step(ConfState now, List<Member> table, Set<Long> present) {
-    return ConfChangeStep.of(A, now, table, present);
+  private static ConfChangeStep step(ConfState current, List<Member> table, Set<Long> running) {
+    return ConfChangeStep.next(A, current, table, running);
   }
 
   private static ConfState voters(Long... ids) {
@@ -34,14 +34,14 @@ final class ConfChangeStepTest {
   }
 
   @Test
-  void nothingIsDoneWhenAllIsWell() {
+  void doesNothingWhenConfigurationMatchesTable() {
     assertEquals(
         new ConfChangeStep.AwaitMembers(List.of()),
         step(voters(A, B), List.of(voter(A), voter(B)), Set.of(C)));
   }
 
   @Test
-  void aMemberIsAddedWhenItShowsUp() {
+  void addsMemberOnceItIsRunning() {
     List<Member> table = List.of(voter(A), voter(C), voter(B));
     assertEquals(new ConfChangeStep.AwaitMembers(List.of(C, B)), step(voters(A), table, Set.of()));
     assertEquals(change(Set.of(A, B), Set.of()), step(voters(A), table, Set.of(B)));
@@ -51,7 +51,7 @@ final class ConfChangeStepTest {
   }
 
   @Test
-  void whoWasRemovedGoesBeforeAnybodyComes() {
+  void removesBeforeAdding() {
     assertEquals(
         change(Set.of(A), Set.of()),
         step(
@@ -62,9 +62,9 @@ final class ConfChangeStepTest {
 
   @Test
   void learnersArePromotedOneByOne() {
-    ConfState now = new ConfState(Set.of(A), Set.of(C, 4L, 5L), Set.of());
+    ConfState current = new ConfState(Set.of(A), Set.of(C, 4L, 5L), Set.of());
     List<Member> table = List.of(voter(A), voter(C), voter(4), learner(5));
-    assertEquals(change(Set.of(A, C), Set.of(4L, 5L)), step(now, table, Set.of()));
+    assertEquals(change(Set.of(A, C), Set.of(4L, 5L)), step(current, table, Set.of()));
   }
 
   @Test
@@ -79,7 +79,7 @@ final class ConfChangeStepTest {
   }
 
   @Test
-  void aRemovedLeaderHandsOverBeforeItGoes() {
+  void removedLeaderTransfersLeadershipFirst() {
     assertEquals(
         new ConfChangeStep.TransferLeadership(Set.of(B, C)),
         step(voters(A, B, C), List.of(voter(C), voter(B)), Set.of()));

@@ -27,44 +27,43 @@ final class ConfChangeValidatorTest {
   }
 
   /** A group whose leader is 1. */
-  private record FakeGroup(Set<Long> answering, Set<Long> synced)
-      implements ReadOnlyReplicationGroup {
+  private record FakeGroup(Set<Long> active, Set<Long> synced) implements ReadOnlyReplicationGroup {
     @Override
-    public boolean leads() {
+    public boolean isLeaderReady() {
       return true;
     }
 
     @Override
-    public boolean answers(long id) {
-      return answering.contains(id);
+    public boolean isRecentlyActive(long id) {
+      return active.contains(id);
     }
 
     @Override
-    public long newest() {
+    public long lastIndex() {
       throw new UnsupportedOperationException();
     }
 
     @Override
-    public boolean holds(long id, long index) {
+    public boolean hasReplicated(long id, long index) {
       throw new UnsupportedOperationException();
     }
 
     @Override
-    public boolean inSync(long id) {
+    public boolean isCaughtUp(long id) {
       return synced.contains(id);
     }
   }
 
-  private static Optional<EtcdError> permit(
-      MemberChange change, Set<Long> answering, Member... table) {
-    return permit(change, answering, answering, table);
+  private static Optional<EtcdError> validate(
+      MemberChange change, Set<Long> active, Member... table) {
+    return validate(change, active, active, table);
   }
 
-  private static Optional<EtcdError> permit(
-      MemberChange change, Set<Long> answering, Set<Long> stable, Member... table) {
+  private static Optional<EtcdError> validate(
+      MemberChange change, Set<Long> active, Set<Long> stable, Member... table) {
     return change.accept(
         new ConfChangeValidator(
-            1, new FakeGroup(answering, Set.of(9L)), stable::contains, List.of(table)));
+            1, new FakeGroup(active, Set.of(9L)), stable::contains, List.of(table)));
   }
 
   private static Optional<EtcdError> error(EtcdError error) {
@@ -81,43 +80,43 @@ final class ConfChangeValidatorTest {
   }
 
   @Test
-  void addingWantsAQuorumThatHoldsWithOneMoreToAnswer() {
-    assertEquals(ALLOWED, permit(add(false, true), Set.of(), voter(1)));
-    assertEquals(ALLOWED, permit(add(false, true), Set.of(2L), voter(1), voter(2)));
+  void addRequiresActiveQuorumOfEnlargedCluster() {
+    assertEquals(ALLOWED, validate(add(false, true), Set.of(), voter(1)));
+    assertEquals(ALLOWED, validate(add(false, true), Set.of(2L), voter(1), voter(2)));
     for (boolean learner : List.of(false, true)) {
       assertEquals(
-          error(EtcdError.UNHEALTHY), permit(add(learner, true), Set.of(), voter(1), voter(2)));
-      assertEquals(ALLOWED, permit(add(learner, false), Set.of(), voter(1), voter(2)));
+          error(EtcdError.UNHEALTHY), validate(add(learner, true), Set.of(), voter(1), voter(2)));
+      assertEquals(ALLOWED, validate(add(learner, false), Set.of(), voter(1), voter(2)));
     }
-    assertEquals(ALLOWED, permit(add(false, true), Set.of(2L), voter(1), voter(2), learner(3)));
+    assertEquals(ALLOWED, validate(add(false, true), Set.of(2L), voter(1), voter(2), learner(3)));
     Member[] five = {voter(1), voter(2), voter(3), voter(4), voter(5)};
-    assertEquals(ALLOWED, permit(add(true, true), Set.of(2L, 3L, 4L), five));
-    assertEquals(error(EtcdError.UNHEALTHY), permit(add(true, true), Set.of(2L, 3L), five));
+    assertEquals(ALLOWED, validate(add(true, true), Set.of(2L, 3L, 4L), five));
+    assertEquals(error(EtcdError.UNHEALTHY), validate(add(true, true), Set.of(2L, 3L), five));
     assertEquals(
         ALLOWED,
-        permit(add(false, true), Set.of(2L, 3L), voter(1), voter(2), voter(3), unstarted(4)));
+        validate(add(false, true), Set.of(2L, 3L), voter(1), voter(2), voter(3), unstarted(4)));
     assertEquals(
         error(EtcdError.UNHEALTHY),
-        permit(add(false, true), Set.of(2L), voter(1), voter(2), voter(3)));
+        validate(add(false, true), Set.of(2L), voter(1), voter(2), voter(3)));
     assertEquals(
         error(EtcdError.MEMBER_NOT_ENOUGH_STARTED),
-        permit(add(false, true), Set.of(), voter(1), unstarted(2)));
+        validate(add(false, true), Set.of(), voter(1), unstarted(2)));
   }
 
   @Test
-  void removingWantsAMajorityOfTheRestToAnswer() {
+  void removeRequiresActiveQuorumOfRemainingMembers() {
     Member[] three = {voter(1), voter(2), voter(3)};
-    assertEquals(ALLOWED, permit(remove(3), Set.of(2L, 3L), three));
-    assertEquals(ALLOWED, permit(remove(3), Set.of(2L), three), "a dead one");
-    assertEquals(error(EtcdError.UNHEALTHY), permit(remove(2), Set.of(2L), three));
-    assertEquals(error(EtcdError.UNHEALTHY), permit(remove(1), Set.of(2L), three), "itself");
-    assertEquals(ALLOWED, permit(new MemberChange.Remove(2, false), Set.of(2L), three));
-    assertEquals(ALLOWED, permit(remove(2), Set.of(2L), voter(1), voter(2)));
-    assertEquals(ALLOWED, permit(remove(9), Set.of(), voter(1), learner(9)));
+    assertEquals(ALLOWED, validate(remove(3), Set.of(2L, 3L), three));
+    assertEquals(ALLOWED, validate(remove(3), Set.of(2L), three), "a dead one");
+    assertEquals(error(EtcdError.UNHEALTHY), validate(remove(2), Set.of(2L), three));
+    assertEquals(error(EtcdError.UNHEALTHY), validate(remove(1), Set.of(2L), three), "itself");
+    assertEquals(ALLOWED, validate(new MemberChange.Remove(2, false), Set.of(2L), three));
+    assertEquals(ALLOWED, validate(remove(2), Set.of(2L), voter(1), voter(2)));
+    assertEquals(ALLOWED, validate(remove(9), Set.of(), voter(1), learner(9)));
     assertEquals(
         error(EtcdError.MEMBER_NOT_ENOUGH_STARTED),
-        permit(remove(2), Set.of(2L), voter(1), voter(2), unstarted(3)));
-    assertEquals(ALLOWED, permit(remove(3), Set.of(2L), voter(1), voter(2), unstarted(3)));
+        validate(remove(2), Set.of(2L), voter(1), voter(2), unstarted(3)));
+    assertEquals(ALLOWED, validate(remove(3), Set.of(2L), voter(1), voter(2), unstarted(3)));
   }
 
   @Test
@@ -125,27 +124,27 @@ final class ConfChangeValidatorTest {
     Member[] three = {voter(1), voter(2), voter(3)};
     Set<Long> both = Set.of(2L, 3L);
     for (MemberChange change : List.of(add(false, true), add(true, true), remove(2), remove(3))) {
-      assertEquals(error(EtcdError.UNHEALTHY), permit(change, both, Set.of(2L), three));
-      assertEquals(ALLOWED, permit(change, both, both, three));
+      assertEquals(error(EtcdError.UNHEALTHY), validate(change, both, Set.of(2L), three));
+      assertEquals(ALLOWED, validate(change, both, both, three));
     }
-    assertEquals(error(EtcdError.UNHEALTHY), permit(add(true, true), Set.of(2L), both, three));
-    assertEquals(ALLOWED, permit(remove(3), Set.of(2L), Set.of(), three), "a dead one");
-    assertEquals(ALLOWED, permit(add(false, false), both, Set.of(), three));
+    assertEquals(error(EtcdError.UNHEALTHY), validate(add(true, true), Set.of(2L), both, three));
+    assertEquals(ALLOWED, validate(remove(3), Set.of(2L), Set.of(), three), "a dead one");
+    assertEquals(ALLOWED, validate(add(false, false), both, Set.of(), three));
   }
 
   @Test
-  void promotingWantsTheLearnerInSync() {
+  void promoteRequiresCaughtUpLearner() {
     assertEquals(
         error(EtcdError.MEMBER_NOT_FOUND),
-        permit(new MemberChange.Promote(8, true), Set.of(), voter(1)));
+        validate(new MemberChange.Promote(8, true), Set.of(), voter(1)));
     assertEquals(
         error(EtcdError.LEARNER_NOT_READY),
-        permit(new MemberChange.Promote(8, true), Set.of(), voter(1), learner(8)));
+        validate(new MemberChange.Promote(8, true), Set.of(), voter(1), learner(8)));
     assertEquals(
-        ALLOWED, permit(new MemberChange.Promote(9, true), Set.of(), voter(1), learner(9)));
+        ALLOWED, validate(new MemberChange.Promote(9, true), Set.of(), voter(1), learner(9)));
     assertEquals(
         error(EtcdError.MEMBER_NOT_ENOUGH_STARTED),
-        permit(
+        validate(
             new MemberChange.Promote(9, true),
             Set.of(),
             voter(1),

@@ -18,34 +18,34 @@ final class LearnerAutoPromoterTest implements ReadOnlyReplicationGroup {
   private static final long SELF = 1;
 
   private final List<Member> table = new ArrayList<>();
-  private final Map<Long, Long> held = new HashMap<>();
-  private final Set<Long> silent = new HashSet<>();
+  private final Map<Long, Long> matchIndexes = new HashMap<>();
+  private final Set<Long> inactive = new HashSet<>();
   private final List<MemberChange> proposed = new ArrayList<>();
-  private CompletableFuture<Boolean> answer = new CompletableFuture<>();
-  private boolean leads = true;
-  private long newest = 100;
+  private CompletableFuture<Boolean> result = new CompletableFuture<>();
+  private boolean isLeader = true;
+  private long lastIndex = 100;
 
-  private final LearnerAutoPromoter promotion =
+  private final LearnerAutoPromoter promoter =
       new LearnerAutoPromoter(SELF, this, () -> table, this::propose, Runnable::run);
 
   private CompletableFuture<Boolean> propose(MemberChange change) {
     proposed.add(change);
-    return answer;
+    return result;
   }
 
-  private void member(long id, boolean learner, String name) {
+  private void addMember(long id, boolean learner, String name) {
     table.add(Member.newBuilder().setID(id).setIsLearner(learner).setName(name).build());
   }
 
-  private void look(long leaderHolds, long learnerHolds) {
-    newest = leaderHolds;
-    held.put(2L, learnerHolds);
-    promotion.tick();
+  private void tick(long leaderIndex, long learnerIndex) {
+    lastIndex = leaderIndex;
+    matchIndexes.put(2L, learnerIndex);
+    promoter.tick();
   }
 
-  private void aLearner() {
-    member(SELF, false, "a");
-    member(2, true, "b");
+  private void addLeaderAndLearner() {
+    addMember(SELF, false, "a");
+    addMember(2, true, "b");
   }
 
   private static List<MemberChange> promoted(long... ids) {
@@ -57,95 +57,95 @@ final class LearnerAutoPromoterTest implements ReadOnlyReplicationGroup {
   }
 
   @Test
-  void itHasToReachWhatTheLeaderHeldAtTheLookBefore() {
-    aLearner();
-    look(100, 100);
+  void learnerMustReachLeaderIndexOfPreviousTick() {
+    addLeaderAndLearner();
+    tick(100, 100);
     assertEquals(List.of(), proposed, "one look says nothing of its pace");
-    look(300, 99);
+    tick(300, 99);
     assertEquals(List.of(), proposed, "not what the leader held before");
-    look(500, 299);
+    tick(500, 299);
     assertEquals(List.of(), proposed);
-    look(700, 500);
+    tick(700, 500);
     assertEquals(promoted(2), proposed);
   }
 
   @Test
   void oneProposalAtATime() {
-    aLearner();
-    look(1, 1);
-    look(1, 1);
-    look(1, 1);
+    addLeaderAndLearner();
+    tick(1, 1);
+    tick(1, 1);
+    tick(1, 1);
     assertEquals(promoted(2), proposed);
-    answer.complete(false); // refused, or lost
-    answer = new CompletableFuture<>();
-    look(1, 1);
+    result.complete(false); // refused, or lost
+    result = new CompletableFuture<>();
+    tick(1, 1);
     assertEquals(promoted(2, 2), proposed);
   }
 
   @Test
-  void onlyWhoLeadsPromotes() {
-    aLearner();
-    look(1, 1);
-    leads = false;
-    look(1, 1);
-    leads = true;
-    look(5, 1);
+  void onlyLeaderPromotes() {
+    addLeaderAndLearner();
+    tick(1, 1);
+    isLeader = false;
+    tick(1, 1);
+    isLeader = true;
+    tick(5, 1);
     assertEquals(List.of(), proposed, "what was seen before doesn't count");
-    look(5, 5);
+    tick(5, 5);
     assertEquals(promoted(2), proposed);
   }
 
   @Test
-  void aLearnerHasToHaveStartedAndToAnswer() {
-    member(SELF, false, "a");
-    member(2, true, "");
-    look(1, 1);
-    look(1, 1);
+  void learnerMustBeStartedAndActive() {
+    addMember(SELF, false, "a");
+    addMember(2, true, "");
+    tick(1, 1);
+    tick(1, 1);
     table.set(1, table.get(1).toBuilder().setName("b").build());
-    silent.add(2L);
-    look(1, 1);
-    look(1, 1);
+    inactive.add(2L);
+    tick(1, 1);
+    tick(1, 1);
     assertEquals(List.of(), proposed);
-    silent.clear();
-    look(1, 1);
+    inactive.clear();
+    tick(1, 1);
     assertEquals(promoted(2), proposed);
   }
 
   @Test
-  void notWhereStrictReconfigurationRefuses() {
-    aLearner();
-    member(3, false, "");
-    member(4, false, "");
-    look(1, 1);
-    look(1, 1);
+  void respectsStrictReconfigCheck() {
+    addLeaderAndLearner();
+    addMember(3, false, "");
+    addMember(4, false, "");
+    tick(1, 1);
+    tick(1, 1);
     assertEquals(List.of(), proposed, "two of four voters would have started");
     table.set(2, table.get(2).toBuilder().setName("c").build());
-    look(1, 1);
+    tick(1, 1);
     assertEquals(promoted(2), proposed);
   }
 
   @Override
-  public boolean leads() {
-    return leads;
+  public boolean isLeaderReady() {
+    return isLeader;
   }
 
   @Override
-  public boolean answers(long id) {
-    return !silent.contains(id);
+  public boolean isRecentlyActive(long id) {
+    return !inactive.contains(id);
   }
 
   @Override
-  public boolean inSync(long id) {
+  public boolean isCaughtUp(long id) {
     return true;
   }
 
   @Override
-  public long newest() {
-    return newest;
+  public long lastIndex() {
+    return lastIndex;
   }
 
   @Override
-  public boolean holds(long id, long index) {
-    return held.getOrDefault(id, -1L) >= index;
+  public boolean hasReplicated(long id, long index) {
+    return matchIndexes.getOrDefault(id, -1L) >= index;
   }
 }

@@ -1,7 +1,7 @@
 package io.tidemark.raftcore.membership;
 
 import static io.tidemark.raftcore.membership.ClusterMembershipTest.addUnchecked;
-import static io.tidemark.raftcore.membership.ClusterMembershipTest.change;
+import static io.tidemark.raftcore.membership.ClusterMembershipTest.applyChange;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -26,86 +26,88 @@ final class LearnerPromotionTest {
 
   @TempDir Path directory;
 
-  private static RaftMember learner(TestCluster cluster, PeerInfo fresh) throws Exception {
-    change(cluster.member(0), addUnchecked(fresh, true));
-    RaftMember member = cluster.join(fresh, cluster.founders());
+  private static RaftMember addLearner(TestCluster cluster, PeerInfo newMember) throws Exception {
+    applyChange(cluster.member(0), addUnchecked(newMember, true));
+    RaftMember member = cluster.join(newMember, cluster.initialMembers());
     assertTrue(member.awaitReady(READY));
     assertTrue(member.isLearner());
     return member;
   }
 
-  private static void promote(RaftMember through, long id) throws Exception {
+  private static void promote(RaftMember member, long id) throws Exception {
     MemberChange promote = new MemberChange.Promote(id, true);
-    TestCluster.await("the learner in sync", () -> through.permit(promote).join().isEmpty());
-    change(through, promote);
+    TestCluster.await(
+        "the learner in sync", () -> member.validateMemberChange(promote).join().isEmpty());
+    applyChange(member, promote);
   }
 
   private static List<Long> ids(RaftMember member) {
-    return TestCluster.table(member).stream().map(Member::getID).toList();
+    return TestCluster.memberTable(member).stream().map(Member::getID).toList();
   }
 
   @Test
-  void thePromotedOneIsTheOnlyHeir() throws Exception {
+  void promotedLearnerTakesOverFromRemovedLeader() throws Exception {
     try (TestCluster cluster = new TestCluster(directory, 1).startAll()) {
-      cluster.putNow(0, "k", "1");
-      RaftMember b = learner(cluster, cluster.newcomer(B));
+      cluster.putSync(0, "k", "1");
+      RaftMember b = addLearner(cluster, cluster.allocateMember(B));
       promote(cluster.member(0), B);
-      long founder = cluster.founders().get(0).id();
-      change(cluster.member(0), new MemberChange.Remove(founder, false));
-      TestCluster.await("the founder's farewell", () -> cluster.removed.contains(founder));
+      long initialMember = cluster.initialMembers().get(0).id();
+      applyChange(cluster.member(0), new MemberChange.Remove(initialMember, false));
+      TestCluster.await("the founder's farewell", () -> cluster.removed.contains(initialMember));
       cluster.stop(0);
-      assertEquals(3, cluster.putNow(1, "k", "2"));
+      assertEquals(3, cluster.putSync(1, "k", "2"));
       assertEquals(List.of(B), ids(b));
-      assertEquals(List.of(), List.copyOf(cluster.faults));
+      assertEquals(List.of(), List.copyOf(cluster.fatalErrors));
     }
   }
 
   @Test
-  void thePromotedOneVotesWhenTheLeaderDies() throws Exception {
+  void promotedLearnerVotesAfterLeaderCrash() throws Exception {
     try (TestCluster cluster = new TestCluster(directory, 1).startAll()) {
-      cluster.putNow(0, "k", "1");
-      PeerInfo second = cluster.newcomer(C);
-      change(cluster.member(0), addUnchecked(second, false));
-      assertTrue(cluster.join(second, cluster.founders()).awaitReady(READY));
-      PeerInfo third = cluster.newcomer(B);
-      change(cluster.member(0), addUnchecked(third, true));
-      List<PeerInfo> others = List.of(cluster.founders().get(0), second);
+      cluster.putSync(0, "k", "1");
+      PeerInfo second = cluster.allocateMember(C);
+      applyChange(cluster.member(0), addUnchecked(second, false));
+      assertTrue(cluster.join(second, cluster.initialMembers()).awaitReady(READY));
+      PeerInfo third = cluster.allocateMember(B);
+      applyChange(cluster.member(0), addUnchecked(third, true));
+      List<PeerInfo> others = List.of(cluster.initialMembers().get(0), second);
       assertTrue(cluster.join(third, others).awaitReady(READY));
       promote(cluster.member(0), B);
       assertEquals(0, cluster.awaitLeader(-1));
       cluster.abort(0);
       cluster.awaitLeader(0);
-      assertEquals(3, cluster.putNow(1, "k", "2"));
+      assertEquals(3, cluster.putSync(1, "k", "2"));
       assertEquals("2", cluster.read(2, "k"));
-      assertEquals(List.of(), List.copyOf(cluster.faults));
+      assertEquals(List.of(), List.copyOf(cluster.fatalErrors));
     }
   }
 
   /** A member that comes and isn't heard of again costs the learner nothing. */
   @Test
-  void aFailedAdditionCostsALearnerNothing() throws Exception {
+  void failedMemberAddDoesNotAffectLearner() throws Exception {
     try (TestCluster cluster = new TestCluster(directory, 1).startAll()) {
-      cluster.putNow(0, "k", "1");
-      RaftMember b = learner(cluster, cluster.newcomer(B));
-      PeerInfo third = cluster.newcomer(C);
-      change(cluster.member(0), addUnchecked(third, false));
-      cluster.deafen(C);
-      List<PeerInfo> others = List.of(cluster.founders().get(0), cluster.newcomers().get(0));
+      cluster.putSync(0, "k", "1");
+      RaftMember b = addLearner(cluster, cluster.allocateMember(B));
+      PeerInfo third = cluster.allocateMember(C);
+      applyChange(cluster.member(0), addUnchecked(third, false));
+      cluster.blockInbound(C);
+      List<PeerInfo> others =
+          List.of(cluster.initialMembers().get(0), cluster.addedMembers().get(0));
       RaftMember c = cluster.join(third, others);
-      TestCluster.await("the leader's refusals", () -> cluster.refusals() > 0);
+      TestCluster.await("the leader's refusals", () -> cluster.droppedMessages() > 0);
       // Ratis gives up after its staging timeout, and tries again when the table is looked at.
       long until = System.nanoTime() + Duration.ofMillis(7_500).toNanos();
       long revision = 0;
       while (System.nanoTime() - until < 0) {
-        revision = cluster.putNow(0, "k", "meanwhile");
+        revision = cluster.putSync(0, "k", "meanwhile");
       }
       cluster.awaitRevision(1, revision);
       cluster.heal();
       assertTrue(c.awaitReady(READY));
-      assertEquals(revision + 1, cluster.putNow(2, "k", "2"));
+      assertEquals(revision + 1, cluster.putSync(2, "k", "2"));
       cluster.awaitRevision(1, revision + 1);
       assertTrue(b.isLearner());
-      assertEquals(List.of(), List.copyOf(cluster.faults));
+      assertEquals(List.of(), List.copyOf(cluster.fatalErrors));
     }
   }
 }

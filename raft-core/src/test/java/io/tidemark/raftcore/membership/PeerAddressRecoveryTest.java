@@ -1,7 +1,7 @@
 package io.tidemark.raftcore.membership;
 
 import static io.tidemark.raftcore.membership.ClusterMembershipTest.addUnchecked;
-import static io.tidemark.raftcore.membership.ClusterMembershipTest.change;
+import static io.tidemark.raftcore.membership.ClusterMembershipTest.applyChange;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -24,21 +24,22 @@ final class PeerAddressRecoveryTest {
   @TempDir Path directory;
 
   @Test
-  void whenTheFoundersAreGone() throws Exception {
+  void recoversAfterCrashWhenInitialMembersWereRemoved() throws Exception {
     try (TestCluster cluster = new TestCluster(directory, 1).startAll()) {
-      cluster.putNow(0, "k", "1");
-      PeerInfo second = cluster.newcomer(0xB0);
-      change(cluster.member(0), addUnchecked(second, false));
-      assertTrue(cluster.join(second, cluster.founders()).awaitReady(READY));
-      PeerInfo third = cluster.newcomer(0xC0);
-      change(cluster.member(0), addUnchecked(third, false));
-      PeerInfo founder = cluster.founders().get(0);
-      List<PeerInfo> others = List.of(founder, second);
+      cluster.putSync(0, "k", "1");
+      PeerInfo second = cluster.allocateMember(0xB0);
+      applyChange(cluster.member(0), addUnchecked(second, false));
+      assertTrue(cluster.join(second, cluster.initialMembers()).awaitReady(READY));
+      PeerInfo third = cluster.allocateMember(0xC0);
+      applyChange(cluster.member(0), addUnchecked(third, false));
+      PeerInfo initialMember = cluster.initialMembers().get(0);
+      List<PeerInfo> others = List.of(initialMember, second);
       assertTrue(cluster.join(third, others).awaitReady(READY));
-      change(cluster.member(1), new MemberChange.Remove(founder.id(), false));
-      TestCluster.await("the founder's farewell", () -> cluster.removed.contains(founder.id()));
+      applyChange(cluster.member(1), new MemberChange.Remove(initialMember.id(), false));
+      TestCluster.await(
+          "the founder's farewell", () -> cluster.removed.contains(initialMember.id()));
       cluster.stop(0);
-      long revision = cluster.putNow(1, "k", "2");
+      long revision = cluster.putSync(1, "k", "2");
       cluster.awaitRevision(2, revision);
       cluster.abort(1);
       cluster.abort(2);
@@ -48,7 +49,7 @@ final class PeerAddressRecoveryTest {
       assertTrue(c.awaitReady(READY));
       assertEquals("2", cluster.read(1, "k"));
       assertEquals("2", cluster.read(2, "k"));
-      assertEquals(List.of(), List.copyOf(cluster.faults));
+      assertEquals(List.of(), List.copyOf(cluster.fatalErrors));
     }
   }
 }

@@ -16,37 +16,37 @@ final class PeerHealthTrackerTest {
   private static final List<Long> PEERS = List.of(2L, 3L);
 
   private final Set<Long> connected = new HashSet<>(PEERS);
-  private boolean leads;
+  private boolean isLeader;
   private long nowMillis;
 
   private final class FakeGroup implements ReadOnlyReplicationGroup {
     @Override
-    public boolean leads() {
-      return leads;
+    public boolean isLeaderReady() {
+      return isLeader;
     }
 
     @Override
     public boolean isConnected(long id) {
-      return leads && connected.contains(id);
+      return isLeader && connected.contains(id);
     }
 
     @Override
-    public boolean answers(long id) {
+    public boolean isRecentlyActive(long id) {
       throw new UnsupportedOperationException();
     }
 
     @Override
-    public long newest() {
+    public long lastIndex() {
       throw new UnsupportedOperationException();
     }
 
     @Override
-    public boolean holds(long id, long index) {
+    public boolean hasReplicated(long id, long index) {
       throw new UnsupportedOperationException();
     }
 
     @Override
-    public boolean inSync(long id) {
+    public boolean isCaughtUp(long id) {
       throw new UnsupportedOperationException();
     }
   }
@@ -69,24 +69,24 @@ final class PeerHealthTrackerTest {
   void theIntervalStartsWithTheFirstLeader(long electionMillis, long intervalMillis) {
     PeerHealthTracker health = health(electionMillis);
     assertEquals(List.of(), stableAt(health, 60_000, false));
-    leads = true;
+    isLeader = true;
     assertEquals(List.of(), stableAt(health, 60_000 + intervalMillis - 1, true));
     assertEquals(PEERS, stableAt(health, 60_000 + intervalMillis, true));
   }
 
   @Test
-  void aChangeOfLeaderDoesNotRestartIt() {
+  void leaderChangeDoesNotRestartInterval() {
     PeerHealthTracker health = health(1_000);
     assertEquals(List.of(), stableAt(health, 100, true));
     assertEquals(List.of(), stableAt(health, 4_000, false));
-    leads = true;
+    isLeader = true;
     assertEquals(PEERS, stableAt(health, 5_000, true));
   }
 
   @Test
-  void eachOutageRestartsItForThatPeer() {
+  void outageRestartsIntervalForThatPeer() {
     PeerHealthTracker health = health(1_000);
-    leads = true;
+    isLeader = true;
     assertEquals(PEERS, stableAt(health, 5_000, true));
     for (long outage : List.of(6_000L, 11_000L)) {
       connected.remove(3L);

@@ -12,17 +12,17 @@ interface ReadOnlyReplicationGroup extends ReplicationGroup {
   }
 
   @Override
-  default ConfState composition() {
+  default ConfState confState() {
     throw new UnsupportedOperationException();
   }
 
   @Override
-  default CompletableFuture<Boolean> change(Set<Long> voters, Set<Long> learners) {
+  default CompletableFuture<Boolean> setConfiguration(Set<Long> voters, Set<Long> learners) {
     throw new UnsupportedOperationException();
   }
 
   @Override
-  default CompletableFuture<Boolean> handOver(Collection<Long> candidates) {
+  default CompletableFuture<Boolean> transferLeadership(Collection<Long> candidates) {
     throw new UnsupportedOperationException();
   }
 }

@@ -9,11 +9,11 @@ import org.junit.jupiter.api.Test;
 
 class LeaderContactMonitorTest {
   @Test
-  void beginsAboveTheBoundAndEndsWithFreshNews() {
-    LeaderContactMonitor silence = new LeaderContactMonitor("m", Duration.ofMillis(300));
+  void reportsSilenceAboveThresholdUntilNextHeartbeat() {
+    LeaderContactMonitor monitor = new LeaderContactMonitor("m", Duration.ofMillis(300));
     List<Boolean> silent =
         Stream.of(0, 299, 300, 301, 9_000, 300, 0, 400)
-            .map(age -> silence.look(Duration.ofMillis(age), 7, 5))
+            .map(age -> monitor.check(Duration.ofMillis(age), 7, 5))
             .toList();
     assertEquals(List.of(false, false, false, true, true, false, false, true), silent);
   }

@@ -14,63 +14,63 @@ class BatchingPolicyTest {
   private static final long MINUTE = 60_000_000_000L;
 
   private final ProposalDeadlines deadlines = new ProposalDeadlines(Duration.ofMinutes(1));
-  private final ProposalQueue backlog = new ProposalQueue();
+  private final ProposalQueue queue = new ProposalQueue();
   private final InFlightBatches inFlight = new InFlightBatches();
-  private final BatchingPolicy pipeline =
-      new BatchingPolicy(RaftLimits.defaults(1 << 20), backlog, inFlight);
+  private final BatchingPolicy policy =
+      new BatchingPolicy(RaftLimits.defaults(1 << 20), queue, inFlight);
   private long sequence = 1;
 
   /** An entry that was sent now. */
   private ProposalBatch entry(int commands) {
-    List<PendingProposal> pending = new ArrayList<>();
+    List<PendingProposal> proposals = new ArrayList<>();
     for (int n = 0; n < commands; n++) {
-      pending.add(deadlines.begin(ByteString.EMPTY, Runnable::run));
+      proposals.add(deadlines.register(ByteString.EMPTY, Runnable::run));
     }
-    ProposalBatch batch = new ProposalBatch(sequence++, pending, 0);
+    ProposalBatch batch = new ProposalBatch(sequence++, proposals, 0);
     batch.sentNanos = System.nanoTime();
     return batch;
   }
 
   /** Entries that took longer and longer; the last ends in twenty minutes. */
-  private void congested(int commands) {
+  private void simulateCongestion(int commands) {
     for (int n = 1; n <= 20; n++) {
       ProposalBatch batch = entry(commands);
-      pipeline.applied(batch, batch.sentNanos + n * MINUTE);
+      policy.onApplied(batch, batch.sentNanos + n * MINUTE);
     }
   }
 
   private long untilNext() {
-    return pipeline.untilNext(sequence);
+    return policy.nanosUntilNextBatch(sequence);
   }
 
   @Test
-  void anIdleOneSendsAtOnceAndTwoAreOnTheirWay() {
-    assertEquals(BatchingPolicy.LATER, untilNext());
-    backlog.add(deadlines.begin(ByteString.EMPTY, Runnable::run));
+  void sendsImmediatelyWithUpToTwoInFlight() {
+    assertEquals(BatchingPolicy.BLOCKED, untilNext());
+    queue.add(deadlines.register(ByteString.EMPTY, Runnable::run));
     assertEquals(0, untilNext());
     inFlight.add(entry(1));
     assertEquals(0, untilNext());
     inFlight.add(entry(1));
-    assertEquals(BatchingPolicy.LATER, untilNext());
+    assertEquals(BatchingPolicy.BLOCKED, untilNext());
   }
 
   @Test
-  void underCongestionTheNextEntryWaitsForCompany() {
-    congested(2);
-    backlog.add(deadlines.begin(ByteString.EMPTY, Runnable::run));
+  void lingersUnderCongestion() {
+    simulateCongestion(2);
+    queue.add(deadlines.register(ByteString.EMPTY, Runnable::run));
     long wait = untilNext();
     assertTrue(wait > 15 * MINUTE && wait < 21 * MINUTE, () -> "waits " + wait);
     for (int n = 0; n < 63; n++) {
-      backlog.add(deadlines.begin(ByteString.EMPTY, Runnable::run));
+      queue.add(deadlines.register(ByteString.EMPTY, Runnable::run));
     }
     assertEquals(0, untilNext(), "there is enough of it");
   }
 
   @Test
-  void underCongestionOneIsOnItsWay() {
-    congested(1);
-    backlog.add(deadlines.begin(ByteString.EMPTY, Runnable::run));
+  void allowsOneInFlightUnderCongestion() {
+    simulateCongestion(1);
+    queue.add(deadlines.register(ByteString.EMPTY, Runnable::run));
     inFlight.add(entry(1));
-    assertEquals(BatchingPolicy.LATER, untilNext());
+    assertEquals(BatchingPolicy.BLOCKED, untilNext());
   }
 }

@@ -11,60 +11,60 @@ class CongestionDetectorTest {
 
   private final CongestionDetector congestion = new CongestionDetector();
 
-  private boolean isFelt() {
-    return congestion.holdsBack(0);
+  private boolean isCongested() {
+    return congestion.shouldWaitForInFlight(0);
   }
 
-  private void entries(int count, long nanos) {
+  private void recordEntries(int count, long nanos) {
     for (int n = 0; n < count; n++) {
-      congestion.applied(nanos);
+      congestion.recordLatency(nanos);
     }
   }
 
   @Test
-  void slowEntriesAreNoneAsLongAsAllAre() {
-    assertFalse(isFelt());
-    entries(1, 80 * MILLI);
-    assertFalse(isFelt());
-    entries(1_000, 100 * MILLI);
-    assertFalse(isFelt());
+  void uniformlyHighLatencyIsNotCongestion() {
+    assertFalse(isCongested());
+    recordEntries(1, 80 * MILLI);
+    assertFalse(isCongested());
+    recordEntries(1_000, 100 * MILLI);
+    assertFalse(isCongested());
   }
 
   @Test
-  void entriesThatTakeLongerThanOthersDidAreAndPassAgain() {
-    entries(100, 2 * MILLI);
-    entries(1, 6 * MILLI);
-    assertFalse(isFelt(), "one late entry");
-    entries(10, 6 * MILLI);
-    assertTrue(isFelt());
-    entries(10, 2 * MILLI);
-    assertFalse(isFelt());
+  void detectsLatencyIncreaseAndRecovery() {
+    recordEntries(100, 2 * MILLI);
+    recordEntries(1, 6 * MILLI);
+    assertFalse(isCongested(), "one late entry");
+    recordEntries(10, 6 * MILLI);
+    assertTrue(isCongested());
+    recordEntries(10, 2 * MILLI);
+    assertFalse(isCongested());
   }
 
   @Test
-  void membersThatMovedApartForGoodAreNone() {
-    entries(100, 2 * MILLI);
-    entries(100, 50 * MILLI);
-    assertTrue(isFelt());
-    entries(60_000, 50 * MILLI);
-    assertFalse(isFelt());
+  void adaptsToPermanentLatencyIncrease() {
+    recordEntries(100, 2 * MILLI);
+    recordEntries(100, 50 * MILLI);
+    assertTrue(isCongested());
+    recordEntries(60_000, 50 * MILLI);
+    assertFalse(isCongested());
   }
 
   @Test
-  void thePauseIsAPartOfWhatEntriesTakeAndNeverLong() {
-    entries(100, 2 * MILLI);
-    assertEquals(0, congestion.pauseNanos());
-    entries(200, 8 * MILLI);
-    assertEquals(2 * MILLI, congestion.pauseNanos(), 1);
-    entries(1, 5_000 * MILLI);
-    assertEquals(5 * MILLI, congestion.pauseNanos());
+  void lingerIsBoundedFractionOfLatency() {
+    recordEntries(100, 2 * MILLI);
+    assertEquals(0, congestion.lingerNanos());
+    recordEntries(200, 8 * MILLI);
+    assertEquals(2 * MILLI, congestion.lingerNanos(), 1);
+    recordEntries(1, 5_000 * MILLI);
+    assertEquals(5 * MILLI, congestion.lingerNanos());
   }
 
   @Test
-  void nobodyWaitsLongForAnEntryThatGotLost() {
-    entries(100, 2 * MILLI);
-    entries(100, 6 * MILLI);
-    assertTrue(congestion.holdsBack(40 * MILLI));
-    assertFalse(congestion.holdsBack(50 * MILLI));
+  void stopsWaitingForStalledEntry() {
+    recordEntries(100, 2 * MILLI);
+    recordEntries(100, 6 * MILLI);
+    assertTrue(congestion.shouldWaitForInFlight(40 * MILLI));
+    assertFalse(congestion.shouldWaitForInFlight(50 * MILLI));
   }
 }

@@ -36,10 +36,10 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Commands as large as they come, many at once, depose nobody and use nothing up. */
 class LargeProposalsTest {
-  private static final int MAX = 5 << 19;
+  private static final int MAX_REQUEST_BYTES = 5 << 19;
 
   /** Long enough for a busy disk: this is about sizes, not about speed. */
-  private static final Duration CALM = Duration.ofSeconds(4);
+  private static final Duration ELECTION_TIMEOUT = Duration.ofSeconds(4);
 
   @TempDir Path directory;
 
@@ -55,11 +55,12 @@ class LargeProposalsTest {
   }
 
   private void assertLargestCommandsKeepTheLeader(int commands) throws Exception {
-    RaftLimits defaults = RaftLimits.defaults(MAX);
-    try (TestCluster cluster = new TestCluster(directory, 3, defaults, CALM).startAll()) {
+    RaftLimits defaults = RaftLimits.defaults(MAX_REQUEST_BYTES);
+    try (TestCluster cluster =
+        new TestCluster(directory, 3, defaults, ELECTION_TIMEOUT).startAll()) {
       int leader = cluster.awaitLeader(-1);
       long term = cluster.member(leader).status().term();
-      ByteString largest = ByteString.copyFrom(new byte[MAX - 100]);
+      ByteString largest = ByteString.copyFrom(new byte[MAX_REQUEST_BYTES - 100]);
       List<CompletableFuture<ProposalResult>> puts = new ArrayList<>();
       for (int n = 0; n < commands; n++) {
         puts.add(cluster.put(n % 3, "k" + n % 4, largest));
@@ -72,21 +73,22 @@ class LargeProposalsTest {
       }
       assertEquals(term, cluster.member(leader).status().term(), applied + " were applied");
       for (int n = 0; n < 20; n++) {
-        cluster.putNow(n % 3, "small", "s" + n);
+        cluster.putSync(n % 3, "small", "s" + n);
       }
       assertEquals(term, cluster.member(leader).status().term());
-      assertEquals(List.of(), List.copyOf(cluster.faults));
+      assertEquals(List.of(), List.copyOf(cluster.fatalErrors));
     }
   }
 
   /** Whoever proposes, whatever it checked before: a larger entry would depose the leader. */
   @Test
-  void theLargestEntryIsTakenAndALargerOneRefused() throws Exception {
-    int room = RaftLimits.ENTRY_BYTES_MAX - EntryCodec.overheadBytes();
-    int value = 2 * room - put(room).encode().size();
-    assertEquals(room, put(value).encode().size());
-    RaftLimits defaults = RaftLimits.defaults(MAX);
-    try (TestCluster cluster = new TestCluster(directory, 3, defaults, CALM).startAll()) {
+  void acceptsLargestEntryAndRejectsLarger() throws Exception {
+    int maxCommandBytes = RaftLimits.MAX_ENTRY_BYTES - EntryCodec.overheadBytes();
+    int value = 2 * maxCommandBytes - put(maxCommandBytes).encode().size();
+    assertEquals(maxCommandBytes, put(value).encode().size());
+    RaftLimits defaults = RaftLimits.defaults(MAX_REQUEST_BYTES);
+    try (TestCluster cluster =
+        new TestCluster(directory, 3, defaults, ELECTION_TIMEOUT).startAll()) {
       int leader = cluster.awaitLeader(-1);
       long term = cluster.member(leader).status().term();
       for (int member : List.of(leader, (leader + 1) % 3)) {
@@ -98,7 +100,7 @@ class LargeProposalsTest {
         assertEquals(last, cluster.committedIndex(leader));
       }
       assertEquals(term, cluster.member(leader).status().term());
-      assertEquals(List.of(), List.copyOf(cluster.faults));
+      assertEquals(List.of(), List.copyOf(cluster.fatalErrors));
     }
   }
 
@@ -116,26 +118,27 @@ class LargeProposalsTest {
             EntryCodec.encode(id, List.of(ByteString.copyFrom(new byte[] {-1, 0, 0, 0, 0}))),
             EntryCodec.encode(id, List.of(leaderOnly.encode())),
             EntryCodec.encode(new BatchId(7, 1, -1), List.of(put(1).encode())),
-            EntryCodec.encode(id, List.of(put(RaftLimits.ENTRY_BYTES_MAX).encode())));
+            EntryCodec.encode(id, List.of(put(RaftLimits.MAX_ENTRY_BYTES).encode())));
     try (TestCluster cluster = new TestCluster(directory, 1).startAll()) {
-      RaftMemberConfig settings = cluster.founderSettings(0);
-      int port = settings.listenPeerUrls().get(0).getPort();
+      RaftMemberConfig config = cluster.initialMemberConfig(0);
+      int port = config.listenPeerUrls().get(0).getPort();
       long timeout = TimeUnit.SECONDS.toNanos(30);
       long committed = cluster.committedIndex(0);
       try (PeerClient peer =
           new PeerClient(
-              RatisNode.group(settings.clusterId()),
+              RatisNode.group(config.clusterId()),
               any -> NettyChannelBuilder.forAddress("127.0.0.1", port).usePlaintext().build(),
               new ReverseStreamRegistry(
-                  RatisNode.group(settings.clusterId()), "test", TestCluster.ELECTION),
+                  RatisNode.group(config.clusterId()), "test", TestCluster.ELECTION_TIMEOUT),
               new PeerMetrics())) {
         for (ByteString entry : invalid) {
-          assertEquals(SubmitResult.REFUSED, peer.forward("a", entry.toByteArray(), timeout).get());
+          assertEquals(
+              SubmitResult.REJECTED, peer.forward("a", entry.toByteArray(), timeout).get());
         }
-        assertEquals(SubmitResult.DONE, peer.forward("a", valid.toByteArray(), timeout).get());
+        assertEquals(SubmitResult.APPLIED, peer.forward("a", valid.toByteArray(), timeout).get());
       }
       assertEquals(committed + 1, cluster.committedIndex(0));
-      assertEquals(List.of(), List.copyOf(cluster.faults));
+      assertEquals(List.of(), List.copyOf(cluster.fatalErrors));
     }
   }
 
@@ -144,7 +147,8 @@ class LargeProposalsTest {
   void noCommandFailsBecauseOfTheOthersInItsEntry() throws Exception {
     try (TestCluster cluster = new TestCluster(directory, 1).startAll()) {
       RaftMember member = cluster.member(0);
-      long before = TestCluster.revision(member.propose(put(MAX)).get(30, TimeUnit.SECONDS));
+      long before =
+          TestCluster.revision(member.propose(put(MAX_REQUEST_BYTES)).get(30, TimeUnit.SECONDS));
       ByteString key = ByteString.copyFromUtf8("k");
       Command readAndWrite =
           new Command.Txn(

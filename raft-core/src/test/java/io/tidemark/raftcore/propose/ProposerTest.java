@@ -39,8 +39,8 @@ import org.junit.jupiter.api.Test;
 class ProposerTest {
   private static final int ENTRY_BYTES = 20_000;
 
-  private final FakeLeader leader = new FakeLeader();
-  private final BlockingQueue<Throwable> faults = new LinkedBlockingQueue<>();
+  private final FakeLeader fakeLeader = new FakeLeader();
+  private final BlockingQueue<Throwable> errors = new LinkedBlockingQueue<>();
   private @Nullable Proposer proposer;
 
   @AfterEach
@@ -55,43 +55,43 @@ class ProposerTest {
     Proposer proposer = start(Duration.ofSeconds(30));
     List<CompletableFuture<ProposalResult>> results = new ArrayList<>();
     results.add(proposer.propose(put("first")));
-    SentEntry first = leader.next();
+    SentEntry first = fakeLeader.next();
 
     results.add(proposer.propose(put("second")));
-    SentEntry second = leader.next();
+    SentEntry second = fakeLeader.next();
     for (int n = 0; n < 10; n++) {
       results.add(proposer.propose(put("more" + n)));
     }
-    assertNull(leader.sent.poll(50, TimeUnit.MILLISECONDS), "two are in flight");
-    first.applyAndAnswer(proposer);
-    SentEntry third = leader.next();
-    assertEquals(10, third.entry.commands().size());
-    second.applyAndAnswer(proposer);
-    third.applyAndAnswer(proposer);
+    assertNull(fakeLeader.sent.poll(50, TimeUnit.MILLISECONDS), "two are in flight");
+    first.applyAndRespond(proposer);
+    SentEntry third = fakeLeader.next();
+    assertEquals(10, third.commandBatch.commands().size());
+    second.applyAndRespond(proposer);
+    third.applyAndRespond(proposer);
     for (CompletableFuture<ProposalResult> result : results) {
       assertDone(result);
     }
   }
 
   @Test
-  void theCallersOfAThreadAreToldThereByOneTask() throws Exception {
+  void completesProposalsOfOneExecutorInOneTask() throws Exception {
     Proposer proposer = start(Duration.ofSeconds(30));
     Executor stopped =
         task -> {
           throw new RejectedExecutionException();
         };
     CompletableFuture<ProposalResult> orphan = proposer.propose(put("first"), stopped);
-    SentEntry first = leader.next();
+    SentEntry first = fakeLeader.next();
     var unused = proposer.propose(put("second"));
-    SentEntry second = leader.next();
+    SentEntry second = fakeLeader.next();
     List<Runnable> tasks = new ArrayList<>();
     Executor loop = tasks::add;
     CompletableFuture<ProposalResult> one = proposer.propose(put("one"), loop);
     CompletableFuture<ProposalResult> between = proposer.propose(put("between"));
     CompletableFuture<ProposalResult> other = proposer.propose(put("other"), loop);
-    first.applyAndAnswer(proposer);
-    second.applyAndAnswer(proposer);
-    leader.next().applyAndAnswer(proposer);
+    first.applyAndRespond(proposer);
+    second.applyAndRespond(proposer);
+    fakeLeader.next().applyAndRespond(proposer);
 
     assertDone(orphan);
     assertDone(between);
@@ -105,70 +105,72 @@ class ProposerTest {
   @Test
   void anEntryIsSentAgainUntilItIsApplied() throws Exception {
     Proposer proposer = start(Duration.ofSeconds(30));
-    CompletableFuture<ProposalResult> refused = proposer.propose(put("refused"));
-    leader.next().answer.complete(SubmitResult.REFUSED);
-    SentEntry again = leader.nextOf(proposer);
-    again.answer.complete(SubmitResult.UNKNOWN);
-    SentEntry third = leader.nextOf(proposer);
-    assertEquals(again.entry, third.entry);
-    leader.name = "other";
-    SentEntry fourth = leader.nextOf(proposer);
-    assertEquals(again.entry, fourth.entry);
-    assertFalse(refused.isDone());
+    CompletableFuture<ProposalResult> rejected = proposer.propose(put("refused"));
+    fakeLeader.next().result.complete(SubmitResult.REJECTED);
+    SentEntry again = fakeLeader.nextAfterLeaderEvent(proposer);
+    again.result.complete(SubmitResult.UNKNOWN);
+    SentEntry third = fakeLeader.nextAfterLeaderEvent(proposer);
+    assertEquals(again.commandBatch, third.commandBatch);
+    fakeLeader.name = "other";
+    SentEntry fourth = fakeLeader.nextAfterLeaderEvent(proposer);
+    assertEquals(again.commandBatch, fourth.commandBatch);
+    assertFalse(rejected.isDone());
     again.apply(proposer);
-    assertDone(refused);
+    assertDone(rejected);
   }
 
   @Test
-  void deadlinesTellNotStartedFromUnknown() throws Exception {
+  void timeoutDistinguishesNotStartedFromUnknown() throws Exception {
     Proposer proposer = start(Duration.ofMillis(1));
-    leader.present = false;
+    fakeLeader.present = false;
     CompletableFuture<ProposalResult> nowhere = proposer.propose(put("nowhere"));
     awaitDone(proposer, nowhere);
     assertEquals(new ProposalResult.NotStarted(EtcdError.TIMEOUT), nowhere.join());
-    leader.present = true;
+    fakeLeader.present = true;
     CompletableFuture<ProposalResult> sent = proposer.propose(put("sent"));
-    leader.next();
+    fakeLeader.next();
     awaitDone(proposer, sent);
     assertEquals(new ProposalResult.Unknown(EtcdError.TIMEOUT), sent.join());
   }
 
   @Test
-  void whatMayHaveBeenAppendedEndsAsUnknown() throws Exception {
+  void possiblyAppendedProposalEndsAsUnknown() throws Exception {
     Proposer proposer = start(Duration.ofMillis(200));
-    CompletableFuture<ProposalResult> doubtful = proposer.propose(put("doubtful"));
-    leader.next().answer.complete(SubmitResult.UNKNOWN);
-    leader.nextOf(proposer).answer.complete(SubmitResult.REFUSED);
-    leader.present = false;
-    awaitDone(proposer, doubtful);
-    assertEquals(new ProposalResult.Unknown(EtcdError.TIMEOUT), doubtful.join());
+    CompletableFuture<ProposalResult> maybeAppended = proposer.propose(put("doubtful"));
+    fakeLeader.next().result.complete(SubmitResult.UNKNOWN);
+    fakeLeader.nextAfterLeaderEvent(proposer).result.complete(SubmitResult.REJECTED);
+    fakeLeader.present = false;
+    awaitDone(proposer, maybeAppended);
+    assertEquals(new ProposalResult.Unknown(EtcdError.TIMEOUT), maybeAppended.join());
   }
 
   @Test
   void aCommandThatEndsBeforeItWasSentIsNeverSent() throws Exception {
     Proposer proposer = start(Duration.ofMillis(500));
-    leader.present = false;
+    fakeLeader.present = false;
     CompletableFuture<ProposalResult> early = proposer.propose(put("early"));
     awaitDone(proposer, early);
     assertEquals(new ProposalResult.NotStarted(EtcdError.TIMEOUT), early.join());
     CompletableFuture<ProposalResult> late = proposer.propose(put("late"));
-    leader.present = true;
-    SentEntry sent = leader.nextOf(proposer);
-    assertEquals(List.of(new Command.Put(request("late"))), sent.entry.commands());
-    sent.applyAndAnswer(proposer);
+    fakeLeader.present = true;
+    SentEntry sentEntry = fakeLeader.nextAfterLeaderEvent(proposer);
+    assertEquals(List.of(new Command.Put(request("late"))), sentEntry.commandBatch.commands());
+    sentEntry.applyAndRespond(proposer);
     assertDone(late);
   }
 
   @Test
-  void aRestoredStoreAnswersForWhatItHolds() throws Exception {
+  void completesProposalsContainedInRestoredSnapshot() throws Exception {
     Proposer proposer = start(Duration.ofSeconds(30));
     CompletableFuture<ProposalResult> held = proposer.propose(put("held"));
-    SentEntry first = leader.next();
+    SentEntry first = fakeLeader.next();
     CompletableFuture<ProposalResult> other = proposer.propose(put("other"));
-    SentEntry second = leader.next();
+    SentEntry second = fakeLeader.next();
     proposer.onRestored(
         id ->
-            id.equals(first.entry.id()) ? Optional.of(List.of(SentEntry.DONE)) : Optional.empty());
+            id.equals(first.commandBatch.id())
+                ? Optional.of(List.of(SentEntry.DONE))
+                : Optional.empty());
     assertDone(held);
     assertFalse(other.isDone());
     proposer.onRestored(id -> Optional.of(List.of()));
@@ -180,64 +182,64 @@ class ProposerTest {
   void sequencesNeverOutrunTheWindow() throws Exception {
     Proposer proposer = start(Duration.ofSeconds(30));
     var oldest = proposer.propose(put("oldest"));
-    SentEntry stuck = leader.next();
+    SentEntry stuck = fakeLeader.next();
     for (int n = 1; n < ProposalDeduplicator.WINDOW_SIZE; n++) {
       var unused = proposer.propose(put("k" + n));
-      SentEntry next = leader.nextOf(proposer);
-      assertEquals(n + 1, next.entry.id().sequence());
-      next.applyAndAnswer(proposer);
+      SentEntry next = fakeLeader.nextAfterLeaderEvent(proposer);
+      assertEquals(n + 1, next.commandBatch.id().sequence());
+      next.applyAndRespond(proposer);
     }
     var waiting = proposer.propose(put("waiting"));
-    assertNull(leader.sent.poll(50, TimeUnit.MILLISECONDS), "the oldest holds the window");
-    stuck.applyAndAnswer(proposer);
-    leader.next().applyAndAnswer(proposer);
+    assertNull(fakeLeader.sent.poll(50, TimeUnit.MILLISECONDS), "the oldest holds the window");
+    stuck.applyAndRespond(proposer);
+    fakeLeader.next().applyAndRespond(proposer);
     assertDone(oldest);
     assertDone(waiting);
   }
 
   /** The leader commits at once; it is this member that doesn't get round to applying. */
   @Test
-  void whileApplyLagsCallersAreRefusedAndAfterwardsTakenAgain() throws Exception {
+  void appliesBackpressureWhileApplyLags() throws Exception {
     Proposer proposer = start(Duration.ofSeconds(30), 2_500);
     ByteString command = put("k".repeat(990));
-    List<CompletableFuture<ProposalResult>> taken = new ArrayList<>();
+    List<CompletableFuture<ProposalResult>> accepted = new ArrayList<>();
     List<SentEntry> unapplied = new ArrayList<>();
     for (int n = 0; n < 2; n++) {
-      taken.add(proposer.propose(put("first" + n)));
-      SentEntry sent = leader.next();
-      sent.answer.complete(SubmitResult.DONE);
-      unapplied.add(sent);
+      accepted.add(proposer.propose(put("first" + n)));
+      SentEntry sentEntry = fakeLeader.next();
+      sentEntry.result.complete(SubmitResult.APPLIED);
+      unapplied.add(sentEntry);
     }
     CompletableFuture<ProposalResult> last = proposer.propose(command);
     while (!last.isDone()) {
-      taken.add(last);
-      assertTrue(taken.size() < 100, "no bound");
-      SentEntry sent = leader.sent.poll(20, TimeUnit.MILLISECONDS);
-      if (sent != null) {
-        sent.answer.complete(SubmitResult.DONE);
-        unapplied.add(sent);
+      accepted.add(last);
+      assertTrue(accepted.size() < 100, "no bound");
+      SentEntry sentEntry = fakeLeader.sent.poll(20, TimeUnit.MILLISECONDS);
+      if (sentEntry != null) {
+        sentEntry.result.complete(SubmitResult.APPLIED);
+        unapplied.add(sentEntry);
       }
       last = proposer.propose(command);
     }
     assertEquals(new ProposalResult.NotStarted(EtcdError.TOO_MANY_REQUESTS), last.get());
 
     int applied = 0;
-    while (applied < taken.size()) {
-      SentEntry sent = unapplied.isEmpty() ? leader.next() : unapplied.remove(0);
-      sent.applyAndAnswer(proposer);
-      applied += sent.entry.commands().size();
+    while (applied < accepted.size()) {
+      SentEntry sentEntry = unapplied.isEmpty() ? fakeLeader.next() : unapplied.remove(0);
+      sentEntry.applyAndRespond(proposer);
+      applied += sentEntry.commandBatch.commands().size();
     }
-    taken.add(proposer.propose(command));
-    leader.next().applyAndAnswer(proposer);
-    for (CompletableFuture<ProposalResult> result : taken) {
+    accepted.add(proposer.propose(command));
+    fakeLeader.next().applyAndRespond(proposer);
+    for (CompletableFuture<ProposalResult> result : accepted) {
       assertDone(result);
     }
   }
 
   @Test
-  void aFullQueueAndAStoppedMemberRefuse() throws Exception {
+  void rejectsWhenQueueIsFullOrClosed() throws Exception {
     Proposer proposer = start(Duration.ofSeconds(30));
-    leader.present = false;
+    fakeLeader.present = false;
     ByteString large = ByteString.copyFrom(new byte[600]);
     for (int n = 0; n < 40; n++) {
       var unused = proposer.propose(large);
@@ -253,41 +255,41 @@ class ProposerTest {
 
   /** Ratis would depose the leader for it. */
   @Test
-  void aCommandThatFitsIntoNoEntryIsRefused() throws Exception {
+  void rejectsCommandLargerThanMaxEntry() throws Exception {
     Proposer proposer = start(Duration.ofSeconds(30), ENTRY_BYTES);
     int largest = ENTRY_BYTES - EntryCodec.overheadBytes();
     assertEquals(
         new ProposalResult.NotStarted(EtcdError.REQUEST_TOO_LARGE),
         proposer.propose(ByteString.copyFrom(new byte[largest + 1])).get(1, TimeUnit.SECONDS));
-    assertEquals(new ProposerStats(0, 0), proposer.waiting());
+    assertEquals(new ProposerStats(0, 0), proposer.stats());
     ByteString fits = ByteString.copyFrom(new byte[largest]);
-    leader.present = false;
+    fakeLeader.present = false;
     assertFalse(proposer.propose(fits).isDone());
-    assertEquals(1, proposer.waiting().commands());
+    assertEquals(1, proposer.stats().commands());
   }
 
   /** Such as for want of memory outside the heap. */
   @Test
-  void whatIsThrownWhileSendingConcernsThatEntryOnly() throws Exception {
+  void sendFailureAffectsOnlyThatEntry() throws Exception {
     Proposer proposer = start(Duration.ofSeconds(30));
-    leader.failure = new OutOfMemoryError("on purpose");
+    fakeLeader.failure = new OutOfMemoryError("on purpose");
     CompletableFuture<ProposalResult> first = proposer.propose(put("first"));
-    SentEntry again = leader.nextOf(proposer);
+    SentEntry again = fakeLeader.nextAfterLeaderEvent(proposer);
     CompletableFuture<ProposalResult> second = proposer.propose(put("second"));
-    leader.next().applyAndAnswer(proposer);
-    again.applyAndAnswer(proposer);
+    fakeLeader.next().applyAndRespond(proposer);
+    again.applyAndRespond(proposer);
     assertDone(first);
     assertDone(second);
-    assertEquals(List.of(), List.copyOf(faults));
+    assertEquals(List.of(), List.copyOf(errors));
   }
 
   @Test
-  void whatEndsTheThreadIsAFault() throws Exception {
+  void reportsThreadDeathAsFatalError() throws Exception {
     Proposer proposer = start(Duration.ofSeconds(30));
     Error failure = new OutOfMemoryError("on purpose");
-    leader.unknowable = failure;
+    fakeLeader.leaderLookupFailure = failure;
     var unused = proposer.propose(put("lost"));
-    assertEquals(failure, faults.poll(5, TimeUnit.SECONDS));
+    assertEquals(failure, errors.poll(5, TimeUnit.SECONDS));
   }
 
   private Proposer start(Duration timeout) {
@@ -296,26 +298,26 @@ class ProposerTest {
 
   private Proposer start(Duration timeout, long queueBytes) {
     RaftLimits limits = new RaftLimits(1, 1, 1, 1, 0, 1000, 8, 100_000, queueBytes);
-    Proposer fresh =
+    Proposer created =
         new Proposer(
             "p",
             new BatchId(1, 2, 0),
             limits,
             ENTRY_BYTES,
             timeout,
-            leader,
+            fakeLeader,
             Runnable::run,
             new WriteMetrics(new MetricRegistry()),
-            faults::add);
-    proposer = fresh;
-    fresh.start();
-    return fresh;
+            errors::add);
+    proposer = created;
+    created.start();
+    return created;
   }
 
   private static void assertDone(CompletableFuture<ProposalResult> result) throws Exception {
     ProposalResult.Applied applied =
         assertInstanceOf(ProposalResult.Applied.class, result.get(5, TimeUnit.SECONDS));
-    assertEquals(SentEntry.DONE, applied.outcome());
+    assertEquals(SentEntry.DONE, applied.commandResult());
   }
 
   private static void awaitDone(Proposer proposer, CompletableFuture<?> result) {
@@ -334,12 +336,12 @@ class ProposerTest {
     return PutRequest.newBuilder().setKey(ByteString.copyFromUtf8(key)).build();
   }
 
-  private record SentEntry(CommandBatch entry, CompletableFuture<SubmitResult> answer) {
+  private record SentEntry(CommandBatch commandBatch, CompletableFuture<SubmitResult> result) {
     static final CommandResult DONE = new CommandResult.Success(ByteString.EMPTY, 1);
 
     AppliedEntry applied() {
-      List<CommandResult> outcomes = entry.commands().stream().map(c -> DONE).toList();
-      return new AppliedEntry(entry.id(), outcomes, List.of(), 0, LeaseChanges.NONE, false);
+      List<CommandResult> outcomes = commandBatch.commands().stream().map(c -> DONE).toList();
+      return new AppliedEntry(commandBatch.id(), outcomes, List.of(), 0, LeaseChanges.NONE, false);
     }
 
     void apply(Proposer proposer) {
@@ -347,8 +349,8 @@ class ProposerTest {
       proposer.onApplied(applied(), now, now);
     }
 
-    void applyAndAnswer(Proposer proposer) {
-      answer.complete(SubmitResult.DONE);
+    void applyAndRespond(Proposer proposer) {
+      result.complete(SubmitResult.APPLIED);
       apply(proposer);
     }
   }
@@ -362,11 +364,11 @@ class ProposerTest {
     volatile @Nullable Error failure;
 
     /** Thrown when somebody asks who leads. */
-    volatile @Nullable Error unknowable;
+    volatile @Nullable Error leaderLookupFailure;
 
     @Override
     public @Nullable String leader() {
-      Error thrown = unknowable;
+      Error thrown = leaderLookupFailure;
       if (thrown != null) {
         throw thrown;
       }
@@ -380,13 +382,13 @@ class ProposerTest {
         failure = null;
         throw thrown;
       }
-      CompletableFuture<SubmitResult> answer = new CompletableFuture<>();
-      sent.add(new SentEntry(EntryCodec.decode(entry), answer));
-      return answer;
+      CompletableFuture<SubmitResult> result = new CompletableFuture<>();
+      sent.add(new SentEntry(EntryCodec.decode(entry), result));
+      return result;
     }
 
     /** Leader events until something is sent: one may come before the last answer was taken in. */
-    SentEntry nextOf(Proposer proposer) throws InterruptedException {
+    SentEntry nextAfterLeaderEvent(Proposer proposer) throws InterruptedException {
       for (int attempt = 0; attempt < 500; attempt++) {
         proposer.onLeaderEvent();
         SentEntry next = sent.poll(10, TimeUnit.MILLISECONDS);

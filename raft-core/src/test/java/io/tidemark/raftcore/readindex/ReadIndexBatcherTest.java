@@ -12,22 +12,23 @@ import org.junit.jupiter.api.Test;
 
 /** When a barrier passes, without a leader and without a store. */
 class ReadIndexBatcherTest {
-  private final List<CompletableFuture<Long>> questions = new ArrayList<>();
+  private final List<CompletableFuture<Long>> requests = new ArrayList<>();
   private final AppliedIndexTracker applied = new AppliedIndexTracker(4, Runnable::run);
   private long nanos = -7;
-  private final ReadIndexBatcher barriers =
-      new ReadIndexBatcher(this::ask, applied, Duration.ofMinutes(1), Runnable::run, () -> nanos);
+  private final ReadIndexBatcher batcher =
+      new ReadIndexBatcher(
+          this::readIndex, applied, Duration.ofMinutes(1), Runnable::run, () -> nanos);
 
-  private CompletableFuture<Long> ask() {
-    CompletableFuture<Long> question = new CompletableFuture<>();
-    questions.add(question);
-    return question;
+  private CompletableFuture<Long> readIndex() {
+    CompletableFuture<Long> request = new CompletableFuture<>();
+    requests.add(request);
+    return request;
   }
 
   @Test
   void passesOnceItsIndexIsApplied() {
-    CompletableFuture<ReadBarrierResult> barrier = barriers.request();
-    questions.get(0).complete(6L);
+    CompletableFuture<ReadBarrierResult> barrier = batcher.readBarrier();
+    requests.get(0).complete(6L);
     assertFalse(barrier.isDone(), "two entries short");
     applied.advance(5);
     assertFalse(barrier.isDone(), "one entry short");
@@ -36,72 +37,72 @@ class ReadIndexBatcherTest {
   }
 
   @Test
-  void whoComesWhileAQuestionIsOutSharesTheNextOne() {
-    CompletableFuture<ReadBarrierResult> first = barriers.request();
-    CompletableFuture<ReadBarrierResult> second = barriers.request();
-    CompletableFuture<ReadBarrierResult> third = barriers.request();
-    assertEquals(1, questions.size());
-    questions.get(0).complete(3L);
+  void batchesReadsWhileRequestIsInFlight() {
+    CompletableFuture<ReadBarrierResult> first = batcher.readBarrier();
+    CompletableFuture<ReadBarrierResult> second = batcher.readBarrier();
+    CompletableFuture<ReadBarrierResult> third = batcher.readBarrier();
+    assertEquals(1, requests.size());
+    requests.get(0).complete(3L);
     assertEquals(new ReadBarrierResult.Passed(3), first.join());
     assertFalse(second.isDone(), "its question leaves after it came");
-    assertEquals(2, questions.size());
-    questions.get(1).complete(4L);
+    assertEquals(2, requests.size());
+    requests.get(1).complete(4L);
     assertEquals(new ReadBarrierResult.Passed(4), second.join());
     assertEquals(new ReadBarrierResult.Passed(4), third.join());
-    assertEquals(2, questions.size());
+    assertEquals(2, requests.size());
   }
 
   private void tickAfter(int millis) {
     nanos += TimeUnit.MILLISECONDS.toNanos(millis);
-    barriers.tick();
+    batcher.tick();
   }
 
   @Test
-  void slowAnswerCountsThoughItWasAskedAgain() {
-    CompletableFuture<ReadBarrierResult> first = barriers.request();
+  void acceptsSlowResponseAfterRetry() {
+    CompletableFuture<ReadBarrierResult> first = batcher.readBarrier();
     tickAfter(500);
-    assertEquals(1, questions.size());
-    CompletableFuture<ReadBarrierResult> second = barriers.request();
+    assertEquals(1, requests.size());
+    CompletableFuture<ReadBarrierResult> second = batcher.readBarrier();
     tickAfter(1);
-    assertEquals(2, questions.size());
-    CompletableFuture<ReadBarrierResult> third = barriers.request();
+    assertEquals(2, requests.size());
+    CompletableFuture<ReadBarrierResult> third = batcher.readBarrier();
     tickAfter(100);
-    assertEquals(2, questions.size());
-    questions.get(0).complete(3L);
+    assertEquals(2, requests.size());
+    requests.get(0).complete(3L);
     assertEquals(new ReadBarrierResult.Passed(3), first.join());
     assertFalse(second.isDone(), "the first question left before it came");
-    questions.get(1).complete(4L);
+    requests.get(1).complete(4L);
     assertEquals(new ReadBarrierResult.Passed(4), second.join());
     assertFalse(third.isDone(), "the second question left before it came");
-    assertEquals(3, questions.size());
-    questions.get(2).complete(4L);
+    assertEquals(3, requests.size());
+    requests.get(2).complete(4L);
     assertEquals(new ReadBarrierResult.Passed(4), third.join());
-    assertEquals(1, barriers.slow());
+    assertEquals(1, batcher.slowReadIndexes());
   }
 
   @Test
-  void laterQuestionAnswersForThoseBeforeIt() {
-    CompletableFuture<ReadBarrierResult> first = barriers.request();
+  void laterResponseServesEarlierReads() {
+    CompletableFuture<ReadBarrierResult> first = batcher.readBarrier();
     tickAfter(501);
-    CompletableFuture<ReadBarrierResult> second = barriers.request();
-    questions.get(1).complete(4L);
+    CompletableFuture<ReadBarrierResult> second = batcher.readBarrier();
+    requests.get(1).complete(4L);
     assertEquals(new ReadBarrierResult.Passed(4), first.join());
     assertFalse(second.isDone(), "its question leaves after it came");
-    questions.get(0).completeExceptionally(new NotLeaderException());
-    assertEquals(3, questions.size());
-    questions.get(2).complete(3L);
+    requests.get(0).completeExceptionally(new NotLeaderException());
+    assertEquals(3, requests.size());
+    requests.get(2).complete(3L);
     assertEquals(new ReadBarrierResult.Passed(3), second.join());
   }
 
   @Test
-  void failedQuestionIsAskedAgainWhenSomethingChanges() {
-    CompletableFuture<ReadBarrierResult> first = barriers.request();
-    questions.get(0).completeExceptionally(new NotLeaderException());
-    CompletableFuture<ReadBarrierResult> second = barriers.request();
-    assertEquals(1, questions.size());
-    barriers.onLeaderEvent();
-    assertEquals(2, questions.size());
-    questions.get(1).complete(4L);
+  void retriesFailedRequestOnLeaderEvent() {
+    CompletableFuture<ReadBarrierResult> first = batcher.readBarrier();
+    requests.get(0).completeExceptionally(new NotLeaderException());
+    CompletableFuture<ReadBarrierResult> second = batcher.readBarrier();
+    assertEquals(1, requests.size());
+    batcher.onLeaderEvent();
+    assertEquals(2, requests.size());
+    requests.get(1).complete(4L);
     assertEquals(new ReadBarrierResult.Passed(4), first.join());
     assertEquals(new ReadBarrierResult.Passed(4), second.join());
   }

@@ -15,81 +15,81 @@ class ReadIndexCoordinatorTest {
   private final FakeFollower b = new FakeFollower("b");
   private final FakeFollower c = new FakeFollower("c");
   private final FakeLeadership leadership = new FakeLeadership();
-  private final ReadIndexCoordinator rounds = new ReadIndexCoordinator(leadership);
+  private final ReadIndexCoordinator coordinator = new ReadIndexCoordinator(leadership);
 
   @Test
   void onlyARequestMadeAfterTheRoundBeganConfirms() {
     b.next = 7;
-    leadership.committed = 40;
-    CompletableFuture<Long> round = rounds.request();
-    leadership.committed = 41;
-    rounds.onReply(b, true, 3, 6);
+    leadership.commitIndex = 40;
+    CompletableFuture<Long> round = coordinator.readIndex();
+    leadership.commitIndex = 41;
+    coordinator.onReply(b, true, 3, 6);
     assertFalse(round.isDone(), "that request was made before");
     assertEquals(2, b.triggers, "the old reply triggers again");
-    rounds.onReply(b, false, 3, 7);
-    rounds.onReply(b, true, 2, 7);
-    rounds.onReply(new FakeFollower("b"), true, 3, 7);
+    coordinator.onReply(b, false, 3, 7);
+    coordinator.onReply(b, true, 2, 7);
+    coordinator.onReply(new FakeFollower("b"), true, 3, 7);
     assertFalse(round.isDone(), "refused, of another term, of another line");
-    rounds.onReply(b, true, 3, 7);
+    coordinator.onReply(b, true, 3, 7);
     assertEquals(40, round.join());
   }
 
   @Test
-  void askersShareTheNextRoundButNeverTheRunningOne() {
-    CompletableFuture<Long> running = rounds.request();
-    CompletableFuture<Long> forming = rounds.request();
-    assertSame(forming, rounds.request());
-    leadership.committed = 9;
+  void readsShareNextRoundButNeverRunningOne() {
+    CompletableFuture<Long> running = coordinator.readIndex();
+    CompletableFuture<Long> queued = coordinator.readIndex();
+    assertSame(queued, coordinator.readIndex());
+    leadership.commitIndex = 9;
     b.next = 1;
-    rounds.onReply(b, true, 3, 0);
+    coordinator.onReply(b, true, 3, 0);
     assertEquals(5, running.join());
-    assertFalse(forming.isDone());
-    rounds.onReply(b, true, 3, 0);
-    assertFalse(forming.isDone(), "its round began with call 1");
-    rounds.onReply(b, true, 3, 1);
-    assertEquals(9, forming.join());
+    assertFalse(queued.isDone());
+    coordinator.onReply(b, true, 3, 0);
+    assertFalse(queued.isDone(), "its round began with call 1");
+    coordinator.onReply(b, true, 3, 1);
+    assertEquals(9, queued.join());
   }
 
   @Test
-  void aLeaderOfAnotherTermGivesNothingOut() {
-    CompletableFuture<Long> round = rounds.request();
+  void failsRoundAfterTermChange() {
+    CompletableFuture<Long> round = coordinator.readIndex();
     leadership.term = 4;
-    rounds.onReply(b, true, 3, 0);
+    coordinator.onReply(b, true, 3, 0);
     assertTrue(round.isCompletedExceptionally());
     leadership.ready = false;
-    assertTrue(rounds.request().isCompletedExceptionally());
+    assertTrue(coordinator.readIndex().isCompletedExceptionally());
   }
 
   @Test
-  void aReplacedLineCountsFromItsOwnFirstCall() {
+  void replacedStreamCountsFromItsOwnFirstCallId() {
     b.next = 100;
-    CompletableFuture<Long> round = rounds.request();
-    FakeFollower again = new FakeFollower("b");
-    rounds.onFollower(again);
-    assertEquals(1, again.triggers);
-    rounds.onReply(again, true, 3, 0);
+    CompletableFuture<Long> round = coordinator.readIndex();
+    FakeFollower replacement = new FakeFollower("b");
+    coordinator.onFollowerAdded(replacement);
+    assertEquals(1, replacement.triggers);
+    coordinator.onReply(replacement, true, 3, 0);
     assertEquals(5, round.join());
   }
 
   @Test
-  void lossOfLeadershipFailsAllAndTicksNoticeIt() {
-    CompletableFuture<Long> running = rounds.request();
-    CompletableFuture<Long> forming = rounds.request();
-    rounds.tick();
+  void tickFailsAllRoundsAfterLeadershipLoss() {
+    CompletableFuture<Long> running = coordinator.readIndex();
+    CompletableFuture<Long> queued = coordinator.readIndex();
+    coordinator.tick();
     assertFalse(running.isDone());
     leadership.ready = false;
-    rounds.tick();
+    coordinator.tick();
     assertTrue(running.isCompletedExceptionally());
-    assertTrue(forming.isCompletedExceptionally());
+    assertTrue(queued.isCompletedExceptionally());
   }
 
   private final class FakeLeadership implements LeadershipView {
     boolean ready = true;
     long term = 3;
-    long committed = 5;
+    long commitIndex = 5;
 
     @Override
-    public boolean ready() {
+    public boolean isLeaderReady() {
       return ready;
     }
 
@@ -99,12 +99,12 @@ class ReadIndexCoordinatorTest {
     }
 
     @Override
-    public long committed() {
-      return committed;
+    public long commitIndex() {
+      return commitIndex;
     }
 
     @Override
-    public boolean majority(Predicate<String> acknowledged) {
+    public boolean hasQuorum(Predicate<String> acknowledged) {
       return acknowledged.test("b") || acknowledged.test("c");
     }
 
@@ -134,7 +134,7 @@ class ReadIndexCoordinatorTest {
     }
 
     @Override
-    public void trigger() {
+    public void triggerHeartbeat() {
       triggers++;
     }
   }

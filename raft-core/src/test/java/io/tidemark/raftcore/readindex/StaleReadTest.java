@@ -21,28 +21,28 @@ class StaleReadTest {
 
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
-  void aCutOffLeaderLetsNoBarrierPass(boolean underWrites) throws Exception {
+  void partitionedLeaderServesNoLinearizableRead(boolean underWrites) throws Exception {
     try (TestCluster cluster = new TestCluster(directory, 3).startAll()) {
-      int old = cluster.awaitLeader(-1);
-      cluster.putNow(old, "k", "v1");
-      assertEquals("v1", cluster.read(old, "k"));
-      cluster.isolate(old);
+      int oldLeader = cluster.awaitLeader(-1);
+      cluster.putSync(oldLeader, "k", "v1");
+      assertEquals("v1", cluster.read(oldLeader, "k"));
+      cluster.isolate(oldLeader);
       List<CompletableFuture<ReadBarrierResult>> barriers = new ArrayList<>();
       for (int n = 0; n < 20; n++) {
-        barriers.add(cluster.member(old).readBarrier());
+        barriers.add(cluster.member(oldLeader).readBarrier());
         if (underWrites) {
-          var unused = cluster.put(old, "noise", ByteString.copyFromUtf8("n" + n));
+          var unused = cluster.put(oldLeader, "noise", ByteString.copyFromUtf8("n" + n));
         }
       }
-      int fresh = cluster.awaitLeader(old);
-      cluster.putNow(fresh, "k", "v2");
+      int newLeader = cluster.awaitLeader(oldLeader);
+      cluster.putSync(newLeader, "k", "v2");
       for (int n = 0; n < 20; n++) {
-        barriers.add(cluster.member(old).readBarrier());
+        barriers.add(cluster.member(oldLeader).readBarrier());
       }
       TestCluster.await(
           "the old leader to step down",
           () -> {
-            RaftStatus status = cluster.member(old).status();
+            RaftStatus status = cluster.member(oldLeader).status();
             return status.leaderId() != status.memberId();
           });
       for (CompletableFuture<ReadBarrierResult> barrier : barriers) {
@@ -53,10 +53,10 @@ class StaleReadTest {
       cluster.heal();
       for (CompletableFuture<ReadBarrierResult> barrier : barriers) {
         if (barrier.get(20, TimeUnit.SECONDS) instanceof ReadBarrierResult.Passed) {
-          assertEquals("v2", cluster.local(old, "k"));
+          assertEquals("v2", cluster.readSerializable(oldLeader, "k"));
         }
       }
-      assertEquals("v2", cluster.read(old, "k"));
+      assertEquals("v2", cluster.read(oldLeader, "k"));
     }
   }
 }

@@ -15,33 +15,35 @@ class CommitNotificationTest {
   private static final int PUTS = 60;
 
   /** Left to itself, the leader sends a heartbeat each tenth of it. */
-  private static final Duration ELECTION = Duration.ofSeconds(4);
+  private static final Duration ELECTION_TIMEOUT = Duration.ofSeconds(4);
 
   @TempDir Path directory;
 
   @Test
-  void aPutCostsEachFollowerOneNoticeAtMost() throws Exception {
+  void sendsAtMostOneCommitNotificationPerFollowerAndPut() throws Exception {
     RaftLimits limits = RaftLimits.defaults(1 << 20);
-    try (TestCluster cluster = new TestCluster(directory, 3, limits, ELECTION).startAll()) {
+    try (TestCluster cluster = new TestCluster(directory, 3, limits, ELECTION_TIMEOUT).startAll()) {
       int leader = cluster.awaitLeader(-1);
-      cluster.putNow(leader, "first", "v");
-      long began = System.nanoTime();
+      cluster.putSync(leader, "first", "v");
+      long startNanos = System.nanoTime();
       for (int n = 0; n < PUTS; n++) {
-        long revision = cluster.putNow(leader, "k", "v" + n);
+        long revision = cluster.putSync(leader, "k", "v" + n);
         for (int i = 0; i < 3; i++) {
           cluster.awaitRevision(i, revision);
         }
       }
-      long told = millisSince(began);
-      assertTrue(told < PUTS * ELECTION.toMillis() / 40, "took " + told + " ms");
+      long elapsedMillis = millisSince(startNanos);
+      assertTrue(
+          elapsedMillis < PUTS * ELECTION_TIMEOUT.toMillis() / 40, "took " + elapsedMillis + " ms");
 
       // One follower is always a little late.
       for (int n = 0; n < 10 * PUTS; n++) {
-        cluster.putNow(leader, "k", "w" + n);
+        cluster.putSync(leader, "k", "w" + n);
       }
-      long notices = notices(cluster, leader);
+      long notifications = notifications(cluster, leader);
       long entries = 1 + cluster.member(leader).status().appliedIndex();
-      assertTrue(notices >= PUTS && notices <= 2 * entries, notices + " for " + entries);
+      assertTrue(
+          notifications >= PUTS && notifications <= 2 * entries, notifications + " for " + entries);
     }
   }
 
@@ -50,7 +52,7 @@ class CommitNotificationTest {
   }
 
   /** To both followers. */
-  private static long notices(TestCluster cluster, int leader) {
+  private static long notifications(TestCluster cluster, int leader) {
     long all = 0;
     for (int i = 0; i < 3; i++) {
       if (i != leader) {

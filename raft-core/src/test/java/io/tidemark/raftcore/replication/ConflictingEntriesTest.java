@@ -34,59 +34,59 @@ final class ConflictingEntriesTest {
 
   @ParameterizedTest
   @ValueSource(longs = {1, 3, 4, 9})
-  void aFollowerConfirmsAndAppliesOnlyWhatIsOnItsDisk(long staleEnd) throws Exception {
+  void followerAcknowledgesAndAppliesOnlyDurableEntries(long staleEnd) throws Exception {
     try (StalledDisk disk = new StalledDisk(NO_ELECTION)) {
       CompletableFuture<AppendEntriesReplyProto> first = disk.replaceTail(staleEnd);
       RaftMember follower = disk.cluster.member(0);
 
-      assertEquals(1, disk.next.again(4).getMatchIndex());
+      assertEquals(1, disk.next.resend(4).getMatchIndex());
       assertEquals(1, disk.next.commit(4).getMatchIndex());
       assertEquals(1, follower.status().commitIndex());
 
-      disk.goOn();
+      disk.resume();
       assertEquals(4, first.get().getMatchIndex());
-      assertEquals(4, disk.next.again(4).getMatchIndex());
+      assertEquals(4, disk.next.resend(4).getMatchIndex());
       assertEquals(4, disk.next.commit(4).getMatchIndex());
       assertEquals(4, follower.status().commitIndex());
     }
   }
 
   @Test
-  void aLeaderCommitsOnlyWhatIsOnItsDisk() throws Exception {
-    try (StalledDisk disk = new StalledDisk(TestCluster.ELECTION)) {
+  void leaderCommitsOnlyDurableEntries() throws Exception {
+    try (StalledDisk disk = new StalledDisk(TestCluster.ELECTION_TIMEOUT)) {
       var unused = disk.replaceTail(9);
       TestCluster cluster = disk.cluster;
       // Who is taking entries doesn't stand, unless a candidate of a newer term has come since.
       try (FakeRaftPeer candidate = new FakeRaftPeer(cluster, 2, 3, 0)) {
-        assertFalse(candidate.askForVote(1, 1).get().getServerReply().getSuccess());
+        assertFalse(candidate.requestVote(1, 1).get().getServerReply().getSuccess());
       }
       cluster.start(1);
       assertEquals(0, cluster.awaitLeader(-1));
-      String follower = RatisNode.peerId(cluster.founders().get(1).id());
+      String follower = RatisNode.peerId(cluster.initialMembers().get(1).id());
       String match = "ratis.log_appender.follower_" + follower + "_match_index";
       // Its own first entry is 5. The other one's word is counted before its next is heard.
       TestCluster.await("the other one's word", () -> cluster.gaugeOr(0, match, -1) >= 5);
-      String heard = "ratis.log_appender." + follower + "_latency_heartbeat";
-      long before = cluster.timed(0, heard);
-      TestCluster.await("its next", () -> cluster.timed(0, heard) > before);
+      String heartbeatTimer = "ratis.log_appender." + follower + "_latency_heartbeat";
+      long before = cluster.timerCount(0, heartbeatTimer);
+      TestCluster.await("its next", () -> cluster.timerCount(0, heartbeatTimer) > before);
 
-      assertEquals(FakeRaftPeer.NOTHING, cluster.member(0).status().commitIndex());
+      assertEquals(FakeRaftPeer.NO_INDEX, cluster.member(0).status().commitIndex());
 
-      disk.goOn();
-      assertEquals(2, cluster.putNow(0, "k", "v"));
-      assertEquals(List.of(), List.copyOf(cluster.faults));
+      disk.resume();
+      assertEquals(2, cluster.putSync(0, "k", "v"));
+      assertEquals(List.of(), List.copyOf(cluster.fatalErrors));
     }
   }
 
   /** Else it would send them to who lacks these indexes, once it leads. */
   @Test
-  void aSnapshotThatEndsAmongThemLeavesNone() throws Exception {
+  void snapshotInstallDiscardsConflictingEntries() throws Exception {
     try (TestCluster cluster =
-        new TestCluster(directory, 3, ClusterSnapshotTest.SMALL).startAll()) {
+        new TestCluster(directory, 3, ClusterSnapshotTest.SMALL_LIMITS).startAll()) {
       int old = cluster.awaitLeader(-1);
       int stale = (old + 1) % 3;
       int third = (old + 2) % 3;
-      cluster.putNow(stale, "early", "e");
+      cluster.putSync(stale, "early", "e");
       long shared = cluster.committedIndex(stale);
       long term = cluster.member(stale).status().term();
       List.of(third, old).forEach(cluster::abort);
@@ -104,13 +104,13 @@ final class ConflictingEntriesTest {
 
       cluster.start(stale);
       cluster.awaitRevision(stale, cluster.member(next).revision());
-      cluster.awaitRevision(next, cluster.putNow(stale, "after", "a"));
+      cluster.awaitRevision(next, cluster.putSync(stale, "after", "a"));
 
-      assertEquals(1, cluster.count(stale, "tidemark_snapshot_installs"));
+      assertEquals(1, cluster.meterCount(stale, "tidemark_snapshot_installs"));
       assertTrue(cluster.committedIndex(next) < shared + 500);
       assertTrue(cluster.gauge(stale, "tidemark_raft_log_start_index") > shared + 1);
-      assertEquals(cluster.digest(next), cluster.digest(stale));
-      assertEquals(List.of(), List.copyOf(cluster.faults));
+      assertEquals(cluster.kvHash(next), cluster.kvHash(stale));
+      assertEquals(List.of(), List.copyOf(cluster.fatalErrors));
     }
   }
 
@@ -118,10 +118,10 @@ final class ConflictingEntriesTest {
   private final class StalledDisk implements AutoCloseable {
     final TestCluster cluster;
     final FakeRaftPeer next;
-    private final CompletableFuture<Boolean> going = new CompletableFuture<>();
+    private final CompletableFuture<Boolean> resumed = new CompletableFuture<>();
 
-    StalledDisk(Duration election) {
-      cluster = new TestCluster(directory, 3, RaftLimits.defaults(1 << 20), election);
+    StalledDisk(Duration electionTimeout) {
+      cluster = new TestCluster(directory, 3, RaftLimits.defaults(1 << 20), electionTimeout);
       next = new FakeRaftPeer(cluster, 2, 2, 0);
     }
 
@@ -136,22 +136,22 @@ final class ConflictingEntriesTest {
         assertEquals(staleEnd, old.append(0, 0, staleEnd).get().getMatchIndex());
       }
       cluster.stop(0);
-      String id = RatisNode.peerId(cluster.founders().get(0).id());
+      String id = RatisNode.peerId(cluster.initialMembers().get(0).id());
       CodeInjectionForTesting.put(
-          LOG_WORKER, (local, remote, none) -> id.equals(String.valueOf(local)) && going.join());
+          LOG_WORKER, (local, remote, none) -> id.equals(String.valueOf(local)) && resumed.join());
       cluster.start(0);
       CompletableFuture<AppendEntriesReplyProto> first = next.append(1, 2, 4);
-      TestCluster.await("the new entries", () -> next.probe(4));
+      TestCluster.await("the new entries", () -> next.hasEntry(4));
       return first;
     }
 
-    void goOn() {
-      going.complete(true);
+    void resume() {
+      resumed.complete(true);
     }
 
     @Override
     public void close() {
-      goOn();
+      resume();
       CodeInjectionForTesting.remove(LOG_WORKER);
       next.close();
       cluster.close();

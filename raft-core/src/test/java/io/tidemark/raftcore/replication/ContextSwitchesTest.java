@@ -24,7 +24,7 @@ final class ContextSwitchesTest {
   private static final int WRITES = 400;
 
   /** About 30, the more the busier the machine; 73 with Ratis as it comes. */
-  private static final long MOST = 60;
+  private static final long MAX_SWITCHES_PER_WRITE = 60;
 
   @TempDir Path directory;
 
@@ -33,26 +33,26 @@ final class ContextSwitchesTest {
     try (TestCluster cluster = new TestCluster(directory, 3).startAll()) {
       int leader = cluster.awaitLeader(-1);
       for (int n = 0; n < WRITES; n++) {
-        cluster.putNow(leader, "warm", "v" + n);
+        cluster.putSync(leader, "warm", "v" + n);
       }
-      long before = wakeUps();
+      long before = contextSwitches();
       assertTrue(before > 0, "the system counts wake-ups");
       for (int n = 0; n < WRITES; n++) {
-        cluster.putNow(leader, "k", "v" + n);
+        cluster.putSync(leader, "k", "v" + n);
       }
-      long each = (wakeUps() - before) / WRITES;
-      assertTrue(each <= MOST, () -> each + " wake-ups a write");
+      long perWrite = (contextSwitches() - before) / WRITES;
+      assertTrue(perWrite <= MAX_SWITCHES_PER_WRITE, () -> perWrite + " wake-ups a write");
     }
   }
 
   /** How often threads of this process have waited for something, since they began. */
-  private static long wakeUps() throws IOException {
+  private static long contextSwitches() throws IOException {
     try (Stream<Path> tasks = Files.list(Path.of("/proc/self/task"))) {
-      return tasks.mapToLong(ContextSwitchesTest::waits).sum();
+      return tasks.mapToLong(ContextSwitchesTest::voluntarySwitches).sum();
     }
   }
 
-  private static long waits(Path task) {
+  private static long voluntarySwitches(Path task) {
     try (Stream<String> lines = Files.lines(task.resolve("status"))) {
       return lines
           .filter(line -> line.startsWith("voluntary_ctxt_switches:"))

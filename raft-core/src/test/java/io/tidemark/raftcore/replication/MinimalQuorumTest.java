@@ -27,9 +27,9 @@ final class MinimalQuorumTest {
   private volatile String follower = "";
 
   @Test
-  void anEntryIsCommittedThoughItsAnswerWasLost() throws Exception {
+  void commitsEntryWhoseResponseWasLost() throws Exception {
     AtomicBoolean entries = new AtomicBoolean();
-    writeDespite(
+    assertWriteSurvivesFailureAt(
         "RaftServerImpl.appendEntries.logComplete",
         request -> entries.get(),
         () ->
@@ -42,13 +42,14 @@ final class MinimalQuorumTest {
   }
 
   @Test
-  void anEntryThatWasLostIsSentAgain() throws Exception {
-    writeDespite("RaftServerImpl.appendEntries", request -> hasEntries(request[1]), () -> {});
+  void resendsLostEntry() throws Exception {
+    assertWriteSurvivesFailureAt(
+        "RaftServerImpl.appendEntries", request -> hasEntries(request[1]), () -> {});
   }
 
   @Test
-  void theSuccessorOfAFailedAppenderCounts() throws Exception {
-    writeDespite(
+  void commitsThroughRestartedAppender() throws Exception {
+    assertWriteSurvivesFailureAt(
         GrpcServicesImpl.GRPC_SEND_SERVER_REQUEST, request -> hasEntries(request[0]), () -> {});
   }
 
@@ -59,16 +60,16 @@ final class MinimalQuorumTest {
   }
 
   /** Ratis fails at that point, the first time that the condition holds. */
-  private void writeDespite(String point, Predicate<Object[]> when, Runnable prepare)
-      throws Exception {
+  private void assertWriteSurvivesFailureAt(
+      String point, Predicate<Object[]> when, Runnable prepare) throws Exception {
     AtomicBoolean failed = new AtomicBoolean();
     RaftLimits limits = RaftLimits.defaults(1 << 20);
     try (TestCluster cluster =
         new TestCluster(directory, 3, limits, Duration.ofSeconds(2)).startAll()) {
       int leader = cluster.awaitLeader(-1);
       cluster.stop((leader + 1) % 3);
-      long before = cluster.putNow(leader, "k", "1");
-      follower = Long.toHexString(cluster.founders().get((leader + 2) % 3).id());
+      long before = cluster.putSync(leader, "k", "1");
+      follower = Long.toHexString(cluster.initialMembers().get((leader + 2) % 3).id());
       long term = cluster.member(leader).status().term();
       prepare.run();
       CodeInjectionForTesting.put(

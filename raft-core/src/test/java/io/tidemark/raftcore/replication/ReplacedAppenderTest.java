@@ -36,18 +36,19 @@ final class ReplacedAppenderTest {
   @TempDir Path directory;
 
   @Test
-  void aLeaderCommitsTheLossOfItsVoteThoughAppendersFail() throws Exception {
+  void leaderCommitsItsDemotionDespiteAppenderRestarts() throws Exception {
     CountDownLatch failures = new CountDownLatch(FAILURES);
     try (TestCluster cluster = new TestCluster(directory, 2).startAll()) {
       int leader = cluster.awaitLeader(-1);
-      cluster.putNow(leader, "k", "v");
+      cluster.putSync(leader, "k", "v");
       RaftServer ratis = ratisOf(cluster.member(leader));
       CodeInjectionForTesting.put(
           GrpcServicesImpl.GRPC_SEND_SERVER_REQUEST,
           (local, remote, request) -> {
             if (failures.getCount() > 0
                 && request[0] instanceof AppendEntriesRequestProto append
-                && append.getEntriesList().stream().anyMatch(ReplacedAppenderTest::leavesOne)) {
+                && append.getEntriesList().stream()
+                    .anyMatch(ReplacedAppenderTest::isSingleVoterConfiguration)) {
               failures.countDown();
               throw new IllegalStateException("this appender fails");
             }
@@ -62,7 +63,7 @@ final class ReplacedAppenderTest {
     }
   }
 
-  private static boolean leavesOne(LogEntryProto entry) {
+  private static boolean isSingleVoterConfiguration(LogEntryProto entry) {
     return entry.getConfigurationEntry().getPeersCount() == 1
         && entry.getConfigurationEntry().getOldPeersCount() == 0;
   }

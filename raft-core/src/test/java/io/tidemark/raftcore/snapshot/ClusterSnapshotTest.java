@@ -48,7 +48,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Checkpoints, purged logs, shipped snapshots, restarts. */
 public class ClusterSnapshotTest {
-  public static final RaftLimits SMALL =
+  public static final RaftLimits SMALL_LIMITS =
       new RaftLimits(16 << 10, 4 << 10, 1, 64 << 10, 0, 1 << 20, 8, 8 << 20, 64 << 20);
 
   /** Appended while a checkpoint is made, and a segment. */
@@ -58,7 +58,7 @@ public class ClusterSnapshotTest {
    * Puts of a kilobyte between two checkpoints: more than makes one due. The log holds four times
    * that at most: from before the checkpoint before the last one until it is purged.
    */
-  private static final int AHEAD = 280;
+  private static final int MAX_PUTS_AHEAD = 280;
 
   private static final long STEADY_PUTS = 5_000;
 
@@ -67,7 +67,7 @@ public class ClusterSnapshotTest {
   /** Ids of the transfers that {@link #startFarBehind} has seen. */
   private final Set<String> transfers = ConcurrentHashMap.newKeySet();
 
-  private static final Command ANN =
+  private static final Command ADD_USER =
       new Command.Auth(
           new AuthChange.UserAdd(
               AuthUserAddRequest.newBuilder()
@@ -77,12 +77,12 @@ public class ClusterSnapshotTest {
 
   @Test
   void aFollowerThatMissedTooMuchGetsASnapshot() throws Exception {
-    try (TestCluster cluster = new TestCluster(directory, 3, SMALL).startAll()) {
+    try (TestCluster cluster = new TestCluster(directory, 3, SMALL_LIMITS).startAll()) {
       int leader = cluster.awaitLeader(-1);
       int follower = (leader + 1) % 3;
-      cluster.putNow(leader, "early", "e");
+      cluster.putSync(leader, "early", "e");
       cluster.stop(follower);
-      var added = cluster.member(leader).propose(ANN).get(20, TimeUnit.SECONDS);
+      var added = cluster.member(leader).propose(ADD_USER).get(20, TimeUnit.SECONDS);
       ByteString value = ByteString.copyFrom(new byte[4 << 10]);
       long last = 0;
       for (int n = 0; n < 120; n++) {
@@ -95,18 +95,18 @@ public class ClusterSnapshotTest {
       cluster.awaitRevision(follower, revision);
       assertEquals("store-2", liveStore(cluster, follower), "the store was swapped");
       assertEquals("e", cluster.read(follower, "early"));
-      AuthState users = cluster.member(follower).authority().state();
+      AuthState users = cluster.member(follower).authStore().state();
       assertEquals(List.of("ann"), users.userNames(), "users come with the snapshot");
       assertEquals(2, users.revision());
-      assertEquals(revision + 1, cluster.putNow(follower, "after", "a"));
+      assertEquals(revision + 1, cluster.putSync(follower, "after", "a"));
       cluster.awaitRevision(leader, revision + 1);
-      assertEquals(cluster.digest(leader), cluster.digest(follower));
+      assertEquals(cluster.kvHash(leader), cluster.kvHash(follower));
 
       cluster.stop(follower);
       cluster.start(follower);
       cluster.awaitRevision(follower, revision + 1);
       assertEquals("a", cluster.read(follower, "after"));
-      assertEquals(List.of(), List.copyOf(cluster.faults));
+      assertEquals(List.of(), List.copyOf(cluster.fatalErrors));
     }
   }
 
@@ -115,9 +115,9 @@ public class ClusterSnapshotTest {
    * gigabytes to a member that lacked three entries.
    */
   @Test
-  void anAppenderThatFailedIsNoReasonForASnapshot() throws Exception {
+  void appenderRestartDoesNotTriggerSnapshot() throws Exception {
     AtomicBoolean failed = new AtomicBoolean();
-    try (TestCluster cluster = new TestCluster(directory, 3, SMALL).startAll()) {
+    try (TestCluster cluster = new TestCluster(directory, 3, SMALL_LIMITS).startAll()) {
       int leader = cluster.awaitLeader(-1);
       int follower = (leader + 1) % 3;
       ByteString value = ByteString.copyFrom(new byte[4 << 10]);
@@ -126,11 +126,11 @@ public class ClusterSnapshotTest {
       }
       cluster.awaitRevision(follower, 61);
       cluster.isolate(follower);
-      long checkpoints = cluster.count(leader, "tidemark_snapshot_checkpoints");
-      while (cluster.count(leader, "tidemark_snapshot_checkpoints") == checkpoints) {
+      long checkpoints = cluster.meterCount(leader, "tidemark_snapshot_checkpoints");
+      while (cluster.meterCount(leader, "tidemark_snapshot_checkpoints") == checkpoints) {
         TestCluster.revision(cluster.put(leader, "k", value).get(20, TimeUnit.SECONDS));
       }
-      String id = Long.toHexString(cluster.founders().get(follower).id());
+      String id = Long.toHexString(cluster.initialMembers().get(follower).id());
       CodeInjectionForTesting.put(
           GrpcServicesImpl.GRPC_SEND_SERVER_REQUEST,
           (local, remote, request) -> {
@@ -143,14 +143,14 @@ public class ClusterSnapshotTest {
           });
       TestCluster.await("a failure", failed::get);
       cluster.heal();
-      long after = cluster.putNow(leader, "after", "a");
+      long after = cluster.putSync(leader, "after", "a");
       cluster.awaitRevision(follower, after);
-      assertEquals(0, cluster.count(follower, "tidemark_snapshot_installs"));
-      assertEquals(cluster.digest(leader), cluster.digest(follower));
+      assertEquals(0, cluster.meterCount(follower, "tidemark_snapshot_installs"));
+      assertEquals(cluster.kvHash(leader), cluster.kvHash(follower));
 
       cluster.abort((leader + 2) % 3);
-      assertEquals(after + 1, cluster.putNow(leader, "its word", "counts"));
-      assertEquals(List.of(), List.copyOf(cluster.faults));
+      assertEquals(after + 1, cluster.putSync(leader, "its word", "counts"));
+      assertEquals(List.of(), List.copyOf(cluster.fatalErrors));
     } finally {
       CodeInjectionForTesting.remove(GrpcServicesImpl.GRPC_SEND_SERVER_REQUEST);
     }
@@ -158,10 +158,10 @@ public class ClusterSnapshotTest {
 
   /** Files are opened as their turn comes; each checkpoint deletes older ones, and log. */
   @Test
-  void whatASlowFollowerIsSentStaysUntilItHasIt() throws Exception {
+  void pinsSnapshotUntilSlowFollowerInstallsIt() throws Exception {
     CountDownLatch begun = new CountDownLatch(1);
-    CountDownLatch goOn = new CountDownLatch(1);
-    try (TestCluster cluster = new TestCluster(directory, 3, SMALL).startAll()) {
+    CountDownLatch resume = new CountDownLatch(1);
+    try (TestCluster cluster = new TestCluster(directory, 3, SMALL_LIMITS).startAll()) {
       int leader = cluster.awaitLeader(-1);
       int follower =
           startFarBehind(
@@ -170,12 +170,12 @@ public class ClusterSnapshotTest {
               chunk -> {
                 if (chunk.getRequestIndex() == 1) {
                   begun.countDown();
-                  pass(goOn);
+                  awaitLatch(resume);
                 }
               });
       assertTrue(begun.await(20, TimeUnit.SECONDS));
       writeCheckpoints(cluster, leader, 2);
-      TestCluster.await("the newest two and that", () -> snapshotsOf(cluster, leader) == 3);
+      TestCluster.await("the newest two and that", () -> snapshotCount(cluster, leader) == 3);
       long written = cluster.member(leader).revision();
       CompletableFuture<Boolean> stale =
           cluster
@@ -185,26 +185,26 @@ public class ClusterSnapshotTest {
                   result ->
                       result instanceof ReadBarrierResult.Passed
                           && cluster.member(follower).revision() < written);
-      goOn.countDown();
+      resume.countDown();
       assertFalse(stale.get(60, TimeUnit.SECONDS), "a read passed in the middle of an install");
-      long last = cluster.putNow(leader, "last", "l");
+      long last = cluster.putSync(leader, "last", "l");
       cluster.awaitRevision(follower, last);
       assertEquals(1, transfers.size());
-      assertEquals(cluster.digest(leader), cluster.digest(follower));
+      assertEquals(cluster.kvHash(leader), cluster.kvHash(follower));
 
       writeCheckpoints(cluster, leader, 2);
-      TestCluster.await("two snapshots", () -> snapshotsOf(cluster, leader) == 2);
+      TestCluster.await("two snapshots", () -> snapshotCount(cluster, leader) == 2);
       assertEquals(1, transfers.size());
-      assertEquals(List.of(), List.copyOf(cluster.faults));
+      assertEquals(List.of(), List.copyOf(cluster.fatalErrors));
     } finally {
-      goOn.countDown();
+      resume.countDown();
     }
   }
 
   /** The first transfer has its first chunk damaged, the second its last. */
   @Test
   void aSnapshotThatArrivesDamagedIsSentAgain() throws Exception {
-    try (TestCluster cluster = new TestCluster(directory, 3, SMALL).startAll()) {
+    try (TestCluster cluster = new TestCluster(directory, 3, SMALL_LIMITS).startAll()) {
       int leader = cluster.awaitLeader(-1);
       int follower =
           startFarBehind(
@@ -217,42 +217,43 @@ public class ClusterSnapshotTest {
                   flipABit(chunk.getFileChunks(0));
                 }
               });
-      long last = cluster.putNow(leader, "last", "l");
+      long last = cluster.putSync(leader, "last", "l");
       cluster.awaitRevision(follower, last);
       assertTrue(transfers.size() >= 3, "more only after time-outs");
       assertEquals("store-2", liveStore(cluster, follower), "only the whole one was opened");
-      assertEquals(cluster.digest(leader), cluster.digest(follower));
-      assertEquals(List.of(), List.copyOf(cluster.faults));
+      assertEquals(cluster.kvHash(leader), cluster.kvHash(follower));
+      assertEquals(List.of(), List.copyOf(cluster.fatalErrors));
     }
   }
 
   @Test
   @Tag("long")
-  void whoNeverGetsASnapshotWholeHasARestAndIsNotGivenUp() throws Exception {
-    Map<Integer, Long> began = new ConcurrentHashMap<>();
-    try (TestCluster cluster = new TestCluster(directory, 3, SMALL).startAll()) {
+  void backsOffAndRetriesAfterRepeatedCorruptTransfers() throws Exception {
+    Map<Integer, Long> startTimes = new ConcurrentHashMap<>();
+    try (TestCluster cluster = new TestCluster(directory, 3, SMALL_LIMITS).startAll()) {
       int leader = cluster.awaitLeader(-1);
       int follower =
           startFarBehind(
               cluster,
               leader,
               chunk -> {
-                began.putIfAbsent(transfers.size(), System.nanoTime());
+                startTimes.putIfAbsent(transfers.size(), System.nanoTime());
                 if (transfers.size() <= 5 && chunk.getDone()) {
                   flipABit(chunk.getFileChunks(0));
                 }
               });
       for (int n = 1; n <= 5; n++) {
         int transfer = n;
-        TestCluster.await("transfer " + n, () -> began.containsKey(transfer));
+        TestCluster.await("transfer " + n, () -> startTimes.containsKey(transfer));
       }
       assertTrue(cluster.member(follower).awaitReady(Duration.ofSeconds(90)));
       assertEquals(6, transfers.size());
       assertTrue(
-          Duration.ofNanos(began.getOrDefault(6, 0L) - began.getOrDefault(5, 0L)).toSeconds()
+          Duration.ofNanos(startTimes.getOrDefault(6, 0L) - startTimes.getOrDefault(5, 0L))
+                  .toSeconds()
               >= 30);
       assertEquals(leader, cluster.awaitLeader(-1));
-      assertEquals(List.of(), List.copyOf(cluster.faults));
+      assertEquals(List.of(), List.copyOf(cluster.fatalErrors));
     }
   }
 
@@ -310,49 +311,50 @@ public class ClusterSnapshotTest {
     }
   }
 
-  private static void pass(CountDownLatch gate) {
+  private static void awaitLatch(CountDownLatch latch) {
     try {
-      gate.await();
+      latch.await();
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }
   }
 
   public static void writeCheckpoints(TestCluster cluster, int member, int more) throws Exception {
-    ByteString value = ByteString.copyFrom(new byte[(int) SMALL.snapshotBytes()]);
-    long enough = cluster.count(member, "tidemark_snapshot_checkpoints") + more;
-    while (cluster.count(member, "tidemark_snapshot_checkpoints") < enough) {
+    ByteString value = ByteString.copyFrom(new byte[(int) SMALL_LIMITS.snapshotBytes()]);
+    long enough = cluster.meterCount(member, "tidemark_snapshot_checkpoints") + more;
+    while (cluster.meterCount(member, "tidemark_snapshot_checkpoints") < enough) {
       TestCluster.revision(cluster.put(member, "k", value).get(20, TimeUnit.SECONDS));
     }
   }
 
   /** Else it would apply the whole past by itself, and may never catch up with a busy leader. */
   @Test
-  void whoJoinsALongLogGetsACheckpointOfThatMoment() throws Exception {
+  void newMemberGetsFreshSnapshotInsteadOfLongLog() throws Exception {
     try (TestCluster cluster = new TestCluster(directory, 1).startAll()) {
       long last = 0;
       while (cluster.member(0).status().appliedIndex() < 2_100) {
-        last = cluster.putNow(0, "k" + last % 10, "v");
+        last = cluster.putSync(0, "k" + last % 10, "v");
       }
-      assertEquals(0, cluster.count(0, "tidemark_snapshot_checkpoints"), "far too few bytes");
-      PeerInfo newcomer = cluster.newcomer(0xB0);
-      ClusterMembershipTest.change(cluster.member(0), ClusterMembershipTest.add(newcomer, false));
+      assertEquals(0, cluster.meterCount(0, "tidemark_snapshot_checkpoints"), "far too few bytes");
+      PeerInfo newMember = cluster.allocateMember(0xB0);
+      ClusterMembershipTest.applyChange(
+          cluster.member(0), ClusterMembershipTest.add(newMember, false));
       TestCluster.await(
-          "a checkpoint", () -> cluster.count(0, "tidemark_snapshot_checkpoints") == 1);
-      RaftMember joined = cluster.join(newcomer, cluster.founders());
+          "a checkpoint", () -> cluster.meterCount(0, "tidemark_snapshot_checkpoints") == 1);
+      RaftMember joined = cluster.join(newMember, cluster.initialMembers());
       assertTrue(joined.awaitReady(Duration.ofSeconds(30)));
       assertEquals("store-2", liveStore(cluster, 1), "the store came as files");
       assertEquals("v", cluster.read(1, "k1"));
-      assertEquals(last + 1, cluster.putNow(1, "after", "a"));
+      assertEquals(last + 1, cluster.putSync(1, "after", "a"));
       cluster.awaitRevision(0, last + 1);
-      assertEquals(cluster.digest(0), cluster.digest(1));
-      assertEquals(List.of(), List.copyOf(cluster.faults));
+      assertEquals(cluster.kvHash(0), cluster.kvHash(1));
+      assertEquals(List.of(), List.copyOf(cluster.fatalErrors));
     }
   }
 
   @Test
   void aWholeClusterRestartsWhereItStopped() throws Exception {
-    try (TestCluster cluster = new TestCluster(directory, 3, SMALL).startAll()) {
+    try (TestCluster cluster = new TestCluster(directory, 3, SMALL_LIMITS).startAll()) {
       ByteString value = ByteString.copyFrom(new byte[4 << 10]);
       for (int n = 0; n < 40; n++) {
         TestCluster.revision(cluster.put(0, "k" + n, value).get(20, TimeUnit.SECONDS));
@@ -362,10 +364,10 @@ public class ClusterSnapshotTest {
         cluster.stop(i);
       }
       cluster.startAll();
-      assertEquals(42, cluster.putNow(1, "again", "x"));
+      assertEquals(42, cluster.putSync(1, "again", "x"));
       assertTrue(cluster.member(0).status().appliedIndex() >= applied);
       assertEquals("x", cluster.read(2, "again"));
-      assertEquals(List.of(), List.copyOf(cluster.faults));
+      assertEquals(List.of(), List.copyOf(cluster.fatalErrors));
     }
   }
 
@@ -376,17 +378,18 @@ public class ClusterSnapshotTest {
         new RaftLimits(64 << 10, 4 << 10, 1, 256 << 10, 0, 64 << 10, 8, 8 << 20, 64 << 20);
     try (TestCluster cluster = new TestCluster(directory, 3, limits).startAll()) {
       int leader = cluster.awaitLeader(-1);
-      int gone = (leader + 1) % 3;
+      int stopped = (leader + 1) % 3;
       int follower = (leader + 2) % 3;
-      cluster.stop(gone);
+      cluster.stop(stopped);
       long bound = 2 * limits.snapshotBytes() + SLACK;
       long largest = 0;
       List<Integer> alive = List.of(leader, follower);
-      try (BackgroundWriter writes = BackgroundWriter.start(cluster, alive, 64, 1 << 10, AHEAD)) {
+      try (BackgroundWriter writes =
+          BackgroundWriter.start(cluster, alive, 64, 1 << 10, MAX_PUTS_AHEAD)) {
         while (writes.applied() < STEADY_PUTS) {
           for (int member : alive) {
             largest = Math.max(largest, cluster.gauge(member, "tidemark_raft_log_bytes"));
-            assertTrue(snapshotsOf(cluster, member) <= 3, "two, and one that is coming or going");
+            assertTrue(snapshotCount(cluster, member) <= 3, "two, and one that is coming or going");
           }
           LockSupport.parkNanos(20_000_000);
         }
@@ -395,19 +398,19 @@ public class ClusterSnapshotTest {
       long most = largest;
       long least = STEADY_PUTS * 1024 / limits.snapshotBytes() / 4;
       for (int member : alive) {
-        assertEquals(0, cluster.count(member, "tidemark_snapshot_checkpoint_failures"));
-        assertTrue(cluster.count(member, "tidemark_snapshot_checkpoints") >= least);
-        TestCluster.await("two snapshots", () -> snapshotsOf(cluster, member) == 2);
+        assertEquals(0, cluster.meterCount(member, "tidemark_snapshot_checkpoint_failures"));
+        assertTrue(cluster.meterCount(member, "tidemark_snapshot_checkpoints") >= least);
+        TestCluster.await("two snapshots", () -> snapshotCount(cluster, member) == 2);
       }
       assertTrue(most <= bound, () -> most + " bytes of log, allowed are " + bound);
-      assertEquals(List.of(), List.copyOf(cluster.faults));
+      assertEquals(List.of(), List.copyOf(cluster.fatalErrors));
     }
   }
 
   /** What was flushed by an orderly stop isn't applied again, and restarts alone drop old log. */
   @Test
   void restartsReplayNothingAndKeepTheLogBounded() throws Exception {
-    try (TestCluster cluster = new TestCluster(directory, 1, SMALL).startAll()) {
+    try (TestCluster cluster = new TestCluster(directory, 1, SMALL_LIMITS).startAll()) {
       ByteString value = ByteString.copyFrom(new byte[4 << 10]);
       for (int round = 0; round < 9; round++) {
         for (int n = 0; n < 8; n++) {
@@ -420,13 +423,13 @@ public class ClusterSnapshotTest {
         assertEquals(0, cluster.gauge(0, "tidemark_raft_replayed_entries"));
         TestCluster.await(
             "a log of no more than two intervals",
-            () -> cluster.gauge(0, "tidemark_raft_log_bytes") <= 2 * SMALL.snapshotBytes());
+            () -> cluster.gauge(0, "tidemark_raft_log_bytes") <= 2 * SMALL_LIMITS.snapshotBytes());
       }
-      assertEquals(List.of(), List.copyOf(cluster.faults));
+      assertEquals(List.of(), List.copyOf(cluster.fatalErrors));
     }
   }
 
-  private static int snapshotsOf(TestCluster cluster, int member) {
+  private static int snapshotCount(TestCluster cluster, int member) {
     try (Stream<Path> tree = Files.walk(cluster.directoryOf(member).resolve("member/raft"), 3)) {
       return (int) tree.filter(p -> p.getFileName().toString().startsWith("cp-")).count();
     } catch (IOException | UncheckedIOException pruned) {

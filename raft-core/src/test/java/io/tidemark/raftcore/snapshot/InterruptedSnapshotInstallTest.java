@@ -57,17 +57,18 @@ class InterruptedSnapshotInstallTest {
   @Test
   void aMemberStartsFromEveryStepOfAnInstallAndCatchesUp() throws Exception {
     try (TestCluster cluster =
-        new TestCluster(directory.resolve("members"), 3, ClusterSnapshotTest.SMALL).startAll()) {
+        new TestCluster(directory.resolve("members"), 3, ClusterSnapshotTest.SMALL_LIMITS)
+            .startAll()) {
       int leader = cluster.awaitLeader(-1);
       int victim = (leader + 1) % 3;
-      cluster.putNow(leader, "early", "e");
+      cluster.putSync(leader, "early", "e");
       cluster.awaitRevision(victim, 2);
       cluster.stop(victim);
       cluster.start(victim); // leaves a snapshot of its own
       cluster.stop(victim);
-      Path home = cluster.directoryOf(victim);
+      Path dataDir = cluster.directoryOf(victim);
       Path behind = directory.resolve("behind");
-      copy(home, behind);
+      copy(dataDir, behind);
       ByteString value = ByteString.copyFrom(new byte[4 << 10]);
       for (int n = 0; n < 120; n++) {
         TestCluster.revision(cluster.put(leader, "k" + n % 10, value).get(20, TimeUnit.SECONDS));
@@ -78,42 +79,42 @@ class InterruptedSnapshotInstallTest {
 
       long revision = cluster.member(leader).revision();
       for (Step step : Step.values()) {
-        delete(home);
-        copy(behind, home);
-        leaveAt(step, home, snapshot);
+        delete(dataDir);
+        copy(behind, dataDir);
+        simulateCrashAt(step, dataDir, snapshot);
         cluster.start(victim);
         cluster.awaitRevision(victim, revision);
-        revision = cluster.putNow(victim, "after " + step, "a");
+        revision = cluster.putSync(victim, "after " + step, "a");
         cluster.awaitRevision(leader, revision);
-        assertEquals(cluster.digest(leader), cluster.digest(victim), step::name);
-        assertOnlyTheLiveStoreIsLeft(home, step);
+        assertEquals(cluster.kvHash(leader), cluster.kvHash(victim), step::name);
+        assertOnlyTheLiveStoreIsLeft(dataDir, step);
         cluster.stop(victim);
-        assertEquals(List.of(), List.copyOf(cluster.faults), step::name);
+        assertEquals(List.of(), List.copyOf(cluster.fatalErrors), step::name);
       }
     }
   }
 
-  private static void leaveAt(Step last, Path home, Path snapshot) throws IOException {
-    Path group = group(home);
+  private static void simulateCrashAt(Step last, Path dataDir, Path snapshot) throws IOException {
+    Path group = group(dataDir);
     Path sm = group.resolve("sm");
     Path aside = group.resolve("sm.tmp20260101-000000");
     Path received = group.resolve("tmp/snapshot-1");
-    Path kv = home.resolve("member/kv");
-    Path fresh = kv.resolve("store-2");
+    Path kv = dataDir.resolve("member/kv");
+    Path newStore = kv.resolve("store-2");
     for (Step step : Step.values()) {
       switch (step) {
         case HALF_RECEIVED -> copyHalf(snapshot, received);
         case RECEIVED -> {
           copy(snapshot, received);
-          digestFilesBeside(received);
+          writeMd5Files(received);
         }
         case OLD_ASIDE -> Files.move(sm, aside);
         case RENAMED -> Files.move(received, sm);
         case OLD_DELETED -> delete(aside);
         case PURGED -> deleteLog(group);
-        case HALF_COPIED -> copyHalf(onlySnapshot(sm), fresh);
-        case COPIED -> copy(onlySnapshot(sm), fresh);
-        case OPENED -> MvccStore.open(fresh, MvccLimits.defaults()).close();
+        case HALF_COPIED -> copyHalf(onlySnapshot(sm), newStore);
+        case COPIED -> copy(onlySnapshot(sm), newStore);
+        case OPENED -> MvccStore.open(newStore, MvccLimits.defaults()).close();
         case POINTER_WRITTEN -> Files.writeString(kv.resolve("CURRENT.new"), "store-2\n");
         case SWAPPED -> Files.writeString(kv.resolve("CURRENT"), "store-2\n");
         case RETIRED -> delete(kv.resolve("store-1"));
@@ -124,18 +125,19 @@ class InterruptedSnapshotInstallTest {
     }
   }
 
-  private static void assertOnlyTheLiveStoreIsLeft(Path home, Step step) throws IOException {
-    Path kv = home.resolve("member/kv");
+  private static void assertOnlyTheLiveStoreIsLeft(Path dataDir, Step step) throws IOException {
+    Path kv = dataDir.resolve("member/kv");
     String live = Files.readString(kv.resolve("CURRENT")).strip();
     assertTrue(!live.equals("store-1"), () -> step + ": still on " + live);
     TestCluster.await(
         step + ": other stores deleted",
         () -> names(kv).filter(name -> name.startsWith("store-")).toList().equals(List.of(live)));
-    assertEquals(List.of(), names(group(home)).filter(name -> name.startsWith("sm.tmp")).toList());
+    assertEquals(
+        List.of(), names(group(dataDir)).filter(name -> name.startsWith("sm.tmp")).toList());
   }
 
-  private static Path newestSnapshot(Path home) {
-    Path sm = group(home).resolve("sm");
+  private static Path newestSnapshot(Path dataDir) {
+    Path sm = group(dataDir).resolve("sm");
     return names(sm)
         .max(
             Comparator.comparingLong(name -> Long.parseLong(name.substring(name.indexOf('_') + 1))))
@@ -147,12 +149,12 @@ class InterruptedSnapshotInstallTest {
     return sm.resolve(names(sm).findFirst().orElseThrow());
   }
 
-  private static Path group(Path home) {
-    Path raft = home.resolve("member/raft");
+  private static Path group(Path dataDir) {
+    Path raft = dataDir.resolve("member/raft");
     return raft.resolve(names(raft).findFirst().orElseThrow());
   }
 
-  private static void digestFilesBeside(Path received) throws IOException {
+  private static void writeMd5Files(Path received) throws IOException {
     for (Path file : files(received)) {
       Files.writeString(file.resolveSibling(file.getFileName() + ".md5"), "0 *x\n");
     }

@@ -19,59 +19,59 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** What followers that are sent a snapshot keep on a leader's disk, and for how long. */
 class SnapshotPinsTest {
-  private static final long MUCH = 400L << 20;
+  private static final long MAX_PINNED_LOG_BYTES = 400L << 20;
 
   @TempDir Path directory;
 
-  private final SnapshotPins deliveries = new SnapshotPins();
+  private final SnapshotPins pins = new SnapshotPins();
   private final FakeFollower follower = new FakeFollower();
 
   @BeforeEach
-  void beginEntryTenAMinuteAgo() throws IOException {
-    deliveries.begin("a", snapshot(10), follower, ago(60));
+  void pinIndexTenAMinuteAgo() throws IOException {
+    pins.pin("a", snapshot(10), follower, ago(60));
   }
 
   @Test
-  void theLogStaysFromTheSnapshotAndThenFromWhereTheFollowerIs() {
-    assertTrue(deliveries.needs(10));
-    assertFalse(deliveries.needs(20));
-    assertEquals(8, deliveries.dispensable(8, 10, 0));
-    assertEquals(9, deliveries.dispensable(30, 40, 0));
+  void retainsLogFromSnapshotThenFromMatchIndex() {
+    assertTrue(pins.isPinned(10));
+    assertFalse(pins.isPinned(20));
+    assertEquals(8, pins.purgeableIndex(8, 10, 0));
+    assertEquals(9, pins.purgeableIndex(30, 40, 0));
     follower.matchIndex = 10;
-    assertFalse(deliveries.needs(10), "it has arrived");
-    assertEquals(9, deliveries.dispensable(30, 40, 0));
+    assertFalse(pins.isPinned(10), "it has arrived");
+    assertEquals(9, pins.purgeableIndex(30, 40, 0));
     follower.matchIndex = 25;
-    assertEquals(24, deliveries.dispensable(30, 40, 0));
+    assertEquals(24, pins.purgeableIndex(30, 40, 0));
     follower.matchIndex = 40;
-    assertEquals(30, deliveries.dispensable(30, 40, 0));
-    assertEquals(50, deliveries.dispensable(50, 60, 0), "it is like everybody else now");
+    assertEquals(30, pins.purgeableIndex(30, 40, 0));
+    assertEquals(50, pins.purgeableIndex(50, 60, 0), "it is like everybody else now");
   }
 
   @Test
-  void whoNeverAnsweredKeepsNothing() throws IOException {
-    follower.heard = ago(2);
-    deliveries.begin("a", snapshot(20), follower, ago(1));
-    assertFalse(deliveries.needs(20));
-    assertFalse(deliveries.needs(10), "only the last transfer counts");
-    assertEquals(30, deliveries.dispensable(30, 40, 0));
+  void followerThatNeverRespondedPinsNothing() throws IOException {
+    follower.lastResponseTime = ago(2);
+    pins.pin("a", snapshot(20), follower, ago(1));
+    assertFalse(pins.isPinned(20));
+    assertFalse(pins.isPinned(10), "only the last transfer counts");
+    assertEquals(30, pins.purgeableIndex(30, 40, 0));
   }
 
   @Test
-  void whoFellSilentKeepsNothing() {
-    follower.heard = ago(25);
-    assertTrue(deliveries.needs(10));
-    assertEquals(9, deliveries.dispensable(30, 40, 0));
-    follower.heard = ago(31);
-    assertFalse(deliveries.needs(10));
-    assertEquals(30, deliveries.dispensable(30, 40, 0));
+  void timedOutFollowerPinsNothing() {
+    follower.lastResponseTime = ago(25);
+    assertTrue(pins.isPinned(10));
+    assertEquals(9, pins.purgeableIndex(30, 40, 0));
+    follower.lastResponseTime = ago(31);
+    assertFalse(pins.isPinned(10));
+    assertEquals(30, pins.purgeableIndex(30, 40, 0));
   }
 
   @Test
-  void whoCostsMoreLogThanAnotherSnapshotIsGivenUp() {
-    assertEquals(9, deliveries.dispensable(30, 40, MUCH + 3));
-    assertEquals(30, deliveries.dispensable(30, 40, MUCH + 4));
-    assertFalse(deliveries.needs(10));
-    assertEquals(30, deliveries.dispensable(30, 40, 0));
+  void dropsPinWhenLogOutgrowsSnapshot() {
+    assertEquals(9, pins.purgeableIndex(30, 40, MAX_PINNED_LOG_BYTES + 3));
+    assertEquals(30, pins.purgeableIndex(30, 40, MAX_PINNED_LOG_BYTES + 4));
+    assertFalse(pins.isPinned(10));
+    assertEquals(30, pins.purgeableIndex(30, 40, 0));
   }
 
   private static Timestamp ago(int seconds) {
@@ -86,7 +86,7 @@ class SnapshotPinsTest {
 
   private static final class FakeFollower implements SnapshotPins.FollowerProgress {
     private long matchIndex = -1;
-    private Timestamp heard = Timestamp.currentTime();
+    private Timestamp lastResponseTime = Timestamp.currentTime();
 
     @Override
     public long matchIndex() {
@@ -94,8 +94,8 @@ class SnapshotPinsTest {
     }
 
     @Override
-    public Timestamp heard() {
-      return heard;
+    public Timestamp lastResponseTime() {
+      return lastResponseTime;
     }
   }
 }

@@ -16,16 +16,16 @@ class SnapshotStorageTest {
   @TempDir Path directory;
 
   @Test
-  void aFileThatGoesMeanwhileTakesNoOthersOutOfTheSum() throws Exception {
+  void directorySizeToleratesConcurrentRenames() throws Exception {
     Files.write(directory.resolve("stays"), new byte[10]);
     Files.write(Files.createDirectory(directory.resolve("below")).resolve("stays"), new byte[5]);
     FutureTask<Path> renames = new FutureTask<>(this::renameOften);
     new Thread(renames, "renames").start();
     Set<Long> sums = new HashSet<>();
     do {
-      sums.add(SnapshotStorage.bytesBelow(directory));
+      sums.add(SnapshotStorage.directorySize(directory));
     } while (!renames.isDone());
-    assertEquals(0, SnapshotStorage.bytesBelow(renames.get().resolveSibling("absent")));
+    assertEquals(0, SnapshotStorage.directorySize(renames.get().resolveSibling("absent")));
     assertEquals(Set.of(15L), sums);
   }
 

@@ -24,12 +24,12 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** When the log may go, without a cluster and without a store. */
 class SnapshotterTest {
-  private static final long NOTHING = RaftLog.INVALID_LOG_INDEX;
+  private static final long NO_INDEX = RaftLog.INVALID_LOG_INDEX;
 
   @TempDir Path directory;
 
   private final SnapshotStorage storage = new SnapshotStorage();
-  private final FakeCheckpointSource source = new FakeCheckpointSource();
+  private final FakeCheckpointSource fakeCheckpointSource = new FakeCheckpointSource();
   private final List<Purge> purges = new ArrayList<>();
 
   /**
@@ -40,34 +40,34 @@ class SnapshotterTest {
   private record Purge(long upTo, long latest) {}
 
   @Test
-  void theLogGoesOnlyUpToTheCheckpointBeforeThePublishedOne() throws IOException {
-    try (RaftStorage ratis = EmptyRaftStorage.below(directory)) {
-      Snapshotter checkpoints = everyTenEntries(ratis, Runnable::run);
-      applyUpTo(checkpoints, 30);
+  void purgesLogOnlyUpToPreviousSnapshot() throws IOException {
+    try (RaftStorage ratis = EmptyRaftStorage.createIn(directory)) {
+      Snapshotter snapshotter = everyTenEntries(ratis, Runnable::run);
+      applyUpTo(snapshotter, 30);
     }
-    assertEquals(List.of(new Purge(NOTHING, 10), new Purge(10, 20), new Purge(20, 30)), purges);
+    assertEquals(List.of(new Purge(NO_INDEX, 10), new Purge(10, 20), new Purge(20, 30)), purges);
   }
 
   /** Who stopped at entry 41 finds the rest in the log. */
   @Test
-  void checkpointsThatWereHeldUpLeaveAnIntervalOfLog() throws IOException {
+  void delayedSnapshotsRetainOneIntervalOfLog() throws IOException {
     Queue<Runnable> background = new ArrayDeque<>();
-    try (RaftStorage ratis = EmptyRaftStorage.below(directory)) {
-      Snapshotter checkpoints = everyTenEntries(ratis, background::add);
+    try (RaftStorage ratis = EmptyRaftStorage.createIn(directory)) {
+      Snapshotter snapshotter = everyTenEntries(ratis, background::add);
       for (long madeAt : List.of(10L, 45L, 46L, 50L)) {
-        applyUpTo(checkpoints, madeAt);
+        applyUpTo(snapshotter, madeAt);
         background.remove().run();
       }
     }
     assertEquals(
-        List.of(new Purge(NOTHING, 10), new Purge(10, 45), new Purge(30, 46), new Purge(40, 50)),
+        List.of(new Purge(NO_INDEX, 10), new Purge(10, 45), new Purge(30, 46), new Purge(40, 50)),
         purges);
   }
 
   private Snapshotter everyTenEntries(RaftStorage ratis, Executor background) throws IOException {
     storage.init(ratis);
     return new Snapshotter(
-        source,
+        fakeCheckpointSource,
         storage,
         directory.resolve("building"),
         RaftLimits.defaults(1 << 20).withSnapshotEntries(10),
@@ -76,10 +76,10 @@ class SnapshotterTest {
         new SnapshotMetrics(new MetricRegistry()));
   }
 
-  private void applyUpTo(Snapshotter checkpoints, long index) {
-    while (source.index < index) {
-      source.index++;
-      checkpoints.onApplied(1);
+  private void applyUpTo(Snapshotter snapshotter, long index) {
+    while (fakeCheckpointSource.index < index) {
+      fakeCheckpointSource.index++;
+      snapshotter.onApplied(1);
     }
   }
 

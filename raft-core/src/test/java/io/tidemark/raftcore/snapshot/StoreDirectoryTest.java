@@ -30,34 +30,34 @@ class StoreDirectoryTest {
   }
 
   @Test
-  void whatReplacesTheStoreIsOpenedByTheNextStart() {
-    StoreDirectory home = home(directory.resolve("none"));
-    try (MvccStore old = home.open()) {
+  void replacedStoreIsOpenedAfterRestart() {
+    StoreDirectory storeDirectory = storeDirectory(directory.resolve("none"));
+    try (MvccStore old = storeDirectory.open()) {
       old.advance(1, 3);
-      try (MvccStore fresh = home.replaceBy(received)) {
-        fresh.advance(1, 8);
+      try (MvccStore restored = storeDirectory.replaceWith(received)) {
+        restored.advance(1, 8);
       }
     }
-    try (MvccStore live = home(directory.resolve("none")).open()) {
+    try (MvccStore live = storeDirectory(directory.resolve("none")).open()) {
       assertEquals(new AppliedPosition(1, 8), live.applied());
     }
   }
 
   @Test
-  void aStartBringsInWhatIsNewerThanTheStoreAndNothingElse() {
-    try (MvccStore old = home(directory.resolve("none")).open()) {
+  void openRestoresSnapshotOnlyIfNewerThanStore() {
+    try (MvccStore old = storeDirectory(directory.resolve("none")).open()) {
       old.advance(1, 3);
     }
-    try (MvccStore live = home(snapshots).open()) {
+    try (MvccStore live = storeDirectory(snapshots).open()) {
       assertEquals(new AppliedPosition(1, 7), live.applied());
       live.advance(2, 9);
     }
-    try (MvccStore live = home(snapshots).open()) {
+    try (MvccStore live = storeDirectory(snapshots).open()) {
       assertEquals(new AppliedPosition(2, 9), live.applied());
     }
   }
 
-  private StoreDirectory home(Path from) {
+  private StoreDirectory storeDirectory(Path from) {
     return new StoreDirectory(directory.resolve("kv"), from, MvccLimits.defaults(), "home");
   }
 }

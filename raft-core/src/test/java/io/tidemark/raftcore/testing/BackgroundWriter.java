@@ -18,20 +18,25 @@ import java.util.concurrent.locks.LockSupport;
  * depend on the machine otherwise, and with it the size of the log.
  */
 public final class BackgroundWriter implements AutoCloseable {
-  private static final long SLOW_NANOS = 10_000_000;
+  private static final long THROTTLE_NANOS = 10_000_000;
 
   private final AtomicLong applied = new AtomicLong();
-  private final Semaphore places;
-  private final int atATime;
+  private final Semaphore permits;
+  private final int concurrency;
   private final Thread submitter;
   private volatile boolean stopped;
 
   private BackgroundWriter(
-      TestCluster cluster, List<Integer> members, int atATime, int valueBytes, int ahead) {
-    this.atATime = atATime;
-    this.places = new Semaphore(atATime);
+      TestCluster cluster,
+      List<Integer> members,
+      int concurrency,
+      int valueBytes,
+      int maxPutsAhead) {
+    this.concurrency = concurrency;
+    this.permits = new Semaphore(concurrency);
     ByteString value = ByteString.copyFrom(new byte[valueBytes]);
-    this.submitter = new Thread(() -> submit(cluster, members, value, ahead), "test-steady-writes");
+    this.submitter =
+        new Thread(() -> submit(cluster, members, value, maxPutsAhead), "test-steady-writes");
     submitter.setDaemon(true);
   }
 
@@ -39,30 +44,36 @@ public final class BackgroundWriter implements AutoCloseable {
    * Starts them.
    *
    * @param members those that run; the first takes the puts
-   * @param ahead puts since a member's newest checkpoint from which on they come slowly
+   * @param maxPutsAhead puts since a member's newest checkpoint from which on they come slowly
    */
   public static BackgroundWriter start(
-      TestCluster cluster, List<Integer> members, int atATime, int valueBytes, int ahead) {
-    BackgroundWriter writes = new BackgroundWriter(cluster, members, atATime, valueBytes, ahead);
+      TestCluster cluster,
+      List<Integer> members,
+      int concurrency,
+      int valueBytes,
+      int maxPutsAhead) {
+    BackgroundWriter writes =
+        new BackgroundWriter(cluster, members, concurrency, valueBytes, maxPutsAhead);
     writes.submitter.start();
     return writes;
   }
 
-  private void submit(TestCluster cluster, List<Integer> members, ByteString value, int ahead) {
+  private void submit(
+      TestCluster cluster, List<Integer> members, ByteString value, int maxPutsAhead) {
     Map<Integer, Long> checkpoints = new HashMap<>();
     Map<Integer, Integer> since = new HashMap<>();
     for (int n = 0; !stopped; n++) {
       for (int member : members) {
-        long made = cluster.count(member, "tidemark_snapshot_checkpoints");
-        Long before = checkpoints.put(member, made);
-        if (before == null || before != made) {
+        long count = cluster.meterCount(member, "tidemark_snapshot_checkpoints");
+        Long before = checkpoints.put(member, count);
+        if (before == null || before != count) {
           since.put(member, n);
         }
       }
-      if (n - Collections.min(since.values()) > ahead) {
-        LockSupport.parkNanos(SLOW_NANOS);
+      if (n - Collections.min(since.values()) > maxPutsAhead) {
+        LockSupport.parkNanos(THROTTLE_NANOS);
       }
-      places.acquireUninterruptibly();
+      permits.acquireUninterruptibly();
       cluster
           .put(members.get(0), "steady" + n % 1_000, value)
           .thenAccept(
@@ -70,7 +81,7 @@ public final class BackgroundWriter implements AutoCloseable {
                 if (result instanceof ProposalResult.Applied) {
                   applied.incrementAndGet();
                 }
-                places.release();
+                permits.release();
               });
     }
   }
@@ -84,10 +95,10 @@ public final class BackgroundWriter implements AutoCloseable {
   public void stop() throws InterruptedException {
     stopped = true;
     submitter.join();
-    if (!places.tryAcquire(atATime, 30, TimeUnit.SECONDS)) {
+    if (!permits.tryAcquire(concurrency, 30, TimeUnit.SECONDS)) {
       throw new AssertionError("some writes never ended");
     }
-    places.release(atATime);
+    permits.release(concurrency);
   }
 
   @Override

@@ -12,15 +12,15 @@ public final class EmptyRaftStorage {
   private EmptyRaftStorage() {}
 
   /** Makes one below {@code parent}. */
-  public static RaftStorage below(Path parent) throws IOException {
-    RaftStorage made =
+  public static RaftStorage createIn(Path parent) throws IOException {
+    RaftStorage storage =
         RaftStorage.newBuilder()
             .setDirectory(parent.resolve("group").toFile())
             .setOption(StartupOption.FORMAT)
             .setLogCorruptionPolicy(CorruptionPolicy.EXCEPTION)
             .setStorageFreeSpaceMin(SizeInBytes.valueOf(0))
             .build();
-    made.initialize();
-    return made;
+    storage.initialize();
+    return storage;
   }
 }

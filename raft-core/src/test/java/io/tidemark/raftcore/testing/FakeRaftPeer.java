@@ -26,7 +26,7 @@ import org.apache.ratis.thirdparty.io.grpc.stub.StreamObserver;
  * nothing but the applied index. Each request has a stream of its own.
  */
 public final class FakeRaftPeer implements AutoCloseable {
-  public static final long NOTHING = -1;
+  public static final long NO_INDEX = -1;
 
   private final long term;
   private final RaftRpcRequestProto header;
@@ -39,7 +39,7 @@ public final class FakeRaftPeer implements AutoCloseable {
   /** Addresses its messages to {@code follower}, but connects to the port of {@code dialed}. */
   public FakeRaftPeer(TestCluster cluster, int leader, long term, int follower, int dialed) {
     RaftGroupId group =
-        RaftGroupId.valueOf(RatisNode.group(cluster.founderSettings(follower).clusterId()));
+        RaftGroupId.valueOf(RatisNode.group(cluster.initialMemberConfig(follower).clusterId()));
     this.term = term;
     this.header =
         RaftRpcRequestProto.newBuilder()
@@ -47,12 +47,13 @@ public final class FakeRaftPeer implements AutoCloseable {
             .setReplyId(id(cluster, follower))
             .setRaftGroupId(RaftGroupIdProto.newBuilder().setId(group.toByteString()))
             .build();
-    int port = cluster.founders().get(dialed).peerUrls().get(0).getPort();
+    int port = cluster.initialMembers().get(dialed).peerUrls().get(0).getPort();
     this.channel = NettyChannelBuilder.forAddress("127.0.0.1", port).usePlaintext().build();
   }
 
-  private static ByteString id(TestCluster cluster, int founder) {
-    return ByteString.copyFromUtf8(RatisNode.peerId(cluster.founders().get(founder).id()));
+  private static ByteString id(TestCluster cluster, int memberIndex) {
+    return ByteString.copyFromUtf8(
+        RatisNode.peerId(cluster.initialMembers().get(memberIndex).id()));
   }
 
   /** Sends entries of its term. */
@@ -63,30 +64,31 @@ public final class FakeRaftPeer implements AutoCloseable {
 
   /** Sends one entry on a stream that the follower has already accepted. */
   public AppendEntriesReplyProto appendOnIdleStream(long previousTerm, long index) {
-    ReplyObserver<AppendEntriesReplyProto> answer = new ReplyObserver<>(new CompletableFuture<>());
-    StreamObserver<AppendEntriesRequestProto> stream = stub().appendEntries(answer);
+    ReplyObserver<AppendEntriesReplyProto> observer =
+        new ReplyObserver<>(new CompletableFuture<>());
+    StreamObserver<AppendEntriesRequestProto> stream = stub().appendEntries(observer);
     var unused = grantsPreVote(); // a round trip on the same connection
     stream.onNext(request(previousTerm, index, index).build());
-    return answer(answer.reply());
+    return await(observer.reply());
   }
 
   /** Whether the follower has this leader's entry, on the disk or not. */
-  public boolean probe(long index) {
-    return answer(append(term, index + 1, index)).getResult()
+  public boolean hasEntry(long index) {
+    return await(append(term, index + 1, index)).getResult()
         == AppendEntriesReplyProto.AppendResult.SUCCESS;
   }
 
   /** The answer to one entry that comes again. */
-  public AppendEntriesReplyProto again(long index) {
-    return answer(append(term, index, index));
+  public AppendEntriesReplyProto resend(long index) {
+    return await(append(term, index, index));
   }
 
   /** The answer to a heartbeat that names an entry as committed. */
   public AppendEntriesReplyProto commit(long index) {
-    return answer(send(request(term, index + 1, index).setLeaderCommit(index)));
+    return await(send(request(term, index + 1, index).setLeaderCommit(index)));
   }
 
-  private static AppendEntriesReplyProto answer(CompletableFuture<AppendEntriesReplyProto> reply) {
+  private static AppendEntriesReplyProto await(CompletableFuture<AppendEntriesReplyProto> reply) {
     return reply.orTimeout(20, TimeUnit.SECONDS).join();
   }
 
@@ -95,7 +97,7 @@ public final class FakeRaftPeer implements AutoCloseable {
         AppendEntriesRequestProto.newBuilder()
             .setServerRequest(header)
             .setLeaderTerm(term)
-            .setLeaderCommit(NOTHING);
+            .setLeaderCommit(NO_INDEX);
     if (first > 0) {
       request.setPreviousLog(TermIndexProto.newBuilder().setTerm(previousTerm).setIndex(first - 1));
     }
@@ -104,20 +106,21 @@ public final class FakeRaftPeer implements AutoCloseable {
           LogEntryProto.newBuilder()
               .setTerm(term)
               .setIndex(index)
-              .setMetadataEntry(MetadataProto.newBuilder().setCommitIndex(NOTHING)));
+              .setMetadataEntry(MetadataProto.newBuilder().setCommitIndex(NO_INDEX)));
     }
     return request;
   }
 
   private CompletableFuture<AppendEntriesReplyProto> send(
       AppendEntriesRequestProto.Builder request) {
-    ReplyObserver<AppendEntriesReplyProto> answer = new ReplyObserver<>(new CompletableFuture<>());
-    stub().appendEntries(answer).onNext(request.build());
-    return answer.reply();
+    ReplyObserver<AppendEntriesReplyProto> observer =
+        new ReplyObserver<>(new CompletableFuture<>());
+    stub().appendEntries(observer).onNext(request.build());
+    return observer.reply();
   }
 
   /** Asks as a candidate whose log ends there. */
-  public CompletableFuture<RequestVoteReplyProto> askForVote(long lastTerm, long lastIndex) {
+  public CompletableFuture<RequestVoteReplyProto> requestVote(long lastTerm, long lastIndex) {
     return requestVote(lastTerm, lastIndex, false);
   }
 
@@ -128,7 +131,7 @@ public final class FakeRaftPeer implements AutoCloseable {
 
   private CompletableFuture<RequestVoteReplyProto> requestVote(
       long lastTerm, long lastIndex, boolean preVote) {
-    ReplyObserver<RequestVoteReplyProto> answer = new ReplyObserver<>(new CompletableFuture<>());
+    ReplyObserver<RequestVoteReplyProto> observer = new ReplyObserver<>(new CompletableFuture<>());
     RequestVoteRequestProto request =
         RequestVoteRequestProto.newBuilder()
             .setServerRequest(header)
@@ -137,19 +140,19 @@ public final class FakeRaftPeer implements AutoCloseable {
             .setCandidateLastEntry(
                 TermIndexProto.newBuilder().setTerm(lastTerm).setIndex(lastIndex))
             .build();
-    stub().requestVote(request, answer);
-    return answer.reply();
+    stub().requestVote(request, observer);
+    return observer.reply();
   }
 
   /** Sends an empty first chunk of a snapshot. */
   public CompletableFuture<InstallSnapshotReplyProto> sendChunk() {
-    ReplyObserver<InstallSnapshotReplyProto> answer =
+    ReplyObserver<InstallSnapshotReplyProto> observer =
         new ReplyObserver<>(new CompletableFuture<>());
     InstallSnapshotRequestProto.Builder request =
         InstallSnapshotRequestProto.newBuilder().setServerRequest(header).setLeaderTerm(term);
     request.getSnapshotChunkBuilder().setRequestId("spoken");
-    stub().installSnapshot(answer).onNext(request.build());
-    return answer.reply();
+    stub().installSnapshot(observer).onNext(request.build());
+    return observer.reply();
   }
 
   private RaftServerProtocolServiceGrpc.RaftServerProtocolServiceStub stub() {

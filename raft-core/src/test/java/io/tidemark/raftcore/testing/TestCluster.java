@@ -53,23 +53,23 @@ import org.jspecify.annotations.Nullable;
 
 /** Members of one cluster in this JVM, on real sockets and disks. */
 public final class TestCluster implements AutoCloseable {
-  public static final Duration ELECTION = Duration.ofSeconds(1);
-  private static final Duration SLOW = Duration.ofMillis(100);
+  public static final Duration ELECTION_TIMEOUT = Duration.ofSeconds(1);
+  private static final Duration SLOW_APPLY_THRESHOLD = Duration.ofMillis(100);
 
   private static final AtomicInteger CLUSTERS = new AtomicInteger();
 
-  public final Queue<String> faults = new ConcurrentLinkedQueue<>();
+  public final Queue<String> fatalErrors = new ConcurrentLinkedQueue<>();
   public final Queue<Long> removed = new ConcurrentLinkedQueue<>();
-  private final List<PeerInfo> newcomers = new ArrayList<>();
-  private final Duration election;
-  private final BackgroundTasksConfig upkeep;
+  private final List<PeerInfo> addedMembers = new ArrayList<>();
+  private final Duration electionTimeout;
+  private final BackgroundTasksConfig backgroundTasks;
   private final Path directory;
   private final RaftLimits limits;
-  private final List<PeerInfo> founders = new ArrayList<>();
+  private final List<PeerInfo> initialMembers = new ArrayList<>();
   private final List<@Nullable RaftMember> members = new ArrayList<>();
   private final List<MetricRegistry> metrics = new ArrayList<>();
-  private final Set<String> cut = ConcurrentHashMap.newKeySet();
-  private final AtomicInteger refusals = new AtomicInteger();
+  private final Set<String> blockedLinks = ConcurrentHashMap.newKeySet();
+  private final AtomicInteger droppedMessages = new AtomicInteger();
   private final long clusterId;
 
   public TestCluster(Path directory, int size) {
@@ -77,32 +77,32 @@ public final class TestCluster implements AutoCloseable {
   }
 
   public TestCluster(Path directory, int size, RaftLimits limits) {
-    this(directory, size, limits, ELECTION);
+    this(directory, size, limits, ELECTION_TIMEOUT);
   }
 
-  public TestCluster(Path directory, int size, BackgroundTasksConfig upkeep) {
-    this(directory, size, RaftLimits.defaults(1 << 20), ELECTION, upkeep);
+  public TestCluster(Path directory, int size, BackgroundTasksConfig backgroundTasks) {
+    this(directory, size, RaftLimits.defaults(1 << 20), ELECTION_TIMEOUT, backgroundTasks);
   }
 
-  public TestCluster(Path directory, int size, RaftLimits limits, Duration election) {
-    this(directory, size, limits, election, BackgroundTasksConfig.NONE);
+  public TestCluster(Path directory, int size, RaftLimits limits, Duration electionTimeout) {
+    this(directory, size, limits, electionTimeout, BackgroundTasksConfig.NONE);
   }
 
   private TestCluster(
       Path directory,
       int size,
       RaftLimits limits,
-      Duration election,
-      BackgroundTasksConfig upkeep) {
-    this.upkeep = upkeep;
-    this.election = election;
+      Duration electionTimeout,
+      BackgroundTasksConfig backgroundTasks) {
+    this.backgroundTasks = backgroundTasks;
+    this.electionTimeout = electionTimeout;
     this.directory = directory;
     this.limits = limits;
     // Ports are reused, so IDs and names come from a counter.
     int base = CLUSTERS.addAndGet(size);
     this.clusterId = 0xC0FFEE00L + base;
     for (int i = 0; i < size; i++) {
-      founders.add(
+      initialMembers.add(
           new PeerInfo(
               0xA000_0000_0000_0000L + base + i,
               "m" + i + "-" + base,
@@ -112,8 +112,8 @@ public final class TestCluster implements AutoCloseable {
     }
     CodeInjectionForTesting.Code partition =
         (local, remote, args) -> {
-          if (remote != null && cut.contains(remote + ">" + local)) {
-            refusals.incrementAndGet();
+          if (remote != null && blockedLinks.contains(remote + ">" + local)) {
+            droppedMessages.incrementAndGet();
             throw new IllegalStateException("cut off");
           }
           return false;
@@ -124,10 +124,10 @@ public final class TestCluster implements AutoCloseable {
   }
 
   public TestCluster startAll() throws InterruptedException {
-    for (int i = 0; i < founders.size(); i++) {
+    for (int i = 0; i < initialMembers.size(); i++) {
       start(i);
     }
-    for (RaftMember member : alive()) {
+    for (RaftMember member : runningMembers()) {
       if (!member.awaitReady(Duration.ofSeconds(30))) {
         close();
         throw new AssertionError("not ready: " + member.status());
@@ -137,81 +137,84 @@ public final class TestCluster implements AutoCloseable {
   }
 
   public RaftMember start(int i) {
-    return start(i, founderSettings(i));
+    return start(i, initialMemberConfig(i));
   }
 
   /** Starts a founder that makes itself a cluster of one. */
-  public RaftMember force(int i) throws IOException {
-    return start(i, ForceNewCluster.settle(founderSettings(i)).orElseThrow());
+  public RaftMember forceNewCluster(int i) throws IOException {
+    return start(i, ForceNewCluster.apply(initialMemberConfig(i)).orElseThrow());
   }
 
   /** As a founder's flags have it. */
-  public RaftMemberConfig founderSettings(int i) {
-    return settings(founders.get(i), founders);
+  public RaftMemberConfig initialMemberConfig(int i) {
+    return config(initialMembers.get(i), initialMembers);
   }
 
-  private RaftMemberConfig settings(PeerInfo self, List<PeerInfo> named) {
+  private RaftMemberConfig config(PeerInfo self, List<PeerInfo> initialCluster) {
     return new RaftMemberConfig(
         clusterId,
         self.id(),
         self.name(),
-        named,
+        initialCluster,
         List.of("http://127.0.0.1:1"),
         directory.resolve(self.name()),
         WalConfig.DEFAULTS,
         List.of(self.peerUrls().get(0)),
         null,
-        election.dividedBy(10),
-        election,
-        SLOW,
+        electionTimeout.dividedBy(10),
+        electionTimeout,
+        SLOW_APPLY_THRESHOLD,
         limits,
         MvccLimits.defaults(),
         WatchLimits.defaults(),
-        upkeep);
+        backgroundTasks);
   }
 
-  private RaftMember start(int i, RaftMemberConfig settings) {
+  private RaftMember start(int i, RaftMemberConfig config) {
     metrics.set(i, new MetricRegistry());
     RaftMember member =
         RaftMember.start(
-            settings,
+            config,
             MemberEnvironment.ofProcess(),
-            new RecordingErrorHandler(settings.memberId()),
+            new RecordingErrorHandler(config.memberId()),
             metrics.get(i));
     members.set(i, member);
     return member;
   }
 
   /** A place for one more member; nothing knows of it yet. */
-  public PeerInfo newcomer(long id) {
+  public PeerInfo allocateMember(long id) {
     int port = FreePorts.take();
     members.add(null);
     metrics.add(new MetricRegistry());
-    PeerInfo fresh = new PeerInfo(id, "n" + port, List.of(URI.create("http://127.0.0.1:" + port)));
-    newcomers.add(fresh);
-    return fresh;
+    PeerInfo newMember =
+        new PeerInfo(id, "n" + port, List.of(URI.create("http://127.0.0.1:" + port)));
+    addedMembers.add(newMember);
+    return newMember;
   }
 
   /** Starts a newcomer as its flags would have it, among these. */
-  public RaftMember join(PeerInfo newcomer, List<PeerInfo> others) throws IOException {
-    List<PeerInfo> named = new ArrayList<>(others);
-    named.add(newcomer);
-    int i = founders.size() + newcomers.indexOf(newcomer);
+  public RaftMember join(PeerInfo newMember, List<PeerInfo> others) throws IOException {
+    List<PeerInfo> initialCluster = new ArrayList<>(others);
+    initialCluster.add(newMember);
+    int i = initialMembers.size() + addedMembers.indexOf(newMember);
     return start(
         i,
-        ClusterBootstrap.settle(
-            settings(newcomer, named), ClusterBootstrap.Mode.JOIN, PeerAddressMapper.ofProperty()));
+        ClusterBootstrap.resolveConfig(
+            config(newMember, initialCluster),
+            ClusterBootstrap.Mode.JOIN,
+            PeerAddressMapper.fromSystemProperty()));
   }
 
-  public List<PeerInfo> founders() {
-    return founders;
+  public List<PeerInfo> initialMembers() {
+    return initialMembers;
   }
 
-  public List<PeerInfo> newcomers() {
-    return newcomers;
+  public List<PeerInfo> addedMembers() {
+    return addedMembers;
   }
 
-  public static List<Member> table(RaftMember member) {
+  public static List<Member> memberTable(RaftMember member) {
     try (ReadView view = member.view()) {
       return MemberTable.members(view);
     }
@@ -225,8 +228,8 @@ public final class TestCluster implements AutoCloseable {
     }
 
     @Override
-    public void onFault(String name, String what, Throwable cause) {
-      faults.add(name + " " + what + ": " + cause);
+    public void onFatalError(String name, String what, Throwable cause) {
+      fatalErrors.add(name + " " + what + ": " + cause);
     }
 
     @Override
@@ -270,12 +273,12 @@ public final class TestCluster implements AutoCloseable {
   }
 
   /** How often a timer of a member's newest run has measured. */
-  public long timed(int i, String name) {
+  public long timerCount(int i, String name) {
     return metrics.get(i).timer(name).getCount();
   }
 
   /** A meter of a member's newest run. */
-  public long count(int i, String name) {
+  public long meterCount(int i, String name) {
     return metrics.get(i).meter(name).getCount();
   }
 
@@ -285,11 +288,11 @@ public final class TestCluster implements AutoCloseable {
   }
 
   public Path directoryOf(int i) {
-    List<PeerInfo> all = Stream.concat(founders.stream(), newcomers.stream()).toList();
+    List<PeerInfo> all = Stream.concat(initialMembers.stream(), addedMembers.stream()).toList();
     return directory.resolve(all.get(i).name());
   }
 
-  public List<RaftMember> alive() {
+  public List<RaftMember> runningMembers() {
     List<RaftMember> alive = new ArrayList<>();
     for (RaftMember member : members) {
       if (member != null) {
@@ -299,15 +302,15 @@ public final class TestCluster implements AutoCloseable {
     return alive;
   }
 
-  /** The member that leads according to itself, other than {@code not}. */
-  public int awaitLeader(int not) {
+  /** The member that leads according to itself, other than {@code excluded}. */
+  public int awaitLeader(int excluded) {
     int[] found = {-1};
     await(
         "a leader",
         () -> {
           for (int i = 0; i < members.size(); i++) {
             RaftMember member = members.get(i);
-            if (i != not && member != null) {
+            if (i != excluded && member != null) {
               RaftStatus status = member.status();
               if (status.leaderId() == status.memberId()) {
                 found[0] = i;
@@ -322,29 +325,31 @@ public final class TestCluster implements AutoCloseable {
 
   /** Cuts a member off from all others, both ways. */
   public void isolate(int i) {
-    String self = Long.toHexString(founders.get(i).id());
-    for (PeerInfo other : founders) {
+    String self = Long.toHexString(initialMembers.get(i).id());
+    for (PeerInfo other : initialMembers) {
       String peer = Long.toHexString(other.id());
       if (!peer.equals(self)) {
-        cut.add(peer + ">" + self);
-        cut.add(self + ">" + peer);
+        blockedLinks.add(peer + ">" + self);
+        blockedLinks.add(self + ">" + peer);
       }
     }
   }
 
   /** A newcomer hears nothing of what founders send, though it answers what they ask. */
-  public void deafen(long newcomer) {
-    founders.forEach(
-        founder -> cut.add(Long.toHexString(founder.id()) + ">" + Long.toHexString(newcomer)));
+  public void blockInbound(long newMember) {
+    initialMembers.forEach(
+        initialMember ->
+            blockedLinks.add(
+                Long.toHexString(initialMember.id()) + ">" + Long.toHexString(newMember)));
   }
 
   /** How many messages didn't get through cuts so far. */
-  public int refusals() {
-    return refusals.get();
+  public int droppedMessages() {
+    return droppedMessages.get();
   }
 
   public void heal() {
-    cut.clear();
+    blockedLinks.clear();
   }
 
   public CompletableFuture<ProposalResult> put(int i, String key, ByteString value) {
@@ -354,15 +359,15 @@ public final class TestCluster implements AutoCloseable {
   }
 
   /** Puts and returns the revision; fails the test if the put isn't applied. */
-  public long putNow(int i, String key, String value) throws Exception {
+  public long putSync(int i, String key, String value) throws Exception {
     return revision(put(i, key, ByteString.copyFromUtf8(value)).get(20, TimeUnit.SECONDS));
   }
 
   public static long revision(ProposalResult result) {
     if (result instanceof ProposalResult.Applied applied
-        && applied.outcome() instanceof CommandResult.Success done) {
+        && applied.commandResult() instanceof CommandResult.Success success) {
       try {
-        return PutResponse.parseFrom(done.response()).getHeader().getRevision();
+        return PutResponse.parseFrom(success.response()).getHeader().getRevision();
       } catch (InvalidProtocolBufferException e) {
         throw new AssertionError(e);
       }
@@ -370,7 +375,7 @@ public final class TestCluster implements AutoCloseable {
     throw new AssertionError("not applied: " + result);
   }
 
-  public ReadBarrierResult barrier(int i) throws Exception {
+  public ReadBarrierResult readBarrier(int i) throws Exception {
     return member(i).readBarrier().get(20, TimeUnit.SECONDS);
   }
 
@@ -379,16 +384,16 @@ public final class TestCluster implements AutoCloseable {
    * may apply an entry, and answer for it, first.
    */
   public long committedIndex(int i) throws Exception {
-    assertInstanceOf(ReadBarrierResult.Passed.class, barrier(i));
+    assertInstanceOf(ReadBarrierResult.Passed.class, readBarrier(i));
     return member(i).status().appliedIndex();
   }
 
   /** A linearizable read, or null if the barrier failed or the key isn't there. */
   public @Nullable String read(int i, String key) throws Exception {
-    return barrier(i) instanceof ReadBarrierResult.Passed ? local(i, key) : null;
+    return readBarrier(i) instanceof ReadBarrierResult.Passed ? readSerializable(i, key) : null;
   }
 
-  public @Nullable String local(int i, String key) {
+  public @Nullable String readSerializable(int i, String key) {
     try (ReadView view = member(i).view()) {
       KeyValue kv = view.get(ByteString.copyFromUtf8(key), 0);
       return kv == null ? null : kv.getValue().toStringUtf8();
@@ -396,10 +401,10 @@ public final class TestCluster implements AutoCloseable {
   }
 
   /** What a member's store holds, whatever of its history it still has on disk. */
-  public KvHash digest(int i) {
+  public KvHash kvHash(int i) {
     try (ReadView view = member(i).view()) {
-      KvHash digest = view.hash(0);
-      return new KvHash(digest.revision(), digest.compactRevision(), 0, digest.hash());
+      KvHash hash = view.hash(0);
+      return new KvHash(hash.revision(), hash.compactRevision(), 0, hash.hash());
     }
   }
 

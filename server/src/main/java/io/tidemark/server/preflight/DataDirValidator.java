@@ -68,10 +68,10 @@ public final class DataDirValidator {
       throw rejected(
           data, "is the member directory of a Tidemark member", "Set --data-dir to its parent.");
     }
-    if (Files.exists(data.resolve(RestoredDataDir.BUILDING))) {
+    if (Files.exists(data.resolve(RestoredDataDir.STAGING_DIRECTORY))) {
       throw rejected(
           data,
-          "holds an unfinished restore (" + RestoredDataDir.BUILDING + ")",
+          "holds an unfinished restore (" + RestoredDataDir.STAGING_DIRECTORY + ")",
           "Run the restore or import command again.");
     }
     List<String> unknown = new ArrayList<>();

@@ -139,7 +139,7 @@ public final class Authorizer {
 
   /** Empty once this member's data is fresh enough, else why that couldn't be found out. */
   public CompletableFuture<Optional<EtcdError>> barrier() {
-    return replica.readBarrier().thenApply(result -> result.on(FAILURE));
+    return replica.readBarrier().thenApply(result -> result.accept(FAILURE));
   }
 
   private static final ReadBarrierResult.Visitor<Optional<EtcdError>> FAILURE =

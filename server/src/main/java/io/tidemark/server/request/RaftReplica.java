@@ -36,12 +36,12 @@ public record RaftReplica(RaftMember member) implements Replica {
 
   @Override
   public CompletableFuture<Optional<EtcdError>> permit(MemberChange change) {
-    return member.permit(change);
+    return member.validateMemberChange(change);
   }
 
   @Override
   public CompletableFuture<Boolean> inForce(MemberChange change) {
-    return member.inForce(change);
+    return member.awaitMemberChange(change);
   }
 
   @Override
@@ -76,7 +76,7 @@ public record RaftReplica(RaftMember member) implements Replica {
 
   @Override
   public LeaseMetrics leaseCounters() {
-    return member.leaseCounters();
+    return member.leaseMetrics();
   }
 
   @Override
@@ -91,12 +91,12 @@ public record RaftReplica(RaftMember member) implements Replica {
 
   @Override
   public WatchableStore watch() {
-    return member.watch();
+    return member.watchableStore();
   }
 
   @Override
   public AuthStore authority() {
-    return member.authority();
+    return member.authStore();
   }
 
   @Override
@@ -116,7 +116,7 @@ public record RaftReplica(RaftMember member) implements Replica {
 
   @Override
   public DowngradeInfo downgrade() {
-    return member.downgrade();
+    return member.downgradeInfo();
   }
 
   @Override
@@ -136,11 +136,11 @@ public record RaftReplica(RaftMember member) implements Replica {
 
   @Override
   public CompletableFuture<List<MemberView>> everyone() {
-    return member.everyone();
+    return member.clusterStatus();
   }
 
   @Override
   public CompletableFuture<LeadershipTransferResult> moveLeadership(long targetId) {
-    return member.moveLeadership(targetId);
+    return member.transferLeadership(targetId);
   }
 }

@@ -122,7 +122,7 @@ public final class WriteHandler {
     reply.faultOn(
         replica
             .propose(command, CallAttributes.of(reply.attributes()))
-            .thenAccept(result -> result.on(new ResultHandler(reply, onDone, onRejected))));
+            .thenAccept(result -> result.accept(new ResultHandler(reply, onDone, onRejected))));
   }
 
   private record ResultHandler(
@@ -130,8 +130,8 @@ public final class WriteHandler {
       implements ProposalResult.Visitor<Void>, CommandResult.Visitor<Void> {
     @Override
     public Void applied(ProposalResult.Applied applied) {
-      reply.applied(applied.times());
-      return applied.outcome().accept(this);
+      reply.applied(applied.timestamps());
+      return applied.commandResult().accept(this);
     }
 
     @Override

@@ -41,8 +41,8 @@ public abstract class CallStageTimer {
   public final void applied(ProposalTimestamps times) {
     stage = CallStage.QUEUE;
     enter(CallStage.COMMIT, times.sentNanos());
-    enter(CallStage.APPLY, times.applyNanos());
-    enter(CallStage.REPLY, times.appliedNanos());
+    enter(CallStage.APPLY, times.applyStartNanos());
+    enter(CallStage.REPLY, times.applyEndNanos());
   }
 
   private void enter(CallStage next, long nowNanos) {

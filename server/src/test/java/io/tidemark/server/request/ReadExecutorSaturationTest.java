@@ -51,7 +51,7 @@ public final class ReadExecutorSaturationTest {
       }
       var owner = LockGrpc.newBlockingStub(lone.channel).lock(lock(1));
       FakeServerCall waiter = services.call(LockGrpc.getLockMethod(), lock(2));
-      await(() -> lone.member.raft().watch().stats().watchers() > 0);
+      await(() -> lone.member.raft().watchableStore().stats().watchers() > 0);
       fill(services.lanes.scans(), goesOn);
       long deleted =
           kv.deleteRange(DeleteRangeRequest.newBuilder().setKey(owner.getKey()).build())

@@ -19,16 +19,16 @@ public final class RatisProperties {
   private static final long MIB = 1 << 20;
 
   /** A cluster may grow; this bounds bytes on their way, so what no cluster exceeds will do. */
-  private static final int CLUSTER_SIZE = 7;
+  private static final int MAX_CLUSTER_SIZE = 7;
 
   /**
    * The largest log record: an entry plus Ratis's ids and term. Ratis calls it the appender's byte
    * limit. A leader that is given a larger one steps down, and the log reader rejects it.
    */
-  public static final int RECORD_BYTES_MAX = RaftLimits.ENTRY_BYTES_MAX + 1024;
+  public static final int MAX_RECORD_BYTES = RaftLimits.MAX_ENTRY_BYTES + 1024;
 
   /** The largest gRPC message between members. Ratis requires 1 MiB more than a record. */
-  public static final int MESSAGE_BYTES_MAX = RECORD_BYTES_MAX + (2 << 20);
+  public static final int MAX_MESSAGE_BYTES = MAX_RECORD_BYTES + (2 << 20);
 
   /** With a window below the size of an entry, each one would take round trips of its own. */
   public static final int FLOW_CONTROL_WINDOW_BYTES = 4 << 20;
@@ -38,16 +38,16 @@ public final class RatisProperties {
   /**
    * The settings.
    *
-   * @param alone whether there is no other voter to wait for at the start
+   * @param soleVoter whether there is no other voter to wait for at the start
    */
-  public static RaftProperties of(RaftMemberConfig settings, Path storage, boolean alone) {
+  public static RaftProperties of(RaftMemberConfig config, Path storageDir, boolean soleVoter) {
     RaftProperties p = new RaftProperties();
-    RaftServerConfigKeys.setStorageDir(p, List.of(storage.toFile()));
-    timing(p, settings.electionTimeout(), alone);
-    log(p, settings);
-    replication(p, settings);
-    snapshots(p);
-    transport(p, settings);
+    RaftServerConfigKeys.setStorageDir(p, List.of(storageDir.toFile()));
+    configureTimeouts(p, config.electionTimeout(), soleVoter);
+    configureLog(p, config);
+    configureReplication(p, config);
+    configureSnapshots(p);
+    configureTransport(p, config);
     return p;
   }
 
@@ -59,24 +59,26 @@ public final class RatisProperties {
    * during the whole sleep, which adds half a timeout on average. With T to 1.5 T it never
    * campaigns before T, mostly before 2 T, and always before 3 T.
    */
-  public static Duration randomizedTimeoutMax(Duration election) {
-    return election.multipliedBy(3).dividedBy(2);
+  public static Duration randomizedTimeoutMax(Duration electionTimeout) {
+    return electionTimeout.multipliedBy(3).dividedBy(2);
   }
 
-  private static void timing(RaftProperties p, Duration election, boolean alone) {
-    long timeout = election.toMillis();
+  private static void configureTimeouts(
+      RaftProperties p, Duration electionTimeout, boolean soleVoter) {
+    long timeout = electionTimeout.toMillis();
     RaftServerConfigKeys.Rpc.setTimeoutMin(p, millis(timeout));
-    RaftServerConfigKeys.Rpc.setTimeoutMax(p, millis(randomizedTimeoutMax(election).toMillis()));
+    RaftServerConfigKeys.Rpc.setTimeoutMax(
+        p, millis(randomizedTimeoutMax(electionTimeout).toMillis()));
     // As etcd's --initial-election-tick-advance. Pre-vote protects a leader that exists already.
-    long first = Math.max(2, alone ? timeout / 10 : timeout);
-    RaftServerConfigKeys.Rpc.setFirstElectionTimeoutMin(p, millis(first / 2));
-    RaftServerConfigKeys.Rpc.setFirstElectionTimeoutMax(p, millis(first));
+    long firstTimeout = Math.max(2, soleVoter ? timeout / 10 : timeout);
+    RaftServerConfigKeys.Rpc.setFirstElectionTimeoutMin(p, millis(firstTimeout / 2));
+    RaftServerConfigKeys.Rpc.setFirstElectionTimeoutMax(p, millis(firstTimeout));
     RaftServerConfigKeys.LeaderElection.setLeaderStepDownWaitTime(p, millis(2 * timeout));
     RaftServerConfigKeys.setCloseThreshold(p, TimeDuration.valueOf(10, TimeUnit.DAYS));
   }
 
-  private static void log(RaftProperties p, RaftMemberConfig settings) {
-    RaftLimits limits = settings.limits();
+  private static void configureLog(RaftProperties p, RaftMemberConfig config) {
+    RaftLimits limits = config.limits();
     RaftServerConfigKeys.Log.setLogMetadataEnabled(p, false);
     RaftServerConfigKeys.Log.setAppendEntriesComposeEnabled(p, false);
     RaftServerConfigKeys.Log.setForceSyncNum(p, 1024);
@@ -85,7 +87,7 @@ public final class RatisProperties {
     RaftServerConfigKeys.Log.setSegmentCacheNumMax(p, 2);
     RaftServerConfigKeys.Log.setSegmentCacheSizeMax(p, size(32 * MIB));
     // Allocated at start, so no larger than Ratis requires: a record, its length and its checksum.
-    RaftServerConfigKeys.Log.setWriteBufferSize(p, size(RECORD_BYTES_MAX + 8));
+    RaftServerConfigKeys.Log.setWriteBufferSize(p, size(MAX_RECORD_BYTES + 8));
     RaftServerConfigKeys.Log.setQueueByteLimit(p, size(64 * MIB));
     RaftServerConfigKeys.Log.setPurgeUptoSnapshotIndex(p, true);
     RaftServerConfigKeys.Log.setPurgePreservationLogNum(p, 0);
@@ -94,18 +96,20 @@ public final class RatisProperties {
         p, RaftServerConfigKeys.Log.CorruptionPolicy.EXCEPTION);
   }
 
-  private static void replication(RaftProperties p, RaftMemberConfig settings) {
-    long everyMember = CLUSTER_SIZE * settings.limits().inFlightBytes() + 2L * RECORD_BYTES_MAX;
-    RaftServerConfigKeys.Log.Appender.setBufferByteLimit(p, size(RECORD_BYTES_MAX));
+  private static void configureReplication(RaftProperties p, RaftMemberConfig config) {
+    long clusterInFlightBytes =
+        MAX_CLUSTER_SIZE * config.limits().inFlightBytes() + 2L * MAX_RECORD_BYTES;
+    RaftServerConfigKeys.Log.Appender.setBufferByteLimit(p, size(MAX_RECORD_BYTES));
 
-    RaftServerConfigKeys.Write.setByteLimit(p, size(Math.max(64 * MIB, roundUp(everyMember))));
+    RaftServerConfigKeys.Write.setByteLimit(
+        p, size(Math.max(64 * MIB, roundUpToMib(clusterInFlightBytes))));
     RaftServerConfigKeys.RetryCache.setExpiryTime(p, millis(100));
     RaftServerConfigKeys.Read.ReadAfterWriteConsistent.setWriteIndexCacheExpiryTime(
         p, TimeDuration.valueOf(2, TimeUnit.SECONDS));
     RaftServerConfigKeys.Read.setOption(p, RaftServerConfigKeys.Read.Option.DEFAULT);
   }
 
-  private static void snapshots(RaftProperties p) {
+  private static void configureSnapshots(RaftProperties p) {
     RaftServerConfigKeys.Snapshot.setAutoTriggerEnabled(p, false);
     RaftServerConfigKeys.Snapshot.setTriggerWhenStopEnabled(p, false);
     RaftServerConfigKeys.Snapshot.setCreationGap(p, 1);
@@ -113,22 +117,22 @@ public final class RatisProperties {
     RaftServerConfigKeys.Log.Appender.setSnapshotChunkSizeMax(p, size(MIB));
   }
 
-  private static void transport(RaftProperties p, RaftMemberConfig settings) {
+  private static void configureTransport(RaftProperties p, RaftMemberConfig config) {
     RaftConfigKeys.Rpc.setType(p, new TidemarkRpcType());
     // Ratis needs a TCP address. With Unix sockets PeerServer replaces it, so it is never bound.
-    HostPort peers =
-        settings.listensOnUnixSockets()
+    HostPort peerAddress =
+        config.listensOnUnixSockets()
             ? new HostPort("127.0.0.1", 4)
-            : HostPort.of(settings.listenPeerUrls().get(0));
-    GrpcConfigKeys.Server.setHost(p, peers.host());
-    GrpcConfigKeys.Server.setPort(p, peers.port());
+            : HostPort.of(config.listenPeerUrls().get(0));
+    GrpcConfigKeys.Server.setHost(p, peerAddress.host());
+    GrpcConfigKeys.Server.setPort(p, peerAddress.port());
     // Only "not the peer port" matters: PeerServer replaces what would listen there.
     GrpcConfigKeys.Admin.setHost(p, "127.0.0.1");
-    GrpcConfigKeys.Admin.setPort(p, peers.port() == 1 ? 3 : 1);
+    GrpcConfigKeys.Admin.setPort(p, peerAddress.port() == 1 ? 3 : 1);
     GrpcConfigKeys.Client.setHost(p, "127.0.0.1");
-    GrpcConfigKeys.Client.setPort(p, peers.port() == 2 ? 3 : 2);
+    GrpcConfigKeys.Client.setPort(p, peerAddress.port() == 2 ? 3 : 2);
     GrpcConfigKeys.setFlowControlWindow(p, size(FLOW_CONTROL_WINDOW_BYTES));
-    GrpcConfigKeys.setMessageSizeMax(p, size(MESSAGE_BYTES_MAX));
+    GrpcConfigKeys.setMessageSizeMax(p, size(MAX_MESSAGE_BYTES));
     // 0: PeerServer brings event loops of its own, and clients share gRPC's. Ratis would wait 2 s
     // for each of its own groups when it closes.
     GrpcConfigKeys.Server.setBossGroupSize(p, 0);
@@ -136,7 +140,7 @@ public final class RatisProperties {
     GrpcConfigKeys.Client.setWorkerGroupSize(p, 0);
   }
 
-  private static long roundUp(long bytes) {
+  private static long roundUpToMib(long bytes) {
     return (bytes + MIB - 1) / MIB * MIB;
   }
 

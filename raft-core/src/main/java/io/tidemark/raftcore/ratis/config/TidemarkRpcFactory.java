@@ -15,33 +15,36 @@ import org.apache.ratis.server.leader.LogAppender;
 
 /** Makes log appenders whose replies {@link LogAppenderRegistry} also sees. */
 public final class TidemarkRpcFactory extends GrpcFactory {
-  public static final String APPENDERS = "tidemark.leader.appenders";
-  public static final String DELIVERIES = "tidemark.snapshot.deliveries";
-  public static final String HEARTBEAT = "tidemark.heartbeat.interval";
+  public static final String APPENDERS_KEY = "tidemark.leader.appenders";
+  public static final String SNAPSHOT_PINS_KEY = "tidemark.snapshot.deliveries";
+  public static final String HEARTBEAT_INTERVAL_KEY = "tidemark.heartbeat.interval";
 
   private final LogAppenderRegistry appenders;
-  private final SnapshotPins deliveries;
+  private final SnapshotPins snapshotPins;
   private final Duration heartbeatInterval;
 
   TidemarkRpcFactory(Parameters parameters) {
     super(parameters);
     this.appenders =
-        Objects.requireNonNull(parameters.get(APPENDERS, LogAppenderRegistry.class), APPENDERS);
-    this.deliveries =
-        Objects.requireNonNull(parameters.get(DELIVERIES, SnapshotPins.class), DELIVERIES);
+        Objects.requireNonNull(
+            parameters.get(APPENDERS_KEY, LogAppenderRegistry.class), APPENDERS_KEY);
+    this.snapshotPins =
+        Objects.requireNonNull(
+            parameters.get(SNAPSHOT_PINS_KEY, SnapshotPins.class), SNAPSHOT_PINS_KEY);
     this.heartbeatInterval =
-        Objects.requireNonNull(parameters.get(HEARTBEAT, Duration.class), HEARTBEAT);
+        Objects.requireNonNull(
+            parameters.get(HEARTBEAT_INTERVAL_KEY, Duration.class), HEARTBEAT_INTERVAL_KEY);
   }
 
   @Override
   public LogAppender newLogAppender(
       RaftServer.Division server, LeaderState state, FollowerInfo follower) {
-    FollowerProgressFix caughtUp = new FollowerProgressFix(server);
-    caughtUp.resume(follower);
-    FollowerProgressFix.recount(state);
+    FollowerProgressFix progressFix = new FollowerProgressFix(server);
+    progressFix.resumeAtLogEnd(follower);
+    FollowerProgressFix.resetFollowerInfoCache(state);
     InlineLogAppender appender =
         new InlineLogAppender(
-            server, state, follower, appenders, caughtUp, deliveries, heartbeatInterval);
+            server, state, follower, appenders, progressFix, snapshotPins, heartbeatInterval);
     appenders.add(appender);
     return appender;
   }

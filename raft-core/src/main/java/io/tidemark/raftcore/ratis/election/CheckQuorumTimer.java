@@ -9,25 +9,25 @@ import java.time.Duration;
  * <p>Asked once in each heartbeat interval. Thread: timer. Times are of {@link System#nanoTime}.
  */
 final class CheckQuorumTimer {
-  private final Duration silence;
+  private final Duration timeout;
   private final long heartbeatNanos;
 
   /** Time for answers to come in; at least two heartbeat intervals. */
   private final long graceNanos;
 
-  private long ledTerm = -1;
-  private long lastNanos;
-  private long calmUntilNanos;
+  private long leaderTerm = -1;
+  private long lastTickNanos;
+  private long graceEndNanos;
 
-  CheckQuorumTimer(Duration heartbeat, Duration election) {
-    this.silence = election.multipliedBy(3).dividedBy(2);
-    this.heartbeatNanos = heartbeat.toNanos();
-    this.graceNanos = election.toNanos() / 2;
+  CheckQuorumTimer(Duration heartbeatInterval, Duration electionTimeout) {
+    this.timeout = electionTimeout.multipliedBy(3).dividedBy(2);
+    this.heartbeatNanos = heartbeatInterval.toNanos();
+    this.graceNanos = electionTimeout.toNanos() / 2;
   }
 
   /** Who hasn't answered for so long doesn't count. */
-  Duration silence() {
-    return silence;
+  Duration timeout() {
+    return timeout;
   }
 
   /**
@@ -35,22 +35,22 @@ final class CheckQuorumTimer {
    *
    * @param term that this member leads
    */
-  boolean judges(long now, long term) {
-    boolean slept = now - lastNanos > heartbeatNanos + graceNanos;
-    lastNanos = now;
-    if (term != ledTerm) {
+  boolean shouldCheck(long now, long term) {
+    boolean wasPaused = now - lastTickNanos > heartbeatNanos + graceNanos;
+    lastTickNanos = now;
+    if (term != leaderTerm) {
       // A fresh leadership: its lines to the followers may not even exist yet.
-      ledTerm = term;
-      calmUntilNanos = now + silence.toNanos();
+      leaderTerm = term;
+      graceEndNanos = now + timeout.toNanos();
     }
-    if (slept && now + graceNanos - calmUntilNanos > 0) {
-      calmUntilNanos = now + graceNanos; // nobody was asked meanwhile
+    if (wasPaused && now + graceNanos - graceEndNanos > 0) {
+      graceEndNanos = now + graceNanos; // nobody was asked meanwhile
     }
-    return now - calmUntilNanos >= 0;
+    return now - graceEndNanos >= 0;
   }
 
   /** Stepping down has begun, which takes a moment. */
-  void onLost(long now) {
-    calmUntilNanos = now + graceNanos;
+  void onQuorumLost(long now) {
+    graceEndNanos = now + graceNanos;
   }
 }

@@ -28,13 +28,13 @@ import org.slf4j.LoggerFactory;
  * How this member gives its leadership away: to a member that is named, to the most advanced one
  * when it stops or its disk stalls. A leader that has lost its quorum steps down.
  *
- * <p>Thread-safe but {@link #checkQuorum} and {@link #checkLog}. Nothing blocks but {@link
- * #handOver}.
+ * <p>Thread-safe but {@link #checkQuorum} and {@link #checkLogStall}. Nothing blocks but {@link
+ * #transferBeforeShutdown}.
  */
 public final class LeadershipTransferManager {
   private static final Logger LOG = LoggerFactory.getLogger(LeadershipTransferManager.class);
-  private static final Duration STEP_DOWN = Duration.ofSeconds(3);
-  private static final Executor LATE_LOOKS =
+  private static final Duration STEP_DOWN_TIMEOUT = Duration.ofSeconds(3);
+  private static final Executor POLL_EXECUTOR =
       CompletableFuture.delayedExecutor(50, TimeUnit.MILLISECONDS);
 
   private final RaftServer server;
@@ -42,9 +42,9 @@ public final class LeadershipTransferManager {
   private final LocalRequestFactory requests;
   private final DivisionLeadership leadership;
   private final LogAppenderRegistry appenders;
-  private final Duration election;
-  private final CheckQuorumTimer quorum;
-  private final LogStallDetector logStall;
+  private final Duration electionTimeout;
+  private final CheckQuorumTimer quorumTimer;
+  private final LogStallDetector stallDetector;
 
   /** Ratis refuses another one while one is under way, which must not be mistaken for that. */
   private final AtomicBoolean transferring = new AtomicBoolean();
@@ -55,16 +55,16 @@ public final class LeadershipTransferManager {
       LocalRequestFactory requests,
       DivisionLeadership leadership,
       LogAppenderRegistry appenders,
-      Duration heartbeat,
-      Duration election) {
+      Duration heartbeatInterval,
+      Duration electionTimeout) {
     this.server = server;
     this.division = division;
     this.requests = requests;
     this.leadership = leadership;
     this.appenders = appenders;
-    this.election = election;
-    this.quorum = new CheckQuorumTimer(heartbeat, election);
-    this.logStall = new LogStallDetector(election);
+    this.electionTimeout = electionTimeout;
+    this.quorumTimer = new CheckQuorumTimer(heartbeatInterval, electionTimeout);
+    this.stallDetector = new LogStallDetector(electionTimeout);
   }
 
   /**
@@ -73,53 +73,53 @@ public final class LeadershipTransferManager {
    */
   public void checkQuorum() {
     long now = System.nanoTime();
-    if (!leadership.leads() || !quorum.judges(now, leadership.term())) {
+    if (!leadership.isLeader() || !quorumTimer.shouldCheck(now, leadership.term())) {
       return;
     }
-    Duration silence = quorum.silence();
-    appenders.countSilent(silence);
-    if (leadership.majority(peer -> heardOf(peer, silence))) {
+    Duration timeout = quorumTimer.timeout();
+    appenders.recordUnresponsiveFollowers(timeout);
+    if (leadership.hasQuorum(peer -> respondedWithin(peer, timeout))) {
       return;
     }
     LOG.atWarn()
-        .addKeyValue("timeout", GoDuration.millis(silence.toNanos()))
+        .addKeyValue("timeout", GoDuration.millis(timeout.toNanos()))
         .log("{} stepped down to follower since quorum is not active", leadership.peerId());
-    quorum.onLost(now);
-    var unused = transfer(null, STEP_DOWN);
+    quorumTimer.onQuorumLost(now);
+    var unused = submitTransfer(null, STEP_DOWN_TIMEOUT);
   }
 
   /**
    * Transfers the leadership if this member's disk has held up commits for an election timeout. To
    * be called each heartbeat interval. Doesn't block. Thread: timer.
    */
-  public void checkLog() {
-    boolean leads = leadership.leads();
-    long flushIndex = leads ? division.getRaftLog().getFlushIndex() : 0;
-    boolean behind = leads && leadership.quorum(peer -> matchIndex(peer) > flushIndex);
-    if (logStall.stalled(System.nanoTime(), flushIndex, behind)) {
+  public void checkLogStall() {
+    boolean isLeader = leadership.isLeader();
+    long flushIndex = isLeader ? division.getRaftLog().getFlushIndex() : 0;
+    boolean behind = isLeader && leadership.isQuorum(peer -> matchIndex(peer) > flushIndex);
+    if (stallDetector.checkStalled(System.nanoTime(), flushIndex, behind)) {
       LOG.atWarn()
           .addKeyValue("local-member-id", leadership.peerId())
           .addKeyValue("flush-index", flushIndex)
-          .addKeyValue("timeout", GoDuration.millis(election.toNanos()))
+          .addKeyValue("timeout", GoDuration.millis(electionTimeout.toNanos()))
           .log("writing the Raft log has stalled; transferring leadership; check the disk");
-      mostAdvancedVoter().ifPresent(this::moveOrStepDown);
+      mostAdvancedVoter().ifPresent(this::transferOrStepDown);
     }
   }
 
   /** Ratis rejects a transfer during a membership change, which a stalled leader cannot finish. */
-  private void moveOrStepDown(String successor) {
+  private void transferOrStepDown(String transferee) {
     Futures.logFailure(
-        move(successor, election)
+        transferLeadership(transferee, electionTimeout)
             .thenAccept(
                 result -> {
-                  if (result != LeadershipTransferResult.DONE && leadership.leads()) {
-                    var unused = transfer(null, STEP_DOWN);
+                  if (result != LeadershipTransferResult.DONE && leadership.isLeader()) {
+                    var unused = submitTransfer(null, STEP_DOWN_TIMEOUT);
                   }
                 }));
   }
 
   private Optional<String> mostAdvancedVoter() {
-    return leadership.voters().stream()
+    return leadership.otherVoters().stream()
         .filter(peer -> appenders.get(peer) != null)
         .max(Comparator.comparingLong(this::matchIndex));
   }
@@ -131,26 +131,26 @@ public final class LeadershipTransferManager {
         : tracked.appender().getFollower().getMatchIndex();
   }
 
-  private boolean heardOf(String peer, Duration silence) {
-    LogAppenderRegistry.TrackedAppender line = appenders.get(peer);
-    return line != null && line.heardWithin(silence, System.nanoTime());
+  private boolean respondedWithin(String peer, Duration timeout) {
+    LogAppenderRegistry.TrackedAppender tracked = appenders.get(peer);
+    return tracked != null && tracked.respondedWithin(timeout, System.nanoTime());
   }
 
   /**
    * If this member leads others, makes the most advanced of them lead. Blocks for the budget at
    * most.
    */
-  public void handOver(Duration budget) {
-    if (!leadership.leads()) {
+  public void transferBeforeShutdown(Duration timeout) {
+    if (!leadership.isLeader()) {
       return;
     }
-    Optional<String> successor = mostAdvancedVoter();
-    if (successor.isEmpty()) {
+    Optional<String> transferee = mostAdvancedVoter();
+    if (transferee.isEmpty()) {
       return;
     }
     transferring.set(true); // the last one: this member stops
     try {
-      transferTo(successor.get(), budget).get(budget.toMillis(), TimeUnit.MILLISECONDS);
+      transferAndLog(transferee.get(), timeout).get(timeout.toMillis(), TimeUnit.MILLISECONDS);
     } catch (ExecutionException | TimeoutException e) {
       LOG.atWarn()
           .addKeyValue("local-member-id", leadership.peerId())
@@ -169,29 +169,31 @@ public final class LeadershipTransferManager {
    * isn't even asked, and writes wait for nobody longer than an election timeout, as in etcd. Who
    * takes over later than that, but before {@code timeout}, still has.
    */
-  public CompletableFuture<LeadershipTransferResult> move(String target, Duration timeout) {
-    if (!leadership.leads()) {
+  public CompletableFuture<LeadershipTransferResult> transferLeadership(
+      String target, Duration timeout) {
+    if (!leadership.isLeader()) {
       return CompletableFuture.completedFuture(LeadershipTransferResult.NOT_LEADING);
     }
     if (target.equals(leadership.peerId())) {
       return CompletableFuture.completedFuture(LeadershipTransferResult.DONE);
     }
-    if (!leadership.voters().contains(target)) {
+    if (!leadership.otherVoters().contains(target)) {
       return CompletableFuture.completedFuture(LeadershipTransferResult.NO_SUCH_VOTER);
     }
-    if (!heardOf(target, election)) {
+    if (!respondedWithin(target, electionTimeout)) {
       return CompletableFuture.completedFuture(LeadershipTransferResult.TIMED_OUT);
     }
     long deadline = System.nanoTime() + timeout.toNanos();
     if (!transferring.compareAndSet(false, true)) {
-      return late(RaftPeerId.valueOf(target), deadline);
+      return pollForLeader(RaftPeerId.valueOf(target), deadline);
     }
-    return transferTo(target, timeout.compareTo(election) < 0 ? timeout : election)
+    return transferAndLog(
+            target, timeout.compareTo(electionTimeout) < 0 ? timeout : electionTimeout)
         .handle(
             (reply, failure) -> {
               boolean done = failure == null && reply.isSuccess();
               if (!done) {
-                PendingTransferFix.forget(division);
+                PendingTransferFix.clearPendingTransfer(division);
               }
               transferring.set(false);
               return done;
@@ -200,22 +202,23 @@ public final class LeadershipTransferManager {
             done ->
                 done
                     ? CompletableFuture.completedFuture(LeadershipTransferResult.DONE)
-                    : late(RaftPeerId.valueOf(target), deadline));
+                    : pollForLeader(RaftPeerId.valueOf(target), deadline));
   }
 
   /** Whether it leads before the deadline after all. */
-  private CompletableFuture<LeadershipTransferResult> late(RaftPeerId target, long deadline) {
+  private CompletableFuture<LeadershipTransferResult> pollForLeader(
+      RaftPeerId target, long deadline) {
     if (target.equals(division.getInfo().getLeaderId())) {
       return CompletableFuture.completedFuture(LeadershipTransferResult.DONE);
     }
     if (System.nanoTime() - deadline >= 0) {
       return CompletableFuture.completedFuture(LeadershipTransferResult.TIMED_OUT);
     }
-    return CompletableFuture.supplyAsync(() -> target, LATE_LOOKS)
-        .thenCompose(again -> late(again, deadline));
+    return CompletableFuture.supplyAsync(() -> target, POLL_EXECUTOR)
+        .thenCompose(sameTarget -> pollForLeader(sameTarget, deadline));
   }
 
-  private CompletableFuture<RaftClientReply> transferTo(String target, Duration timeout) {
+  private CompletableFuture<RaftClientReply> transferAndLog(String target, Duration timeout) {
     String self = leadership.peerId();
     long startNanos = System.nanoTime();
     LOG.atInfo()
@@ -223,7 +226,7 @@ public final class LeadershipTransferManager {
         .addKeyValue("current-leader-member-id", self)
         .addKeyValue("transferee-member-id", target)
         .log("leadership transfer starting");
-    return transfer(RaftPeerId.valueOf(target), timeout)
+    return submitTransfer(RaftPeerId.valueOf(target), timeout)
         .whenComplete(
             (reply, failure) -> {
               if (failure == null && reply.isSuccess()) {
@@ -244,10 +247,11 @@ public final class LeadershipTransferManager {
             });
   }
 
-  private CompletableFuture<RaftClientReply> transfer(
-      @Nullable RaftPeerId successor, Duration timeout) {
+  private CompletableFuture<RaftClientReply> submitTransfer(
+      @Nullable RaftPeerId transferee, Duration timeout) {
     try {
-      return server.transferLeadershipAsync(requests.transfer(successor, timeout));
+      return server.transferLeadershipAsync(
+          requests.newTransferLeadershipRequest(transferee, timeout));
     } catch (IOException e) {
       return CompletableFuture.failedFuture(e);
     }

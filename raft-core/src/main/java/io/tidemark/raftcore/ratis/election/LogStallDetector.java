@@ -32,7 +32,7 @@ final class LogStallDetector {
    * @param behind whether a quorum without the leader has fsynced more. If the followers' disks are
    *     as slow, another leader would not help.
    */
-  boolean stalled(long now, long flushIndex, boolean behind) {
+  boolean checkStalled(long now, long flushIndex, boolean behind) {
     if (!behind || flushIndex != behindAtIndex) {
       behindAtIndex = behind ? flushIndex : NOT_BEHIND;
       sinceNanos = now;

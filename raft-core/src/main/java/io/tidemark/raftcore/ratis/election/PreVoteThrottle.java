@@ -30,21 +30,21 @@ import org.jspecify.annotations.Nullable;
  */
 public final class PreVoteThrottle implements ServerInterceptor {
   /** The first answer may have come too late, from a busy member. */
-  private static final int GRANTED = 2;
+  private static final int MAX_GRANTS_PER_TERM = 2;
 
-  private static final Status REFUSED =
+  private static final Status THROTTLED =
       Status.ABORTED.withDescription("was granted votes before, and didn't take them");
 
-  private final long silenceNanos;
+  private final long throttleNanos;
 
   @GuardedBy("this")
   private final Map<String, Grants> grants = new HashMap<>();
 
   /** What a candidate was granted in its latest term. */
-  private record Grants(long term, int number, long lastNanos) {}
+  private record Grants(long term, int count, long lastNanos) {}
 
   public PreVoteThrottle(Duration electionTimeout) {
-    this.silenceNanos =
+    this.throttleNanos =
         RatisProperties.randomizedTimeoutMax(electionTimeout).multipliedBy(2).toNanos();
   }
 
@@ -53,36 +53,36 @@ public final class PreVoteThrottle implements ServerInterceptor {
    *
    * @param now on the clock of {@link System#nanoTime}
    */
-  synchronized boolean refuses(String candidate, long term, long now) {
-    Grants its = grants.get(candidate);
-    return its != null
-        && its.term == term
-        && its.number >= GRANTED
-        && now - its.lastNanos < silenceNanos;
+  synchronized boolean isThrottled(String candidate, long term, long now) {
+    Grants previous = grants.get(candidate);
+    return previous != null
+        && previous.term == term
+        && previous.count >= MAX_GRANTS_PER_TERM
+        && now - previous.lastNanos < throttleNanos;
   }
 
-  synchronized void granted(String candidate, long term, long now) {
-    Grants its = grants.get(candidate);
-    int before = its != null && its.term == term ? its.number : 0;
+  synchronized void recordGrant(String candidate, long term, long now) {
+    Grants previous = grants.get(candidate);
+    int before = previous != null && previous.term == term ? previous.count : 0;
     grants.put(candidate, new Grants(term, before + 1, now));
   }
 
   @Override
   public <Q, A> ServerCall.Listener<Q> interceptCall(
       ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
-    if (!RequestVoteCall.isOne(call)) {
+    if (!RequestVoteCall.isRequestVote(call)) {
       return next.startCall(call, headers);
     }
     AtomicReference<@Nullable RequestVoteRequestProto> preVote = new AtomicReference<>();
-    AbortableServerCall<Q, A> endable =
-        new AbortableServerCall<>(new RequestVoteCall<>(call, () -> note(preVote.get())));
-    return endable.new AbortableListener(next, headers) {
+    AbortableServerCall<Q, A> abortable =
+        new AbortableServerCall<>(new RequestVoteCall<>(call, () -> onGranted(preVote.get())));
+    return abortable.new AbortableListener(next, headers) {
       @Override
       public void onMessage(Q message) {
         if (message instanceof RequestVoteRequestProto vote && vote.getPreVote()) {
           preVote.set(vote);
-          if (refuses(candidate(vote), vote.getCandidateTerm(), System.nanoTime())) {
-            refuse(REFUSED);
+          if (isThrottled(candidate(vote), vote.getCandidateTerm(), System.nanoTime())) {
+            abort(THROTTLED);
           }
         }
         super.onMessage(message);
@@ -90,13 +90,13 @@ public final class PreVoteThrottle implements ServerInterceptor {
     };
   }
 
-  private void note(@Nullable RequestVoteRequestProto preVote) {
+  private void onGranted(@Nullable RequestVoteRequestProto preVote) {
     if (preVote != null) {
-      granted(candidate(preVote), preVote.getCandidateTerm(), System.nanoTime());
+      recordGrant(candidate(preVote), preVote.getCandidateTerm(), System.nanoTime());
     }
   }
 
   private static String candidate(RequestVoteRequestProto vote) {
-    return Objects.requireNonNull(RaftRpcHeaders.of(vote));
+    return Objects.requireNonNull(RaftRpcHeaders.senderOf(vote));
   }
 }

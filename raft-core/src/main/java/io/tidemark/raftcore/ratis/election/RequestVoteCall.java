@@ -13,7 +13,7 @@ final class RequestVoteCall<Q, A> extends SimpleForwardingServerCall<Q, A> {
   private final Runnable beforeGrant;
 
   /**
-   * Around a call of which {@link #isOne} holds.
+   * Around a call of which {@link #isRequestVote} holds.
    *
    * @param beforeGrant runs on the thread that answers, which may be another than the call's
    */
@@ -22,7 +22,7 @@ final class RequestVoteCall<Q, A> extends SimpleForwardingServerCall<Q, A> {
     this.beforeGrant = beforeGrant;
   }
 
-  static boolean isOne(ServerCall<?, ?> call) {
+  static boolean isRequestVote(ServerCall<?, ?> call) {
     return call.getMethodDescriptor().getFullMethodName().equals(REQUEST_VOTE);
   }
 

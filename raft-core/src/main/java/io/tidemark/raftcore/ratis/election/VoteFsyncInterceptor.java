@@ -21,11 +21,11 @@ import org.apache.ratis.thirdparty.io.grpc.ServerInterceptor;
 public record VoteFsyncInterceptor(Path directory, RaftEventListener events)
     implements ServerInterceptor {
   /** Blocks on the disk. A failure is a fault, and is thrown. */
-  public void sync() {
+  public void fsync() {
     try {
-      DurableFiles.syncEntries(directory);
+      DurableFiles.fsyncDirectory(directory);
     } catch (IOException e) {
-      events.fault("keeping term and vote", e);
+      events.onFatalError("keeping term and vote", e);
       throw new UncheckedIOException(e);
     }
   }
@@ -35,6 +35,7 @@ public record VoteFsyncInterceptor(Path directory, RaftEventListener events)
       ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
     // A pre-vote has changed nothing, and then syncing costs little.
     return next.startCall(
-        RequestVoteCall.isOne(call) ? new RequestVoteCall<>(call, this::sync) : call, headers);
+        RequestVoteCall.isRequestVote(call) ? new RequestVoteCall<>(call, this::fsync) : call,
+        headers);
   }
 }

@@ -58,7 +58,7 @@ public final class VoteLogInterceptor implements ClientInterceptor, ServerInterc
   @Override
   public <Q, A> ServerCall.Listener<Q> interceptCall(
       ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
-    if (!RequestVoteCall.isOne(call)) {
+    if (!RequestVoteCall.isRequestVote(call)) {
       return next.startCall(call, headers);
     }
     AtomicReference<@Nullable Q> received = new AtomicReference<>();

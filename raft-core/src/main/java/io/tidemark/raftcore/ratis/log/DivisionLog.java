@@ -22,23 +22,23 @@ public final class DivisionLog implements SnapshotMetrics.LogStats {
   private static final Logger LOG = LoggerFactory.getLogger(DivisionLog.class);
 
   /** Ratis's file with the term and the vote. */
-  private static final String META = "raft-meta";
+  private static final String META_FILE = "raft-meta";
 
   private final RaftServer.Division division;
   private final SnapshotStorage snapshots;
-  private final Path files;
+  private final Path logDir;
   private final LongAdder writtenBytes = new LongAdder();
-  private volatile long replayed;
+  private volatile long entriesToReplay;
 
   /**
    * A log that isn't open yet.
    *
-   * @param group the division's directory
+   * @param groupDir the division's directory
    */
-  public DivisionLog(RaftServer.Division division, SnapshotStorage snapshots, Path group) {
+  public DivisionLog(RaftServer.Division division, SnapshotStorage snapshots, Path groupDir) {
     this.division = division;
     this.snapshots = snapshots;
-    this.files = group.resolve(RaftStorageDirectory.CURRENT_DIR_NAME);
+    this.logDir = groupDir.resolve(RaftStorageDirectory.CURRENT_DIR_NAME);
   }
 
   /** What opens it. */
@@ -53,30 +53,30 @@ public final class DivisionLog implements SnapshotMetrics.LogStats {
    * at, most of all this member if it is alone. What is of a term that it hadn't heard of before
    * can't have been there.
    */
-  public void open(Opener opening) throws IOException {
-    long known = knownTerm();
+  public void open(Opener opener) throws IOException {
+    long persistedTerm = readPersistedTerm();
     try {
-      opening.run();
+      opener.run();
     } catch (IOException | RuntimeException e) {
       throwIfCorrupt(e);
       throw e;
     }
     RaftLog log = division.getRaftLog();
     TermIndex last = log.getLastEntryTermIndex();
-    while (last != null && last.getTerm() > known) {
+    while (last != null && last.getTerm() > persistedTerm) {
       last = log.getTermIndex(last.getIndex() - 1); // null before the first
     }
-    replayed = last == null ? 0 : Math.max(0, last.getIndex() - snapshotIndex());
+    entriesToReplay = last == null ? 0 : Math.max(0, last.getIndex() - snapshotIndex());
     LOG.atInfo()
         .addKeyValue("local-member-id", division.getId())
         .addKeyValue("log-start-index", startIndex())
         .addKeyValue("snapshot-index", snapshotIndex())
-        .addKeyValue("entries-to-replay", replayed)
+        .addKeyValue("entries-to-replay", entriesToReplay)
         .addKeyValue("size-bytes", bytes())
         .log("opened Raft log");
   }
 
-  public void written(long bytes) {
+  public void recordWrite(long bytes) {
     writtenBytes.add(bytes);
   }
 
@@ -88,7 +88,7 @@ public final class DivisionLog implements SnapshotMetrics.LogStats {
   /** The types of Ratis's exceptions don't tell a damaged log from any other failure to start. */
   private void throwIfCorrupt(Exception failure) throws CorruptDataException {
     try {
-      LogRecovery.verify(files);
+      LogRecovery.verify(logDir);
     } catch (CorruptDataException corrupt) {
       corrupt.addSuppressed(failure);
       throw corrupt;
@@ -99,7 +99,7 @@ public final class DivisionLog implements SnapshotMetrics.LogStats {
 
   @Override
   public long bytes() {
-    return SnapshotStorage.bytesBelow(files);
+    return SnapshotStorage.directorySize(logDir);
   }
 
   @Override
@@ -108,8 +108,8 @@ public final class DivisionLog implements SnapshotMetrics.LogStats {
   }
 
   @Override
-  public long replayed() {
-    return replayed;
+  public long replayedEntries() {
+    return entriesToReplay;
   }
 
   @Override
@@ -119,8 +119,8 @@ public final class DivisionLog implements SnapshotMetrics.LogStats {
   }
 
   /** The newest term that this member had heard of when it stopped. */
-  private long knownTerm() throws IOException {
-    Path meta = files.resolve(META);
+  private long readPersistedTerm() throws IOException {
+    Path meta = logDir.resolve(META_FILE);
     if (!Files.exists(meta)) {
       return -1;
     }

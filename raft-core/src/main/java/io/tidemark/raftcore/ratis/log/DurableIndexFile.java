@@ -26,11 +26,11 @@ import org.slf4j.LoggerFactory;
  * <p>Thread-safe, by its own monitor. Blocks on the disk; called by the log worker.
  */
 public final class DurableIndexFile implements AutoCloseable {
-  static final String FILE = "durable-index";
+  static final String FILE_NAME = "durable-index";
 
   private static final Logger LOG = LoggerFactory.getLogger(DurableIndexFile.class);
   private static final byte VERSION = 1;
-  private static final int BYTES = 1 + Long.BYTES + Integer.BYTES;
+  private static final int FILE_BYTES = 1 + Long.BYTES + Integer.BYTES;
 
   private final Path path;
 
@@ -43,7 +43,7 @@ public final class DurableIndexFile implements AutoCloseable {
 
   /** The file in the directory of the log segments; the first write opens it. */
   public DurableIndexFile(Path logDirectory) {
-    this.path = logDirectory.resolve(FILE);
+    this.path = logDirectory.resolve(FILE_NAME);
   }
 
   Path path() {
@@ -58,7 +58,7 @@ public final class DurableIndexFile implements AutoCloseable {
     } catch (NoSuchFileException neverWritten) {
       return RaftLog.INVALID_LOG_INDEX;
     }
-    if (bytes.length == BYTES) {
+    if (bytes.length == FILE_BYTES) {
       long index = ByteBuffer.wrap(bytes).getLong(1);
       if (Arrays.equals(bytes, encode(index))) {
         return index;
@@ -88,7 +88,7 @@ public final class DurableIndexFile implements AutoCloseable {
     }
     if (file == null) {
       file = new RandomAccessFile(path.toFile(), "rw");
-      file.setLength(BYTES);
+      file.setLength(FILE_BYTES);
     }
     file.seek(0);
     file.write(encode(index));
@@ -98,7 +98,7 @@ public final class DurableIndexFile implements AutoCloseable {
   }
 
   private static byte[] encode(long index) {
-    ByteBuffer bytes = ByteBuffer.allocate(BYTES).put(VERSION).putLong(index);
+    ByteBuffer bytes = ByteBuffer.allocate(FILE_BYTES).put(VERSION).putLong(index);
     CRC32C checksum = new CRC32C();
     checksum.update(bytes.array(), 0, bytes.position());
     return bytes.putInt((int) checksum.getValue()).array();

@@ -8,13 +8,13 @@ public final class LogFlushTracker {
   private volatile CompletableFuture<Void> current = CompletableFuture.completedFuture(null);
 
   /** The log worker is about to write its buffered entries and fsync them. */
-  public void started() {
+  public void onFlushStarted() {
     current = new CompletableFuture<>();
     Failpoint.BEFORE_SAVE.hit();
   }
 
   /** The entries are fsynced, and not yet acknowledged. */
-  public void finished() {
+  public void onFlushFinished() {
     Failpoint.AFTER_SAVE.hit();
     current.complete(null);
   }

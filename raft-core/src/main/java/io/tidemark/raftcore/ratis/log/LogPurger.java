@@ -17,22 +17,22 @@ public final class LogPurger {
   private static final Logger LOG = LoggerFactory.getLogger(LogPurger.class);
 
   /** Whoever waits longer leaves the rest to the next time. */
-  private static final long SEGMENT_SECONDS = 10;
+  private static final long SEGMENT_TIMEOUT_SECONDS = 10;
 
   private LogPurger() {}
 
   /** Deletes the closed segments that end with this entry or before it. Blocks on the disk. */
-  public static void upTo(RaftServer.Division division, long index) {
+  public static void purgeUpTo(RaftServer.Division division, long index) {
     try {
-      for (long end : LogRecovery.endsUpTo(division.getRaftStorage(), index)) {
-        division.getRaftLog().purge(end).get(SEGMENT_SECONDS, TimeUnit.SECONDS);
+      for (long end : LogRecovery.closedSegmentEndsUpTo(division.getRaftStorage(), index)) {
+        division.getRaftLog().purge(end).get(SEGMENT_TIMEOUT_SECONDS, TimeUnit.SECONDS);
       }
     } catch (IOException | ExecutionException | TimeoutException e) {
       LOG.atWarn()
           .addKeyValue("compact-index", index)
           .setCause(e)
           .log("failed to purge Raft log; will retry after the next snapshot");
-    } catch (InterruptedException stopping) {
+    } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }
   }

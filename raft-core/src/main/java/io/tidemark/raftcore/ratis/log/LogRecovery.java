@@ -21,15 +21,16 @@ import org.slf4j.LoggerFactory;
  */
 public final class LogRecovery {
   private static final Logger LOG = LoggerFactory.getLogger(LogRecovery.class);
-  private static final Pattern CLOSED = Pattern.compile("log_(\\d+)-(\\d+)");
+  private static final Pattern CLOSED_SEGMENT = Pattern.compile("log_(\\d+)-(\\d+)");
 
-  private static final Pattern FIRST = Pattern.compile("log_(?:inprogress_)?(\\d+)(?:-\\d+)?");
+  private static final Pattern ANY_SEGMENT =
+      Pattern.compile("log_(?:inprogress_)?(\\d+)(?:-\\d+)?");
 
   private LogRecovery() {}
 
   /** The index of a segment's first entry, by its name. */
   static long firstIndex(Path segment) {
-    Matcher name = FIRST.matcher(segment.getFileName().toString());
+    Matcher name = ANY_SEGMENT.matcher(segment.getFileName().toString());
     if (!name.matches()) {
       throw new IllegalArgumentException("not a segment of a log: " + segment);
     }
@@ -38,7 +39,7 @@ public final class LogRecovery {
 
   /** Whether it is being written. */
   static boolean isOpen(Path segment) {
-    return !CLOSED.matcher(segment.getFileName().toString()).matches();
+    return !CLOSED_SEGMENT.matcher(segment.getFileName().toString()).matches();
   }
 
   /**
@@ -46,10 +47,10 @@ public final class LogRecovery {
    * written: so not by Ratis's own listing, which deletes a segment that was just made and is still
    * empty.
    */
-  static List<Long> endsUpTo(RaftStorage storage, long index) throws IOException {
+  static List<Long> closedSegmentEndsUpTo(RaftStorage storage, long index) throws IOException {
     try (Stream<Path> files = Files.list(storage.getStorageDir().getCurrentDir().toPath())) {
       return files
-          .map(file -> CLOSED.matcher(file.getFileName().toString()))
+          .map(file -> CLOSED_SEGMENT.matcher(file.getFileName().toString()))
           .filter(Matcher::matches)
           .map(name -> Long.parseLong(name.group(2)))
           .filter(end -> end <= index)
@@ -62,17 +63,17 @@ public final class LogRecovery {
    * Refuses a log that begins after the entry that the store needs next: files of the log or of the
    * store are missing, and what was in them would be passed over.
    *
-   * @param applied the store's position; negative if it has none
+   * @param appliedIndex the store's position; negative if it has none
    */
-  public static void refuseGap(RaftStorage storage, long applied) throws IOException {
+  public static void checkNoGap(RaftStorage storage, long appliedIndex) throws IOException {
     List<LogSegmentPath> segments = LogSegmentPath.getLogSegmentPaths(storage);
     long first = segments.stream().mapToLong(s -> firstIndex(s.getPath())).min().orElse(0);
-    if (first > applied + 1) {
+    if (first > appliedIndex + 1) {
       throw new CorruptDataException(
           String.format(
               "the log begins with entry %d, but the store ends with entry %d: entries between them"
                   + " are missing",
-              first, applied));
+              first, appliedIndex));
     }
   }
 
@@ -80,29 +81,30 @@ public final class LogRecovery {
    * Checks the closed segments' checksums, and that no entry is missing between segments. Reads the
    * whole log.
    *
-   * @param current the directory with the segments
+   * @param logDir the directory with the segments
    * @throws CorruptDataException if a check fails
    */
-  static void verify(Path current) throws IOException {
+  static void verify(Path logDir) throws IOException {
     List<Path> segments;
-    try (Stream<Path> files = Files.list(current)) {
+    try (Stream<Path> files = Files.list(logDir)) {
       segments =
           files
-              .filter(file -> FIRST.matcher(file.getFileName().toString()).matches())
+              .filter(file -> ANY_SEGMENT.matcher(file.getFileName().toString()).matches())
               .sorted(Comparator.comparingLong(LogRecovery::firstIndex))
               .toList();
     }
     for (int i = 0; i < segments.size(); i++) {
       Path segment = segments.get(i);
-      Matcher closed = CLOSED.matcher(segment.getFileName().toString());
+      Matcher closed = CLOSED_SEGMENT.matcher(segment.getFileName().toString());
       if (!closed.matches()) {
         continue;
       }
       SegmentScan scan = SegmentScan.of(Files.readAllBytes(segment), firstIndex(segment));
-      if (scan.tail() != SegmentScan.Tail.EMPTY || scan.last() < Long.parseLong(closed.group(2))) {
+      if (scan.tail() != SegmentScan.Tail.EMPTY
+          || scan.lastIndex() < Long.parseLong(closed.group(2))) {
         throw new CorruptDataException(scan.describe(segment));
       }
-      if (i + 1 < segments.size() && firstIndex(segments.get(i + 1)) > scan.last() + 1) {
+      if (i + 1 < segments.size() && firstIndex(segments.get(i + 1)) > scan.lastIndex() + 1) {
         throw new CorruptDataException(
             "log entries are missing between " + segment + " and " + segments.get(i + 1));
       }
@@ -115,47 +117,49 @@ public final class LogRecovery {
    * then refuse every entry for the gap before it, for ever. Blocks on the disk for reading one
    * segment at most.
    *
-   * @param applied the store's position
+   * @param appliedIndex the store's position
    */
-  public static void dropIfBehind(RaftStorage storage, long applied) throws IOException {
+  public static void deleteIfBehindStore(RaftStorage storage, long appliedIndex)
+      throws IOException {
     List<LogSegmentPath> segments = LogSegmentPath.getLogSegmentPaths(storage);
     if (segments.isEmpty()) {
       return;
     }
     long last = lastIndex(segments);
-    if (last >= applied) {
+    if (last >= appliedIndex) {
       return;
     }
     LOG.atInfo()
         .addKeyValue("last-index", last)
-        .addKeyValue("applied-index", applied)
+        .addKeyValue("applied-index", appliedIndex)
         .log("discarding a Raft log that ends before the store");
     delete(segments, storage);
   }
 
   /**
-   * Deletes the segments that the store contains, but for the newest {@code kept} bytes of the log:
-   * followers may still ask for these. Ratis reads and checks every entry that it finds, which can
-   * take longer than all else that a start does.
+   * Deletes the segments that the store contains, but for the newest {@code retainedBytes} bytes of
+   * the log: followers may still ask for these. Ratis reads and checks every entry that it finds,
+   * which can take longer than all else that a start does.
    *
-   * @param applied the store's position
+   * @param appliedIndex the store's position
    */
-  public static void dropOld(RaftStorage storage, long applied, long kept) throws IOException {
+  public static void deleteAppliedSegments(
+      RaftStorage storage, long appliedIndex, long retainedBytes) throws IOException {
     List<LogSegmentPath> segments = LogSegmentPath.getLogSegmentPaths(storage);
-    int old = segments.size();
-    for (long newer = 0; old > 0; old--) {
-      Path segment = segments.get(old - 1).getPath();
-      if (newer >= kept && isWithin(segment, applied)) {
+    int deletableCount = segments.size();
+    for (long newerBytes = 0; deletableCount > 0; deletableCount--) {
+      Path segment = segments.get(deletableCount - 1).getPath();
+      if (newerBytes >= retainedBytes && isFullyApplied(segment, appliedIndex)) {
         break;
       }
-      newer += Files.size(segment);
+      newerBytes += Files.size(segment);
     }
-    delete(segments.subList(0, old), storage);
+    delete(segments.subList(0, deletableCount), storage);
   }
 
-  private static boolean isWithin(Path segment, long applied) {
-    Matcher closed = CLOSED.matcher(segment.getFileName().toString());
-    return closed.matches() && Long.parseLong(closed.group(2)) <= applied;
+  private static boolean isFullyApplied(Path segment, long appliedIndex) {
+    Matcher closed = CLOSED_SEGMENT.matcher(segment.getFileName().toString());
+    return closed.matches() && Long.parseLong(closed.group(2)) <= appliedIndex;
   }
 
   /** The oldest first, so that a crash leaves no gap. */
@@ -165,15 +169,16 @@ public final class LogRecovery {
       Files.delete(segment.getPath());
     }
     if (!segments.isEmpty()) {
-      DurableFiles.syncEntries(storage.getStorageDir().getCurrentDir().toPath());
+      DurableFiles.fsyncDirectory(storage.getStorageDir().getCurrentDir().toPath());
     }
   }
 
   private static long lastIndex(List<LogSegmentPath> segments) throws IOException {
     for (int i = segments.size() - 1; i >= 0; i--) {
       Path segment = segments.get(i).getPath();
-      Matcher closed = CLOSED.matcher(segment.getFileName().toString());
-      long last = closed.matches() ? Long.parseLong(closed.group(2)) : lastIn(segment);
+      Matcher closed = CLOSED_SEGMENT.matcher(segment.getFileName().toString());
+      long last =
+          closed.matches() ? Long.parseLong(closed.group(2)) : lastIndexInOpenSegment(segment);
       if (last >= 0) {
         return last;
       }
@@ -182,9 +187,9 @@ public final class LogRecovery {
   }
 
   /** Negative if there is no entry. {@link TornWriteRepair} has checked the segment before. */
-  private static long lastIn(Path open) throws IOException {
-    long first = firstIndex(open);
-    SegmentScan scan = SegmentScan.of(Files.readAllBytes(open), first);
-    return scan.last() < first ? -1 : scan.last();
+  private static long lastIndexInOpenSegment(Path openSegment) throws IOException {
+    long first = firstIndex(openSegment);
+    SegmentScan scan = SegmentScan.of(Files.readAllBytes(openSegment), first);
+    return scan.lastIndex() < first ? -1 : scan.lastIndex();
   }
 }

@@ -5,11 +5,11 @@ package io.tidemark.raftcore.ratis.log;
  */
 public interface RaftEventListener {
   /** A leader was elected, became ready, or this member stopped leading. */
-  void leadershipChanged();
+  void onLeadershipChanged();
 
   /** Ratis closed the group, and nobody here asked for it. May be called more than once. */
-  void groupClosed();
+  void onGroupClosed();
 
   /** Ratis, the log or the store can't go on. */
-  void fault(String what, Throwable cause);
+  void onFatalError(String operation, Throwable cause);
 }

@@ -12,16 +12,17 @@ import org.apache.ratis.thirdparty.com.google.protobuf.CodedOutputStream;
  * The valid prefix of a log segment, found by lengths and checksums alone: a start under load has
  * no time to decode the records twice. Pure.
  *
- * @param last the index of the last valid record; one less than the first index if there is none
+ * @param lastIndex the index of the last valid record; one less than the first index if there is
+ *     none
  * @param end the offset after that record, in bytes; 0 if the header is not valid
  * @param tail what follows
  */
-record SegmentScan(long last, int end, Tail tail) {
+record SegmentScan(long lastIndex, int end, Tail tail) {
   /** The smallest unit that a disk writes atomically; larger ones are multiples of it. */
-  static final int SECTOR = 512;
+  static final int SECTOR_BYTES = 512;
 
   private static final int CHECKSUM_BYTES = 4;
-  private static final int LENGTH_BYTES_MAX = 5;
+  private static final int MAX_VARINT_BYTES = 5;
   private static final int HEADER_BYTES = SegmentedRaftLogFormat.getHeaderLength();
 
   /** What follows the valid prefix. */
@@ -45,50 +46,55 @@ record SegmentScan(long last, int end, Tail tail) {
       Tail tail = isZero(bytes, matching, bytes.length) ? Tail.EMPTY : Tail.CORRUPT;
       return new SegmentScan(firstIndex - 1, 0, tail);
     }
-    long last = firstIndex - 1;
-    int at = HEADER_BYTES;
+    long lastIndex = firstIndex - 1;
+    int offset = HEADER_BYTES;
     CRC32C checksum = new CRC32C();
-    while (at < bytes.length && bytes[at] != 0) {
+    while (offset < bytes.length && bytes[offset] != 0) {
       int length;
       try {
-        length = CodedInputStream.newInstance(bytes, at, bytes.length - at).readRawVarint32();
-      } catch (IOException notANumber) {
-        boolean cutShort = bytes.length - at < LENGTH_BYTES_MAX;
-        return new SegmentScan(last, at, cutShort ? Tail.PARTIAL : Tail.CORRUPT);
+        length =
+            CodedInputStream.newInstance(bytes, offset, bytes.length - offset).readRawVarint32();
+      } catch (IOException e) {
+        boolean truncated = bytes.length - offset < MAX_VARINT_BYTES;
+        return new SegmentScan(lastIndex, offset, truncated ? Tail.PARTIAL : Tail.CORRUPT);
       }
       if (length < 0) {
-        return new SegmentScan(last, at, Tail.CORRUPT);
+        return new SegmentScan(lastIndex, offset, Tail.CORRUPT);
       }
       long content = CodedOutputStream.computeUInt32SizeNoTag(length) + (long) length;
-      if (at + content + CHECKSUM_BYTES > bytes.length) {
-        return new SegmentScan(last, at, Tail.PARTIAL);
+      if (offset + content + CHECKSUM_BYTES > bytes.length) {
+        return new SegmentScan(lastIndex, offset, Tail.PARTIAL);
       }
-      int end = at + (int) content;
+      int end = offset + (int) content;
       checksum.reset();
-      checksum.update(bytes, at, (int) content);
+      checksum.update(bytes, offset, (int) content);
       if (ByteBuffer.wrap(bytes, end, CHECKSUM_BYTES).getInt() != (int) checksum.getValue()) {
-        return new SegmentScan(last, at, invalid(bytes, at, end + CHECKSUM_BYTES));
+        return new SegmentScan(
+            lastIndex, offset, classifyInvalid(bytes, offset, end + CHECKSUM_BYTES));
       }
-      at = end + CHECKSUM_BYTES;
-      last++;
+      offset = end + CHECKSUM_BYTES;
+      lastIndex++;
     }
-    Tail tail = isZero(bytes, at, bytes.length) ? Tail.EMPTY : invalid(bytes, at, at + 1);
-    return new SegmentScan(last, at, tail);
+    Tail tail =
+        isZero(bytes, offset, bytes.length)
+            ? Tail.EMPTY
+            : classifyInvalid(bytes, offset, offset + 1);
+    return new SegmentScan(lastIndex, offset, tail);
   }
 
   /** Where the valid prefix ends, for an error message. */
   String describe(Path segment) {
-    return String.format("log entry %d at byte %d of %s is invalid", last + 1, end, segment);
+    return String.format("log entry %d at byte %d of %s is invalid", lastIndex + 1, end, segment);
   }
 
   /** A sector that missed the record is zero from where the record enters it to its own end. */
-  private static Tail invalid(byte[] bytes, int from, int to) {
-    for (int at = from; at < to; ) {
-      int sectorEnd = Math.min(bytes.length, (at / SECTOR + 1) * SECTOR);
-      if (isZero(bytes, at, sectorEnd)) {
+  private static Tail classifyInvalid(byte[] bytes, int from, int to) {
+    for (int offset = from; offset < to; ) {
+      int sectorEnd = Math.min(bytes.length, (offset / SECTOR_BYTES + 1) * SECTOR_BYTES);
+      if (isZero(bytes, offset, sectorEnd)) {
         return Tail.TORN;
       }
-      at = sectorEnd;
+      offset = sectorEnd;
     }
     return Tail.CORRUPT;
   }

@@ -32,57 +32,59 @@ public final class TornWriteRepair {
    * Truncates a torn write off the open segment. Before Ratis opens the log; blocks on the disk for
    * reading one segment.
    *
-   * @param applied the store's applied index
+   * @param appliedIndex the store's applied index
    * @throws CorruptDataException if the segment is damaged in another way; it is left unchanged
    */
-  public static void cutIncomplete(RaftStorage storage, long applied) throws IOException {
-    try (DurableIndexFile durable =
+  public static void repair(RaftStorage storage, long appliedIndex) throws IOException {
+    try (DurableIndexFile durableIndex =
         new DurableIndexFile(storage.getStorageDir().getCurrentDir().toPath())) {
       long last = RaftLog.INVALID_LOG_INDEX;
       for (LogSegmentPath segment : LogSegmentPath.getLogSegmentPaths(storage)) {
         Path file = segment.getPath();
         if (LogRecovery.isOpen(file)) {
-          last = cut(file, LogRecovery.firstIndex(file), applied, durable);
+          last = repairSegment(file, LogRecovery.firstIndex(file), appliedIndex, durableIndex);
           // Also what a killed process wrote last: all that is found will be acknowledged.
-          DurableFiles.syncContent(file);
+          DurableFiles.fsyncFile(file);
         }
       }
-      durable.reset(last);
+      durableIndex.reset(last);
     }
   }
 
   /** As above, for one file. Returns the index of its last entry. */
-  static long cut(Path segment, long firstIndex, long applied, DurableIndexFile durable)
+  static long repairSegment(
+      Path segment, long firstIndex, long appliedIndex, DurableIndexFile durableIndex)
       throws IOException {
     byte[] bytes = Files.readAllBytes(segment);
     SegmentScan scan = SegmentScan.of(bytes, firstIndex);
     if (scan.end() == bytes.length) {
       // Raft's truncation leaves this too, and lowers the durable index only afterwards.
-      return scan.last();
+      return scan.lastIndex();
     }
-    long invalid = scan.last() + 1;
-    if (scan.tail() == Tail.CORRUPT || (scan.tail() == Tail.TORN && invalid <= applied)) {
+    long firstInvalidIndex = scan.lastIndex() + 1;
+    if (scan.tail() == Tail.CORRUPT
+        || (scan.tail() == Tail.TORN && firstInvalidIndex <= appliedIndex)) {
       throw new CorruptDataException(scan.describe(segment));
     }
-    long fsynced = durable.read();
-    if (fsynced >= invalid && fsynced > applied) {
+    long fsyncedIndex = durableIndex.read();
+    if (fsyncedIndex >= firstInvalidIndex && fsyncedIndex > appliedIndex) {
       throw new CorruptDataException(
           String.format(
               "%s, and it is not a torn write: the log was fsynced up to entry %d (a cluster of one"
                   + " without a backup can give up the entries from %d on by deleting %s)",
-              scan.describe(segment), fsynced, invalid, durable.path()));
+              scan.describe(segment), fsyncedIndex, firstInvalidIndex, durableIndex.path()));
     }
     if (scan.tail() != Tail.EMPTY) {
       LOG.atWarn()
           .addKeyValue("path", segment)
-          .addKeyValue("index", invalid)
+          .addKeyValue("index", firstInvalidIndex)
           .addKeyValue("offset", scan.end())
-          .addKeyValue("durable-index", fsynced)
+          .addKeyValue("durable-index", fsyncedIndex)
           .log("repairing a torn write: truncating the Raft log");
       try (FileChannel file = FileChannel.open(segment, StandardOpenOption.WRITE)) {
         file.truncate(scan.end());
       }
     }
-    return scan.last();
+    return scan.lastIndex();
   }
 }

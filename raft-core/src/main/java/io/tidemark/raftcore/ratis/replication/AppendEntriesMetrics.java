@@ -10,14 +10,17 @@ import org.apache.ratis.server.leader.LogAppender;
 
 /** What is counted of the messages to one follower. Thread-safe. */
 record AppendEntriesMetrics(
-    PeerMetrics.Peer traffic, Timekeeper entries, Timekeeper heartbeats, LongCounter notices) {
-  static AppendEntriesMetrics of(LogAppender appender, PeerMetrics traffic) {
+    PeerMetrics.Peer peerMetrics,
+    Timekeeper entries,
+    Timekeeper heartbeats,
+    LongCounter commitNotifications) {
+  static AppendEntriesMetrics of(LogAppender appender, PeerMetrics peerMetrics) {
     String follower = appender.getFollowerId().toString();
     // The registry that the appender has made, and removes when it stops.
     RatisMetricRegistry registry =
-        ((GrpcServerMetrics) RatisReflection.read(appender, "grpcServerMetrics")).getRegistry();
+        ((GrpcServerMetrics) RatisReflection.getField(appender, "grpcServerMetrics")).getRegistry();
     return new AppendEntriesMetrics(
-        traffic.peer(follower),
+        peerMetrics.peer(follower),
         registry.timer(follower + "_latency"),
         registry.timer(follower + "_latency_heartbeat"),
         registry.counter(follower + "_commit_notices"));

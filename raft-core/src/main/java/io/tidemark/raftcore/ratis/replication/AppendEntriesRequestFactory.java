@@ -23,26 +23,26 @@ import org.jspecify.annotations.Nullable;
  */
 final class AppendEntriesRequestFactory {
   /** Entries are added until a request has so many bytes; one alone may be larger. */
-  private static final int BYTES_MAX = 1 << 20;
+  private static final int MAX_REQUEST_BYTES = 1 << 20;
 
   private final LogAppender appender;
   private final RaftLog log;
-  private final FollowerProgressFix caughtUp;
+  private final FollowerProgressFix progressFix;
   private final RaftRpcRequestProto header;
   private final RaftPeerProto self;
   private final long term;
 
-  AppendEntriesRequestFactory(LogAppender appender, FollowerProgressFix caughtUp) {
-    AppendEntriesRequestProto sample =
+  AppendEntriesRequestFactory(LogAppender appender, FollowerProgressFix progressFix) {
+    AppendEntriesRequestProto template =
         appender
             .getLeaderState()
             .newAppendEntriesRequestProto(appender.getFollower(), List.of(), null, 0);
     this.appender = appender;
     this.log = appender.getRaftLog();
-    this.caughtUp = caughtUp;
-    this.header = sample.getServerRequest();
+    this.progressFix = progressFix;
+    this.header = template.getServerRequest();
     this.self = RaftPeerProto.newBuilder().setId(header.getRequestorId()).build();
-    this.term = sample.getLeaderTerm();
+    this.term = template.getLeaderTerm();
   }
 
   /**
@@ -50,43 +50,51 @@ final class AppendEntriesRequestFactory {
    *
    * @param previous an entry that the follower should have; null asks only who leads
    */
-  AppendEntriesRequestProto.Builder heartbeat(@Nullable TermIndex previous) {
-    return after(previous, 0);
+  AppendEntriesRequestProto.Builder newHeartbeat(@Nullable TermIndex previous) {
+    return newRequest(previous, 0);
   }
 
-  /** Entries from {@code first} on; null if the log doesn't reach there. May block on the disk. */
-  AppendEntriesRequestProto.@Nullable Builder entries(long first) throws RaftLogIOException {
-    TermIndex previous = appender.getPrevious(first);
-    if (previous == null && first > 0 && first != appender.getFollower().getSnapshotIndex() + 1) {
+  /**
+   * Entries from {@code firstIndex} on; null if the log doesn't reach there. May block on the disk.
+   */
+  AppendEntriesRequestProto.@Nullable Builder newEntriesRequest(long firstIndex)
+      throws RaftLogIOException {
+    TermIndex previous = appender.getPrevious(firstIndex);
+    if (previous == null
+        && firstIndex > 0
+        && firstIndex != appender.getFollower().getSnapshotIndex() + 1) {
       return null;
     }
     List<LogEntryProto> entries = new ArrayList<>();
     long bytes = 0;
-    for (long index = first, end = log.getNextIndex(); index < end; index++) {
+    for (long index = firstIndex, end = log.getNextIndex(); index < end; index++) {
       LogEntryProto entry = log.get(index);
-      if (entry == null || (bytes > 0 && bytes + entry.getSerializedSize() > BYTES_MAX)) {
+      if (entry == null || (bytes > 0 && bytes + entry.getSerializedSize() > MAX_REQUEST_BYTES)) {
         break;
       }
       entries.add(entry);
       bytes += entry.getSerializedSize();
     }
-    return entries.isEmpty() ? null : after(previous, entries.size()).addAllEntries(entries);
+    return entries.isEmpty() ? null : newRequest(previous, entries.size()).addAllEntries(entries);
   }
 
-  AppendEntriesRequestProto numbered(AppendEntriesRequestProto.Builder request, long callId) {
+  AppendEntriesRequestProto buildWithCallId(
+      AppendEntriesRequestProto.Builder request, long callId) {
     return request.setServerRequest(header.toBuilder().setCallId(callId)).build();
   }
 
-  private AppendEntriesRequestProto.Builder after(@Nullable TermIndex previous, int entries) {
+  private AppendEntriesRequestProto.Builder newRequest(
+      @Nullable TermIndex previous, int entryCount) {
     long committed = log.getLastCommittedIndex();
     // A follower may take for committed only what this request proves to be the leader's.
-    long proven = previous == null ? RaftLog.INVALID_LOG_INDEX : previous.getIndex() + entries;
+    long verifiedIndex =
+        previous == null ? RaftLog.INVALID_LOG_INDEX : previous.getIndex() + entryCount;
     AppendEntriesRequestProto.Builder request =
         AppendEntriesRequestProto.newBuilder()
             .setLeaderTerm(term)
-            .setLeaderCommit(Math.min(committed, proven))
+            .setLeaderCommit(Math.min(committed, verifiedIndex))
             // Who has a vote must use it; who has none, and began as a follower, must not stand.
-            .setInitializing(!caughtUp.votes(appender.getFollowerId()))
+            .setInitializing(!progressFix.isVoter(appender.getFollowerId()))
             .addCommitInfos(CommitInfoProto.newBuilder().setServer(self).setCommitIndex(committed));
     if (previous != null) {
       request.setPreviousLog(

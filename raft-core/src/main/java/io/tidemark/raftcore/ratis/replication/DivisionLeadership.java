@@ -23,18 +23,18 @@ public final class DivisionLeadership implements LeadershipView {
   }
 
   @Override
-  public boolean ready() {
+  public boolean isLeaderReady() {
     return division.getInfo().isAlive() && division.getInfo().isLeaderReady();
   }
 
   /** Whether this member leads, ready or not. */
-  public boolean leads() {
+  public boolean isLeader() {
     DivisionInfo info = division.getInfo();
     return info.isAlive() && info.isLeader();
   }
 
   /** Whether this member has a vote and follows the leader of that term. */
-  public boolean follows(long term) {
+  public boolean isFollowerInTerm(long term) {
     DivisionInfo info = division.getInfo();
     return info.isFollower() && info.getLeaderId() != null && info.getCurrentTerm() == term;
   }
@@ -50,17 +50,17 @@ public final class DivisionLeadership implements LeadershipView {
   }
 
   @Override
-  public long committed() {
+  public long commitIndex() {
     return division.getRaftLog().getLastCommittedIndex();
   }
 
   @Override
-  public boolean majority(Predicate<String> acknowledged) {
-    return quorum(peer -> peer.equals(self) || acknowledged.test(peer));
+  public boolean hasQuorum(Predicate<String> acknowledged) {
+    return isQuorum(peer -> peer.equals(self) || acknowledged.test(peer));
   }
 
   /** Whether the voters that pass the test are a quorum; this member counts only if it passes. */
-  public boolean quorum(Predicate<String> acknowledged) {
+  public boolean isQuorum(Predicate<String> acknowledged) {
     RaftConfiguration configuration = division.getRaftConf();
     Collection<RaftPeer> previous = configuration.getPreviousPeers();
     return majority(configuration.getCurrentPeers(), acknowledged)
@@ -73,7 +73,7 @@ public final class DivisionLeadership implements LeadershipView {
   }
 
   /** The other voters of the current configuration. */
-  public List<String> voters() {
+  public List<String> otherVoters() {
     return division.getRaftConf().getCurrentPeers().stream()
         .map(peer -> peer.getId().toString())
         .filter(peer -> !peer.equals(self))

@@ -27,11 +27,11 @@ public final class DurableMatchIndexInterceptor implements ServerInterceptor {
    * The last entry that is on the disk; it counts none that waits for one of {@link
    * TruncationFlushIndexGuard}.
    */
-  private volatile LongSupplier synced = () -> RaftLog.INVALID_LOG_INDEX;
+  private volatile LongSupplier flushIndex = () -> RaftLog.INVALID_LOG_INDEX;
 
   /** Nothing is confirmed before. After the division's start. */
   public void attach(RaftLog log) {
-    this.synced = log::getFlushIndex;
+    this.flushIndex = log::getFlushIndex;
   }
 
   /**
@@ -39,16 +39,16 @@ public final class DurableMatchIndexInterceptor implements ServerInterceptor {
    *
    * @param probe the newest heartbeat of its stream that named an entry
    */
-  static AppendEntriesReplyProto confirming(
-      AppendEntriesReplyProto reply, @Nullable AppendEntriesRequestProto probe, long synced) {
+  static AppendEntriesReplyProto withDurableMatchIndex(
+      AppendEntriesReplyProto reply, @Nullable AppendEntriesRequestProto probe, long flushIndex) {
     if (reply.getResult() != AppendEntriesReplyProto.AppendResult.SUCCESS) {
       return reply;
     }
-    long same =
+    long matchingIndex =
         probe != null && probe.getServerRequest().getCallId() == reply.getServerReply().getCallId()
             ? probe.getPreviousLog().getIndex()
             : reply.getMatchIndex();
-    long match = Math.min(same, synced);
+    long match = Math.min(matchingIndex, flushIndex);
     return match == reply.getMatchIndex() ? reply : reply.toBuilder().setMatchIndex(match).build();
   }
 
@@ -56,18 +56,18 @@ public final class DurableMatchIndexInterceptor implements ServerInterceptor {
   public <Q, A> ServerCall.Listener<Q> interceptCall(
       ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
     AtomicReference<@Nullable AppendEntriesRequestProto> probe = new AtomicReference<>();
-    ServerCall<Q, A> confirming =
+    ServerCall<Q, A> correctingCall =
         new SimpleForwardingServerCall<>(call) {
           @Override
           @SuppressWarnings("unchecked")
           public void sendMessage(A message) {
             super.sendMessage(
                 message instanceof AppendEntriesReplyProto reply
-                    ? (A) confirming(reply, probe.get(), synced.getAsLong())
+                    ? (A) withDurableMatchIndex(reply, probe.get(), flushIndex.getAsLong())
                     : message);
           }
         };
-    return new SimpleForwardingServerCallListener<>(next.startCall(confirming, headers)) {
+    return new SimpleForwardingServerCallListener<>(next.startCall(correctingCall, headers)) {
       @Override
       public void onMessage(Q message) {
         if (message instanceof AppendEntriesRequestProto request

@@ -14,55 +14,55 @@ import org.apache.ratis.metrics.Timekeeper;
  */
 final class Inflights {
   /** What even a cold follower on a busy machine takes in, writes down and answers in a second. */
-  static final long BYTES_PER_SECOND = 4 << 20;
+  static final long MIN_FOLLOWER_BYTES_PER_SECOND = 4 << 20;
 
-  static final int REQUESTS_MAX = 8;
+  static final int MAX_REQUESTS = 8;
 
   /** The request that passes it is the last one. */
-  static final long BYTES_MAX = 8 << 20;
+  static final long MAX_BYTES = 8 << 20;
 
-  /** One of them; {@code time} runs from its sending. */
-  record Request(long callId, long firstIndex, long bytes, Timekeeper.Context time) {}
+  /** One of them; {@code timer} runs from its sending. */
+  record Request(long callId, long firstIndex, long bytes, Timekeeper.Context timer) {}
 
   private final Deque<Request> requests = new ArrayDeque<>();
   private long bytes;
-  private boolean inStep;
+  private boolean pipelining;
 
   boolean isEmpty() {
     return requests.isEmpty();
   }
 
-  boolean hasRoom() {
-    return requests.size() < (inStep ? REQUESTS_MAX : 1) && bytes < BYTES_MAX;
+  boolean hasCapacity() {
+    return requests.size() < (pipelining ? MAX_REQUESTS : 1) && bytes < MAX_BYTES;
   }
 
-  void sent(Request request) {
+  void add(Request request) {
     requests.addLast(request);
     bytes += request.bytes();
   }
 
   /** The follower has the entries of that request. Nothing changes if it was given up before. */
-  void taken(long callId) {
+  void onAck(long callId) {
     Request oldest = requests.peekFirst();
     if (oldest != null && oldest.callId() == callId) {
       requests.removeFirst();
       bytes -= oldest.bytes();
-      oldest.time().stop();
-      inStep = true;
+      oldest.timer().stop();
+      pipelining = true;
     }
   }
 
   /** Gives all up; returns the first index of the refused request, or -1 if it had no entries. */
-  long refused(long callId) {
+  long onReject(long callId) {
     Request oldest = requests.peekFirst();
     requests.clear();
     bytes = 0;
-    inStep = false;
+    pipelining = false;
     return oldest != null && oldest.callId() == callId ? oldest.firstIndex() : -1;
   }
 
   /** How much longer than others this follower may be silent: it has entries to take in. */
-  long patienceMillis() {
-    return bytes * 1000 / BYTES_PER_SECOND;
+  long extraTimeoutMillis() {
+    return bytes * 1000 / MIN_FOLLOWER_BYTES_PER_SECOND;
   }
 }

@@ -39,20 +39,20 @@ public final class InlineLogAppender extends GrpcLogAppender {
   private static final Logger LOGGER = LoggerFactory.getLogger(InlineLogAppender.class);
 
   /** For the answer to a chunk of a snapshot; the last one waits for the follower's disk. */
-  private static final Duration CHUNK_PATIENCE = Duration.ofSeconds(12);
+  private static final Duration CHUNK_TIMEOUT = Duration.ofSeconds(12);
 
-  private static final int NEWEST_ENTRIES = 8;
+  private static final int MAX_INLINE_LAG_ENTRIES = 8;
 
   private final StickySignal signal;
   private final LogAppenderRegistry appenders;
-  private final FollowerProgressFix caughtUp;
-  private final SnapshotPins deliveries;
+  private final FollowerProgressFix progressFix;
+  private final SnapshotPins snapshotPins;
   private final long heartbeatNanos;
-  private final ReplicationBackoff backoff = new ReplicationBackoff();
+  private final ReplicationBackoff replicationBackoff = new ReplicationBackoff();
   private final AtomicLong callIds = new AtomicLong();
 
   /** Replaced by the own thread only, once it has ended. */
-  private volatile @Nullable ReplicationStream line;
+  private volatile @Nullable ReplicationStream stream;
 
   /** What another thread met while it sent. The own one ends of it, and Ratis makes a successor. */
   private volatile @Nullable Throwable failure;
@@ -60,44 +60,46 @@ public final class InlineLogAppender extends GrpcLogAppender {
   private volatile boolean disconnected;
 
   /** Own thread. */
-  private final SnapshotRetryPolicy retries = new SnapshotRetryPolicy();
+  private final SnapshotRetryPolicy snapshotRetries = new SnapshotRetryPolicy();
 
   /** Own thread. */
-  private long probeAtNanos;
+  private long nextProbeNanos;
 
   public InlineLogAppender(
       RaftServer.Division division,
       LeaderState leader,
       FollowerInfo follower,
       LogAppenderRegistry appenders,
-      FollowerProgressFix caughtUp,
-      SnapshotPins deliveries,
+      FollowerProgressFix progressFix,
+      SnapshotPins snapshotPins,
       Duration heartbeatInterval) {
     super(division, leader, follower);
     this.signal = new StickySignal(follower.getName());
     this.appenders = appenders;
-    this.caughtUp = caughtUp;
-    this.deliveries = deliveries;
+    this.progressFix = progressFix;
+    this.snapshotPins = snapshotPins;
     this.heartbeatNanos = heartbeatInterval.toNanos();
   }
 
   @Override
   public void run() throws IOException {
-    AppendEntriesRequestFactory requests = new AppendEntriesRequestFactory(this, caughtUp);
-    AppendEntriesMetrics metrics = AppendEntriesMetrics.of(this, appenders.traffic());
+    AppendEntriesRequestFactory requests = new AppendEntriesRequestFactory(this, progressFix);
+    AppendEntriesMetrics metrics = AppendEntriesMetrics.of(this, appenders.peerMetrics());
     ReplicationStream current = new ReplicationStream(this, requests, metrics);
     try {
       while (isRunning()) {
         if (failure != null) {
           throw new IOException("sending failed", failure);
         }
-        if (!current.isOpen() && backoff.leftNanos() == 0) {
+        if (!current.isOpen() && replicationBackoff.remainingNanos() == 0) {
           current = new ReplicationStream(this, requests, metrics);
           connect(current);
         }
-        signal.await(current.isOpen() ? turn(current) : backoff.leftNanos(), TimeUnit.NANOSECONDS);
+        signal.await(
+            current.isOpen() ? runOnce(current) : replicationBackoff.remainingNanos(),
+            TimeUnit.NANOSECONDS);
       }
-    } catch (InterruptedException stopped) {
+    } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     } finally {
       current.close();
@@ -108,30 +110,30 @@ public final class InlineLogAppender extends GrpcLogAppender {
     return getServerRpc().getProxies().getProxy(getFollowerId());
   }
 
-  private void connect(ReplicationStream fresh) throws IOException {
+  private void connect(ReplicationStream newStream) throws IOException {
     Object client = client();
-    PeerReconnector.CONNECT_NOW.call(client);
-    fresh.open(client);
-    line = fresh;
-    probeAtNanos = System.nanoTime();
+    PeerReconnector.RESET_CONNECT_BACKOFF.invoke(client);
+    newStream.open(client);
+    stream = newStream;
+    nextProbeNanos = System.nanoTime();
   }
 
   /** Does what is due; returns for how many nanoseconds nothing else is. */
-  private long turn(ReplicationStream open) throws IOException, InterruptedException {
-    if (open.isStuck()) {
-      open.onError(new TimeoutException("entries stay without an answer"));
+  private long runOnce(ReplicationStream openStream) throws IOException, InterruptedException {
+    if (openStream.isStalled()) {
+      openStream.onError(new TimeoutException("entries stay without an answer"));
     }
-    if (System.nanoTime() - probeAtNanos >= 0) {
-      checkHeartbeatDelay(System.nanoTime() - probeAtNanos, heartbeatNanos);
-      probeAtNanos = System.nanoTime() + heartbeatNanos;
-      open.probe();
+    if (System.nanoTime() - nextProbeNanos >= 0) {
+      checkHeartbeatDelay(System.nanoTime() - nextProbeNanos, heartbeatNanos);
+      nextProbeNanos = System.nanoTime() + heartbeatNanos;
+      openStream.sendProbe();
     }
-    long pause = backoff.leftNanos();
-    if (pause == 0 && open.hasRoom() && catchUp(open)) {
+    long backoffNanos = replicationBackoff.remainingNanos();
+    if (backoffNanos == 0 && openStream.hasCapacity() && sendSnapshotOrEntries(openStream)) {
       return 0;
     }
-    long untilProbe = probeAtNanos - System.nanoTime();
-    return pause == 0 ? untilProbe : Math.min(pause, untilProbe);
+    long untilProbe = nextProbeNanos - System.nanoTime();
+    return backoffNanos == 0 ? untilProbe : Math.min(backoffNanos, untilProbe);
   }
 
   /**
@@ -140,7 +142,7 @@ public final class InlineLogAppender extends GrpcLogAppender {
    */
   private void checkHeartbeatDelay(long delayNanos, long intervalNanos) {
     if (delayNanos > intervalNanos) {
-      appenders.traffic().heartbeatWasLate();
+      appenders.peerMetrics().recordLateHeartbeat();
       LOGGER
           .atWarn()
           .addKeyValue("to", getFollowerId())
@@ -154,21 +156,22 @@ public final class InlineLogAppender extends GrpcLogAppender {
   }
 
   /** Sends a snapshot or a request with entries, if one is needed. Blocks. */
-  private boolean catchUp(ReplicationStream open) throws IOException, InterruptedException {
+  private boolean sendSnapshotOrEntries(ReplicationStream openStream)
+      throws IOException, InterruptedException {
     SnapshotInfo snapshot = shouldInstallSnapshot();
     if (snapshot == null) {
-      return hasAppendEntries() && open.sendEntries();
+      return hasAppendEntries() && openStream.sendEntries();
     }
-    if (!retries.allows(System.nanoTime())) {
+    if (!snapshotRetries.allowsAttempt(System.nanoTime())) {
       return false;
     }
-    open.close();
-    send(snapshot);
-    backoff.failed(); // or not: the next line finds out
+    openStream.close();
+    sendSnapshot(snapshot);
+    replicationBackoff.recordFailure(); // or not: the next line finds out
     return true;
   }
 
-  private void send(SnapshotInfo snapshot) throws InterruptedException {
+  private void sendSnapshot(SnapshotInfo snapshot) throws InterruptedException {
     LOGGER
         .atInfo()
         .addKeyValue("snapshot-index", snapshot.getIndex())
@@ -176,25 +179,25 @@ public final class InlineLogAppender extends GrpcLogAppender {
         .addKeyValue("peer-next-index", getFollower().getNextIndex())
         .addKeyValue("log-start-index", getRaftLog().getStartIndex())
         .log("sending database snapshot");
-    deliveries.begin(
+    snapshotPins.pin(
         getFollowerId().toString(),
         snapshot,
         new FollowerProgress(getFollower()),
         Timestamp.currentTime());
     SnapshotTransferMetrics metrics =
-        appenders.traffic().peer(getFollowerId().toString()).snapshotsSent();
-    metrics.started();
+        appenders.peerMetrics().peer(getFollowerId().toString()).snapshotsSent();
+    metrics.recordStarted();
     long startNanos = System.nanoTime();
     boolean sent = false;
     try {
-      SnapshotSender transfer =
-          new SnapshotSender(CHUNK_PATIENCE, this::isRunning, this::onChunkReply);
-      var stub = (RaftServerProtocolServiceStub) RatisReflection.read(client(), "asyncStub");
-      transfer.send(
+      SnapshotSender sender =
+          new SnapshotSender(CHUNK_TIMEOUT, this::isRunning, this::onChunkReply);
+      var stub = (RaftServerProtocolServiceStub) RatisReflection.getField(client(), "asyncStub");
+      sender.send(
           newInstallSnapshotRequests(UUID.randomUUID().toString(), snapshot),
-          stub.installSnapshot(transfer));
+          stub.installSnapshot(sender));
       getFollower().setSnapshotIndex(snapshot.getIndex());
-      retries.succeeded();
+      snapshotRetries.recordSuccess();
       sent = true;
       LOGGER
           .atInfo()
@@ -208,15 +211,15 @@ public final class InlineLogAppender extends GrpcLogAppender {
           .addKeyValue("remote-peer-id", getFollowerId())
           .addKeyValue("error", e.toString())
           .log("failed to send database snapshot");
-      if (retries.failed(System.nanoTime())) {
+      if (snapshotRetries.recordFailure(System.nanoTime())) {
         LOGGER
             .atWarn()
             .addKeyValue("remote-peer-id", getFollowerId())
-            .addKeyValue("backoff", SnapshotRetryPolicy.REST.toSeconds() + "s")
+            .addKeyValue("backoff", SnapshotRetryPolicy.BACKOFF.toSeconds() + "s")
             .log("snapshot transfers keep failing; backing off, see the peer's log");
       }
     } finally {
-      metrics.ended(sent, System.nanoTime() - startNanos);
+      metrics.recordFinished(sent, System.nanoTime() - startNanos);
     }
   }
 
@@ -234,14 +237,14 @@ public final class InlineLogAppender extends GrpcLogAppender {
   /** The log has grown, more is committed, or there is room. Any thread. */
   @Override
   public void notifyLogAppender() {
-    ReplicationStream open = line;
-    if (open == null || !isRunning()) {
+    ReplicationStream openStream = stream;
+    if (openStream == null || !isRunning()) {
       return;
     }
     try {
-      open.sendCommit();
-      while (hasAppendEntries() && open.hasRoom()) {
-        if (!keepsUp() || !open.sendEntries()) {
+      openStream.sendCommitNotification();
+      while (hasAppendEntries() && openStream.hasCapacity()) {
+        if (!isFollowerUpToDate() || !openStream.sendEntries()) {
           signal.signal();
           return;
         }
@@ -254,19 +257,19 @@ public final class InlineLogAppender extends GrpcLogAppender {
   /**
    * Whether the follower lacks only the newest entries, not even applied here, which are in memory.
    */
-  private boolean keepsUp() {
+  private boolean isFollowerUpToDate() {
     return getFollower().getNextIndex() > getServer().getInfo().getLastAppliedIndex()
-        && getFollower().getNextIndex() + NEWEST_ENTRIES >= getRaftLog().getNextIndex()
+        && getFollower().getNextIndex() + MAX_INLINE_LAG_ENTRIES >= getRaftLog().getNextIndex()
         && !getLeaderState().isFollowerBootstrapping(getFollower())
-        && backoff.leftNanos() == 0;
+        && replicationBackoff.remainingNanos() == 0;
   }
 
   @Override
   public void triggerHeartbeat() {
-    ReplicationStream open = line;
+    ReplicationStream openStream = stream;
     try {
-      if (open != null) {
-        open.confirmLeadership();
+      if (openStream != null) {
+        openStream.sendReadIndexHeartbeat();
       }
     } catch (RuntimeException | Error e) {
       fail(e);
@@ -284,17 +287,17 @@ public final class InlineLogAppender extends GrpcLogAppender {
     follower.updateLastRpcResponseTime();
     disconnected = false;
     if (reply.getResult() == AppendEntriesReplyProto.AppendResult.SUCCESS) {
-      backoff.succeeded();
+      replicationBackoff.recordSuccess();
       follower.updateCommitIndex(reply.getFollowerCommit());
       if (follower.updateMatchIndex(reply.getMatchIndex())) {
-        InlineCommitAdvancer.onMatch(getServer(), getLeaderState(), follower);
+        InlineCommitAdvancer.onMatchIndexAdvanced(getServer(), getLeaderState(), follower);
       }
     } else if (reply.getResult() == AppendEntriesReplyProto.AppendResult.NOT_LEADER
         && onFollowerTerm(reply.getTerm())) {
       return;
     }
     appenders.onReply(this, reply);
-    caughtUp.answered(getLeaderState(), follower);
+    progressFix.markCaughtUp(getLeaderState(), follower);
     notifyLogAppender();
   }
 
@@ -303,19 +306,19 @@ public final class InlineLogAppender extends GrpcLogAppender {
    *
    * @param firstIndex of that request's entries; -1 without any
    */
-  void onRefusal(long firstIndex, AppendEntriesReplyProto reply) {
+  void onRejected(long firstIndex, AppendEntriesReplyProto reply) {
     if (reply.getResult() == AppendEntriesReplyProto.AppendResult.INCONSISTENCY) {
       getFollower().setNextIndex(getNextIndexForInconsistency(firstIndex, reply.getNextIndex()));
     }
     if (!reply.getIsHearbeat()) { // those come more often than the longest pause ends
-      backoff.failed();
+      replicationBackoff.recordFailure();
     }
   }
 
   /** The line has failed. Under its lock. */
-  void onLost(Throwable cause) {
+  void onStreamFailed(Throwable cause) {
     disconnected = true;
-    if (backoff.failed() && isRunning()) {
+    if (replicationBackoff.recordFailure() && isRunning()) {
       LOGGER
           .atWarn()
           .addKeyValue("local-member-id", getServer().getId())
@@ -331,14 +334,14 @@ public final class InlineLogAppender extends GrpcLogAppender {
     return !disconnected;
   }
 
-  /** See {@link Inflights#patienceMillis}. */
-  long patienceMillis() {
-    ReplicationStream open = line;
-    return open == null ? 0 : open.patienceMillis();
+  /** See {@link Inflights#extraTimeoutMillis}. */
+  long extraTimeoutMillis() {
+    ReplicationStream openStream = stream;
+    return openStream == null ? 0 : openStream.extraTimeoutMillis();
   }
 
   /** The id for a request that is sent now. */
-  long takeCallId() {
+  long allocateCallId() {
     return callIds.getAndIncrement();
   }
 
@@ -354,7 +357,7 @@ public final class InlineLogAppender extends GrpcLogAppender {
     }
 
     @Override
-    public Timestamp heard() {
+    public Timestamp lastResponseTime() {
       return follower.getLastRpcResponseTime();
     }
   }

@@ -20,10 +20,10 @@ public final class LeaderCommitTracker {
   }
 
   /** A commit index and when, by {@link System#nanoTime}, it was heard. */
-  public record Observation(long commitIndex, long atNanos) {
+  public record Observation(long commitIndex, long observedAtNanos) {
     /** How old it is now. */
     public Duration age() {
-      return Duration.ofNanos(Math.max(0, System.nanoTime() - atNanos));
+      return Duration.ofNanos(Math.max(0, System.nanoTime() - observedAtNanos));
     }
   }
 
@@ -31,19 +31,21 @@ public final class LeaderCommitTracker {
    * What was last heard, and when. A member that follows nobody keeps what it heard and lets it
    * age. Call it now and then, so that it is known when a leader is lost.
    */
-  public Observation heard() {
+  public Observation observe() {
     long now = System.nanoTime();
     Observation previous = last;
-    Observation fresh =
-        leadership.leads() ? new Observation(leadership.committed(), now) : followed(now);
-    if (fresh == null || fresh.atNanos() - previous.atNanos() < 0) {
+    Observation current =
+        leadership.isLeader()
+            ? new Observation(leadership.commitIndex(), now)
+            : observeAsFollower(now);
+    if (current == null || current.observedAtNanos() - previous.observedAtNanos() < 0) {
       return previous;
     }
-    last = fresh;
-    return fresh;
+    last = current;
+    return current;
   }
 
-  private @Nullable Observation followed(long now) {
+  private @Nullable Observation observeAsFollower(long now) {
     DivisionInfo info = division.getInfo();
     RaftPeerId leader = info.getLeaderId();
     RoleInfoProto role = info.getRoleInfoProto();
@@ -55,9 +57,9 @@ public final class LeaderCommitTracker {
             .filter(c -> c.getServer().getId().equals(leader.toByteString()))
             .mapToLong(CommitInfoProto::getCommitIndex)
             .max()
-            .orElse(leadership.committed());
+            .orElse(leadership.commitIndex());
     long elapsed = role.getFollowerInfo().getLeaderInfo().getLastRpcElapsedTimeMs();
     return new Observation(
-        Math.max(commit, leadership.committed()), now - Duration.ofMillis(elapsed).toNanos());
+        Math.max(commit, leadership.commitIndex()), now - Duration.ofMillis(elapsed).toNanos());
   }
 }

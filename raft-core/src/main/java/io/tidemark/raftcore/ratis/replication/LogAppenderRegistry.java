@@ -22,34 +22,34 @@ import org.jspecify.annotations.Nullable;
  */
 public final class LogAppenderRegistry {
   private final Map<String, TrackedAppender> byFollower = new ConcurrentHashMap<>();
-  private final PeerMetrics traffic;
-  private volatile @Nullable ReadIndexCoordinator rounds;
+  private final PeerMetrics peerMetrics;
+  private volatile @Nullable ReadIndexCoordinator readIndexCoordinator;
 
-  public LogAppenderRegistry(PeerMetrics traffic) {
-    this.traffic = traffic;
+  public LogAppenderRegistry(PeerMetrics peerMetrics) {
+    this.peerMetrics = peerMetrics;
   }
 
   /** Counts a failure for each follower that hasn't answered for so long. Thread: timer. */
-  public void countSilent(Duration silence) {
+  public void recordUnresponsiveFollowers(Duration timeout) {
     long now = System.nanoTime();
     for (TrackedAppender tracked : byFollower.values()) {
-      if (tracked.appender().isRunning() && !tracked.heardWithin(silence, now)) {
-        traffic.peer(tracked.id()).failsToSend();
+      if (tracked.appender().isRunning() && !tracked.respondedWithin(timeout, now)) {
+        peerMetrics.peer(tracked.id()).recordSendFailure();
       }
     }
   }
 
   /** Where replies are counted; set before Ratis starts. */
-  public void attach(ReadIndexCoordinator rounds) {
-    this.rounds = rounds;
+  public void attach(ReadIndexCoordinator readIndexCoordinator) {
+    this.readIndexCoordinator = readIndexCoordinator;
   }
 
   public void add(InlineLogAppender appender) {
     TrackedAppender tracked = new TrackedAppender(appender, System.nanoTime());
     byFollower.put(tracked.id(), tracked);
-    ReadIndexCoordinator current = rounds;
+    ReadIndexCoordinator current = readIndexCoordinator;
     if (current != null) {
-      current.onFollower(tracked);
+      current.onFollowerAdded(tracked);
     }
   }
 
@@ -61,7 +61,7 @@ public final class LogAppenderRegistry {
       return;
     }
 
-    ReadIndexCoordinator current = rounds;
+    ReadIndexCoordinator current = readIndexCoordinator;
     if (current != null) {
       current.onReply(
           tracked,
@@ -71,8 +71,8 @@ public final class LogAppenderRegistry {
     }
   }
 
-  PeerMetrics traffic() {
-    return traffic;
+  PeerMetrics peerMetrics() {
+    return peerMetrics;
   }
 
   public Map<String, Long> matchIndexes() {
@@ -97,12 +97,12 @@ public final class LogAppenderRegistry {
   public static final class TrackedAppender implements HeartbeatTarget {
     private final InlineLogAppender appender;
     private final String id;
-    private final long sinceNanos;
+    private final long createdNanos;
 
-    TrackedAppender(InlineLogAppender appender, long sinceNanos) {
+    TrackedAppender(InlineLogAppender appender, long createdNanos) {
       this.appender = appender;
       this.id = appender.getFollowerId().toString();
-      this.sinceNanos = sinceNanos;
+      this.createdNanos = createdNanos;
     }
 
     public LogAppender appender() {
@@ -113,10 +113,11 @@ public final class LogAppenderRegistry {
      * Whether the follower answered within that time, or this appender began within it. Who is
      * taking entries in has as much longer as these may need.
      */
-    public boolean heardWithin(Duration silence, long nowNanos) {
-      long age = (nowNanos - sinceNanos) / 1_000_000;
-      long silent = appender.getFollower().getLastRpcResponseTime().elapsedTimeMs();
-      return Math.min(age, silent) <= silence.toMillis() + appender.patienceMillis();
+    public boolean respondedWithin(Duration timeout, long nowNanos) {
+      long ageMillis = (nowNanos - createdNanos) / 1_000_000;
+      long sinceResponseMillis = appender.getFollower().getLastRpcResponseTime().elapsedTimeMs();
+      return Math.min(ageMillis, sinceResponseMillis)
+          <= timeout.toMillis() + appender.extraTimeoutMillis();
     }
 
     public boolean isConnected() {
@@ -134,7 +135,7 @@ public final class LogAppenderRegistry {
     }
 
     @Override
-    public void trigger() {
+    public void triggerHeartbeat() {
       appender.triggerHeartbeat();
     }
   }

@@ -16,23 +16,23 @@ import org.apache.ratis.util.PeerProxyMap;
  */
 public final class PeerReconnector {
   /** Ends the pause of Ratis's client for one member. */
-  static final RatisReflection CONNECT_NOW =
+  static final RatisReflection RESET_CONNECT_BACKOFF =
       RatisReflection.method("grpc.server.GrpcServerProtocolClient", "resetConnectBackoff");
 
   private final DivisionLeadership leadership;
-  private final PeerProxyMap<?> lines;
+  private final PeerProxyMap<?> proxies;
 
   public PeerReconnector(RaftServer server, DivisionLeadership leadership) {
     this.leadership = leadership;
-    this.lines = ((GrpcServicesImpl) server.getServerRpc()).getProxies();
+    this.proxies = ((GrpcServicesImpl) server.getServerRpc()).getProxies();
   }
 
   /** Tries at once to connect where the last attempt failed. Doesn't block. */
-  public void connect() {
-    for (String voter : leadership.voters()) {
+  public void reconnect() {
+    for (String voter : leadership.otherVoters()) {
       try {
-        CONNECT_NOW.call(lines.getProxy(RaftPeerId.valueOf(voter)));
-      } catch (IOException closing) {
+        RESET_CONNECT_BACKOFF.invoke(proxies.getProxy(RaftPeerId.valueOf(voter)));
+      } catch (IOException e) {
         return;
       }
     }

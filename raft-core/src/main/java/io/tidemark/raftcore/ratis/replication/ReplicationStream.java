@@ -28,7 +28,7 @@ import org.jspecify.annotations.Nullable;
  * streams and the follower's next index, and neither the log nor Ratis's server is locked under it.
  */
 final class ReplicationStream implements StreamObserver<AppendEntriesReplyProto> {
-  private static final RatisReflection OPEN =
+  private static final RatisReflection APPEND_ENTRIES =
       RatisReflection.method(
           "grpc.server.GrpcServerProtocolClient",
           "appendEntries",
@@ -36,10 +36,10 @@ final class ReplicationStream implements StreamObserver<AppendEntriesReplyProto>
           boolean.class);
 
   /** With so many unanswered, readers wait for an answer before they have another one sent. */
-  private static final int HEARTBEATS_FOR_READERS = 2;
+  private static final int MAX_READ_INDEX_HEARTBEATS = 2;
 
   /** Ratis's follower can lose an answer, and then holds back all later ones of that stream. */
-  private static final long STUCK_NANOS = TimeUnit.SECONDS.toNanos(30);
+  private static final long STALL_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(30);
 
   private final InlineLogAppender appender;
   private final FollowerInfo follower;
@@ -47,7 +47,7 @@ final class ReplicationStream implements StreamObserver<AppendEntriesReplyProto>
   private final AppendEntriesMetrics metrics;
 
   @GuardedBy("this")
-  private final Inflights underWay = new Inflights();
+  private final Inflights inflights = new Inflights();
 
   /** The times of those without an answer. As many as the stream takes. */
   @GuardedBy("this")
@@ -65,8 +65,8 @@ final class ReplicationStream implements StreamObserver<AppendEntriesReplyProto>
   @GuardedBy("this")
   private long waitingSinceNanos;
 
-  private volatile long toldCommit = RaftLog.INVALID_LOG_INDEX;
-  private volatile boolean answered;
+  private volatile long notifiedCommitIndex = RaftLog.INVALID_LOG_INDEX;
+  private volatile boolean responded;
 
   private record Streams(
       CallStreamObserver<AppendEntriesRequestProto> entries,
@@ -87,8 +87,10 @@ final class ReplicationStream implements StreamObserver<AppendEntriesReplyProto>
   synchronized void open(Object client) {
     streams =
         new Streams(
-            (CallStreamObserver<AppendEntriesRequestProto>) OPEN.call(client, this, false),
-            (CallStreamObserver<AppendEntriesRequestProto>) OPEN.call(client, this, true));
+            (CallStreamObserver<AppendEntriesRequestProto>)
+                APPEND_ENTRIES.invoke(client, this, false),
+            (CallStreamObserver<AppendEntriesRequestProto>)
+                APPEND_ENTRIES.invoke(client, this, true));
   }
 
   synchronized boolean isOpen() {
@@ -96,38 +98,38 @@ final class ReplicationStream implements StreamObserver<AppendEntriesReplyProto>
   }
 
   /** Whether entries or a snapshot may go: somebody is there, and little is under way. */
-  synchronized boolean hasRoom() {
-    return streams != null && answered && underWay.hasRoom();
+  synchronized boolean hasCapacity() {
+    return streams != null && responded && inflights.hasCapacity();
   }
 
-  synchronized boolean isStuck() {
-    return !underWay.isEmpty() && System.nanoTime() - waitingSinceNanos > STUCK_NANOS;
+  synchronized boolean isStalled() {
+    return !inflights.isEmpty() && System.nanoTime() - waitingSinceNanos > STALL_TIMEOUT_NANOS;
   }
 
-  synchronized long patienceMillis() {
-    return streams == null ? 0 : underWay.patienceMillis();
+  synchronized long extraTimeoutMillis() {
+    return streams == null ? 0 : inflights.extraTimeoutMillis();
   }
 
   /** Sends the next entries; false if the log doesn't have them. May block on the disk. */
   boolean sendEntries() throws RaftLogIOException {
-    long first = follower.getNextIndex();
-    AppendEntriesRequestProto.Builder request = requests.entries(first);
+    long firstIndex = follower.getNextIndex();
+    AppendEntriesRequestProto.Builder request = requests.newEntriesRequest(firstIndex);
     if (request == null) {
       return false;
     }
     synchronized (this) {
       // Another thread may have sent them meanwhile.
-      if (streams != null && underWay.hasRoom() && follower.getNextIndex() == first) {
-        long callId = appender.takeCallId();
-        AppendEntriesRequestProto numbered = requests.numbered(request, callId);
-        if (underWay.isEmpty()) {
+      if (streams != null && inflights.hasCapacity() && follower.getNextIndex() == firstIndex) {
+        long callId = appender.allocateCallId();
+        AppendEntriesRequestProto requestProto = requests.buildWithCallId(request, callId);
+        if (inflights.isEmpty()) {
           waitingSinceNanos = System.nanoTime();
         }
-        underWay.sent(
+        inflights.add(
             new Inflights.Request(
-                callId, first, numbered.getSerializedSize(), metrics.entries().time()));
-        follower.increaseNextIndex(first + numbered.getEntriesCount());
-        send(streams.entries(), numbered);
+                callId, firstIndex, requestProto.getSerializedSize(), metrics.entries().time()));
+        follower.increaseNextIndex(firstIndex + requestProto.getEntriesCount());
+        send(streams.entries(), requestProto);
       }
     }
     return true;
@@ -136,20 +138,21 @@ final class ReplicationStream implements StreamObserver<AppendEntriesReplyProto>
   /**
    * Tells the follower which of the entries that it has confirmed are committed, if that is news.
    */
-  void sendCommit() {
+  void sendCommitNotification() {
     RaftLog log = appender.getRaftLog();
     long index = Math.min(log.getLastCommittedIndex(), follower.getMatchIndex());
-    TermIndex committed = answered && index > toldCommit ? log.getTermIndex(index) : null;
+    TermIndex committed = responded && index > notifiedCommitIndex ? log.getTermIndex(index) : null;
     if (committed == null) {
       return;
     }
-    AppendEntriesRequestProto notice =
-        requests.numbered(requests.heartbeat(committed), CommitNotificationInterceptor.CALL_ID);
+    AppendEntriesRequestProto notification =
+        requests.buildWithCallId(
+            requests.newHeartbeat(committed), CommitNotificationInterceptor.CALL_ID);
     synchronized (this) {
-      if (streams != null && index > toldCommit) {
-        toldCommit = index;
-        metrics.notices().inc();
-        send(streams.entries(), notice);
+      if (streams != null && index > notifiedCommitIndex) {
+        notifiedCommitIndex = index;
+        metrics.commitNotifications().inc();
+        send(streams.entries(), notification);
       }
     }
   }
@@ -158,29 +161,31 @@ final class ReplicationStream implements StreamObserver<AppendEntriesReplyProto>
    * A heartbeat that also finds out what the follower has: see {@link
    * DurableMatchIndexInterceptor}.
    */
-  void probe() {
+  void sendProbe() {
     long next = follower.getNextIndex();
     TermIndex previous = appender.getPrevious(next);
     synchronized (this) {
       if (streams != null && (heartbeats.isEmpty() || streams.heartbeats().isReady())) {
         // It would overtake entries that are under way, and find them missing.
         sendHeartbeat(
-            streams, underWay.isEmpty() && follower.getNextIndex() == next ? previous : null);
+            streams, inflights.isEmpty() && follower.getNextIndex() == next ? previous : null);
       }
     }
   }
 
   /** A heartbeat for readers, unless an answer is due that has them ask again. Doesn't block. */
-  synchronized void confirmLeadership() {
-    if (streams != null && heartbeats.size() < HEARTBEATS_FOR_READERS) {
+  synchronized void sendReadIndexHeartbeat() {
+    if (streams != null && heartbeats.size() < MAX_READ_INDEX_HEARTBEATS) {
       sendHeartbeat(streams, null);
     }
   }
 
   @GuardedBy("this")
-  private void sendHeartbeat(Streams open, @Nullable TermIndex previous) {
+  private void sendHeartbeat(Streams openStreams, @Nullable TermIndex previous) {
     heartbeats.add(metrics.heartbeats().time());
-    send(open.heartbeats(), requests.numbered(requests.heartbeat(previous), appender.takeCallId()));
+    send(
+        openStreams.heartbeats(),
+        requests.buildWithCallId(requests.newHeartbeat(previous), appender.allocateCallId()));
   }
 
   @GuardedBy("this")
@@ -191,25 +196,25 @@ final class ReplicationStream implements StreamObserver<AppendEntriesReplyProto>
     }
     CodeInjectionForTesting.execute(
         GrpcServicesImpl.GRPC_SEND_SERVER_REQUEST, appender.getServer().getId(), null, request);
-    metrics.traffic().sends(request.getSerializedSize());
+    metrics.peerMetrics().recordSent(request.getSerializedSize());
     stream.onNext(request);
   }
 
   @Override
   public void onNext(AppendEntriesReplyProto reply) {
-    metrics.traffic().receives(reply.getSerializedSize());
+    metrics.peerMetrics().recordReceived(reply.getSerializedSize());
     if (reply.getServerReply().getCallId() != CommitNotificationInterceptor.CALL_ID
-        && note(reply)) {
+        && recordReply(reply)) {
       appender.onReply(reply);
     }
   }
 
   /** False if the line has ended. */
-  private synchronized boolean note(AppendEntriesReplyProto reply) {
+  private synchronized boolean recordReply(AppendEntriesReplyProto reply) {
     if (streams == null) {
       return false;
     }
-    answered = true;
+    responded = true;
     long callId = reply.getServerReply().getCallId();
     if (!reply.getIsHearbeat()) {
       waitingSinceNanos = System.nanoTime();
@@ -217,11 +222,11 @@ final class ReplicationStream implements StreamObserver<AppendEntriesReplyProto>
       heartbeats.remove().stop();
     }
     if (reply.getResult() == AppendEntriesReplyProto.AppendResult.SUCCESS) {
-      underWay.taken(callId);
+      inflights.onAck(callId);
       follower.updateNextIndex(reply.getMatchIndex() + 1);
     } else if (callId >= firstValidCallId) {
       firstValidCallId = appender.getCallId();
-      appender.onRefusal(underWay.refused(callId), reply);
+      appender.onRejected(inflights.onReject(callId), reply);
     }
     return true;
   }
@@ -230,8 +235,8 @@ final class ReplicationStream implements StreamObserver<AppendEntriesReplyProto>
   @Override
   public synchronized void onError(Throwable cause) {
     if (streams != null) {
-      appender.onLost(cause);
-      end(stream -> stream.onError(cause));
+      appender.onStreamFailed(cause);
+      closeStreams(stream -> stream.onError(cause));
     }
   }
 
@@ -242,16 +247,16 @@ final class ReplicationStream implements StreamObserver<AppendEntriesReplyProto>
 
   /** What was sent still arrives; answers to it don't count. */
   synchronized void close() {
-    end(StreamObserver::onCompleted);
+    closeStreams(StreamObserver::onCompleted);
   }
 
   @GuardedBy("this")
-  private void end(Consumer<StreamObserver<?>> how) {
-    Streams open = streams;
+  private void closeStreams(Consumer<StreamObserver<?>> closer) {
+    Streams openStreams = streams;
     streams = null;
-    if (open != null) {
-      how.accept(open.entries());
-      how.accept(open.heartbeats());
+    if (openStreams != null) {
+      closer.accept(openStreams.entries());
+      closer.accept(openStreams.heartbeats());
     }
   }
 }

@@ -14,7 +14,7 @@ import org.apache.ratis.thirdparty.io.grpc.Status;
  */
 public final class AbortableServerCall<Q, A> extends SimpleForwardingServerCall<Q, A> {
   @GuardedBy("this")
-  private boolean ended;
+  private boolean aborted;
 
   public AbortableServerCall(ServerCall<Q, A> call) {
     super(call);
@@ -27,79 +27,79 @@ public final class AbortableServerCall<Q, A> extends SimpleForwardingServerCall<
     }
 
     /** Ends the call, unless it has ended. */
-    public final void refuse(Status status) {
-      if (end(status)) {
+    public final void abort(Status status) {
+      if (tryAbort(status)) {
         super.onCancel();
       }
     }
 
     @Override
     public void onMessage(Q message) {
-      if (!ended()) {
+      if (!isAborted()) {
         super.onMessage(message);
       }
     }
 
     @Override
     public void onHalfClose() {
-      if (!ended()) {
+      if (!isAborted()) {
         super.onHalfClose();
       }
     }
 
     @Override
     public void onCancel() {
-      if (!ended()) {
+      if (!isAborted()) {
         super.onCancel();
       }
     }
 
     @Override
     public void onComplete() {
-      if (!ended()) {
+      if (!isAborted()) {
         super.onComplete();
       }
     }
   }
 
-  private synchronized boolean ended() {
-    return ended;
+  private synchronized boolean isAborted() {
+    return aborted;
   }
 
   /** Returns whether this was what ended it. */
-  private synchronized boolean end(Status status) {
-    if (ended) {
+  private synchronized boolean tryAbort(Status status) {
+    if (aborted) {
       return false;
     }
-    ended = true;
+    aborted = true;
     super.close(status, new Metadata());
     return true;
   }
 
   @Override
   public synchronized void request(int messages) {
-    if (!ended) {
+    if (!aborted) {
       super.request(messages);
     }
   }
 
   @Override
   public synchronized void sendHeaders(Metadata headers) {
-    if (!ended) {
+    if (!aborted) {
       super.sendHeaders(headers);
     }
   }
 
   @Override
   public synchronized void sendMessage(A message) {
-    if (!ended) {
+    if (!aborted) {
       super.sendMessage(message);
     }
   }
 
   @Override
   public synchronized void close(Status status, Metadata trailers) {
-    if (!ended) {
+    if (!aborted) {
       super.close(status, trailers);
     }
   }

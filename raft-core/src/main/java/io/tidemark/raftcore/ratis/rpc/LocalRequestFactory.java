@@ -24,12 +24,12 @@ public final class LocalRequestFactory {
     this.groupId = groupId;
   }
 
-  /** A number for {@link #write} that none had before. */
+  /** A number for {@link #newWriteRequest} that none had before. */
   public long nextCallId() {
     return callIds.incrementAndGet();
   }
 
-  public RaftClientRequest write(long callId, ByteString entry) {
+  public RaftClientRequest newWriteRequest(long callId, ByteString entry) {
     return RaftClientRequest.newBuilder()
         .setClientId(clientId)
         .setServerId(peerId)
@@ -43,14 +43,16 @@ public final class LocalRequestFactory {
   /**
    * Asks for another leader.
    *
-   * @param successor null = this member only steps down
+   * @param transferee null = this member only steps down
    */
-  public TransferLeadershipRequest transfer(@Nullable RaftPeerId successor, Duration timeout) {
+  public TransferLeadershipRequest newTransferLeadershipRequest(
+      @Nullable RaftPeerId transferee, Duration timeout) {
     return new TransferLeadershipRequest(
-        clientId, peerId, groupId, nextCallId(), successor, Math.max(1, timeout.toMillis()));
+        clientId, peerId, groupId, nextCallId(), transferee, Math.max(1, timeout.toMillis()));
   }
 
-  public SetConfigurationRequest configure(SetConfigurationRequest.Arguments arguments) {
+  public SetConfigurationRequest newSetConfigurationRequest(
+      SetConfigurationRequest.Arguments arguments) {
     return new SetConfigurationRequest(clientId, peerId, groupId, nextCallId(), arguments);
   }
 }

@@ -16,28 +16,28 @@ import org.jspecify.annotations.Nullable;
  * where they are made. Thread-safe.
  */
 public final class PeerTrafficInterceptor implements ServerInterceptor {
-  private final PeerMetrics traffic;
+  private final PeerMetrics peerMetrics;
 
-  public PeerTrafficInterceptor(PeerMetrics traffic) {
-    this.traffic = traffic;
+  public PeerTrafficInterceptor(PeerMetrics peerMetrics) {
+    this.peerMetrics = peerMetrics;
   }
 
   @Override
   public <Q, A> ServerCall.Listener<Q> interceptCall(
       ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
-    CountingServerCall<Q, A> counted = new CountingServerCall<>(call);
-    return new SimpleForwardingServerCallListener<>(next.startCall(counted, headers)) {
+    CountingServerCall<Q, A> countingCall = new CountingServerCall<>(call);
+    return new SimpleForwardingServerCallListener<>(next.startCall(countingCall, headers)) {
       @Override
       public void onMessage(Q message) {
-        counted.came(message);
+        countingCall.recordReceived(message);
         super.onMessage(message);
       }
 
       @Override
       public void onCancel() {
-        PeerMetrics.Peer from = counted.peer;
+        PeerMetrics.Peer from = countingCall.peer;
         if (from != null) {
-          from.receiveFailed();
+          from.recordReceiveFailure();
         }
         super.onCancel();
       }
@@ -52,24 +52,24 @@ public final class PeerTrafficInterceptor implements ServerInterceptor {
       super(call);
     }
 
-    void came(Q message) {
+    void recordReceived(Q message) {
       PeerMetrics.Peer from = peer;
       if (from == null) {
-        String sender = RaftRpcHeaders.of(message);
+        String sender = RaftRpcHeaders.senderOf(message);
         if (sender == null) {
           return;
         }
-        from = traffic.peer(sender);
+        from = peerMetrics.peer(sender);
         peer = from;
       }
-      from.receives(size(message));
+      from.recordReceived(size(message));
     }
 
     @Override
     public void sendMessage(A message) {
       PeerMetrics.Peer to = peer;
       if (to != null) {
-        to.sends(size(message));
+        to.recordSent(size(message));
       }
       super.sendMessage(message);
     }

@@ -12,12 +12,12 @@ public final class RaftRpcHeaders {
   private RaftRpcHeaders() {}
 
   /** The sender's Ratis id; null if the message isn't one between Ratis servers. */
-  public static @Nullable String of(@Nullable Object message) {
+  public static @Nullable String senderOf(@Nullable Object message) {
     RaftRpcRequestProto header = header(message);
     return header == null ? null : header.getRequestorId().toStringUtf8();
   }
 
-  /** The Ratis id of the member that the message is addressed to; null as for {@link #of}. */
+  /** The Ratis id of the member that the message is addressed to; null as for {@link #senderOf}. */
   static @Nullable String recipientOf(@Nullable Object message) {
     RaftRpcRequestProto header = header(message);
     return header == null ? null : header.getReplyId().toStringUtf8();

@@ -27,7 +27,7 @@ public record RecipientInterceptor(String self) implements ServerInterceptor {
         if (recipient == null || recipient.equals(self)) {
           super.onMessage(message);
         } else {
-          refuse(
+          abort(
               Status.FAILED_PRECONDITION.withDescription(
                   "the peer URL of member " + recipient + " leads to member " + self));
         }

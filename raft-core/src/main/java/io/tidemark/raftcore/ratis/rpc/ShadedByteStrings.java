@@ -16,14 +16,14 @@ public final class ShadedByteStrings {
   /** The same bytes for Ratis. */
   public static org.apache.ratis.thirdparty.com.google.protobuf.ByteString toRatis(
       ByteString bytes) {
-    ArrayCapture captured = new ArrayCapture(bytes.size());
+    ArrayCapture capture = new ArrayCapture(bytes.size());
     try {
-      UnsafeByteOperations.unsafeWriteTo(bytes, captured.unshaded());
+      UnsafeByteOperations.unsafeWriteTo(bytes, capture.unshaded());
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
     return org.apache.ratis.thirdparty.com.google.protobuf.UnsafeByteOperations.unsafeWrap(
-        captured.array, captured.offset, captured.length);
+        capture.array, capture.offset, capture.length);
   }
 
   /** The same bytes for Ratis. */
@@ -34,14 +34,14 @@ public final class ShadedByteStrings {
   /** The same bytes for us. */
   public static ByteString fromRatis(
       org.apache.ratis.thirdparty.com.google.protobuf.ByteString bytes) {
-    ArrayCapture captured = new ArrayCapture(bytes.size());
+    ArrayCapture capture = new ArrayCapture(bytes.size());
     try {
       org.apache.ratis.thirdparty.com.google.protobuf.UnsafeByteOperations.unsafeWriteTo(
-          bytes, captured.shaded());
+          bytes, capture.shaded());
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
-    return UnsafeByteOperations.unsafeWrap(captured.array, captured.offset, captured.length);
+    return UnsafeByteOperations.unsafeWrap(capture.array, capture.offset, capture.length);
   }
 
   /**
@@ -60,11 +60,11 @@ public final class ShadedByteStrings {
       this.size = size;
     }
 
-    void piece(byte[] value, int from, int count, boolean mayKeep) {
+    void append(byte[] value, int from, int count, boolean mayRetain) {
       if (count == 0) {
         return;
       }
-      if (length == 0 && count == size && mayKeep) {
+      if (length == 0 && count == size && mayRetain) {
         array = value;
         offset = from;
       } else {
@@ -76,37 +76,37 @@ public final class ShadedByteStrings {
       length += count;
     }
 
-    void piece(ByteBuffer value) {
+    void append(ByteBuffer value) {
       byte[] copy = new byte[value.remaining()];
       value.get(copy);
-      piece(copy, 0, copy.length, true);
+      append(copy, 0, copy.length, true);
     }
 
     com.google.protobuf.ByteOutput unshaded() {
       return new com.google.protobuf.ByteOutput() {
         @Override
         public void write(byte value) {
-          piece(new byte[] {value}, 0, 1, true);
+          append(new byte[] {value}, 0, 1, true);
         }
 
         @Override
         public void write(byte[] value, int from, int count) {
-          piece(value, from, count, false);
+          append(value, from, count, false);
         }
 
         @Override
         public void writeLazy(byte[] value, int from, int count) {
-          piece(value, from, count, true);
+          append(value, from, count, true);
         }
 
         @Override
         public void write(ByteBuffer value) {
-          piece(value);
+          append(value);
         }
 
         @Override
         public void writeLazy(ByteBuffer value) {
-          piece(value);
+          append(value);
         }
       };
     }
@@ -115,27 +115,27 @@ public final class ShadedByteStrings {
       return new org.apache.ratis.thirdparty.com.google.protobuf.ByteOutput() {
         @Override
         public void write(byte value) {
-          piece(new byte[] {value}, 0, 1, true);
+          append(new byte[] {value}, 0, 1, true);
         }
 
         @Override
         public void write(byte[] value, int from, int count) {
-          piece(value, from, count, false);
+          append(value, from, count, false);
         }
 
         @Override
         public void writeLazy(byte[] value, int from, int count) {
-          piece(value, from, count, true);
+          append(value, from, count, true);
         }
 
         @Override
         public void write(ByteBuffer value) {
-          piece(value);
+          append(value);
         }
 
         @Override
         public void writeLazy(ByteBuffer value) {
-          piece(value);
+          append(value);
         }
       };
     }

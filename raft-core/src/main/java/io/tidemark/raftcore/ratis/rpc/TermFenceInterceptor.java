@@ -24,24 +24,24 @@ import org.apache.ratis.thirdparty.io.grpc.Status;
  */
 public final class TermFenceInterceptor implements ServerInterceptor {
   /** A network thread may be who waits. After that the call ends, and its sender tries again. */
-  private static final long PATIENCE_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
+  private static final long WAIT_TIMEOUT_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
   private static final long NO_VOTE = -1;
   private static final Status BUSY = Status.ABORTED.withDescription("busy with another term");
-  private static final Status PAST = Status.ABORTED.withDescription("that term is over");
+  private static final Status STALE_TERM = Status.ABORTED.withDescription("that term is over");
 
   private volatile LongSupplier currentTerm = () -> 0;
 
   /** Of the messages that are being handled. */
   @GuardedBy("this")
-  private long term;
+  private long activeTerm;
 
   @GuardedBy("this")
-  private int handled;
+  private int activeMessages;
 
   /** Tells from now on the member's term. */
-  public void attach(LongSupplier current) {
-    this.currentTerm = current;
+  public void attach(LongSupplier termSupplier) {
+    this.currentTerm = termSupplier;
   }
 
   @Override
@@ -55,9 +55,10 @@ public final class TermFenceInterceptor implements ServerInterceptor {
         // Those of a past term Ratis refuses under its lock, and tells their sender of the new one.
         if (message instanceof AppendEntriesRequestProto entries
             && entries.getLeaderTerm() >= currentTerm.getAsLong()) {
-          inTurn(entries.getLeaderTerm(), () -> super.onMessage(message));
+          runFenced(entries.getLeaderTerm(), () -> super.onMessage(message));
         } else if (message instanceof InstallSnapshotRequestProto chunk) {
-          inTurn(chunk.getLeaderTerm(), () -> unlessPast(chunk.getLeaderTerm(), message));
+          runFenced(
+              chunk.getLeaderTerm(), () -> forwardUnlessStale(chunk.getLeaderTerm(), message));
         } else {
           if (message instanceof RequestVoteRequestProto vote && !vote.getPreVote()) {
             voteTerm = vote.getCandidateTerm();
@@ -72,53 +73,53 @@ public final class TermFenceInterceptor implements ServerInterceptor {
         if (voteTerm == NO_VOTE) {
           super.onHalfClose();
         } else {
-          inTurn(voteTerm, super::onHalfClose);
+          runFenced(voteTerm, super::onHalfClose);
         }
       }
 
-      private void unlessPast(long leaderTerm, Q chunk) {
+      private void forwardUnlessStale(long leaderTerm, Q chunk) {
         if (leaderTerm < currentTerm.getAsLong()) {
-          refuse(PAST);
+          abort(STALE_TERM);
         } else {
           super.onMessage(chunk);
         }
       }
 
-      private void inTurn(long senderTerm, Runnable ratis) {
+      private void runFenced(long senderTerm, Runnable handler) {
         if (!enter(senderTerm)) {
-          refuse(BUSY);
+          abort(BUSY);
           return;
         }
         try {
-          ratis.run();
+          handler.run();
         } finally {
-          leave();
+          exit();
         }
       }
     };
   }
 
   private synchronized boolean enter(long senderTerm) {
-    long deadline = System.nanoTime() + PATIENCE_NANOS;
-    while (handled > 0 && term != senderTerm) {
-      long left = deadline - System.nanoTime();
-      if (left <= 0) {
+    long deadline = System.nanoTime() + WAIT_TIMEOUT_NANOS;
+    while (activeMessages > 0 && activeTerm != senderTerm) {
+      long remainingNanos = deadline - System.nanoTime();
+      if (remainingNanos <= 0) {
         return false;
       }
       try {
-        TimeUnit.NANOSECONDS.timedWait(this, left);
+        TimeUnit.NANOSECONDS.timedWait(this, remainingNanos);
       } catch (InterruptedException e) {
         Thread.currentThread().interrupt();
         return false;
       }
     }
-    term = senderTerm;
-    handled++;
+    activeTerm = senderTerm;
+    activeMessages++;
     return true;
   }
 
-  private synchronized void leave() {
-    if (--handled == 0) {
+  private synchronized void exit() {
+    if (--activeMessages == 0) {
       notifyAll();
     }
   }

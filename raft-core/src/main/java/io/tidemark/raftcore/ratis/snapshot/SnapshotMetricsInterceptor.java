@@ -24,10 +24,10 @@ public final class SnapshotMetricsInterceptor implements ServerInterceptor {
   private static final String INSTALL_SNAPSHOT =
       RaftServerProtocolServiceGrpc.getInstallSnapshotMethod().getFullMethodName();
 
-  private final PeerMetrics traffic;
+  private final PeerMetrics peerMetrics;
 
-  public SnapshotMetricsInterceptor(PeerMetrics traffic) {
-    this.traffic = traffic;
+  public SnapshotMetricsInterceptor(PeerMetrics peerMetrics) {
+    this.peerMetrics = peerMetrics;
   }
 
   @Override
@@ -41,20 +41,20 @@ public final class SnapshotMetricsInterceptor implements ServerInterceptor {
       @Override
       public void onMessage(Q message) {
         if (message instanceof InstallSnapshotRequestProto request) {
-          transfer.received(request);
+          transfer.onRequest(request);
         }
         super.onMessage(message);
       }
 
       @Override
       public void onCancel() {
-        transfer.end(false);
+        transfer.finish(false);
         super.onCancel();
       }
 
       @Override
       public void onComplete() {
-        transfer.end(false);
+        transfer.finish(false);
         super.onComplete();
       }
     };
@@ -73,15 +73,15 @@ public final class SnapshotMetricsInterceptor implements ServerInterceptor {
       super(call);
     }
 
-    synchronized void received(InstallSnapshotRequestProto request) {
+    synchronized void onRequest(InstallSnapshotRequestProto request) {
       SnapshotChunkProto chunk = request.getSnapshotChunk();
       if (sender.isEmpty()) {
         sender = request.getServerRequest().getRequestorId().toStringUtf8();
         index = chunk.getTermIndex().getIndex();
         bytes = chunk.getTotalSize();
         inFlight = true;
-        traffic.peer(sender).snapshotsReceived().started();
-        describe(LOG.atInfo()).log("receiving database snapshot");
+        peerMetrics.peer(sender).snapshotsReceived().recordStarted();
+        addFields(LOG.atInfo()).log("receiving database snapshot");
       }
       if (chunk.getDone()) {
         lastChunk = chunk.getRequestIndex();
@@ -91,38 +91,39 @@ public final class SnapshotMetricsInterceptor implements ServerInterceptor {
     @Override
     public void sendMessage(A message) {
       if (message instanceof InstallSnapshotReplyProto reply) {
-        responded(reply);
+        onReply(reply);
       }
       super.sendMessage(message);
     }
 
-    private synchronized void responded(InstallSnapshotReplyProto reply) {
+    private synchronized void onReply(InstallSnapshotReplyProto reply) {
       if (reply.getRequestIndex() == lastChunk) {
-        end(
+        finish(
             reply.getResult() == InstallSnapshotResult.SUCCESS
                 || reply.getResult() == InstallSnapshotResult.ALREADY_INSTALLED);
       }
     }
 
-    synchronized void end(boolean success) {
+    synchronized void finish(boolean success) {
       if (!inFlight) {
         return;
       }
       inFlight = false;
       long nanos = System.nanoTime() - startNanos;
-      traffic.peer(sender).snapshotsReceived().ended(success, nanos);
+      peerMetrics.peer(sender).snapshotsReceived().recordFinished(success, nanos);
       if (success) {
-        traffic.snapshotSaveSeconds().observe(nanos / 1e9);
-        describe(LOG.atInfo())
+        peerMetrics.snapshotSaveSeconds().observe(nanos / 1e9);
+        addFields(LOG.atInfo())
             .addKeyValue("download-took", GoDuration.millis(nanos))
             .log("received and saved database snapshot");
       } else {
-        describe(LOG.atWarn()).log("failed to save incoming database snapshot");
+        addFields(LOG.atWarn()).log("failed to save incoming database snapshot");
       }
     }
 
-    private LoggingEventBuilder describe(LoggingEventBuilder line) {
-      return line.addKeyValue("remote-snapshot-sender-id", sender)
+    private LoggingEventBuilder addFields(LoggingEventBuilder event) {
+      return event
+          .addKeyValue("remote-snapshot-sender-id", sender)
           .addKeyValue("incoming-snapshot-index", index)
           .addKeyValue("incoming-snapshot-size-bytes", bytes);
     }

@@ -46,106 +46,108 @@ public final class SnapshotReceiver implements ServerInterceptor {
       RaftServerProtocolServiceGrpc.getInstallSnapshotMethod().getFullMethodName();
 
   /** Chunks of a megabyte. With so many on their way to the disk the next one waits for it. */
-  private static final int UNSYNCED_MAX = 64;
+  private static final int MAX_UNSYNCED_CHUNKS = 64;
 
   /** The log, right before a snapshot takes its place. */
   public interface LogTruncator {
-    void makeWayFor(TermIndex snapshot) throws IOException;
+    void truncateConflicting(TermIndex snapshot) throws IOException;
   }
 
-  private final Path group;
-  private final LogTruncator log;
-  private final IntSupplier pauses;
-  private final Consumer<IOException> fault;
-  private final Duration patience;
-  private final Executor disk;
+  private final Path groupDir;
+  private final LogTruncator logTruncator;
+  private final IntSupplier pauseCount;
+  private final Consumer<IOException> onFatalError;
+  private final Duration fsyncWaitTimeout;
+  private final Executor fsyncExecutor;
 
   /**
    * Snapshots of a group.
    *
-   * @param group its directory
-   * @param pauses how often its state machine was paused so far, each time for a snapshot that came
-   * @param fault hears of a snapshot that the state machine was paused for in vain
-   * @param patience how long a chunk waits for the one before it; well below an election timeout
-   * @param disk where chunks are brought to the disk
+   * @param groupDir its directory
+   * @param pauseCount how often its state machine was paused so far, each time for a snapshot that
+   *     came
+   * @param onFatalError hears of a snapshot that the state machine was paused for in vain
+   * @param fsyncWaitTimeout how long a chunk waits for the one before it; well below an election
+   *     timeout
+   * @param fsyncExecutor where chunks are brought to the disk
    */
   public SnapshotReceiver(
-      Path group,
-      LogTruncator log,
-      IntSupplier pauses,
-      Consumer<IOException> fault,
-      Duration patience,
-      Executor disk) {
-    this.group = group;
-    this.log = log;
-    this.pauses = pauses;
-    this.fault = fault;
-    this.patience = patience;
-    this.disk = disk;
+      Path groupDir,
+      LogTruncator logTruncator,
+      IntSupplier pauseCount,
+      Consumer<IOException> onFatalError,
+      Duration fsyncWaitTimeout,
+      Executor fsyncExecutor) {
+    this.groupDir = groupDir;
+    this.logTruncator = logTruncator;
+    this.pauseCount = pauseCount;
+    this.onFatalError = onFatalError;
+    this.fsyncWaitTimeout = fsyncWaitTimeout;
+    this.fsyncExecutor = fsyncExecutor;
   }
 
   @Override
   public <Q, A> ServerCall.Listener<Q> interceptCall(
       ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
-    ServerCall.Listener<Q> ratis = next.startCall(call, headers);
+    ServerCall.Listener<Q> delegate = next.startCall(call, headers);
     if (!call.getMethodDescriptor().getFullMethodName().equals(INSTALL_SNAPSHOT)) {
-      return ratis; // entries have no time for this
+      return delegate; // entries have no time for this
     }
-    return new SimpleForwardingServerCallListener<>(ratis) {
+    return new SimpleForwardingServerCallListener<>(delegate) {
       /** The system tells only once of what it couldn't write: nothing may follow in this call. */
-      private boolean lost;
+      private boolean fsyncFailed;
 
       /** All chunks so far, one after the other; fails with the first that does. */
-      private CompletableFuture<Void> synced = CompletableFuture.completedFuture(null);
+      private CompletableFuture<Void> fsyncChain = CompletableFuture.completedFuture(null);
 
-      private int unsynced;
+      private int unsyncedChunks;
 
       @Override
       public void onMessage(Q message) {
-        if (lost) {
+        if (fsyncFailed) {
           return;
         }
-        if (!(message instanceof InstallSnapshotRequestProto install)
-            || !install.hasSnapshotChunk()) {
+        if (!(message instanceof InstallSnapshotRequestProto request)
+            || !request.hasSnapshotChunk()) {
           super.onMessage(message);
           return;
         }
-        SnapshotChunkProto part = install.getSnapshotChunk();
-        Path arriving =
-            group
+        SnapshotChunkProto snapshotChunk = request.getSnapshotChunk();
+        Path tempDir =
+            groupDir
                 .resolve(RaftStorageDirectory.TMP_DIR_NAME)
-                .resolve("snapshot-" + part.getRequestId());
+                .resolve("snapshot-" + snapshotChunk.getRequestId());
         try {
           // The last one moves them all to their place.
-          awaitSync(part.getDone() || unsynced == UNSYNCED_MAX);
+          awaitFsync(snapshotChunk.getDone() || unsyncedChunks == MAX_UNSYNCED_CHUNKS);
           // With earlier chunks there, Ratis has accepted the sender.
-          if (part.getDone() && Files.exists(arriving)) {
-            log.makeWayFor(TermIndex.valueOf(part.getTermIndex()));
+          if (snapshotChunk.getDone() && Files.exists(tempDir)) {
+            logTruncator.truncateConflicting(TermIndex.valueOf(snapshotChunk.getTermIndex()));
           }
-          if (part.getDone()) {
+          if (snapshotChunk.getDone()) {
             Failpoint.BEFORE_SAVE_SNAPSHOT.hit();
           }
-          take(part, arriving, () -> super.onMessage(message));
-          if (part.getDone()) {
+          handleChunk(snapshotChunk, tempDir, () -> super.onMessage(message));
+          if (snapshotChunk.getDone()) {
             Failpoint.AFTER_SAVE_SNAPSHOT.hit();
           }
-          unsynced++;
-          List<Path> files = files(part, arriving); // the chunk itself may go
-          synced = synced.thenRunAsync(() -> sync(files), disk);
+          unsyncedChunks++;
+          List<Path> files = chunkFiles(snapshotChunk, tempDir); // the chunk itself may go
+          fsyncChain = fsyncChain.thenRunAsync(() -> fsync(files), fsyncExecutor);
         } catch (IOException e) {
-          lost = true;
+          fsyncFailed = true;
           throw new UncheckedIOException(e); // ends the call; the sender begins another
         }
       }
 
-      private void awaitSync(boolean wholly) throws IOException {
+      private void awaitFsync(boolean withoutTimeout) throws IOException {
         try {
-          if (wholly) {
-            synced.get();
+          if (withoutTimeout) {
+            fsyncChain.get();
           } else {
-            synced.get(patience.toNanos(), TimeUnit.NANOSECONDS);
+            fsyncChain.get(fsyncWaitTimeout.toNanos(), TimeUnit.NANOSECONDS);
           }
-          unsynced = 0;
+          unsyncedChunks = 0;
         } catch (TimeoutException e) {
           // The sender needs an answer first.
         } catch (ExecutionException e) {
@@ -159,34 +161,35 @@ public final class SnapshotReceiver implements ServerInterceptor {
   }
 
   /** One chunk at a time, as Ratis does: another attempt may be beginning in another call. */
-  private synchronized void take(SnapshotChunkProto part, Path arriving, Runnable ratis)
-      throws IOException {
-    int before = pauses.getAsInt();
-    ratis.run();
-    if (!Files.exists(arriving)) {
+  private synchronized void handleChunk(
+      SnapshotChunkProto snapshotChunk, Path tempDir, Runnable delegate) throws IOException {
+    int pausesBefore = pauseCount.getAsInt();
+    delegate.run();
+    if (!Files.exists(tempDir)) {
       return; // refused, or complete and moved
     }
-    if (part.getRequestIndex() == 0) {
-      SnapshotStorage.deleteArrivals(arriving);
+    if (snapshotChunk.getRequestIndex() == 0) {
+      SnapshotStorage.deleteOtherTransfers(tempDir);
     }
-    if (pauses.getAsInt() != before) {
-      fault.accept(new IOException("the snapshot in " + arriving + " can't be moved to its place"));
+    if (pauseCount.getAsInt() != pausesBefore) {
+      onFatalError.accept(
+          new IOException("the snapshot in " + tempDir + " can't be moved to its place"));
     }
   }
 
-  private List<Path> files(SnapshotChunkProto part, Path arriving) {
-    Path snapshots = group.resolve(RaftStorageDirectory.STATE_MACHINE_DIR_NAME);
-    return part.getFileChunksList().stream()
-        .map(chunk -> arriving.resolve(snapshots.relativize(group.resolve(chunk.getFilename()))))
+  private List<Path> chunkFiles(SnapshotChunkProto snapshotChunk, Path tempDir) {
+    Path snapshots = groupDir.resolve(RaftStorageDirectory.STATE_MACHINE_DIR_NAME);
+    return snapshotChunk.getFileChunksList().stream()
+        .map(chunk -> tempDir.resolve(snapshots.relativize(groupDir.resolve(chunk.getFilename()))))
         .toList();
   }
 
-  private static void sync(List<Path> files) {
+  private static void fsync(List<Path> files) {
     for (Path file : files) {
       // Refused, or complete and moved: who brings it in looks after the rest.
       if (Files.exists(file)) {
         try {
-          DurableFiles.syncContent(file);
+          DurableFiles.fsyncFile(file);
         } catch (IOException e) {
           throw new UncheckedIOException(e);
         }

@@ -10,26 +10,26 @@ import java.time.Duration;
  * <p>Thread: its appender's own. Times are of {@link System#nanoTime}.
  */
 public final class SnapshotRetryPolicy {
-  static final int IN_A_ROW = 5;
-  public static final Duration REST = Duration.ofSeconds(30);
+  static final int MAX_CONSECUTIVE_FAILURES = 5;
+  public static final Duration BACKOFF = Duration.ofSeconds(30);
 
   private int failures;
   private long failedAtNanos;
 
   /** Whether a transfer may begin. */
-  public boolean allows(long now) {
-    return failures < IN_A_ROW || now - failedAtNanos >= REST.toNanos();
+  public boolean allowsAttempt(long now) {
+    return failures < MAX_CONSECUTIVE_FAILURES || now - failedAtNanos >= BACKOFF.toNanos();
   }
 
   /** A transfer has failed; tells whether a rest begins. */
-  public boolean failed(long now) {
-    failures = Math.min(failures + 1, IN_A_ROW);
+  public boolean recordFailure(long now) {
+    failures = Math.min(failures + 1, MAX_CONSECUTIVE_FAILURES);
     failedAtNanos = now;
-    return failures == IN_A_ROW;
+    return failures == MAX_CONSECUTIVE_FAILURES;
   }
 
   /** The follower has a snapshot. */
-  public void succeeded() {
+  public void recordSuccess() {
     failures = 0;
   }
 }

@@ -23,14 +23,14 @@ import org.jspecify.annotations.Nullable;
  */
 public final class SnapshotSender implements StreamObserver<InstallSnapshotReplyProto> {
   /** One travels while the other is written. */
-  private static final int CHUNKS_UNDER_WAY = 2;
+  private static final int MAX_INFLIGHT_CHUNKS = 2;
 
-  private final Duration patience;
-  private final BooleanSupplier wanted;
-  private final Consumer<InstallSnapshotReplyProto> heard;
+  private final Duration replyTimeout;
+  private final BooleanSupplier shouldContinue;
+  private final Consumer<InstallSnapshotReplyProto> replyListener;
 
   @GuardedBy("this")
-  private int taken;
+  private int ackedChunks;
 
   @GuardedBy("this")
   private @Nullable Throwable failure;
@@ -38,15 +38,18 @@ public final class SnapshotSender implements StreamObserver<InstallSnapshotReply
   /**
    * A transfer that hasn't begun.
    *
-   * @param patience how long the next answer may take
-   * @param wanted asked before each chunk goes, after it was made: it carries the term of that time
-   * @param heard is told of each answer, on the network thread
+   * @param replyTimeout how long the next answer may take
+   * @param shouldContinue asked before each chunk goes, after it was made: it carries the term of
+   *     that time
+   * @param replyListener is told of each answer, on the network thread
    */
   public SnapshotSender(
-      Duration patience, BooleanSupplier wanted, Consumer<InstallSnapshotReplyProto> heard) {
-    this.patience = patience;
-    this.wanted = wanted;
-    this.heard = heard;
+      Duration replyTimeout,
+      BooleanSupplier shouldContinue,
+      Consumer<InstallSnapshotReplyProto> replyListener) {
+    this.replyTimeout = replyTimeout;
+    this.shouldContinue = shouldContinue;
+    this.replyListener = replyListener;
   }
 
   /**
@@ -62,14 +65,14 @@ public final class SnapshotSender implements StreamObserver<InstallSnapshotReply
     try {
       int sent = 0;
       for (InstallSnapshotRequestProto chunk : chunks) {
-        awaitTaken(sent + 1 - CHUNKS_UNDER_WAY);
-        if (!wanted.getAsBoolean()) {
+        awaitAcks(sent + 1 - MAX_INFLIGHT_CHUNKS);
+        if (!shouldContinue.getAsBoolean()) {
           throw new IOException("the sender was stopped");
         }
-        stream.onNext(dated(chunk));
+        stream.onNext(capConfigurationIndex(chunk));
         sent++;
       }
-      awaitTaken(sent);
+      awaitAcks(sent);
     } catch (Throwable e) {
       stream.onError(e);
       throw e;
@@ -84,46 +87,47 @@ public final class SnapshotSender implements StreamObserver<InstallSnapshotReply
    * snapshot. The others don't: after a transfer that is given up, the log may bring another
    * configuration for that index, and Ratis wouldn't start with both.
    */
-  private static InstallSnapshotRequestProto dated(InstallSnapshotRequestProto chunk) {
-    long last = chunk.getSnapshotChunk().getTermIndex().getIndex();
+  private static InstallSnapshotRequestProto capConfigurationIndex(
+      InstallSnapshotRequestProto chunk) {
+    long snapshotIndex = chunk.getSnapshotChunk().getTermIndex().getIndex();
     if (!chunk.getSnapshotChunk().getDone()
-        || chunk.getLastRaftConfigurationLogEntryProto().getIndex() <= last) {
+        || chunk.getLastRaftConfigurationLogEntryProto().getIndex() <= snapshotIndex) {
       return chunk;
     }
-    InstallSnapshotRequestProto.Builder earlier = chunk.toBuilder();
-    earlier.getLastRaftConfigurationLogEntryProtoBuilder().setIndex(last);
-    return earlier.build();
+    InstallSnapshotRequestProto.Builder capped = chunk.toBuilder();
+    capped.getLastRaftConfigurationLogEntryProtoBuilder().setIndex(snapshotIndex);
+    return capped.build();
   }
 
-  private synchronized void awaitTaken(int chunks) throws IOException, InterruptedException {
-    while (taken < chunks) {
-      int before = taken;
-      long end = System.nanoTime() + patience.toNanos();
-      while (taken == before) {
-        long left = end - System.nanoTime();
+  private synchronized void awaitAcks(int chunks) throws IOException, InterruptedException {
+    while (ackedChunks < chunks) {
+      int before = ackedChunks;
+      long deadline = System.nanoTime() + replyTimeout.toNanos();
+      while (ackedChunks == before) {
+        long remainingNanos = deadline - System.nanoTime();
         if (failure != null) {
-          throw new IOException("chunk " + taken + " wasn't taken: " + failure, failure);
+          throw new IOException("chunk " + ackedChunks + " wasn't taken: " + failure, failure);
         }
-        if (left <= 0) {
-          throw new IOException("chunk " + taken + " stays without an answer");
+        if (remainingNanos <= 0) {
+          throw new IOException("chunk " + ackedChunks + " stays without an answer");
         }
-        TimeUnit.NANOSECONDS.timedWait(this, left);
+        TimeUnit.NANOSECONDS.timedWait(this, remainingNanos);
       }
     }
   }
 
   @Override
   public void onNext(InstallSnapshotReplyProto reply) {
-    heard.accept(reply);
+    replyListener.accept(reply);
     switch (reply.getResult()) {
-      case SUCCESS, ALREADY_INSTALLED -> count();
+      case SUCCESS, ALREADY_INSTALLED -> recordAck();
       default -> onError(new IOException("the follower says " + reply.getResult()));
     }
   }
 
-  private synchronized void count() {
+  private synchronized void recordAck() {
     if (failure == null) {
-      taken++;
+      ackedChunks++;
       notifyAll();
     }
   }

@@ -30,56 +30,56 @@ import org.jspecify.annotations.Nullable;
  */
 public final class InlineCallExecutorSupplier
     implements ServerCallExecutorSupplier, ServerInterceptor {
-  private static final String APPEND =
+  private static final String APPEND_ENTRIES =
       RaftServerProtocolServiceGrpc.getAppendEntriesMethod().getFullMethodName();
 
-  private final LongPredicate follows;
-  private final Executor pool;
+  private final LongPredicate isFollowerInTerm;
+  private final Executor blockingExecutor;
 
   /** Streams between {@link #getExecutor} and {@link #interceptCall}, which share the headers. */
-  private final Map<Metadata, AppendStream> opening = new MapMaker().weakKeys().makeMap();
+  private final Map<Metadata, AppendStream> pendingStreams = new MapMaker().weakKeys().makeMap();
 
   /**
    * Calls to one member.
    *
-   * @param follows whether the member follows the leader of a term
-   * @param pool for what may wait
+   * @param isFollowerInTerm whether the member follows the leader of a term
+   * @param blockingExecutor for what may wait
    */
-  public InlineCallExecutorSupplier(LongPredicate follows, Executor pool) {
-    this.follows = follows;
-    this.pool = pool;
+  public InlineCallExecutorSupplier(LongPredicate isFollowerInTerm, Executor blockingExecutor) {
+    this.isFollowerInTerm = isFollowerInTerm;
+    this.blockingExecutor = blockingExecutor;
   }
 
   /** For what may wait: a thread for each such call, and none a minute after the last. */
-  public static ExecutorService pool(String threads) {
+  public static ExecutorService newCachedPool(String threadName) {
     return Executors.newCachedThreadPool(
         task -> {
-          Thread thread = new Thread(task, threads);
+          Thread thread = new Thread(task, threadName);
           thread.setDaemon(true);
           return thread;
         });
   }
 
   /** Whether writes or reads wait for such a call. */
-  static boolean isPrompt(MethodDescriptor<?, ?> method) {
-    return isAppend(method) || isOurs(method);
+  static boolean isInline(MethodDescriptor<?, ?> method) {
+    return isAppendEntries(method) || isInlinePeerRpc(method);
   }
 
   @Override
   public <Q, A> @Nullable Executor getExecutor(ServerCall<Q, A> call, Metadata metadata) {
     MethodDescriptor<Q, A> method = call.getMethodDescriptor();
-    if (isAppend(method)) {
+    if (isAppendEntries(method)) {
       AppendStream stream = new AppendStream();
-      opening.put(metadata, stream);
+      pendingStreams.put(metadata, stream);
       return stream;
     }
-    return isOurs(method) ? Runnable::run : null;
+    return isInlinePeerRpc(method) ? Runnable::run : null;
   }
 
   @Override
   public <Q, A> ServerCall.Listener<Q> interceptCall(
       ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
-    AppendStream stream = opening.remove(headers);
+    AppendStream stream = pendingStreams.remove(headers);
     ServerCall.Listener<Q> listener = next.startCall(call, headers);
     if (stream == null) {
       return listener;
@@ -101,19 +101,19 @@ public final class InlineCallExecutorSupplier
 
     @Override
     public void execute(Runnable task) {
-      if (follows.test(term)) {
+      if (isFollowerInTerm.test(term)) {
         task.run();
       } else {
-        pool.execute(task);
+        blockingExecutor.execute(task);
       }
     }
   }
 
-  private static boolean isAppend(MethodDescriptor<?, ?> method) {
-    return method.getFullMethodName().equals(APPEND);
+  private static boolean isAppendEntries(MethodDescriptor<?, ?> method) {
+    return method.getFullMethodName().equals(APPEND_ENTRIES);
   }
 
-  private static boolean isOurs(MethodDescriptor<?, ?> method) {
-    return PeerService.PROMPT.contains(method.getBareMethodName());
+  private static boolean isInlinePeerRpc(MethodDescriptor<?, ?> method) {
+    return PeerService.INLINE_METHODS.contains(method.getBareMethodName());
   }
 }

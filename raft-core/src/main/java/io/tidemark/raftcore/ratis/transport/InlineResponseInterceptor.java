@@ -28,17 +28,17 @@ import org.slf4j.LoggerFactory;
 final class InlineResponseInterceptor implements ClientInterceptor, Executor {
   private static final Logger LOG = LoggerFactory.getLogger(InlineResponseInterceptor.class);
 
-  private final Executor pool = InlineCallExecutorSupplier.pool("tidemark-peer-replies");
+  private final Executor pool = InlineCallExecutorSupplier.newCachedPool("tidemark-peer-replies");
 
   /** Once, before the first channel is built. */
-  static void arrange() {
-    InlineResponseInterceptor replies = new InlineResponseInterceptor();
+  static void install() {
+    InlineResponseInterceptor interceptor = new InlineResponseInterceptor();
     InternalConfigurator configurator =
         new InternalConfigurator() {
           @Override
           public void configureChannelBuilder(ManagedChannelBuilder<?> builder) {
-            builder.intercept(replies, new VoteLogInterceptor());
-            TcpUserTimeout.endIn(builder);
+            builder.intercept(interceptor, new VoteLogInterceptor());
+            TcpUserTimeout.configure(builder);
             UnixSocketRedirectInterceptor.install(builder);
           }
         };
@@ -56,7 +56,7 @@ final class InlineResponseInterceptor implements ClientInterceptor, Executor {
   public <Q, A> ClientCall<Q, A> interceptCall(
       MethodDescriptor<Q, A> method, CallOptions options, Channel next) {
     return next.newCall(
-        method, InlineCallExecutorSupplier.isPrompt(method) ? options.withExecutor(this) : options);
+        method, InlineCallExecutorSupplier.isInline(method) ? options.withExecutor(this) : options);
   }
 
   @Override

@@ -22,59 +22,59 @@ import org.slf4j.LoggerFactory;
 public final class PeerAddressBook implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(PeerAddressBook.class);
 
-  private final String owner;
-  private final PeerAddressMapper routes;
+  private final String localMemberId;
+  private final PeerAddressMapper addressMapper;
   private final Map<String, List<URI>> urls = new ConcurrentHashMap<>();
 
   /** An empty book that nobody looks into yet. */
-  public PeerAddressBook(String owner, PeerAddressMapper routes) {
-    this.owner = owner;
-    this.routes = routes;
+  public PeerAddressBook(String localMemberId, PeerAddressMapper addressMapper) {
+    this.localMemberId = localMemberId;
+    this.addressMapper = addressMapper;
   }
 
   /** From now on the owner's targets lead here. */
-  public void open() {
-    PeerNameResolverProvider.add(this);
+  public void register() {
+    PeerNameResolverProvider.register(this);
   }
 
   /** Sets a member's peer URLs and tells open channels. */
   public void put(String memberId, List<URI> peerUrls) {
     List<URI> previous = urls.put(memberId, List.copyOf(peerUrls));
     if (!peerUrls.equals(previous)) {
-      PeerNameResolverProvider.changed(this, memberId);
+      PeerNameResolverProvider.notifyChanged(this, memberId);
     }
   }
 
-  String owner() {
-    return owner;
+  String localMemberId() {
+    return localMemberId;
   }
 
   /** What to dial for a member. */
   public String target(String memberId) {
-    return PeerNameResolverProvider.SCHEME + "://" + owner + "/" + memberId;
+    return PeerNameResolverProvider.SCHEME + "://" + localMemberId + "/" + memberId;
   }
 
   /** Where to dial for a member's peer URLs. */
   List<PeerNameResolver.Endpoint> endpoints(String memberId) {
     return urls.getOrDefault(memberId, List.of()).stream()
-        .map(url -> PeerNameResolver.Endpoint.of(url, routes))
+        .map(url -> PeerNameResolver.Endpoint.of(url, addressMapper))
         .toList();
   }
 
   /** Whether a member has peer URLs, and all of them are Unix sockets. */
-  boolean isUnix(String memberId) {
+  boolean usesUnixSockets(String memberId) {
     List<URI> known = urls.getOrDefault(memberId, List.of());
     return !known.isEmpty() && known.stream().allMatch(Urls::isUnix);
   }
 
-  boolean knows(String memberId) {
+  boolean contains(String memberId) {
     return urls.containsKey(memberId);
   }
 
   /** Those that can be dialed: peer URLs of an update are stored as they were given. */
-  public static List<URI> usable(List<String> peerUrls) {
+  public static List<URI> dialableUrls(List<String> peerUrls) {
     return peerUrls.stream()
-        .map(PeerAddressBook::parsed)
+        .map(PeerAddressBook::parseOrEmpty)
         .filter(PeerAddressBook::isDialable)
         .collect(Collectors.toUnmodifiableList());
   }
@@ -85,7 +85,7 @@ public final class PeerAddressBook implements AutoCloseable {
         : !HostPort.of(url).host().isEmpty() && HostPort.of(url).port() >= 0;
   }
 
-  private static URI parsed(String text) {
+  private static URI parseOrEmpty(String text) {
     try {
       return new URI(text);
     } catch (URISyntaxException e) {
@@ -97,6 +97,6 @@ public final class PeerAddressBook implements AutoCloseable {
   /** From now on the owner's targets lead nowhere. */
   @Override
   public void close() {
-    PeerNameResolverProvider.remove(this);
+    PeerNameResolverProvider.unregister(this);
   }
 }

@@ -37,12 +37,13 @@ import org.jspecify.annotations.Nullable;
  * <p>All state is confined to the channel's synchronization context.
  */
 class PeerNameResolver extends NameResolver {
-  private static final Executor LOOKUPS = InlineCallExecutorSupplier.pool("tidemark-peer-dns");
+  private static final Executor DNS_EXECUTOR =
+      InlineCallExecutorSupplier.newCachedPool("tidemark-peer-dns");
 
   private final String authority;
   private final Supplier<List<Endpoint>> endpoints;
-  private final Executor context;
-  private final UnixSocketRedirectInterceptor.@Nullable Target redirected;
+  private final Executor syncContext;
+  private final UnixSocketRedirectInterceptor.@Nullable Target redirectTarget;
   private final Map<String, List<InetAddress>> resolved = new HashMap<>();
   private final Set<String> inFlight = new HashSet<>();
   private @Nullable Listener2 listener;
@@ -51,11 +52,11 @@ class PeerNameResolver extends NameResolver {
   /**
    * Where to dial for a peer URL.
    *
-   * @param socket the Unix socket, if the URL names one; {@code dialed} is then not used
+   * @param socket the Unix socket, if the URL names one; {@code hostPort} is then not used
    * @param attributes the name that the peer's certificate must have, if the URL has TLS
    */
-  record Endpoint(HostPort dialed, @Nullable DomainSocketAddress socket, Attributes attributes) {
-    static Endpoint of(URI url, PeerAddressMapper routes) {
+  record Endpoint(HostPort hostPort, @Nullable DomainSocketAddress socket, Attributes attributes) {
+    static Endpoint of(URI url, PeerAddressMapper addressMapper) {
       HostPort address = HostPort.of(url);
       Attributes.Builder attributes = Attributes.newBuilder();
       if (Urls.isTls(url)) {
@@ -63,7 +64,7 @@ class PeerNameResolver extends NameResolver {
       }
       return Urls.isUnix(url)
           ? new Endpoint(address, new DomainSocketAddress(Urls.address(url)), attributes.build())
-          : new Endpoint(routes.dialed(address), null, attributes.build());
+          : new Endpoint(addressMapper.map(address), null, attributes.build());
     }
   }
 
@@ -71,14 +72,18 @@ class PeerNameResolver extends NameResolver {
    * A resolver that isn't started.
    *
    * @param endpoints read at each refresh; must not block
-   * @param unix whether the endpoints are Unix sockets; read at each call, and must not block
+   * @param usesUnixSockets whether the endpoints are Unix sockets; read at each call, and must not
+   *     block
    */
   PeerNameResolver(
-      String authority, Supplier<List<Endpoint>> endpoints, BooleanSupplier unix, Args args) {
+      String authority,
+      Supplier<List<Endpoint>> endpoints,
+      BooleanSupplier usesUnixSockets,
+      Args args) {
     this.authority = authority;
     this.endpoints = endpoints;
-    this.context = args.getSynchronizationContext();
-    this.redirected = UnixSocketRedirectInterceptor.attach(args, unix);
+    this.syncContext = args.getSynchronizationContext();
+    this.redirectTarget = UnixSocketRedirectInterceptor.attach(args, usesUnixSockets);
   }
 
   @Override
@@ -87,14 +92,14 @@ class PeerNameResolver extends NameResolver {
   }
 
   @Override
-  public void start(Listener2 started) {
-    listener = started;
+  public void start(Listener2 newListener) {
+    listener = newListener;
     refresh();
   }
 
   /** The endpoints have changed. Any thread. */
   final void onEndpointsChanged() {
-    context.execute(this::refresh);
+    syncContext.execute(this::refresh);
   }
 
   @Override
@@ -106,14 +111,14 @@ class PeerNameResolver extends NameResolver {
     List<String> hosts =
         current.stream()
             .filter(endpoint -> endpoint.socket() == null)
-            .map(endpoint -> endpoint.dialed().host())
+            .map(endpoint -> endpoint.hostPort().host())
             .toList();
     resolved.keySet().retainAll(hosts);
     for (String host : hosts) {
       if (NetUtil.isValidIpV4Address(host) || NetUtil.isValidIpV6Address(host)) {
         lookUp(host).run(); // a literal is only parsed
       } else if (inFlight.add(host)) {
-        LOOKUPS.execute(() -> lookUpAndPublish(host));
+        DNS_EXECUTOR.execute(() -> lookUpAndPublish(host));
       }
     }
     publish(current);
@@ -122,14 +127,14 @@ class PeerNameResolver extends NameResolver {
   @Override
   public void shutdown() {
     listener = null;
-    if (redirected != null) {
-      redirected.close();
+    if (redirectTarget != null) {
+      redirectTarget.close();
     }
   }
 
   private void lookUpAndPublish(String host) {
     Runnable record = lookUp(host);
-    context.execute(
+    syncContext.execute(
         () -> {
           inFlight.remove(host);
           record.run();
@@ -154,21 +159,21 @@ class PeerNameResolver extends NameResolver {
         groups.add(new EquivalentAddressGroup(endpoint.socket(), endpoint.attributes()));
         continue;
       }
-      for (InetAddress address : resolved.getOrDefault(endpoint.dialed().host(), List.of())) {
+      for (InetAddress address : resolved.getOrDefault(endpoint.hostPort().host(), List.of())) {
         groups.add(
             new EquivalentAddressGroup(
-                new InetSocketAddress(address, endpoint.dialed().port()), endpoint.attributes()));
+                new InetSocketAddress(address, endpoint.hostPort().port()), endpoint.attributes()));
       }
     }
     if (listener == null || (groups.isEmpty() && !inFlight.isEmpty())) {
       return;
     }
     StatusOr<List<EquivalentAddressGroup>> result =
-        groups.isEmpty() ? StatusOr.fromStatus(unresolved()) : StatusOr.fromValue(groups);
+        groups.isEmpty() ? StatusOr.fromStatus(unresolvedStatus()) : StatusOr.fromValue(groups);
     listener.onResult(ResolutionResult.newBuilder().setAddressesOrError(result).build());
   }
 
-  private Status unresolved() {
+  private Status unresolvedStatus() {
     String reason = lastFailure == null ? "no peer URL is known" : lastFailure.getMessage();
     return Status.UNAVAILABLE.withDescription("cannot resolve peer " + authority + ": " + reason);
   }

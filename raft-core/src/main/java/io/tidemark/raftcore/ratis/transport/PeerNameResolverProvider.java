@@ -32,7 +32,7 @@ public final class PeerNameResolverProvider extends NameResolverProvider {
 
   private static final PeerNameResolverProvider INSTANCE = new PeerNameResolverProvider();
 
-  private final Map<String, PeerAddressBook> books = new ConcurrentHashMap<>();
+  private final Map<String, PeerAddressBook> addressBooks = new ConcurrentHashMap<>();
   private final Set<Resolver> resolvers = new CopyOnWriteArraySet<>();
 
   static {
@@ -42,30 +42,30 @@ public final class PeerNameResolverProvider extends NameResolverProvider {
   private PeerNameResolverProvider() {}
 
   /** The address of a member that a whole group agrees on: it says nothing of who dials. */
-  public static String anyones(String memberId) {
+  public static String sharedTarget(String memberId) {
     return SCHEME + ":///" + memberId;
   }
 
   /** Begins a channel to whichever member listens on a peer URL. */
-  static NettyChannelBuilder channelTo(URI peerUrl, PeerAddressMapper routes) {
-    return NettyChannelBuilder.forTarget(anyones("url"))
-        .setNameResolverArg(ENDPOINT, PeerNameResolver.Endpoint.of(peerUrl, routes));
+  static NettyChannelBuilder channelBuilderFor(URI peerUrl, PeerAddressMapper addressMapper) {
+    return NettyChannelBuilder.forTarget(sharedTarget("url"))
+        .setNameResolverArg(ENDPOINT, PeerNameResolver.Endpoint.of(peerUrl, addressMapper));
   }
 
   /** From now on the owner's targets are looked up there. */
-  static void add(PeerAddressBook book) {
-    INSTANCE.books.put(book.owner(), book);
+  static void register(PeerAddressBook addressBook) {
+    INSTANCE.addressBooks.put(addressBook.localMemberId(), addressBook);
   }
 
-  /** Ends {@link #add}, unless another book of the same member took over. */
-  static void remove(PeerAddressBook book) {
-    INSTANCE.books.remove(book.owner(), book);
+  /** Ends {@link #register}, unless another book of the same member took over. */
+  static void unregister(PeerAddressBook addressBook) {
+    INSTANCE.addressBooks.remove(addressBook.localMemberId(), addressBook);
   }
 
   /** Tells open channels of a member's new addresses. */
-  static void changed(PeerAddressBook book, String memberId) {
+  static void notifyChanged(PeerAddressBook addressBook, String memberId) {
     for (Resolver resolver : INSTANCE.resolvers) {
-      if (resolver.asks(book, memberId)) {
+      if (resolver.dependsOn(addressBook, memberId)) {
         resolver.onEndpointsChanged();
       }
     }
@@ -96,42 +96,50 @@ public final class PeerNameResolverProvider extends NameResolverProvider {
       return new PeerNameResolver(
           target.getPath().substring(1), () -> List.of(fixed), () -> fixed.socket() != null, args);
     }
-    String dialer = target.getAuthority() == null ? "" : target.getAuthority();
-    return new Resolver(dialer, target.getPath().substring(1), args);
+    String localMemberId = target.getAuthority() == null ? "" : target.getAuthority();
+    return new Resolver(localMemberId, target.getPath().substring(1), args);
   }
 
-  private @Nullable PeerAddressBook book(String dialer, String memberId) {
-    PeerAddressBook own = books.get(dialer);
-    if (own != null) {
-      return own;
+  private @Nullable PeerAddressBook findAddressBook(String localMemberId, String memberId) {
+    PeerAddressBook localBook = addressBooks.get(localMemberId);
+    if (localBook != null) {
+      return localBook;
     }
-    return books.values().stream().filter(book -> book.knows(memberId)).findFirst().orElse(null);
+    return addressBooks.values().stream()
+        .filter(addressBook -> addressBook.contains(memberId))
+        .findFirst()
+        .orElse(null);
   }
 
-  private List<PeerNameResolver.Endpoint> endpoints(String dialer, String memberId) {
-    PeerAddressBook book = book(dialer, memberId);
-    return book == null ? List.of() : book.endpoints(memberId);
+  private List<PeerNameResolver.Endpoint> endpoints(String localMemberId, String memberId) {
+    PeerAddressBook addressBook = findAddressBook(localMemberId, memberId);
+    return addressBook == null ? List.of() : addressBook.endpoints(memberId);
   }
 
-  private boolean isUnix(String dialer, String memberId) {
-    PeerAddressBook book = book(dialer, memberId);
-    return book != null && book.isUnix(memberId);
+  private boolean isUnix(String localMemberId, String memberId) {
+    PeerAddressBook addressBook = findAddressBook(localMemberId, memberId);
+    return addressBook != null && addressBook.usesUnixSockets(memberId);
   }
 
   /** A resolver that is notified when its member's peer URLs change. */
   private final class Resolver extends PeerNameResolver {
-    private final String dialer;
+    private final String localMemberId;
     private final String memberId;
 
-    Resolver(String dialer, String memberId, Args args) {
-      super(memberId, () -> endpoints(dialer, memberId), () -> isUnix(dialer, memberId), args);
-      this.dialer = dialer;
+    Resolver(String localMemberId, String memberId, Args args) {
+      super(
+          memberId,
+          () -> endpoints(localMemberId, memberId),
+          () -> isUnix(localMemberId, memberId),
+          args);
+      this.localMemberId = localMemberId;
       this.memberId = memberId;
     }
 
-    boolean asks(PeerAddressBook book, String changed) {
-      return memberId.equals(changed)
-          && (dialer.equals(book.owner()) || !books.containsKey(dialer));
+    boolean dependsOn(PeerAddressBook addressBook, String changedMemberId) {
+      return memberId.equals(changedMemberId)
+          && (localMemberId.equals(addressBook.localMemberId())
+              || !addressBooks.containsKey(localMemberId));
     }
 
     @Override

@@ -32,79 +32,79 @@ import org.jspecify.annotations.Nullable;
  */
 public final class PeerTransport implements AutoCloseable {
   static {
-    InlineResponseInterceptor.arrange();
+    InlineResponseInterceptor.install();
   }
 
-  private final @Nullable TlsContexts secured;
+  private final @Nullable TlsContexts tlsContexts;
 
   /** Managers and contexts of a transport under TLS. */
   private record TlsContexts(
       CertificateReloader certificates,
-      GrpcTlsConfig ratis,
-      SslContext dialling,
-      SslContext serving) {}
+      GrpcTlsConfig ratisConfig,
+      SslContext clientContext,
+      SslContext serverContext) {}
 
   /**
    * Reads the certificates; blocks on them.
    *
    * @throws IOException when they can't be used
    */
-  public PeerTransport(RaftMemberConfig settings) throws IOException {
-    TlsConfig tls = settings.peerTls();
-    this.secured = tls == null ? null : secure(settings.name(), tls);
+  public PeerTransport(RaftMemberConfig config) throws IOException {
+    TlsConfig tls = config.peerTls();
+    this.tlsContexts = tls == null ? null : configureTls(config.name(), tls);
   }
 
   /** Opens a channel to where a target of the address book leads. */
-  public ManagedChannel open(String target) {
-    return finish(NettyChannelBuilder.forTarget(target));
+  public ManagedChannel openChannel(String target) {
+    return buildChannel(NettyChannelBuilder.forTarget(target));
   }
 
   /** Opens a channel to whoever listens on a peer URL. Doesn't block on DNS. */
-  public ManagedChannel open(URI peerUrl, PeerAddressMapper routes) {
-    return finish(
-        PeerNameResolverProvider.channelTo(peerUrl, routes)
+  public ManagedChannel openChannel(URI peerUrl, PeerAddressMapper addressMapper) {
+    return buildChannel(
+        PeerNameResolverProvider.channelBuilderFor(peerUrl, addressMapper)
             .overrideAuthority(Urls.serverName(peerUrl)));
   }
 
   /** What Ratis's own channels need; null for plain text. */
-  public @Nullable GrpcTlsConfig ratis() {
-    return secured == null ? null : secured.ratis();
+  public @Nullable GrpcTlsConfig ratisTlsConfig() {
+    return tlsContexts == null ? null : tlsContexts.ratisConfig();
   }
 
   /** Puts a server that is being built under TLS, if that is how members talk. */
-  public NettyServerBuilder secure(NettyServerBuilder builder) {
-    return secured == null
+  public NettyServerBuilder configureTls(NettyServerBuilder builder) {
+    return tlsContexts == null
         ? builder
-        : builder.protocolNegotiator(new PeerTlsNegotiator(secured.serving()));
+        : builder.protocolNegotiator(new PeerTlsNegotiator(tlsContexts.serverContext()));
   }
 
   @Override
   public void close() {
-    if (secured != null) {
-      secured.certificates().close();
+    if (tlsContexts != null) {
+      tlsContexts.certificates().close();
     }
   }
 
-  private ManagedChannel finish(NettyChannelBuilder builder) {
+  private ManagedChannel buildChannel(NettyChannelBuilder builder) {
     builder
         .proxyDetector(address -> null)
         .disableRetry()
-        .maxInboundMessageSize(RatisProperties.MESSAGE_BYTES_MAX);
-    if (secured == null) {
+        .maxInboundMessageSize(RatisProperties.MAX_MESSAGE_BYTES);
+    if (tlsContexts == null) {
       return builder.usePlaintext().build();
     }
-    return builder.sslContext(secured.dialling()).build();
+    return builder.sslContext(tlsContexts.clientContext()).build();
   }
 
-  private static TlsContexts secure(String member, TlsConfig tls) throws IOException {
+  private static TlsContexts configureTls(String memberName, TlsConfig tls) throws IOException {
     CertificateReloader certificates =
         new CertificateReloader(
-            "tidemark-" + member + "-peer-tls",
+            "tidemark-" + memberName + "-peer-tls",
             tls.files(),
             new LoggingReloadListener("peer port"));
     try {
       List<String> suites = tls.enabledSuites();
-      GrpcTlsConfig.Builder ratis =
+      GrpcTlsConfig.Builder ratisConfig =
           GrpcTlsConfig.newBuilder()
               .setKeyManager(certificates.keys())
               .setTrustManager(certificates.trust())
@@ -112,21 +112,21 @@ public final class PeerTransport implements AutoCloseable {
               .setSslProvider(SslProvider.JDK)
               .setProtocols(tls.protocols());
       if (!suites.isEmpty()) {
-        ratis.setCipherSuites(suites);
+        ratisConfig.setCipherSuites(suites);
       }
-      GrpcTlsConfig config = ratis.build();
+      GrpcTlsConfig config = ratisConfig.build();
       return new TlsContexts(
           certificates,
           config,
           GrpcUtil.buildSslContextForClient(config),
-          serving(certificates, tls, suites));
+          newServerContext(certificates, tls, suites));
     } catch (GeneralSecurityException | IOException | RuntimeException e) {
       certificates.close();
       throw new IOException("TLS files of the peer port: " + e.getMessage(), e);
     }
   }
 
-  private static SslContext serving(
+  private static SslContext newServerContext(
       CertificateReloader certificates, TlsConfig tls, List<String> suites) throws IOException {
     SslContextBuilder builder =
         GrpcSslContexts.configure(SslContextBuilder.forServer(certificates.keys()), SslProvider.JDK)

@@ -49,7 +49,7 @@ final class UnixSocketRedirectInterceptor implements ClientInterceptor {
   static void install(ManagedChannelBuilder<?> builder) {
     if (Epoll.isAvailable()) {
       UnixSocketRedirectInterceptor redirect =
-          new UnixSocketRedirectInterceptor(TcpUserTimeout.netty(builder));
+          new UnixSocketRedirectInterceptor(TcpUserTimeout.unwrapNettyBuilder(builder));
       builder.setNameResolverArg(REDIRECT, redirect).intercept(redirect);
     }
   }
@@ -57,15 +57,15 @@ final class UnixSocketRedirectInterceptor implements ClientInterceptor {
   /**
    * Called by each new name resolver of a channel.
    *
-   * @param unix whether the peer currently listens on Unix sockets
+   * @param usesUnixSockets whether the peer currently listens on Unix sockets
    * @return to be closed when the resolver shuts down; null if the channel has no redirect
    */
-  static @Nullable Target attach(NameResolver.Args args, BooleanSupplier unix) {
+  static @Nullable Target attach(NameResolver.Args args, BooleanSupplier usesUnixSockets) {
     UnixSocketRedirectInterceptor redirect = args.getArg(REDIRECT);
     if (redirect == null) {
       return null;
     }
-    Target attached = redirect.new Target(unix);
+    Target attached = redirect.new Target(usesUnixSockets);
     redirect.target = attached;
     return attached;
   }
@@ -74,7 +74,9 @@ final class UnixSocketRedirectInterceptor implements ClientInterceptor {
   public <Q, A> ClientCall<Q, A> interceptCall(
       MethodDescriptor<Q, A> method, CallOptions options, Channel next) {
     Target current = target;
-    if (current == null || options.getOption(REDIRECTED) || !current.unix.getAsBoolean()) {
+    if (current == null
+        || options.getOption(REDIRECTED)
+        || !current.usesUnixSockets.getAsBoolean()) {
       return next.newCall(method, options);
     }
     ManagedChannel channel = current.channel();
@@ -90,13 +92,13 @@ final class UnixSocketRedirectInterceptor implements ClientInterceptor {
 
   /** The peer of one name resolver, and the second channel once it is needed. */
   final class Target {
-    private final BooleanSupplier unix;
+    private final BooleanSupplier usesUnixSockets;
     private @Nullable EventLoopGroup loop;
     private @Nullable ManagedChannel channel;
     private boolean closed;
 
-    private Target(BooleanSupplier unix) {
-      this.unix = unix;
+    private Target(BooleanSupplier usesUnixSockets) {
+      this.usesUnixSockets = usesUnixSockets;
     }
 
     private synchronized @Nullable ManagedChannel channel() {

@@ -14,23 +14,23 @@ import org.apache.ratis.thirdparty.com.google.common.util.concurrent.ForwardingE
  * members.
  */
 public final class AppendReplyExecutor extends ForwardingExecutorService {
-  private static final String POOL = "serverExecutor";
+  private static final String EXECUTOR_FIELD = "serverExecutor";
 
   /** Answers are all that Ratis gives the pool by {@code whenCompleteAsync}. */
-  private static final Class<?> ANSWER = answerTask();
+  private static final Class<?> REPLY_TASK_CLASS = replyTaskClass();
 
   private final ExecutorService pool;
-  private final Executor network;
+  private final Executor eventLoop;
 
-  AppendReplyExecutor(ExecutorService pool, Executor network) {
+  AppendReplyExecutor(ExecutorService pool, Executor eventLoop) {
     this.pool = pool;
-    this.network = network;
+    this.eventLoop = eventLoop;
   }
 
   /** Before the division's start. */
-  public static void arrange(RaftServer.Division division, Executor network) {
-    ExecutorService pool = (ExecutorService) RatisReflection.read(division, POOL);
-    RatisReflection.replace(division, POOL, new AppendReplyExecutor(pool, network));
+  public static void install(RaftServer.Division division, Executor eventLoop) {
+    ExecutorService pool = (ExecutorService) RatisReflection.getField(division, EXECUTOR_FIELD);
+    RatisReflection.trySetField(division, EXECUTOR_FIELD, new AppendReplyExecutor(pool, eventLoop));
   }
 
   @Override
@@ -40,10 +40,10 @@ public final class AppendReplyExecutor extends ForwardingExecutorService {
 
   @Override
   public void execute(Runnable task) {
-    (task.getClass() == ANSWER ? network : pool).execute(task);
+    (task.getClass() == REPLY_TASK_CLASS ? eventLoop : pool).execute(task);
   }
 
-  private static Class<?> answerTask() {
+  private static Class<?> replyTaskClass() {
     List<Runnable> tasks = new ArrayList<>();
     var unused =
         CompletableFuture.completedFuture(0).whenCompleteAsync((value, failure) -> {}, tasks::add);

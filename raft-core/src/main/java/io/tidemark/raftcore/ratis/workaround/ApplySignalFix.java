@@ -9,14 +9,14 @@ import org.apache.ratis.server.RaftServer;
  * right before it goes to wait. On two busy cores one wait in thirty found such a signal.
  */
 public final class ApplySignalFix {
-  private static final RatisReflection UPDATER =
+  private static final RatisReflection GET_UPDATER =
       RatisReflection.method("server.impl.ServerState", "getStateMachineUpdater");
 
   private ApplySignalFix() {}
 
   /** After the division's start. */
-  public static void mend(RaftServer.Division division) {
-    Object updater = UPDATER.call(RatisReflection.read(division, "state"));
-    RatisReflection.replace(updater, "awaitForSignal", new StickySignal(updater.toString()));
+  public static void install(RaftServer.Division division) {
+    Object updater = GET_UPDATER.invoke(RatisReflection.getField(division, "state"));
+    RatisReflection.trySetField(updater, "awaitForSignal", new StickySignal(updater.toString()));
   }
 }

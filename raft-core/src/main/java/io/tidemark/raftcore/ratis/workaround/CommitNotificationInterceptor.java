@@ -22,17 +22,17 @@ public final class CommitNotificationInterceptor implements ServerInterceptor {
   /** Tells a notice from other heartbeats. */
   public static final long CALL_ID = -1;
 
-  private static final RatisReflection STATE =
+  private static final RatisReflection GET_STATE =
       RatisReflection.method("server.impl.RaftServerImpl", "getState");
-  private static final RatisReflection COMMIT =
+  private static final RatisReflection UPDATE_COMMIT_INDEX =
       RatisReflection.method(
           "server.impl.ServerState", "updateCommitIndex", long.class, long.class, boolean.class);
 
   private volatile RaftServer.@Nullable Division division;
 
   /** From now on notices count. After the division's start. */
-  public void attach(RaftServer.Division started) {
-    this.division = started;
+  public void attach(RaftServer.Division startedDivision) {
+    this.division = startedDivision;
   }
 
   @Override
@@ -41,11 +41,11 @@ public final class CommitNotificationInterceptor implements ServerInterceptor {
     return new SimpleForwardingServerCallListener<>(next.startCall(call, headers)) {
       @Override
       public void onMessage(Q message) {
-        RaftServer.Division started = division;
-        if (started != null
+        RaftServer.Division startedDivision = division;
+        if (startedDivision != null
             && message instanceof AppendEntriesRequestProto request
             && request.getServerRequest().getCallId() == CALL_ID) {
-          take(started, request);
+          advanceCommitIndex(startedDivision, request);
           call.request(1);
         } else {
           super.onMessage(message);
@@ -54,20 +54,22 @@ public final class CommitNotificationInterceptor implements ServerInterceptor {
     };
   }
 
-  private static void take(RaftServer.Division division, AppendEntriesRequestProto notice) {
+  private static void advanceCommitIndex(
+      RaftServer.Division division, AppendEntriesRequestProto notification) {
     if (!division.getInfo().isAlive()
         || division.getInfo().isLeader()
         || !division
             .getMemberId()
             .getGroupId()
             .toByteString()
-            .equals(notice.getServerRequest().getRaftGroupId().getId())) {
+            .equals(notification.getServerRequest().getRaftGroupId().getId())) {
       return;
     }
-    TermIndexProto committed = notice.getPreviousLog();
-    TermIndex own = division.getRaftLog().getTermIndex(committed.getIndex());
-    if (own != null && own.getTerm() == committed.getTerm()) {
-      COMMIT.call(STATE.call(division), own.getIndex(), notice.getLeaderTerm(), false);
+    TermIndexProto committed = notification.getPreviousLog();
+    TermIndex localEntry = division.getRaftLog().getTermIndex(committed.getIndex());
+    if (localEntry != null && localEntry.getTerm() == committed.getTerm()) {
+      UPDATE_COMMIT_INDEX.invoke(
+          GET_STATE.invoke(division), localEntry.getIndex(), notification.getLeaderTerm(), false);
     }
   }
 }

@@ -27,7 +27,7 @@ public final class FollowerProgressFix {
   }
 
   /** Whether a member has a vote, in the newest configuration or the one it replaces. */
-  public boolean votes(RaftPeerId id) {
+  public boolean isVoter(RaftPeerId id) {
     return division.getRaftConf().getPeer(id, RaftPeerRole.FOLLOWER) != null;
   }
 
@@ -36,7 +36,7 @@ public final class FollowerProgressFix {
    * like that of a new leader; the member then tells what it lacks. Ratis makes an appender anew
    * when the last one failed, and would have it send a whole snapshot first.
    */
-  public void resume(FollowerInfo follower) {
+  public void resumeAtLogEnd(FollowerInfo follower) {
     if (follower.getNextIndex() == RaftLog.LEAST_VALID_LOG_INDEX && isMember(follower)) {
       follower.setNextIndex(division.getRaftLog().getNextIndex());
       follower.setAttemptedToInstallSnapshot();
@@ -47,21 +47,21 @@ public final class FollowerProgressFix {
    * Has the leader count what a new appender's follower confirms. Ratis keeps the followers of a
    * configuration that lacks the leader itself, also those of appenders that it has replaced since.
    */
-  public static void recount(LeaderState leader) {
-    Object followers = RatisReflection.read(leader, "followerInfoMap");
+  public static void resetFollowerInfoCache(LeaderState leader) {
+    Object followers = RatisReflection.getField(leader, "followerInfoMap");
     synchronized (followers) {
-      RatisReflection.replace(followers, "followerInfos", null);
+      RatisReflection.trySetField(followers, "followerInfos", null);
     }
   }
 
   /** A member answered. If it belongs to the configuration, it isn't being brought in any more. */
-  public void answered(LeaderState leader, FollowerInfo follower) {
+  public void markCaughtUp(LeaderState leader, FollowerInfo follower) {
     if (!leader.isFollowerBootstrapping(follower)
         || !follower.hasAttemptedToInstallSnapshot()
         || !isMember(follower)) {
       return;
     }
-    CATCH_UP.call(follower);
+    CATCH_UP.invoke(follower);
   }
 
   private boolean isMember(FollowerInfo follower) {

@@ -10,39 +10,41 @@ import org.apache.ratis.server.leader.LeaderState;
  * own lock. It would wake a thread for that, which wakes the network's again to tell the followers.
  */
 public final class InlineCommitAdvancer {
-  private static final String LEADER = "server.impl.LeaderStateImpl";
-  private static final RatisReflection LEADS = RatisReflection.method(LEADER, "isRunning");
-  private static final RatisReflection COUNT = RatisReflection.method(LEADER, "updateCommit");
-  private static final RatisReflection TRANSFER =
+  private static final String LEADER_STATE_CLASS = "server.impl.LeaderStateImpl";
+  private static final RatisReflection IS_RUNNING =
+      RatisReflection.method(LEADER_STATE_CLASS, "isRunning");
+  private static final RatisReflection UPDATE_COMMIT =
+      RatisReflection.method(LEADER_STATE_CLASS, "updateCommit");
+  private static final RatisReflection GET_TRANSFER_LEADERSHIP =
       RatisReflection.method("server.impl.RaftServerImpl", "getTransferLeadership");
-  private static final RatisReflection HANDS_OVER =
+  private static final RatisReflection IS_STEPPING_DOWN =
       RatisReflection.method("server.impl.TransferLeadership", "isSteppingDown");
 
   private InlineCommitAdvancer() {}
 
   /** A follower has confirmed more of the log. Thread: network. */
-  public static void onMatch(
+  public static void onMatchIndexAdvanced(
       RaftServer.Division division, LeaderState leader, FollowerInfo follower) {
     if (leader.isFollowerBootstrapping(follower)
-        || (boolean) HANDS_OVER.call(TRANSFER.call(division))
-        || !counted(division, leader, follower)) {
+        || (boolean) IS_STEPPING_DOWN.invoke(GET_TRANSFER_LEADERSHIP.invoke(division))
+        || !tryAdvanceCommit(division, leader, follower)) {
       leader.onFollowerSuccessAppendEntries(follower);
     }
   }
 
-  private static boolean counted(
+  private static boolean tryAdvanceCommit(
       RaftServer.Division division, LeaderState leader, FollowerInfo follower) {
     if (follower.getMatchIndex() <= division.getRaftLog().getLastCommittedIndex()) {
       return true;
     }
-    if (!isSettled(division)) {
+    if (!isConfigurationStable(division)) {
       return false;
     }
     synchronized (division) {
-      if (!isSettled(division) || !(boolean) LEADS.call(leader)) {
+      if (!isConfigurationStable(division) || !(boolean) IS_RUNNING.invoke(leader)) {
         return false;
       }
-      COUNT.call(leader);
+      UPDATE_COMMIT.invoke(leader);
       return true;
     }
   }
@@ -51,7 +53,7 @@ public final class InlineCommitAdvancer {
    * Whether the configuration is committed and has this member in it. Who commits one may start and
    * stop threads, or sleep with the lock and close the server.
    */
-  private static boolean isSettled(RaftServer.Division division) {
+  private static boolean isConfigurationStable(RaftServer.Division division) {
     RaftConfiguration configuration = division.getRaftConf();
     return configuration.getLogEntryIndex() <= division.getRaftLog().getLastCommittedIndex()
         && configuration.getPeer(division.getId()) != null;

@@ -9,7 +9,7 @@ import org.apache.ratis.server.RaftServer;
  * may be for ever.
  */
 public final class PendingTransferFix {
-  private static final RatisReflection ELECTED =
+  private static final RatisReflection ON_LEADER_ELECTED =
       RatisReflection.method("server.impl.RaftServerImpl", "onGroupLeaderElected");
 
   private PendingTransferFix() {}
@@ -18,7 +18,7 @@ public final class PendingTransferFix {
    * Has Ratis forget it. That is all that Ratis does when it hears of an election. Does nothing if
    * no transfer is pending; should another one be, nobody waits for it any longer.
    */
-  public static void forget(RaftServer.Division division) {
-    ELECTED.call(division);
+  public static void clearPendingTransfer(RaftServer.Division division) {
+    ON_LEADER_ELECTED.invoke(division);
   }
 }

@@ -33,12 +33,12 @@ public final class RatisReflection {
       method.setAccessible(true);
       return new RatisReflection(method);
     } catch (ReflectiveOperationException e) {
-      throw otherVersion(e);
+      throw versionMismatch(e);
     }
   }
 
   /** Calls it; what it throws unchecked comes out as it is. */
-  public Object call(Object target, Object... arguments) {
+  public Object invoke(Object target, Object... arguments) {
     try {
       return method.invoke(target, arguments);
     } catch (InvocationTargetException e) {
@@ -47,23 +47,23 @@ public final class RatisReflection {
       }
       throw e.getCause() instanceof RuntimeException thrown ? thrown : new IllegalStateException(e);
     } catch (IllegalAccessException e) {
-      throw otherVersion(e);
+      throw versionMismatch(e);
     }
   }
 
   /** A field of the target. */
-  public static Object read(Object target, String name) {
-    return reader(target, name).get();
+  public static Object getField(Object target, String name) {
+    return fieldGetter(target, name).get();
   }
 
   /** The same, for who reads it often. */
-  static Supplier<Object> reader(Object target, String name) {
-    Field field = field(target.getClass(), name);
+  static Supplier<Object> fieldGetter(Object target, String name) {
+    Field field = findField(target.getClass(), name);
     return () -> {
       try {
         return field.get(target);
       } catch (IllegalAccessException e) {
-        throw otherVersion(e);
+        throw versionMismatch(e);
       }
     };
   }
@@ -71,9 +71,9 @@ public final class RatisReflection {
   /**
    * Sets such a field. A final one for speed alone: newer JDKs may protect it, and then it stays.
    */
-  static void replace(Object target, String name, @Nullable Object value) {
+  static void trySetField(Object target, String name, @Nullable Object value) {
     try {
-      field(target.getClass(), name).set(target, value);
+      findField(target.getClass(), name).set(target, value);
     } catch (IllegalAccessException e) {
       LOG.atWarn()
           .addKeyValue("field", name)
@@ -83,30 +83,30 @@ public final class RatisReflection {
   }
 
   /** The same, for what writes aren't safe without. */
-  static void replaceOrFail(Object target, String name, Object value) {
+  static void setField(Object target, String name, Object value) {
     try {
-      field(target.getClass(), name).set(target, value);
+      findField(target.getClass(), name).set(target, value);
     } catch (IllegalAccessException e) {
       throw new IllegalStateException(
           "this JVM has to be started with --enable-final-field-mutation=ALL-UNNAMED", e);
     }
   }
 
-  private static Field field(Class<?> owner, String name) {
+  private static Field findField(Class<?> owner, String name) {
     try {
       Field field = owner.getDeclaredField(name);
       field.setAccessible(true);
       return field;
     } catch (NoSuchFieldException e) {
-      Class<?> above = owner.getSuperclass();
-      if (above == null) {
-        throw otherVersion(e);
+      Class<?> superclass = owner.getSuperclass();
+      if (superclass == null) {
+        throw versionMismatch(e);
       }
-      return field(above, name);
+      return findField(superclass, name);
     }
   }
 
-  private static IllegalStateException otherVersion(ReflectiveOperationException cause) {
+  private static IllegalStateException versionMismatch(ReflectiveOperationException cause) {
     return new IllegalStateException("not the Ratis that this was built for", cause);
   }
 }

@@ -22,29 +22,29 @@ import org.slf4j.LoggerFactory;
  */
 public final class RatisServerCloser {
   private static final Logger LOG = LoggerFactory.getLogger(RatisServerCloser.class);
-  private static final long LOOK_MILLIS = 20;
-  private static final int LOOKS = 500;
-  private static final long TIDY_MILLIS = 300;
+  private static final long POLL_INTERVAL_MILLIS = 20;
+  private static final int MAX_POLLS = 500;
+  private static final long CLEANUP_WAIT_MILLIS = 300;
 
   /** Not public. */
-  private static final String WORKER =
+  private static final String LOG_WORKER_CLASS =
       "org.apache.ratis.server.raftlog.segmented.SegmentedRaftLogWorker";
 
   private final RaftServer.Division division;
   private final RaftServer server;
   private final Supplier<@Nullable Thread> logWorker;
-  private final Runnable last;
+  private final Runnable afterClose;
   private final CountDownLatch logClosed = new CountDownLatch(1);
 
   public RatisServerCloser(
       RaftServer.Division division,
       RaftServer server,
       Supplier<@Nullable Thread> logWorker,
-      Runnable last) {
+      Runnable afterClose) {
     this.division = division;
     this.server = server;
     this.logWorker = logWorker;
-    this.last = last;
+    this.afterClose = afterClose;
   }
 
   /** Returns whether the log is closed. */
@@ -53,12 +53,12 @@ public final class RatisServerCloser {
     closer.setDaemon(true);
     closer.start();
     try {
-      for (int look = 0; look < LOOKS; look++) {
-        if (logClosed.await(LOOK_MILLIS, TimeUnit.MILLISECONDS)) {
-          closer.join(TIDY_MILLIS);
+      for (int poll = 0; poll < MAX_POLLS; poll++) {
+        if (logClosed.await(POLL_INTERVAL_MILLIS, TimeUnit.MILLISECONDS)) {
+          closer.join(CLEANUP_WAIT_MILLIS);
           return true;
         }
-        free(closer);
+        unblock(closer);
       }
       LOG.atWarn()
           .addKeyValue("local-member-id", division.getId())
@@ -69,7 +69,7 @@ public final class RatisServerCloser {
     return false;
   }
 
-  private void free(Thread closer) {
+  private void unblock(Thread closer) {
     for (StackTraceElement frame : closer.getStackTrace()) {
       if (frame.getClassName().equals(AwaitToRun.class.getName())) {
         LOG.atInfo()
@@ -78,7 +78,7 @@ public final class RatisServerCloser {
         closer.interrupt();
         return;
       }
-      if (frame.getClassName().equals(WORKER) && frame.getMethodName().equals("close")) {
+      if (frame.getClassName().equals(LOG_WORKER_CLASS) && frame.getMethodName().equals("close")) {
         wakeIdleWorker();
         return;
       }
@@ -117,6 +117,6 @@ public final class RatisServerCloser {
           .setCause(e)
           .log("failed to close the Raft server");
     }
-    last.run();
+    afterClose.run();
   }
 }

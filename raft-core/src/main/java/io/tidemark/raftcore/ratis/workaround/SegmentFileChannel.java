@@ -23,13 +23,13 @@ import org.jspecify.annotations.Nullable;
  * blocks each sync walks through: so they go in small pieces. Thread: log worker.
  */
 public final class SegmentFileChannel extends FileChannel {
-  private static final String FIELD = "fileChannel";
-  private static final int PIECE_BYTES = 64 * 1024;
+  private static final String CHANNEL_FIELD = "fileChannel";
+  private static final int PREALLOCATE_CHUNK_BYTES = 64 * 1024;
 
   private final FileChannel file;
   private final boolean fsync;
   private final LongConsumer writtenBytes;
-  private boolean known;
+  private boolean cached;
   private long size;
   private long position;
 
@@ -44,53 +44,55 @@ public final class SegmentFileChannel extends FileChannel {
    *
    * @param fsync false for {@code --unsafe-no-fsync}
    */
-  public static Runnable insertion(RaftLog log, boolean fsync, LongConsumer writtenBytes) {
+  public static Runnable installer(RaftLog log, boolean fsync, LongConsumer writtenBytes) {
     Supplier<Object> streams =
-        RatisReflection.reader(RatisReflection.read(log, "fileLogWorker"), "out");
-    AtomicReference<@Nullable Object> last = new AtomicReference<>();
+        RatisReflection.fieldGetter(RatisReflection.getField(log, "fileLogWorker"), "out");
+    AtomicReference<@Nullable Object> lastStream = new AtomicReference<>();
     return () -> {
       Object stream = streams.get();
-      if (last.getAndSet(stream) != stream) {
-        Object buffered = RatisReflection.read(stream, "out");
-        RatisReflection.replace(
+      if (lastStream.getAndSet(stream) != stream) {
+        Object buffered = RatisReflection.getField(stream, "out");
+        RatisReflection.trySetField(
             buffered,
-            FIELD,
+            CHANNEL_FIELD,
             new SegmentFileChannel(
-                (FileChannel) RatisReflection.read(buffered, FIELD), fsync, writtenBytes));
+                (FileChannel) RatisReflection.getField(buffered, CHANNEL_FIELD),
+                fsync,
+                writtenBytes));
       }
     };
   }
 
-  private void learn() throws IOException {
-    if (!known) {
+  private void cacheSizeAndPosition() throws IOException {
+    if (!cached) {
       size = file.size();
       position = file.position();
-      known = true;
+      cached = true;
     }
   }
 
   @Override
   public long size() throws IOException {
-    learn();
+    cacheSizeAndPosition();
     return size;
   }
 
   @Override
   public long position() throws IOException {
-    learn();
+    cacheSizeAndPosition();
     return position;
   }
 
   @Override
   public FileChannel position(long to) throws IOException {
-    known = false;
+    cached = false;
     file.position(to);
     return this;
   }
 
   @Override
   public FileChannel truncate(long to) throws IOException {
-    known = false;
+    cached = false;
     file.truncate(to);
     return this;
   }
@@ -105,11 +107,13 @@ public final class SegmentFileChannel extends FileChannel {
   }
 
   @Override
-  public int write(ByteBuffer bytes, long at) throws IOException {
+  public int write(ByteBuffer bytes, long offset) throws IOException {
     int written =
-        file.write(bytes.slice(bytes.position(), Math.min(bytes.remaining(), PIECE_BYTES)), at);
+        file.write(
+            bytes.slice(bytes.position(), Math.min(bytes.remaining(), PREALLOCATE_CHUNK_BYTES)),
+            offset);
     bytes.position(bytes.position() + written);
-    size = Math.max(size, at + written);
+    size = Math.max(size, offset + written);
     return written;
   }
 
@@ -123,53 +127,53 @@ public final class SegmentFileChannel extends FileChannel {
   }
 
   @Override
-  public int read(ByteBuffer into, long at) throws IOException {
-    return file.read(into, at);
+  public int read(ByteBuffer dst, long offset) throws IOException {
+    return file.read(dst, offset);
   }
 
   @Override
-  public long transferTo(long at, long count, WritableByteChannel to) throws IOException {
-    return file.transferTo(at, count, to);
+  public long transferTo(long offset, long count, WritableByteChannel to) throws IOException {
+    return file.transferTo(offset, count, to);
   }
 
   @Override
-  public FileLock lock(long at, long count, boolean shared) throws IOException {
-    return file.lock(at, count, shared);
+  public FileLock lock(long offset, long count, boolean shared) throws IOException {
+    return file.lock(offset, count, shared);
   }
 
   @Override
-  public FileLock tryLock(long at, long count, boolean shared) throws IOException {
-    return file.tryLock(at, count, shared);
+  public FileLock tryLock(long offset, long count, boolean shared) throws IOException {
+    return file.tryLock(offset, count, shared);
   }
 
   @Override
-  public int read(ByteBuffer into) throws IOException {
-    known = false;
-    return file.read(into);
+  public int read(ByteBuffer dst) throws IOException {
+    cached = false;
+    return file.read(dst);
   }
 
   @Override
-  public long read(ByteBuffer[] into, int first, int count) throws IOException {
-    known = false;
-    return file.read(into, first, count);
+  public long read(ByteBuffer[] dst, int first, int count) throws IOException {
+    cached = false;
+    return file.read(dst, first, count);
   }
 
   @Override
   public long write(ByteBuffer[] bytes, int first, int count) throws IOException {
-    known = false;
+    cached = false;
     return file.write(bytes, first, count);
   }
 
   @Override
-  public long transferFrom(ReadableByteChannel from, long at, long count) throws IOException {
-    known = false;
-    return file.transferFrom(from, at, count);
+  public long transferFrom(ReadableByteChannel from, long offset, long count) throws IOException {
+    cached = false;
+    return file.transferFrom(from, offset, count);
   }
 
   @Override
-  public MappedByteBuffer map(MapMode mode, long at, long count) throws IOException {
-    known = false;
-    return file.map(mode, at, count);
+  public MappedByteBuffer map(MapMode mode, long offset, long count) throws IOException {
+    cached = false;
+    return file.map(mode, offset, count);
   }
 
   @Override

@@ -15,7 +15,7 @@ import org.apache.ratis.util.AwaitForSignal;
  */
 public final class StickySignal extends AwaitForSignal {
   private final ReentrantLock lock = new ReentrantLock();
-  private final Condition given = lock.newCondition();
+  private final Condition condition = lock.newCondition();
 
   @GuardedBy("lock")
   private boolean signaled;
@@ -29,7 +29,7 @@ public final class StickySignal extends AwaitForSignal {
     lock.lockInterruptibly();
     try {
       while (!signaled) {
-        given.await();
+        condition.await();
       }
       signaled = false;
     } finally {
@@ -40,17 +40,17 @@ public final class StickySignal extends AwaitForSignal {
   /** Returns whether there was a signal. Without time to wait none is taken. */
   @Override
   public boolean await(long time, TimeUnit unit) throws InterruptedException {
-    long left = unit.toNanos(time);
-    if (left <= 0) {
+    long remainingNanos = unit.toNanos(time);
+    if (remainingNanos <= 0) {
       return false;
     }
     lock.lockInterruptibly();
     try {
       while (!signaled) {
-        if (left <= 0) {
+        if (remainingNanos <= 0) {
           return false;
         }
-        left = given.awaitNanos(left);
+        remainingNanos = condition.awaitNanos(remainingNanos);
       }
       signaled = false;
       return true;
@@ -64,7 +64,7 @@ public final class StickySignal extends AwaitForSignal {
     lock.lock();
     try {
       signaled = true;
-      given.signal();
+      condition.signal();
     } finally {
       lock.unlock();
     }

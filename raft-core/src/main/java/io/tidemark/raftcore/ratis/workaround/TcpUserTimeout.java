@@ -15,7 +15,7 @@ import org.apache.ratis.thirdparty.io.netty.channel.epoll.EpollChannelOption;
  */
 public final class TcpUserTimeout {
   /** As long as etcd lets a member be silent. Links that are only slow get through meanwhile. */
-  static final int PATIENCE_MILLIS = (int) TimeUnit.SECONDS.toMillis(5);
+  static final int TIMEOUT_MILLIS = (int) TimeUnit.SECONDS.toMillis(5);
 
   private TcpUserTimeout() {}
 
@@ -24,15 +24,16 @@ public final class TcpUserTimeout {
    *
    * @param builder as gRPC shows it to configurators, which is the part that knows no transport
    */
-  public static void endIn(ManagedChannelBuilder<?> builder) {
+  public static void configure(ManagedChannelBuilder<?> builder) {
     if (Epoll.isAvailable()) {
-      netty(builder).withOption(EpollChannelOption.TCP_USER_TIMEOUT, PATIENCE_MILLIS);
+      unwrapNettyBuilder(builder).withOption(EpollChannelOption.TCP_USER_TIMEOUT, TIMEOUT_MILLIS);
     }
   }
 
   /** Ratis builds its channels itself, and gRPC has no way in for this; the version is pinned. */
-  public static NettyChannelBuilder netty(ManagedChannelBuilder<?> builder) {
-    Object transports = RatisReflection.read(builder, "clientTransportFactoryBuilder");
-    return (NettyChannelBuilder) RatisReflection.read(transports, "this$0");
+  public static NettyChannelBuilder unwrapNettyBuilder(ManagedChannelBuilder<?> builder) {
+    Object transportFactoryBuilder =
+        RatisReflection.getField(builder, "clientTransportFactoryBuilder");
+    return (NettyChannelBuilder) RatisReflection.getField(transportFactoryBuilder, "this$0");
   }
 }

@@ -32,31 +32,31 @@ import org.jspecify.annotations.Nullable;
  */
 public final class TruncationFlushIndexGuard {
   private static final String FLUSH_INDEX = "flushIndex";
-  private static final long NO_CUT = Long.MAX_VALUE;
+  private static final long NO_TRUNCATION = Long.MAX_VALUE;
 
   /** A worker that was closed answers no more. */
-  private static final long CUT_SECONDS_MAX = 60;
+  private static final long TRUNCATE_TIMEOUT_SECONDS = 60;
 
   private final RaftServer.Division division;
   private final RaftEventListener events;
-  private final DurableIndexFile durable;
-  private final LogFlushTracker flush;
+  private final DurableIndexFile durableIndex;
+  private final LogFlushTracker flushTracker;
 
   /** The first entry that each cut takes, in the order of the worker's queue. */
   @GuardedBy("this")
-  private final Queue<Long> waiting = new ArrayDeque<>();
+  private final Queue<Long> pendingTruncations = new ArrayDeque<>();
 
   /** The least of these. */
-  private volatile long firstStale = NO_CUT;
+  private volatile long firstStaleIndex = NO_TRUNCATION;
 
   public TruncationFlushIndexGuard(
       RaftServer.Division division,
       RaftEventListener events,
-      DurableIndexFile durable,
-      LogFlushTracker flush) {
+      DurableIndexFile durableIndex,
+      LogFlushTracker flushTracker) {
     this.division = division;
-    this.flush = flush;
-    this.durable = durable;
+    this.flushTracker = flushTracker;
+    this.durableIndex = durableIndex;
     this.events = events;
   }
 
@@ -65,24 +65,24 @@ public final class TruncationFlushIndexGuard {
    *
    * @throws IllegalStateException if the JVM doesn't let it
    */
-  public synchronized void guard() {
-    Object worker = RatisReflection.read(division.getRaftLog(), "fileLogWorker");
-    RaftLogIndex flushed = (RaftLogIndex) RatisReflection.read(worker, FLUSH_INDEX);
+  public synchronized void install() {
+    Object worker = RatisReflection.getField(division.getRaftLog(), "fileLogWorker");
+    RaftLogIndex flushed = (RaftLogIndex) RatisReflection.getField(worker, FLUSH_INDEX);
     if (!(flushed instanceof GuardedFlushIndex)) {
-      RatisReflection.replaceOrFail(worker, FLUSH_INDEX, new GuardedFlushIndex(flushed));
+      RatisReflection.setField(worker, FLUSH_INDEX, new GuardedFlushIndex(flushed));
     }
   }
 
   /** A cut is about to be queued. Thread: appending, under the log's lock. */
-  public synchronized void onQueued(long first) {
-    guard(); // entries may come before the start has returned
-    waiting.add(first);
-    firstStale = Math.min(firstStale, first);
+  public synchronized void onTruncateQueued(long firstIndex) {
+    install(); // entries may come before the start has returned
+    pendingTruncations.add(firstIndex);
+    firstStaleIndex = Math.min(firstStaleIndex, firstIndex);
   }
 
-  private synchronized void onDone() {
-    waiting.poll();
-    firstStale = waiting.stream().reduce(NO_CUT, Math::min);
+  private synchronized void onTruncateDone() {
+    pendingTruncations.poll();
+    firstStaleIndex = pendingTruncations.stream().reduce(NO_TRUNCATION, Math::min);
   }
 
   /**
@@ -91,27 +91,28 @@ public final class TruncationFlushIndexGuard {
    *
    * @throws IOException if a cut still waits: Ratis would forget it
    */
-  public void makeWayFor(TermIndex snapshot) throws IOException {
-    CompletableFuture<Long> cut = cutAgainst(snapshot);
-    if (cut != null) {
-      cut.copy().orTimeout(CUT_SECONDS_MAX, TimeUnit.SECONDS).join();
+  public void truncateConflicting(TermIndex snapshot) throws IOException {
+    CompletableFuture<Long> truncation = truncateIfConflicting(snapshot);
+    if (truncation != null) {
+      truncation.copy().orTimeout(TRUNCATE_TIMEOUT_SECONDS, TimeUnit.SECONDS).join();
     }
-    long stale = firstStale;
-    if (stale == NO_CUT) {
+    long staleIndex = firstStaleIndex;
+    if (staleIndex == NO_TRUNCATION) {
       return;
     }
-    IOException uncut = new IOException("the log isn't cut off at entry " + stale);
-    if (cut != null && stale == snapshot.getIndex()) {
-      events.fault("writing the log", uncut); // the worker only logs why, and calls it done
+    IOException failure = new IOException("the log isn't cut off at entry " + staleIndex);
+    if (truncation != null && staleIndex == snapshot.getIndex()) {
+      events.onFatalError(
+          "writing the log", failure); // the worker only logs why, and calls it done
     }
-    throw uncut;
+    throw failure;
   }
 
-  private @Nullable CompletableFuture<Long> cutAgainst(TermIndex snapshot) {
+  private @Nullable CompletableFuture<Long> truncateIfConflicting(TermIndex snapshot) {
     RaftLog log = division.getRaftLog();
     synchronized (division) {
-      TermIndex own = log.getTermIndex(snapshot.getIndex());
-      return own == null || own.equals(snapshot) || division.getInfo().isLeader()
+      TermIndex localEntry = log.getTermIndex(snapshot.getIndex());
+      return localEntry == null || localEntry.equals(snapshot) || division.getInfo().isLeader()
           ? null
           : log.truncate(snapshot.getIndex());
     }
@@ -128,20 +129,21 @@ public final class TruncationFlushIndexGuard {
 
     @Override
     public long get() {
-      long lastFresh = firstStale - 1; // first: a cut lowers the index before it lifts this
-      return Math.min(lastFresh, flushed.get());
+      long lastValidIndex =
+          firstStaleIndex - 1; // first: a cut lowers the index before it lifts this
+      return Math.min(lastValidIndex, flushed.get());
     }
 
     @Override
     public boolean updateIncreasingly(long index, Consumer<Object> log) {
       if (index > flushed.get()) {
         try {
-          durable.advance(index); // first: the flush index lets entries be acknowledged
+          durableIndex.advance(index); // first: the flush index lets entries be acknowledged
         } catch (IOException e) {
-          throw failed(e);
+          throw reportFatal(e);
         }
       }
-      flush.finished();
+      flushTracker.onFlushFinished();
       return flushed.updateIncreasingly(index, log);
     }
 
@@ -150,18 +152,18 @@ public final class TruncationFlushIndexGuard {
     public boolean setUnconditionally(long index, Consumer<Object> log) {
       if (index < flushed.get()) {
         try {
-          durable.reset(index);
+          durableIndex.reset(index);
         } catch (IOException e) {
-          throw failed(e);
+          throw reportFatal(e);
         }
       }
       boolean changed = flushed.setUnconditionally(index, log);
-      onDone();
+      onTruncateDone();
       return changed;
     }
 
-    private UncheckedIOException failed(IOException e) {
-      events.fault("writing the log", e);
+    private UncheckedIOException reportFatal(IOException e) {
+      events.onFatalError("writing the log", e);
       return new UncheckedIOException(e);
     }
   }

@@ -11,15 +11,16 @@ import org.junit.jupiter.api.Test;
 final class CheckQuorumTimerTest {
   private static final long NEVER = -1_000_000;
 
-  private final CheckQuorumTimer check =
+  private final CheckQuorumTimer timer =
       new CheckQuorumTimer(Duration.ofMillis(100), Duration.ofSeconds(1));
 
   /** When it says to step down, asked each heartbeat between two times. */
-  private List<Long> lostAt(long term, long from, long to, long majorityHeard) {
+  private List<Long> stepDownTimes(long term, long from, long to, long lastQuorumResponse) {
     List<Long> lost = new ArrayList<>();
     for (long now = from; now <= to; now += 100) {
-      if (check.judges(now * 1_000_000, term) && now - majorityHeard > check.silence().toMillis()) {
-        check.onLost(now * 1_000_000);
+      if (timer.shouldCheck(now * 1_000_000, term)
+          && now - lastQuorumResponse > timer.timeout().toMillis()) {
+        timer.onQuorumLost(now * 1_000_000);
         lost.add(now);
       }
     }
@@ -27,26 +28,26 @@ final class CheckQuorumTimerTest {
   }
 
   @Test
-  void silenceIsNoticedWithinAHeartbeatAndSaidAgainOnlyAfterAWhile() {
-    assertEquals(List.of(3_600L, 4_100L), lostAt(1, 0, 4_500, 2_050));
+  void detectsQuorumLossWithinHeartbeatAndRepeatsAfterGracePeriod() {
+    assertEquals(List.of(3_600L, 4_100L), stepDownTimes(1, 0, 4_500, 2_050));
   }
 
   @Test
-  void eachFreshLeadershipHasTheWholeTime() {
-    assertEquals(List.of(1_500L), lostAt(1, 0, 1_500, NEVER));
-    assertEquals(List.of(3_100L), lostAt(2, 1_600, 3_100, NEVER));
-    assertEquals(List.of(10_500L), lostAt(3, 9_000, 10_500, NEVER));
+  void newTermRestartsTimeout() {
+    assertEquals(List.of(1_500L), stepDownTimes(1, 0, 1_500, NEVER));
+    assertEquals(List.of(3_100L), stepDownTimes(2, 1_600, 3_100, NEVER));
+    assertEquals(List.of(10_500L), stepDownTimes(3, 9_000, 10_500, NEVER));
   }
 
   @Test
-  void whoSleptWaitsForAnswersFirst() {
-    assertEquals(List.of(), lostAt(1, 0, 2_000, 2_000));
-    assertEquals(List.of(9_500L), lostAt(1, 9_000, 9_500, 2_000));
+  void pausedLeaderGetsGracePeriod() {
+    assertEquals(List.of(), stepDownTimes(1, 0, 2_000, 2_000));
+    assertEquals(List.of(9_500L), stepDownTimes(1, 9_000, 9_500, 2_000));
   }
 
   @Test
-  void aLookThatIsALittleLateCounts() {
-    assertEquals(List.of(), lostAt(1, 0, 3_400, 2_000));
-    assertEquals(List.of(4_000L), lostAt(1, 4_000, 4_000, 2_000));
+  void slightlyLateTickStillChecks() {
+    assertEquals(List.of(), stepDownTimes(1, 0, 3_400, 2_000));
+    assertEquals(List.of(4_000L), stepDownTimes(1, 4_000, 4_000, 2_000));
   }
 }

@@ -12,26 +12,26 @@ final class LogStallDetectorTest {
 
   @Test
   void reportsOncePerTimeoutWhileBehindWithoutProgress() {
-    assertFalse(detector.stalled(5000, 7, true));
-    assertFalse(detector.stalled(5999, 7, true));
-    assertTrue(detector.stalled(6000, 7, true));
-    assertFalse(detector.stalled(6999, 7, true));
-    assertTrue(detector.stalled(7000, 7, true));
+    assertFalse(detector.checkStalled(5000, 7, true));
+    assertFalse(detector.checkStalled(5999, 7, true));
+    assertTrue(detector.checkStalled(6000, 7, true));
+    assertFalse(detector.checkStalled(6999, 7, true));
+    assertTrue(detector.checkStalled(7000, 7, true));
   }
 
   @Test
   void progressRestartsTheTimeout() {
-    assertFalse(detector.stalled(0, 7, true));
-    assertFalse(detector.stalled(1000, 8, true));
-    assertFalse(detector.stalled(1999, 8, true));
-    assertTrue(detector.stalled(2000, 8, true));
+    assertFalse(detector.checkStalled(0, 7, true));
+    assertFalse(detector.checkStalled(1000, 8, true));
+    assertFalse(detector.checkStalled(1999, 8, true));
+    assertTrue(detector.checkStalled(2000, 8, true));
   }
 
   @Test
   void timeDuringWhichNoQuorumIsAheadDoesNotCount() {
-    assertFalse(detector.stalled(0, 7, true));
-    assertFalse(detector.stalled(1000, 7, false));
-    assertFalse(detector.stalled(9000, 7, true));
-    assertTrue(detector.stalled(10_000, 7, true));
+    assertFalse(detector.checkStalled(0, 7, true));
+    assertFalse(detector.checkStalled(1000, 7, false));
+    assertFalse(detector.checkStalled(9000, 7, true));
+    assertTrue(detector.checkStalled(10_000, 7, true));
   }
 }

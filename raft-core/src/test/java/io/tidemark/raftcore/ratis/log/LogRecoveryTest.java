@@ -35,50 +35,52 @@ class LogRecoveryTest {
     "35, 300, 3",
     "35, 1000, 4"
   })
-  void whatTheStoreContainsGoes(long applied, long kept, int left) throws IOException {
+  void deletesAppliedSegmentsBeyondRetention(long applied, long retainedBytes, int remaining)
+      throws IOException {
     try (RaftStorage storage = storage()) {
-      LogRecovery.dropOld(storage, applied, kept);
-      assertEquals(SEGMENTS.subList(SEGMENTS.size() - left, SEGMENTS.size()), segments(storage));
+      LogRecovery.deleteAppliedSegments(storage, applied, retainedBytes);
+      assertEquals(
+          SEGMENTS.subList(SEGMENTS.size() - remaining, SEGMENTS.size()), segments(storage));
     }
   }
 
   @Test
-  void closedSegmentsEndInOrder() throws IOException {
+  void listsClosedSegmentEndsInOrder() throws IOException {
     try (RaftStorage storage = storage()) {
-      assertEquals(List.of(), LogRecovery.endsUpTo(storage, 8));
-      assertEquals(List.of(9L), LogRecovery.endsUpTo(storage, 18));
-      assertEquals(List.of(9L, 19L), LogRecovery.endsUpTo(storage, 19));
-      assertEquals(List.of(9L, 19L, 29L), LogRecovery.endsUpTo(storage, 35));
+      assertEquals(List.of(), LogRecovery.closedSegmentEndsUpTo(storage, 8));
+      assertEquals(List.of(9L), LogRecovery.closedSegmentEndsUpTo(storage, 18));
+      assertEquals(List.of(9L, 19L), LogRecovery.closedSegmentEndsUpTo(storage, 19));
+      assertEquals(List.of(9L, 19L, 29L), LogRecovery.closedSegmentEndsUpTo(storage, 35));
     }
   }
 
   @Test
-  void lookingAtALogThatIsWrittenChangesNothing() throws IOException {
+  void listingKeepsEmptyOpenSegment() throws IOException {
     try (RaftStorage storage = storage()) {
       Path current = storage.getStorageDir().getCurrentDir().toPath();
-      Path justMade = Files.createFile(current.resolve("log_inprogress_99"));
-      assertEquals(List.of(9L, 19L, 29L), LogRecovery.endsUpTo(storage, 100));
-      assertTrue(Files.exists(justMade));
+      Path emptySegment = Files.createFile(current.resolve("log_inprogress_99"));
+      assertEquals(List.of(9L, 19L, 29L), LogRecovery.closedSegmentEndsUpTo(storage, 100));
+      assertTrue(Files.exists(emptySegment));
     }
   }
 
   @Test
-  void noLogIsNoTrouble() throws IOException {
+  void toleratesEmptyLog() throws IOException {
     try (RaftStorage storage = storage()) {
       for (String segment : SEGMENTS) {
         Files.delete(current(storage).resolve(segment));
       }
-      LogRecovery.dropOld(storage, 35, 1);
+      LogRecovery.deleteAppliedSegments(storage, 35, 1);
       assertEquals(List.of(), segments(storage));
     }
   }
 
   private RaftStorage storage() throws IOException {
-    RaftStorage made = EmptyRaftStorage.below(directory);
+    RaftStorage created = EmptyRaftStorage.createIn(directory);
     for (String segment : SEGMENTS) {
-      Files.write(current(made).resolve(segment), new byte[100]);
+      Files.write(current(created).resolve(segment), new byte[100]);
     }
-    return made;
+    return created;
   }
 
   private static Path current(RaftStorage storage) {

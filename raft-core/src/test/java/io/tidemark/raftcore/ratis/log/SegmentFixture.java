@@ -11,30 +11,30 @@ import org.apache.ratis.thirdparty.com.google.protobuf.CodedOutputStream;
 /**
  * A log segment, written out: header, two records of 300 bytes and one of 3,000, zeros.
  *
- * @param whole all of it
- * @param lastFrom where the last record begins
- * @param lastTo where it ends, checksum included
+ * @param bytes all of it
+ * @param lastRecordStart where the last record begins
+ * @param lastRecordEnd where it ends, checksum included
  */
-record SegmentFixture(byte[] whole, int lastFrom, int lastTo) {
+record SegmentFixture(byte[] bytes, int lastRecordStart, int lastRecordEnd) {
   /** A segment with so many zeros at its end. */
   static SegmentFixture padded(int zeros) throws IOException {
     ByteArrayOutputStream out = new ByteArrayOutputStream();
     out.write("RaftLog1".getBytes(StandardCharsets.US_ASCII));
     out.write(record(300));
     out.write(record(300));
-    int lastFrom = out.size();
+    int lastRecordStart = out.size();
     out.write(record(3_000));
-    int lastTo = out.size();
+    int lastRecordEnd = out.size();
     out.write(new byte[zeros]);
-    return new SegmentFixture(out.toByteArray(), lastFrom, lastTo);
+    return new SegmentFixture(out.toByteArray(), lastRecordStart, lastRecordEnd);
   }
 
   /** One record: length, content, checksum. */
   static byte[] record(int length) throws IOException {
     ByteArrayOutputStream out = new ByteArrayOutputStream();
-    byte[] number = new byte[CodedOutputStream.computeUInt32SizeNoTag(length)];
-    CodedOutputStream.newInstance(number).writeUInt32NoTag(length);
-    out.write(number);
+    byte[] varint = new byte[CodedOutputStream.computeUInt32SizeNoTag(length)];
+    CodedOutputStream.newInstance(varint).writeUInt32NoTag(length);
+    out.write(varint);
     byte[] content = new byte[length];
     Arrays.fill(content, (byte) 'x');
     out.write(content);

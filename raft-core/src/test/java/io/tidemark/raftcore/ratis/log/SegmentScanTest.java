@@ -14,17 +14,17 @@ class SegmentScanTest {
   private static final int HEADER = 8;
   private static final int PADDING = 100;
 
-  private byte[] whole = {};
+  private byte[] intact = {};
 
-  private int lastFrom;
-  private int lastTo;
+  private int lastRecordStart;
+  private int lastRecordEnd;
 
   @BeforeEach
   void write() throws IOException {
     SegmentFixture bytes = SegmentFixture.padded(PADDING);
-    whole = bytes.whole();
-    lastFrom = bytes.lastFrom();
-    lastTo = bytes.lastTo();
+    intact = bytes.bytes();
+    lastRecordStart = bytes.lastRecordStart();
+    lastRecordEnd = bytes.lastRecordEnd();
   }
 
   private static void assertScan(long last, int end, Tail tail, byte[] bytes) {
@@ -32,75 +32,76 @@ class SegmentScanTest {
   }
 
   @Test
-  void wholeSegment() {
-    assertScan(9, lastTo, Tail.EMPTY, whole);
-    assertScan(9, lastTo, Tail.EMPTY, Arrays.copyOf(whole, lastTo));
-    assertScan(9, lastTo, Tail.EMPTY, Arrays.copyOf(whole, lastTo + 1));
+  void scansIntactSegment() {
+    assertScan(9, lastRecordEnd, Tail.EMPTY, intact);
+    assertScan(9, lastRecordEnd, Tail.EMPTY, Arrays.copyOf(intact, lastRecordEnd));
+    assertScan(9, lastRecordEnd, Tail.EMPTY, Arrays.copyOf(intact, lastRecordEnd + 1));
   }
 
   @Test
-  void noRecords() {
+  void scansSegmentWithoutRecords() {
     assertScan(6, 0, Tail.EMPTY, new byte[0]);
-    assertScan(6, HEADER, Tail.EMPTY, Arrays.copyOf(whole, HEADER));
+    assertScan(6, HEADER, Tail.EMPTY, Arrays.copyOf(intact, HEADER));
     assertScan(6, 0, Tail.EMPTY, new byte[PADDING]);
   }
 
   @Test
-  void headerThatWasNeverWrittenWhole() {
-    assertScan(6, 0, Tail.EMPTY, Arrays.copyOf(whole, HEADER - 3));
-    assertScan(6, 0, Tail.EMPTY, Arrays.copyOf(Arrays.copyOf(whole, HEADER - 3), PADDING));
+  void partialHeaderIsEmpty() {
+    assertScan(6, 0, Tail.EMPTY, Arrays.copyOf(intact, HEADER - 3));
+    assertScan(6, 0, Tail.EMPTY, Arrays.copyOf(Arrays.copyOf(intact, HEADER - 3), PADDING));
   }
 
   /** Whatever stands behind it, it is refused: an empty log would be deleted. */
   @Test
-  void headerOfSomethingElse() {
-    SegmentScan refused = new SegmentScan(6, 0, Tail.CORRUPT);
+  void foreignHeaderIsCorrupt() {
+    SegmentScan corrupt = new SegmentScan(6, 0, Tail.CORRUPT);
     for (int at = 0; at < HEADER; at++) {
-      byte[] bytes = whole.clone();
+      byte[] bytes = intact.clone();
       bytes[at] ^= 1;
-      assertEquals(refused, SegmentScan.of(bytes, FIRST));
-      assertEquals(refused, SegmentScan.of(Arrays.copyOf(bytes, HEADER), FIRST));
+      assertEquals(corrupt, SegmentScan.of(bytes, FIRST));
+      assertEquals(corrupt, SegmentScan.of(Arrays.copyOf(bytes, HEADER), FIRST));
     }
-    byte[] zeros = whole.clone();
+    byte[] zeros = intact.clone();
     Arrays.fill(zeros, 0, HEADER, (byte) 0);
-    assertEquals(refused, SegmentScan.of(zeros, FIRST));
-    assertEquals(refused, SegmentScan.of(new byte[] {'d'}, FIRST));
+    assertEquals(corrupt, SegmentScan.of(zeros, FIRST));
+    assertEquals(corrupt, SegmentScan.of(new byte[] {'d'}, FIRST));
   }
 
   @Test
-  void lastRecordRunsOverTheEnd() {
-    assertScan(8, lastFrom, Tail.PARTIAL, Arrays.copyOf(whole, lastTo - 1));
-    assertScan(8, lastFrom, Tail.PARTIAL, Arrays.copyOf(whole, lastFrom + 2));
-    assertScan(8, lastFrom, Tail.PARTIAL, Arrays.copyOf(whole, lastFrom + 1));
+  void recordPastEndOfFileIsPartial() {
+    assertScan(8, lastRecordStart, Tail.PARTIAL, Arrays.copyOf(intact, lastRecordEnd - 1));
+    assertScan(8, lastRecordStart, Tail.PARTIAL, Arrays.copyOf(intact, lastRecordStart + 2));
+    assertScan(8, lastRecordStart, Tail.PARTIAL, Arrays.copyOf(intact, lastRecordStart + 1));
   }
 
   @Test
-  void wrongChecksum() {
-    byte[] bytes = whole.clone();
-    bytes[lastFrom + 1_000] ^= 1;
-    assertEquals(new SegmentScan(8, lastFrom, Tail.CORRUPT), SegmentScan.of(bytes, FIRST));
+  void wrongChecksumIsCorrupt() {
+    byte[] bytes = intact.clone();
+    bytes[lastRecordStart + 1_000] ^= 1;
+    assertEquals(new SegmentScan(8, lastRecordStart, Tail.CORRUPT), SegmentScan.of(bytes, FIRST));
   }
 
   /** Lengths have 10 bytes at most, and aren't negative. */
   @Test
-  void lengthThatIsNone() {
-    byte[] endless = whole.clone();
-    Arrays.fill(endless, lastFrom, lastFrom + 20, (byte) 0xff);
-    assertEquals(new SegmentScan(8, lastFrom, Tail.CORRUPT), SegmentScan.of(endless, FIRST));
-    byte[] negative = whole.clone();
-    Arrays.fill(negative, lastFrom, lastFrom + 4, (byte) 0xff);
-    negative[lastFrom + 4] = 0x0f;
-    assertEquals(new SegmentScan(8, lastFrom, Tail.CORRUPT), SegmentScan.of(negative, FIRST));
+  void invalidLengthIsCorrupt() {
+    byte[] endless = intact.clone();
+    Arrays.fill(endless, lastRecordStart, lastRecordStart + 20, (byte) 0xff);
+    assertEquals(new SegmentScan(8, lastRecordStart, Tail.CORRUPT), SegmentScan.of(endless, FIRST));
+    byte[] negative = intact.clone();
+    Arrays.fill(negative, lastRecordStart, lastRecordStart + 4, (byte) 0xff);
+    negative[lastRecordStart + 4] = 0x0f;
+    assertEquals(
+        new SegmentScan(8, lastRecordStart, Tail.CORRUPT), SegmentScan.of(negative, FIRST));
   }
 
   /** Zeros where a record was don't make what follows them dispensable. */
   @Test
-  void recordBehindZeros() {
-    byte[] bytes = whole.clone();
+  void dataAfterZerosIsCorrupt() {
+    byte[] bytes = intact.clone();
     Arrays.fill(bytes, HEADER, HEADER + 50, (byte) 0);
     assertEquals(new SegmentScan(6, HEADER, Tail.CORRUPT), SegmentScan.of(bytes, FIRST));
-    byte[] end = whole.clone();
+    byte[] end = intact.clone();
     end[end.length - 1] = 1;
-    assertEquals(new SegmentScan(9, lastTo, Tail.CORRUPT), SegmentScan.of(end, FIRST));
+    assertEquals(new SegmentScan(9, lastRecordEnd, Tail.CORRUPT), SegmentScan.of(end, FIRST));
   }
 }

@@ -23,129 +23,129 @@ class TornWriteRepairTest {
   @TempDir Path directory;
   private Path segment;
 
-  private byte[] whole = {};
+  private byte[] intact = {};
 
-  private int lastFrom;
-  private int lastTo;
+  private int lastRecordStart;
+  private int lastRecordEnd;
 
   @BeforeEach
   void write() throws IOException {
     segment = directory.resolve("log_inprogress_7");
     SegmentFixture bytes = SegmentFixture.padded(PADDING);
-    whole = bytes.whole();
-    lastFrom = bytes.lastFrom();
-    lastTo = bytes.lastTo();
+    intact = bytes.bytes();
+    lastRecordStart = bytes.lastRecordStart();
+    lastRecordEnd = bytes.lastRecordEnd();
   }
 
   /** What is left of the bytes, given the store's applied index and the durable index. */
-  private byte[] left(byte[] bytes, long applied, long fsynced) throws IOException {
+  private byte[] repair(byte[] bytes, long applied, long fsynced) throws IOException {
     Files.write(segment, bytes);
     try (DurableIndexFile durable = new DurableIndexFile(directory)) {
       durable.advance(fsynced);
-      TornWriteRepair.cut(segment, FIRST, applied, durable);
+      TornWriteRepair.repairSegment(segment, FIRST, applied, durable);
     }
     return Files.readAllBytes(segment);
   }
 
-  private void stays(byte[] bytes, long fsynced) throws IOException {
-    assertArrayEquals(bytes, left(bytes, FIRST - 1, fsynced));
+  private void assertUnchanged(byte[] bytes, long fsynced) throws IOException {
+    assertArrayEquals(bytes, repair(bytes, FIRST - 1, fsynced));
   }
 
-  private void isRefused(byte[] bytes, long applied, long fsynced) throws IOException {
-    assertThrows(CorruptDataException.class, () -> left(bytes, applied, fsynced));
+  private void assertRejected(byte[] bytes, long applied, long fsynced) throws IOException {
+    assertThrows(CorruptDataException.class, () -> repair(bytes, applied, fsynced));
     assertArrayEquals(bytes, Files.readAllBytes(segment));
   }
 
-  private void isAlwaysRefused(byte[] bytes) throws IOException {
-    isRefused(bytes, FIRST - 1, FIRST - 1);
+  private void assertAlwaysRejected(byte[] bytes) throws IOException {
+    assertRejected(bytes, FIRST - 1, FIRST - 1);
   }
 
   /** The same bytes are a torn write before the fsync, and damage after it. */
-  private void isCutUnlessFsynced(byte[] bytes) throws IOException {
-    assertArrayEquals(Arrays.copyOf(whole, lastFrom), left(bytes, LAST - 1, LAST - 1));
-    isRefused(bytes, LAST - 1, LAST);
+  private void assertTruncatedUnlessFsynced(byte[] bytes) throws IOException {
+    assertArrayEquals(Arrays.copyOf(intact, lastRecordStart), repair(bytes, LAST - 1, LAST - 1));
+    assertRejected(bytes, LAST - 1, LAST);
   }
 
   private byte[] zeroed(int from, int to) {
-    byte[] bytes = whole.clone();
+    byte[] bytes = intact.clone();
     Arrays.fill(bytes, from, to, (byte) 0);
     return bytes;
   }
 
   private int sectorWithin(int number) {
-    return (lastFrom / SegmentScan.SECTOR + number) * SegmentScan.SECTOR;
+    return (lastRecordStart / SegmentScan.SECTOR_BYTES + number) * SegmentScan.SECTOR_BYTES;
   }
 
   @Test
-  void wholeLogStays() throws IOException {
-    stays(whole, LAST);
-    stays(Arrays.copyOf(whole, lastTo), LAST);
-    stays(Arrays.copyOf(whole, 8), FIRST - 1);
-    stays(new byte[PADDING], FIRST - 1);
-    stays(new byte[0], FIRST - 1);
+  void keepsIntactLog() throws IOException {
+    assertUnchanged(intact, LAST);
+    assertUnchanged(Arrays.copyOf(intact, lastRecordEnd), LAST);
+    assertUnchanged(Arrays.copyOf(intact, 8), FIRST - 1);
+    assertUnchanged(new byte[PADDING], FIRST - 1);
+    assertUnchanged(new byte[0], FIRST - 1);
   }
 
   /** Every subset of a batch's sectors may have reached the disk. */
   @Test
   void anySectorsOfABatchMayBeMissing() throws IOException {
-    int sectors = lastTo / SegmentScan.SECTOR + 1;
-    int firstTo = 8 + SegmentFixture.record(300).length;
+    int sectors = lastRecordEnd / SegmentScan.SECTOR_BYTES + 1;
+    int firstRecordEnd = 8 + SegmentFixture.record(300).length;
     for (int missing = 1; missing < 1 << sectors; missing++) {
-      byte[] bytes = whole.clone();
-      for (int at = firstTo; at < lastTo; at++) {
-        if ((missing >> (at / SegmentScan.SECTOR) & 1) == 1) {
+      byte[] bytes = intact.clone();
+      for (int at = firstRecordEnd; at < lastRecordEnd; at++) {
+        if ((missing >> (at / SegmentScan.SECTOR_BYTES) & 1) == 1) {
           bytes[at] = 0;
         }
       }
-      int end = Arrays.mismatch(bytes, whole) < lastFrom ? firstTo : lastFrom;
-      byte[] left = Arrays.copyOf(left(bytes, FIRST, FIRST), whole.length);
-      assertArrayEquals(Arrays.copyOf(Arrays.copyOf(whole, end), whole.length), left);
-      isRefused(bytes, FIRST, LAST);
+      int end = Arrays.mismatch(bytes, intact) < lastRecordStart ? firstRecordEnd : lastRecordStart;
+      byte[] repaired = Arrays.copyOf(repair(bytes, FIRST, FIRST), intact.length);
+      assertArrayEquals(Arrays.copyOf(Arrays.copyOf(intact, end), intact.length), repaired);
+      assertRejected(bytes, FIRST, LAST);
     }
   }
 
   @Test
-  void recordThatRunsPastTheEndOfTheFile() throws IOException {
-    isCutUnlessFsynced(Arrays.copyOf(whole, lastTo - 1));
-    isCutUnlessFsynced(Arrays.copyOf(whole, lastFrom + 1));
+  void truncatesRecordPastEndOfFileUnlessFsynced() throws IOException {
+    assertTruncatedUnlessFsynced(Arrays.copyOf(intact, lastRecordEnd - 1));
+    assertTruncatedUnlessFsynced(Arrays.copyOf(intact, lastRecordStart + 1));
   }
 
   @Test
-  void fsyncedRecordsThatAreAllZeros() throws IOException {
-    isRefused(zeroed(lastFrom, lastTo), LAST - 1, LAST);
-    isRefused(new byte[PADDING], FIRST - 1, LAST);
+  void rejectsZeroedFsyncedRecords() throws IOException {
+    assertRejected(zeroed(lastRecordStart, lastRecordEnd), LAST - 1, LAST);
+    assertRejected(new byte[PADDING], FIRST - 1, LAST);
   }
 
   @Test
   void crashBetweenRaftsTruncationAndLoweringTheDurableIndex() throws IOException {
-    stays(Arrays.copyOf(whole, lastFrom), LAST);
+    assertUnchanged(Arrays.copyOf(intact, lastRecordStart), LAST);
   }
 
   @Test
-  void oneBitIsNoIncompleteWrite() throws IOException {
-    byte[] bytes = whole.clone();
-    bytes[lastFrom + 1_000] ^= 1;
-    isAlwaysRefused(bytes);
+  void flippedBitIsNotTornWrite() throws IOException {
+    byte[] bytes = intact.clone();
+    bytes[lastRecordStart + 1_000] ^= 1;
+    assertAlwaysRejected(bytes);
   }
 
   @Test
-  void lessThanASectorOfZerosIsNoIncompleteWrite() throws IOException {
-    isAlwaysRefused(zeroed(lastTo - 3, lastTo));
-    isAlwaysRefused(zeroed(sectorWithin(1) + 1, sectorWithin(2)));
+  void lessThanSectorOfZerosIsNotTornWrite() throws IOException {
+    assertAlwaysRejected(zeroed(lastRecordEnd - 3, lastRecordEnd));
+    assertAlwaysRejected(zeroed(sectorWithin(1) + 1, sectorWithin(2)));
   }
 
   @Test
-  void whatTheStoreHasWasWholeOnce() throws IOException {
-    byte[] bytes = zeroed(sectorWithin(1), lastTo);
-    isRefused(bytes, LAST, FIRST - 1);
-    isCutUnlessFsynced(bytes);
+  void rejectsTornRecordThatWasApplied() throws IOException {
+    byte[] bytes = zeroed(sectorWithin(1), lastRecordEnd);
+    assertRejected(bytes, LAST, FIRST - 1);
+    assertTruncatedUnlessFsynced(bytes);
   }
 
   @Test
-  void absurdLengthIsRefused() throws IOException {
-    byte[] bytes = whole.clone();
-    Arrays.fill(bytes, lastFrom, lastFrom + 10, (byte) 0xff);
-    isAlwaysRefused(bytes);
+  void rejectsInvalidRecordLength() throws IOException {
+    byte[] bytes = intact.clone();
+    Arrays.fill(bytes, lastRecordStart, lastRecordStart + 10, (byte) 0xff);
+    assertAlwaysRejected(bytes);
   }
 
   @Test

@@ -18,31 +18,32 @@ class DurableMatchIndexInterceptorTest {
           .setPreviousLog(TermIndexProto.newBuilder().setIndex(10))
           .build();
 
-  private long synced = 9;
+  private long flushIndex = 9;
 
-  private long confirmed(long callId, AppendResult result, long match) {
+  private long ackedIndex(long callId, AppendResult result, long match) {
     AppendEntriesReplyProto reply =
         AppendEntriesReplyProto.newBuilder()
             .setServerReply(RaftRpcReplyProto.newBuilder().setCallId(callId))
             .setResult(result)
             .setMatchIndex(match)
             .build();
-    return DurableMatchIndexInterceptor.confirming(reply, PROBE, synced).getMatchIndex();
+    return DurableMatchIndexInterceptor.withDurableMatchIndex(reply, PROBE, flushIndex)
+        .getMatchIndex();
   }
 
   @Test
-  void nothingThatWaitsForItsSync() {
-    assertEquals(8, confirmed(1, AppendResult.SUCCESS, 8));
-    assertEquals(9, confirmed(1, AppendResult.SUCCESS, 12));
-    assertEquals(9, confirmed(PROBE_ID, AppendResult.SUCCESS, -1));
+  void neverAcknowledgesEntriesBeforeFsync() {
+    assertEquals(8, ackedIndex(1, AppendResult.SUCCESS, 8));
+    assertEquals(9, ackedIndex(1, AppendResult.SUCCESS, 12));
+    assertEquals(9, ackedIndex(PROBE_ID, AppendResult.SUCCESS, -1));
   }
 
   @Test
-  void toAHeartbeatWhatItProvesAndNoMore() {
-    synced = 20;
-    assertEquals(10, confirmed(PROBE_ID, AppendResult.SUCCESS, -1));
-    assertEquals(-1, confirmed(PROBE_ID - 1, AppendResult.SUCCESS, -1));
-    assertEquals(-1, confirmed(PROBE_ID, AppendResult.INCONSISTENCY, -1));
-    assertEquals(-1, confirmed(PROBE_ID, AppendResult.NOT_LEADER, -1));
+  void heartbeatAcknowledgesOnlyItsPreviousEntry() {
+    flushIndex = 20;
+    assertEquals(10, ackedIndex(PROBE_ID, AppendResult.SUCCESS, -1));
+    assertEquals(-1, ackedIndex(PROBE_ID - 1, AppendResult.SUCCESS, -1));
+    assertEquals(-1, ackedIndex(PROBE_ID, AppendResult.INCONSISTENCY, -1));
+    assertEquals(-1, ackedIndex(PROBE_ID, AppendResult.NOT_LEADER, -1));
   }
 }

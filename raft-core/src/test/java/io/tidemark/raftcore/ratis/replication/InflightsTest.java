@@ -5,54 +5,54 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import org.junit.jupiter.api.Test;
 
 class InflightsTest {
-  private static final long SECOND = Inflights.BYTES_PER_SECOND;
+  private static final long ONE_SECOND_OF_BYTES = Inflights.MIN_FOLLOWER_BYTES_PER_SECOND;
 
-  private final Inflights entries = new Inflights();
+  private final Inflights inflights = new Inflights();
 
   private void send(long callId, long bytes) {
-    entries.sent(new Inflights.Request(callId, 100 + callId, bytes, () -> 0));
+    inflights.add(new Inflights.Request(callId, 100 + callId, bytes, () -> 0));
   }
 
   /** How many requests of that size go, with call ids from the first on. */
   private int fill(long firstCallId, long bytes) {
     int sent = 0;
-    for (; entries.hasRoom(); sent++) {
+    for (; inflights.hasCapacity(); sent++) {
       send(firstCallId + sent, bytes);
     }
     return sent;
   }
 
   @Test
-  void patienceIsForWhatIsUnanswered() {
-    assertEquals(0, entries.patienceMillis());
-    send(7, 2 * SECOND);
-    send(9, SECOND);
-    entries.taken(8); // a heartbeat
-    assertEquals(3000, entries.patienceMillis());
-    entries.taken(7);
-    entries.taken(7);
-    assertEquals(1000, entries.patienceMillis());
-    entries.taken(9);
-    assertEquals(0, entries.patienceMillis());
+  void extraTimeoutCoversUnacknowledgedBytes() {
+    assertEquals(0, inflights.extraTimeoutMillis());
+    send(7, 2 * ONE_SECOND_OF_BYTES);
+    send(9, ONE_SECOND_OF_BYTES);
+    inflights.onAck(8); // a heartbeat
+    assertEquals(3000, inflights.extraTimeoutMillis());
+    inflights.onAck(7);
+    inflights.onAck(7);
+    assertEquals(1000, inflights.extraTimeoutMillis());
+    inflights.onAck(9);
+    assertEquals(0, inflights.extraTimeoutMillis());
   }
 
   @Test
-  void oneAtATimeUntilOneWasTakenAndAfterEachRefusal() {
+  void allowsOneRequestUntilFirstAckAndAfterRejection() {
     assertEquals(1, fill(0, 1));
-    entries.taken(0);
-    assertEquals(Inflights.REQUESTS_MAX, fill(1, SECOND / 8));
-    assertEquals(101, entries.refused(1));
-    assertEquals(0, entries.patienceMillis());
+    inflights.onAck(0);
+    assertEquals(Inflights.MAX_REQUESTS, fill(1, ONE_SECOND_OF_BYTES / 8));
+    assertEquals(101, inflights.onReject(1));
+    assertEquals(0, inflights.extraTimeoutMillis());
     assertEquals(1, fill(20, 1));
-    entries.taken(2); // given up with the refusal
+    inflights.onAck(2); // given up with the refusal
     assertEquals(0, fill(21, 1));
-    assertEquals(-1, entries.refused(19)); // a heartbeat
+    assertEquals(-1, inflights.onReject(19)); // a heartbeat
   }
 
   @Test
-  void largeRequestsAreFewer() {
+  void byteLimitAllowsFewerLargeRequests() {
     send(0, 1);
-    entries.taken(0);
-    assertEquals(2, fill(1, Inflights.BYTES_MAX - 1));
+    inflights.onAck(0);
+    assertEquals(2, fill(1, Inflights.MAX_BYTES - 1));
   }
 }

@@ -28,103 +28,108 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** A snapshot of which a part didn't come to the disk is never taken for whole. */
 class SnapshotReceiverTest {
-  private static final Duration PATIENCE = Duration.ofMillis(20);
+  private static final Duration TIMEOUT = Duration.ofMillis(20);
 
-  @TempDir Path group;
+  @TempDir Path groupDir;
 
-  private final List<Object> taken = new ArrayList<>();
-  private final List<IOException> faults = new ArrayList<>();
+  private final List<Object> forwarded = new ArrayList<>();
+  private final List<IOException> fatalErrors = new ArrayList<>();
   private int pauses;
   private Runnable ratis = () -> {};
-  private Executor disk = Runnable::run;
+  private Executor fsyncExecutor = Runnable::run;
 
   @Test
-  void nothingFollowsWhatCouldNotBeSynced() throws IOException {
+  void dropsChunksAfterFailedFsync() throws IOException {
     ServerCall.Listener<InstallSnapshotRequestProto> call = call();
-    Path arriving = Files.createDirectories(group.resolve("tmp/snapshot-id/cp-1_2"));
-    Files.writeString(arriving.resolve("a"), "a");
-    Files.createDirectory(arriving.resolve("b")); // can't be written to
+    Path tempDir = Files.createDirectories(groupDir.resolve("tmp/snapshot-id/cp-1_2"));
+    Files.writeString(tempDir.resolve("a"), "a");
+    Files.createDirectory(tempDir.resolve("b")); // can't be written to
     call.onMessage(chunkOf("a"));
     call.onMessage(chunkOf("moved already"));
     call.onMessage(chunkOf("b"));
     assertThrows(UncheckedIOException.class, () -> call.onMessage(chunkOf("a")));
     call.onMessage(chunkOf("a"));
-    assertEquals(List.of(chunkOf("a"), chunkOf("moved already"), chunkOf("b")), taken);
+    assertEquals(List.of(chunkOf("a"), chunkOf("moved already"), chunkOf("b")), forwarded);
 
     call().onMessage(chunkOf("a"));
-    assertEquals(4, taken.size());
+    assertEquals(4, forwarded.size());
   }
 
   /** A leader that hears nobody for an election timeout would begin again. */
   @Test
-  void aSlowDiskHoldsUpOnlyTheLastChunk() throws Exception {
-    List<Runnable> syncs = new ArrayList<>();
-    disk = syncs::add;
+  void slowDiskBlocksOnlyLastChunk() throws Exception {
+    List<Runnable> fsyncs = new ArrayList<>();
+    fsyncExecutor = fsyncs::add;
     ServerCall.Listener<InstallSnapshotRequestProto> call = call();
-    Path arriving = Files.createDirectories(group.resolve("tmp/snapshot-id/cp-1_2"));
-    Files.writeString(arriving.resolve("a"), "a");
+    Path tempDir = Files.createDirectories(groupDir.resolve("tmp/snapshot-id/cp-1_2"));
+    Files.writeString(tempDir.resolve("a"), "a");
     for (int n = 1; n <= 3; n++) {
       call.onMessage(chunkOf("a"));
-      assertEquals(n, taken.size());
+      assertEquals(n, forwarded.size());
     }
-    assertEquals(1, syncs.size());
+    assertEquals(1, fsyncs.size());
     InstallSnapshotRequestProto.Builder last = chunkOf("a").toBuilder();
     last.getSnapshotChunkBuilder().setDone(true);
-    Thread end = new Thread(() -> call.onMessage(last.build()));
-    end.start();
-    while (end.getState() != Thread.State.WAITING) { // that is, without an end
-      assertTrue(end.isAlive());
+    Thread lastChunkThread = new Thread(() -> call.onMessage(last.build()));
+    lastChunkThread.start();
+    while (lastChunkThread.getState() != Thread.State.WAITING) { // that is, without an end
+      assertTrue(lastChunkThread.isAlive());
       Thread.onSpinWait();
     }
-    assertEquals(3, taken.size());
+    assertEquals(3, forwarded.size());
     for (int n = 0; n < 3; n++) {
-      syncs.get(n).run();
+      fsyncs.get(n).run();
     }
-    end.join();
-    assertEquals(4, taken.size());
+    lastChunkThread.join();
+    assertEquals(4, forwarded.size());
   }
 
   @Test
-  void whatWasGivenUpGoesWhenTheNextAttemptBegins() throws IOException {
-    Path old = Files.createDirectories(group.resolve("tmp/snapshot-old/cp-1_1"));
+  void deletesAbandonedTransferWhenNextBegins() throws IOException {
+    Path old = Files.createDirectories(groupDir.resolve("tmp/snapshot-old/cp-1_1"));
     Files.writeString(old.resolve("a"), "a");
     call().onMessage(chunkOf("a"));
     assertTrue(Files.exists(old), "a refused chunk begins nothing");
-    Path arriving = Files.createDirectories(group.resolve("tmp/snapshot-id/cp-1_2"));
-    Files.writeString(arriving.resolve("a"), "a");
+    Path tempDir = Files.createDirectories(groupDir.resolve("tmp/snapshot-id/cp-1_2"));
+    Files.writeString(tempDir.resolve("a"), "a");
     call().onMessage(chunkOf("a"));
-    assertFalse(Files.exists(group.resolve("tmp/snapshot-old")));
-    assertTrue(Files.exists(arriving.resolve("a")));
+    assertFalse(Files.exists(groupDir.resolve("tmp/snapshot-old")));
+    assertTrue(Files.exists(tempDir.resolve("a")));
   }
 
   @Test
-  void aSnapshotThatNeverGetsToItsPlaceIsAFault() throws IOException {
-    Path arriving = Files.createDirectories(group.resolve("tmp/snapshot-id"));
+  void failedSnapshotMoveIsFatal() throws IOException {
+    Path tempDir = Files.createDirectories(groupDir.resolve("tmp/snapshot-id"));
     call().onMessage(chunkOf("a"));
     ratis =
         () -> {
           pauses++;
-          assertDoesNotThrow(() -> Files.move(arriving, group.resolve("sm")));
+          assertDoesNotThrow(() -> Files.move(tempDir, groupDir.resolve("sm")));
         };
     call().onMessage(chunkOf("a"));
-    assertEquals(List.of(), faults);
-    Files.createDirectories(arriving);
+    assertEquals(List.of(), fatalErrors);
+    Files.createDirectories(tempDir);
     ratis = () -> pauses++;
     call().onMessage(chunkOf("a"));
-    assertEquals(1, faults.size());
+    assertEquals(1, fatalErrors.size());
   }
 
   private ServerCall.Listener<InstallSnapshotRequestProto> call() {
     return new SnapshotReceiver(
-            group, snapshot -> {}, () -> pauses, faults::add, PATIENCE, task -> disk.execute(task))
+            groupDir,
+            snapshot -> {},
+            () -> pauses,
+            fatalErrors::add,
+            TIMEOUT,
+            task -> fsyncExecutor.execute(task))
         .interceptCall(
             new NoopServerCall(),
             new Metadata(),
-            (ratis, headers) ->
+            (serverCall, headers) ->
                 new ServerCall.Listener<>() {
                   @Override
                   public void onMessage(InstallSnapshotRequestProto message) {
-                    taken.add(message);
+                    forwarded.add(message);
                     ratis.run();
                   }
                 });

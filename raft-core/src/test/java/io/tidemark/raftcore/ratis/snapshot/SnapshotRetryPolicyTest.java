@@ -6,31 +6,31 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import org.junit.jupiter.api.Test;
 
 final class SnapshotRetryPolicyTest {
-  private static final long REST = SnapshotRetryPolicy.REST.toNanos();
+  private static final long BACKOFF_NANOS = SnapshotRetryPolicy.BACKOFF.toNanos();
 
   private final SnapshotRetryPolicy retries = new SnapshotRetryPolicy();
 
   private void failAllButTheLast(long now) {
-    for (int n = 1; n < SnapshotRetryPolicy.IN_A_ROW; n++) {
-      assertFalse(retries.failed(now));
-      assertTrue(retries.allows(now));
+    for (int n = 1; n < SnapshotRetryPolicy.MAX_CONSECUTIVE_FAILURES; n++) {
+      assertFalse(retries.recordFailure(now));
+      assertTrue(retries.allowsAttempt(now));
     }
   }
 
   @Test
-  void afterARowOfFailuresThereIsOneTransferForEachRest() {
+  void allowsOneAttemptPerBackoffAfterConsecutiveFailures() {
     failAllButTheLast(0);
-    for (long now = 0; now < 3 * REST; now += REST) {
-      assertTrue(retries.failed(now));
-      assertFalse(retries.allows(now + REST - 1));
-      assertTrue(retries.allows(now + REST));
+    for (long now = 0; now < 3 * BACKOFF_NANOS; now += BACKOFF_NANOS) {
+      assertTrue(retries.recordFailure(now));
+      assertFalse(retries.allowsAttempt(now + BACKOFF_NANOS - 1));
+      assertTrue(retries.allowsAttempt(now + BACKOFF_NANOS));
     }
   }
 
   @Test
-  void oneThatArrivesEndsTheRow() {
+  void successResetsFailureCount() {
     failAllButTheLast(0);
-    retries.succeeded();
+    retries.recordSuccess();
     failAllButTheLast(1);
   }
 }

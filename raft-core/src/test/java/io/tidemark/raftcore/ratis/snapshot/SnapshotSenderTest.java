@@ -21,89 +21,89 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** A transfer counts as done when every chunk was taken, whenever the answers come. */
 class SnapshotSenderTest {
-  private static final List<InstallSnapshotRequestProto> FIVE =
+  private static final List<InstallSnapshotRequestProto> FIVE_CHUNKS =
       Collections.nCopies(5, InstallSnapshotRequestProto.getDefaultInstance());
 
   private final List<InstallSnapshotRequestProto> sent = new ArrayList<>();
   private final List<String> ends = new ArrayList<>();
-  private final List<InstallSnapshotReplyProto> heard = new ArrayList<>();
-  private boolean wanted = true;
-  private final SnapshotSender transfer =
-      new SnapshotSender(Duration.ofMillis(10), () -> wanted, heard::add);
+  private final List<InstallSnapshotReplyProto> replies = new ArrayList<>();
+  private boolean running = true;
+  private final SnapshotSender sender =
+      new SnapshotSender(Duration.ofMillis(10), () -> running, replies::add);
 
   @ParameterizedTest
   @EnumSource(names = {"SUCCESS", "ALREADY_INSTALLED"})
-  void answersMayComeBeforeSendingHasReturned(InstallSnapshotResult result) throws Exception {
-    send(FIVE, chunk -> answer(result));
-    assertEquals(FIVE, sent);
-    assertEquals(5, heard.size());
+  void acceptsRepliesBeforeSendReturns(InstallSnapshotResult result) throws Exception {
+    send(FIVE_CHUNKS, chunk -> reply(result));
+    assertEquals(FIVE_CHUNKS, sent);
+    assertEquals(5, replies.size());
     assertEquals(List.of("completed"), ends);
   }
 
   @ParameterizedTest
   @CsvSource({"0, 2", "2, 4", "4, 5"})
-  void silenceEndsItWithTwoChunksUnderWayAtMost(int answered, int sentInAll) {
+  void timesOutWithAtMostTwoChunksInFlight(int acked, int totalSent) {
     assertEquals(
-        "chunk " + answered + " stays without an answer",
+        "chunk " + acked + " stays without an answer",
         failure(
             chunk -> {
-              if (chunk < answered) {
-                answer(InstallSnapshotResult.SUCCESS);
+              if (chunk < acked) {
+                reply(InstallSnapshotResult.SUCCESS);
               }
             }));
-    assertEquals(sentInAll, sent.size());
+    assertEquals(totalSent, sent.size());
   }
 
   @ParameterizedTest
   @ValueSource(ints = {0, 3, 4})
-  void noLaterAnswerMakesUpForARefusal(int refused) {
+  void rejectedChunkFailsTransfer(int rejected) {
     assertEquals(
-        "chunk " + refused + " wasn't taken: java.io.IOException: the follower says NOT_LEADER",
+        "chunk " + rejected + " wasn't taken: java.io.IOException: the follower says NOT_LEADER",
         failure(
             chunk ->
-                answer(
-                    chunk == refused
+                reply(
+                    chunk == rejected
                         ? InstallSnapshotResult.NOT_LEADER
                         : InstallSnapshotResult.SUCCESS)));
   }
 
   @Test
-  void aStreamThatEndsEarlyIsNoSuccess() {
+  void earlyEndOfStreamFailsTransfer() {
     assertEquals(
         "chunk 0 wasn't taken: java.io.EOFException: the follower ended the stream",
-        failure(chunk -> transfer.onCompleted()));
+        failure(chunk -> sender.onCompleted()));
   }
 
   @Test
-  void whoLeadsNoMoreSendsNoMore() {
-    assertEquals("the sender was stopped", failure(chunk -> wanted = false));
+  void stopsSendingAfterLosingLeadership() {
+    assertEquals("the sender was stopped", failure(chunk -> running = false));
     assertEquals(1, sent.size());
   }
 
   @ParameterizedTest
   @CsvSource({"true, 6, 6", "true, 7, 7", "true, 8, 7", "false, 8, 8"})
-  void theLastConfigurationIsNoLaterThanTheSnapshot(boolean done, long newest, long dated)
-      throws Exception {
+  void theLastConfigurationIsNoLaterThanTheSnapshot(
+      boolean done, long configurationIndex, long expectedIndex) throws Exception {
     InstallSnapshotRequestProto.Builder request = InstallSnapshotRequestProto.newBuilder();
     request.getSnapshotChunkBuilder().setDone(done).getTermIndexBuilder().setIndex(7);
-    request.getLastRaftConfigurationLogEntryProtoBuilder().setIndex(newest);
-    send(List.of(request.build()), chunk -> answer(InstallSnapshotResult.SUCCESS));
-    assertEquals(dated, sent.get(0).getLastRaftConfigurationLogEntryProto().getIndex());
+    request.getLastRaftConfigurationLogEntryProtoBuilder().setIndex(configurationIndex);
+    send(List.of(request.build()), chunk -> reply(InstallSnapshotResult.SUCCESS));
+    assertEquals(expectedIndex, sent.get(0).getLastRaftConfigurationLogEntryProto().getIndex());
   }
 
-  private void answer(InstallSnapshotResult result) {
-    transfer.onNext(InstallSnapshotReplyProto.newBuilder().setResult(result).build());
+  private void reply(InstallSnapshotResult result) {
+    sender.onNext(InstallSnapshotReplyProto.newBuilder().setResult(result).build());
   }
 
   private String failure(IntConsumer onChunk) {
-    IOException failed = assertThrows(IOException.class, () -> send(FIVE, onChunk));
+    IOException failed = assertThrows(IOException.class, () -> send(FIVE_CHUNKS, onChunk));
     assertEquals(List.of("cancelled"), ends);
     return String.valueOf(failed.getMessage());
   }
 
   private void send(List<InstallSnapshotRequestProto> chunks, IntConsumer onChunk)
       throws IOException, InterruptedException {
-    transfer.send(
+    sender.send(
         chunks,
         new StreamObserver<>() {
           @Override

@@ -10,24 +10,24 @@ import org.junit.jupiter.api.Timeout;
 
 @Timeout(30)
 final class InlineResponseInterceptorTest {
-  private final InlineResponseInterceptor replies = new InlineResponseInterceptor();
+  private final InlineResponseInterceptor interceptor = new InlineResponseInterceptor();
 
-  private Thread handler() {
+  private Thread handlerThread() {
     CompletableFuture<Thread> handler = new CompletableFuture<>();
-    replies.execute(() -> handler.complete(Thread.currentThread()));
+    interceptor.execute(() -> handler.complete(Thread.currentThread()));
     return handler.join();
   }
 
   @Test
-  void areHandledWhereTheyAreRead() throws Exception {
+  void runsInlineOnEventLoop() throws Exception {
     CompletableFuture<Thread> handler = new CompletableFuture<>();
-    Thread network = new FastThreadLocalThread(() -> handler.complete(handler()));
-    network.start();
-    assertSame(network, handler.get());
+    Thread eventLoop = new FastThreadLocalThread(() -> handler.complete(handlerThread()));
+    eventLoop.start();
+    assertSame(eventLoop, handler.get());
   }
 
   @Test
-  void neverInterruptWhoCalls() {
-    assertNotSame(Thread.currentThread(), handler());
+  void usesPoolOffEventLoop() {
+    assertNotSame(Thread.currentThread(), handlerThread());
   }
 }

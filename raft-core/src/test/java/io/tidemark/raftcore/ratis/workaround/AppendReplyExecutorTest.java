@@ -12,21 +12,21 @@ import org.junit.jupiter.api.Test;
 class AppendReplyExecutorTest {
   /** Handing leadership to a silent member waits three seconds for it. */
   @Test
-  void onlyAnswersAreMadeOnTheNetworkThread() throws Exception {
-    List<Runnable> network = new ArrayList<>();
-    AppendReplyExecutor answers =
-        new AppendReplyExecutor(Executors.newSingleThreadExecutor(), network::add);
+  void runsOnlyRepliesOnEventLoop() throws Exception {
+    List<Runnable> eventLoopTasks = new ArrayList<>();
+    AppendReplyExecutor executor =
+        new AppendReplyExecutor(Executors.newSingleThreadExecutor(), eventLoopTasks::add);
     try {
-      assertEquals(1, CompletableFuture.supplyAsync(() -> 1, answers).get(20, TimeUnit.SECONDS));
+      assertEquals(1, CompletableFuture.supplyAsync(() -> 1, executor).get(20, TimeUnit.SECONDS));
       CompletableFuture<Integer> appended = new CompletableFuture<>();
-      CompletableFuture<Integer> answer =
-          appended.whenCompleteAsync((index, failure) -> {}, answers);
+      CompletableFuture<Integer> reply =
+          appended.whenCompleteAsync((index, failure) -> {}, executor);
       appended.complete(7);
-      assertEquals(1, network.size());
-      network.get(0).run();
-      assertEquals(7, answer.getNow(0));
+      assertEquals(1, eventLoopTasks.size());
+      eventLoopTasks.get(0).run();
+      assertEquals(7, reply.getNow(0));
     } finally {
-      answers.shutdown();
+      executor.shutdown();
     }
   }
 }

@@ -23,7 +23,7 @@ class SegmentFileChannelTest {
   }
 
   @Test
-  void isTheSameAsTheFileItself() throws IOException {
+  void behavesLikePlainFileChannel() throws IOException {
     Random random = new Random(1);
     try (FileChannel plain = open("plain");
         FileChannel segment = new SegmentFileChannel(open("segment"), true, bytes -> {})) {

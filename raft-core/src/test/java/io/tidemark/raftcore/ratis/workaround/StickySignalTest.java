@@ -15,7 +15,7 @@ final class StickySignalTest {
   private final StickySignal signal = new StickySignal("test");
 
   @Test
-  void lastsUntilItWasWaitedFor() throws Exception {
+  void staysSetUntilAwaited() throws Exception {
     signal.signal();
     signal.signal();
     assertTrue(signal.await(1, TimeUnit.HOURS));
@@ -26,14 +26,14 @@ final class StickySignalTest {
   }
 
   @Test
-  void isNotTakenByWhoDoesNotWait() throws Exception {
+  void zeroTimeoutDoesNotConsumeSignal() throws Exception {
     signal.signal();
     assertFalse(signal.await(0, TimeUnit.MILLISECONDS));
     assertTrue(signal.await(1, TimeUnit.HOURS));
   }
 
   @Test
-  void wakesWhoWaits() throws Exception {
+  void wakesWaitingThread() throws Exception {
     CompletableFuture<Boolean> woken = new CompletableFuture<>();
     Thread waiting =
         new Thread(
@@ -55,8 +55,8 @@ final class StickySignalTest {
   /** When this fails, Ratis keeps its signals itself, and ours can go. */
   @Test
   void isNeededAsLongAsRatisLosesSignals() throws Exception {
-    AwaitForSignal theirs = new AwaitForSignal("test");
-    theirs.signal();
-    assertFalse(theirs.await(1, TimeUnit.MILLISECONDS));
+    AwaitForSignal ratisSignal = new AwaitForSignal("test");
+    ratisSignal.signal();
+    assertFalse(ratisSignal.await(1, TimeUnit.MILLISECONDS));
   }
 }

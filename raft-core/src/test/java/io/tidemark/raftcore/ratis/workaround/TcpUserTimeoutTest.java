@@ -19,14 +19,14 @@ import org.junit.jupiter.api.Timeout;
 /** The one way to have the system drop packets without a word is a queue that is full. */
 class TcpUserTimeoutTest {
   @BeforeAll
-  static void arrange() throws ClassNotFoundException {
+  static void installConfigurator() throws ClassNotFoundException {
     Class.forName(PeerTransport.class.getName());
   }
 
   /** Without {@link TcpUserTimeout} it would take 30 s. */
   @Test
   @Timeout(20)
-  void whatNobodyAcknowledgesIsGivenUp() throws Exception {
+  void unacknowledgedConnectionTimesOut() throws Exception {
     assumeTrue(Epoll.isAvailable());
     try (ServerSocket full = new ServerSocket(0, 1, InetAddress.getLoopbackAddress());
         Socket first = new Socket(full.getInetAddress(), full.getLocalPort());
@@ -42,13 +42,13 @@ class TcpUserTimeoutTest {
     }
   }
 
-  private static void awaitState(ManagedChannel channel, ConnectivityState wanted)
+  private static void awaitState(ManagedChannel channel, ConnectivityState expected)
       throws InterruptedException {
-    for (ConnectivityState now = channel.getState(true);
-        now != wanted;
-        now = channel.getState(true)) {
+    for (ConnectivityState state = channel.getState(true);
+        state != expected;
+        state = channel.getState(true)) {
       CountDownLatch changed = new CountDownLatch(1);
-      channel.notifyWhenStateChanged(now, changed::countDown);
+      channel.notifyWhenStateChanged(state, changed::countDown);
       changed.await(1, TimeUnit.MINUTES);
     }
   }

@@ -103,7 +103,7 @@ public final class DebugVarsHandler implements HttpHandler {
         "raftState",
         status.leaderId() == status.memberId()
             ? "StateLeader"
-            : raft.campaigns() ? "StateCandidate" : "StateFollower");
+            : raft.isCampaigning() ? "StateCandidate" : "StateFollower");
     json.addProperty("applied", status.appliedIndex());
     json.add("progress", progress);
     return json;

@@ -57,7 +57,7 @@ public final class StatusHandler implements HttpHandler {
                 now.appliedIndex(),
                 now.appliedRevision(),
                 now.dispatchedRevision(),
-                now.leaderCommitHeard(),
+                now.leaderCommitIndex(),
                 now.leaderCommitAge().toMillis())));
   }
 }

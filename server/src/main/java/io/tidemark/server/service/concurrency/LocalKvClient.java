@@ -216,12 +216,12 @@ final class LocalKvClient {
             result ->
                 wasOutdated(admission, result)
                     ? permitted(command)
-                    : CompletableFuture.completedFuture(result.on(DONE)));
+                    : CompletableFuture.completedFuture(result.accept(DONE)));
   }
 
   private boolean wasOutdated(AuthorizationResult admission, ProposalResult result) {
     return result instanceof ProposalResult.Applied applied
-        && applied.outcome() instanceof CommandResult.Rejected rejected
+        && applied.commandResult() instanceof CommandResult.Rejected rejected
         && access.guard().wasOutdated(admission, rejected.error());
   }
 
@@ -244,7 +244,7 @@ final class LocalKvClient {
           CommandResult.Visitor<CommandResult.Success> {
     @Override
     public CommandResult.Success applied(ProposalResult.Applied applied) {
-      return applied.outcome().accept(this);
+      return applied.commandResult().accept(this);
     }
 
     @Override

@@ -34,7 +34,7 @@ record WaiterKeyCleanup(
 
   /** Completes with the log's first answer, whatever that is. */
   CompletableFuture<Void> start() {
-    return log.apply(command.get()).thenAccept(result -> goOn(result.on(this)));
+    return log.apply(command.get()).thenAccept(result -> goOn(result.accept(this)));
   }
 
   private void goOn(RetryDecision next) {
@@ -51,7 +51,7 @@ record WaiterKeyCleanup(
 
   @Override
   public RetryDecision applied(ProposalResult.Applied applied) {
-    return applied.outcome().accept(this);
+    return applied.commandResult().accept(this);
   }
 
   @Override

@@ -137,7 +137,7 @@ final class KeepAliveCall extends ServerCall.Listener<RawRequest>
         !over && head != null && head.result.isDone() && call.isReady();
         head = unanswered.peek()) {
       unanswered.remove();
-      head.result.join().on(new ResponseSender(head));
+      head.result.join().accept(new ResponseSender(head));
     }
     if (over) {
       return;

@@ -48,7 +48,7 @@ final class LockShutdownTest {
       Future<?> third =
           ElectionGrpc.newFutureStub(lone.channel)
               .campaign(CampaignRequest.newBuilder().setName(NAME).build());
-      while (lone.member.raft().watch().stats().watchers() < 2) {
+      while (lone.member.raft().watchableStore().stats().watchers() < 2) {
         Thread.onSpinWait();
       }
       lone.member.close();

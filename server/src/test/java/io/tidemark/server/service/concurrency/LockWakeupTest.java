@@ -39,13 +39,13 @@ class LockWakeupTest {
         owner = next.get();
       }
       await(lone, gauges -> gauges.watchers() == 0);
-      assertEquals(WAITERS, lone.member.raft().watch().stats().events());
+      assertEquals(WAITERS, lone.member.raft().watchableStore().stats().events());
     }
   }
 
   private static void await(SingleMemberCluster lone, Predicate<WatchStats> state)
       throws InterruptedException {
-    while (!state.test(lone.member.raft().watch().stats())) {
+    while (!state.test(lone.member.raft().watchableStore().stats())) {
       if (Thread.interrupted()) {
         throw new InterruptedException();
       }

@@ -139,7 +139,7 @@ final class WatchServiceTest {
   }
 
   private static void awaitStreams(int count) {
-    while (lone.member.raft().watch().stats().streams() != count) {
+    while (lone.member.raft().watchableStore().stats().streams() != count) {
       Thread.onSpinWait();
     }
   }
@@ -269,7 +269,7 @@ final class WatchServiceTest {
     client.cancel();
     awaitStreams(0);
     // The dispatcher takes the watchers off in its next turn.
-    while (lone.member.raft().watch().stats().watchers() != 0) {
+    while (lone.member.raft().watchableStore().stats().watchers() != 0) {
       Thread.onSpinWait();
     }
   }
