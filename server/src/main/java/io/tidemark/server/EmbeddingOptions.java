@@ -12,16 +12,19 @@ import org.slf4j.LoggerFactory;
 /**
  * What a member is lent by the JVM that it runs in, beside its configuration. Immutable.
  *
- * @param faults told once when the member can't go on, or was removed; it must then be closed
- * @param leaseNanos the pace of the lease clock, as {@link System#nanoTime}: never goes back
+ * @param fatalErrorHandler told once when the member can't go on, or was removed; it must then be
+ *     closed
+ * @param leaseClock the pace of the lease clock, as {@link System#nanoTime}: never goes back
  * @param peerRoutes where to dial when a peer URL has that address; must not block
  */
 public record EmbeddingOptions(
-    FatalErrorHandler faults, LongSupplier leaseNanos, UnaryOperator<HostPort> peerRoutes) {
+    FatalErrorHandler fatalErrorHandler,
+    LongSupplier leaseClock,
+    UnaryOperator<HostPort> peerRoutes) {
   private static final Logger LOG = LoggerFactory.getLogger(EmbeddingOptions.class);
 
   /** Real time, real addresses, and faults in the log. */
-  public static EmbeddingOptions plain() {
+  public static EmbeddingOptions defaults() {
     PeerAddressMapper routes = PeerAddressMapper.fromSystemProperty();
     return new EmbeddingOptions(
         (member, what, cause) -> LOG.error("member {} can't go on: {}", member, what, cause),
@@ -30,21 +33,21 @@ public record EmbeddingOptions(
   }
 
   /** The same with somebody else to tell of faults. */
-  public EmbeddingOptions withFaults(FatalErrorHandler handler) {
-    return new EmbeddingOptions(handler, leaseNanos, peerRoutes);
+  public EmbeddingOptions withFatalErrorHandler(FatalErrorHandler handler) {
+    return new EmbeddingOptions(handler, leaseClock, peerRoutes);
   }
 
   /** The same with another pace of the lease clock. */
-  public EmbeddingOptions withLeaseTime(LongSupplier nanos) {
-    return new EmbeddingOptions(faults, nanos, peerRoutes);
+  public EmbeddingOptions withLeaseClock(LongSupplier nanos) {
+    return new EmbeddingOptions(fatalErrorHandler, nanos, peerRoutes);
   }
 
   /** The same with other ways to the peers. */
   public EmbeddingOptions withPeerRoutes(UnaryOperator<HostPort> routes) {
-    return new EmbeddingOptions(faults, leaseNanos, routes);
+    return new EmbeddingOptions(fatalErrorHandler, leaseClock, routes);
   }
 
-  MemberEnvironment surroundings() {
-    return new MemberEnvironment(leaseNanos, peerRoutes::apply);
+  MemberEnvironment environment() {
+    return new MemberEnvironment(leaseClock, peerRoutes::apply);
   }
 }

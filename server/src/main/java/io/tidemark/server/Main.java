@@ -34,42 +34,42 @@ import org.slf4j.LoggerFactory;
  * 128 + n when signal n ended it. A signal hands leadership over first.
  */
 public final class Main {
-  private static final int FAILED = 1;
-  private static final int BAD_CONFIGURATION = 2;
+  private static final int EXIT_FAILURE = 1;
+  private static final int EXIT_BAD_CONFIG = 2;
 
   /** The status of {@code -XX:+ExitOnOutOfMemoryError}. */
-  private static final int OUT_OF_MEMORY = 3;
+  private static final int EXIT_OUT_OF_MEMORY = 3;
 
   /** Encoded in advance: nothing can be allocated when it is needed. */
   private static final byte[] OUT_OF_MEMORY_MESSAGE =
       "tidemark: terminating due to java.lang.OutOfMemoryError; raise the heap limit (-Xmx)\n"
           .getBytes(StandardCharsets.UTF_8);
 
-  private static final String READY = "ready to serve client requests";
-  private static final String UNCAUGHT = "uncaught exception";
+  private static final String READY_MESSAGE = "ready to serve client requests";
+  private static final String UNCAUGHT_MESSAGE = "uncaught exception";
 
   /** As a Go program that panics. */
-  private static final int PANICKED = 2;
+  private static final int EXIT_PANIC = 2;
 
   /**
    * From the signal to the end. Hand-over takes up to half of it. What isn't closed by then is left
    * as a crash would leave it, which the next start copes with.
    */
-  private static final long STOP_MILLIS = 1_800;
+  private static final long SHUTDOWN_TIMEOUT_MILLIS = 1_800;
 
-  private static final String RATIS_NETTY = "org.apache.ratis.thirdparty.io.netty.";
+  private static final String RATIS_NETTY_PREFIX = "org.apache.ratis.thirdparty.io.netty.";
 
   /** The property prefixes of our Netty and of Ratis's copy. */
-  private static final List<String> NETTY_PREFIXES = List.of("io.netty.", RATIS_NETTY);
+  private static final List<String> NETTY_PREFIXES = List.of("io.netty.", RATIS_NETTY_PREFIX);
 
   private Main() {}
 
   /** Entry point. */
   public static void main(String[] args) {
     setDefaultProperties();
-    Thread ahead = new Thread(Main::goAhead, "tidemark-ahead");
-    ahead.setDaemon(true);
-    ahead.start();
+    Thread preloader = new Thread(Main::preload, "tidemark-ahead");
+    preloader.setDaemon(true);
+    preloader.start();
     int status = MemberConfigReader.read(args, System.getenv()).on(new Launcher());
     System.out.flush();
     System.exit(status);
@@ -88,7 +88,7 @@ public final class Main {
       setDefault(netty + "leakDetection.level", "disabled");
     }
     // On few cores one thread writes to all followers, and wakes up once for each entry.
-    setDefault(RATIS_NETTY + "eventLoopThreads", (cores + 1) / 2);
+    setDefault(RATIS_NETTY_PREFIX + "eventLoopThreads", (cores + 1) / 2);
     // With a parallelism of 1, CompletableFuture starts a thread for each task.
     setDefault("java.util.concurrent.ForkJoinPool.common.parallelism", Math.max(2, cores));
     shortenDnsCaches();
@@ -99,11 +99,11 @@ public final class Main {
   }
 
   /** For a JVM without {@code -XX:+ExitOnOutOfMemoryError}, which cannot be set at run time. */
-  private static void haltOutOfMemory() {
+  private static void haltOnOutOfMemory() {
     try {
       System.err.write(OUT_OF_MEMORY_MESSAGE, 0, OUT_OF_MEMORY_MESSAGE.length);
     } finally {
-      Runtime.getRuntime().halt(OUT_OF_MEMORY);
+      Runtime.getRuntime().halt(EXIT_OUT_OF_MEMORY);
     }
   }
 
@@ -129,27 +129,30 @@ public final class Main {
         LoggingConfigurator.configure(valid.config().logging());
       } catch (IOException e) {
         System.err.println("tidemark: error verifying flags, " + e.getMessage());
-        return BAD_CONFIGURATION;
+        return EXIT_BAD_CONFIG;
       }
       Logger log = LoggerFactory.getLogger(Main.class);
-      LoggingConfigurator.onOutOfMemory(Main::haltOutOfMemory);
+      LoggingConfigurator.onOutOfMemory(Main::haltOnOutOfMemory);
       Thread.setDefaultUncaughtExceptionHandler(
           (thread, cause) -> {
             // Reaches the check for an exhausted heap without allocating, unlike the fluent API.
-            log.trace(UNCAUGHT, cause);
-            log.atError().addKeyValue("thread", thread.getName()).setCause(cause).log(UNCAUGHT);
+            log.trace(UNCAUGHT_MESSAGE, cause);
+            log.atError()
+                .addKeyValue("thread", thread.getName())
+                .setCause(cause)
+                .log(UNCAUGHT_MESSAGE);
           });
       valid.warnings().forEach(log::warn);
       int maxRequestBytes = valid.config().limits().maxRequestBytes();
-      Optional<String> memory =
-          MemoryValidator.problem(
-              maxRequestBytes, Runtime.getRuntime().maxMemory(), TransportServer.bufferBytesMax());
-      if (memory.isPresent() && maxRequestBytes > MemberLimits.MAX_REQUEST_BYTES_DEFAULT) {
-        System.err.println("tidemark: " + memory.get());
-        return BAD_CONFIGURATION;
+      Optional<String> memoryProblem =
+          MemoryValidator.validate(
+              maxRequestBytes, Runtime.getRuntime().maxMemory(), TransportServer.maxDirectMemory());
+      if (memoryProblem.isPresent() && maxRequestBytes > MemberLimits.MAX_REQUEST_BYTES_DEFAULT) {
+        System.err.println("tidemark: " + memoryProblem.get());
+        return EXIT_BAD_CONFIG;
       }
       // A small container with the default flags may never receive a large request.
-      memory.ifPresent(log::warn);
+      memoryProblem.ifPresent(log::warn);
       return run(valid.config(), log);
     }
 
@@ -158,7 +161,7 @@ public final class Main {
       List<String> problems = invalid.problems();
       problems.forEach(problem -> System.err.println("tidemark: " + problem));
       System.err.println("tidemark: see --help");
-      return BAD_CONFIGURATION;
+      return EXIT_BAD_CONFIG;
     }
 
     @Override
@@ -175,7 +178,7 @@ public final class Main {
   }
 
   /** gofail's own variables; without them no failpoint can be set. */
-  private static void faultPoints(Logger log) throws IOException {
+  private static void configureFailpoints(Logger log) throws IOException {
     String address = System.getenv().getOrDefault("GOFAIL_HTTP", "");
     String assignments = System.getenv().getOrDefault("GOFAIL_FAILPOINTS", "");
     if (address.isEmpty() && assignments.isEmpty()) {
@@ -184,7 +187,7 @@ public final class Main {
     Failpoint.setPanicHandler(
         message -> {
           System.err.println("tidemark: " + message);
-          Runtime.getRuntime().halt(PANICKED);
+          Runtime.getRuntime().halt(EXIT_PANIC);
         });
     try {
       for (String unknown : Failpoint.setAll(assignments)) {
@@ -215,13 +218,13 @@ public final class Main {
   }
 
   private static int run(MemberConfig config, Logger log) {
-    ExitHandler end = new ExitHandler(log);
+    ExitHandler exitHandler = new ExitHandler(log);
     boolean dataDirExisted = Files.exists(config.dataDir(), LinkOption.NOFOLLOW_LINKS);
     Member member;
     try {
       loadNativeLibraries(config);
-      faultPoints(log);
-      member = Member.start(config, end);
+      configureFailpoints(log);
+      member = Member.start(config, exitHandler);
     } catch (IOException | RuntimeException e) {
       log.error("member {} can't start: {}", config.name(), e.getMessage(), e);
       System.err.println("tidemark: can't start: " + e.getMessage());
@@ -229,9 +232,10 @@ public final class Main {
         // It was created for the native libraries. This deletes it only if it is empty.
         var unused = config.dataDir().toFile().delete();
       }
-      return FAILED;
+      return EXIT_FAILURE;
     }
-    Runtime.getRuntime().addShutdownHook(new Thread(() -> stop(member, end, log), "tidemark-stop"));
+    Runtime.getRuntime()
+        .addShutdownHook(new Thread(() -> stop(member, exitHandler, log), "tidemark-stop"));
     Futures.logFailure(
         member
             .ready()
@@ -240,13 +244,13 @@ public final class Main {
                   log.atInfo()
                       .addKeyValue("member", config.name())
                       .addKeyValue("client-urls", config.urls().listenClient())
-                      .log(READY);
+                      .log(READY_MESSAGE);
                   if (config.bootstrap().forceNewCluster()) {
                     // scripts/recover waits for it, and the log may go anywhere
-                    System.err.println("tidemark: " + READY);
+                    System.err.println("tidemark: " + READY_MESSAGE);
                   }
                 }));
-    return end.status.join();
+    return exitHandler.exitStatus.join();
   }
 
   /**
@@ -254,7 +258,7 @@ public final class Main {
    * services or resources opens every jar, and Ratis announces itself to the JVM's management while
    * it opens the log: together a tenth of a start.
    */
-  private static void goAhead() {
+  private static void preload() {
     var unused = ClassLoader.getSystemResource("in/no/jar");
     var unusedToo = ManagementFactory.getPlatformMBeanServer();
   }
@@ -262,10 +266,10 @@ public final class Main {
   /** Waits for the member's own reason to end. */
   private static final class ExitHandler implements FatalErrorHandler {
     private final Logger log;
-    private final CompletableFuture<Integer> status = new CompletableFuture<>();
+    private final CompletableFuture<Integer> exitStatus = new CompletableFuture<>();
 
     /** A fault of what was let go unfinished is none. */
-    private volatile boolean over;
+    private volatile boolean exiting;
 
     ExitHandler(Logger log) {
       this.log = log;
@@ -273,13 +277,13 @@ public final class Main {
 
     @Override
     public void onFatalError(String member, String what, Throwable cause) {
-      if (over) {
+      if (exiting) {
         return;
       }
       log.error("member {} can't go on: {}", member, what, cause);
       System.err.println(
           "tidemark: can't go on: " + what + ": " + RecoveryAdvice.forFailure(cause));
-      status.complete(FAILED);
+      exitStatus.complete(EXIT_FAILURE);
     }
 
     @Override
@@ -289,31 +293,31 @@ public final class Main {
           .addKeyValue("error", "the member has been permanently removed from the cluster")
           .log("server error");
       log.warn("data-dir used by this member must be removed");
-      status.complete(0);
+      exitStatus.complete(0);
     }
   }
 
   /** Bounded: whatever hangs, the process ends. */
-  private static void stop(Member member, ExitHandler end, Logger log) {
-    if (!end.status.isDone()) {
+  private static void stop(Member member, ExitHandler exitHandler, Logger log) {
+    if (!exitHandler.exitStatus.isDone()) {
       log.info("received signal; shutting down");
     }
     log.atInfo().addKeyValue("name", member.name()).log("closing etcd server");
 
-    Thread closing = new Thread(member::close, "tidemark-" + member.name() + "-stop");
-    closing.setDaemon(true);
-    closing.start();
+    Thread closeThread = new Thread(member::close, "tidemark-" + member.name() + "-stop");
+    closeThread.setDaemon(true);
+    closeThread.start();
     try {
-      closing.join(STOP_MILLIS);
+      closeThread.join(SHUTDOWN_TIMEOUT_MILLIS);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }
-    if (closing.isAlive()) {
+    if (closeThread.isAlive()) {
       log.atInfo()
           .addKeyValue("name", member.name())
           .log("shutdown timed out; exiting, the next start recovers from the Raft log");
-      end.over = true;
-      member.endBackgroundWork();
+      exitHandler.exiting = true;
+      member.cancelBackgroundWork();
     } else {
       log.atInfo().addKeyValue("name", member.name()).log("closed etcd server");
     }

@@ -30,44 +30,45 @@ public final class Member implements AutoCloseable {
 
   private final String name;
   private final RaftMember raft;
-  private final ReadHandler reads;
-  private final TransportServer edge;
+  private final ReadHandler readHandler;
+  private final TransportServer transport;
   private final MetricRegistry metrics;
-  private final ServingState serving;
+  private final ServingState servingState;
   private final ReadinessGate readiness;
-  private final ResourceCloser closing;
-  private final TerminationListener ending;
+  private final ResourceCloser closer;
+  private final TerminationListener termination;
   private final CompletableFuture<Void> ready = new CompletableFuture<>();
 
   Member(
       String name,
       RaftMember raft,
-      ReadHandler reads,
-      TransportServer edge,
+      ReadHandler readHandler,
+      TransportServer transport,
       MetricRegistry metrics,
-      ServingState serving,
+      ServingState servingState,
       ReadinessGate readiness,
-      ResourceCloser closing,
-      TerminationListener ending) {
+      ResourceCloser closer,
+      TerminationListener termination) {
     this.name = name;
     this.raft = raft;
-    this.reads = reads;
-    this.edge = edge;
+    this.readHandler = readHandler;
+    this.transport = transport;
     this.metrics = metrics;
-    this.serving = serving;
+    this.servingState = servingState;
     this.readiness = readiness;
-    this.closing = closing;
-    this.ending = ending;
+    this.closer = closer;
+    this.termination = termination;
   }
 
-  /** The same with real time, real addresses, and faults in the log and in {@link #ended}. */
+  /** The same with real time, real addresses, and faults in the log and in {@link #terminated}. */
   public static Member start(MemberConfig config) throws IOException {
-    return start(config, EmbeddingOptions.plain());
+    return start(config, EmbeddingOptions.defaults());
   }
 
   /** The same with somebody to tell of faults. */
-  public static Member start(MemberConfig config, FatalErrorHandler faults) throws IOException {
-    return start(config, EmbeddingOptions.plain().withFaults(faults));
+  public static Member start(MemberConfig config, FatalErrorHandler fatalErrorHandler)
+      throws IOException {
+    return start(config, EmbeddingOptions.defaults().withFatalErrorHandler(fatalErrorHandler));
   }
 
   /**
@@ -78,11 +79,11 @@ public final class Member implements AutoCloseable {
    * @throws IOException when a port or the data can't be opened, or discovery fails
    * @throws IllegalArgumentException when the configuration asks for what isn't there
    */
-  public static Member start(MemberConfig config, EmbeddingOptions embedding) throws IOException {
+  public static Member start(MemberConfig config, EmbeddingOptions options) throws IOException {
     TidemarkVersion version = TidemarkVersion.reported(System.getenv("ETCD_COMPAT_VERSION"));
-    TerminationListener ending = new TerminationListener(embedding.faults());
-    Member member = new MemberWiring(config, version, embedding.surroundings()).start(ending);
-    member.watchForReadiness();
+    TerminationListener termination = new TerminationListener(options.fatalErrorHandler());
+    Member member = new MemberWiring(config, version, options.environment()).start(termination);
+    member.startReadinessWaiter();
     return member;
   }
 
@@ -99,8 +100,8 @@ public final class Member implements AutoCloseable {
    * Completes when this member serves no more: normally once it is closed or was removed from its
    * cluster, exceptionally when it met a fault. It must be closed in any case.
    */
-  public CompletableFuture<Void> ended() {
-    return ending.future();
+  public CompletableFuture<Void> terminated() {
+    return termination.future();
   }
 
   public String name() {
@@ -109,7 +110,7 @@ public final class Member implements AutoCloseable {
 
   /** The bound client ports in the order of the listen URLs; -1 for a unix socket. */
   public List<Integer> clientPorts() {
-    return edge.ports();
+    return transport.ports();
   }
 
   /** The bound peer port; -1 for a Unix socket. */
@@ -149,10 +150,10 @@ public final class Member implements AutoCloseable {
    */
   @Override
   public void close() {
-    serving.set(false);
+    servingState.setServing(false);
     ready.cancel(false);
-    closing.run();
-    ending.closed();
+    closer.closeAll();
+    termination.onClosed();
   }
 
   /**
@@ -161,26 +162,26 @@ public final class Member implements AutoCloseable {
    * log gets finished, which may take a second. Further calls, and {@link #close}, do nothing.
    */
   public void abort() {
-    serving.set(false);
+    servingState.setServing(false);
     ready.cancel(false);
-    edge.close();
+    transport.close();
     raft.abort();
-    closing.run();
-    ending.closed();
+    closer.closeAll();
+    termination.onClosed();
   }
 
   /**
    * For a process that ends before {@link #close} has come back: nothing in the background of the
    * store keeps it any more. The member can't be used after that.
    */
-  public void endBackgroundWork() {
+  public void cancelBackgroundWork() {
     raft.cancelBackgroundWork();
   }
 
-  private void watchForReadiness() {
+  private void startReadinessWaiter() {
     Thread waiter = new Thread(this::awaitReady, "tidemark-" + name + "-ready");
     waiter.setDaemon(true);
-    closing.add("waiting for the cluster", waiter::interrupt);
+    closer.add("waiting for the cluster", waiter::interrupt);
     waiter.start();
   }
 
@@ -194,7 +195,7 @@ public final class Member implements AutoCloseable {
   private void awaitReady() {
     try {
       // Asked for at once: its way to the leader and back goes beside that of the publication.
-      CompletableFuture<Optional<EtcdError>> barrier = reads.barrier();
+      CompletableFuture<Optional<EtcdError>> barrier = readHandler.readBarrier();
       while (!raft.awaitReady(NOT_READY_LOG_INTERVAL)) {
         logNotReady(
             raft.hasLeader()
@@ -204,10 +205,10 @@ public final class Member implements AutoCloseable {
       Optional<EtcdError> failure = barrier.join();
       while (failure.isPresent() && !Thread.interrupted()) {
         logNotReady(failure.get().message());
-        failure = reads.barrier().join();
+        failure = readHandler.readBarrier().join();
       }
       if (failure.isEmpty() && !ready.isDone()) {
-        serving.set(true);
+        servingState.setServing(true);
         readiness.open();
         ready.complete(null);
       }

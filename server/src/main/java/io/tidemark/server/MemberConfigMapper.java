@@ -36,16 +36,16 @@ final class MemberConfigMapper {
 
   private MemberConfigMapper() {}
 
-  static RaftMemberConfig raft(MemberConfig config) {
-    return raft(config, peerTls(config));
+  static RaftMemberConfig raftConfig(MemberConfig config) {
+    return raftConfig(config, peerTls(config));
   }
 
   /** For work on a data directory without a peer port, which needs no certificates. */
-  static RaftMemberConfig offline(MemberConfig config) {
-    return raft(config, null);
+  static RaftMemberConfig offlineRaftConfig(MemberConfig config) {
+    return raftConfig(config, null);
   }
 
-  private static RaftMemberConfig raft(MemberConfig config, @Nullable TlsConfig peerTls) {
+  private static RaftMemberConfig raftConfig(MemberConfig config, @Nullable TlsConfig peerTls) {
     Map<String, List<URI>> cluster = new LinkedHashMap<>(config.bootstrap().initialCluster());
     List<URI> advertised = config.urls().advertisePeer();
     // After the first start, --initial-cluster may omit this member or list an old address.
@@ -54,21 +54,21 @@ final class MemberConfigMapper {
       cluster.put(config.name(), advertised);
     }
     String token = config.bootstrap().token();
-    List<PeerInfo> founders = new ArrayList<>();
+    List<PeerInfo> initialMembers = new ArrayList<>();
     cluster.forEach(
         (name, urls) ->
-            founders.add(
+            initialMembers.add(
                 new PeerInfo(MemberIds.memberId(urls, token, OptionalLong.empty()), name, urls)));
     PeerInfo self =
-        founders.stream()
-            .filter(founder -> founder.name().equals(config.name()))
+        initialMembers.stream()
+            .filter(member -> member.name().equals(config.name()))
             .findFirst()
             .orElseThrow();
     return new RaftMemberConfig(
-        MemberIds.clusterId(founders.stream().map(PeerInfo::id).toList()),
+        MemberIds.clusterId(initialMembers.stream().map(PeerInfo::id).toList()),
         self.id(),
         config.name(),
-        founders,
+        initialMembers,
         config.urls().advertiseClient().stream().map(URI::toString).toList(),
         config.dataDir(),
         new WalConfig(config.walDir(), !config.raft().unsafeNoFsync()),
@@ -85,7 +85,7 @@ final class MemberConfigMapper {
                 config.limits().compactionBatchLimit(), config.limits().compactionSleepInterval())
             .withOpenFiles(FileDescriptorLimits.ofProcess().storeFiles()),
         WatchLimits.defaults()
-            .withFragmentBytes(messageBytesMax(config))
+            .withFragmentBytes(maxMessageBytes(config))
             .withProgressInterval(config.limits().watchProgressInterval()),
         new BackgroundTasksConfig(
             config.compaction().retentionPeriod(),
@@ -95,26 +95,26 @@ final class MemberConfigMapper {
             config.bootstrap().autoPromoteLearners()));
   }
 
-  static TransportConfig edge(MemberConfig config) {
+  static TransportConfig transportConfig(MemberConfig config) {
     return new TransportConfig(
         config.name(),
         config.urls().listenClient(),
         config.urls().listenClientHttp(),
-        tls(config.security().client(), clientFixtures(config), config),
-        messageBytesMax(config),
+        tls(config.security().client(), clientFixturesDir(config), config),
+        maxMessageBytes(config),
         (int) Math.min(Integer.MAX_VALUE, config.limits().maxConcurrentStreams()),
         new TransportConfig.Keepalive(
             config.keepalive().minTime(),
             config.keepalive().interval(),
             config.keepalive().timeout()),
         TransportConfig.Timeouts.defaults(),
-        TransportLimits.ofProcess(
-            messageBytesMax(config),
+        TransportLimits.forProcess(
+            maxMessageBytes(config),
             RaftLimits.defaults(config.limits().maxRequestBytes()).queueBytes()),
         HttpAccessPolicy.of(config.http().cors(), config.http().hostWhitelist()));
   }
 
-  static AuthenticationManager.Config login(MemberConfig config) {
+  static AuthenticationManager.Config authConfig(MemberConfig config) {
     return new AuthenticationManager.Config(
         config.security().authToken(),
         config.security().authTokenTtl(),
@@ -122,31 +122,32 @@ final class MemberConfigMapper {
         config.security().client().clientCertAuth());
   }
 
-  static int messageBytesMax(MemberConfig config) {
+  static int maxMessageBytes(MemberConfig config) {
     return (int)
         Math.min(
             Integer.MAX_VALUE, (long) config.limits().maxRequestBytes() + MESSAGE_OVERHEAD_BYTES);
   }
 
-  private static @Nullable TlsConfig tls(TlsInfo files, Path own, MemberConfig config) {
+  private static @Nullable TlsConfig tls(TlsInfo files, Path selfSignedDir, MemberConfig config) {
     if (!files.enabled()) {
       return null;
     }
-    TlsInfo shown =
+    TlsInfo effective =
         files.autoTls()
             ? files.showing(
-                SelfSignedCertificates.certificate(own), SelfSignedCertificates.key(own))
+                SelfSignedCertificates.certificateFile(selfSignedDir),
+                SelfSignedCertificates.keyFile(selfSignedDir))
             : files;
-    return TlsConfig.of(shown, config.security());
+    return TlsConfig.of(effective, config.security());
   }
 
   /** Where a self-signed certificate for clients stands. */
-  static Path clientFixtures(MemberConfig config) {
+  static Path clientFixturesDir(MemberConfig config) {
     return config.dataDir().resolve("fixtures/client");
   }
 
   /** Where a self-signed certificate for members stands. */
-  static Path peerFixtures(MemberConfig config) {
+  static Path peerFixturesDir(MemberConfig config) {
     return config.dataDir().resolve("fixtures/peer");
   }
 
@@ -174,7 +175,7 @@ final class MemberConfigMapper {
                       + url);
             });
     return Urls.isTls(urls.get(0))
-        ? tls(config.security().peer(), peerFixtures(config), config)
+        ? tls(config.security().peer(), peerFixturesDir(config), config)
         : null;
   }
 }

@@ -76,38 +76,38 @@ import org.slf4j.LoggerFactory;
 /** Builds the object graph of one member. Used once, by one thread. */
 final class MemberWiring {
   private static final Logger LOG = LoggerFactory.getLogger(MemberWiring.class);
-  private static final Duration STOP_BUDGET = Duration.ofSeconds(2);
+  private static final Duration SHUTDOWN_TIMEOUT = Duration.ofSeconds(2);
 
   /** Covers a restart of the discovery service. */
   private static final Duration DISCOVERY_RETRY_TIMEOUT = Duration.ofMinutes(1);
 
   private final MemberConfig config;
   private final TidemarkVersion version;
-  private final MemberEnvironment surroundings;
-  private final RaftMemberConfig settings;
-  private final TransportConfig edgeSettings;
-  private final ResourceCloser closing = new ResourceCloser();
+  private final MemberEnvironment environment;
+  private final RaftMemberConfig raftConfig;
+  private final TransportConfig transportConfig;
+  private final ResourceCloser closer = new ResourceCloser();
   private final ReadinessGate readiness = new ReadinessGate();
 
   // Read by the metrics endpoint.
-  private volatile @Nullable TransportServer edge;
-  private volatile @Nullable TransportServer metricsEdge;
+  private volatile @Nullable TransportServer transport;
+  private volatile @Nullable TransportServer metricsTransport;
 
   /**
    * Blocks on asking the other members: for seconds, for a minute if none responds to a join, or
    * until all have registered with the discovery service.
    */
-  MemberWiring(MemberConfig given, TidemarkVersion version, MemberEnvironment surroundings)
+  MemberWiring(MemberConfig initialConfig, TidemarkVersion version, MemberEnvironment environment)
       throws IOException {
     this.version = version;
-    this.surroundings = surroundings;
-    StartupLog.starting(given, version);
-    DataDirValidator.validate(given);
-    this.config = discover(given);
-    signCertificates();
-    this.settings = settle();
-    StartupLog.identified(settings);
-    this.edgeSettings = MemberConfigMapper.edge(config);
+    this.environment = environment;
+    StartupLog.logStarting(initialConfig, version);
+    DataDirValidator.validate(initialConfig);
+    this.config = discover(initialConfig);
+    ensureSelfSignedCertificates();
+    this.raftConfig = resolveRaftConfig();
+    StartupLog.logIdentity(raftConfig);
+    this.transportConfig = MemberConfigMapper.transportConfig(config);
   }
 
   /** Runs before anything is written, so that a failure leaves the data directory as it was. */
@@ -127,19 +127,18 @@ final class MemberWiring {
             discovery, config.name(), config.urls().advertisePeer(), DISCOVERY_RETRY_TIMEOUT));
   }
 
-  private RaftMemberConfig settle() throws IOException {
-    RaftMemberConfig configured = MemberConfigMapper.raft(config);
+  private RaftMemberConfig resolveRaftConfig() throws IOException {
+    RaftMemberConfig configured = MemberConfigMapper.raftConfig(config);
     if (config.bootstrap().forceNewCluster()) {
-      Optional<RaftMemberConfig> alone = ForceNewCluster.apply(configured);
-      if (alone.isPresent()) {
-        return alone.get();
+      Optional<RaftMemberConfig> singleMember = ForceNewCluster.apply(configured);
+      if (singleMember.isPresent()) {
+        return singleMember.get();
       }
       LOG.atWarn()
           .addKeyValue("data-dir", configured.dataDirectory())
           .log("--force-new-cluster is ignored: the data directory holds no member");
     }
-    return ClusterBootstrap.resolveConfig(
-        configured, bootstrapMode(), surroundings.addressMapper());
+    return ClusterBootstrap.resolveConfig(configured, bootstrapMode(), environment.addressMapper());
   }
 
   private ClusterBootstrap.Mode bootstrapMode() {
@@ -151,88 +150,113 @@ final class MemberWiring {
         : ClusterBootstrap.Mode.STATIC;
   }
 
-  private void signCertificates() throws IOException {
+  private void ensureSelfSignedCertificates() throws IOException {
     int years = config.security().selfSignedYears();
     if (config.security().client().autoTls()) {
-      SelfSignedCertificates.provide(
-          MemberConfigMapper.clientFixtures(config),
+      SelfSignedCertificates.generateIfAbsent(
+          MemberConfigMapper.clientFixturesDir(config),
           hosts(config.urls().listenClient(), config.urls().listenClientHttp()),
           years);
     }
     if (config.security().peer().autoTls()) {
-      SelfSignedCertificates.provide(
-          MemberConfigMapper.peerFixtures(config),
+      SelfSignedCertificates.generateIfAbsent(
+          MemberConfigMapper.peerFixturesDir(config),
           hosts(config.urls().listenPeer(), List.of()),
           years);
     }
   }
 
-  private static List<String> hosts(List<URI> urls, List<URI> more) {
-    return Stream.concat(urls.stream(), more.stream()).map(Urls::serverName).distinct().toList();
+  private static List<String> hosts(List<URI> urls, List<URI> moreUrls) {
+    return Stream.concat(urls.stream(), moreUrls.stream())
+        .map(Urls::serverName)
+        .distinct()
+        .toList();
   }
 
   /** Starts everything; on failure nothing is left open. */
-  Member start(TerminationListener ending) throws IOException {
+  Member start(TerminationListener termination) throws IOException {
     try {
-      return build(ending);
+      return build(termination);
     } catch (UncheckedIOException e) {
-      closing.run();
+      closer.closeAll();
       throw new IOException(e.getMessage(), e.getCause());
     } catch (IOException | RuntimeException e) {
-      closing.run();
+      closer.closeAll();
       throw e;
     }
   }
 
-  private Member build(TerminationListener ending) throws IOException {
+  private Member build(TerminationListener termination) throws IOException {
     MetricRegistry metrics = new MetricRegistry();
-    ServingState serving = new ServingState();
-    ReadExecutors lanes = new ReadExecutors(config.name());
-    closing.add("read threads", lanes);
+    ServingState servingState = new ServingState();
+    ReadExecutors readExecutors = new ReadExecutors(config.name());
+    closer.add("read threads", readExecutors);
     // Closed after the replica, so that the last writes are still answered.
-    closing.add("client port", this::closeEdge);
-    RaftMember raft = RaftMember.start(settings, surroundings, ending, metrics);
-    closing.add("replica", () -> raft.stop(STOP_BUDGET));
+    closer.add("client port", this::closeTransport);
+    RaftMember raft = RaftMember.start(raftConfig, environment, termination, metrics);
+    closer.add("replica", () -> raft.stop(SHUTDOWN_TIMEOUT));
     if (config.corruption().atStart()) {
-      requireSameData(raft);
+      runInitialCorruptCheck(raft);
     }
     Replica replica = new RaftReplica(raft);
-    AuthenticationManager login =
-        AuthenticationManager.open(config.name(), MemberConfigMapper.login(config), replica);
-    closing.add("password threads", login);
-    RequireLeaderCheck gate = new RequireLeaderCheck(raft::hasLeader);
-    Authorizer guard = new Authorizer(gate, login.identities(), replica);
-    ReadHandler reads = new ReadHandler(replica, guard, lanes.scans(), lanes.oversize(), metrics);
-    ResponseHeaders headers =
-        new ResponseHeaders(settings.clusterId(), settings.memberId(), raft::term);
-    WriteHandler writes = new WriteHandler(replica, guard, headers);
-    SlowCallLogger slow =
+    AuthenticationManager authManager =
+        AuthenticationManager.open(config.name(), MemberConfigMapper.authConfig(config), replica);
+    closer.add("password threads", authManager);
+    RequireLeaderCheck requireLeader = new RequireLeaderCheck(raft::hasLeader);
+    Authorizer authorizer = new Authorizer(requireLeader, authManager.authenticator(), replica);
+    ReadHandler readHandler =
+        new ReadHandler(
+            replica, authorizer, readExecutors.scans(), readExecutors.oversizeReads(), metrics);
+    ResponseHeaders responseHeaders =
+        new ResponseHeaders(raftConfig.clusterId(), raftConfig.memberId(), raft::term);
+    WriteHandler writeHandler = new WriteHandler(replica, authorizer, responseHeaders);
+    SlowCallLogger slowCallLogger =
         new SlowCallLogger(config.limits().warningUnary(), config.limits().warningApply());
-    MethodRegistry methods = services(replica, guard, reads, writes, lanes, headers, metrics, slow);
-    new AuthService(guard, reads, writes, lanes, headers, login).register(methods);
-    new HealthService(serving).register(methods);
-    HttpRouter probes =
-        probes(
+    MethodRegistry methodRegistry =
+        createServices(
+            replica,
+            authorizer,
+            readHandler,
+            writeHandler,
+            readExecutors,
+            responseHeaders,
+            metrics,
+            slowCallLogger);
+    new AuthService(
+            authorizer, readHandler, writeHandler, readExecutors, responseHeaders, authManager)
+        .register(methodRegistry);
+    new HealthService(servingState).register(methodRegistry);
+    HttpRouter probeRouter =
+        createProbeRouter(
             metrics,
             replica,
-            new RaftGauges(raft, slow),
-            new ReplicaHealthChecks(replica, gate, reads, lanes));
-    TransportServer opened =
+            new RaftGauges(raft, slowCallLogger),
+            new ReplicaHealthChecks(replica, requireLeader, readHandler, readExecutors));
+    TransportServer server =
         TransportServer.open(
-            edgeSettings,
-            methods,
-            pages(probes, replica, gate, methods, lanes)
-                .addGet("/debug/vars", new DebugVarsHandler(StartupLog.settings(config), raft)));
-    edge = opened;
-    openMetricsPort(probes);
-    StartupLog.serving(config.urls());
-    closing.add("accepting", opened::drain);
+            transportConfig,
+            methodRegistry,
+            createClientRouter(probeRouter, replica, requireLeader, methodRegistry, readExecutors)
+                .addGet(
+                    "/debug/vars", new DebugVarsHandler(StartupLog.effectiveFlags(config), raft)));
+    transport = server;
+    openMetricsPort(probeRouter);
+    StartupLog.logListeners(config.urls());
+    closer.add("accepting", server::drain);
     return new Member(
-        config.name(), raft, reads, opened, metrics, serving, readiness, closing, ending);
+        config.name(),
+        raft,
+        readHandler,
+        server,
+        metrics,
+        servingState,
+        readiness,
+        closer,
+        termination);
   }
 
   /** Nobody is served what the others would contradict. Blocks for as long as hashing takes. */
-  private static void requireSameData(RaftMember raft) throws IOException {
+  private static void runInitialCorruptCheck(RaftMember raft) throws IOException {
     try {
       List<Long> differing = raft.findHashMismatches().get();
       if (!differing.isEmpty()) {
@@ -248,161 +272,191 @@ final class MemberWiring {
     }
   }
 
-  private MethodRegistry services(
+  private MethodRegistry createServices(
       Replica replica,
-      Authorizer guard,
-      ReadHandler reads,
-      WriteHandler writes,
-      ReadExecutors lanes,
-      ResponseHeaders headers,
+      Authorizer authorizer,
+      ReadHandler readHandler,
+      WriteHandler writeHandler,
+      ReadExecutors readExecutors,
+      ResponseHeaders responseHeaders,
       MetricRegistry metrics,
-      SlowCallLogger slow) {
-    MethodRegistry methods =
+      SlowCallLogger slowCallLogger) {
+    MethodRegistry methodRegistry =
         new MethodRegistry(
-            edgeSettings.messageBytesMax(),
+            transportConfig.maxMessageBytes(),
             new LearnerCallFilter(replica::isLearner),
             new GrpcServerMetrics(metrics, config.http().extensiveMetrics()),
-            slow,
+            slowCallLogger,
             readiness);
-    int requestBytesMax = config.limits().maxRequestBytes();
-    AdmissionValidator checks =
-        new AdmissionValidator(new RequestLimits(config.limits().maxTxnOps(), requestBytesMax));
+    int maxRequestBytes = config.limits().maxRequestBytes();
+    AdmissionValidator validator =
+        new AdmissionValidator(new RequestLimits(config.limits().maxTxnOps(), maxRequestBytes));
     BackendQuota quota =
-        new BackendQuota(replica, config.limits().quotaBackendBytes(), settings.memberId());
+        new BackendQuota(replica, config.limits().quotaBackendBytes(), raftConfig.memberId());
     new KvService(
-            guard,
+            authorizer,
             quota,
-            checks,
-            reads,
-            writes,
-            lanes,
-            headers,
+            validator,
+            readHandler,
+            writeHandler,
+            readExecutors,
+            responseHeaders,
             replica.kvCounters(),
-            requestBytesMax)
-        .register(methods);
-    LeaderLossMonitor leaderLoss =
-        new LeaderLossMonitor(config.name(), guard.gate(), settings.electionTimeout());
-    closing.add("leader checks", leaderLoss);
+            maxRequestBytes)
+        .register(methodRegistry);
+    LeaderLossMonitor leaderLossMonitor =
+        new LeaderLossMonitor(
+            config.name(), authorizer.requireLeader(), raftConfig.electionTimeout());
+    closer.add("leader checks", leaderLossMonitor);
     WatchService watch =
         new WatchService(
-            replica, guard, leaderLoss, methods, headers, TransportServer.bufferBytesMax() / 4);
-    closing.add("watch streams", watch);
+            replica,
+            authorizer,
+            leaderLossMonitor,
+            methodRegistry,
+            responseHeaders,
+            TransportServer.maxDirectMemory() / 4);
+    closer.add("watch streams", watch);
     watch.register();
-    LeaseGrantFactory grants = new LeaseGrantFactory(settings.electionTimeout());
+    LeaseGrantFactory grants = new LeaseGrantFactory(raftConfig.electionTimeout());
     LeaseService leases =
         new LeaseService(
             new LeaseService.Dependencies(
-                guard, leaderLoss, replica, reads, writes, lanes, headers),
+                authorizer,
+                leaderLossMonitor,
+                replica,
+                readHandler,
+                writeHandler,
+                readExecutors,
+                responseHeaders),
             quota,
             grants);
-    closing.add("keep-alive streams", leases);
-    leases.register(methods);
-    ConcurrencyServices queues =
+    closer.add("keep-alive streams", leases);
+    leases.register(methodRegistry);
+    ConcurrencyServices concurrency =
         new ConcurrencyServices(
             new ConcurrencyServices.Dependencies(
-                guard, quota, checks, replica, reads, lanes, grants),
-            leaderLoss,
-            headers);
-    closing.add("queues", queues);
-    queues.register(methods);
-    ClusterService.Config rules =
+                authorizer, quota, validator, replica, readHandler, readExecutors, grants),
+            leaderLossMonitor,
+            responseHeaders);
+    closer.add("queues", concurrency);
+    concurrency.register(methodRegistry);
+    ClusterService.Config clusterConfig =
         new ClusterService.Config(
             config.bootstrap().token(),
             config.bootstrap().strictReconfigCheck(),
             config.limits().maxLearners());
-    new ClusterService(guard, reads, writes, lanes, headers, rules).register(methods);
-    MaintenanceService.ServerInfo about =
+    new ClusterService(
+            authorizer, readHandler, writeHandler, readExecutors, responseHeaders, clusterConfig)
+        .register(methodRegistry);
+    MaintenanceService.ServerInfo serverInfo =
         new MaintenanceService.ServerInfo(
             version.server(), version.cluster(), config.limits().quotaBackendBytes());
-    new MaintenanceService(guard, replica, reads, writes, lanes, headers, about, metrics)
-        .register(methods);
-    HashRpcHandler hashes = new HashRpcHandler(config.name(), guard, reads, headers, metrics);
-    closing.add("hashes", hashes);
-    hashes.register(methods);
-    new ConsoleService(guard, replica, reads, lanes, headers).register(methods);
-    new DowngradeRpcHandler(guard, replica, writes, headers, version.cluster()).register(methods);
-    SnapshotRpcHandler backups =
-        new SnapshotRpcHandler(config.name(), guard, replica, version.cluster(), metrics);
-    closing.add("backups", backups);
-    backups.register(methods);
-    return methods;
+    new MaintenanceService(
+            authorizer,
+            replica,
+            readHandler,
+            writeHandler,
+            readExecutors,
+            responseHeaders,
+            serverInfo,
+            metrics)
+        .register(methodRegistry);
+    HashRpcHandler hashHandler =
+        new HashRpcHandler(config.name(), authorizer, readHandler, responseHeaders, metrics);
+    closer.add("hashes", hashHandler);
+    hashHandler.register(methodRegistry);
+    new ConsoleService(authorizer, replica, readHandler, readExecutors, responseHeaders)
+        .register(methodRegistry);
+    new DowngradeRpcHandler(authorizer, replica, writeHandler, responseHeaders, version.cluster())
+        .register(methodRegistry);
+    SnapshotRpcHandler snapshotHandler =
+        new SnapshotRpcHandler(config.name(), authorizer, replica, version.cluster(), metrics);
+    closer.add("backups", snapshotHandler);
+    snapshotHandler.register(methodRegistry);
+    return methodRegistry;
   }
 
   /** Addresses for those who only look after members; they reach no data. */
-  private void openMetricsPort(HttpRouter probes) throws IOException {
+  private void openMetricsPort(HttpRouter probeRouter) throws IOException {
     List<URI> urls = config.urls().listenMetrics();
     if (!urls.isEmpty()) {
-      MethodRegistry none = new MethodRegistry(edgeSettings.messageBytesMax());
-      TransportServer opened = TransportServer.open(edgeSettings.pagesOn(urls), none, probes);
-      metricsEdge = opened;
-      closing.add("metrics port", opened);
+      MethodRegistry noMethods = new MethodRegistry(transportConfig.maxMessageBytes());
+      TransportServer server =
+          TransportServer.open(transportConfig.forMetricsUrls(urls), noMethods, probeRouter);
+      metricsTransport = server;
+      closer.add("metrics port", server);
     }
   }
 
   /** What probes and dashboards ask for. */
-  private HttpRouter probes(
-      MetricRegistry metrics, Replica replica, RaftGauges raftGauges, ReplicaHealthChecks probes) {
-    HttpRouter pages = new HttpRouter();
-    new HealthHandler(probes, metrics).register(pages);
+  private HttpRouter createProbeRouter(
+      MetricRegistry metrics,
+      Replica replica,
+      RaftGauges raftGauges,
+      ReplicaHealthChecks healthChecks) {
+    HttpRouter router = new HttpRouter();
+    new HealthHandler(healthChecks, metrics).register(router);
     MemberGauges gauges =
         new MemberGauges(replica, version, config.limits().quotaBackendBytes(), readiness::isOpen);
-    Consumer<MetricFamilies> figures =
-        families -> {
-          gauges.addTo(families);
-          raftGauges.addTo(families);
-          addRejections(families, "client", edge);
-          addRejections(families, "metrics", metricsEdge);
-          ProcessMetrics.add(families);
-          addFeatureGates(families);
+    Consumer<MetricFamilies> collector =
+        metricFamilies -> {
+          gauges.addTo(metricFamilies);
+          raftGauges.addTo(metricFamilies);
+          addRejections(metricFamilies, "client", transport);
+          addRejections(metricFamilies, "metrics", metricsTransport);
+          ProcessMetrics.addTo(metricFamilies);
+          addFeatureGates(metricFamilies);
         };
-    MetricsHandler page = new MetricsHandler(config.name(), metrics, figures);
-    closing.add("metrics thread", page);
-    return pages.addGet("/metrics", page);
+    MetricsHandler handler = new MetricsHandler(config.name(), metrics, collector);
+    closer.add("metrics thread", handler);
+    return router.addGet("/metrics", handler);
   }
 
   /** Those of etcd's feature gates that have an effect here. */
-  private void addFeatureGates(MetricFamilies families) {
-    families.gauge(
+  private void addFeatureGates(MetricFamilies metricFamilies) {
+    metricFamilies.gauge(
         "etcd_server_feature_enabled{name=\"InitialCorruptCheck\",stage=\"ALPHA\"}",
         config.corruption().atStart() ? 1 : 0);
-    families.gauge(
+    metricFamilies.gauge(
         "etcd_server_feature_enabled{name=\"CompactHashCheck\",stage=\"ALPHA\"}",
         config.corruption().afterCompaction().isZero() ? 0 : 1);
   }
 
   private static void addRejections(
-      MetricFamilies families, String listener, @Nullable TransportServer edge) {
-    families.counter(
+      MetricFamilies metricFamilies, String listener, @Nullable TransportServer transport) {
+    metricFamilies.counter(
         "tidemark_connections_rejected_total{listener=\"" + listener + "\"}",
-        edge == null ? 0 : (double) edge.rejectedConnections());
+        transport == null ? 0 : (double) transport.rejectedConnections());
   }
 
-  private HttpRouter pages(
-      HttpRouter probes,
+  private HttpRouter createClientRouter(
+      HttpRouter probeRouter,
       Replica replica,
-      RequireLeaderCheck gate,
-      MethodRegistry methods,
-      ReadExecutors lanes) {
-    HttpRouter pages = new HttpRouter().add("/", probes);
+      RequireLeaderCheck requireLeader,
+      MethodRegistry methodRegistry,
+      ReadExecutors readExecutors) {
+    HttpRouter router = new HttpRouter().add("/", probeRouter);
     if (config.http().gateway()) {
-      new GatewayHandler(methods, lanes.scans()).register(pages);
-      new ConsoleAssetHandler().register(pages);
+      new GatewayHandler(methodRegistry, readExecutors.scans()).register(router);
+      new ConsoleAssetHandler().register(router);
     }
     if (config.http().pprof() || config.logging().level() == LoggingConfig.Level.DEBUG) {
-      PprofHandler debugging = new PprofHandler(config.name());
-      closing.add("debugging pages", debugging);
-      debugging.register(pages);
+      PprofHandler pprof = new PprofHandler(config.name());
+      closer.add("debugging pages", pprof);
+      pprof.register(router);
       LOG.atInfo().addKeyValue("path", "/debug/pprof").log("pprof is enabled");
     }
-    return pages
+    return router
         .addGet(
-            "/version", new VersionHandler(version.server(), version.cluster(), gate::hasLeader))
+            "/version",
+            new VersionHandler(version.server(), version.cluster(), requireLeader::hasLeader))
         .addGet("/tidemark/status", new StatusHandler(replica::status, readiness::isOpen));
   }
 
-  private void closeEdge() {
-    if (edge != null) {
-      edge.close();
+  private void closeTransport() {
+    if (transport != null) {
+      transport.close();
     }
   }
 }

@@ -17,13 +17,16 @@ import java.util.concurrent.RejectedExecutionException;
 
 /** Answers the health pages with real reads. */
 record ReplicaHealthChecks(
-    Replica replica, RequireLeaderCheck gate, ReadHandler reads, ReadExecutors lanes)
+    Replica replica,
+    RequireLeaderCheck requireLeader,
+    ReadHandler readHandler,
+    ReadExecutors readExecutors)
     implements HealthChecks {
-  private static final ByteString ANY_KEY = ByteString.copyFromUtf8("health");
+  private static final ByteString PROBE_KEY = ByteString.copyFromUtf8("health");
 
   @Override
   public boolean hasLeader() {
-    return gate.hasLeader();
+    return requireLeader.hasLeader();
   }
 
   @Override
@@ -43,7 +46,7 @@ record ReplicaHealthChecks(
   @Override
   public CompletionStage<String> serializableRead() {
     try {
-      return CompletableFuture.supplyAsync(this::read, lanes.probes());
+      return CompletableFuture.supplyAsync(this::read, readExecutors.healthProbes());
     } catch (RejectedExecutionException full) {
       return CompletableFuture.completedFuture(EtcdError.TOO_MANY_REQUESTS.message());
     }
@@ -53,8 +56,8 @@ record ReplicaHealthChecks(
   public CompletionStage<String> linearizableRead() {
     // ReadIndex succeeds on a leader whose disk has stalled. In etcd it blocks and the probe fails,
     // so also wait for the fsync of the Raft log that is in progress.
-    return reads
-        .barrier()
+    return readHandler
+        .readBarrier()
         .thenCombine(
             replica.logFlushed(),
             (failure, flushed) -> flushed ? failure : Optional.of(EtcdError.TIMEOUT))
@@ -67,7 +70,7 @@ record ReplicaHealthChecks(
 
   private String read() {
     try (ReadView view = replica.view()) {
-      view.get(ANY_KEY, 0);
+      view.get(PROBE_KEY, 0);
       return "";
     } catch (RuntimeException e) {
       return String.valueOf(e.getMessage());

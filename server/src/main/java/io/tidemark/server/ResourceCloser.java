@@ -11,30 +11,30 @@ import org.slf4j.LoggerFactory;
 final class ResourceCloser {
   private static final Logger LOG = LoggerFactory.getLogger(ResourceCloser.class);
 
-  private record Resource(String name, AutoCloseable close) {}
+  private record Resource(String name, AutoCloseable closeable) {}
 
   @GuardedBy("this")
-  private final ArrayDeque<Resource> parts = new ArrayDeque<>();
+  private final ArrayDeque<Resource> resources = new ArrayDeque<>();
 
-  synchronized void add(String name, AutoCloseable part) {
-    parts.push(new Resource(name, part));
+  synchronized void add(String name, AutoCloseable resource) {
+    resources.push(new Resource(name, resource));
   }
 
   /** Blocks until all are closed; later calls find nothing left. */
-  void run() {
-    for (Resource part = next(); part != null; part = next()) {
+  void closeAll() {
+    for (Resource resource = pollNext(); resource != null; resource = pollNext()) {
       try {
-        part.close().close();
+        resource.closeable().close();
       } catch (Exception e) {
         LOG.atWarn()
-            .addKeyValue("component", part.name())
+            .addKeyValue("component", resource.name())
             .setCause(e)
             .log("failed to close a component");
       }
     }
   }
 
-  private synchronized Resource next() {
-    return parts.poll();
+  private synchronized Resource pollNext() {
+    return resources.poll();
   }
 }

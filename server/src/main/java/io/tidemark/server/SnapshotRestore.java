@@ -45,16 +45,12 @@ public final class SnapshotRestore {
    * @param file a snapshot, or a member's data file
    * @param flags the member's flags that found the cluster: name, data directory, initial cluster,
    *     token, advertised peer URLs
-   * @param checkDigest whether the file must end with the digest of what is before
+   * @param verifyHash whether the file must end with the digest of what is before
    * @param bumpRevision added to the revision
    * @param markCompacted whether everything up to the new revision is compacted
    */
   public record RestoreOptions(
-      Path file,
-      List<String> flags,
-      boolean checkDigest,
-      long bumpRevision,
-      boolean markCompacted) {
+      Path file, List<String> flags, boolean verifyHash, long bumpRevision, boolean markCompacted) {
     public RestoreOptions {
       flags = List.copyOf(flags);
     }
@@ -123,44 +119,46 @@ public final class SnapshotRestore {
    * @throws IOException as above, or if the directory isn't empty
    * @throws IllegalArgumentException if the flags are wrong; one problem a line
    */
-  public static RestoreResult restore(RestoreOptions wish) throws IOException {
-    RaftMemberConfig settings = MemberConfigMapper.offline(config(wish.flags()));
-    Path data = settings.dataDirectory();
-    requireEmpty(data);
-    SnapshotFileReader.HashCheck digest =
-        wish.checkDigest()
+  public static RestoreResult restore(RestoreOptions options) throws IOException {
+    RaftMemberConfig raftConfig =
+        MemberConfigMapper.offlineRaftConfig(parseConfig(options.flags()));
+    Path dataDir = raftConfig.dataDirectory();
+    requireEmpty(dataDir);
+    SnapshotFileReader.HashCheck hashMode =
+        options.verifyHash()
             ? SnapshotFileReader.HashCheck.REQUIRED
             : SnapshotFileReader.HashCheck.IGNORED;
-    try (SnapshotFileReader file = SnapshotFileReader.open(wish.file(), digest)) {
-      NativeLibraryLoader.load(data);
+    try (SnapshotFileReader file = SnapshotFileReader.open(options.file(), hashMode)) {
+      NativeLibraryLoader.load(dataDir);
       SnapshotRestorer.Options changes =
-          new SnapshotRestorer.Options(wish.bumpRevision(), wish.markCompacted());
-      SnapshotRestorer.Result loaded =
+          new SnapshotRestorer.Options(options.bumpRevision(), options.markCompacted());
+      SnapshotRestorer.Result result =
           RestoredDataDir.create(
-              settings,
-              (store, genesis) ->
-                  SnapshotRestorer.restore(file, store, settings.mvccLimits(), genesis, changes));
+              raftConfig,
+              (store, initialCluster) ->
+                  SnapshotRestorer.restore(
+                      file, store, raftConfig.mvccLimits(), initialCluster, changes));
       return new RestoreResult(
-          data,
-          settings.memberId(),
-          settings.clusterId(),
-          loaded.revision(),
-          loaded.compactRevision());
+          dataDir,
+          raftConfig.memberId(),
+          raftConfig.clusterId(),
+          result.revision(),
+          result.compactRevision());
     }
   }
 
-  private static MemberConfig config(List<String> flags) {
+  private static MemberConfig parseConfig(List<String> flags) {
     return MemberConfigReader.read(flags.toArray(String[]::new), Map.of())
         .on(new ConfigExtractor());
   }
 
-  private static void requireEmpty(Path data) throws IOException {
-    if (!Files.exists(data)) {
+  private static void requireEmpty(Path dataDir) throws IOException {
+    if (!Files.exists(dataDir)) {
       return;
     }
-    try (Stream<Path> children = Files.list(data)) {
+    try (Stream<Path> children = Files.list(dataDir)) {
       if (children.anyMatch(child -> !child.endsWith(RestoredDataDir.STAGING_DIRECTORY))) {
-        throw new IOException("data-dir \"" + data + "\" not empty or could not be read");
+        throw new IOException("data-dir \"" + dataDir + "\" not empty or could not be read");
       }
     }
   }

@@ -26,7 +26,7 @@ final class StartupLog {
   private StartupLog() {}
 
   /** The effective settings by flag name, in a fixed order. */
-  static Map<String, Object> settings(MemberConfig config) {
+  static Map<String, Object> effectiveFlags(MemberConfig config) {
     Map<String, Object> flags = new LinkedHashMap<>();
     flags.put("name", config.name());
     flags.put("data-dir", config.dataDir());
@@ -58,8 +58,8 @@ final class StartupLog {
   }
 
   /** Before anything is opened, so that a start that fails or hangs has said what it is. */
-  static void starting(MemberConfig config, TidemarkVersion version) {
-    LoggingEventBuilder line =
+  static void logStarting(MemberConfig config, TidemarkVersion version) {
+    LoggingEventBuilder event =
         LOG.atInfo()
             .addKeyValue("etcd-version", version.server())
             .addKeyValue("tidemark-version", TidemarkVersion.TIDEMARK)
@@ -68,24 +68,24 @@ final class StartupLog {
             .addKeyValue("arch", System.getProperty("os.arch"))
             .addKeyValue("max-cpu-available", Runtime.getRuntime().availableProcessors())
             .addKeyValue("max-heap-bytes", Runtime.getRuntime().maxMemory());
-    for (Map.Entry<String, Object> flag : settings(config).entrySet()) {
-      line = line.addKeyValue(flag.getKey(), flag.getValue());
+    for (Map.Entry<String, Object> flag : effectiveFlags(config).entrySet()) {
+      event = event.addKeyValue(flag.getKey(), flag.getValue());
     }
-    line.log("starting an etcd server");
+    event.log("starting an etcd server");
     logTls("starting with peer TLS", config.security().peer(), config.security());
     logTls("starting with client TLS", config.security().client(), config.security());
   }
 
   /** Once the member knows its identity. */
-  static void identified(RaftMemberConfig settings) {
+  static void logIdentity(RaftMemberConfig raftConfig) {
     LOG.atInfo()
-        .addKeyValue("local-member-id", Long.toHexString(settings.memberId()))
-        .addKeyValue("cluster-id", Long.toHexString(settings.clusterId()))
+        .addKeyValue("local-member-id", Long.toHexString(raftConfig.memberId()))
+        .addKeyValue("cluster-id", Long.toHexString(raftConfig.clusterId()))
         .log("starting local member");
   }
 
   /** Once all ports are bound. */
-  static void serving(MemberUrls urls) {
+  static void logListeners(MemberUrls urls) {
     urls.listenPeer().forEach(url -> logListener("serving peer traffic", url));
     for (List<URI> clientUrls : List.of(urls.listenClient(), urls.listenClientHttp())) {
       for (URI url : clientUrls) {
@@ -103,7 +103,7 @@ final class StartupLog {
     LOG.atInfo().addKeyValue("address", url).log(message);
   }
 
-  private static void logTls(String message, TlsInfo files, SecurityConfig security) {
+  private static void logTls(String message, TlsInfo files, SecurityConfig securityConfig) {
     if (files.enabled()) {
       LOG.atInfo()
           .addKeyValue("cert-file", Objects.toString(files.certFile(), ""))
@@ -113,7 +113,7 @@ final class StartupLog {
           .addKeyValue("client-cert-auth", files.clientCertAuth())
           .addKeyValue("allowed-cn", files.allowedCommonNames())
           .addKeyValue("allowed-hostname", files.allowedHostnames())
-          .addKeyValue("cipher-suites", security.cipherSuites())
+          .addKeyValue("cipher-suites", securityConfig.cipherSuites())
           .log(message);
     }
   }

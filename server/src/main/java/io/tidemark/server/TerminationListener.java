@@ -5,31 +5,31 @@ import java.util.concurrent.CompletableFuture;
 
 /** How a member's life ends, for whoever waits for it; passes on what it hears. Thread-safe. */
 final class TerminationListener implements FatalErrorHandler {
-  private final FatalErrorHandler next;
-  private final CompletableFuture<Void> ended = new CompletableFuture<>();
+  private final FatalErrorHandler delegate;
+  private final CompletableFuture<Void> terminated = new CompletableFuture<>();
 
-  TerminationListener(FatalErrorHandler next) {
-    this.next = next;
+  TerminationListener(FatalErrorHandler delegate) {
+    this.delegate = delegate;
   }
 
   @Override
   public void onFatalError(String member, String what, Throwable cause) {
-    ended.completeExceptionally(
+    terminated.completeExceptionally(
         new IllegalStateException("member " + member + " can't go on: " + what, cause));
-    next.onFatalError(member, what, cause);
+    delegate.onFatalError(member, what, cause);
   }
 
   @Override
   public void onRemoved(String member) {
-    ended.complete(null);
-    next.onRemoved(member);
+    terminated.complete(null);
+    delegate.onRemoved(member);
   }
 
-  void closed() {
-    ended.complete(null);
+  void onClosed() {
+    terminated.complete(null);
   }
 
   CompletableFuture<Void> future() {
-    return ended.copy();
+    return terminated.copy();
   }
 }

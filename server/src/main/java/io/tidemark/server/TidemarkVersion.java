@@ -20,7 +20,7 @@ public record TidemarkVersion(String server, String cluster) {
   /** Our own version, from the build. */
   public static final String TIDEMARK = VERSIONS.getProperty("tidemark");
 
-  private static final String COMPATIBLE_WITH = VERSIONS.getProperty("etcd");
+  private static final String ETCD_VERSION = VERSIONS.getProperty("etcd");
 
   public TidemarkVersion {
     if (!server.matches("[0-9]+\\.[0-9]+\\.[0-9]+")) {
@@ -35,7 +35,7 @@ public record TidemarkVersion(String server, String cluster) {
    *     for none
    */
   public static TidemarkVersion reported(@Nullable String override) {
-    String server = override == null || override.isEmpty() ? COMPATIBLE_WITH : override;
+    String server = override == null || override.isEmpty() ? ETCD_VERSION : override;
     return new TidemarkVersion(server, server.replaceFirst("\\.[0-9]+$", ".0"));
   }
 

@@ -150,7 +150,7 @@ final class DiscoveryTest {
   }
 
   @Test
-  void ofConcurrentMembersOnlyThoseThatFitRegister() throws Exception {
+  void concurrentRegistrationsDoNotExceedClusterSize() throws Exception {
     put("_config/size", "2");
     List<Callable<Boolean>> members = new ArrayList<>();
     for (int i = 1; i <= 6; i++) {
@@ -276,7 +276,7 @@ final class DiscoveryTest {
       assertEquals(List.of("a"), List.copyOf(join(root).keySet()));
       put(secured.channel, "_config/size", "2");
 
-      secured.demandPasswords();
+      secured.enableAuth();
       String remedy =
           "\"; set --discovery-user and --discovery-password to a user that may read %s and read and write the prefix %s"
               .formatted(key("_config/size"), key("members"));

@@ -86,7 +86,7 @@ final class InitialClusterFlagsTest {
     MemberConfig first = SingleMemberCluster.config(data.resolve("first"), List.of());
     Path directory = data.resolve("second");
     MemberConfig second =
-        SingleMemberCluster.joining("second", directory, "lone=" + peerUrl(first));
+        SingleMemberCluster.joiningConfig("second", directory, "lone=" + peerUrl(first));
     long id;
     try (SingleMemberCluster leader = SingleMemberCluster.start(first)) {
       MemberAddRequest add = MemberAddRequest.newBuilder().addPeerURLs(peerUrl(second)).build();

@@ -14,11 +14,12 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(60)
 final class ListenPeerUrlsTest {
   @Test
-  void eachIsListenedOn(@TempDir Path data) throws Exception {
+  void listensOnEveryPeerUrl(@TempDir Path data) throws Exception {
     int port = TestPortAllocator.take();
     String urls = "http://127.0.0.1:" + port + ",http://127.0.0.2:" + port;
-    try (SingleMemberCluster lone = SingleMemberCluster.start(data, "--listen-peer-urls=" + urls);
-        Socket first = new Socket("127.0.0.1", lone.member.peerPort());
+    try (SingleMemberCluster server =
+            SingleMemberCluster.start(data, "--listen-peer-urls=" + urls);
+        Socket first = new Socket("127.0.0.1", server.member.peerPort());
         Socket second = new Socket("127.0.0.2", port)) {
       assertTrue(first.isConnected() && second.isConnected());
     }

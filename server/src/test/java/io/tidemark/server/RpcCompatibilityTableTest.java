@@ -19,23 +19,23 @@ class RpcCompatibilityTableTest {
       Pattern.compile("(?m)^\\| `(\\w+/\\w+)` \\| (same|differs|ours|absent) \\|");
 
   @Test
-  void everyCallHasItsRow() throws IOException {
+  void everyRpcHasARowInCompatibilityTable() throws IOException {
     Map<String, String> rows = new TreeMap<>();
     ROW.matcher(Files.readString(Path.of("../docs/compatibility.md")))
         .results()
         .forEach(row -> assertEquals(null, rows.put(row.group(1), row.group(2)), row.group(1)));
     Map<String, String> expected = new TreeMap<>();
     EmptyRpcs.SERVICES.forEach(service -> expect(service, expected));
-    rows.replaceAll((call, here) -> here.equals("differs") ? "same" : here);
+    rows.replaceAll((call, support) -> support.equals("differs") ? "same" : support);
     rows.values().removeIf("absent"::equals);
     assertEquals(expected, rows);
   }
 
   private static void expect(ServiceDescriptor service, Map<String, String> expected) {
     String name = service.getName().substring(service.getName().lastIndexOf('.') + 1);
-    String here = name.equals("Console") ? "ours" : "same";
+    String support = name.equals("Console") ? "ours" : "same";
     for (MethodDescriptor<?, ?> method : service.getMethods()) {
-      expected.put(name + "/" + method.getBareMethodName(), here);
+      expected.put(name + "/" + method.getBareMethodName(), support);
     }
   }
 }

@@ -31,7 +31,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(60)
 final class UnimplementedRpcsTest {
   /** What is built. Whoever builds a method adds it here. */
-  private static final Set<String> BUILT =
+  private static final Set<String> IMPLEMENTED =
       Set.of(
           "etcdserverpb.KV/Range",
           "etcdserverpb.Maintenance/Downgrade",
@@ -88,20 +88,20 @@ final class UnimplementedRpcsTest {
           "grpc.health.v1.Health/Check",
           "grpc.health.v1.Health/Watch");
 
-  private static SingleMemberCluster lone;
+  private static SingleMemberCluster server;
 
   @BeforeAll
   static void start(@TempDir Path data) throws Exception {
-    lone = SingleMemberCluster.start(data);
+    server = SingleMemberCluster.start(data);
   }
 
   @AfterAll
   static void stop() {
-    lone.close();
+    server.close();
   }
 
   @Test
-  void listsNameWhatThereIs() {
+  void listsMatchProtoDefinitions() {
     Set<String> declared =
         EmptyRpcs.SERVICES.stream()
             .map(service -> ((ProtoFileDescriptorSupplier) service.getSchemaDescriptor()))
@@ -115,25 +115,26 @@ final class UnimplementedRpcsTest {
         EmptyRpcs.SERVICES.stream()
             .map(io.grpc.ServiceDescriptor::getName)
             .collect(Collectors.toSet()));
-    Set<String> unknown = new TreeSet<>(BUILT);
+    Set<String> unknown = new TreeSet<>(IMPLEMENTED);
     EmptyRpcs.methods().map(MethodDescriptor::getFullMethodName).forEach(unknown::remove);
     assertEquals(Set.of(), unknown);
   }
 
   @TestFactory
-  Stream<DynamicTest> everyMethodIsBuiltOrUnimplemented() {
+  Stream<DynamicTest> everyMethodIsImplementedOrReturnsUnimplemented() {
     return EmptyRpcs.methods()
         .map(
             method ->
                 DynamicTest.dynamicTest(
-                    method.getFullMethodName(), () -> assertBuiltOrUnimplemented(method)));
+                    method.getFullMethodName(), () -> assertImplementedAsListed(method)));
   }
 
-  private static void assertBuiltOrUnimplemented(MethodDescriptor<?, ?> method) throws Exception {
-    boolean built = BUILT.contains(method.getFullMethodName());
+  private static void assertImplementedAsListed(MethodDescriptor<?, ?> method) throws Exception {
+    boolean implemented = IMPLEMENTED.contains(method.getFullMethodName());
     Status status =
-        EmptyRpcs.answerToNothing(lone.channel, method, built ? 1 : 20).get(20, TimeUnit.SECONDS);
-    if (built) {
+        EmptyRpcs.callWithEmptyRequest(server.channel, method, implemented ? 1 : 20)
+            .get(20, TimeUnit.SECONDS);
+    if (implemented) {
       assertNotEquals(Status.Code.UNIMPLEMENTED, status.getCode());
     } else {
       assertEquals(Status.Code.UNIMPLEMENTED, status.getCode(), status::toString);

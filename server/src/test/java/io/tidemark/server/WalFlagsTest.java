@@ -44,8 +44,8 @@ final class WalFlagsTest {
 
   @Test
   void theRaftLogIsInTheWalDirectoryAndNoOtherIsAccepted() throws Exception {
-    try (SingleMemberCluster lone = start("--wal-dir=" + wal)) {
-      put(lone);
+    try (SingleMemberCluster server = start("--wal-dir=" + wal)) {
+      put(server);
     }
     assertEquals(List.of(), segments(data));
     assertEquals(1, segments(wal).size());
@@ -61,12 +61,12 @@ final class WalFlagsTest {
 
     Path moved = Files.move(wal, home.resolve("moved"));
     assertRejected("does not contain the Raft log", "--wal-dir=" + wal);
-    try (SingleMemberCluster lone = start("--wal-dir=" + moved)) {
-      assertEquals(1, version(lone));
-      put(lone);
+    try (SingleMemberCluster server = start("--wal-dir=" + moved)) {
+      assertEquals(1, version(server));
+      put(server);
     }
-    try (SingleMemberCluster lone = start("--wal-dir=" + moved, "--force-new-cluster")) {
-      assertEquals(2, version(lone));
+    try (SingleMemberCluster server = start("--wal-dir=" + moved, "--force-new-cluster")) {
+      assertEquals(2, version(server));
     }
     assertEquals(List.of(), segments(data));
   }
@@ -74,14 +74,14 @@ final class WalFlagsTest {
   @Test
   void anExistingRaftLogIsMovedByTheCommandInTheError() throws Exception {
     wal = data.resolve("wal"); // must not be taken for etcd's
-    try (SingleMemberCluster lone = start()) {
-      put(lone);
+    try (SingleMemberCluster server = start()) {
+      put(server);
     }
     String error = assertRejected("is in the data directory", "--wal-dir=" + wal);
     String command = error.substring(error.indexOf("mkdir "));
     assertEquals(0, new ProcessBuilder("sh", "-c", command).inheritIO().start().waitFor());
-    try (SingleMemberCluster lone = start("--wal-dir=" + wal)) {
-      assertEquals(1, version(lone));
+    try (SingleMemberCluster server = start("--wal-dir=" + wal)) {
+      assertEquals(1, version(server));
     }
     assertEquals(List.of(), segments(data.resolve("member")));
   }
@@ -94,12 +94,12 @@ final class WalFlagsTest {
 
   private long segmentFsyncs(String flag) throws Exception {
     Path events = home.resolve("events.jfr");
-    try (SingleMemberCluster lone = start(flag);
+    try (SingleMemberCluster server = start(flag);
         Recording recording = new Recording()) {
       recording.enable("jdk.FileForce").withThreshold(Duration.ZERO);
       recording.start();
       for (int i = 0; i < PUTS; i++) {
-        put(lone);
+        put(server);
       }
       recording.stop();
       recording.dump(events);
@@ -126,12 +126,12 @@ final class WalFlagsTest {
     return SingleMemberCluster.start(data, all.toArray(String[]::new));
   }
 
-  private static void put(SingleMemberCluster lone) {
-    KVGrpc.newBlockingStub(lone.channel).put(PutRequest.newBuilder().setKey(KEY).build());
+  private static void put(SingleMemberCluster server) {
+    KVGrpc.newBlockingStub(server.channel).put(PutRequest.newBuilder().setKey(KEY).build());
   }
 
-  private static long version(SingleMemberCluster lone) {
-    return KVGrpc.newBlockingStub(lone.channel)
+  private static long version(SingleMemberCluster server) {
+    return KVGrpc.newBlockingStub(server.channel)
         .range(RangeRequest.newBuilder().setKey(KEY).build())
         .getKvs(0)
         .getVersion();

@@ -114,8 +114,8 @@ public final class TidemarkMember {
       return;
     }
     EmbeddingOptions embedding =
-        EmbeddingOptions.plain()
-            .withLeaseTime(time::nanos)
+        EmbeddingOptions.defaults()
+            .withLeaseClock(time::nanos)
             .withPeerRoutes(asked -> network.route(index, asked));
     try {
       Member member = Member.start(config(), embedding);

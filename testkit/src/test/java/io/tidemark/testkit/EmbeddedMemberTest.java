@@ -58,7 +58,7 @@ class EmbeddedMemberTest {
       }
       assertTrue(member.isLeader());
       assertTrue(member.peerPort() > 0);
-      assertFalse(member.ended().isDone());
+      assertFalse(member.terminated().isDone());
     }
   }
 
@@ -73,8 +73,8 @@ class EmbeddedMemberTest {
     }
     member.close();
     member.close();
-    assertTrue(member.ended().isDone());
-    assertFalse(member.ended().isCompletedExceptionally());
+    assertTrue(member.terminated().isDone());
+    assertFalse(member.terminated().isCompletedExceptionally());
     try (Member again = Member.start(anywhere())) {
       again.ready().get(30, TimeUnit.SECONDS);
       assertEquals(id, again.id());

@@ -83,7 +83,7 @@ public final class Discovery {
     for (int round = 0; ; round++) {
       for (URI endpoint : config.endpoints()) {
         try (DiscoveryClient client = new DiscoveryClient(config, endpoint, round, tls)) {
-          return joinThrough(client);
+          return joinVia(client);
         } catch (StatusRuntimeException e) {
           if (Thread.currentThread().isInterrupted()) {
             throw new InterruptedIOException("discovery: interrupted");
@@ -136,13 +136,13 @@ public final class Discovery {
   }
 
   /** Every step starts from a fresh read, so it can resume on any endpoint. */
-  private Map<String, List<URI>> joinThrough(DiscoveryClient client) throws IOException {
+  private Map<String, List<URI>> joinVia(DiscoveryClient client) throws IOException {
     client.authenticate();
     while (true) {
-      int size = size(client.get(sizeKey));
+      int size = parseClusterSize(client.get(sizeKey));
       RangeResponse response = client.getPrefix(membersPrefix);
       long revision = response.getHeader().getRevision();
-      List<Registration> members = members(response.getKvsList(), size);
+      List<Registration> members = parseMembers(response.getKvsList(), size);
       if (!members.contains(self)) {
         requireAdmissible(members, size);
         client.putIfUnchanged(self.key(), self.value(), membersPrefix, revision);
@@ -167,7 +167,7 @@ public final class Discovery {
     }
   }
 
-  private int size(RangeResponse response) throws IOException {
+  private int parseClusterSize(RangeResponse response) throws IOException {
     if (response.getKvsCount() == 0) {
       throw new IOException(
           "discovery: size key not found; check --discovery-token, or put the number of members in "
@@ -183,7 +183,7 @@ public final class Discovery {
   }
 
   /** The first {@code size} registrations. As in etcd, a value without '=' is not one. */
-  private static List<Registration> members(List<KeyValue> keys, int size) throws IOException {
+  private static List<Registration> parseMembers(List<KeyValue> keys, int size) throws IOException {
     List<KeyValue> first =
         keys.stream()
             .filter(kv -> kv.getValue().toStringUtf8().contains("="))

@@ -6,5 +6,5 @@ import java.util.concurrent.CompletionStage;
 @FunctionalInterface
 public interface HttpHandler {
   /** The answer, on any thread; a failed stage is reported as an internal error. */
-  CompletionStage<ServerHttpResponse> answer(ServerHttpRequest question);
+  CompletionStage<ServerHttpResponse> handle(ServerHttpRequest request);
 }

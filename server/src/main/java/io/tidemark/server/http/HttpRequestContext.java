@@ -8,8 +8,8 @@ import org.jspecify.annotations.Nullable;
  */
 public final class HttpRequestContext {
   private final Attributes attributes;
-  private final OneShotEvent gone = new OneShotEvent();
-  private final OneShotEvent over = new OneShotEvent();
+  private final OneShotEvent disconnected = new OneShotEvent();
+  private final OneShotEvent done = new OneShotEvent();
 
   /**
    * A caller.
@@ -21,7 +21,7 @@ public final class HttpRequestContext {
   }
 
   /** A caller without a connection. */
-  public static HttpRequestContext nobody() {
+  public static HttpRequestContext detached() {
     return new HttpRequestContext(Attributes.EMPTY);
   }
 
@@ -33,43 +33,43 @@ public final class HttpRequestContext {
    * Runs once when the caller has closed its half of the connection, or all of it; at once when it
    * has done so already. One action a request.
    */
-  public void whenGone(Runnable action) {
-    gone.then(action);
+  public void onDisconnect(Runnable action) {
+    disconnected.subscribe(action);
   }
 
   /** Runs once when the answer is written or can't be written any more. One action a request. */
-  public void whenOver(Runnable action) {
-    over.then(action);
+  public void onDone(Runnable action) {
+    done.subscribe(action);
   }
 
   /** For the transport. */
-  public void markGone() {
-    gone.happened();
+  public void markDisconnected() {
+    disconnected.fire();
   }
 
   /** For the transport. */
-  public void markOver() {
-    over.happened();
+  public void markDone() {
+    done.fire();
   }
 
   private static final class OneShotEvent {
-    private boolean past;
+    private boolean fired;
     private @Nullable Runnable action;
 
-    void then(Runnable wanted) {
-      if (past) {
-        wanted.run();
+    void subscribe(Runnable callback) {
+      if (fired) {
+        callback.run();
       } else {
-        action = wanted;
+        action = callback;
       }
     }
 
-    void happened() {
-      past = true;
-      Runnable wanted = action;
+    void fire() {
+      fired = true;
+      Runnable callback = action;
       action = null;
-      if (wanted != null) {
-        wanted.run();
+      if (callback != null) {
+        callback.run();
       }
     }
   }

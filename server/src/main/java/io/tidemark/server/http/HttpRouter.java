@@ -10,38 +10,39 @@ public final class HttpRouter implements HttpHandler {
   private final Map<String, HttpHandler> byPath = new HashMap<>();
 
   /** Length of the longest path here. Only so much of a path is looked at, however long it is. */
-  private int longest;
+  private int longestPathLength;
 
   /**
    * Adds a page. A path that ends in a slash stands for everything below it. Before the port opens
    * only.
    */
-  public HttpRouter add(String path, HttpHandler page) {
-    byPath.put(path, page);
-    longest = Math.max(longest, path.length());
+  public HttpRouter add(String path, HttpHandler handler) {
+    byPath.put(path, handler);
+    longestPathLength = Math.max(longestPathLength, path.length());
     return this;
   }
 
   /** Adds a page that takes GET only. */
-  public HttpRouter addGet(String path, HttpHandler page) {
+  public HttpRouter addGet(String path, HttpHandler handler) {
     return add(
         path,
-        question ->
-            question.method().equals("GET")
-                ? page.answer(question)
+        request ->
+            request.method().equals("GET")
+                ? handler.handle(request)
                 : CompletableFuture.completedFuture(ServerHttpResponse.methodNotAllowed("GET")));
   }
 
   @Override
-  public CompletionStage<ServerHttpResponse> answer(ServerHttpRequest question) {
-    String path = question.path();
-    HttpHandler page = byPath.get(path);
-    for (int slash = path.lastIndexOf('/', longest - 1); page == null && slash >= 0; ) {
-      page = byPath.get(path.substring(0, slash + 1));
+  public CompletionStage<ServerHttpResponse> handle(ServerHttpRequest request) {
+    String path = request.path();
+    HttpHandler handler = byPath.get(path);
+    for (int slash = path.lastIndexOf('/', longestPathLength - 1);
+        handler == null && slash >= 0; ) {
+      handler = byPath.get(path.substring(0, slash + 1));
       slash = path.lastIndexOf('/', slash - 1);
     }
-    return page == null
+    return handler == null
         ? CompletableFuture.completedFuture(ServerHttpResponse.notFound())
-        : page.answer(question);
+        : handler.handle(request);
   }
 }

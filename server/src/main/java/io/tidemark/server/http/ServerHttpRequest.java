@@ -14,7 +14,7 @@ import java.util.TreeMap;
  * @param query decoded query parameters in order of appearance
  * @param headers first value of each header, names in lower case
  * @param body the body, empty when there is none
- * @param caller whoever asked
+ * @param context whoever asked
  */
 public record ServerHttpRequest(
     String method,
@@ -22,7 +22,7 @@ public record ServerHttpRequest(
     Map<String, List<String>> query,
     Map<String, String> headers,
     ByteString body,
-    HttpRequestContext caller) {
+    HttpRequestContext context) {
 
   public ServerHttpRequest {
     // Not Map.copyOf: it takes quadratic time for names with colliding hash codes.

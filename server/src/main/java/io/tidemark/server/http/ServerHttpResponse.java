@@ -8,14 +8,14 @@ import org.jspecify.annotations.Nullable;
  * An HTTP response.
  *
  * @param body all of the body; empty when there is a flow
- * @param flow makes the body while it is sent; null when the body is whole
+ * @param streamingBody makes the body while it is sent; null when the body is whole
  */
 public record ServerHttpResponse(
     int status,
     String contentType,
     ByteString body,
     Map<String, String> headers,
-    @Nullable StreamingBody flow) {
+    @Nullable StreamingBody streamingBody) {
   private static final String JSON = "application/json";
 
   public ServerHttpResponse {
@@ -40,8 +40,8 @@ public record ServerHttpResponse(
   }
 
   /** JSON values, one a line, as they come. */
-  public static ServerHttpResponse jsonLines(StreamingBody flow) {
-    return new ServerHttpResponse(200, JSON, ByteString.EMPTY, Map.of(), flow);
+  public static ServerHttpResponse jsonLines(StreamingBody streamingBody) {
+    return new ServerHttpResponse(200, JSON, ByteString.EMPTY, Map.of(), streamingBody);
   }
 
   /** The answer to a method that the page does not take. */

@@ -13,9 +13,9 @@ public interface StreamingBody {
     /**
      * Sends a part. Nothing bounds what waits here: whoever makes the parts counts them.
      *
-     * @param written runs on the event loop when the part has left, or never will
+     * @param onWritten runs on the event loop when the part has left, or never will
      */
-    void write(ByteString part, Runnable written);
+    void write(ByteString chunk, Runnable onWritten);
 
     /** The body is complete. */
     void end();

@@ -14,7 +14,7 @@ import org.slf4j.event.KeyValuePair;
 
 /** One record as one line of JSON, with the field names of etcd's log: level, ts, caller, msg. */
 final class JsonLogEncoder extends EncoderBase<ILoggingEvent> {
-  private static final DateTimeFormatter TIME =
+  private static final DateTimeFormatter TIMESTAMP_FORMAT =
       DateTimeFormatter.ofPattern("yyyy-MM-dd'T'HH:mm:ss.SSSSSS'Z'", Locale.ROOT)
           .withZone(ZoneOffset.UTC);
 
@@ -32,22 +32,22 @@ final class JsonLogEncoder extends EncoderBase<ILoggingEvent> {
   public byte[] encode(ILoggingEvent event) {
     StringBuilder line = new StringBuilder(160);
     line.append('{');
-    field(line, "level", event.getLevel().toString().toLowerCase(Locale.ROOT));
-    field(line, "ts", TIME.format(event.getInstant()));
-    field(line, "caller", caller(event.getLoggerName()));
-    field(line, "msg", event.getFormattedMessage());
+    appendField(line, "level", event.getLevel().toString().toLowerCase(Locale.ROOT));
+    appendField(line, "ts", TIMESTAMP_FORMAT.format(event.getInstant()));
+    appendField(line, "caller", caller(event.getLoggerName()));
+    appendField(line, "msg", event.getFormattedMessage());
     if (event.getKeyValuePairs() != null) {
       for (KeyValuePair pair : event.getKeyValuePairs()) {
-        field(line, pair.key, pair.value);
+        appendField(line, pair.key, pair.value);
       }
     }
     if (event.getThrowableProxy() != null) {
       IThrowableProxy thrown = event.getThrowableProxy();
       if (event.getKeyValuePairs() == null
           || event.getKeyValuePairs().stream().noneMatch(pair -> pair.key.equals("error"))) {
-        field(line, "error", thrown.getClassName() + ": " + thrown.getMessage());
+        appendField(line, "error", thrown.getClassName() + ": " + thrown.getMessage());
       }
-      field(line, "stacktrace", ThrowableProxyUtil.asString(thrown));
+      appendField(line, "stacktrace", ThrowableProxyUtil.asString(thrown));
     }
     line.append("}\n");
     return line.toString().getBytes(StandardCharsets.UTF_8);
@@ -60,33 +60,33 @@ final class JsonLogEncoder extends EncoderBase<ILoggingEvent> {
     return logger.substring(parent + 1).replace('.', '/');
   }
 
-  private static void field(StringBuilder line, String name, @Nullable Object value) {
+  private static void appendField(StringBuilder line, String name, @Nullable Object value) {
     if (line.length() > 1) {
       line.append(',');
     }
-    quoted(line, name);
+    appendQuoted(line, name);
     line.append(':');
-    value(line, value);
+    appendValue(line, value);
   }
 
   /** Integers, booleans and collections keep their JSON types, as in etcd's log. */
-  private static void value(StringBuilder line, @Nullable Object value) {
+  private static void appendValue(StringBuilder line, @Nullable Object value) {
     if (value instanceof Long || value instanceof Integer || value instanceof Boolean) {
       line.append(value);
     } else if (value instanceof Collection<?> items) {
       line.append('[');
       String separator = "";
       for (Object item : items) {
-        value(line.append(separator), item);
+        appendValue(line.append(separator), item);
         separator = ",";
       }
       line.append(']');
     } else {
-      quoted(line, String.valueOf(value));
+      appendQuoted(line, String.valueOf(value));
     }
   }
 
-  private static void quoted(StringBuilder line, String text) {
+  private static void appendQuoted(StringBuilder line, String text) {
     line.append('"');
     for (int i = 0; i < text.length(); i++) {
       char c = text.charAt(i);

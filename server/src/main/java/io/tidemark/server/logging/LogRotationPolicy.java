@@ -31,34 +31,34 @@ import org.jspecify.annotations.Nullable;
  * file each day. Compressing and deleting is done by a thread of logback's.
  */
 final class LogRotationPolicy extends ContextAwareBase implements RollingPolicy {
-  private static final DateTimeFormatter TIME =
+  private static final DateTimeFormatter TIMESTAMP_FORMAT =
       DateTimeFormatter.ofPattern("yyyy-MM-dd'T'HH-mm-ss.SSS", Locale.ROOT);
-  private static final String COMPRESSED = ".gz";
+  private static final String GZIP_SUFFIX = ".gz";
 
-  private final Path active;
+  private final Path activeFile;
   private final LogRotationConfig rotation;
   private final Clock clock;
   private final ZoneId zone;
-  private final String before;
-  private final String after;
+  private final String namePrefix;
+  private final String nameSuffix;
   private volatile boolean started;
 
-  LogRotationPolicy(Path active, LogRotationConfig rotation, Clock clock) {
-    this.active = active.toAbsolutePath();
+  LogRotationPolicy(Path activeFile, LogRotationConfig rotation, Clock clock) {
+    this.activeFile = activeFile.toAbsolutePath();
     this.rotation = rotation;
     this.clock = clock;
     this.zone = rotation.localTime() ? clock.getZone() : ZoneOffset.UTC;
-    String name = this.active.getFileName().toString();
+    String name = this.activeFile.getFileName().toString();
     int dot = name.lastIndexOf('.');
-    this.before = (dot < 0 ? name : name.substring(0, dot)) + "-";
-    this.after = dot < 0 ? "" : name.substring(dot);
+    this.namePrefix = (dot < 0 ? name : name.substring(0, dot)) + "-";
+    this.nameSuffix = dot < 0 ? "" : name.substring(dot);
   }
 
   /** What a former process left has become older in the meantime. */
   @Override
   public void start() {
     started = true;
-    tidyElsewhere();
+    scheduleCleanup();
   }
 
   @Override
@@ -74,97 +74,98 @@ final class LogRotationPolicy extends ContextAwareBase implements RollingPolicy 
   @Override
   public void rollover() throws RolloverFailure {
     Instant now = clock.instant();
-    Path aside = named(now);
-    while (Files.exists(aside) || Files.exists(compressed(aside))) {
+    Path target = rotatedPath(now);
+    while (Files.exists(target) || Files.exists(compressedPath(target))) {
       now = now.plusMillis(1);
-      aside = named(now);
+      target = rotatedPath(now);
     }
     try {
-      Files.move(active, aside);
+      Files.move(activeFile, target);
     } catch (IOException e) {
-      throw new RolloverFailure("cannot rename " + active, e);
+      throw new RolloverFailure("cannot rename " + activeFile, e);
     }
-    tidyElsewhere();
+    scheduleCleanup();
   }
 
-  private Path named(Instant time) {
-    return active.resolveSibling(before + TIME.format(time.atZone(zone)) + after);
+  private Path rotatedPath(Instant time) {
+    return activeFile.resolveSibling(
+        namePrefix + TIMESTAMP_FORMAT.format(time.atZone(zone)) + nameSuffix);
   }
 
-  private static Path compressed(Path file) {
-    return file.resolveSibling(file.getFileName() + COMPRESSED);
+  private static Path compressedPath(Path file) {
+    return file.resolveSibling(file.getFileName() + GZIP_SUFFIX);
   }
 
-  private void tidyElsewhere() {
-    getContext().getExecutorService().execute(this::tidy);
+  private void scheduleCleanup() {
+    getContext().getExecutorService().execute(this::cleanUp);
   }
 
-  private synchronized void tidy() {
+  private synchronized void cleanUp() {
     try {
       List<RotatedFile> kept = new ArrayList<>();
-      Instant end = clock.instant().minus(Duration.ofDays(rotation.maxDays()));
-      for (RotatedFile old : newestFirst()) {
+      Instant cutoff = clock.instant().minus(Duration.ofDays(rotation.maxDays()));
+      for (RotatedFile rotated : listNewestFirst()) {
         boolean tooMany = rotation.maxBackups() > 0 && kept.size() >= rotation.maxBackups();
-        if (tooMany || (rotation.maxDays() > 0 && old.time.isBefore(end))) {
-          Files.deleteIfExists(old.file);
+        if (tooMany || (rotation.maxDays() > 0 && rotated.timestamp.isBefore(cutoff))) {
+          Files.deleteIfExists(rotated.file);
         } else {
-          kept.add(old);
+          kept.add(rotated);
         }
       }
       if (rotation.compress()) {
         kept.forEach(this::compress);
       }
     } catch (IOException e) {
-      addWarn("cannot tidy up old files of " + active, e);
+      addWarn("cannot tidy up old files of " + activeFile, e);
     }
   }
 
-  private void compress(RotatedFile old) {
-    String name = old.file.toString();
-    if (!name.endsWith(COMPRESSED)) {
+  private void compress(RotatedFile rotated) {
+    String name = rotated.file.toString();
+    if (!name.endsWith(GZIP_SUFFIX)) {
       Compressor compressor = new Compressor(CompressionMode.GZ);
       compressor.setContext(getContext());
-      compressor.compress(name, name + COMPRESSED, "");
+      compressor.compress(name, name + GZIP_SUFFIX, "");
     }
   }
 
-  private record RotatedFile(Path file, Instant time) {}
+  private record RotatedFile(Path file, Instant timestamp) {}
 
-  private List<RotatedFile> newestFirst() throws IOException {
+  private List<RotatedFile> listNewestFirst() throws IOException {
     List<RotatedFile> all = new ArrayList<>();
-    try (Stream<Path> files = Files.list(active.resolveSibling(""))) {
+    try (Stream<Path> files = Files.list(activeFile.resolveSibling(""))) {
       files.forEach(
           file -> {
-            Instant time = time(file.getFileName().toString());
+            Instant time = parseTimestamp(file.getFileName().toString());
             if (time != null) {
               all.add(new RotatedFile(file, time));
             }
           });
     }
-    all.sort(Comparator.comparing(RotatedFile::time).reversed());
+    all.sort(Comparator.comparing(RotatedFile::timestamp).reversed());
     return all;
   }
 
   /** When a file was put aside, by its name; null if it is none of ours. */
-  private @Nullable Instant time(String name) {
+  private @Nullable Instant parseTimestamp(String name) {
     String plain =
-        name.endsWith(COMPRESSED) ? name.substring(0, name.length() - COMPRESSED.length()) : name;
-    if (!plain.startsWith(before)
-        || !plain.endsWith(after)
-        || plain.length() < before.length() + after.length()) {
+        name.endsWith(GZIP_SUFFIX) ? name.substring(0, name.length() - GZIP_SUFFIX.length()) : name;
+    if (!plain.startsWith(namePrefix)
+        || !plain.endsWith(nameSuffix)
+        || plain.length() < namePrefix.length() + nameSuffix.length()) {
       return null;
     }
     try {
-      String text = plain.substring(before.length(), plain.length() - after.length());
-      return LocalDateTime.parse(text, TIME).atZone(zone).toInstant();
-    } catch (DateTimeParseException notOurs) {
+      String text = plain.substring(namePrefix.length(), plain.length() - nameSuffix.length());
+      return LocalDateTime.parse(text, TIMESTAMP_FORMAT).atZone(zone).toInstant();
+    } catch (DateTimeParseException unrelatedFile) {
       return null;
     }
   }
 
   @Override
   public String getActiveFileName() {
-    return active.toString();
+    return activeFile.toString();
   }
 
   /** Logback compresses nothing by itself. */

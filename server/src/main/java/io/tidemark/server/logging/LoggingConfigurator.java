@@ -34,7 +34,7 @@ public final class LoggingConfigurator {
    * gRPC warns of what clients and networks do, which the transport logs with more context. Below
    * INFO, libraries log the frames on connections, which contain passwords and tokens.
    */
-  private static final Map<String, Level> LIBRARIES =
+  private static final Map<String, Level> LIBRARY_LEVELS =
       Map.of(
           "org.apache.ratis", Level.WARN,
           "org.apache.ratis.thirdparty.io.grpc", Level.ERROR,
@@ -48,13 +48,13 @@ public final class LoggingConfigurator {
    *
    * @throws IOException if an output can't be written to
    */
-  public static void configure(LoggingConfig logging) throws IOException {
+  public static void configure(LoggingConfig loggingConfig) throws IOException {
     LoggerContext context = (LoggerContext) LoggerFactory.getILoggerFactory();
     context.reset();
-    levels(context, logging.level());
+    setLevels(context, loggingConfig.level());
     List<Appender<ILoggingEvent>> outputs = new ArrayList<>();
-    for (String output : logging.outputs()) {
-      outputs.add(opened(output, logging, context));
+    for (String output : loggingConfig.outputs()) {
+      outputs.add(startAppender(output, loggingConfig, context));
     }
     RateLimitingAppender limiter =
         new RateLimitingAppender(
@@ -81,10 +81,10 @@ public final class LoggingConfigurator {
         .addTurboFilter(new OutOfMemoryFilter(action));
   }
 
-  static void levels(LoggerContext context, LoggingConfig.Level wanted) {
-    context.getLogger(org.slf4j.Logger.ROOT_LOGGER_NAME).setLevel(level(wanted));
-    boolean debug = wanted == LoggingConfig.Level.DEBUG;
-    LIBRARIES.forEach(
+  static void setLevels(LoggerContext context, LoggingConfig.Level configured) {
+    context.getLogger(org.slf4j.Logger.ROOT_LOGGER_NAME).setLevel(toLogbackLevel(configured));
+    boolean debug = configured == LoggingConfig.Level.DEBUG;
+    LIBRARY_LEVELS.forEach(
         (name, level) -> context.getLogger(name).setLevel(debug ? Level.INFO : level));
   }
 
@@ -102,7 +102,7 @@ public final class LoggingConfigurator {
             });
   }
 
-  private static Level level(LoggingConfig.Level level) {
+  private static Level toLogbackLevel(LoggingConfig.Level level) {
     return switch (level) {
       case DEBUG -> Level.DEBUG;
       case INFO -> Level.INFO;
@@ -111,11 +111,11 @@ public final class LoggingConfigurator {
     };
   }
 
-  static OutputStreamAppender<ILoggingEvent> opened(
-      String output, LoggingConfig logging, LoggerContext context) throws IOException {
+  static OutputStreamAppender<ILoggingEvent> startAppender(
+      String output, LoggingConfig loggingConfig, LoggerContext context) throws IOException {
     OutputStreamAppender<ILoggingEvent> appender =
-        appender(output, logging.rotation(), Clock.systemDefaultZone(), context);
-    appender.setEncoder(encoder(logging.format(), context));
+        createAppender(output, loggingConfig.rotation(), Clock.systemDefaultZone(), context);
+    appender.setEncoder(createEncoder(loggingConfig.format(), context));
     appender.start();
     if (!appender.isStarted()) {
       throw new IOException("open sink \"" + output + "\": can't be written to");
@@ -124,7 +124,7 @@ public final class LoggingConfigurator {
   }
 
   /** Not started, and without an encoder. */
-  static OutputStreamAppender<ILoggingEvent> appender(
+  static OutputStreamAppender<ILoggingEvent> createAppender(
       String output, @Nullable LogRotationConfig rotation, Clock clock, LoggerContext context) {
     if (output.equals("default") || output.equals("stderr") || output.equals("stdout")) {
       ConsoleAppender<ILoggingEvent> console = new ConsoleAppender<>();
@@ -133,7 +133,7 @@ public final class LoggingConfigurator {
       return console;
     }
     if (rotation != null) {
-      return rotated(output, rotation, clock, context);
+      return createRollingAppender(output, rotation, clock, context);
     }
     FileAppender<ILoggingEvent> file = new FileAppender<>();
     file.setContext(context);
@@ -141,7 +141,7 @@ public final class LoggingConfigurator {
     return file;
   }
 
-  private static FileAppender<ILoggingEvent> rotated(
+  private static FileAppender<ILoggingEvent> createRollingAppender(
       String output, LogRotationConfig rotation, Clock clock, LoggerContext context) {
     SizeBasedTriggeringPolicy<ILoggingEvent> size = new SizeBasedTriggeringPolicy<>();
     size.setContext(context);
@@ -149,18 +149,18 @@ public final class LoggingConfigurator {
     // Else it looks once a minute.
     size.setCheckIncrement(Duration.buildByMilliseconds(0));
     size.start();
-    LogRotationPolicy old = new LogRotationPolicy(Path.of(output), rotation, clock);
-    old.setContext(context);
-    old.start();
+    LogRotationPolicy rotationPolicy = new LogRotationPolicy(Path.of(output), rotation, clock);
+    rotationPolicy.setContext(context);
+    rotationPolicy.start();
     RollingFileAppender<ILoggingEvent> file = new RollingFileAppender<>();
     file.setContext(context);
     file.setFile(output);
     file.setTriggeringPolicy(size);
-    file.setRollingPolicy(old);
+    file.setRollingPolicy(rotationPolicy);
     return file;
   }
 
-  private static Encoder<ILoggingEvent> encoder(
+  private static Encoder<ILoggingEvent> createEncoder(
       LoggingConfig.Format format, LoggerContext context) {
     if (format == LoggingConfig.Format.JSON) {
       JsonLogEncoder json = new JsonLogEncoder();

@@ -17,12 +17,12 @@ import org.slf4j.Marker;
  */
 final class OutOfMemoryFilter extends TurboFilter {
   /** HotSpot's messages. */
-  private static final String[] EXHAUSTED = {
+  private static final String[] EXHAUSTION_MESSAGES = {
     "Java heap space", "GC overhead limit exceeded", "Metaspace", "Compressed class space"
   };
 
   /** A chain of causes can be cyclic. */
-  private static final int CAUSES_MAX = 32;
+  private static final int MAX_CAUSE_DEPTH = 32;
 
   private final Runnable action;
 
@@ -49,10 +49,10 @@ final class OutOfMemoryFilter extends TurboFilter {
 
   private void inspect(@Nullable Throwable thrown) {
     Throwable cause = thrown;
-    for (int depth = 0; cause != null && depth < CAUSES_MAX; depth++) {
+    for (int depth = 0; cause != null && depth < MAX_CAUSE_DEPTH; depth++) {
       String message = cause instanceof OutOfMemoryError ? cause.getMessage() : null;
-      for (int i = 0; message != null && i < EXHAUSTED.length; i++) {
-        if (message.startsWith(EXHAUSTED[i])) {
+      for (int i = 0; message != null && i < EXHAUSTION_MESSAGES.length; i++) {
+        if (message.startsWith(EXHAUSTION_MESSAGES[i])) {
           action.run();
         }
       }

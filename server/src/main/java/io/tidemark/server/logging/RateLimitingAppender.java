@@ -30,10 +30,10 @@ final class RateLimitingAppender extends AppenderBase<ILoggingEvent> {
   /** Up to {@code burst} lines at once, then one per {@code interval}. */
   record Limit(int burst, Duration interval) {}
 
-  static final Limit OWN = new Limit(50, Duration.ofSeconds(1));
+  static final Limit TIDEMARK_LIMIT = new Limit(50, Duration.ofSeconds(1));
 
   /** Ratis warns of every failed RPC, which is every heartbeat for as long as a peer is down. */
-  static final Limit LIBRARY = new Limit(5, Duration.ofSeconds(30));
+  static final Limit LIBRARY_LIMIT = new Limit(5, Duration.ofSeconds(30));
 
   /** Runs a task later, on any thread. */
   interface Timer {
@@ -59,9 +59,12 @@ final class RateLimitingAppender extends AppenderBase<ILoggingEvent> {
       write(event);
       return;
     }
-    boolean own = event.getLoggerName().startsWith("io.tidemark.");
-    Kind kind = new Kind(event.getLoggerName(), event.getLevel(), own ? event.getMessage() : null);
-    buckets.computeIfAbsent(kind, unused -> new Bucket(own ? OWN : LIBRARY)).offer(event);
+    boolean isTidemark = event.getLoggerName().startsWith("io.tidemark.");
+    Kind kind =
+        new Kind(event.getLoggerName(), event.getLevel(), isTidemark ? event.getMessage() : null);
+    buckets
+        .computeIfAbsent(kind, unused -> new Bucket(isTidemark ? TIDEMARK_LIMIT : LIBRARY_LIMIT))
+        .offer(event);
   }
 
   /** Writes the lines that are held back. */

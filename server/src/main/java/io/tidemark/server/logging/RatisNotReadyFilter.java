@@ -11,14 +11,14 @@ import ch.qos.logback.core.spi.FilterReply;
  * Stateless.
  */
 final class RatisNotReadyFilter extends Filter<ILoggingEvent> {
-  private static final String NOT_READY =
+  private static final String NOT_READY_EXCEPTION =
       "org.apache.ratis.protocol.exceptions.ServerNotReadyException";
 
   @Override
   public FilterReply decide(ILoggingEvent event) {
     IThrowableProxy thrown = event.getThrowableProxy();
     return thrown != null
-            && thrown.getClassName().equals(NOT_READY)
+            && thrown.getClassName().equals(NOT_READY_EXCEPTION)
             && event.getLoggerName().startsWith("org.apache.ratis.")
         ? FilterReply.DENY
         : FilterReply.NEUTRAL;

@@ -34,26 +34,28 @@ public final class MetricFamilies {
   public void summary(String name, Snapshot snapshot, long count, double unit) {
     StringBuilder samples = family("summary", name);
     for (double quantile : QUANTILES) {
-      line(samples, name + "{quantile=\"" + quantile + "\"}", snapshot.getValue(quantile) / unit);
+      appendSample(
+          samples, name + "{quantile=\"" + quantile + "\"}", snapshot.getValue(quantile) / unit);
     }
-    line(samples, name + "_count", (double) count);
+    appendSample(samples, name + "_count", (double) count);
   }
 
-  public void histogram(String sample, BucketHistogram buckets) {
-    String name = name(sample);
+  public void histogram(String sample, BucketHistogram bucketHistogram) {
+    String name = familyName(sample);
     String labels = sample.substring(name.length());
     String inner = labels.isEmpty() ? "" : labels.substring(1, labels.length() - 1) + ",";
     StringBuilder samples = family("histogram", name);
-    long below = 0;
-    for (int i = 0; i < buckets.size(); i++) {
-      below += buckets.count(i);
-      String bound = number(buckets.bound(i));
-      line(samples, name + "_bucket{" + inner + "le=\"" + bound + "\"}", (double) below);
+    long cumulative = 0;
+    for (int i = 0; i < bucketHistogram.size(); i++) {
+      cumulative += bucketHistogram.count(i);
+      String bound = formatNumber(bucketHistogram.bound(i));
+      appendSample(
+          samples, name + "_bucket{" + inner + "le=\"" + bound + "\"}", (double) cumulative);
     }
-    below += buckets.count(buckets.size());
-    line(samples, name + "_bucket{" + inner + "le=\"+Inf\"}", (double) below);
-    line(samples, name + "_sum" + labels, buckets.sum());
-    line(samples, name + "_count" + labels, (double) below);
+    cumulative += bucketHistogram.count(bucketHistogram.size());
+    appendSample(samples, name + "_bucket{" + inner + "le=\"+Inf\"}", (double) cumulative);
+    appendSample(samples, name + "_sum" + labels, bucketHistogram.sum());
+    appendSample(samples, name + "_count" + labels, (double) cumulative);
   }
 
   /**
@@ -63,20 +65,20 @@ public final class MetricFamilies {
    * @param moreLabels constant labels, each preceded by a comma
    */
   public void histograms(
-      String name, String label, String moreLabels, OperationHistograms durations) {
+      String name, String label, String moreLabels, OperationHistograms operationHistograms) {
     for (boolean success : new boolean[] {true, false}) {
-      durations.forEach(
+      operationHistograms.forEach(
           success,
-          (operation, buckets) ->
+          (operation, bucketHistogram) ->
               histogram(
                   "%s{%s=\"%s\",success=\"%b\"%s}"
                       .formatted(name, label, operation, success, moreLabels),
-                  buckets));
+                  bucketHistogram));
     }
   }
 
   /** All of it. */
-  public String text() {
+  public String toText() {
     StringBuilder out = new StringBuilder(65_536);
     byName.forEach(
         (name, family) ->
@@ -90,7 +92,7 @@ public final class MetricFamilies {
   }
 
   private void add(String type, String sample, double value) {
-    line(family(type, name(sample)), sample, value);
+    appendSample(family(type, familyName(sample)), sample, value);
   }
 
   private StringBuilder family(String type, String name) {
@@ -101,17 +103,17 @@ public final class MetricFamilies {
     return family.samples;
   }
 
-  private static String name(String sample) {
+  private static String familyName(String sample) {
     int labels = sample.indexOf('{');
     return labels < 0 ? sample : sample.substring(0, labels);
   }
 
-  private static void line(StringBuilder samples, String sample, double value) {
-    samples.append(sample).append(' ').append(number(value)).append('\n');
+  private static void appendSample(StringBuilder samples, String sample, double value) {
+    samples.append(sample).append(' ').append(formatNumber(value)).append('\n');
   }
 
-  private static String number(double value) {
-    boolean whole = value == Math.rint(value) && Math.abs(value) < 1e15;
-    return whole ? Long.toString((long) value) : Double.toString(value);
+  private static String formatNumber(double value) {
+    boolean integral = value == Math.rint(value) && Math.abs(value) < 1e15;
+    return integral ? Long.toString((long) value) : Double.toString(value);
   }
 }

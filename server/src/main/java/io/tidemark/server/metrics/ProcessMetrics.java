@@ -11,10 +11,10 @@ import java.util.List;
 
 /** What this process takes, under the names that Prometheus's own libraries use. Linux. */
 public final class ProcessMetrics {
-  private static final Path MEMORY_PAGES = Path.of("/proc/self/statm");
+  private static final Path PROC_STATM = Path.of("/proc/self/statm");
   private static final long PAGE_BYTES = 4096;
-  private static final double NANOS = 1e9;
-  private static final double MILLIS = 1e3;
+  private static final double NANOS_PER_SECOND = 1e9;
+  private static final double MILLIS_PER_SECOND = 1e3;
 
   private ProcessMetrics() {}
 
@@ -49,18 +49,19 @@ public final class ProcessMetrics {
   }
 
   /** Adds the figures of this moment; one that can't be found out is left out. */
-  public static void add(MetricFamilies out) {
+  public static void addTo(MetricFamilies out) {
     out.gauge(
-        "process_start_time_seconds", ManagementFactory.getRuntimeMXBean().getStartTime() / MILLIS);
+        "process_start_time_seconds",
+        ManagementFactory.getRuntimeMXBean().getStartTime() / MILLIS_PER_SECOND);
     if (ManagementFactory.getOperatingSystemMXBean() instanceof UnixOperatingSystemMXBean os) {
-      out.counter("process_cpu_seconds_total", os.getProcessCpuTime() / NANOS);
+      out.counter("process_cpu_seconds_total", os.getProcessCpuTime() / NANOS_PER_SECOND);
       out.gauge("process_open_fds", os.getOpenFileDescriptorCount());
       out.gauge("process_max_fds", os.getMaxFileDescriptorCount());
       out.gauge("os_fd_used", os.getOpenFileDescriptorCount());
       out.gauge("os_fd_limit", os.getMaxFileDescriptorCount());
     }
     try {
-      String[] pages = Files.readString(MEMORY_PAGES, StandardCharsets.US_ASCII).split(" ", 3);
+      String[] pages = Files.readString(PROC_STATM, StandardCharsets.US_ASCII).split(" ", 3);
       out.gauge("process_virtual_memory_bytes", Long.parseLong(pages[0]) * PAGE_BYTES);
       out.gauge("process_resident_memory_bytes", Long.parseLong(pages[1]) * PAGE_BYTES);
       addAddressSpaceLimit(out);

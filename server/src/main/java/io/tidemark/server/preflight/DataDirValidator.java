@@ -23,13 +23,13 @@ public final class DataDirValidator {
   /** Set by the launcher: the path of {@code tidemarkctl}. */
   private static final String CTL_PROPERTY = "tidemark.ctl";
 
-  private static final String CTL_MAIN = "io.tidemark.ctl.CtlMain";
+  private static final String CTL_MAIN_CLASS = "io.tidemark.ctl.CtlMain";
 
   /** etcd keeps these in {@code member}; etcd 2.0.0 kept them in the data directory itself. */
   private static final List<String> ETCD_DIRECTORIES = List.of("snap", "wal");
 
   /** What an interrupted first start can leave in {@code member} before it writes {@code owner}. */
-  private static final Set<String> BEFORE_OWNER =
+  private static final Set<String> FILES_BEFORE_OWNER =
       Set.of("founders", "founders.new", "owner.new", "lost+found");
 
   private DataDirValidator() {}
@@ -40,12 +40,12 @@ public final class DataDirValidator {
    * @throws IOException with the cause and the remedy, for any other directory
    */
   public static void validate(MemberConfig config) throws IOException {
-    Path data = config.dataDir().toAbsolutePath();
-    Path member = data.resolve("member");
-    for (Path root : List.of(member, data)) {
+    Path dataDir = config.dataDir().toAbsolutePath();
+    Path member = dataDir.resolve("member");
+    for (Path root : List.of(member, dataDir)) {
       for (String name : ETCD_DIRECTORIES) {
-        if (entries(root.resolve(name)).stream().anyMatch(DataDirValidator::mayBeEtcds)) {
-          throw writtenByEtcd(config, data, root);
+        if (listEntries(root.resolve(name)).stream().anyMatch(DataDirValidator::mayBeEtcdFile)) {
+          throw etcdDataDirError(config, dataDir, root);
         }
       }
     }
@@ -53,51 +53,54 @@ public final class DataDirValidator {
       return;
     }
     Path wal = config.walDir();
-    if (wal != null && entries(wal).stream().anyMatch(file -> file.toString().endsWith(".wal"))) {
-      throw rejected(
-          data,
+    if (wal != null
+        && listEntries(wal).stream().anyMatch(file -> file.toString().endsWith(".wal"))) {
+      throw invalidDataDir(
+          dataDir,
           "holds no member, but --wal-dir=" + wal + " holds a WAL written by etcd",
           "Set --data-dir to that etcd's data directory to get the import command, or use an"
               + " empty --wal-dir.");
     }
-    if (Files.exists(data.resolve("proxy/cluster"))
-        || (Files.isRegularFile(data.resolve("log")) && Files.exists(data.resolve("conf")))) {
-      throw rejected(data, "was written by an etcd v2 proxy or by etcd 0.4", "Use an empty one.");
+    if (Files.exists(dataDir.resolve("proxy/cluster"))
+        || (Files.isRegularFile(dataDir.resolve("log")) && Files.exists(dataDir.resolve("conf")))) {
+      throw invalidDataDir(
+          dataDir, "was written by an etcd v2 proxy or by etcd 0.4", "Use an empty one.");
     }
-    if (Files.exists(data.resolve("owner")) && Files.isDirectory(data.resolve("kv"))) {
-      throw rejected(
-          data, "is the member directory of a Tidemark member", "Set --data-dir to its parent.");
+    if (Files.exists(dataDir.resolve("owner")) && Files.isDirectory(dataDir.resolve("kv"))) {
+      throw invalidDataDir(
+          dataDir, "is the member directory of a Tidemark member", "Set --data-dir to its parent.");
     }
-    if (Files.exists(data.resolve(RestoredDataDir.STAGING_DIRECTORY))) {
-      throw rejected(
-          data,
+    if (Files.exists(dataDir.resolve(RestoredDataDir.STAGING_DIRECTORY))) {
+      throw invalidDataDir(
+          dataDir,
           "holds an unfinished restore (" + RestoredDataDir.STAGING_DIRECTORY + ")",
           "Run the restore or import command again.");
     }
     List<String> unknown = new ArrayList<>();
-    for (Path entry : entries(member)) {
+    for (Path entry : listEntries(member)) {
       String name = entry.getFileName().toString();
-      if (!BEFORE_OWNER.contains(name) && !(Files.isDirectory(entry) && entries(entry).isEmpty())) {
+      if (!FILES_BEFORE_OWNER.contains(name)
+          && !(Files.isDirectory(entry) && listEntries(entry).isEmpty())) {
         unknown.add(name);
       }
     }
     if (!unknown.isEmpty()) {
-      throw rejected(
-          data,
+      throw invalidDataDir(
+          dataDir,
           "has no file member/owner, but member holds " + unknown,
           "If it is a Tidemark member's, put that file back; otherwise use another --data-dir.");
     }
   }
 
   /** {@code --wal-dir} may be a directory named {@code wal} in the data directory, or a mount. */
-  private static boolean mayBeEtcds(Path entry) {
+  private static boolean mayBeEtcdFile(Path entry) {
     return !entry.getFileName().toString().matches("\\p{XDigit}+-\\p{XDigit}+|lost\\+found");
   }
 
-  private static IOException writtenByEtcd(MemberConfig config, Path data, Path root) {
+  private static IOException etcdDataDirError(MemberConfig config, Path dataDir, Path root) {
     if (config.isInitialized()) {
-      return rejected(
-          data,
+      return invalidDataDir(
+          dataDir,
           "holds the state of both etcd and Tidemark",
           "Move either etcd's directories snap and wal in "
               + root
@@ -105,27 +108,27 @@ public final class DataDirValidator {
     }
     Path db = root.resolve("snap/db");
     if (!Files.exists(db)) {
-      return rejected(
-          data,
+      return invalidDataDir(
+          dataDir,
           "was written by etcd and has no v3 backend (" + db + ")",
           "Keys of the v2 API can't be imported. If the cluster has v3 keys, save a snapshot with"
               + " etcdctl and restore it with tidemarkctl snapshot restore.");
     }
-    Path target = importTarget(data);
-    return rejected(
-        data,
+    Path target = importTarget(dataDir);
+    return invalidDataDir(
+        dataDir,
         "was written by etcd",
         "Stop etcd with SIGTERM (after a crash, start it once first: its WAL is not imported)."
             + " Every member of a cluster must import a copy of the same db file, with an"
             + " --initial-cluster that lists all members. Then start with --data-dir="
-            + quoted(target.toString())
+            + shellQuote(target.toString())
             + ". To import, run:\n  "
             + importCommand(config, db, target));
   }
 
   /** A sibling, unless the data directory is a volume or the only place that can be written. */
-  private static Path importTarget(Path data) {
-    Path directory = data.normalize();
+  private static Path importTarget(Path dataDir) {
+    Path directory = dataDir.normalize();
     Path parent = directory.getParent();
     try {
       if (parent != null
@@ -136,7 +139,7 @@ public final class DataDirValidator {
     } catch (IOException unknownMount) {
       // The directory itself is always on the right volume.
     }
-    return data.resolve("tidemark");
+    return dataDir.resolve("tidemark");
   }
 
   private static String importCommand(MemberConfig config, Path db, Path target) {
@@ -151,36 +154,36 @@ public final class DataDirValidator {
             "--initial-cluster=" + config.bootstrap().initialClusterFlag(),
             "--initial-cluster-token=" + config.bootstrap().token(),
             "--initial-advertise-peer-urls=" + peerUrls);
-    return Stream.concat(ctl(), arguments)
-        .map(DataDirValidator::quoted)
+    return Stream.concat(ctlCommand(), arguments)
+        .map(DataDirValidator::shellQuote)
         .collect(Collectors.joining(" "));
   }
 
   /** How to run the client that came with this process: a launcher, or the single jar. */
-  private static Stream<String> ctl() {
+  private static Stream<String> ctlCommand() {
     String launcher = System.getProperty(CTL_PROPERTY);
     if (launcher != null) {
       return Stream.of(launcher);
     }
-    if (ClassLoader.getSystemResource(CTL_MAIN.replace('.', '/') + ".class") == null) {
+    if (ClassLoader.getSystemResource(CTL_MAIN_CLASS.replace('.', '/') + ".class") == null) {
       return Stream.of("tidemarkctl");
     }
     String java = Path.of(System.getProperty("java.home"), "bin", "java").toString();
-    return Stream.of(java, "-cp", System.getProperty("java.class.path"), CTL_MAIN);
+    return Stream.of(java, "-cp", System.getProperty("java.class.path"), CTL_MAIN_CLASS);
   }
 
   /** One word for a POSIX shell. */
-  private static String quoted(String word) {
+  private static String shellQuote(String word) {
     return word.matches("[\\w@%+=:,./-]+") ? word : "'" + word.replace("'", "'\\''") + "'";
   }
 
-  private static IOException rejected(Path data, String cause, String remedy) {
+  private static IOException invalidDataDir(Path dataDir, String cause, String remedy) {
     return new IOException(
-        "data directory " + data + " " + cause + "; nothing was changed. " + remedy);
+        "data directory " + dataDir + " " + cause + "; nothing was changed. " + remedy);
   }
 
   /** Sorted; none if the path is absent or a file. An unreadable directory is not an empty one. */
-  private static List<Path> entries(Path directory) throws IOException {
+  private static List<Path> listEntries(Path directory) throws IOException {
     if (!Files.isDirectory(directory)) {
       return List.of();
     }

@@ -15,7 +15,7 @@ public final class MemoryValidator {
   private MemoryValidator() {}
 
   /** Returns the cause and the remedy if a limit is too low. All arguments are in bytes. */
-  public static Optional<String> problem(long maxRequestBytes, long heapBytes, long directBytes) {
+  public static Optional<String> validate(long maxRequestBytes, long heapBytes, long directBytes) {
     long heapNeeded = REQUESTS_IN_HEAP * maxRequestBytes;
     long directNeeded = REQUESTS_IN_DIRECT_MEMORY * maxRequestBytes;
     if (heapBytes >= heapNeeded && directBytes >= directNeeded) {

@@ -21,29 +21,29 @@ public final class NativeLibraryLoader {
    * @throws IOException if none did, with the error of each
    */
   public static Path load(Path dataDir) throws IOException {
-    IOException inDataDir;
+    IOException dataDirFailure;
     try {
       RocksDbLibrary.load(Files.createDirectories(dataDir));
       return dataDir;
     } catch (IOException e) {
-      inDataDir = e;
+      dataDirFailure = e;
     }
-    Path temporary = Path.of(System.getProperty("java.io.tmpdir"));
+    Path tmpDir = Path.of(System.getProperty("java.io.tmpdir"));
     try {
-      Path own = Files.createTempDirectory(temporary, "tidemark-");
+      Path privateDir = Files.createTempDirectory(tmpDir, "tidemark-");
       try {
-        RocksDbLibrary.load(own);
+        RocksDbLibrary.load(privateDir);
       } finally {
-        Files.delete(own);
+        Files.delete(privateDir);
       }
-      return temporary;
+      return tmpDir;
     } catch (IOException e) {
       throw new IOException(
           String.format(
               "cannot load RocksDB's native library through the data directory %s (%s) or the"
                   + " temporary directory %s (%s); make one of them writable and not noexec, or"
                   + " set -Djava.library.path to lib/native of the unpacked distribution",
-              dataDir, inDataDir, temporary, e),
+              dataDir, dataDirFailure, tmpDir, e),
           e);
     }
   }

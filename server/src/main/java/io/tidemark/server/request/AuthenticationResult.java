@@ -7,18 +7,18 @@ import org.jspecify.annotations.Nullable;
 /**
  * Who calls, as far as the credentials of the call tell.
  *
- * @param caller nobody in particular without credentials
- * @param refusal what is wrong with the credentials, or null
+ * @param authInfo nobody in particular without credentials
+ * @param rejection what is wrong with the credentials, or null
  */
-public record AuthenticationResult(AuthInfo caller, @Nullable EtcdError refusal) {
+public record AuthenticationResult(AuthInfo authInfo, @Nullable EtcdError rejection) {
   public static final AuthenticationResult ANONYMOUS =
       new AuthenticationResult(AuthInfo.ANONYMOUS, null);
 
-  public static AuthenticationResult of(AuthInfo caller) {
-    return new AuthenticationResult(caller, null);
+  public static AuthenticationResult of(AuthInfo authInfo) {
+    return new AuthenticationResult(authInfo, null);
   }
 
-  public static AuthenticationResult refused(EtcdError refusal) {
-    return new AuthenticationResult(AuthInfo.ANONYMOUS, refusal);
+  public static AuthenticationResult rejected(EtcdError rejection) {
+    return new AuthenticationResult(AuthInfo.ANONYMOUS, rejection);
   }
 }

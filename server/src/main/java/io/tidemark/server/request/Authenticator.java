@@ -12,13 +12,13 @@ public interface Authenticator {
    * @param headers of the call
    * @param attributes of its connection
    */
-  AuthenticationResult of(Metadata headers, Attributes attributes, AuthState state);
+  AuthenticationResult authenticate(Metadata headers, Attributes attributes, AuthState state);
 
   /**
    * What of the headers the other methods look at. A call that stays open keeps no more: the rest
    * is as large as a client likes.
    */
-  Metadata credentials(Metadata headers);
+  Metadata extractCredentials(Metadata headers);
 
   /** Whether the call carries a token, valid or not. */
   boolean hasToken(Metadata headers);
@@ -27,5 +27,5 @@ public interface Authenticator {
    * Whether the credentials are of a login that this member may not have heard of yet. They are to
    * be looked at again behind a read barrier.
    */
-  boolean isAhead(Metadata headers);
+  boolean isAheadOfAppliedIndex(Metadata headers);
 }

@@ -10,12 +10,13 @@ import org.jspecify.annotations.Nullable;
  * What the guard said about a call.
  *
  * @param state the users and roles it looked at
- * @param refusal why the call may not go on, or null
+ * @param rejection why the call may not go on, or null
  */
-public record AuthorizationResult(AuthState state, AuthInfo caller, @Nullable EtcdError refusal) {
+public record AuthorizationResult(
+    AuthState state, AuthInfo authInfo, @Nullable EtcdError rejection) {
 
   /** The command as the caller's, whose rights the log looks at again. */
-  public Command onBehalf(Command command) {
-    return caller.isAnonymous() ? command : new Command.Authenticated(caller, command);
+  public Command withAuthInfo(Command command) {
+    return authInfo.isAnonymous() ? command : new Command.Authenticated(authInfo, command);
   }
 }

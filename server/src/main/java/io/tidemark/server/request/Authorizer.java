@@ -17,35 +17,37 @@ import java.util.function.Consumer;
 /**
  * Decides whether a call may go on: first its credentials, then its right.
  *
- * <p>Reads are decided here, together with their view of the data ({@link ReadHandler#view}).
- * Writes are decided again where they stand in the log. Any thread; nothing blocks.
+ * <p>Reads are decided here, together with their view of the data ({@link
+ * ReadHandler#openViewOrFail}). Writes are decided again where they stand in the log. Any thread;
+ * nothing blocks.
  */
 public final class Authorizer {
-  private final RequireLeaderCheck gate;
-  private final AuthStore authority;
-  private final Authenticator identities;
+  private final RequireLeaderCheck requireLeaderCheck;
+  private final AuthStore authStore;
+  private final Authenticator authenticator;
   private final Replica replica;
 
-  public Authorizer(RequireLeaderCheck gate, Authenticator identities, Replica replica) {
-    this.gate = gate;
-    this.authority = replica.authority();
-    this.identities = identities;
+  public Authorizer(
+      RequireLeaderCheck requireLeaderCheck, Authenticator authenticator, Replica replica) {
+    this.requireLeaderCheck = requireLeaderCheck;
+    this.authStore = replica.authStore();
+    this.authenticator = authenticator;
     this.replica = replica;
   }
 
   /** What is asked before anything else. */
-  public RequireLeaderCheck gate() {
-    return gate;
+  public RequireLeaderCheck requireLeader() {
+    return requireLeaderCheck;
   }
 
   /** Users and roles as they are now. */
-  public AuthState state() {
-    return authority.state();
+  public AuthState authState() {
+    return authStore.state();
   }
 
   /** Whether a call must wait for a read barrier before it can be decided about. */
-  public boolean needsBarrier(Metadata headers) {
-    return authority.state().isEnabled() && identities.isAhead(headers);
+  public boolean needsReadBarrier(Metadata headers) {
+    return authStore.state().isEnabled() && authenticator.isAheadOfAppliedIndex(headers);
   }
 
   /**
@@ -54,38 +56,44 @@ public final class Authorizer {
    * then be cancelled a moment later.
    */
   public boolean mayLagBehindAuthEnable(Metadata headers) {
-    return !authority.state().isEnabled() && identities.hasToken(headers);
+    return !authStore.state().isEnabled() && authenticator.hasToken(headers);
   }
 
   /** What a call that stays open keeps of its headers, to be asked about again and again. */
   public Metadata credentials(Metadata headers) {
-    return identities.credentials(headers);
+    return authenticator.extractCredentials(headers);
   }
 
   /** Decides under the newest state. */
-  public AuthorizationResult admit(
-      Metadata headers, Attributes attributes, RequiredPermission right) {
-    return admit(headers, attributes, right, LeaseKeyLookup.NONE);
+  public AuthorizationResult authorize(
+      Metadata headers, Attributes attributes, RequiredPermission required) {
+    return authorize(headers, attributes, required, LeaseKeyLookup.NONE);
   }
 
   /** As above, for a right that is a question of leases. */
-  public AuthorizationResult admit(
-      Metadata headers, Attributes attributes, RequiredPermission right, LeaseKeyLookup attached) {
-    AuthState state = authority.state();
+  public AuthorizationResult authorize(
+      Metadata headers,
+      Attributes attributes,
+      RequiredPermission required,
+      LeaseKeyLookup attachedKeys) {
+    AuthState state = authStore.state();
     if (!state.isEnabled()) {
       return new AuthorizationResult(state, AuthInfo.ANONYMOUS, null);
     }
-    AuthenticationResult identity = identities.of(headers, attributes, state);
-    EtcdError refusal = identity.refusal();
-    if (refusal == null) {
-      refusal = right.missing(new PermissionChecker(state, identity.caller(), attached));
+    AuthenticationResult authenticationResult =
+        authenticator.authenticate(headers, attributes, state);
+    EtcdError rejection = authenticationResult.rejection();
+    if (rejection == null) {
+      rejection =
+          required.check(
+              new PermissionChecker(state, authenticationResult.authInfo(), attachedKeys));
     }
-    return new AuthorizationResult(state, identity.caller(), refusal);
+    return new AuthorizationResult(state, authenticationResult.authInfo(), rejection);
   }
 
   /** As above, for a call with one request. */
-  public AuthorizationResult admit(Responder reply, RequiredPermission right) {
-    return admit(reply.headers(), reply.attributes(), right);
+  public AuthorizationResult authorize(Responder responder, RequiredPermission required) {
+    return authorize(responder.headers(), responder.attributes(), required);
   }
 
   /**
@@ -93,56 +101,58 @@ public final class Authorizer {
    * on when it admitted the caller, and so didn't ask who he is. Nothing was done: he can be
    * admitted again.
    */
-  public boolean wasOutdated(AuthorizationResult admission, EtcdError refusal) {
-    return refusal == EtcdError.USER_EMPTY
-        && !admission.state().isEnabled()
-        && authority.state().isEnabled();
+  public boolean usedStaleAuthState(AuthorizationResult authorization, EtcdError rejection) {
+    return rejection == EtcdError.USER_EMPTY
+        && !authorization.state().isEnabled()
+        && authStore.state().isEnabled();
   }
 
   /** Goes on if the caller has the right, else fails the call. */
-  public void pass(Responder reply, RequiredPermission right, Consumer<AuthorizationResult> next) {
-    if (needsBarrier(reply.headers())) {
-      behindBarrier(reply, () -> decide(reply, right, next));
+  public void authorizeThen(
+      Responder responder, RequiredPermission required, Consumer<AuthorizationResult> next) {
+    if (needsReadBarrier(responder.headers())) {
+      afterReadBarrier(responder, () -> authorizeOrFail(responder, required, next));
     } else {
-      decide(reply, right, next);
+      authorizeOrFail(responder, required, next);
     }
   }
 
   /**
-   * As {@link #pass}, for a write. This member may not have heard yet of a right that was given
-   * through another one, so it refuses only behind a barrier.
+   * As {@link #authorizeThen}, for a write. This member may not have heard yet of a right that was
+   * given through another one, so it refuses only behind a barrier.
    */
-  public void passWrite(
-      Responder reply, RequiredPermission right, Consumer<AuthorizationResult> next) {
-    AuthorizationResult admission = admit(reply, right);
-    if (admission.refusal() == null) {
-      next.accept(admission);
+  public void authorizeWriteThen(
+      Responder responder, RequiredPermission required, Consumer<AuthorizationResult> next) {
+    AuthorizationResult authorization = authorize(responder, required);
+    if (authorization.rejection() == null) {
+      next.accept(authorization);
     } else {
-      behindBarrier(reply, () -> decide(reply, right, next));
+      afterReadBarrier(responder, () -> authorizeOrFail(responder, required, next));
     }
   }
 
-  private void decide(
-      Responder reply, RequiredPermission right, Consumer<AuthorizationResult> next) {
-    AuthorizationResult admission = admit(reply, right);
-    if (admission.refusal() != null) {
-      reply.fail(admission.refusal());
+  private void authorizeOrFail(
+      Responder responder, RequiredPermission required, Consumer<AuthorizationResult> next) {
+    AuthorizationResult authorization = authorize(responder, required);
+    if (authorization.rejection() != null) {
+      responder.fail(authorization.rejection());
     } else {
-      next.accept(admission);
+      next.accept(authorization);
     }
   }
 
   /** Goes on once this member knows what all acknowledged writes did, else fails the call. */
-  public void behindBarrier(Responder reply, Runnable action) {
-    reply.faultOn(barrier().thenAccept(failure -> failure.ifPresentOrElse(reply::fail, action)));
+  public void afterReadBarrier(Responder responder, Runnable action) {
+    responder.failOnException(
+        readBarrier().thenAccept(failure -> failure.ifPresentOrElse(responder::fail, action)));
   }
 
   /** Empty once this member's data is fresh enough, else why that couldn't be found out. */
-  public CompletableFuture<Optional<EtcdError>> barrier() {
-    return replica.readBarrier().thenApply(result -> result.accept(FAILURE));
+  public CompletableFuture<Optional<EtcdError>> readBarrier() {
+    return replica.readBarrier().thenApply(result -> result.accept(TO_ERROR));
   }
 
-  private static final ReadBarrierResult.Visitor<Optional<EtcdError>> FAILURE =
+  private static final ReadBarrierResult.Visitor<Optional<EtcdError>> TO_ERROR =
       new ReadBarrierResult.Visitor<>() {
         @Override
         public Optional<EtcdError> passed(ReadBarrierResult.Passed passed) {

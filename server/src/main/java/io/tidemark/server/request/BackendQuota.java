@@ -25,51 +25,51 @@ public final class BackendQuota {
   /** What a lease is reckoned to take. */
   public static final long LEASE_COST = 64;
 
-  private static final long PAIR_OVERHEAD = 256;
+  private static final long KV_OVERHEAD_BYTES = 256;
 
   private final Replica replica;
-  private final long bytes;
+  private final long quotaBytes;
   private final AlarmMember alarm;
-  private final AtomicBoolean raising = new AtomicBoolean();
+  private final AtomicBoolean raisingAlarm = new AtomicBoolean();
 
   /**
-   * @param bytes largest size of the store; negative means without limit
+   * @param quotaBytes largest size of the store; negative means without limit
    * @param memberId whose alarm is raised
    */
-  public BackendQuota(Replica replica, long bytes, long memberId) {
+  public BackendQuota(Replica replica, long quotaBytes, long memberId) {
     this.replica = replica;
-    this.bytes = bytes;
+    this.quotaBytes = quotaBytes;
     this.alarm = AlarmMember.newBuilder().setMemberID(memberId).setAlarm(AlarmType.NOSPACE).build();
   }
 
   /**
    * Whether so much more fits; nothing always does.
    *
-   * @param onRefused otherwise told why not, once the alarm is raised
+   * @param onRejected otherwise told why not, once the alarm is raised
    */
-  public boolean admits(long cost, Consumer<EtcdError> onRefused) {
-    if (cost == 0 || bytes < 0 || replica.dbSize() + cost < bytes) {
+  public boolean checkAvailable(long cost, Consumer<EtcdError> onRejected) {
+    if (cost == 0 || quotaBytes < 0 || replica.dbSize() + cost < quotaBytes) {
       return true;
     }
-    if (replica.alarms().all().contains(alarm) || !raising.compareAndSet(false, true)) {
-      onRefused.accept(EtcdError.NO_SPACE);
+    if (replica.alarms().all().contains(alarm) || !raisingAlarm.compareAndSet(false, true)) {
+      onRejected.accept(EtcdError.NO_SPACE);
       return false;
     }
     LOG.atWarn()
-        .addKeyValue("quota-size-bytes", bytes)
+        .addKeyValue("quota-size-bytes", quotaBytes)
         .addKeyValue("db-size-bytes", replica.dbSize())
         .log("message exceeded backend quota; raising alarm");
     Futures.whenComplete(
         replica.propose(new Command.RaiseAlarm(alarm)),
-        (result, bug) -> {
-          raising.set(false);
-          onRefused.accept(EtcdError.NO_SPACE);
+        (result, failure) -> {
+          raisingAlarm.set(false);
+          onRejected.accept(EtcdError.NO_SPACE);
         });
     return false;
   }
 
   public static long cost(PutRequest request) {
-    return PAIR_OVERHEAD + request.getKey().size() + request.getValue().size();
+    return KV_OVERHEAD_BYTES + request.getKey().size() + request.getValue().size();
   }
 
   /** The dearer one of the two branches. */

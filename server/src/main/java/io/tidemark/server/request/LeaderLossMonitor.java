@@ -19,18 +19,19 @@ import org.slf4j.LoggerFactory;
  */
 public final class LeaderLossMonitor implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(LeaderLossMonitor.class);
-  private static final int MISSED_CHECKS_MAX = 3;
+  private static final int MAX_MISSED_CHECKS = 3;
 
-  private final RequireLeaderCheck gate;
+  private final RequireLeaderCheck requireLeader;
   private final Set<TerminableStream> streams = ConcurrentHashMap.newKeySet();
-  private final ScheduledThreadPoolExecutor clock;
+  private final ScheduledThreadPoolExecutor scheduler;
 
   /** Thread: clock. */
   private int missedChecks;
 
-  public LeaderLossMonitor(String member, RequireLeaderCheck gate, Duration electionTimeout) {
-    this.gate = gate;
-    this.clock =
+  public LeaderLossMonitor(
+      String member, RequireLeaderCheck requireLeader, Duration electionTimeout) {
+    this.requireLeader = requireLeader;
+    this.scheduler =
         new ScheduledThreadPoolExecutor(
             1,
             task -> {
@@ -39,7 +40,8 @@ public final class LeaderLossMonitor implements AutoCloseable {
               return thread;
             });
     long millis = electionTimeout.toMillis();
-    var unused = clock.scheduleWithFixedDelay(this::check, millis, millis, TimeUnit.MILLISECONDS);
+    var unused =
+        scheduler.scheduleWithFixedDelay(this::check, millis, millis, TimeUnit.MILLISECONDS);
   }
 
   /** A call that stays open. */
@@ -49,29 +51,29 @@ public final class LeaderLossMonitor implements AutoCloseable {
   }
 
   /** Notes a stream if its client wants a leader. */
-  public void add(TerminableStream stream, Metadata headers) {
-    if (RequireLeaderCheck.wantsLeader(headers)) {
-      streams.add(stream);
+  public void register(TerminableStream terminableStream, Metadata headers) {
+    if (RequireLeaderCheck.requiresLeader(headers)) {
+      streams.add(terminableStream);
     }
   }
 
   /** Forgets a stream that is over. */
-  public void remove(TerminableStream stream) {
-    streams.remove(stream);
+  public void unregister(TerminableStream terminableStream) {
+    streams.remove(terminableStream);
   }
 
   @Override
   public void close() {
-    clock.shutdownNow();
+    scheduler.shutdownNow();
   }
 
   private void check() {
-    missedChecks = gate.hasLeader() ? 0 : missedChecks + 1;
-    if (missedChecks >= MISSED_CHECKS_MAX) {
+    missedChecks = requireLeader.hasLeader() ? 0 : missedChecks + 1;
+    if (missedChecks >= MAX_MISSED_CHECKS) {
       Status noLeader = RpcStatus.of(EtcdError.NO_LEADER);
-      for (TerminableStream stream : streams) {
+      for (TerminableStream terminableStream : streams) {
         try {
-          stream.terminate(noLeader);
+          terminableStream.terminate(noLeader);
         } catch (RuntimeException e) {
           // An exception would cancel the periodic check without a trace.
           LOG.error("failed to end a stream that requires a leader", e);

@@ -15,10 +15,10 @@ import org.jspecify.annotations.Nullable;
  * A learner answers what it can answer alone: serializable ranges, its status and its snapshot
  * (contract section 2.12), whether it lives, and what the console asks.
  *
- * @param learner whether this member has no vote at this moment
+ * @param isLearner whether this member has no vote at this moment
  */
-public record LearnerCallFilter(BooleanSupplier learner) implements CallFilter {
-  private static final Set<String> ALONE =
+public record LearnerCallFilter(BooleanSupplier isLearner) implements CallFilter {
+  private static final Set<String> LEARNER_METHODS =
       Set.of(
           MaintenanceGrpc.getStatusMethod().getFullMethodName(),
           MaintenanceGrpc.getSnapshotMethod().getFullMethodName(),
@@ -29,8 +29,8 @@ public record LearnerCallFilter(BooleanSupplier learner) implements CallFilter {
           ConsoleGrpc.getHistoryMethod().getFullMethodName());
 
   @Override
-  public @Nullable EtcdError refusal(String method, @Nullable MessageLite request) {
-    if (!learner.getAsBoolean() || ALONE.contains(method)) {
+  public @Nullable EtcdError check(String method, @Nullable MessageLite request) {
+    if (!isLearner.getAsBoolean() || LEARNER_METHODS.contains(method)) {
       return null;
     }
     return request instanceof RangeRequest range && range.getSerializable()

@@ -30,17 +30,17 @@ public record RaftReplica(RaftMember member) implements Replica {
   }
 
   @Override
-  public CompletableFuture<ProposalResult> propose(Command command, Executor caller) {
-    return member.propose(command, caller);
+  public CompletableFuture<ProposalResult> propose(Command command, Executor callbackExecutor) {
+    return member.propose(command, callbackExecutor);
   }
 
   @Override
-  public CompletableFuture<Optional<EtcdError>> permit(MemberChange change) {
+  public CompletableFuture<Optional<EtcdError>> validateMemberChange(MemberChange change) {
     return member.validateMemberChange(change);
   }
 
   @Override
-  public CompletableFuture<Boolean> inForce(MemberChange change) {
+  public CompletableFuture<Boolean> awaitMemberChange(MemberChange change) {
     return member.awaitMemberChange(change);
   }
 
@@ -75,7 +75,7 @@ public record RaftReplica(RaftMember member) implements Replica {
   }
 
   @Override
-  public LeaseMetrics leaseCounters() {
+  public LeaseMetrics leaseMetrics() {
     return member.leaseMetrics();
   }
 
@@ -90,12 +90,12 @@ public record RaftReplica(RaftMember member) implements Replica {
   }
 
   @Override
-  public WatchableStore watch() {
+  public WatchableStore watchableStore() {
     return member.watchableStore();
   }
 
   @Override
-  public AuthStore authority() {
+  public AuthStore authStore() {
     return member.authStore();
   }
 
@@ -115,7 +115,7 @@ public record RaftReplica(RaftMember member) implements Replica {
   }
 
   @Override
-  public DowngradeInfo downgrade() {
+  public DowngradeInfo downgradeInfo() {
     return member.downgradeInfo();
   }
 
@@ -135,12 +135,12 @@ public record RaftReplica(RaftMember member) implements Replica {
   }
 
   @Override
-  public CompletableFuture<List<MemberView>> everyone() {
+  public CompletableFuture<List<MemberView>> clusterStatus() {
     return member.clusterStatus();
   }
 
   @Override
-  public CompletableFuture<LeadershipTransferResult> moveLeadership(long targetId) {
+  public CompletableFuture<LeadershipTransferResult> transferLeadership(long targetId) {
     return member.transferLeadership(targetId);
   }
 }

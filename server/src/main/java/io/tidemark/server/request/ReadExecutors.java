@@ -18,42 +18,42 @@ import java.util.concurrent.atomic.AtomicInteger;
  * same moment may exceed the bound by a few.
  */
 public final class ReadExecutors implements AutoCloseable {
-  private static final int QUICK_WAITING_MAX = 20_000;
-  private static final int LONG_WAITING_MAX = 2_000;
+  private static final int MAX_QUEUED_SHORT_READS = 20_000;
+  private static final int MAX_QUEUED_SCANS = 2_000;
 
-  /** Places for {@link #reserved}, and for reads that come at the same moment. */
-  private static final int RESERVED = 64;
+  /** Places for {@link #reservedScans}, and for reads that come at the same moment. */
+  private static final int RESERVED_QUEUE_SLOTS = 64;
 
-  private static final long STOP_SECONDS = 2;
+  private static final long SHUTDOWN_TIMEOUT_SECONDS = 2;
 
-  private final BoundedExecutor quick;
+  private final BoundedExecutor shortReads;
   private final BoundedExecutor scans;
-  private final BoundedExecutor oversize;
-  private final BoundedExecutor renewals;
-  private final BoundedExecutor probes;
+  private final BoundedExecutor oversizeReads;
+  private final BoundedExecutor leaseRenewals;
+  private final BoundedExecutor healthProbes;
 
   public ReadExecutors(String member) {
     int threads = Math.max(2, Runtime.getRuntime().availableProcessors() / 2);
-    quick = lane(threads, QUICK_WAITING_MAX, "tidemark-" + member + "-read-");
-    scans = lane(threads, LONG_WAITING_MAX, "tidemark-" + member + "-scan-");
-    oversize = lane(1, LONG_WAITING_MAX, "tidemark-" + member + "-oversize-");
-    renewals = lane(1, QUICK_WAITING_MAX, "tidemark-" + member + "-renew-");
-    probes = lane(1, QUICK_WAITING_MAX, "tidemark-" + member + "-probe-");
+    shortReads = newExecutor(threads, MAX_QUEUED_SHORT_READS, "tidemark-" + member + "-read-");
+    scans = newExecutor(threads, MAX_QUEUED_SCANS, "tidemark-" + member + "-scan-");
+    oversizeReads = newExecutor(1, MAX_QUEUED_SCANS, "tidemark-" + member + "-oversize-");
+    leaseRenewals = newExecutor(1, MAX_QUEUED_SHORT_READS, "tidemark-" + member + "-renew-");
+    healthProbes = newExecutor(1, MAX_QUEUED_SHORT_READS, "tidemark-" + member + "-probe-");
   }
 
-  private record BoundedExecutor(ThreadPoolExecutor threads, int waitingMax) implements Executor {
+  private record BoundedExecutor(ThreadPoolExecutor pool, int maxQueued) implements Executor {
     @Override
     public void execute(Runnable read) {
-      if (threads.getQueue().size() >= waitingMax) {
+      if (pool.getQueue().size() >= maxQueued) {
         throw new RejectedExecutionException("too many reads wait");
       }
-      threads.execute(read);
+      pool.execute(read);
     }
   }
 
   /** For reads of a bounded, small number of keys. */
-  public Executor quick() {
-    return quick;
+  public Executor shortReads() {
+    return shortReads;
   }
 
   /** For everything else. */
@@ -62,53 +62,54 @@ public final class ReadExecutors implements AutoCloseable {
   }
 
   /** A single thread, for responses of which two may not fit into the heap. */
-  public Executor oversize() {
-    return oversize;
+  public Executor oversizeReads() {
+    return oversizeReads;
   }
 
   /** For finding out who may renew a lease. */
-  public Executor renewals() {
-    return renewals;
+  public Executor leaseRenewals() {
+    return leaseRenewals;
   }
 
   /** For health probes, which client reads must neither delay nor displace. */
-  public Executor probes() {
-    return probes;
+  public Executor healthProbes() {
+    return healthProbes;
   }
 
   /** As {@link #scans}, but never full: for a caller that has no more than a few tasks there. */
-  public Executor reserved() {
-    return scans.threads;
+  public Executor reservedScans() {
+    return scans.pool;
   }
 
   /** Waits for running reads, two seconds at most for each lane; those that wait are dropped. */
   @Override
   public void close() {
-    List<BoundedExecutor> lanes = List.of(quick, scans, oversize, renewals, probes);
-    lanes.forEach(lane -> lane.threads.shutdownNow());
+    List<BoundedExecutor> executors =
+        List.of(shortReads, scans, oversizeReads, leaseRenewals, healthProbes);
+    executors.forEach(executor -> executor.pool.shutdownNow());
     try {
-      for (BoundedExecutor lane : lanes) {
-        lane.threads.awaitTermination(STOP_SECONDS, TimeUnit.SECONDS);
+      for (BoundedExecutor executor : executors) {
+        executor.pool.awaitTermination(SHUTDOWN_TIMEOUT_SECONDS, TimeUnit.SECONDS);
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }
   }
 
-  private static BoundedExecutor lane(int threads, int waitingMax, String name) {
-    AtomicInteger number = new AtomicInteger();
+  private static BoundedExecutor newExecutor(int threads, int maxQueued, String name) {
+    AtomicInteger threadNumber = new AtomicInteger();
     ThreadPoolExecutor pool =
         new ThreadPoolExecutor(
             threads,
             threads,
             0,
             TimeUnit.SECONDS,
-            new ArrayBlockingQueue<>(waitingMax + RESERVED),
+            new ArrayBlockingQueue<>(maxQueued + RESERVED_QUEUE_SLOTS),
             task -> {
-              Thread thread = new Thread(task, name + number.getAndIncrement());
+              Thread thread = new Thread(task, name + threadNumber.getAndIncrement());
               thread.setDaemon(true);
               return thread;
             });
-    return new BoundedExecutor(pool, waitingMax);
+    return new BoundedExecutor(pool, maxQueued);
   }
 }

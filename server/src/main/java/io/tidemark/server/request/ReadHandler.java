@@ -24,109 +24,117 @@ import org.jspecify.annotations.Nullable;
 /** Runs reads: the barrier first when the read is linearizable, then a view on a read thread. */
 public final class ReadHandler {
   /** Far longer than an entry with a change of users and roles takes to become readable. */
-  private static final long TOGETHER_NANOS = 200_000_000;
+  private static final long CONSISTENT_AUTH_TIMEOUT_NANOS = 200_000_000;
 
   /** The threads for reads may hold an answer of this size each, beside what is being sent. */
-  private static final long SHARED_BYTES_MAX = Runtime.getRuntime().maxMemory() / 32;
+  private static final long MAX_RESPONSE_BYTES = Runtime.getRuntime().maxMemory() / 32;
 
-  private static final long ALONE_BYTES_MAX = Runtime.getRuntime().maxMemory() / 4;
+  private static final long MAX_OVERSIZE_RESPONSE_BYTES = Runtime.getRuntime().maxMemory() / 4;
 
   private final Replica replica;
-  private final Authorizer guard;
-  private final Executor scans;
-  private final Executor oversize;
-  private final RangeDurationMetrics times;
+  private final Authorizer authorizer;
+  private final Executor scanExecutor;
+  private final Executor oversizeExecutor;
+  private final RangeDurationMetrics rangeMetrics;
 
   /**
-   * @param scans the lane for long reads
-   * @param oversize a single thread for responses of which two may not fit into the heap
+   * @param scanExecutor the lane for long reads
+   * @param oversizeExecutor a single thread for responses of which two may not fit into the heap
    */
   public ReadHandler(
       Replica replica,
-      Authorizer guard,
-      Executor scans,
-      Executor oversize,
+      Authorizer authorizer,
+      Executor scanExecutor,
+      Executor oversizeExecutor,
       MetricRegistry metrics) {
     this.replica = replica;
-    this.guard = guard;
-    this.scans = scans;
-    this.oversize = oversize;
-    this.times = new RangeDurationMetrics(metrics);
+    this.authorizer = authorizer;
+    this.scanExecutor = scanExecutor;
+    this.oversizeExecutor = oversizeExecutor;
+    this.rangeMetrics = new RangeDurationMetrics(metrics);
   }
 
   /**
-   * Answers the call with what {@code read} makes of a view, if the caller has the right. Does not
-   * block.
+   * Answers the call with what {@code reader} makes of a view, if the caller has the right. Does
+   * not block.
    */
-  public void answer(
+  public void read(
       boolean linearizable,
-      Executor lane,
-      RequiredPermission right,
-      Responder reply,
-      Function<ReadView, CompositeMessage> read) {
-    afterBarrier(linearizable, lane, reply, () -> withView(right, reply, read, SHARED_BYTES_MAX));
+      Executor executor,
+      RequiredPermission required,
+      Responder responder,
+      Function<ReadView, CompositeMessage> reader) {
+    afterReadBarrier(
+        linearizable,
+        executor,
+        responder,
+        () -> readAndSend(required, responder, reader, MAX_RESPONSE_BYTES));
   }
 
   /** Runs {@code action} on the lane once reads are fresh enough. Does not block. */
-  public void afterBarrier(boolean linearizable, Executor lane, Responder reply, Runnable action) {
-    if (!linearizable && !guard.needsBarrier(reply.headers())) {
-      submit(lane, reply, action);
+  public void afterReadBarrier(
+      boolean linearizable, Executor executor, Responder responder, Runnable action) {
+    if (!linearizable && !authorizer.needsReadBarrier(responder.headers())) {
+      submit(executor, responder, action);
       return;
     }
-    reply.enter(CallStage.BARRIER);
-    reply.faultOn(
-        barrier()
+    responder.enterStage(CallStage.BARRIER);
+    responder.failOnException(
+        readBarrier()
             .thenAccept(
                 failure ->
-                    failure.ifPresentOrElse(reply::fail, () -> submit(lane, reply, action))));
+                    failure.ifPresentOrElse(
+                        responder::fail, () -> submit(executor, responder, action))));
   }
 
   /** Empty once this member's data is fresh enough, else why that couldn't be found out. */
-  public CompletableFuture<Optional<EtcdError>> barrier() {
-    return guard.barrier();
+  public CompletableFuture<Optional<EtcdError>> readBarrier() {
+    return authorizer.readBarrier();
   }
 
   /**
    * A snapshot of the newest applied state that the caller may read, to be closed; null when he may
    * not, and the call is over then.
    */
-  public @Nullable ReadView view(RequiredPermission right, Responder reply) {
-    AuthorizedView permitted = permitted(right, reply.headers(), reply.attributes());
-    if (permitted.view() == null) {
-      reply.fail(permitted.reason());
+  public @Nullable ReadView openViewOrFail(RequiredPermission required, Responder responder) {
+    AuthorizedView authorized =
+        openAuthorizedView(required, responder.headers(), responder.attributes());
+    if (authorized.view() == null) {
+      responder.fail(authorized.rejection());
     }
-    return permitted.view();
+    return authorized.view();
   }
 
   /**
    * Either a snapshot that the caller may read, to be closed, or the reason why not.
    *
    * @param view null if there is a reason
-   * @param reason nothing to look at if there is a view
+   * @param rejection nothing to look at if there is a view
    */
-  public record AuthorizedView(@Nullable ReadView view, EtcdError reason) {}
+  public record AuthorizedView(@Nullable ReadView view, EtcdError rejection) {}
 
-  /** As {@link #view}, and leaves the call alone. */
-  public AuthorizedView permitted(
-      RequiredPermission right, Metadata callHeaders, Attributes attributes) {
-    long began = System.nanoTime();
+  /** As {@link #openViewOrFail}, and leaves the call alone. */
+  public AuthorizedView openAuthorizedView(
+      RequiredPermission required, Metadata callHeaders, Attributes attributes) {
+    long startNanos = System.nanoTime();
     do {
-      AuthState before = guard.state();
+      AuthState before = authorizer.authState();
       ReadView view = replica.view();
-      AuthorizationResult admission =
-          guard.admit(callHeaders, attributes, right, LeaseReader.keyLookup(view));
+      AuthorizationResult authorization =
+          authorizer.authorize(callHeaders, attributes, required, LeaseReader.keyLookup(view));
       // Only then the caller's rights and the data are of one moment.
-      boolean together = admission.state() == before && view.applied().index() >= before.index();
-      EtcdError refusal = admission.refusal();
-      if (together && refusal == null) {
+      boolean consistent =
+          authorization.state() == before && view.applied().index() >= before.index();
+      EtcdError rejection = authorization.rejection();
+      if (consistent && rejection == null) {
         return new AuthorizedView(view, EtcdError.PERMISSION_DENIED);
       }
       view.close();
-      if (together && refusal != null) {
-        return new AuthorizedView(null, refusal);
+      if (consistent && rejection != null) {
+        return new AuthorizedView(null, rejection);
       }
       Thread.yield();
-    } while (System.nanoTime() - began < TOGETHER_NANOS);
+    } while (System.nanoTime() - startNanos < CONSISTENT_AUTH_TIMEOUT_NANOS);
     return new AuthorizedView(null, EtcdError.AUTH_OLD_REVISION);
   }
 
@@ -140,81 +148,85 @@ public final class ReadHandler {
     return replica.compactRevision();
   }
 
-  private void withView(
-      RequiredPermission right,
-      Responder reply,
-      Function<ReadView, CompositeMessage> read,
-      long bytesMax) {
-    CompositeMessage answer;
+  private void readAndSend(
+      RequiredPermission required,
+      Responder responder,
+      Function<ReadView, CompositeMessage> reader,
+      long maxBytes) {
+    CompositeMessage response;
     try {
-      answer = answer(right, reply, read, bytesMax);
-    } catch (ResponseTooLargeException large) {
-      if (bytesMax == ALONE_BYTES_MAX) {
-        throw large;
+      response = read(required, responder, reader, maxBytes);
+    } catch (ResponseTooLargeException tooLarge) {
+      if (maxBytes == MAX_OVERSIZE_RESPONSE_BYTES) {
+        throw tooLarge;
       }
-      submit(oversize, reply, () -> withView(right, reply, read, ALONE_BYTES_MAX));
+      submit(
+          oversizeExecutor,
+          responder,
+          () -> readAndSend(required, responder, reader, MAX_OVERSIZE_RESPONSE_BYTES));
       return;
     }
     // A response that has to wait is dropped and read again: nothing would bound those kept.
-    Executor lane = bytesMax == ALONE_BYTES_MAX ? oversize : scans;
-    Runnable again = () -> submit(lane, reply, () -> withView(right, reply, read, bytesMax));
-    if (answer != null && reply.reserve(answer.size(), again)) {
-      reply.send(answer);
+    Executor executor = maxBytes == MAX_OVERSIZE_RESPONSE_BYTES ? oversizeExecutor : scanExecutor;
+    Runnable retry =
+        () -> submit(executor, responder, () -> readAndSend(required, responder, reader, maxBytes));
+    if (response != null && responder.reserve(response.size(), retry)) {
+      responder.sendAndClose(response);
     }
   }
 
   /** What the caller may read; null if he may not, and the call is over then. */
-  private @Nullable CompositeMessage answer(
-      RequiredPermission right,
-      Responder reply,
-      Function<ReadView, CompositeMessage> read,
-      long bytesMax) {
-    reply.enter(CallStage.READ);
-    ReadView view = view(right, reply);
+  private @Nullable CompositeMessage read(
+      RequiredPermission required,
+      Responder responder,
+      Function<ReadView, CompositeMessage> reader,
+      long maxBytes) {
+    responder.enterStage(CallStage.READ);
+    ReadView view = openViewOrFail(required, responder);
     if (view == null) {
       return null;
     }
-    CompositeMessage answer;
-    long began = System.nanoTime();
+    CompositeMessage response;
+    long startNanos = System.nanoTime();
     try (view) {
-      view.limitResponseBytes(bytesMax);
-      answer = read.apply(view);
+      view.limitResponseBytes(maxBytes);
+      response = reader.apply(view);
     } catch (RuntimeException | Error e) {
-      if (!(e instanceof ResponseTooLargeException) || bytesMax == ALONE_BYTES_MAX) {
-        times.failed(System.nanoTime() - began); // else it is read again
+      if (!(e instanceof ResponseTooLargeException) || maxBytes == MAX_OVERSIZE_RESPONSE_BYTES) {
+        rangeMetrics.recordFailure(System.nanoTime() - startNanos); // else it is read again
       }
       throw e;
     }
-    long took = System.nanoTime() - began;
-    times.done(took);
-    reply.wasRead(took, answer.size());
-    reply.enter(CallStage.REPLY);
-    return answer;
+    long elapsedNanos = System.nanoTime() - startNanos;
+    rangeMetrics.recordSuccess(elapsedNanos);
+    responder.recordRead(elapsedNanos, response.size());
+    responder.enterStage(CallStage.REPLY);
+    return response;
   }
 
   /** Runs an action that may throw what reads throw, and reports it to the client. */
-  public static void guarded(Responder reply, Runnable action) {
-    if (reply.isOver()) {
+  public static void runOrFail(Responder responder, Runnable action) {
+    if (responder.isDone()) {
       return;
     }
     try {
       action.run();
     } catch (RevisionException e) {
-      reply.fail(KvReader.toEtcdError(e));
+      responder.fail(KvReader.toEtcdError(e));
     } catch (OutOfMemoryError | ResponseTooLargeException e) {
       // Network buffers are bounded apart from the heap; one reply too many is no reason to stop.
-      reply.fail(RpcStatus.RESPONSE_TOO_LARGE);
+      responder.fail(RpcStatus.RESPONSE_TOO_LARGE);
     } catch (RuntimeException e) {
-      reply.fault(e);
+      responder.failInternal(e);
     }
   }
 
-  private static void submit(Executor lane, Responder reply, Runnable action) {
-    reply.enter(CallStage.THREAD);
+  private static void submit(Executor executor, Responder responder, Runnable action) {
+    responder.enterStage(CallStage.THREAD);
     try {
-      lane.execute(() -> guarded(reply, action));
+      executor.execute(() -> runOrFail(responder, action));
     } catch (RejectedExecutionException full) {
-      reply.fail(EtcdError.TOO_MANY_REQUESTS);
+      responder.fail(EtcdError.TOO_MANY_REQUESTS);
     }
   }
 }

@@ -26,17 +26,20 @@ public interface Replica {
   /** Never completes exceptionally; keeps its own deadline. */
   CompletableFuture<ProposalResult> propose(Command command);
 
-  /** As above; if the command is applied, the future completes on the thread of {@code caller}. */
-  CompletableFuture<ProposalResult> propose(Command command, Executor caller);
+  /**
+   * As above; if the command is applied, the future completes on the thread of {@code
+   * callbackExecutor}.
+   */
+  CompletableFuture<ProposalResult> propose(Command command, Executor callbackExecutor);
 
   /** Why the leader forbids a change of the members now, or nothing. Never exceptional. */
-  CompletableFuture<Optional<EtcdError>> permit(MemberChange change);
+  CompletableFuture<Optional<EtcdError>> validateMemberChange(MemberChange change);
 
   /**
    * Whether an applied change of the members came into force: false after the request timeout.
    * Never completes exceptionally.
    */
-  CompletableFuture<Boolean> inForce(MemberChange change);
+  CompletableFuture<Boolean> awaitMemberChange(MemberChange change);
 
   /** When it has passed, {@link #view} shows everything that was acknowledged before the call. */
   CompletableFuture<ReadBarrierResult> readBarrier();
@@ -57,7 +60,7 @@ public interface Replica {
   long leaseClock();
 
   /** What this member has applied of leases. */
-  LeaseMetrics leaseCounters();
+  LeaseMetrics leaseMetrics();
 
   /** Store operations since the start; reads add to them. */
   KvCounters kvCounters();
@@ -68,10 +71,10 @@ public interface Replica {
   /** A snapshot of the newest applied state; the caller closes it. */
   ReadView view();
 
-  WatchableStore watch();
+  WatchableStore watchableStore();
 
   /** What this member knows of users and roles. */
-  AuthStore authority();
+  AuthStore authStore();
 
   RaftStatus status();
 
@@ -79,7 +82,7 @@ public interface Replica {
    * Every member with what it says of itself now, or without where it doesn't answer in a second.
    * Never completes exceptionally.
    */
-  CompletableFuture<List<MemberView>> everyone();
+  CompletableFuture<List<MemberView>> clusterStatus();
 
   /** Bytes that the store has allocated; never 0. */
   long dbSize();
@@ -88,7 +91,7 @@ public interface Replica {
   ActiveAlarms alarms();
 
   /** Whether the cluster is to go back to an older version, and to which. */
-  DowngradeInfo downgrade();
+  DowngradeInfo downgradeInfo();
 
   /** Revision up to which this member's history was given up; -1 = none. */
   long compactRevision();
@@ -100,5 +103,5 @@ public interface Replica {
   CompletableFuture<Void> defragment();
 
   /** Gives leadership away, if this member has it. Never completes exceptionally. */
-  CompletableFuture<LeadershipTransferResult> moveLeadership(long targetId);
+  CompletableFuture<LeadershipTransferResult> transferLeadership(long targetId);
 }

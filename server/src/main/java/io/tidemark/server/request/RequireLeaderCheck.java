@@ -22,12 +22,12 @@ public final class RequireLeaderCheck {
   }
 
   /** Why the call is refused, or null when it may go on. */
-  public @Nullable EtcdError refusal(Metadata headers) {
-    return wantsLeader(headers) && !hasLeader.getAsBoolean() ? EtcdError.NO_LEADER : null;
+  public @Nullable EtcdError check(Metadata headers) {
+    return requiresLeader(headers) && !hasLeader.getAsBoolean() ? EtcdError.NO_LEADER : null;
   }
 
   /** Whether the client asked to hear at once when this member knows no leader. */
-  public static boolean wantsLeader(Metadata headers) {
+  public static boolean requiresLeader(Metadata headers) {
     return "true".equals(headers.get(HAS_LEADER));
   }
 }

@@ -10,19 +10,20 @@ import org.jspecify.annotations.Nullable;
 @FunctionalInterface
 public interface RequiredPermission {
   /** Only sound credentials, or none. */
-  RequiredPermission NONE = permissions -> null;
+  RequiredPermission NONE = permissionChecker -> null;
 
   /** To be some user. */
-  RequiredPermission KNOWN = PermissionChecker::checkAuthenticated;
+  RequiredPermission AUTHENTICATED = PermissionChecker::checkAuthenticated;
 
   /** The root role. */
   RequiredPermission ADMIN = PermissionChecker::checkAdmin;
 
   /** To have this done. The log asks for the same again. */
-  static RequiredPermission to(Command command) {
-    return permissions -> command.accept(new CommandAuthorizer(permissions)).orElse(null);
+  static RequiredPermission forCommand(Command command) {
+    return permissionChecker ->
+        command.accept(new CommandAuthorizer(permissionChecker)).orElse(null);
   }
 
   /** Why the caller doesn't have it, or null. */
-  @Nullable EtcdError missing(PermissionChecker permissions);
+  @Nullable EtcdError check(PermissionChecker permissionChecker);
 }

@@ -20,22 +20,22 @@ public final class ResponseHeaders {
 
   private final long clusterId;
   private final long memberId;
-  private final ByteString ids;
-  private final LongSupplier term;
+  private final ByteString encodedIds;
+  private final LongSupplier termSupplier;
 
   /**
-   * @param term the term that this member knows, asked for each response
+   * @param termSupplier the term that this member knows, asked for each response
    */
-  public ResponseHeaders(long clusterId, long memberId, LongSupplier term) {
+  public ResponseHeaders(long clusterId, long memberId, LongSupplier termSupplier) {
     this.clusterId = clusterId;
     this.memberId = memberId;
-    this.ids =
+    this.encodedIds =
         ResponseHeader.newBuilder()
             .setClusterId(clusterId)
             .setMemberId(memberId)
             .build()
             .toByteString();
-    this.term = term;
+    this.termSupplier = termSupplier;
   }
 
   public long memberId() {
@@ -44,21 +44,21 @@ public final class ResponseHeaders {
 
   /** The term that a header made now names. */
   public long term() {
-    return term.getAsLong();
+    return termSupplier.getAsLong();
   }
 
   /** The header as a message. */
-  public ResponseHeader message(long revision) {
+  public ResponseHeader build(long revision) {
     return ResponseHeader.newBuilder()
         .setClusterId(clusterId)
         .setMemberId(memberId)
         .setRevision(revision)
-        .setRaftTerm(term.getAsLong())
+        .setRaftTerm(termSupplier.getAsLong())
         .build();
   }
 
   /** The header as field 1 of a response. */
-  public ByteString field(long revision) {
+  public ByteString encodeField(long revision) {
     int size =
         revision == 0
             ? 0
@@ -73,23 +73,23 @@ public final class ResponseHeaders {
     } catch (IOException e) {
       throw new IllegalStateException("an array of the right size was too small", e);
     }
-    return field(UnsafeByteOperations.unsafeWrap(content));
+    return encodeField(UnsafeByteOperations.unsafeWrap(content));
   }
 
   /**
    * Completes a response whose header, if it has any, comes first and holds only the revision. The
    * bytes behind it are not touched.
    */
-  public CompositeMessage complete(ByteString response) {
+  public CompositeMessage withHeader(ByteString response) {
     if (response.isEmpty() || response.byteAt(0) != HEADER_TAG) {
-      return CompositeMessage.of(field(ByteString.EMPTY), response);
+      return CompositeMessage.of(encodeField(ByteString.EMPTY), response);
     }
     try {
       CodedInputStream in = response.newCodedInput();
       in.readTag();
       int length = in.readRawVarint32();
       int start = in.getTotalBytesRead();
-      ByteString header = field(response.substring(start, start + length));
+      ByteString header = encodeField(response.substring(start, start + length));
       ByteString rest = response.substring(start + length);
       return rest.isEmpty() ? CompositeMessage.of(header) : CompositeMessage.of(header, rest);
     } catch (IOException e) {
@@ -98,17 +98,17 @@ public final class ResponseHeaders {
   }
 
   /** Field numbers stay in order: ids, what the content holds (the revision), term. */
-  private ByteString field(ByteString content) {
-    long raftTerm = term.getAsLong();
+  private ByteString encodeField(ByteString content) {
+    long raftTerm = termSupplier.getAsLong();
     int termSize =
         CodedOutputStream.computeUInt64Size(ResponseHeader.RAFT_TERM_FIELD_NUMBER, raftTerm);
-    int size = ids.size() + content.size() + termSize;
+    int size = encodedIds.size() + content.size() + termSize;
     byte[] field = new byte[1 + CodedOutputStream.computeUInt32SizeNoTag(size) + size];
     try {
       CodedOutputStream out = CodedOutputStream.newInstance(field);
       out.writeUInt32NoTag(HEADER_TAG);
       out.writeUInt32NoTag(size);
-      out.writeRawBytes(ids);
+      out.writeRawBytes(encodedIds);
       out.writeRawBytes(content);
       out.writeUInt64(ResponseHeader.RAFT_TERM_FIELD_NUMBER, raftTerm);
       out.flush();

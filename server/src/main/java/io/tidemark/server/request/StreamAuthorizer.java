@@ -20,9 +20,10 @@ import org.jspecify.annotations.Nullable;
  * does not end an open watch. Thread-safe; nothing blocks.
  */
 public final class StreamAuthorizer implements WatchAuthorizer {
-  private static final String DENIED = RpcStatus.inGoWords(EtcdError.PERMISSION_DENIED);
+  private static final String PERMISSION_DENIED_REASON =
+      RpcStatus.toGoErrorString(EtcdError.PERMISSION_DENIED);
 
-  private final Authorizer guard;
+  private final Authorizer authorizer;
   private final Metadata credentials;
   private final Attributes attributes;
 
@@ -35,9 +36,9 @@ public final class StreamAuthorizer implements WatchAuthorizer {
    * @param headers the call's metadata, of which only the credentials are kept
    * @param attributes the attributes of its connection
    */
-  public StreamAuthorizer(Authorizer guard, Metadata headers, Attributes attributes) {
-    this.guard = guard;
-    this.credentials = guard.credentials(headers);
+  public StreamAuthorizer(Authorizer authorizer, Metadata headers, Attributes attributes) {
+    this.authorizer = authorizer;
+    this.credentials = authorizer.credentials(headers);
     this.attributes = attributes;
   }
 
@@ -46,27 +47,29 @@ public final class StreamAuthorizer implements WatchAuthorizer {
    *
    * @return the reason to reject the create request, or null
    */
-  public @Nullable EtcdError admit(KeyRange range) {
-    AuthorizationResult admission = guard.admit(credentials, attributes, read(range));
-    if (admission.refusal() == null && !admission.caller().isAnonymous()) {
-      user = admission.caller().user();
+  public @Nullable EtcdError authorizeCreate(KeyRange range) {
+    AuthorizationResult authorization =
+        authorizer.authorize(credentials, attributes, readPermission(range));
+    if (authorization.rejection() == null && !authorization.authInfo().isAnonymous()) {
+      user = authorization.authInfo().user();
     }
-    return admission.refusal();
+    return authorization.rejection();
   }
 
   @Override
   public @Nullable String denialReason(KeyRange range) {
-    String known = user;
-    if (known == null) {
-      return admit(range) == null ? null : DENIED;
+    String knownUser = user;
+    if (knownUser == null) {
+      return authorizeCreate(range) == null ? null : PERMISSION_DENIED_REASON;
     }
-    AuthState state = guard.state();
-    PermissionChecker permissions =
-        new PermissionChecker(state, new AuthInfo(known, state.revision()), LeaseKeyLookup.NONE);
-    return read(range).missing(permissions) == null ? null : DENIED;
+    AuthState state = authorizer.authState();
+    PermissionChecker permissionChecker =
+        new PermissionChecker(
+            state, new AuthInfo(knownUser, state.revision()), LeaseKeyLookup.NONE);
+    return readPermission(range).check(permissionChecker) == null ? null : PERMISSION_DENIED_REASON;
   }
 
-  private static RequiredPermission read(KeyRange range) {
-    return permissions -> permissions.checkRead(range.key(), range.rangeEnd());
+  private static RequiredPermission readPermission(KeyRange range) {
+    return permissionChecker -> permissionChecker.checkRead(range.key(), range.rangeEnd());
   }
 }

@@ -19,84 +19,92 @@ import java.util.function.UnaryOperator;
  */
 public final class WriteHandler {
   private final Replica replica;
-  private final Authorizer guard;
-  private final ResponseHeaders headers;
+  private final Authorizer authorizer;
+  private final ResponseHeaders responseHeaders;
 
-  public WriteHandler(Replica replica, Authorizer guard, ResponseHeaders headers) {
+  public WriteHandler(Replica replica, Authorizer authorizer, ResponseHeaders responseHeaders) {
     this.replica = replica;
-    this.guard = guard;
-    this.headers = headers;
+    this.authorizer = authorizer;
+    this.responseHeaders = responseHeaders;
   }
 
   /** Answers with the command's own response. Does not block. */
-  public void propose(Command command, Responder reply) {
-    run(command, reply, response -> reply.send(headers.complete(response)));
+  public void propose(Command command, Responder responder) {
+    authorizeAndPropose(
+        command,
+        responder,
+        response -> responder.sendAndClose(responseHeaders.withHeader(response)));
   }
 
   /** As above, with the command's own response changed into the call's. */
-  public void propose(Command command, Responder reply, UnaryOperator<ByteString> change) {
-    run(command, reply, own -> reply.send(headers.complete(change.apply(own))));
+  public void propose(Command command, Responder responder, UnaryOperator<ByteString> mapResponse) {
+    authorizeAndPropose(
+        command,
+        responder,
+        response ->
+            responder.sendAndClose(responseHeaders.withHeader(mapResponse.apply(response))));
   }
 
   /** As {@link #propose}, but answers only when this member's disk is rid of what was compacted. */
-  public void compactPhysically(CompactionRequest request, Responder reply) {
-    run(
+  public void compactPhysically(CompactionRequest request, Responder responder) {
+    authorizeAndPropose(
         new Command.Compact(request),
-        reply,
+        responder,
         response ->
-            reply.faultOn(
+            responder.failOnException(
                 replica
                     .physicalCompaction(request.getRevision())
-                    .thenRun(() -> reply.send(headers.complete(response)))));
+                    .thenRun(() -> responder.sendAndClose(responseHeaders.withHeader(response)))));
   }
 
   /**
    * As {@link #propose}, once the leader permits it, but answers only when the change is in force:
    * who is told that a member was removed may stop it.
    */
-  public void changeMembers(MemberChange change, Responder reply) {
-    reply.faultOn(
+  public void changeMembers(MemberChange change, Responder responder) {
+    responder.failOnException(
         replica
-            .permit(change)
+            .validateMemberChange(change)
             .thenAccept(
-                refusal ->
-                    refusal.ifPresentOrElse(
-                        reply::fail,
+                rejection ->
+                    rejection.ifPresentOrElse(
+                        responder::fail,
                         () ->
-                            run(
+                            authorizeAndPropose(
                                 new Command.ChangeMembers(change),
-                                reply,
-                                response -> whenInForce(change, response, reply)))));
+                                responder,
+                                response -> respondWhenEffective(change, response, responder)))));
   }
 
-  private void whenInForce(MemberChange change, ByteString response, Responder reply) {
-    reply.faultOn(
+  private void respondWhenEffective(MemberChange change, ByteString response, Responder responder) {
+    responder.failOnException(
         replica
-            .inForce(change)
+            .awaitMemberChange(change)
             .thenAccept(
-                well -> {
-                  if (well) {
-                    reply.send(headers.complete(response));
+                effective -> {
+                  if (effective) {
+                    responder.sendAndClose(responseHeaders.withHeader(response));
                   } else {
-                    reply.fail(EtcdError.TIMEOUT);
+                    responder.fail(EtcdError.TIMEOUT);
                   }
                 }));
   }
 
-  private void run(Command command, Responder reply, Consumer<ByteString> onDone) {
-    guard.passWrite(
-        reply,
-        RequiredPermission.to(command),
-        admission ->
-            send(
-                admission.onBehalf(command),
-                reply,
-                onDone,
-                refusal -> {
-                  if (guard.wasOutdated(admission, refusal)) {
-                    run(command, reply, onDone);
+  private void authorizeAndPropose(
+      Command command, Responder responder, Consumer<ByteString> onSuccess) {
+    authorizer.authorizeWriteThen(
+        responder,
+        RequiredPermission.forCommand(command),
+        authorization ->
+            submit(
+                authorization.withAuthInfo(command),
+                responder,
+                onSuccess,
+                rejection -> {
+                  if (authorizer.usedStaleAuthState(authorization, rejection)) {
+                    authorizeAndPropose(command, responder, onSuccess);
                   } else {
-                    reply.fail(refusal);
+                    responder.fail(rejection);
                   }
                 }));
   }
@@ -106,47 +114,53 @@ public final class WriteHandler {
    *
    * @param onRejected told when the log refuses it
    */
-  public void proposeFreely(Command command, Responder reply, Consumer<EtcdError> onRejected) {
-    send(command, reply, response -> reply.send(headers.complete(response)), onRejected);
+  public void proposeWithoutAuthorization(
+      Command command, Responder responder, Consumer<EtcdError> onRejected) {
+    submit(
+        command,
+        responder,
+        response -> responder.sendAndClose(responseHeaders.withHeader(response)),
+        onRejected);
   }
 
-  private void send(
+  private void submit(
       Command command,
-      Responder reply,
-      Consumer<ByteString> onDone,
+      Responder responder,
+      Consumer<ByteString> onSuccess,
       Consumer<EtcdError> onRejected) {
-    if (reply.isOver()) {
+    if (responder.isDone()) {
       return;
     }
-    reply.enter(CallStage.LOG);
-    reply.faultOn(
+    responder.enterStage(CallStage.LOG);
+    responder.failOnException(
         replica
-            .propose(command, CallAttributes.of(reply.attributes()))
-            .thenAccept(result -> result.accept(new ResultHandler(reply, onDone, onRejected))));
+            .propose(command, CallAttributes.eventLoop(responder.attributes()))
+            .thenAccept(
+                result -> result.accept(new ResultHandler(responder, onSuccess, onRejected))));
   }
 
   private record ResultHandler(
-      Responder reply, Consumer<ByteString> onDone, Consumer<EtcdError> onRejected)
+      Responder responder, Consumer<ByteString> onSuccess, Consumer<EtcdError> onRejected)
       implements ProposalResult.Visitor<Void>, CommandResult.Visitor<Void> {
     @Override
     public Void applied(ProposalResult.Applied applied) {
-      reply.applied(applied.timestamps());
+      responder.recordWriteStages(applied.timestamps());
       return applied.commandResult().accept(this);
     }
 
     @Override
     public Void notStarted(ProposalResult.NotStarted notStarted) {
-      return failed(notStarted.error());
+      return fail(notStarted.error());
     }
 
     @Override
     public Void unknown(ProposalResult.Unknown unknown) {
-      return failed(unknown.error());
+      return fail(unknown.error());
     }
 
     @Override
-    public Void success(CommandResult.Success done) {
-      onDone.accept(done.response());
+    public Void success(CommandResult.Success success) {
+      onSuccess.accept(success.response());
       return null;
     }
 
@@ -156,8 +170,8 @@ public final class WriteHandler {
       return null;
     }
 
-    private Void failed(EtcdError error) {
-      reply.fail(error);
+    private Void fail(EtcdError error) {
+      responder.fail(error);
       return null;
     }
   }

@@ -13,17 +13,18 @@ import java.util.function.LongSupplier;
  */
 public final class CallAttributes {
   /** Among the attributes of every call. */
-  public static final Attributes.Key<ScheduledExecutorService> KEY =
+  public static final Attributes.Key<ScheduledExecutorService> EVENT_LOOP =
       Attributes.Key.create("tidemark-call-loop");
 
   /**
    * Ends a call's connection, with all its calls and everything that waits to be written. A call
    * that ends by itself leaves that in network buffers until its client reads. Thread: the loop.
    */
-  public static final Attributes.Key<Runnable> HANG_UP = Attributes.Key.create("tidemark-hang-up");
+  public static final Attributes.Key<Runnable> CLOSE_CONNECTION =
+      Attributes.Key.create("tidemark-hang-up");
 
   /** The connection's account for responses in network buffers; absent if there is no network. */
-  public static final Attributes.Key<ByteSemaphore.Account> RESPONSES =
+  public static final Attributes.Key<ByteSemaphore.Account> RESPONSE_ACCOUNT =
       Attributes.Key.create("tidemark-responses");
 
   /**
@@ -36,11 +37,11 @@ public final class CallAttributes {
   private CallAttributes() {}
 
   /** The loop of a call. */
-  public static ScheduledExecutorService of(Attributes attributes) {
-    ScheduledExecutorService loop = attributes.get(KEY);
-    if (loop == null) {
+  public static ScheduledExecutorService eventLoop(Attributes attributes) {
+    ScheduledExecutorService eventLoop = attributes.get(EVENT_LOOP);
+    if (eventLoop == null) {
       throw new IllegalStateException("the transport did not say where the call lives");
     }
-    return loop;
+    return eventLoop;
   }
 }

@@ -8,7 +8,7 @@ import org.jspecify.annotations.Nullable;
 @FunctionalInterface
 public interface CallFilter {
   /** Every call. */
-  CallFilter NONE = (method, request) -> null;
+  CallFilter ALLOW_ALL = (method, request) -> null;
 
   /**
    * Why a call isn't taken, or null.
@@ -16,5 +16,5 @@ public interface CallFilter {
    * @param method full name
    * @param request the one request; null for a stream
    */
-  @Nullable EtcdError refusal(String method, @Nullable MessageLite request);
+  @Nullable EtcdError check(String method, @Nullable MessageLite request);
 }

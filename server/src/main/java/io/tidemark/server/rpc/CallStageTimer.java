@@ -11,11 +11,11 @@ import io.tidemark.raftcore.propose.ProposalTimestamps;
  * stage old: it goes to the log and nowhere else.
  */
 public abstract class CallStageTimer {
-  private long beganNanos;
-  private long sinceNanos;
-  private long longestNanos;
-  private CallStage stage = CallStage.HANDLING;
-  private CallStage longest = CallStage.HANDLING;
+  private long startNanos;
+  private long stageStartNanos;
+  private long longestStageNanos;
+  private CallStage callStage = CallStage.HANDLING;
+  private CallStage longestStage = CallStage.HANDLING;
   private boolean readOnlyTxn;
 
   /** The call is a Txn without writes, which is timed apart from other ones. */
@@ -27,44 +27,44 @@ public abstract class CallStageTimer {
     return readOnlyTxn;
   }
 
-  final void beginTiming() {
-    beganNanos = System.nanoTime();
-    sinceNanos = beganNanos;
+  final void startTiming() {
+    startNanos = System.nanoTime();
+    stageStartNanos = startNanos;
   }
 
   /** The call is over with the stage it was in, and begins this one. */
-  public final void enter(CallStage next) {
-    enter(next, System.nanoTime());
+  public final void enterStage(CallStage next) {
+    enterStage(next, System.nanoTime());
   }
 
   /** The call's command was applied; its time in {@link CallStage#LOG} can be told apart. */
-  public final void applied(ProposalTimestamps times) {
-    stage = CallStage.QUEUE;
-    enter(CallStage.COMMIT, times.sentNanos());
-    enter(CallStage.APPLY, times.applyStartNanos());
-    enter(CallStage.REPLY, times.applyEndNanos());
+  public final void recordWriteStages(ProposalTimestamps timestamps) {
+    callStage = CallStage.QUEUE;
+    enterStage(CallStage.COMMIT, timestamps.sentNanos());
+    enterStage(CallStage.APPLY, timestamps.applyStartNanos());
+    enterStage(CallStage.REPLY, timestamps.applyEndNanos());
   }
 
-  private void enter(CallStage next, long nowNanos) {
-    long took = nowNanos - sinceNanos;
-    if (took > longestNanos) {
-      longestNanos = took;
-      longest = stage;
+  private void enterStage(CallStage next, long nowNanos) {
+    long elapsedNanos = nowNanos - stageStartNanos;
+    if (elapsedNanos > longestStageNanos) {
+      longestStageNanos = elapsedNanos;
+      longestStage = callStage;
     }
-    stage = next;
-    sinceNanos = nowNanos;
+    callStage = next;
+    stageStartNanos = nowNanos;
   }
 
-  final long sinceBeginNanos(long nowNanos) {
-    return nowNanos - beganNanos;
+  final long elapsedNanos(long nowNanos) {
+    return nowNanos - startNanos;
   }
 
   /** The stage that took longest up to now. */
-  final CallStage longest(long nowNanos) {
-    return nowNanos - sinceNanos > longestNanos ? stage : longest;
+  final CallStage longestStage(long nowNanos) {
+    return nowNanos - stageStartNanos > longestStageNanos ? callStage : longestStage;
   }
 
-  final long longestNanos(long nowNanos) {
-    return Math.max(longestNanos, nowNanos - sinceNanos);
+  final long longestStageNanos(long nowNanos) {
+    return Math.max(longestStageNanos, nowNanos - stageStartNanos);
   }
 }

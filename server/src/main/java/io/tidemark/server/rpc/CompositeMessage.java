@@ -14,32 +14,32 @@ import java.util.List;
  * with other messages; nothing is copied until they reach the transport's buffer.
  */
 public final class CompositeMessage {
-  private final List<ByteString> pieces;
+  private final List<ByteString> parts;
   private final int size;
 
-  private CompositeMessage(List<ByteString> pieces, int size) {
-    this.pieces = pieces;
+  private CompositeMessage(List<ByteString> parts, int size) {
+    this.parts = parts;
     this.size = size;
   }
 
-  public static CompositeMessage of(ByteString... pieces) {
-    return of(List.of(pieces));
+  public static CompositeMessage of(ByteString... parts) {
+    return of(List.of(parts));
   }
 
   /** Takes the list as it is: the caller must not change it afterwards. */
-  public static CompositeMessage of(List<ByteString> pieces) {
+  public static CompositeMessage of(List<ByteString> parts) {
     long size = 0;
-    for (ByteString piece : pieces) {
-      size += piece.size();
+    for (ByteString part : parts) {
+      size += part.size();
     }
-    return new CompositeMessage(pieces, Math.toIntExact(size));
+    return new CompositeMessage(parts, Math.toIntExact(size));
   }
 
   /** The same message with a piece in front of it. */
-  public CompositeMessage after(ByteString piece) {
-    List<ByteString> all = new ArrayList<>(pieces.size() + 1);
-    all.add(piece);
-    all.addAll(pieces);
+  public CompositeMessage prepend(ByteString part) {
+    List<ByteString> all = new ArrayList<>(parts.size() + 1);
+    all.add(part);
+    all.addAll(parts);
     return of(all);
   }
 
@@ -48,14 +48,14 @@ public final class CompositeMessage {
   }
 
   /** All pieces as one; copies only what is needed. */
-  public ByteString joined() {
-    return ByteString.copyFrom(pieces);
+  public ByteString toByteString() {
+    return ByteString.copyFrom(parts);
   }
 
   void writeTo(OutputStream out) throws IOException {
     ByteOutput sink = new StreamOutput(out);
-    for (ByteString piece : pieces) {
-      UnsafeByteOperations.unsafeWriteTo(piece, sink);
+    for (ByteString part : parts) {
+      UnsafeByteOperations.unsafeWriteTo(part, sink);
     }
   }
 

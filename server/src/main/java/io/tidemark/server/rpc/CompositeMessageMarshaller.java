@@ -32,7 +32,7 @@ final class CompositeMessageMarshaller implements MethodDescriptor.Marshaller<Co
   private static final class MessageInputStream extends InputStream
       implements KnownLength, Drainable {
     private @Nullable CompositeMessage message;
-    private @Nullable InputStream rest;
+    private @Nullable InputStream buffered;
 
     MessageInputStream(CompositeMessage message) {
       this.message = message;
@@ -40,13 +40,13 @@ final class CompositeMessageMarshaller implements MethodDescriptor.Marshaller<Co
 
     @Override
     public int available() throws IOException {
-      return message != null ? message.size() : rest == null ? 0 : rest.available();
+      return message != null ? message.size() : buffered == null ? 0 : buffered.available();
     }
 
     @Override
     public int drainTo(OutputStream target) throws IOException {
       if (message == null) {
-        return rest == null ? 0 : Math.toIntExact(rest.transferTo(target));
+        return buffered == null ? 0 : Math.toIntExact(buffered.transferTo(target));
       }
       int size = message.size();
       message.writeTo(target);
@@ -56,21 +56,21 @@ final class CompositeMessageMarshaller implements MethodDescriptor.Marshaller<Co
 
     @Override
     public int read() throws IOException {
-      return open().read();
+      return bufferedStream().read();
     }
 
     @Override
     public int read(byte[] target, int offset, int length) throws IOException {
-      return open().read(target, offset, length);
+      return bufferedStream().read(target, offset, length);
     }
 
-    private InputStream open() throws IOException {
-      if (rest == null) {
+    private InputStream bufferedStream() throws IOException {
+      if (buffered == null) {
         ByteArrayOutputStream all = new ByteArrayOutputStream();
         drainTo(all);
-        rest = new ByteArrayInputStream(all.toByteArray());
+        buffered = new ByteArrayInputStream(all.toByteArray());
       }
-      return rest;
+      return buffered;
     }
   }
 }

@@ -22,56 +22,58 @@ public final class GrpcServerMetrics {
   private static final Pattern VERSION = Pattern.compile("\\d{1,2}\\.\\d{1,3}");
 
   /** Clients choose this label, so there is an end to it. */
-  private static final int VERSIONS_MAX = 50;
+  private static final int MAX_CLIENT_VERSIONS = 50;
 
   private static final String UNKNOWN = "unknown";
-  private static final double NANOS = 1e9;
+  private static final double NANOS_PER_SECOND = 1e9;
 
   private final MetricRegistry registry;
-  private final boolean timed;
+  private final boolean histogramsEnabled;
   private final MonotonicCounter receivedBytes;
   private final MonotonicCounter sentBytes;
-  private final Map<String, MethodMetrics> methods = new ConcurrentHashMap<>();
-  private final Map<String, ClientVersionMetrics> clients = new ConcurrentHashMap<>();
+  private final Map<String, MethodMetrics> byMethod = new ConcurrentHashMap<>();
+  private final Map<String, ClientVersionMetrics> byClientVersion = new ConcurrentHashMap<>();
 
   /**
    * Tallies in that registry.
    *
-   * @param timed whether to keep histograms of how long calls take
+   * @param histogramsEnabled whether to keep histograms of how long calls take
    */
-  public GrpcServerMetrics(MetricRegistry registry, boolean timed) {
+  public GrpcServerMetrics(MetricRegistry registry, boolean histogramsEnabled) {
     this.registry = registry;
-    this.timed = timed;
-    receivedBytes = MonotonicCounter.in(registry, "etcd_network_client_grpc_received_bytes_total");
-    sentBytes = MonotonicCounter.in(registry, "etcd_network_client_grpc_sent_bytes_total");
-    clients.put(UNKNOWN, new ClientVersionMetrics(UNKNOWN));
+    this.histogramsEnabled = histogramsEnabled;
+    receivedBytes =
+        MonotonicCounter.getOrRegister(registry, "etcd_network_client_grpc_received_bytes_total");
+    sentBytes =
+        MonotonicCounter.getOrRegister(registry, "etcd_network_client_grpc_sent_bytes_total");
+    byClientVersion.put(UNKNOWN, new ClientVersionMetrics(UNKNOWN));
   }
 
-  void add(MethodDescriptor<?, ?> method) {
-    methods.put(method.getFullMethodName(), new MethodMetrics(method));
+  void register(MethodDescriptor<?, ?> method) {
+    byMethod.put(method.getFullMethodName(), new MethodMetrics(method));
   }
 
   /** Counts a call that begins; null when the method isn't served. */
-  public @Nullable CallMetrics begin(String methodName, Metadata headers) {
-    MethodMetrics method = methods.get(methodName);
-    if (method == null) {
+  public @Nullable CallMetrics startCall(String methodName, Metadata headers) {
+    MethodMetrics methodMetrics = byMethod.get(methodName);
+    if (methodMetrics == null) {
       return null;
     }
-    ClientVersionMetrics from = clients(headers.get(CLIENT_VERSION));
-    (method.unary ? from.unary : from.stream).inc();
-    method.started.inc();
-    return new CallMetrics(method);
+    ClientVersionMetrics versionMetrics = forClientVersion(headers.get(CLIENT_VERSION));
+    (methodMetrics.unary ? versionMetrics.unary : versionMetrics.stream).inc();
+    methodMetrics.started.inc();
+    return new CallMetrics(methodMetrics);
   }
 
-  private ClientVersionMetrics clients(@Nullable String version) {
-    String known = version != null && VERSION.matcher(version).matches() ? version : UNKNOWN;
-    ClientVersionMetrics from = clients.get(known);
-    if (from != null) {
-      return from;
+  private ClientVersionMetrics forClientVersion(@Nullable String version) {
+    String label = version != null && VERSION.matcher(version).matches() ? version : UNKNOWN;
+    ClientVersionMetrics versionMetrics = byClientVersion.get(label);
+    if (versionMetrics != null) {
+      return versionMetrics;
     }
-    return clients.size() < VERSIONS_MAX
-        ? clients.computeIfAbsent(known, ClientVersionMetrics::new)
-        : clients.computeIfAbsent(UNKNOWN, ClientVersionMetrics::new);
+    return byClientVersion.size() < MAX_CLIENT_VERSIONS
+        ? byClientVersion.computeIfAbsent(label, ClientVersionMetrics::new)
+        : byClientVersion.computeIfAbsent(UNKNOWN, ClientVersionMetrics::new);
   }
 
   private final class ClientVersionMetrics {
@@ -79,12 +81,12 @@ public final class GrpcServerMetrics {
     final MonotonicCounter stream;
 
     ClientVersionMetrics(String version) {
-      unary = of("unary", version);
-      stream = of("stream", version);
+      unary = counter("unary", version);
+      stream = counter("stream", version);
     }
 
-    private MonotonicCounter of(String type, String version) {
-      return MonotonicCounter.in(
+    private MonotonicCounter counter(String type, String version) {
+      return MonotonicCounter.getOrRegister(
           registry,
           "etcd_server_client_requests_total{type=\""
               + type
@@ -100,7 +102,7 @@ public final class GrpcServerMetrics {
     final MonotonicCounter received;
     final MonotonicCounter sent;
     final Map<Status.Code, MonotonicCounter> handled = new EnumMap<>(Status.Code.class);
-    final @Nullable BucketHistogram seconds;
+    final @Nullable BucketHistogram handlingSeconds;
 
     MethodMetrics(MethodDescriptor<?, ?> method) {
       unary = method.getType() == MethodDescriptor.MethodType.UNARY;
@@ -111,20 +113,23 @@ public final class GrpcServerMetrics {
               + "\",grpc_service=\""
               + method.getServiceName()
               + "\",grpc_type=\""
-              + type(method.getType())
+              + typeLabel(method.getType())
               + "\"";
-      started = MonotonicCounter.in(registry, "grpc_server_started_total{" + labels + "}");
-      received = MonotonicCounter.in(registry, "grpc_server_msg_received_total{" + labels + "}");
-      sent = MonotonicCounter.in(registry, "grpc_server_msg_sent_total{" + labels + "}");
+      started =
+          MonotonicCounter.getOrRegister(registry, "grpc_server_started_total{" + labels + "}");
+      received =
+          MonotonicCounter.getOrRegister(
+              registry, "grpc_server_msg_received_total{" + labels + "}");
+      sent = MonotonicCounter.getOrRegister(registry, "grpc_server_msg_sent_total{" + labels + "}");
       for (Status.Code code : Status.Code.values()) {
         handled.put(
             code,
-            MonotonicCounter.in(
+            MonotonicCounter.getOrRegister(
                 registry,
-                "grpc_server_handled_total{grpc_code=\"" + name(code) + "\"," + labels + "}"));
+                "grpc_server_handled_total{grpc_code=\"" + codeLabel(code) + "\"," + labels + "}"));
       }
-      seconds =
-          timed
+      handlingSeconds =
+          histogramsEnabled
               ? registry.register(
                   "grpc_server_handling_seconds{" + labels + "}",
                   BucketHistogram.exponential(0.001, 2, 14))
@@ -132,7 +137,7 @@ public final class GrpcServerMetrics {
     }
   }
 
-  private static String type(MethodDescriptor.MethodType type) {
+  private static String typeLabel(MethodDescriptor.MethodType type) {
     return switch (type) {
       case UNARY, UNKNOWN -> "unary";
       case CLIENT_STREAMING -> "client_stream";
@@ -142,7 +147,7 @@ public final class GrpcServerMetrics {
   }
 
   /** As in Go: {@code OK}, {@code Canceled}, {@code InvalidArgument}. */
-  private static String name(Status.Code code) {
+  private static String codeLabel(Status.Code code) {
     if (code == Status.Code.OK) {
       return "OK";
     }
@@ -164,37 +169,37 @@ public final class GrpcServerMetrics {
 
   /** One call. Any thread; each call ends once. */
   public final class CallMetrics {
-    private final MethodMetrics method;
+    private final MethodMetrics methodMetrics;
     private final long startNanos = System.nanoTime();
 
-    private CallMetrics(MethodMetrics method) {
-      this.method = method;
+    private CallMetrics(MethodMetrics methodMetrics) {
+      this.methodMetrics = methodMetrics;
     }
 
-    public void receivedMessage() {
-      method.received.inc();
+    public void onMessageReceived() {
+      methodMetrics.received.inc();
     }
 
-    public void sentMessage() {
-      method.sent.inc();
+    public void onMessageSent() {
+      methodMetrics.sent.inc();
     }
 
-    public void receivedBytes(long bytes) {
+    public void onBytesReceived(long bytes) {
       receivedBytes.inc(bytes);
     }
 
-    public void sentBytes(long bytes) {
+    public void onBytesSent(long bytes) {
       sentBytes.inc(bytes);
     }
 
     /** The last thing that is told of a call. */
-    public void ended(Status status) {
-      MonotonicCounter total = method.handled.get(status.getCode());
-      if (total != null) {
-        total.inc();
+    public void onClosed(Status status) {
+      MonotonicCounter monotonicCounter = methodMetrics.handled.get(status.getCode());
+      if (monotonicCounter != null) {
+        monotonicCounter.inc();
       }
-      if (method.seconds != null) {
-        method.seconds.observe((System.nanoTime() - startNanos) / NANOS);
+      if (methodMetrics.handlingSeconds != null) {
+        methodMetrics.handlingSeconds.observe((System.nanoTime() - startNanos) / NANOS_PER_SECOND);
       }
     }
   }

@@ -25,84 +25,84 @@ import org.jspecify.annotations.Nullable;
 public final class MethodRegistry extends HandlerRegistry {
   private final Map<String, ServerMethodDefinition<RawRequest, CompositeMessage>> byName =
       new HashMap<>();
-  private final RawRequestMarshaller requests;
-  private final CompositeMessageMarshaller replies = new CompositeMessageMarshaller();
-  private final int messageBytesMax;
-  private final CallFilter limits;
-  private final GrpcServerMetrics tallies;
-  private final SlowCallLogger slow;
+  private final RawRequestMarshaller requestMarshaller;
+  private final CompositeMessageMarshaller responseMarshaller = new CompositeMessageMarshaller();
+  private final int maxMessageBytes;
+  private final CallFilter callFilter;
+  private final GrpcServerMetrics grpcMetrics;
+  private final SlowCallLogger slowCallLogger;
   private final ReadinessGate readiness;
 
   /** Methods that are always taken, and whose calls nobody asks about. */
-  public MethodRegistry(int messageBytesMax) {
+  public MethodRegistry(int maxMessageBytes) {
     this(
-        messageBytesMax,
-        CallFilter.NONE,
+        maxMessageBytes,
+        CallFilter.ALLOW_ALL,
         new GrpcServerMetrics(new MetricRegistry(), false),
-        SlowCallLogger.UNNOTICED,
-        ReadinessGate.opened());
+        SlowCallLogger.DISABLED,
+        ReadinessGate.alreadyOpen());
   }
 
   /**
-   * @param messageBytesMax larger requests are refused in etcd's words
-   * @param limits asked before a call gets to its handler
-   * @param tallies counts the calls
-   * @param slow hears how long they took
+   * @param maxMessageBytes larger requests are refused in etcd's words
+   * @param callFilter asked before a call gets to its handler
+   * @param grpcMetrics counts the calls
+   * @param slowCallLogger hears how long they took
    * @param readiness the transport and the gateway start no call before it is open
    */
   public MethodRegistry(
-      int messageBytesMax,
-      CallFilter limits,
-      GrpcServerMetrics tallies,
-      SlowCallLogger slow,
+      int maxMessageBytes,
+      CallFilter callFilter,
+      GrpcServerMetrics grpcMetrics,
+      SlowCallLogger slowCallLogger,
       ReadinessGate readiness) {
-    this.messageBytesMax = messageBytesMax;
-    this.limits = limits;
-    this.tallies = tallies;
-    this.slow = slow;
+    this.maxMessageBytes = maxMessageBytes;
+    this.callFilter = callFilter;
+    this.grpcMetrics = grpcMetrics;
+    this.slowCallLogger = slowCallLogger;
     this.readiness = readiness;
-    this.requests = new RawRequestMarshaller(messageBytesMax);
+    this.requestMarshaller = new RawRequestMarshaller(maxMessageBytes);
   }
 
   /** One request, one or more reply messages. */
   public <Q extends MessageLite> MethodRegistry add(
       MethodDescriptor<Q, ?> method, Parser<Q> parser, RequestHandler<Q> handler) {
     String name = method.getFullMethodName();
-    RequestHandler<Q> limited =
-        (request, reply) -> {
-          EtcdError refusal = limits.refusal(name, request);
-          if (refusal != null) {
-            reply.fail(refusal);
+    RequestHandler<Q> filtered =
+        (request, responder) -> {
+          EtcdError rejection = callFilter.check(name, request);
+          if (rejection != null) {
+            responder.fail(rejection);
           } else {
-            handler.answer(request, reply);
+            handler.handle(request, responder);
           }
         };
-    return raw(
-        method, (call, headers) -> new SingleRequestListener<>(parser, limited, call, headers));
+    return addRaw(
+        method, (call, headers) -> new SingleRequestListener<>(parser, filtered, call, headers));
   }
 
   /** A stream of requests. */
-  public MethodRegistry addStream(
+  public MethodRegistry addClientStreaming(
       MethodDescriptor<?, ?> method, ServerCallHandler<RawRequest, CompositeMessage> handler) {
     String name = method.getFullMethodName();
-    return raw(
+    return addRaw(
         method,
         (call, headers) -> {
-          EtcdError refusal = limits.refusal(name, null);
-          if (refusal == null) {
+          EtcdError rejection = callFilter.check(name, null);
+          if (rejection == null) {
             return handler.startCall(call, headers);
           }
-          call.close(RpcStatus.of(refusal), new Metadata());
+          call.close(RpcStatus.of(rejection), new Metadata());
           return new ServerCall.Listener<>() {};
         });
   }
 
-  private MethodRegistry raw(
+  private MethodRegistry addRaw(
       MethodDescriptor<?, ?> method, ServerCallHandler<RawRequest, CompositeMessage> handler) {
-    MethodDescriptor<RawRequest, CompositeMessage> raw =
-        method.toBuilder(requests, replies).build();
-    tallies.add(raw);
-    byName.put(raw.getFullMethodName(), ServerMethodDefinition.create(raw, handler));
+    MethodDescriptor<RawRequest, CompositeMessage> descriptor =
+        method.toBuilder(requestMarshaller, responseMarshaller).build();
+    grpcMetrics.register(descriptor);
+    byName.put(descriptor.getFullMethodName(), ServerMethodDefinition.create(descriptor, handler));
     return this;
   }
 
@@ -121,13 +121,13 @@ public final class MethodRegistry extends HandlerRegistry {
     return readiness;
   }
 
-  public GrpcServerMetrics tallies() {
-    return tallies;
+  public GrpcServerMetrics grpcMetrics() {
+    return grpcMetrics;
   }
 
   /** Largest request; the handlers refuse what is larger. */
-  public int messageBytesMax() {
-    return messageBytesMax;
+  public int maxMessageBytes() {
+    return maxMessageBytes;
   }
 
   /**
@@ -135,14 +135,14 @@ public final class MethodRegistry extends HandlerRegistry {
    *
    * @throws InvalidMessageException when it is too large or broken; its status ends the call
    */
-  public <Q extends MessageLite> Q parse(RawRequest request, Parser<Q> parser)
+  public <Q extends MessageLite> Q parse(RawRequest rawRequest, Parser<Q> parser)
       throws InvalidMessageException {
-    if (request.isOversize()) {
+    if (rawRequest.isOversize()) {
       throw new InvalidMessageException(
-          RpcStatus.tooLarge(request.oversizeBytes(), messageBytesMax));
+          RpcStatus.tooLarge(rawRequest.oversizeBytes(), maxMessageBytes));
     }
     try {
-      return parser.parseFrom(request.bytes());
+      return parser.parseFrom(rawRequest.bytes());
     } catch (InvalidProtocolBufferException e) {
       throw new InvalidMessageException(RpcStatus.malformed(String.valueOf(e.getMessage())));
     }
@@ -167,8 +167,8 @@ public final class MethodRegistry extends HandlerRegistry {
       extends ServerCall.Listener<RawRequest> {
     private final Parser<Q> parser;
     private final RequestHandler<Q> handler;
-    private final Responder reply;
-    private @Nullable RawRequest request;
+    private final Responder responder;
+    private @Nullable RawRequest rawRequest;
 
     SingleRequestListener(
         Parser<Q> parser,
@@ -177,56 +177,56 @@ public final class MethodRegistry extends HandlerRegistry {
         Metadata headers) {
       this.parser = parser;
       this.handler = handler;
-      this.reply = new Responder(call, headers, slow);
+      this.responder = new Responder(call, headers, slowCallLogger);
       // The transport holds the message back until the client has ended its half. It is in the
       // middle of reading when it finds out that it is too much, so the refusal comes behind that.
-      InboundBytesLimiter.keep(
+      InboundBytesLimiter.retainUntilClose(
           () ->
-              CallAttributes.of(call.getAttributes())
-                  .execute(() -> reply.fail(EtcdError.TOO_MANY_REQUESTS)));
+              CallAttributes.eventLoop(call.getAttributes())
+                  .execute(() -> responder.fail(EtcdError.TOO_MANY_REQUESTS)));
       // two, so that a client that sends more than one message is found out
       call.request(2);
     }
 
     @Override
     public void onMessage(RawRequest message) {
-      if (request != null) {
-        reply.fail(Status.INTERNAL.withDescription("more than one request message"));
+      if (rawRequest != null) {
+        responder.fail(Status.INTERNAL.withDescription("more than one request message"));
         return;
       }
-      request = message;
+      rawRequest = message;
     }
 
     @Override
     public void onHalfClose() {
-      RawRequest received = request;
+      RawRequest received = rawRequest;
       if (received == null) {
-        reply.fail(Status.INTERNAL.withDescription("no request message"));
+        responder.fail(Status.INTERNAL.withDescription("no request message"));
         return;
       }
-      request = new RawRequest(ByteString.EMPTY, 0);
+      rawRequest = new RawRequest(ByteString.EMPTY, 0);
       try {
         Q message = parse(received, parser);
-        reply.begin(message);
-        handler.answer(message, reply);
+        responder.onRequest(message);
+        handler.handle(message, responder);
       } catch (InvalidMessageException e) {
-        reply.fail(e.status());
+        responder.fail(e.status());
       }
     }
 
     @Override
     public void onReady() {
-      reply.ready();
+      responder.notifyReady();
     }
 
     @Override
     public void onCancel() {
-      reply.ended();
+      responder.notifyDone();
     }
 
     @Override
     public void onComplete() {
-      reply.ended();
+      responder.notifyDone();
     }
   }
 }

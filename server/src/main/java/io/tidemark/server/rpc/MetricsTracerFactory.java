@@ -7,18 +7,18 @@ import io.grpc.Status;
 /** Tells {@link GrpcServerMetrics} about the calls that come over the wire. Thread-safe. */
 public final class MetricsTracerFactory extends ServerStreamTracer.Factory {
   /** Every error of this member's own making begins so. */
-  private static final String OWN_ERROR = "etcdserver: ";
+  private static final String ETCD_ERROR_PREFIX = "etcdserver: ";
 
-  private final GrpcServerMetrics tallies;
+  private final GrpcServerMetrics grpcMetrics;
 
-  public MetricsTracerFactory(GrpcServerMetrics tallies) {
-    this.tallies = tallies;
+  public MetricsTracerFactory(GrpcServerMetrics grpcMetrics) {
+    this.grpcMetrics = grpcMetrics;
   }
 
   @Override
   public ServerStreamTracer newServerStreamTracer(String fullMethodName, Metadata headers) {
-    GrpcServerMetrics.CallMetrics call = tallies.begin(fullMethodName, headers);
-    return call == null ? new ServerStreamTracer() {} : new Tracer(call);
+    GrpcServerMetrics.CallMetrics callMetrics = grpcMetrics.startCall(fullMethodName, headers);
+    return callMetrics == null ? new ServerStreamTracer() {} : new Tracer(callMetrics);
   }
 
   /**
@@ -26,42 +26,42 @@ public final class MetricsTracerFactory extends ServerStreamTracer.Factory {
    * been unavailable. Watches end like that as a rule, and etcd's alerts would take it for
    * failures.
    */
-  private static boolean isVanished(Status status) {
+  private static boolean isClientDisconnect(Status status) {
     String description = status.getDescription();
     return status.getCode() == Status.Code.UNAVAILABLE
-        && (description == null || !description.startsWith(OWN_ERROR));
+        && (description == null || !description.startsWith(ETCD_ERROR_PREFIX));
   }
 
   private static final class Tracer extends ServerStreamTracer {
-    private final GrpcServerMetrics.CallMetrics call;
+    private final GrpcServerMetrics.CallMetrics callMetrics;
 
-    Tracer(GrpcServerMetrics.CallMetrics call) {
-      this.call = call;
+    Tracer(GrpcServerMetrics.CallMetrics callMetrics) {
+      this.callMetrics = callMetrics;
     }
 
     @Override
     public void inboundMessage(int sequence) {
-      call.receivedMessage();
+      callMetrics.onMessageReceived();
     }
 
     @Override
     public void outboundMessage(int sequence) {
-      call.sentMessage();
+      callMetrics.onMessageSent();
     }
 
     @Override
     public void inboundWireSize(long bytes) {
-      call.receivedBytes(bytes);
+      callMetrics.onBytesReceived(bytes);
     }
 
     @Override
     public void outboundWireSize(long bytes) {
-      call.sentBytes(bytes);
+      callMetrics.onBytesSent(bytes);
     }
 
     @Override
     public void streamClosed(Status status) {
-      call.ended(isVanished(status) ? Status.CANCELLED : status);
+      callMetrics.onClosed(isClientDisconnect(status) ? Status.CANCELLED : status);
     }
   }
 }

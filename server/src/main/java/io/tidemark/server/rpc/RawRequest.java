@@ -10,8 +10,8 @@ import com.google.protobuf.ByteString;
  */
 public record RawRequest(ByteString bytes, int oversizeBytes) {
   /** A request that did not come over the wire. */
-  public static RawRequest of(ByteString bytes, int bytesMax) {
-    return bytes.size() > bytesMax
+  public static RawRequest of(ByteString bytes, int maxBytes) {
+    return bytes.size() > maxBytes
         ? new RawRequest(ByteString.EMPTY, bytes.size())
         : new RawRequest(bytes, 0);
   }

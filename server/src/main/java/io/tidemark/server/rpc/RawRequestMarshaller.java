@@ -15,15 +15,15 @@ import java.io.UncheckedIOException;
  * an exception thrown here would reach the client as an unknown error.
  */
 final class RawRequestMarshaller implements MethodDescriptor.Marshaller<RawRequest> {
-  private final int bytesMax;
+  private final int maxBytes;
 
-  RawRequestMarshaller(int bytesMax) {
-    this.bytesMax = bytesMax;
+  RawRequestMarshaller(int maxBytes) {
+    this.maxBytes = maxBytes;
   }
 
   @Override
-  public InputStream stream(RawRequest request) {
-    return request.bytes().newInput();
+  public InputStream stream(RawRequest rawRequest) {
+    return rawRequest.bytes().newInput();
   }
 
   @Override
@@ -31,19 +31,19 @@ final class RawRequestMarshaller implements MethodDescriptor.Marshaller<RawReque
     try {
       if (stream instanceof KnownLength) {
         int size = stream.available();
-        return size > bytesMax ? oversize(size) : request(exactly(size, stream));
+        return size > maxBytes ? oversize(size) : wrap(readExactly(size, stream));
       }
-      byte[] bytes = stream.readNBytes(bytesMax + 1);
-      return bytes.length > bytesMax ? oversize(bytes.length) : request(bytes);
-    } catch (StatusRuntimeException unpackedTooLarge) {
-      return oversize(bytesMax + 1);
+      byte[] bytes = stream.readNBytes(maxBytes + 1);
+      return bytes.length > maxBytes ? oversize(bytes.length) : wrap(bytes);
+    } catch (StatusRuntimeException decompressedTooLarge) {
+      return oversize(maxBytes + 1);
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
   }
 
   /** {@code readNBytes(size)} would gather pieces of 16 kB first and copy them together. */
-  private static byte[] exactly(int size, InputStream stream) throws IOException {
+  private static byte[] readExactly(int size, InputStream stream) throws IOException {
     byte[] bytes = new byte[size];
     if (stream.readNBytes(bytes, 0, size) != size) {
       throw new EOFException("a message shorter than its transport said");
@@ -51,7 +51,7 @@ final class RawRequestMarshaller implements MethodDescriptor.Marshaller<RawReque
     return bytes;
   }
 
-  private static RawRequest request(byte[] bytes) {
+  private static RawRequest wrap(byte[] bytes) {
     // Nobody else holds the array.
     return new RawRequest(UnsafeByteOperations.unsafeWrap(bytes), 0);
   }

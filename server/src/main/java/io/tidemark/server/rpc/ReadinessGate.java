@@ -27,7 +27,7 @@ public final class ReadinessGate {
   private volatile boolean open;
 
   /** Returns a gate that holds nothing back. */
-  public static ReadinessGate opened() {
+  public static ReadinessGate alreadyOpen() {
     ReadinessGate gate = new ReadinessGate();
     gate.open();
     return gate;

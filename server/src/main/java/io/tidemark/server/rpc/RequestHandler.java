@@ -4,5 +4,5 @@ package io.tidemark.server.rpc;
 @FunctionalInterface
 public interface RequestHandler<Q> {
   /** Answers now or later, from any thread. An exception ends the call with an unknown error. */
-  void answer(Q request, Responder reply);
+  void handle(Q request, Responder responder);
 }

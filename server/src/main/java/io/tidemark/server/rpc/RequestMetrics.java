@@ -19,11 +19,11 @@ import java.util.concurrent.atomic.LongAdder;
  * Thread-safe.
  */
 public final class RequestMetrics {
-  private static final String AUTH = "etcdserverpb.Auth/";
-  private static final String PROMOTE = "etcdserverpb.Cluster/MemberPromote";
-  private static final Map<String, String> TYPES = types();
+  private static final String AUTH_METHOD_PREFIX = "etcdserverpb.Auth/";
+  private static final String PROMOTE_METHOD = "etcdserverpb.Cluster/MemberPromote";
+  private static final Map<String, String> TYPE_BY_METHOD = types();
 
-  private final OperationHistograms durations =
+  private final OperationHistograms operationHistograms =
       new OperationHistograms(() -> BucketHistogram.exponential(0.001, 2, 14));
   private final LongAdder promotions = new LongAdder();
 
@@ -41,19 +41,19 @@ public final class RequestMetrics {
     types.put("etcdserverpb.Lease/LeaseRevoke", "LeaseRevoke");
     types.put("etcdserverpb.Maintenance/Alarm", "Alarm");
     for (MethodDescriptor<?, ?> method : AuthGrpc.getServiceDescriptor().getMethods()) {
-      String name = method.getFullMethodName().substring(AUTH.length());
+      String name = method.getFullMethodName().substring(AUTH_METHOD_PREFIX.length());
       types.put(method.getFullMethodName(), name.startsWith("Auth") ? name : "Auth" + name);
     }
     return Map.copyOf(types);
   }
 
-  void ended(String method, boolean readOnlyTxn, Status status, long nanos) {
-    String type = readOnlyTxn ? "ReadonlyTxn" : TYPES.get(method);
+  void record(String method, boolean readOnlyTxn, Status status, long nanos) {
+    String type = readOnlyTxn ? "ReadonlyTxn" : TYPE_BY_METHOD.get(method);
     if (type != null) {
-      durations.observe(type, status.isOk(), nanos);
-    } else if (method.equals(PROMOTE) && status.isOk()) {
+      operationHistograms.observe(type, status.isOk(), nanos);
+    } else if (method.equals(PROMOTE_METHOD) && status.isOk()) {
       promotions.increment();
-    } else if (method.equals(PROMOTE)) {
+    } else if (method.equals(PROMOTE_METHOD)) {
       failedPromotions.merge(reason(status), 1L, Long::sum);
     }
   }
@@ -68,7 +68,7 @@ public final class RequestMetrics {
 
   /** Adds the samples of this moment. */
   public void addTo(MetricFamilies out) {
-    out.histograms("etcd_server_request_duration_seconds", "type", "", durations);
+    out.histograms("etcd_server_request_duration_seconds", "type", "", operationHistograms);
     out.counter("etcd_server_learner_promote_successes", (double) promotions.sum());
     failedPromotions.forEach(
         (reason, count) ->

@@ -23,19 +23,19 @@ import org.slf4j.LoggerFactory;
  */
 public final class Responder extends CallStageTimer {
   /** A larger request isn't kept for the log, but only what the log would show of it. */
-  private static final int KEPT_BYTES_MAX = 4096;
+  private static final int MAX_RETAINED_REQUEST_BYTES = 4096;
 
   /** A response up to this size never waits for capacity. */
-  private static final int SMALL_BYTES = 64 * 1024;
+  private static final int SMALL_RESPONSE_BYTES = 64 * 1024;
 
   /** A response up to this size is not counted: the limit on open calls bounds those. */
-  private static final int UNCOUNTED_BYTES = 8 * 1024;
+  private static final int UNTRACKED_RESPONSE_BYTES = 8 * 1024;
 
   private static final Logger LOG = LoggerFactory.getLogger(Responder.class);
 
   private final ServerCall<RawRequest, CompositeMessage> call;
   private final Metadata headers;
-  private final SlowCallLogger slow;
+  private final SlowCallLogger slowCallLogger;
   private final Object lock = new Object();
 
   @GuardedBy("lock")
@@ -59,35 +59,40 @@ public final class Responder extends CallStageTimer {
   @GuardedBy("lock")
   private boolean unwritten;
 
-  private volatile boolean ended;
-  private volatile @Nullable Runnable onReady;
-  private final AtomicReference<@Nullable Runnable> onEnd = new AtomicReference<>();
+  private volatile boolean done;
+  private volatile @Nullable Runnable readyCallback;
+  private final AtomicReference<@Nullable Runnable> doneCallback = new AtomicReference<>();
 
-  Responder(ServerCall<RawRequest, CompositeMessage> call, Metadata headers, SlowCallLogger slow) {
+  Responder(
+      ServerCall<RawRequest, CompositeMessage> call,
+      Metadata headers,
+      SlowCallLogger slowCallLogger) {
     this.call = call;
     this.headers = headers;
-    this.slow = slow;
+    this.slowCallLogger = slowCallLogger;
   }
 
   /** The call's time begins to count, if it is one that is to be quick. */
-  void begin(MessageLite message) {
+  void onRequest(MessageLite message) {
     MethodDescriptor<?, ?> method = call.getMethodDescriptor();
     if (method.getType() != MethodDescriptor.MethodType.UNARY
-        || !SlowCallLogger.watches(method.getFullMethodName())) {
+        || !SlowCallLogger.isTimed(method.getFullMethodName())) {
       return;
     }
-    beginTiming();
+    startTiming();
     synchronized (lock) {
       request =
-          message.getSerializedSize() <= KEPT_BYTES_MAX ? message : RequestSummary.of(message);
+          message.getSerializedSize() <= MAX_RETAINED_REQUEST_BYTES
+              ? message
+              : RequestSummary.of(message);
     }
   }
 
   /** The store was read for this call for so long, and gave so many bytes. */
-  public void wasRead(long nanos, long bytes) {
+  public void recordRead(long nanos, long bytes) {
     synchronized (lock) {
       if (request != null) {
-        slow.read(nanos, request, bytes);
+        slowCallLogger.onRead(nanos, request, bytes);
       }
     }
   }
@@ -110,36 +115,36 @@ public final class Responder extends CallStageTimer {
    * @return whether the message may be sent now
    */
   public boolean reserve(long bytes, Runnable onReserved) {
-    if (bytes <= SMALL_BYTES) {
+    if (bytes <= SMALL_RESPONSE_BYTES) {
       return true;
     }
     synchronized (lock) {
-      ByteSemaphore.Permit own = permit();
-      return own == null || own.reserve(bytes, bytes, onReserved);
+      ByteSemaphore.Permit callPermit = permit();
+      return callPermit == null || callPermit.reserve(bytes, bytes, onReserved);
     }
   }
 
   /** Sends the one message of a unary call and ends it well. */
-  public void send(CompositeMessage message) {
+  public void sendAndClose(CompositeMessage message) {
     synchronized (lock) {
-      if (open()) {
-        if (message.size() > UNCOUNTED_BYTES) {
-          count(message);
+      if (isOpen()) {
+        if (message.size() > UNTRACKED_RESPONSE_BYTES) {
+          trackUnwritten(message);
         }
-        message(message);
+        writeMessage(message);
         close(Status.OK);
       }
     }
   }
 
   /** Sends one of several messages. */
-  public void sendPart(CompositeMessage message) {
+  public void sendMessage(CompositeMessage message) {
     synchronized (lock) {
-      if (open()) {
-        message(message);
+      if (isOpen()) {
+        writeMessage(message);
         // Only a transport that is not ready tells when it has written the message.
-        if (message.size() > SMALL_BYTES && !call.isReady()) {
-          count(message);
+        if (message.size() > SMALL_RESPONSE_BYTES && !call.isReady()) {
+          trackUnwritten(message);
         }
         releaseIfWritten();
       }
@@ -152,14 +157,14 @@ public final class Responder extends CallStageTimer {
 
   public void fail(Status status) {
     synchronized (lock) {
-      if (open()) {
+      if (isOpen()) {
         close(status);
       }
     }
   }
 
   /** Ends the call for a reason that is no client's fault; the cause is logged. */
-  public void fault(Throwable cause) {
+  public void failInternal(Throwable cause) {
     LOG.atError()
         .addKeyValue("method", call.getMethodDescriptor().getFullMethodName())
         .setCause(cause)
@@ -168,20 +173,21 @@ public final class Responder extends CallStageTimer {
   }
 
   /**
-   * Ends the call by {@link #fault} if the stage fails, so that the client does not wait in vain.
+   * Ends the call by {@link #failInternal} if the stage fails, so that the client does not wait in
+   * vain.
    */
-  public void faultOn(CompletionStage<?> stage) {
+  public void failOnException(CompletionStage<?> stage) {
     var unused =
         stage.exceptionally(
             failure -> {
-              fault(Futures.unwrap(failure));
+              failInternal(Futures.unwrap(failure));
               return null;
             });
   }
 
   /** Nobody waits for the answer any more: cancelled, past its deadline, or answered. */
-  public boolean isOver() {
-    return ended || call.isCancelled();
+  public boolean isDone() {
+    return done || call.isCancelled();
   }
 
   /** The transport takes more messages without buffering beyond its threshold. */
@@ -190,46 +196,46 @@ public final class Responder extends CallStageTimer {
   }
 
   /** Runs on the event loop each time {@link #isReady} turns true. */
-  public void whenReady(Runnable action) {
-    onReady = action;
+  public void setOnReadyHandler(Runnable action) {
+    readyCallback = action;
   }
 
   /**
    * Runs exactly once when the call is over, however it ended: all was written, or nobody waits any
    * more. On the event loop, or at once when it is over already. One action a call.
    */
-  public void whenOver(Runnable action) {
-    onEnd.set(action);
-    if (ended) {
-      runOnEnd();
+  public void setOnDoneHandler(Runnable action) {
+    doneCallback.set(action);
+    if (done) {
+      runDoneCallback();
     }
   }
 
-  void ready() {
+  void notifyReady() {
     synchronized (lock) {
       if (unwritten && !closed && call.isReady()) {
         unwritten = false;
         releaseIfWritten();
       }
     }
-    Runnable action = onReady;
+    Runnable action = readyCallback;
     if (action != null) {
       action.run();
     }
   }
 
-  void ended() {
-    ended = true;
+  void notifyDone() {
+    done = true;
     synchronized (lock) {
       unwritten = false;
       releaseIfWritten();
-      over(Status.CANCELLED);
+      recordCompletion(Status.CANCELLED);
     }
-    runOnEnd();
+    runDoneCallback();
   }
 
-  private void runOnEnd() {
-    Runnable action = onEnd.getAndSet(null);
+  private void runDoneCallback() {
+    Runnable action = doneCallback.getAndSet(null);
     if (action != null) {
       action.run();
     }
@@ -238,27 +244,29 @@ public final class Responder extends CallStageTimer {
   /** Null if the call is over, or if its responses go to no network. */
   @GuardedBy("lock")
   private ByteSemaphore.@Nullable Permit permit() {
-    if (ended || closed) {
+    if (done || closed) {
       return null;
     }
     if (permit == null) {
-      ByteSemaphore.Account account = call.getAttributes().get(CallAttributes.RESPONSES);
+      ByteSemaphore.Account account = call.getAttributes().get(CallAttributes.RESPONSE_ACCOUNT);
       var progress = call.getAttributes().get(CallAttributes.SEND_PROGRESS);
       if (account != null) {
         permit =
-            progress == null ? account.permit() : account.permit(progress.apply(headers), () -> {});
+            progress == null
+                ? account.newPermit()
+                : account.newPermit(progress.apply(headers), () -> {});
       }
     }
     return permit;
   }
 
   @GuardedBy("lock")
-  private void count(CompositeMessage message) {
-    ByteSemaphore.Permit own = permit();
-    if (own != null) {
+  private void trackUnwritten(CompositeMessage message) {
+    ByteSemaphore.Permit callPermit = permit();
+    if (callPermit != null) {
       unwritten = true;
-      own.hold(message.size());
-      own.beginTransfer();
+      callPermit.hold(message.size());
+      callPermit.beginTransfer();
     }
   }
 
@@ -270,12 +278,12 @@ public final class Responder extends CallStageTimer {
   }
 
   @GuardedBy("lock")
-  private boolean open() {
+  private boolean isOpen() {
     return !closed && !call.isCancelled();
   }
 
   @GuardedBy("lock")
-  private void message(CompositeMessage message) {
+  private void writeMessage(CompositeMessage message) {
     if (!headersSent) {
       headersSent = true;
       call.sendHeaders(new Metadata());
@@ -289,15 +297,16 @@ public final class Responder extends CallStageTimer {
     closed = true;
     releaseIfWritten();
     call.close(status, new Metadata());
-    over(status);
+    recordCompletion(status);
   }
 
   @GuardedBy("lock")
-  private void over(Status status) {
-    Object timed = request;
-    if (timed != null) {
+  private void recordCompletion(Status status) {
+    Object timedRequest = request;
+    if (timedRequest != null) {
       request = null;
-      slow.ended(this, call.getMethodDescriptor().getFullMethodName(), timed, status, sentBytes);
+      slowCallLogger.onCallCompleted(
+          this, call.getMethodDescriptor().getFullMethodName(), timedRequest, status, sentBytes);
     }
   }
 }

@@ -17,7 +17,7 @@ public final class RpcStatus {
   }
 
   /** An error as Go prints a status, which is how watches name the reason of a refusal. */
-  public static String inGoWords(EtcdError error) {
+  public static String toGoErrorString(EtcdError error) {
     StringBuilder code = new StringBuilder();
     for (String word : Status.fromCodeValue(error.code()).getCode().name().split("_", -1)) {
       code.append(word.charAt(0)).append(word.substring(1).toLowerCase(Locale.ROOT));

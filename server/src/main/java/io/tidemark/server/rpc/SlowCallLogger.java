@@ -19,32 +19,32 @@ import org.slf4j.spi.LoggingEventBuilder;
  */
 public final class SlowCallLogger {
   /** Nobody is told of anything. */
-  public static final SlowCallLogger UNNOTICED =
+  public static final SlowCallLogger DISABLED =
       new SlowCallLogger(Duration.ofNanos(Long.MAX_VALUE), Duration.ofNanos(Long.MAX_VALUE));
 
   private static final Logger LOG = LoggerFactory.getLogger(SlowCallLogger.class);
 
   /** These wait for other clients, for as long as it takes. */
-  private static final Set<String> WAITING =
+  private static final Set<String> BLOCKING_METHODS =
       Set.of("v3lockpb.Lock/Lock", "v3electionpb.Election/Campaign");
 
-  private final long callNanos;
-  private final long readNanos;
+  private final long callThresholdNanos;
+  private final long readThresholdNanos;
   private final LongAdder slowReads = new LongAdder();
-  private final RequestMetrics requests = new RequestMetrics();
+  private final RequestMetrics requestMetrics = new RequestMetrics();
 
   /**
-   * @param call unary calls that take longer are logged
-   * @param read reading for longer is logged, whatever else a call waits for
+   * @param callThreshold unary calls that take longer are logged
+   * @param readThreshold reading for longer is logged, whatever else a call waits for
    */
-  public SlowCallLogger(Duration call, Duration read) {
-    this.callNanos = call.toNanos();
-    this.readNanos = read.toNanos();
+  public SlowCallLogger(Duration callThreshold, Duration readThreshold) {
+    this.callThresholdNanos = callThreshold.toNanos();
+    this.readThresholdNanos = readThreshold.toNanos();
   }
 
   /** Whether calls of this method are looked at. */
-  static boolean watches(String method) {
-    return !WAITING.contains(method);
+  static boolean isTimed(String method) {
+    return !BLOCKING_METHODS.contains(method);
   }
 
   /** Reads that took longer than is wanted, since the start. */
@@ -53,25 +53,29 @@ public final class SlowCallLogger {
   }
 
   /** Metrics of all timed calls, slow or not. */
-  public RequestMetrics requests() {
-    return requests;
+  public RequestMetrics requestMetrics() {
+    return requestMetrics;
   }
 
   /** A call is over. */
-  void ended(
-      Responder reply, String method, @Nullable Object request, Status status, long responseBytes) {
+  void onCallCompleted(
+      Responder responder,
+      String method,
+      @Nullable Object request,
+      Status status,
+      long responseBytes) {
     long now = System.nanoTime();
-    long took = reply.sinceBeginNanos(now);
-    requests.ended(method, reply.isReadOnlyTxn(), status, took);
-    if (took <= callNanos) {
+    long elapsedNanos = responder.elapsedNanos(now);
+    requestMetrics.record(method, responder.isReadOnlyTxn(), status, elapsedNanos);
+    if (elapsedNanos <= callThresholdNanos) {
       return;
     }
-    line(request)
-        .addKeyValue("time spent", GoDuration.millis(took))
-        .addKeyValue("expected-duration", GoDuration.millis(callNanos))
-        .addKeyValue("longest stage", reply.longest(now))
-        .addKeyValue("time of that stage", GoDuration.millis(reply.longestNanos(now)))
-        .addKeyValue("remote", reply.attributes().get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR))
+    warning(request)
+        .addKeyValue("time spent", GoDuration.millis(elapsedNanos))
+        .addKeyValue("expected-duration", GoDuration.millis(callThresholdNanos))
+        .addKeyValue("longest stage", responder.longestStage(now))
+        .addKeyValue("time of that stage", GoDuration.millis(responder.longestStageNanos(now)))
+        .addKeyValue("remote", responder.attributes().get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR))
         .addKeyValue("response type", "/" + method)
         .addKeyValue("response size", responseBytes)
         .addKeyValue("status", status.getCode())
@@ -79,26 +83,26 @@ public final class SlowCallLogger {
   }
 
   /** The store was read for a call. */
-  void read(long nanos, @Nullable Object request, long responseBytes) {
-    if (nanos <= readNanos) {
+  void onRead(long nanos, @Nullable Object request, long responseBytes) {
+    if (nanos <= readThresholdNanos) {
       return;
     }
     slowReads.increment();
 
-    line(request)
+    warning(request)
         .addKeyValue("took", GoDuration.millis(nanos))
-        .addKeyValue("expected-duration", GoDuration.millis(readNanos))
+        .addKeyValue("expected-duration", GoDuration.millis(readThresholdNanos))
         .addKeyValue("prefix", "read-only range ")
         .addKeyValue("response", "size:" + responseBytes)
         .log("apply request took too long");
   }
 
-  private LoggingEventBuilder line(@Nullable Object request) {
-    LoggingEventBuilder line = LOG.atWarn();
+  private LoggingEventBuilder warning(@Nullable Object request) {
+    LoggingEventBuilder event = LOG.atWarn();
     String summary =
         request instanceof MessageLite message
             ? RequestSummary.of(message)
             : request == null ? "" : request.toString();
-    return summary.isEmpty() ? line : line.addKeyValue("request", summary);
+    return summary.isEmpty() ? event : event.addKeyValue("request", summary);
   }
 }

@@ -29,23 +29,25 @@ final class ClientConnection extends ChannelDuplexHandler {
       AttributeKey.valueOf(ClientConnection.class, "KEY");
 
   private final Channel channel;
-  private final TransportLimiters bounds;
-  private final ByteSemaphore.Account requests;
-  private final ByteSemaphore.Account responses;
-  private @Nullable SendProgressTracker streams;
+  private final TransportLimiters limiters;
+  private final ByteSemaphore.Account requestAccount;
+  private final ByteSemaphore.Account responseAccount;
+  private @Nullable SendProgressTracker progressTracker;
   private long readBytes;
   private long submittedBytes;
 
-  private ClientConnection(Channel channel, TransportLimiters bounds) {
+  private ClientConnection(Channel channel, TransportLimiters limiters) {
     this.channel = channel;
-    this.bounds = bounds;
-    this.requests = bounds.requests().account(new Direction("request", () -> readBytes));
-    this.responses = bounds.responses().account(new Direction("response", this::writtenBytes));
+    this.limiters = limiters;
+    this.requestAccount =
+        limiters.requestBytes().newAccount(new Direction("request", () -> readBytes));
+    this.responseAccount =
+        limiters.responseBytes().newAccount(new Direction("response", this::writtenBytes));
   }
 
   /** Adds the handler to a new connection. */
-  static void install(Channel channel, TransportLimiters bounds) {
-    ClientConnection connection = new ClientConnection(channel, bounds);
+  static void install(Channel channel, TransportLimiters limiters) {
+    ClientConnection connection = new ClientConnection(channel, limiters);
     channel.attr(KEY).set(connection);
     channel.pipeline().addFirst(connection);
   }
@@ -56,20 +58,21 @@ final class ClientConnection extends ChannelDuplexHandler {
   }
 
   /** Admission for the requests of one HTTP/2 stream or HTTP/1.1 connection. */
-  RequestAdmission admission(RequestAdmission.Reader reader) {
-    return new RequestAdmission(bounds, requests, channel.eventLoop(), () -> readBytes, reader);
+  RequestAdmission newAdmission(RequestAdmission.Reader reader) {
+    return new RequestAdmission(
+        limiters, requestAccount, channel.eventLoop(), () -> readBytes, reader);
   }
 
   /** Measures the progress of responses for each stream, of a connection that has none yet. */
-  SendProgressTracker observeStreams(Http2ConnectionHandler http2, boolean grpc) {
-    streams = SendProgressTracker.install(http2, grpc, this::writtenBytes);
-    return streams;
+  SendProgressTracker trackSendProgress(Http2ConnectionHandler http2, boolean grpc) {
+    progressTracker = SendProgressTracker.install(http2, grpc, this::writtenBytes);
+    return progressTracker;
   }
 
   /** The progress of the responses on this connection's own channel or on one of its streams. */
-  LongSupplier sendProgress(Channel carrier) {
-    return streams != null && carrier instanceof Http2StreamChannel stream
-        ? streams.ofStream(stream.stream().id())
+  LongSupplier sendProgress(Channel callChannel) {
+    return progressTracker != null && callChannel instanceof Http2StreamChannel stream
+        ? progressTracker.forStream(stream.stream().id())
         : this::writtenBytes;
   }
 
@@ -78,8 +81,8 @@ final class ClientConnection extends ChannelDuplexHandler {
     return channel;
   }
 
-  ByteSemaphore.Account responses() {
-    return responses;
+  ByteSemaphore.Account responseAccount() {
+    return responseAccount;
   }
 
   @Override
@@ -116,7 +119,7 @@ final class ClientConnection extends ChannelDuplexHandler {
     }
 
     @Override
-    public ScheduledExecutorService loop() {
+    public ScheduledExecutorService eventLoop() {
       return channel.eventLoop();
     }
 

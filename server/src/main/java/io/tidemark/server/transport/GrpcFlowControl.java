@@ -25,23 +25,23 @@ final class GrpcFlowControl extends Http2FrameListenerDecorator {
   static final int PREFIX_BYTES = 5;
 
   private final Http2ConnectionHandler http2;
-  private final int messageBytesMax;
+  private final int maxMessageBytes;
   private final Http2Connection.PropertyKey key;
 
-  private GrpcFlowControl(Http2ConnectionHandler http2, int messageBytesMax) {
+  private GrpcFlowControl(Http2ConnectionHandler http2, int maxMessageBytes) {
     super(http2.decoder().frameListener());
     this.http2 = http2;
-    this.messageBytesMax = messageBytesMax;
+    this.maxMessageBytes = maxMessageBytes;
     this.key = http2.connection().newKey();
   }
 
   /**
    * Controls the streams of a connection that has none yet.
    *
-   * @param messageBytesMax the size above which the transport rejects a message without reading it
+   * @param maxMessageBytes the size above which the transport rejects a message without reading it
    */
-  static void install(Http2ConnectionHandler http2, int messageBytesMax) {
-    GrpcFlowControl control = new GrpcFlowControl(http2, messageBytesMax);
+  static void install(Http2ConnectionHandler http2, int maxMessageBytes) {
+    GrpcFlowControl control = new GrpcFlowControl(http2, maxMessageBytes);
     http2.decoder().frameListener(control);
     http2
         .connection()
@@ -49,9 +49,9 @@ final class GrpcFlowControl extends Http2FrameListenerDecorator {
             new Http2ConnectionAdapter() {
               @Override
               public void onStreamClosed(Http2Stream stream) {
-                InboundStream inbound = stream.removeProperty(control.key);
-                if (inbound != null && inbound.admission != null) {
-                  inbound.admission.release();
+                InboundStream inboundStream = stream.removeProperty(control.key);
+                if (inboundStream != null && inboundStream.admission != null) {
+                  inboundStream.admission.release();
                 }
               }
             });
@@ -78,21 +78,22 @@ final class GrpcFlowControl extends Http2FrameListenerDecorator {
   }
 
   @Override
-  public int onDataRead(ChannelHandlerContext ctx, int id, ByteBuf data, int padding, boolean end)
+  public int onDataRead(
+      ChannelHandlerContext ctx, int streamId, ByteBuf data, int padding, boolean endOfStream)
       throws Http2Exception {
-    Http2Stream stream = http2.connection().stream(id);
-    InboundStream inbound = stream.getProperty(key);
-    if (inbound == null) {
-      inbound = new InboundStream(ctx, stream);
-      stream.setProperty(key, inbound);
+    Http2Stream stream = http2.connection().stream(streamId);
+    InboundStream inboundStream = stream.getProperty(key);
+    if (inboundStream == null) {
+      inboundStream = new InboundStream(ctx, stream);
+      stream.setProperty(key, inboundStream);
     }
-    inbound.scan(data);
+    inboundStream.scan(data);
     // While the call has requested no message, gRPC itself withholds the window.
     int unconsumed = http2.decoder().flowController().unconsumedBytes(stream);
-    if (!end && unconsumed <= data.readableBytes() + padding) {
-      inbound.admit(); // before gRPC consumes the frame, which may replenish the window
+    if (!endOfStream && unconsumed <= data.readableBytes() + padding) {
+      inboundStream.admit(); // before gRPC consumes the frame, which may replenish the window
     }
-    return super.onDataRead(ctx, id, data, padding, end);
+    return super.onDataRead(ctx, streamId, data, padding, endOfStream);
   }
 
   /** The position within the current message of one stream. */
@@ -111,21 +112,21 @@ final class GrpcFlowControl extends Http2FrameListenerDecorator {
 
     /** Follows the message boundaries without consuming anything. */
     void scan(ByteBuf data) {
-      for (int at = data.readerIndex(); at < data.writerIndex(); ) {
+      for (int offset = data.readerIndex(); offset < data.writerIndex(); ) {
         if (prefixBytes < PREFIX_BYTES) {
           // The first byte is the compression flag.
-          length = prefixBytes == 0 ? 0 : length << 8 | data.getUnsignedByte(at);
-          at++;
+          length = prefixBytes == 0 ? 0 : length << 8 | data.getUnsignedByte(offset);
+          offset++;
           remaining = ++prefixBytes == PREFIX_BYTES ? length : 0;
         } else {
-          int body = (int) Math.min(remaining, data.writerIndex() - at);
-          at += body;
+          int body = (int) Math.min(remaining, data.writerIndex() - offset);
+          offset += body;
           remaining -= body;
         }
         if (prefixBytes == PREFIX_BYTES && remaining == 0) {
           prefixBytes = 0;
           if (admission != null) {
-            admission.received();
+            admission.onRequestComplete();
           }
         }
       }
@@ -134,12 +135,12 @@ final class GrpcFlowControl extends Http2FrameListenerDecorator {
     void admit() {
       if (remaining > 0
           && length > RequestAdmission.WINDOW_BYTES
-          && length <= messageBytesMax
+          && length <= maxMessageBytes
           && stream.state() == Http2Stream.State.OPEN) {
         if (admission == null) {
-          admission = ClientConnection.of(ctx.channel()).admission(this);
+          admission = ClientConnection.of(ctx.channel()).newAdmission(this);
         }
-        admission.arrived(length - remaining, length);
+        admission.onBytesReceived(length - remaining, length);
       }
     }
 
@@ -156,10 +157,10 @@ final class GrpcFlowControl extends Http2FrameListenerDecorator {
 
     /** Grants the rest of the message at once; afterwards the window is as small as before. */
     @Override
-    public void reserved() {
-      int rest = (int) remaining;
-      changeWindow(ctx, http2, stream, rest);
-      changeWindow(ctx, http2, stream, -rest);
+    public void onReserved() {
+      int remainingBytes = (int) remaining;
+      changeWindow(ctx, http2, stream, remainingBytes);
+      changeWindow(ctx, http2, stream, -remainingBytes);
       flushLater();
     }
 

@@ -22,7 +22,7 @@ public record HttpAccessPolicy(Set<String> origins, Set<String> hosts) {
   }
 
   /** For addresses that aren't for clients. */
-  public static HttpAccessPolicy anybody() {
+  public static HttpAccessPolicy allowAll() {
     return new HttpAccessPolicy(Set.of(), Set.of());
   }
 
@@ -35,12 +35,12 @@ public record HttpAccessPolicy(Set<String> origins, Set<String> hosts) {
   }
 
   /** Whether plain HTTP is served under the name in that Host header, port or not. */
-  boolean serves(@Nullable String host) {
-    return hosts.isEmpty() || hosts.contains(ANY) || hosts.contains(name(host));
+  boolean isHostAllowed(@Nullable String host) {
+    return hosts.isEmpty() || hosts.contains(ANY) || hosts.contains(hostName(host));
   }
 
   /** The name in a Host header without its port, and without the brackets of an IPv6 address. */
-  static String name(@Nullable String host) {
+  static String hostName(@Nullable String host) {
     if (host == null) {
       return "";
     }

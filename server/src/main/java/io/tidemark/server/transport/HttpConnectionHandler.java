@@ -58,129 +58,131 @@ final class HttpConnectionHandler extends SimpleChannelInboundHandler<FullHttpRe
   private static final long LINGER_MILLIS = 500;
 
   /** Before the path, in requests of clients that take the server for a proxy. */
-  private static final Pattern PROXIED =
+  private static final Pattern ABSOLUTE_URI_PREFIX =
       Pattern.compile("^https?://[^/]*", Pattern.CASE_INSENSITIVE);
 
-  private final HttpHandler endpoint;
-  private final HttpAccessPolicy access;
-  private final CallMemoryLimiter open;
-  private final HttpRequestLimiter incoming;
-  private final ArrayDeque<PendingRequest> waiting = new ArrayDeque<>();
-  private final boolean hostNeeded;
+  private final HttpHandler handler;
+  private final HttpAccessPolicy accessPolicy;
+  private final CallMemoryLimiter callMemory;
+  private final HttpRequestLimiter requestLimiter;
+  private final ArrayDeque<PendingRequest> pending = new ArrayDeque<>();
+  private final boolean hostRequired;
   private boolean busy;
 
   /** What the requests here are counted with. */
   private long heldBytes;
 
   /** Who waits for the answer that is being made or sent. */
-  private HttpRequestContext served = HttpRequestContext.nobody();
+  private HttpRequestContext currentContext = HttpRequestContext.detached();
 
   /** Nothing more will come in: the client has closed its half of the connection. */
-  private boolean inputOver;
+  private boolean inputShutdown;
 
   /** The last answer is written; whatever still comes in is dropped. */
-  private boolean outputOver;
+  private boolean outputShutdown;
 
   /**
    * One request.
    *
-   * @param answer asks for the answer, once
+   * @param response asks for the answer, once
    * @param bytes what it is counted with
-   * @param lasting whether the connection may go on afterwards
+   * @param keepAlive whether the connection may go on afterwards
    * @param chunked whether the client understands bodies in chunks
-   * @param refused whether no page gets to see it
+   * @param rejected whether no page gets to see it
    * @param origin the site whose page may read the answer, {@code *} for any; null for none
    */
   private record PendingRequest(
-      Supplier<CompletionStage<ServerHttpResponse>> answer,
-      HttpRequestContext caller,
+      Supplier<CompletionStage<ServerHttpResponse>> response,
+      HttpRequestContext context,
       long bytes,
-      boolean lasting,
+      boolean keepAlive,
       boolean chunked,
-      boolean refused,
+      boolean rejected,
       @Nullable String origin) {}
 
   private HttpConnectionHandler(
-      HttpHandler endpoint,
-      HttpAccessPolicy access,
-      boolean hostNeeded,
-      CallMemoryLimiter open,
-      HttpRequestLimiter incoming) {
-    this.endpoint = endpoint;
-    this.access = access;
-    this.hostNeeded = hostNeeded;
-    this.open = open;
-    this.incoming = incoming;
+      HttpHandler handler,
+      HttpAccessPolicy accessPolicy,
+      boolean hostRequired,
+      CallMemoryLimiter callMemory,
+      HttpRequestLimiter requestLimiter) {
+    this.handler = handler;
+    this.accessPolicy = accessPolicy;
+    this.hostRequired = hostRequired;
+    this.callMemory = callMemory;
+    this.requestLimiter = requestLimiter;
   }
 
   /** For a connection that speaks HTTP/1.1. */
   static HttpConnectionHandler http1(
-      HttpHandler endpoint,
-      HttpAccessPolicy access,
-      CallMemoryLimiter open,
-      HttpRequestLimiter incoming) {
-    return new HttpConnectionHandler(endpoint, access, true, open, incoming);
+      HttpHandler handler,
+      HttpAccessPolicy accessPolicy,
+      CallMemoryLimiter callMemory,
+      HttpRequestLimiter requestLimiter) {
+    return new HttpConnectionHandler(handler, accessPolicy, true, callMemory, requestLimiter);
   }
 
   /** For one stream of an HTTP/2 connection. */
-  static HttpConnectionHandler stream(
-      HttpHandler endpoint,
-      HttpAccessPolicy access,
-      CallMemoryLimiter open,
-      HttpRequestLimiter incoming) {
-    return new HttpConnectionHandler(endpoint, access, false, open, incoming);
+  static HttpConnectionHandler http2Stream(
+      HttpHandler handler,
+      HttpAccessPolicy accessPolicy,
+      CallMemoryLimiter callMemory,
+      HttpRequestLimiter requestLimiter) {
+    return new HttpConnectionHandler(handler, accessPolicy, false, callMemory, requestLimiter);
   }
 
   @Override
   protected void channelRead0(ChannelHandlerContext ctx, FullHttpRequest request) {
-    if (!outputOver) {
-      waiting.add(judged(ctx, request));
-      next(ctx);
+    if (!outputShutdown) {
+      pending.add(admit(ctx, request));
+      processNext(ctx);
     }
   }
 
-  private PendingRequest judged(ChannelHandlerContext ctx, FullHttpRequest request) {
-    ServerHttpResponse refusal = HttpErrorResponses.undecodable(request);
-    if (refusal == null && hostNeeded) {
-      refusal = HttpErrorResponses.hostless(request);
+  private PendingRequest admit(ChannelHandlerContext ctx, FullHttpRequest request) {
+    ServerHttpResponse rejection = HttpErrorResponses.checkDecoded(request);
+    if (rejection == null && hostRequired) {
+      rejection = HttpErrorResponses.checkHostHeader(request);
     }
-    if (refusal != null) {
-      return refused(refusal);
+    if (rejection != null) {
+      return rejected(rejection);
     }
     Channel connection = ClientConnection.of(ctx.channel()).channel();
-    long size = bytes(request);
+    long size = estimateBytes(request);
     // One probe at a time is not counted, so the limit on connections bounds probes.
-    boolean probe = !busy && waiting.isEmpty() && CallMemoryLimiter.isProbe(request.uri(), size);
+    boolean probe = !busy && pending.isEmpty() && CallMemoryLimiter.isProbe(request.uri(), size);
     long bytes = probe ? 0 : size;
-    if (!ConnectionLimiter.admits(connection, request.method().equals(HttpMethod.GET))
-        || (!probe && !open.take(bytes))) {
-      return refused(HttpErrorResponses.tooMany());
+    if (!ConnectionLimiter.tryAdmitRequest(connection, request.method().equals(HttpMethod.GET))
+        || (!probe && !callMemory.tryAcquire(bytes))) {
+      return rejected(HttpErrorResponses.tooManyRequests());
     }
     heldBytes += bytes;
     try {
-      HttpRequestContext caller =
-          new HttpRequestContext(MultiProtocolNegotiator.attributes(ctx.channel()).build());
-      ServerHttpRequest question = question(request, caller);
-      boolean lasting = HttpUtil.isKeepAlive(request) && !ConnectionLimiter.isOverflow(connection);
+      HttpRequestContext context =
+          new HttpRequestContext(MultiProtocolNegotiator.callAttributes(ctx.channel()).build());
+      ServerHttpRequest serverRequest = toServerRequest(request, context);
+      boolean keepAlive =
+          HttpUtil.isKeepAlive(request) && !ConnectionLimiter.isOverflow(connection);
       boolean chunked = !request.protocolVersion().equals(HttpVersion.HTTP_1_0);
-      String host = question.headers().get("host");
-      if (!access.serves(host)) {
-        var answer = CompletableFuture.completedFuture(HttpErrorResponses.misdirected(host));
-        return new PendingRequest(() -> answer, caller, bytes, lasting, chunked, false, null);
+      String host = serverRequest.headers().get("host");
+      if (!accessPolicy.isHostAllowed(host)) {
+        var response =
+            CompletableFuture.completedFuture(HttpErrorResponses.misdirectedRequest(host));
+        return new PendingRequest(() -> response, context, bytes, keepAlive, chunked, false, null);
       }
-      String origin = access.allowedOrigin(question.headers().get("origin"));
+      String origin = accessPolicy.allowedOrigin(serverRequest.headers().get("origin"));
       return new PendingRequest(
-          () -> answer(question), caller, bytes, lasting, chunked, false, origin);
-    } catch (IllegalArgumentException brokenEscapeInAddress) {
+          () -> dispatch(serverRequest), context, bytes, keepAlive, chunked, false, origin);
+    } catch (IllegalArgumentException malformedUri) {
       release(bytes);
-      return refused(HttpErrorResponses.badRequest());
+      return rejected(HttpErrorResponses.badRequest());
     }
   }
 
-  private static PendingRequest refused(ServerHttpResponse refusal) {
+  private static PendingRequest rejected(ServerHttpResponse rejection) {
     return new PendingRequest(
-        () -> CompletableFuture.completedFuture(refusal),
-        HttpRequestContext.nobody(),
+        () -> CompletableFuture.completedFuture(rejection),
+        HttpRequestContext.detached(),
         0,
         false,
         true,
@@ -189,9 +191,11 @@ final class HttpConnectionHandler extends SimpleChannelInboundHandler<FullHttpRe
   }
 
   /** The head, and the body, which a call that stays open keeps. */
-  private static long bytes(FullHttpRequest request) {
+  private static long estimateBytes(FullHttpRequest request) {
     long bytes =
-        CallMemoryLimiter.CALL_BYTES + request.uri().length() + request.content().readableBytes();
+        CallMemoryLimiter.CALL_OVERHEAD_BYTES
+            + request.uri().length()
+            + request.content().readableBytes();
     for (Map.Entry<String, String> header : request.headers()) {
       bytes += header.getKey().length() + header.getValue().length();
     }
@@ -200,15 +204,15 @@ final class HttpConnectionHandler extends SimpleChannelInboundHandler<FullHttpRe
 
   /** A flow may end after its connection, when everything has been given back. */
   private void release(long bytes) {
-    long less = Math.min(bytes, heldBytes);
-    heldBytes -= less;
-    open.giveBack(less);
+    long released = Math.min(bytes, heldBytes);
+    heldBytes -= released;
+    callMemory.release(released);
   }
 
-  private CompletionStage<ServerHttpResponse> answer(ServerHttpRequest question) {
-    return question.method().equals(HttpMethod.OPTIONS.name())
+  private CompletionStage<ServerHttpResponse> dispatch(ServerHttpRequest serverRequest) {
+    return serverRequest.method().equals(HttpMethod.OPTIONS.name())
         ? CompletableFuture.completedFuture(ServerHttpResponse.text(200, ""))
-        : endpoint.answer(question);
+        : handler.handle(serverRequest);
   }
 
   /**
@@ -220,8 +224,8 @@ final class HttpConnectionHandler extends SimpleChannelInboundHandler<FullHttpRe
       ctx.fireUserEventTriggered(event);
       return;
     }
-    inputOver = true;
-    served.markGone();
+    inputShutdown = true;
+    currentContext.markDisconnected();
     if (!busy) {
       // behind what is still being written
       ctx.writeAndFlush(Unpooled.EMPTY_BUFFER).addListener(ChannelFutureListener.CLOSE);
@@ -230,10 +234,10 @@ final class HttpConnectionHandler extends SimpleChannelInboundHandler<FullHttpRe
 
   @Override
   public void channelInactive(ChannelHandlerContext ctx) {
-    waiting.clear();
+    pending.clear();
     release(heldBytes);
-    served.markGone();
-    served.markOver();
+    currentContext.markDisconnected();
+    currentContext.markDone();
     ctx.fireChannelInactive();
   }
 
@@ -243,78 +247,80 @@ final class HttpConnectionHandler extends SimpleChannelInboundHandler<FullHttpRe
     var unused = ctx.close();
   }
 
-  private void next(ChannelHandlerContext ctx) {
+  private void processNext(ChannelHandlerContext ctx) {
     if (busy) {
       return;
     }
-    PendingRequest first = waiting.poll();
+    PendingRequest first = pending.poll();
     ctx.channel().config().setAutoRead(first == null);
     if (first == null) {
-      incoming.isQuiet();
+      requestLimiter.onIdle();
       return;
     }
     busy = true;
-    incoming.isAnswered();
-    served = first.caller();
-    if (inputOver) {
-      served.markGone();
+    requestLimiter.onResponseStarted();
+    currentContext = first.context();
+    if (inputShutdown) {
+      currentContext.markDisconnected();
     }
     first
-        .answer()
+        .response()
         .get()
         .whenComplete(
-            (answer, failure) ->
-                ctx.executor().execute(() -> finish(ctx, first, orError(answer, failure))));
+            (response, failure) ->
+                ctx.executor().execute(() -> sendResponse(ctx, first, orError(response, failure))));
   }
 
   private static ServerHttpResponse orError(
-      @Nullable ServerHttpResponse answer, @Nullable Throwable failure) {
-    if (answer != null) {
-      return answer;
+      @Nullable ServerHttpResponse response, @Nullable Throwable failure) {
+    if (response != null) {
+      return response;
     }
     LOG.warn("HTTP request failed", failure);
     return ServerHttpResponse.text(500, "Internal Server Error\n");
   }
 
-  private void finish(
-      ChannelHandlerContext ctx, PendingRequest request, ServerHttpResponse answer) {
+  private void sendResponse(
+      ChannelHandlerContext ctx, PendingRequest request, ServerHttpResponse response) {
     if (!ctx.channel().isActive()) {
-      served.markOver();
+      currentContext.markDone();
       return;
     }
-    StreamingBody flow = answer.flow();
-    boolean lasting = request.lasting() && (flow == null || request.chunked());
-    if (flow == null) {
-      settleWhen(write(ctx, request, answer, lasting), ctx, request, lasting);
+    StreamingBody streamingBody = response.streamingBody();
+    boolean keepAlive = request.keepAlive() && (streamingBody == null || request.chunked());
+    if (streamingBody == null) {
+      completeAfterWrite(write(ctx, request, response, keepAlive), ctx, request, keepAlive);
     } else {
-      writeHead(ctx, request, answer, lasting);
-      flow.start(new StreamingBodySink(ctx, last -> settleWhen(last, ctx, request, lasting)));
+      writeHead(ctx, request, response, keepAlive);
+      streamingBody.start(
+          new StreamingBodySink(ctx, last -> completeAfterWrite(last, ctx, request, keepAlive)));
     }
   }
 
   /** Goes on when the last of an answer is written: those that nobody reads would pile up. */
-  private void settleWhen(
-      ChannelFuture written, ChannelHandlerContext ctx, PendingRequest request, boolean lasting) {
-    incoming.isSent();
-    written.addListener(done -> settle(ctx, request, lasting));
+  private void completeAfterWrite(
+      ChannelFuture written, ChannelHandlerContext ctx, PendingRequest request, boolean keepAlive) {
+    requestLimiter.onResponseSent();
+    written.addListener(done -> completeRequest(ctx, request, keepAlive));
   }
 
   /** An answer is written; what comes next? */
-  private void settle(ChannelHandlerContext ctx, PendingRequest request, boolean lasting) {
+  private void completeRequest(
+      ChannelHandlerContext ctx, PendingRequest request, boolean keepAlive) {
     busy = false;
     release(request.bytes());
-    request.caller().markOver();
+    request.context().markDone();
     if (!ctx.channel().isActive()) {
       return;
     }
-    if (lasting && !(inputOver && waiting.isEmpty())) {
-      next(ctx);
+    if (keepAlive && !(inputShutdown && pending.isEmpty())) {
+      processNext(ctx);
       return;
     }
-    outputOver = true;
-    waiting.clear();
-    if (request.refused() && !inputOver) {
-      endOutput(ctx);
+    outputShutdown = true;
+    pending.clear();
+    if (request.rejected() && !inputShutdown) {
+      lingeringClose(ctx);
     } else {
       var unused = ctx.close();
     }
@@ -325,13 +331,13 @@ final class HttpConnectionHandler extends SimpleChannelInboundHandler<FullHttpRe
    * only our half ends, and what still comes in is read and dropped until the client closes, or a
    * moment has passed.
    */
-  private static void endOutput(ChannelHandlerContext ctx) {
+  private static void lingeringClose(ChannelHandlerContext ctx) {
     ctx.channel().config().setAutoRead(true);
     SslHandler ssl = ctx.pipeline().get(SslHandler.class);
     if (ssl != null) {
-      var goodbye = ssl.closeOutbound();
+      var unusedCloseNotify = ssl.closeOutbound();
     } else if (ctx.channel() instanceof DuplexChannel socket) {
-      var end = socket.shutdownOutput();
+      var unusedShutdown = socket.shutdownOutput();
     }
     var unused = ctx.executor().schedule(() -> ctx.close(), LINGER_MILLIS, TimeUnit.MILLISECONDS);
   }
@@ -339,13 +345,13 @@ final class HttpConnectionHandler extends SimpleChannelInboundHandler<FullHttpRe
   private static ChannelFuture write(
       ChannelHandlerContext ctx,
       PendingRequest request,
-      ServerHttpResponse answer,
+      ServerHttpResponse serverResponse,
       boolean keepAlive) {
-    ByteBuf body = StreamingBodySink.buffer(answer.body());
+    ByteBuf body = StreamingBodySink.wrap(serverResponse.body());
     FullHttpResponse response =
         new DefaultFullHttpResponse(
-            HttpVersion.HTTP_1_1, HttpResponseStatus.valueOf(answer.status()), body);
-    head(response, request, answer, keepAlive);
+            HttpVersion.HTTP_1_1, HttpResponseStatus.valueOf(serverResponse.status()), body);
+    setHeaders(response, request, serverResponse, keepAlive);
     HttpUtil.setContentLength(response, body.readableBytes());
     return ctx.writeAndFlush(response);
   }
@@ -353,19 +359,23 @@ final class HttpConnectionHandler extends SimpleChannelInboundHandler<FullHttpRe
   private static void writeHead(
       ChannelHandlerContext ctx,
       PendingRequest request,
-      ServerHttpResponse answer,
+      ServerHttpResponse serverResponse,
       boolean keepAlive) {
     HttpResponse response =
-        new DefaultHttpResponse(HttpVersion.HTTP_1_1, HttpResponseStatus.valueOf(answer.status()));
-    head(response, request, answer, keepAlive);
+        new DefaultHttpResponse(
+            HttpVersion.HTTP_1_1, HttpResponseStatus.valueOf(serverResponse.status()));
+    setHeaders(response, request, serverResponse, keepAlive);
     HttpUtil.setTransferEncodingChunked(response, request.chunked());
     var unused = ctx.writeAndFlush(response);
   }
 
-  private static void head(
-      HttpResponse response, PendingRequest request, ServerHttpResponse answer, boolean keepAlive) {
+  private static void setHeaders(
+      HttpResponse response,
+      PendingRequest request,
+      ServerHttpResponse serverResponse,
+      boolean keepAlive) {
     HttpHeaders headers = response.headers();
-    headers.set(HttpHeaderNames.CONTENT_TYPE, answer.contentType());
+    headers.set(HttpHeaderNames.CONTENT_TYPE, serverResponse.contentType());
     String origin = request.origin();
     if (origin != null) {
       headers
@@ -373,27 +383,28 @@ final class HttpConnectionHandler extends SimpleChannelInboundHandler<FullHttpRe
           .set(HttpHeaderNames.ACCESS_CONTROL_ALLOW_ORIGIN, origin)
           .set(HttpHeaderNames.ACCESS_CONTROL_ALLOW_HEADERS, "accept, content-type, authorization");
     }
-    answer.headers().forEach(headers::set);
+    serverResponse.headers().forEach(headers::set);
     HttpUtil.setKeepAlive(response, keepAlive);
   }
 
-  private static ServerHttpRequest question(FullHttpRequest request, HttpRequestContext caller) {
+  private static ServerHttpRequest toServerRequest(
+      FullHttpRequest request, HttpRequestContext context) {
     QueryStringDecoder uri = new QueryStringDecoder(request.uri(), StandardCharsets.UTF_8);
-    String path = PROXIED.matcher(uri.path()).replaceFirst("");
+    String path = ABSOLUTE_URI_PREFIX.matcher(uri.path()).replaceFirst("");
     Map<String, String> headers = new HashMap<>();
     request
         .headers()
-        .forEach(header -> headers.putIfAbsent(lower(header.getKey()), header.getValue()));
+        .forEach(header -> headers.putIfAbsent(toLowerCase(header.getKey()), header.getValue()));
     return new ServerHttpRequest(
         request.method().name(),
         path,
         uri.parameters(),
         headers,
         ByteString.copyFrom(ByteBufUtil.getBytes(request.content())),
-        caller);
+        context);
   }
 
-  private static String lower(String name) {
+  private static String toLowerCase(String name) {
     return name.toLowerCase(Locale.ROOT);
   }
 }

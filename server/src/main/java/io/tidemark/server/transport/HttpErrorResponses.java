@@ -14,12 +14,12 @@ import org.jspecify.annotations.Nullable;
 /** Requests that no page gets to see, refused with etcd's status and text. */
 final class HttpErrorResponses {
   /** What Go's HTTP server, and so etcd, takes for the head of a request. */
-  static final int HEAD_BYTES_MAX = (1 << 20) + 4096;
+  static final int MAX_HEADER_BYTES = (1 << 20) + 4096;
 
-  private static final Pattern HOST = Pattern.compile("[0-9A-Za-z!$%&'()*+,.:;=\\[\\]_~-]*");
+  private static final Pattern VALID_HOST = Pattern.compile("[0-9A-Za-z!$%&'()*+,.:;=\\[\\]_~-]*");
 
   /** etcd's text, to the byte. */
-  private static final String MISDIRECTED =
+  private static final String MISDIRECTED_MESSAGE =
       """
 
       etcd received your request, but the Host header was unrecognized.
@@ -35,54 +35,55 @@ final class HttpErrorResponses {
 
   private HttpErrorResponses() {}
 
-  static ServerHttpResponse tooMany() {
-    return refusal(429, EtcdError.TOO_MANY_REQUESTS.message());
+  static ServerHttpResponse tooManyRequests() {
+    return error(429, EtcdError.TOO_MANY_REQUESTS.message());
   }
 
   static ServerHttpResponse badRequest() {
-    return refusal(400, "400 Bad Request");
+    return error(400, "400 Bad Request");
   }
 
   /** The refusal of a message that could not be decoded; null when it could. */
-  static @Nullable ServerHttpResponse undecodable(FullHttpRequest request) {
+  static @Nullable ServerHttpResponse checkDecoded(FullHttpRequest request) {
     if (request.decoderResult().isSuccess()) {
       return null;
     }
     Throwable cause = request.decoderResult().cause();
-    if (cause instanceof HttpRequestLimiter.RequestRejectedException refused) {
-      return switch (refused.status()) {
-        case 408 -> refusal(408, "408 Request Timeout");
-        case 413 -> refusal(413, "413 Request Entity Too Large");
-        default -> tooMany();
+    if (cause instanceof HttpRequestLimiter.RequestRejectedException rejected) {
+      return switch (rejected.status()) {
+        case 408 -> error(408, "408 Request Timeout");
+        case 413 -> error(413, "413 Request Entity Too Large");
+        default -> tooManyRequests();
       };
     }
     return cause instanceof TooLongHttpHeaderException || cause instanceof TooLongHttpLineException
-        ? refusal(431, "431 Request Header Fields Too Large")
+        ? error(431, "431 Request Header Fields Too Large")
         : badRequest();
   }
 
   /** The refusal for want of a usable Host header; only HTTP/1.1 demands one. */
-  static @Nullable ServerHttpResponse hostless(FullHttpRequest request) {
+  static @Nullable ServerHttpResponse checkHostHeader(FullHttpRequest request) {
     List<String> hosts = request.headers().getAll(HttpHeaderNames.HOST);
     if (hosts.isEmpty()) {
       return request.protocolVersion().equals(HttpVersion.HTTP_1_1)
-          ? refusal(400, "400 Bad Request: missing required Host header")
+          ? error(400, "400 Bad Request: missing required Host header")
           : null;
     }
     if (hosts.size() > 1) {
       return badRequest();
     }
-    return HOST.matcher(hosts.get(0)).matches()
+    return VALID_HOST.matcher(hosts.get(0)).matches()
         ? null
-        : refusal(400, "400 Bad Request: malformed Host header");
+        : error(400, "400 Bad Request: malformed Host header");
   }
 
   /** The answer to plain HTTP under a name that isn't on the list. */
-  static ServerHttpResponse misdirected(@Nullable String host) {
-    return ServerHttpResponse.text(421, MISDIRECTED.formatted(HttpAccessPolicy.name(host)));
+  static ServerHttpResponse misdirectedRequest(@Nullable String host) {
+    return ServerHttpResponse.text(
+        421, MISDIRECTED_MESSAGE.formatted(HttpAccessPolicy.hostName(host)));
   }
 
-  private static ServerHttpResponse refusal(int status, String text) {
+  private static ServerHttpResponse error(int status, String text) {
     return ServerHttpResponse.text(status, text);
   }
 }

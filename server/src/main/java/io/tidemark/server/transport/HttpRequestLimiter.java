@@ -37,28 +37,28 @@ import org.jspecify.annotations.Nullable;
  */
 final class HttpRequestLimiter extends ChannelDuplexHandler implements RequestAdmission.Reader {
   /** A body that comes faster than this, on average, may take longer than the limit. */
-  private static final int BYTES_PER_SECOND_MIN = 16 * 1024;
+  private static final int MIN_BYTES_PER_SECOND = 16 * 1024;
 
-  private static final int PROBE_HEAD_BYTES = 4096;
+  private static final int MAX_PROBE_HEADER_BYTES = 4096;
 
-  private final int bodyBytesMax;
+  private final int maxBodyBytes;
   private final InboundBytesLimiter.Budget budget;
-  private final InboundBytesLimiter arriving;
+  private final InboundBytesLimiter inboundBytes;
   private final RequestAdmission admission;
-  private final TransportConfig.Timeouts timings;
-  private @Nullable ChannelHandlerContext at;
+  private final TransportConfig.Timeouts timeouts;
+  private @Nullable ChannelHandlerContext handlerContext;
   private @Nullable Future<?> timer;
 
   /** Of the request that arrives; when none does, without meaning. */
-  private long sinceNanos;
+  private long requestStartNanos;
 
-  private long bytes;
+  private long receivedBytes;
   private long bodyBytes;
-  private long promisedBytes;
-  private boolean countsHeads;
-  private boolean arrives;
-  private boolean answered;
-  private boolean refused;
+  private long declaredBytes;
+  private boolean countsRawBytes;
+  private boolean receiving;
+  private boolean responding;
+  private boolean rejected;
   private boolean paused;
 
   /** Why a request was given up before it was whole. */
@@ -78,45 +78,45 @@ final class HttpRequestLimiter extends ChannelDuplexHandler implements RequestAd
 
   HttpRequestLimiter(
       ClientConnection connection,
-      int bodyBytesMax,
+      int maxBodyBytes,
       InboundBytesLimiter.Budget budget,
-      TransportConfig.Timeouts timings) {
-    this.bodyBytesMax = bodyBytesMax;
+      TransportConfig.Timeouts timeouts) {
+    this.maxBodyBytes = maxBodyBytes;
     this.budget = budget;
-    this.arriving = budget.open();
-    this.admission = connection.admission(this);
-    this.timings = timings;
+    this.inboundBytes = budget.newLimiter();
+    this.admission = connection.newAdmission(this);
+    this.timeouts = timeouts;
   }
 
   /** To stand where bytes haven't been made requests of yet: heads count, and take time, too. */
-  ChannelHandler heads() {
-    countsHeads = true;
+  ChannelHandler rawBytesCounter() {
+    countsRawBytes = true;
     return new RawBytesCounter();
   }
 
   /** An answer is on its way. */
-  void isAnswered() {
-    answered = true;
-    cancel();
+  void onResponseStarted() {
+    responding = true;
+    cancelTimer();
   }
 
   /** The last of an answer is being written; the client has as long for it as between requests. */
-  void isSent() {
+  void onResponseSent() {
     if (!admission.isReceiving()) { // else it is the next request's
       admission.release();
     }
-    arm(timings.idle().toNanos(), this::closeIdle);
+    scheduleTimer(timeouts.idle().toNanos(), this::closeIdle);
   }
 
   /** All answers are written, and the connection goes on. */
-  void isQuiet() {
-    answered = false;
-    if (arrives) {
+  void onIdle() {
+    responding = false;
+    if (receiving) {
       // Nothing was read meanwhile, so the client isn't late yet.
-      sinceNanos = System.nanoTime();
-      arm(timings.request().toNanos(), this::judgeTime);
+      requestStartNanos = System.nanoTime();
+      scheduleTimer(timeouts.request().toNanos(), this::checkReadTimeout);
     } else {
-      arm(timings.idle().toNanos(), this::closeIdle);
+      scheduleTimer(timeouts.idle().toNanos(), this::closeIdle);
     }
   }
 
@@ -129,22 +129,22 @@ final class HttpRequestLimiter extends ChannelDuplexHandler implements RequestAd
   @Override
   public void resume() {
     paused = false;
-    if (!answered) {
+    if (!responding) {
       setAutoRead(true);
-      isQuiet();
+      onIdle();
     }
   }
 
   @Override
   public void reject() {
-    ChannelHandlerContext ctx = at;
+    ChannelHandlerContext ctx = handlerContext;
     if (ctx != null) {
-      refuse(ctx, 429);
+      rejectWith(ctx, 429);
     }
   }
 
   private void setAutoRead(boolean on) {
-    ChannelHandlerContext ctx = at;
+    ChannelHandlerContext ctx = handlerContext;
     if (ctx != null) {
       ctx.channel().config().setAutoRead(on);
     }
@@ -162,70 +162,70 @@ final class HttpRequestLimiter extends ChannelDuplexHandler implements RequestAd
 
   @Override
   public void handlerAdded(ChannelHandlerContext ctx) {
-    at = ctx;
-    begin();
+    handlerContext = ctx;
+    beginRequest();
   }
 
   @Override
   public void handlerRemoved(ChannelHandlerContext ctx) {
-    over();
+    cleanUp();
   }
 
   @Override
   public void channelInactive(ChannelHandlerContext ctx) {
-    over();
+    cleanUp();
     ctx.fireChannelInactive();
   }
 
   @Override
   public void channelRead(ChannelHandlerContext ctx, Object message) {
-    if (refused) {
+    if (rejected) {
       ReferenceCountUtil.release(message);
       return;
     }
-    int refusal = refusal(message);
-    if (refusal != 0) {
+    int rejection = rejectionStatus(message);
+    if (rejection != 0) {
       ReferenceCountUtil.release(message);
-      refuse(ctx, refusal);
+      rejectWith(ctx, rejection);
       return;
     }
     boolean last = message instanceof LastHttpContent;
     ctx.fireChannelRead(message);
-    if (last && !refused) {
-      whole();
+    if (last && !rejected) {
+      onRequestComplete();
     }
   }
 
   /** The status that ends the request here; 0 for none. */
-  private int refusal(Object message) {
+  private int rejectionStatus(Object message) {
     if (message instanceof HttpRequest request) {
-      promisedBytes = promised(request);
+      declaredBytes = declaredLength(request);
       bodyBytes = 0;
-      if (promisedBytes > bodyBytesMax) {
+      if (declaredBytes > maxBodyBytes) {
         return 413;
       }
-      if (!budget.hasRoomFor(promisedBytes)) {
+      if (!budget.hasCapacityFor(declaredBytes)) {
         return 429;
       }
     }
     if (!(message instanceof HttpContent content)) {
       return 0;
     }
-    int more = content.content().readableBytes();
-    bodyBytes += more;
-    if (bodyBytes > bodyBytesMax) {
+    int addedBytes = content.content().readableBytes();
+    bodyBytes += addedBytes;
+    if (bodyBytes > maxBodyBytes) {
       return 413;
     }
-    if (!countsHeads && !came(more)) {
+    if (!countsRawBytes && !recordBytes(addedBytes)) {
       return 429;
     }
     // A chunked body that has turned out to be large may grow to any size.
-    boolean unbounded = promisedBytes == 0 && bodyBytes > RequestAdmission.WINDOW_BYTES;
-    admission.arrived(bodyBytes, unbounded ? bodyBytesMax : promisedBytes);
+    boolean unbounded = declaredBytes == 0 && bodyBytes > RequestAdmission.WINDOW_BYTES;
+    admission.onBytesReceived(bodyBytes, unbounded ? maxBodyBytes : declaredBytes);
     return 0;
   }
 
-  private static long promised(HttpRequest request) {
+  private static long declaredLength(HttpRequest request) {
     try {
       return HttpUtil.getContentLength(request, 0L);
     } catch (NumberFormatException unreadable) {
@@ -234,103 +234,106 @@ final class HttpRequestLimiter extends ChannelDuplexHandler implements RequestAd
   }
 
   /** Whether there is room for them. */
-  private boolean came(int more) {
-    if (!arrives) {
-      begin();
+  private boolean recordBytes(int addedBytes) {
+    if (!receiving) {
+      beginRequest();
     }
-    bytes += more;
-    boolean room = arriving.arrived(more);
+    receivedBytes += addedBytes;
+    boolean withinLimit = inboundBytes.record(addedBytes);
     // The head of a health probe must pass, and is not known for one before it is complete.
-    return room || (countsHeads ? bytes <= PROBE_HEAD_BYTES : bytes == 0);
+    return withinLimit
+        || (countsRawBytes ? receivedBytes <= MAX_PROBE_HEADER_BYTES : receivedBytes == 0);
   }
 
-  private void begin() {
-    arrives = true;
-    sinceNanos = System.nanoTime();
-    bytes = 0;
-    if (!answered) {
-      arm(timings.request().toNanos(), this::judgeTime);
+  private void beginRequest() {
+    receiving = true;
+    requestStartNanos = System.nanoTime();
+    receivedBytes = 0;
+    if (!responding) {
+      scheduleTimer(timeouts.request().toNanos(), this::checkReadTimeout);
     }
   }
 
-  private void whole() {
-    arrives = false;
-    arriving.taken();
-    admission.received();
-    if (!answered) {
-      isQuiet();
+  private void onRequestComplete() {
+    receiving = false;
+    inboundBytes.release();
+    admission.onRequestComplete();
+    if (!responding) {
+      onIdle();
     }
   }
 
-  private void judgeTime() {
+  private void checkReadTimeout() {
     if (paused) {
       return; // resume() starts the time anew
     }
-    long granted =
-        timings.request().toNanos() + TimeUnit.SECONDS.toNanos(bytes) / BYTES_PER_SECOND_MIN;
-    long left = sinceNanos + granted - System.nanoTime();
-    ChannelHandlerContext ctx = at;
-    if (left > 0) {
-      arm(left, this::judgeTime);
+    long allowedNanos =
+        timeouts.request().toNanos()
+            + TimeUnit.SECONDS.toNanos(receivedBytes) / MIN_BYTES_PER_SECOND;
+    long remainingNanos = requestStartNanos + allowedNanos - System.nanoTime();
+    ChannelHandlerContext ctx = handlerContext;
+    if (remainingNanos > 0) {
+      scheduleTimer(remainingNanos, this::checkReadTimeout);
     } else if (ctx != null) {
-      refuse(ctx, 408);
+      rejectWith(ctx, 408);
     }
   }
 
-  private void refuse(ChannelHandlerContext ctx, int status) {
-    refused = true;
-    over();
+  private void rejectWith(ChannelHandlerContext ctx, int status) {
+    rejected = true;
+    cleanUp();
     // With it goes what it has of the body.
     ctx.pipeline().remove(HttpObjectAggregator.class);
-    FullHttpRequest refusal =
+    FullHttpRequest rejection =
         new DefaultFullHttpRequest(
             HttpVersion.HTTP_1_1, HttpMethod.GET, "/", Unpooled.EMPTY_BUFFER);
-    refusal.setDecoderResult(DecoderResult.failure(new RequestRejectedException(status)));
-    ctx.fireChannelRead(refusal);
+    rejection.setDecoderResult(DecoderResult.failure(new RequestRejectedException(status)));
+    ctx.fireChannelRead(rejection);
   }
 
   private void closeIdle() {
-    ChannelHandlerContext ctx = at;
+    ChannelHandlerContext ctx = handlerContext;
     if (ctx != null) {
       var unused = ctx.close();
     }
   }
 
-  private void over() {
-    cancel();
-    arriving.taken();
+  private void cleanUp() {
+    cancelTimer();
+    inboundBytes.release();
     admission.release();
     paused = false;
   }
 
-  private void cancel() {
-    Future<?> armed = timer;
+  private void cancelTimer() {
+    Future<?> scheduled = timer;
     timer = null;
-    if (armed != null) {
-      armed.cancel(false);
+    if (scheduled != null) {
+      scheduled.cancel(false);
     }
   }
 
-  private void arm(long nanos, Runnable then) {
-    cancel();
-    ChannelHandlerContext ctx = at;
-    if (ctx != null && !refused) {
-      timer = ctx.executor().schedule(then, nanos, TimeUnit.NANOSECONDS);
+  private void scheduleTimer(long nanos, Runnable task) {
+    cancelTimer();
+    ChannelHandlerContext ctx = handlerContext;
+    if (ctx != null && !rejected) {
+      timer = ctx.executor().schedule(task, nanos, TimeUnit.NANOSECONDS);
     }
   }
 
   private final class RawBytesCounter extends ChannelInboundHandlerAdapter {
     @Override
     public void channelRead(ChannelHandlerContext ctx, Object message) {
-      ChannelHandlerContext next = at;
-      boolean room = !(message instanceof ByteBuf piece) || came(piece.readableBytes());
-      if (!refused && room) {
+      ChannelHandlerContext limiterContext = handlerContext;
+      boolean withinLimit =
+          !(message instanceof ByteBuf buffer) || recordBytes(buffer.readableBytes());
+      if (!rejected && withinLimit) {
         ctx.fireChannelRead(message);
         return;
       }
       ReferenceCountUtil.release(message);
-      if (!refused && next != null) {
-        refuse(next, 429);
+      if (!rejected && limiterContext != null) {
+        rejectWith(limiterContext, 429);
       }
     }
   }

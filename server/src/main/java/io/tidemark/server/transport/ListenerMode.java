@@ -7,5 +7,5 @@ enum ListenerMode {
   /** gRPC; whoever sends something else hears so in gRPC's way, or is cut off. */
   GRPC,
   /** Pages over HTTP/1.1 or HTTP/2; a gRPC call is a path that isn't there. */
-  PAGES
+  HTTP
 }

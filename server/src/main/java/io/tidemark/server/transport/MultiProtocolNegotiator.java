@@ -42,34 +42,34 @@ import org.slf4j.LoggerFactory;
 final class MultiProtocolNegotiator implements InternalProtocolNegotiator.ProtocolNegotiator {
   private static final Logger LOG = LoggerFactory.getLogger(MultiProtocolNegotiator.class);
 
-  private static final String FRAMES = "http2-frames";
+  private static final String FRAME_CODEC_NAME = "http2-frames";
 
   private final @Nullable ServerTlsContext tls;
 
   /** Whether an address with TLS also has a plaintext URL. */
   private final boolean tlsOptional;
 
-  private final TransportConfig settings;
-  private final ListenerMode serves;
-  private final HttpHandler http;
+  private final TransportConfig config;
+  private final ListenerMode mode;
+  private final HttpHandler httpHandler;
   private final ChannelGroup connections;
-  private final TransportLimiters bounds;
+  private final TransportLimiters limiters;
 
   MultiProtocolNegotiator(
       @Nullable ServerTlsContext tls,
       boolean tlsOptional,
-      TransportConfig settings,
-      ListenerMode serves,
-      HttpHandler http,
+      TransportConfig config,
+      ListenerMode mode,
+      HttpHandler httpHandler,
       ChannelGroup connections,
-      TransportLimiters bounds) {
+      TransportLimiters limiters) {
     this.tls = tls;
     this.tlsOptional = tlsOptional;
-    this.settings = settings;
-    this.serves = serves;
-    this.http = http;
+    this.config = config;
+    this.mode = mode;
+    this.httpHandler = httpHandler;
     this.connections = connections;
-    this.bounds = bounds;
+    this.limiters = limiters;
   }
 
   @Override
@@ -86,132 +86,134 @@ final class MultiProtocolNegotiator implements InternalProtocolNegotiator.Protoc
   public void close() {}
 
   /** The names in Host headers are judged without TLS only. */
-  private HttpAccessPolicy access(Channel connection) {
-    HttpAccessPolicy access = settings.access();
+  private HttpAccessPolicy accessPolicy(Channel connection) {
+    HttpAccessPolicy access = config.accessPolicy();
     return connection.pipeline().get(SslHandler.class) == null
         ? access
         : new HttpAccessPolicy(access.origins(), Set.of());
   }
 
-  TransportConfig.Timeouts timings() {
-    return settings.timings();
+  TransportConfig.Timeouts timeouts() {
+    return config.timeouts();
   }
 
   /** Gives the connection the pipeline for what it speaks, as far as this address takes it. */
-  void become(
-      ProtocolDetector.Protocol verdict,
-      ChannelHandlerContext at,
+  void configurePipeline(
+      ProtocolDetector.Protocol protocol,
+      ChannelHandlerContext ctx,
       GrpcHttp2ConnectionHandler grpc) {
-    if (verdict == ProtocolDetector.Protocol.UNDECIDED) {
+    if (protocol == ProtocolDetector.Protocol.UNDECIDED) {
       return;
     }
-    switch (serves) {
+    switch (mode) {
       // grpc-netty has an answer of its own for everything else.
-      case GRPC -> becomeGrpc(at, grpc);
-      case PAGES -> {
-        if (verdict == ProtocolDetector.Protocol.HTTP1) {
-          becomeHttp1(at);
+      case GRPC -> configureGrpc(ctx, grpc);
+      case HTTP -> {
+        if (protocol == ProtocolDetector.Protocol.HTTP1) {
+          configureHttp1(ctx);
         } else {
-          becomeHttp2(at);
+          configureHttp2(ctx);
         }
       }
       case BOTH -> {
-        switch (verdict) {
-          case HTTP1 -> becomeHttp1(at);
-          case HTTP2 -> becomeHttp2(at);
-          case GRPC, UNDECIDED -> becomeGrpc(at, grpc);
+        switch (protocol) {
+          case HTTP1 -> configureHttp1(ctx);
+          case HTTP2 -> configureHttp2(ctx);
+          case GRPC, UNDECIDED -> configureGrpc(ctx, grpc);
         }
       }
     }
   }
 
-  private void becomeHttp1(ChannelHandlerContext at) {
-    ChannelPipeline pipeline = at.pipeline();
-    HttpRequestLimiter incoming = incoming(at.channel());
-    HttpConnectionHandler pages =
-        HttpConnectionHandler.http1(http, access(at.channel()), bounds.open(), incoming);
-    HttpObjectAggregator whole = new HttpObjectAggregator(bodyBytesMax());
+  private void configureHttp1(ChannelHandlerContext ctx) {
+    ChannelPipeline pipeline = ctx.pipeline();
+    HttpRequestLimiter requestLimiter = newRequestLimiter(ctx.channel());
+    HttpConnectionHandler connectionHandler =
+        HttpConnectionHandler.http1(
+            httpHandler, accessPolicy(ctx.channel()), limiters.callMemory(), requestLimiter);
+    HttpObjectAggregator aggregator = new HttpObjectAggregator(maxBodyBytes());
     HttpServerCodec codec =
         new HttpServerCodec(
             new HttpDecoderConfig()
-                .setMaxInitialLineLength(HttpErrorResponses.HEAD_BYTES_MAX)
-                .setMaxHeaderSize(HttpErrorResponses.HEAD_BYTES_MAX));
-    at.channel().config().setOption(ChannelOption.ALLOW_HALF_CLOSURE, true);
-    pipeline.addAfter(at.name(), null, pages);
-    pipeline.addAfter(at.name(), null, whole);
-    pipeline.addAfter(at.name(), null, incoming);
-    pipeline.addAfter(at.name(), null, codec);
-    pipeline.addAfter(at.name(), null, incoming.heads());
-    pipeline.remove(at.handler());
+                .setMaxInitialLineLength(HttpErrorResponses.MAX_HEADER_BYTES)
+                .setMaxHeaderSize(HttpErrorResponses.MAX_HEADER_BYTES));
+    ctx.channel().config().setOption(ChannelOption.ALLOW_HALF_CLOSURE, true);
+    pipeline.addAfter(ctx.name(), null, connectionHandler);
+    pipeline.addAfter(ctx.name(), null, aggregator);
+    pipeline.addAfter(ctx.name(), null, requestLimiter);
+    pipeline.addAfter(ctx.name(), null, codec);
+    pipeline.addAfter(ctx.name(), null, requestLimiter.rawBytesCounter());
+    pipeline.remove(ctx.handler());
   }
 
-  private void becomeHttp2(ChannelHandlerContext at) {
-    ChannelPipeline pipeline = at.pipeline();
+  private void configureHttp2(ChannelHandlerContext ctx) {
+    ChannelPipeline pipeline = ctx.pipeline();
     // The multiplexer looks for the codec when it is added.
-    Http2FrameCodec frames = Http2FrameCodecBuilder.forServer().build();
-    ClientConnection.of(at.channel()).observeStreams(frames, false);
-    Http2StreamLimiter.count(frames, bounds.open(), false);
-    pipeline.addAfter(at.name(), FRAMES, frames);
+    Http2FrameCodec frameCodec = Http2FrameCodecBuilder.forServer().build();
+    ClientConnection.of(ctx.channel()).trackSendProgress(frameCodec, false);
+    Http2StreamLimiter.install(frameCodec, limiters.callMemory(), false);
+    pipeline.addAfter(ctx.name(), FRAME_CODEC_NAME, frameCodec);
     // Connection frames that the multiplexer leaves over must not reach grpc-netty's last handler,
     // which takes them for an error.
-    pipeline.addAfter(FRAMES, null, new DiscardFramesHandler());
-    pipeline.addAfter(FRAMES, null, new Http2MultiplexHandler(new HttpStreamInitializer()));
-    GrpcFlowControl.openConnectionWindow(pipeline.context(frames), frames);
-    pipeline.remove(at.handler());
+    pipeline.addAfter(FRAME_CODEC_NAME, null, new DiscardFramesHandler());
+    pipeline.addAfter(
+        FRAME_CODEC_NAME, null, new Http2MultiplexHandler(new HttpStreamInitializer()));
+    GrpcFlowControl.openConnectionWindow(pipeline.context(frameCodec), frameCodec);
+    pipeline.remove(ctx.handler());
   }
 
-  private void becomeGrpc(ChannelHandlerContext at, GrpcHttp2ConnectionHandler grpc) {
-    if (ConnectionLimiter.isOverflow(at.channel())) {
-      var unused = at.close();
+  private void configureGrpc(ChannelHandlerContext ctx, GrpcHttp2ConnectionHandler grpc) {
+    if (ConnectionLimiter.isOverflow(ctx.channel())) {
+      var unused = ctx.close();
       return;
     }
-    ChannelPipeline pipeline = at.pipeline();
-    Attributes.Builder attributes = attributes(at.channel());
+    ChannelPipeline pipeline = ctx.pipeline();
+    Attributes.Builder attributes = callAttributes(ctx.channel());
     SslHandler ssl = pipeline.get(SslHandler.class);
     if (ssl != null) {
       attributes.set(Grpc.TRANSPORT_ATTR_SSL_SESSION, ssl.engine().getSession());
     }
-    SendProgressTracker progress = ClientConnection.of(at.channel()).observeStreams(grpc, true);
-    attributes.set(CallAttributes.SEND_PROGRESS, progress::ofCall);
-    GrpcFlowControl.install(grpc, TransportServer.oversize(settings.messageBytesMax()));
+    SendProgressTracker progress = ClientConnection.of(ctx.channel()).trackSendProgress(grpc, true);
+    attributes.set(CallAttributes.SEND_PROGRESS, progress::forCall);
+    GrpcFlowControl.install(grpc, TransportServer.maxInboundMessageSize(config.maxMessageBytes()));
     // The handler has to be in the pipeline before it hears that negotiation is over.
-    Http2StreamLimiter.count(grpc, bounds.open(), true);
-    pipeline.addAfter(at.name(), null, grpc);
-    pipeline.addAfter(at.name(), null, new OutOfMemoryHandler());
+    Http2StreamLimiter.install(grpc, limiters.callMemory(), true);
+    pipeline.addAfter(ctx.name(), null, grpc);
+    pipeline.addAfter(ctx.name(), null, new OutOfMemoryHandler());
     if (ssl == null) { // TLS gathers them itself
-      pipeline.addAfter(at.name(), null, new WriteCoalescingHandler());
+      pipeline.addAfter(ctx.name(), null, new WriteCoalescingHandler());
     }
     grpc.handleProtocolNegotiationCompleted(attributes.build(), null);
     GrpcFlowControl.openConnectionWindow(pipeline.context(grpc), grpc);
-    pipeline.remove(at.handler());
+    pipeline.remove(ctx.handler());
   }
 
   /**
    * What calls learn about their connection, whatever they came as. JSON calls learn no more: as in
    * etcd, a certificate logs nobody in through the gateway.
    */
-  static Attributes.Builder attributes(Channel channel) {
+  static Attributes.Builder callAttributes(Channel channel) {
     ClientConnection connection = ClientConnection.of(channel);
     return Attributes.newBuilder()
         .set(Grpc.TRANSPORT_ATTR_LOCAL_ADDR, channel.localAddress())
         .set(Grpc.TRANSPORT_ATTR_REMOTE_ADDR, channel.remoteAddress())
-        .set(CallAttributes.KEY, channel.eventLoop())
-        .set(CallAttributes.RESPONSES, connection.responses())
+        .set(CallAttributes.EVENT_LOOP, channel.eventLoop())
+        .set(CallAttributes.RESPONSE_ACCOUNT, connection.responseAccount())
         .set(CallAttributes.SEND_PROGRESS, headers -> connection.sendProgress(channel))
         // Not through the pipeline: HTTP/2 would wait for open streams.
-        .set(CallAttributes.HANG_UP, () -> channel.unsafe().close(channel.voidPromise()));
+        .set(CallAttributes.CLOSE_CONNECTION, () -> channel.unsafe().close(channel.voidPromise()));
   }
 
   /**
    * A message grows by a third in base64; what is still larger gets its refusal from the method.
    */
-  private int bodyBytesMax() {
-    return (int) Math.min(Integer.MAX_VALUE, settings.messageBytesMax() * 2L);
+  private int maxBodyBytes() {
+    return (int) Math.min(Integer.MAX_VALUE, config.maxMessageBytes() * 2L);
   }
 
-  private HttpRequestLimiter incoming(Channel channel) {
+  private HttpRequestLimiter newRequestLimiter(Channel channel) {
     return new HttpRequestLimiter(
-        ClientConnection.of(channel), bodyBytesMax(), bounds.arriving(), settings.timings());
+        ClientConnection.of(channel), maxBodyBytes(), limiters.inboundBytes(), config.timeouts());
   }
 
   /** First handler of every connection: puts TLS and the sniffer in place. */
@@ -226,11 +228,11 @@ final class MultiProtocolNegotiator implements InternalProtocolNegotiator.Protoc
     public void handlerAdded(ChannelHandlerContext ctx) {
       ChannelPipeline pipeline = ctx.pipeline();
       connections.add(ctx.channel());
-      ClientConnection.install(ctx.channel(), bounds);
+      ClientConnection.install(ctx.channel(), limiters);
       pipeline.addAfter(
           ctx.name(),
           null,
-          new ProtocolDetectionHandler(MultiProtocolNegotiator.this, grpc, bounds.readiness()));
+          new ProtocolDetectionHandler(MultiProtocolNegotiator.this, grpc, limiters.readiness()));
       if (tls != null) {
         SslContext context = tls.context();
         pipeline.addAfter(
@@ -244,7 +246,7 @@ final class MultiProtocolNegotiator implements InternalProtocolNegotiator.Protoc
 
   private SslHandler sslHandler(ChannelHandlerContext ctx, SslContext context) {
     SslHandler ssl = context.newHandler(ctx.alloc());
-    ssl.setHandshakeTimeoutMillis(settings.timings().firstBytes().toMillis());
+    ssl.setHandshakeTimeoutMillis(config.timeouts().handshake().toMillis());
     return ssl;
   }
 
@@ -263,14 +265,18 @@ final class MultiProtocolNegotiator implements InternalProtocolNegotiator.Protoc
   private final class HttpStreamInitializer extends ChannelInitializer<Channel> {
     @Override
     protected void initChannel(Channel stream) {
-      HttpRequestLimiter incoming = incoming(stream);
+      HttpRequestLimiter requestLimiter = newRequestLimiter(stream);
       stream
           .pipeline()
           .addLast(
               new Http2StreamFrameToHttpObjectCodec(true),
-              incoming,
-              new HttpObjectAggregator(bodyBytesMax()),
-              HttpConnectionHandler.stream(http, access(stream.parent()), bounds.open(), incoming));
+              requestLimiter,
+              new HttpObjectAggregator(maxBodyBytes()),
+              HttpConnectionHandler.http2Stream(
+                  httpHandler,
+                  accessPolicy(stream.parent()),
+                  limiters.callMemory(),
+                  requestLimiter));
     }
   }
 

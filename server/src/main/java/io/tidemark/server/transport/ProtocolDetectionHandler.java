@@ -41,7 +41,7 @@ final class ProtocolDetectionHandler extends ByteToMessageDecoder {
   private static final byte[] EMPTY_SETTINGS = {0, 0, 0, 4, 0, 0, 0, 0, 0};
 
   /** Twice the initial flow control window, which is all that a client may send before SETTINGS. */
-  private static final int HELD_BYTES_MAX = 128 * 1024;
+  private static final int MAX_BUFFERED_BYTES = 128 * 1024;
 
   private final MultiProtocolNegotiator negotiator;
   private final GrpcHttp2ConnectionHandler grpc;
@@ -61,43 +61,43 @@ final class ProtocolDetectionHandler extends ByteToMessageDecoder {
 
   @Override
   public void handlerAdded(ChannelHandlerContext ctx) {
-    arm(ctx, negotiator.timings().firstBytes().toMillis(), () -> abandon(ctx));
+    scheduleTimeout(ctx, negotiator.timeouts().handshake().toMillis(), () -> closeConnection(ctx));
   }
 
   @Override
   protected void decode(ChannelHandlerContext ctx, ByteBuf in, List<Object> out) {
-    select(ctx, in);
+    detect(ctx, in);
   }
 
-  private void select(ChannelHandlerContext ctx, ByteBuf in) {
-    ProtocolDetector.Protocol verdict = ProtocolDetector.judge(in);
-    if (verdict == ProtocolDetector.Protocol.HTTP1) {
-      negotiator.become(verdict, ctx, grpc);
+  private void detect(ChannelHandlerContext ctx, ByteBuf in) {
+    ProtocolDetector.Protocol protocol = ProtocolDetector.detect(in);
+    if (protocol == ProtocolDetector.Protocol.HTTP1) {
+      negotiator.configurePipeline(protocol, ctx, grpc);
       return;
     }
-    if (verdict != ProtocolDetector.Protocol.HTTP2 && !readiness.isOpen()) {
+    if (protocol != ProtocolDetector.Protocol.HTTP2 && !readiness.isOpen()) {
       awaitReadiness(ctx, in);
       return;
     }
-    if (ProtocolDetector.startsHttp2(in) && !prefaceSeen) {
+    if (ProtocolDetector.startsWithHttp2Preface(in) && !prefaceSeen) {
       prefaceSeen = true;
       var unused = ctx.writeAndFlush(Unpooled.wrappedBuffer(EMPTY_SETTINGS));
-      arm(
+      scheduleTimeout(
           ctx,
-          negotiator.timings().firstRequest().toMillis(),
-          () -> negotiator.become(ProtocolDetector.Protocol.GRPC, ctx, grpc));
+          negotiator.timeouts().firstRequest().toMillis(),
+          () -> negotiator.configurePipeline(ProtocolDetector.Protocol.GRPC, ctx, grpc));
     }
-    negotiator.become(verdict, ctx, grpc);
+    negotiator.configurePipeline(protocol, ctx, grpc);
   }
 
   private void awaitReadiness(ChannelHandlerContext ctx, ByteBuf in) {
-    if (in.readableBytes() > HELD_BYTES_MAX) {
-      abandon(ctx);
+    if (in.readableBytes() > MAX_BUFFERED_BYTES) {
+      closeConnection(ctx);
     } else if (readinessWaiter == null) {
       Runnable resume =
           () -> {
             if (!ctx.isRemoved() && ctx.channel().isActive()) {
-              select(ctx, internalBuffer());
+              detect(ctx, internalBuffer());
             }
           };
       readinessWaiter = () -> ctx.executor().execute(resume);
@@ -136,14 +136,14 @@ final class ProtocolDetectionHandler extends ByteToMessageDecoder {
         .addKeyValue("remote-addr", ctx.channel().remoteAddress())
         .addKeyValue("error", cause.getClass().getName())
         .log("closed client connection");
-    abandon(ctx);
+    closeConnection(ctx);
   }
 
-  private static void abandon(ChannelHandlerContext ctx) {
+  private static void closeConnection(ChannelHandlerContext ctx) {
     var unused = ctx.close();
   }
 
-  private void arm(ChannelHandlerContext ctx, long millis, Runnable then) {
+  private void scheduleTimeout(ChannelHandlerContext ctx, long millis, Runnable onTimeout) {
     if (timer != null) {
       timer.cancel(false);
     }
@@ -152,7 +152,7 @@ final class ProtocolDetectionHandler extends ByteToMessageDecoder {
             .schedule(
                 () -> {
                   if (!ctx.isRemoved() && ctx.channel().isActive()) {
-                    then.run();
+                    onTimeout.run();
                   }
                 },
                 millis,

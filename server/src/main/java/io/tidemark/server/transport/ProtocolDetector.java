@@ -18,7 +18,7 @@ final class ProtocolDetector {
   private static final byte[] PREFACE_START = {'P', 'R', 'I'};
   private static final int PREFACE_BYTES = 24;
   private static final int FRAME_HEADER_BYTES = 9;
-  private static final int UNDECIDED_BYTES_MAX = 64 * 1024;
+  private static final int MAX_UNDECIDED_BYTES = 64 * 1024;
 
   private static final int END_HEADERS = 0x4;
   private static final int PADDED = 0x8;
@@ -27,7 +27,7 @@ final class ProtocolDetector {
 
   private ProtocolDetector() {}
 
-  static boolean startsHttp2(ByteBuf in) {
+  static boolean startsWithHttp2Preface(ByteBuf in) {
     if (in.readableBytes() < PREFACE_START.length) {
       return false;
     }
@@ -39,38 +39,39 @@ final class ProtocolDetector {
     return true;
   }
 
-  static Protocol judge(ByteBuf in) {
+  static Protocol detect(ByteBuf in) {
     if (in.readableBytes() < PREFACE_START.length) {
       return Protocol.UNDECIDED;
     }
-    if (!startsHttp2(in)) {
+    if (!startsWithHttp2Preface(in)) {
       return Protocol.HTTP1;
     }
-    if (in.readableBytes() > UNDECIDED_BYTES_MAX) {
+    if (in.readableBytes() > MAX_UNDECIDED_BYTES) {
       return Protocol.GRPC;
     }
-    int at = in.readerIndex() + PREFACE_BYTES;
-    while (at + FRAME_HEADER_BYTES <= in.writerIndex()) {
-      int length = in.getUnsignedMedium(at);
-      int type = in.getUnsignedByte(at + 3);
+    int offset = in.readerIndex() + PREFACE_BYTES;
+    while (offset + FRAME_HEADER_BYTES <= in.writerIndex()) {
+      int length = in.getUnsignedMedium(offset);
+      int type = in.getUnsignedByte(offset + 3);
       if (type == Http2FrameTypes.PING) {
         return Protocol.GRPC;
       }
-      if (at + FRAME_HEADER_BYTES + length > in.writerIndex()) {
+      if (offset + FRAME_HEADER_BYTES + length > in.writerIndex()) {
         return Protocol.UNDECIDED;
       }
       if (type == Http2FrameTypes.HEADERS) {
-        return request(in, at + FRAME_HEADER_BYTES, length, in.getUnsignedByte(at + 4));
+        return detectFromHeaders(
+            in, offset + FRAME_HEADER_BYTES, length, in.getUnsignedByte(offset + 4));
       }
-      at += FRAME_HEADER_BYTES + length;
+      offset += FRAME_HEADER_BYTES + length;
     }
     return Protocol.UNDECIDED;
   }
 
   /** The header table is still empty at the first HEADERS frame, so a fresh decoder reads it. */
-  private static Protocol request(ByteBuf in, int at, int length, int flags) {
-    int start = at;
-    int end = at + length;
+  private static Protocol detectFromHeaders(ByteBuf in, int offset, int length, int flags) {
+    int start = offset;
+    int end = offset + length;
     if ((flags & PADDED) != 0) {
       end -= in.getUnsignedByte(start);
       start++;
@@ -89,7 +90,7 @@ final class ProtocolDetector {
       return type != null && type.toString().startsWith("application/grpc")
           ? Protocol.GRPC
           : Protocol.HTTP2;
-    } catch (Http2Exception broken) {
+    } catch (Http2Exception malformed) {
       return Protocol.GRPC;
     }
   }

@@ -15,8 +15,8 @@ import org.jspecify.annotations.Nullable;
  * the reservations at most, and make nobody wait. What a request holds lasts until the response,
  * which keeps the proposal queue from overflowing.
  *
- * <p>Bound: {@link TransportLimits#admittedBytesMax}. Policy: wait; when more than {@link
- * TransportLimits#waitingRequestsMax} requests wait, reject one of the connection with the most.
+ * <p>Bound: {@link TransportLimits#maxAdmittedBytes}. Policy: wait; when more than {@link
+ * TransportLimits#maxWaitingRequests} requests wait, reject one of the connection with the most.
  * Thread: the connection's event loop.
  */
 final class RequestAdmission {
@@ -24,10 +24,11 @@ final class RequestAdmission {
   static final int WINDOW_BYTES = 65_535;
 
   /** Netty replenishes a window when half of it is used; a request asks just before that. */
-  private static final int FREE_BYTES = WINDOW_BYTES / 2 - GrpcFlowControl.PREFIX_BYTES;
+  private static final int ADMISSION_THRESHOLD_BYTES =
+      WINDOW_BYTES / 2 - GrpcFlowControl.PREFIX_BYTES;
 
   /** Longer than a write takes by default. Locks and streams must not keep a reservation. */
-  private static final long HOLD_SECONDS = 10;
+  private static final long MAX_HOLD_SECONDS = 10;
 
   /** Stops and resumes reading from the client. */
   interface Reader {
@@ -36,19 +37,19 @@ final class RequestAdmission {
     void resume();
 
     /** The whole request is reserved, so the client may send the rest at once. */
-    default void reserved() {}
+    default void onReserved() {}
 
     /** Ends the paused request with "too many requests". */
     void reject();
   }
 
-  private final TransportLimiters bounds;
+  private final TransportLimiters limiters;
   private final ByteSemaphore.Account account;
-  private final ScheduledExecutorService loop;
+  private final ScheduledExecutorService eventLoop;
   private final Reader reader;
   private final ByteSemaphore.Permit permit;
   private long declaredBytes;
-  private long arrivedBytes;
+  private long receivedBytes;
   private boolean receiving;
   private boolean waiting;
   private boolean reserved;
@@ -59,16 +60,16 @@ final class RequestAdmission {
    *     another, so the progress of a single stream would not tell a stalled client.
    */
   RequestAdmission(
-      TransportLimiters bounds,
+      TransportLimiters limiters,
       ByteSemaphore.Account account,
-      ScheduledExecutorService loop,
+      ScheduledExecutorService eventLoop,
       LongSupplier readBytes,
       Reader reader) {
-    this.bounds = bounds;
+    this.limiters = limiters;
     this.account = account;
-    this.loop = loop;
+    this.eventLoop = eventLoop;
     this.reader = reader;
-    this.permit = account.permit(readBytes, this::reject);
+    this.permit = account.newPermit(readBytes, this::reject);
   }
 
   /** Whether a request has asked for admission and has not been received completely. */
@@ -77,8 +78,8 @@ final class RequestAdmission {
   }
 
   /** So many bytes of a request of the declared size have arrived. May pause the reader. */
-  void arrived(long bytes, long declared) {
-    if (declared <= WINDOW_BYTES || bytes < FREE_BYTES) {
+  void onBytesReceived(long bytes, long declared) {
+    if (declared <= WINDOW_BYTES || bytes < ADMISSION_THRESHOLD_BYTES) {
       return;
     }
     if (!receiving) {
@@ -86,7 +87,7 @@ final class RequestAdmission {
       receiving = true;
       permit.beginTransfer();
     }
-    arrivedBytes = bytes;
+    receivedBytes = bytes;
     declaredBytes = declared;
     admit();
   }
@@ -95,13 +96,13 @@ final class RequestAdmission {
     if (!receiving || reserved) {
       return;
     }
-    if (!permit.reserve(declaredBytes, arrivedBytes, this::admit)) {
+    if (!permit.reserve(declaredBytes, receivedBytes, this::admit)) {
       if (!waiting) {
         waiting = true;
         permit.endTransfer();
         reader.pause();
       }
-      account.limitWaiters(bounds.waitingRequestsMax());
+      account.limitWaiters(limiters.maxWaitingRequests());
       return;
     }
     if (waiting) {
@@ -111,7 +112,7 @@ final class RequestAdmission {
     }
     if (permit.isReserved()) {
       reserved = true;
-      reader.reserved();
+      reader.onReserved();
     }
   }
 
@@ -123,14 +124,14 @@ final class RequestAdmission {
   }
 
   /** The last byte of a request, large or not, has arrived. */
-  void received() {
+  void onRequestComplete() {
     if (waiting) {
       release();
       reader.resume();
     } else if (receiving) {
       receiving = false;
       permit.endTransfer();
-      expiry = loop.schedule(this::release, HOLD_SECONDS, TimeUnit.SECONDS);
+      expiry = eventLoop.schedule(this::release, MAX_HOLD_SECONDS, TimeUnit.SECONDS);
     }
   }
 

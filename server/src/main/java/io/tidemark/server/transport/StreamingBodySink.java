@@ -18,7 +18,7 @@ import java.util.function.Consumer;
 final class StreamingBodySink implements StreamingBody.Sink {
   private final ChannelHandlerContext ctx;
   private final Consumer<ChannelFuture> onEnd;
-  private boolean flushes;
+  private boolean flushScheduled;
   private boolean ended;
 
   StreamingBodySink(ChannelHandlerContext ctx, Consumer<ChannelFuture> onEnd) {
@@ -27,17 +27,17 @@ final class StreamingBodySink implements StreamingBody.Sink {
   }
 
   @Override
-  public void write(ByteString part, Runnable written) {
+  public void write(ByteString chunk, Runnable onWritten) {
     if (ended) {
       throw new IllegalStateException("the body is complete");
     }
-    ctx.write(new DefaultHttpContent(buffer(part))).addListener(done -> written.run());
-    if (!flushes) {
-      flushes = true;
+    ctx.write(new DefaultHttpContent(wrap(chunk))).addListener(done -> onWritten.run());
+    if (!flushScheduled) {
+      flushScheduled = true;
       ctx.executor()
           .execute(
               () -> {
-                flushes = false;
+                flushScheduled = false;
                 ctx.flush();
               });
     }
@@ -52,7 +52,7 @@ final class StreamingBodySink implements StreamingBody.Sink {
   }
 
   /** The same bytes, not copied. */
-  static ByteBuf buffer(ByteString bytes) {
+  static ByteBuf wrap(ByteString bytes) {
     return Unpooled.wrappedBuffer(bytes.asReadOnlyByteBufferList().toArray(new ByteBuffer[0]));
   }
 }

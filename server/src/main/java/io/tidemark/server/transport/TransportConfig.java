@@ -12,65 +12,65 @@ import org.jspecify.annotations.Nullable;
  * @param member name that the threads carry
  * @param listenUrls http, https, unix or unixs, bound once per address: gRPC and pages, or gRPC
  *     alone if there are page URLs
- * @param pageUrls the same, for pages alone
+ * @param httpUrls the same, for pages alone
  * @param tls key material for the https and unixs URLs; null when there is none of them
- * @param messageBytesMax largest request message
- * @param concurrentStreamsMax open streams of one connection
+ * @param maxMessageBytes largest request message
+ * @param maxConcurrentStreams open streams of one connection
  * @param keepalive pings in both directions
- * @param timings how long clients may take
+ * @param timeouts how long clients may take
  * @param limits what clients may make this member hold
- * @param access whom the pages are served to
+ * @param accessPolicy whom the pages are served to
  */
 public record TransportConfig(
     String member,
     List<URI> listenUrls,
-    List<URI> pageUrls,
+    List<URI> httpUrls,
     @Nullable TlsConfig tls,
-    int messageBytesMax,
-    int concurrentStreamsMax,
+    int maxMessageBytes,
+    int maxConcurrentStreams,
     Keepalive keepalive,
-    Timeouts timings,
+    Timeouts timeouts,
     TransportLimits limits,
-    HttpAccessPolicy access) {
+    HttpAccessPolicy accessPolicy) {
 
   public TransportConfig {
     listenUrls = List.copyOf(listenUrls);
-    pageUrls = List.copyOf(pageUrls);
-    if (listenUrls.isEmpty() && pageUrls.isEmpty()) {
+    httpUrls = List.copyOf(httpUrls);
+    if (listenUrls.isEmpty() && httpUrls.isEmpty()) {
       throw new IllegalArgumentException("no URL to listen on");
     }
   }
 
   /** The same on other URLs, with pages alone, for anybody. */
-  public TransportConfig pagesOn(List<URI> urls) {
+  public TransportConfig forMetricsUrls(List<URI> urls) {
     return new TransportConfig(
         member,
         List.of(),
         urls,
         tls,
-        messageBytesMax,
-        concurrentStreamsMax,
+        maxMessageBytes,
+        maxConcurrentStreams,
         keepalive,
-        timings,
-        limits.forProbes(),
-        HttpAccessPolicy.anybody());
+        timeouts,
+        limits.forMetricsPort(),
+        HttpAccessPolicy.allowAll());
   }
 
   /**
    * Pings in both directions.
    *
-   * @param clientPingMin pings that come closer than this, less a tenth, end the connection
+   * @param minClientPingInterval pings that come closer than this, less a tenth, end the connection
    * @param serverPingInterval pause before the server pings an idle connection
    * @param serverPingTimeout wait for the answer to such a ping
    */
   public record Keepalive(
-      Duration clientPingMin, Duration serverPingInterval, Duration serverPingTimeout) {
+      Duration minClientPingInterval, Duration serverPingInterval, Duration serverPingTimeout) {
     public static Keepalive defaults() {
       return new Keepalive(Duration.ofSeconds(5), Duration.ofHours(2), Duration.ofSeconds(20));
     }
 
     /** Whether the server pings at all: a zero for either of its times switches that off. */
-    boolean serverPings() {
+    boolean isServerPingEnabled() {
       return serverPingInterval.toMillis() > 0 && serverPingTimeout.toMillis() > 0;
     }
   }
@@ -78,7 +78,7 @@ public record TransportConfig(
   /**
    * How long clients may take.
    *
-   * @param firstBytes limit for TLS handshake and first bytes together
+   * @param handshake limit for TLS handshake and first bytes together
    * @param firstRequest how long an HTTP/2 connection without a request stays undecided; then it is
    *     taken for gRPC
    * @param request limit for one HTTP request, head and body, unless the body comes fast enough;
@@ -86,7 +86,7 @@ public record TransportConfig(
    * @param idle how long HTTP/1.1 connections may stay without a request
    */
   public record Timeouts(
-      Duration firstBytes, Duration firstRequest, Duration request, Duration idle) {
+      Duration handshake, Duration firstRequest, Duration request, Duration idle) {
     public static Timeouts defaults() {
       return new Timeouts(
           Duration.ofSeconds(30),

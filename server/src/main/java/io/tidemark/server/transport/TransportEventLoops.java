@@ -15,39 +15,39 @@ import java.util.concurrent.TimeUnit;
 
 /** The event loops of one edge: epoll where the machine has it, NIO elsewhere. */
 final class TransportEventLoops {
-  private static final int WORKERS_MAX = 8;
-  private static final long STOP_SECONDS = 2;
+  private static final int MAX_WORKERS = 8;
+  private static final long SHUTDOWN_TIMEOUT_SECONDS = 2;
 
   private final boolean epoll = Epoll.isAvailable();
-  private final EventLoopGroup acceptors;
-  private final EventLoopGroup workers;
+  private final EventLoopGroup bossGroup;
+  private final EventLoopGroup workerGroup;
 
   TransportEventLoops(String member) {
     IoHandlerFactory io = epoll ? EpollIoHandler.newFactory() : NioIoHandler.newFactory();
     int workerCount =
-        Math.max(2, Math.min(WORKERS_MAX, Runtime.getRuntime().availableProcessors()));
-    acceptors = group(1, "tidemark-" + member + "-accept", io);
-    workers = group(workerCount, "tidemark-" + member + "-edge", io);
+        Math.max(2, Math.min(MAX_WORKERS, Runtime.getRuntime().availableProcessors()));
+    bossGroup = newGroup(1, "tidemark-" + member + "-accept", io);
+    workerGroup = newGroup(workerCount, "tidemark-" + member + "-edge", io);
   }
 
-  private static EventLoopGroup group(int threads, String name, IoHandlerFactory io) {
+  private static EventLoopGroup newGroup(int threads, String name, IoHandlerFactory io) {
     return new MultiThreadIoEventLoopGroup(threads, new DefaultThreadFactory(name, true), io);
   }
 
-  EventLoopGroup acceptors() {
-    return acceptors;
+  EventLoopGroup bossGroup() {
+    return bossGroup;
   }
 
-  EventLoopGroup workers() {
-    return workers;
+  EventLoopGroup workerGroup() {
+    return workerGroup;
   }
 
-  ServerChannel tcp() {
+  ServerChannel newTcpChannel() {
     return epoll ? new EpollServerSocketChannel() : new NioServerSocketChannel();
   }
 
   /** Listening on a path in the file system needs epoll. */
-  ServerChannel unix() {
+  ServerChannel newUnixChannel() {
     if (!epoll) {
       throw new UnsupportedOperationException("unix sockets need epoll");
     }
@@ -56,9 +56,11 @@ final class TransportEventLoops {
 
   /** Blocks until the threads have ended, for two seconds at most. */
   void close() {
-    var acceptorsEnd = acceptors.shutdownGracefully(0, STOP_SECONDS, TimeUnit.SECONDS);
-    var workersEnd = workers.shutdownGracefully(0, STOP_SECONDS, TimeUnit.SECONDS);
-    acceptorsEnd.awaitUninterruptibly(STOP_SECONDS, TimeUnit.SECONDS);
-    workersEnd.awaitUninterruptibly(STOP_SECONDS, TimeUnit.SECONDS);
+    var bossTermination =
+        bossGroup.shutdownGracefully(0, SHUTDOWN_TIMEOUT_SECONDS, TimeUnit.SECONDS);
+    var workerTermination =
+        workerGroup.shutdownGracefully(0, SHUTDOWN_TIMEOUT_SECONDS, TimeUnit.SECONDS);
+    bossTermination.awaitUninterruptibly(SHUTDOWN_TIMEOUT_SECONDS, TimeUnit.SECONDS);
+    workerTermination.awaitUninterruptibly(SHUTDOWN_TIMEOUT_SECONDS, TimeUnit.SECONDS);
   }
 }

@@ -7,21 +7,21 @@ import io.tidemark.server.transport.limits.InboundBytesLimiter;
 
 /** What all connections of one edge share. Thread-safe. */
 record TransportLimiters(
-    CallMemoryLimiter open,
-    InboundBytesLimiter.Budget arriving,
-    ByteSemaphore requests,
-    int waitingRequestsMax,
-    ByteSemaphore responses,
+    CallMemoryLimiter callMemory,
+    InboundBytesLimiter.Budget inboundBytes,
+    ByteSemaphore requestBytes,
+    int maxWaitingRequests,
+    ByteSemaphore responseBytes,
     ReadinessGate readiness) {
   static TransportLimiters of(TransportLimits limits, ReadinessGate readiness) {
-    long admitted = limits.admittedBytesMax();
-    long responses = limits.responseBytesMax();
+    long admitted = limits.maxAdmittedBytes();
+    long responseBytes = limits.maxResponseBytes();
     return new TransportLimiters(
-        new CallMemoryLimiter(limits.openBytesMax()),
-        new InboundBytesLimiter.Budget(limits.arrivingBytesMax()),
+        new CallMemoryLimiter(limits.maxCallMemoryBytes()),
+        new InboundBytesLimiter.Budget(limits.maxInboundBytes()),
         new ByteSemaphore(admitted, TransportLimits.spareRequestBytes(admitted), admitted / 4),
-        limits.waitingRequestsMax(),
-        new ByteSemaphore(responses, responses / 4, responses / 32),
+        limits.maxWaitingRequests(),
+        new ByteSemaphore(responseBytes, responseBytes / 4, responseBytes / 32),
         readiness);
   }
 }

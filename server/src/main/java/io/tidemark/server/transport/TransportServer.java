@@ -37,38 +37,38 @@ import org.jspecify.annotations.Nullable;
  * side, or gRPC alone when the pages have URLs of their own.
  *
  * <p>Handlers run on event loops and must not block. Ping policy as etcd's: pings are welcome down
- * to {@link TransportConfig.Keepalive#clientPingMin}, also without calls, so that idle clients
- * aren't thrown out.
+ * to {@link TransportConfig.Keepalive#minClientPingInterval}, also without calls, so that idle
+ * clients aren't thrown out.
  */
 public final class TransportServer implements AutoCloseable {
   /** Headers of one call; tokens and the like are far smaller. */
-  private static final int METADATA_BYTES_MAX = 64 * 1024;
+  private static final int MAX_METADATA_BYTES = 64 * 1024;
 
   // Larger messages are still read up to this factor, so that they can be refused in etcd's words.
   private static final int OVERSIZE_FACTOR = 4;
-  private static final long STOP_SECONDS = 1;
+  private static final long SHUTDOWN_TIMEOUT_SECONDS = 1;
   // Connections that aren't gRPC never end grpc's handshake; ours is timed by
   // ProtocolDetectionHandler.
-  private static final long HANDSHAKE_DAYS = 10_000;
+  private static final long HANDSHAKE_TIMEOUT_DAYS = 10_000;
 
-  private final TransportEventLoops loops;
+  private final TransportEventLoops eventLoops;
   private final List<Server> servers = new ArrayList<>();
   private final ChannelGroup connections =
       new DefaultChannelGroup(GlobalEventExecutor.INSTANCE, true);
 
-  private final TransportLimiters bounds;
+  private final TransportLimiters limiters;
   private final ConnectionQuota quota;
   private final ConnectionLimiter limiter;
 
   private @Nullable ServerTlsContext tls;
-  private int callUrls;
+  private int grpcListenerCount;
 
   private TransportServer(
-      TransportEventLoops loops, TransportConfig settings, ReadinessGate readiness) {
-    this.loops = loops;
-    this.bounds = TransportLimiters.of(settings.limits(), readiness);
-    String listener = settings.listenUrls().isEmpty() ? "metrics" : "client";
-    this.quota = new ConnectionQuota(listener, settings.limits().connectionsMax());
+      TransportEventLoops eventLoops, TransportConfig config, ReadinessGate readiness) {
+    this.eventLoops = eventLoops;
+    this.limiters = TransportLimiters.of(config.limits(), readiness);
+    String listener = config.listenUrls().isEmpty() ? "metrics" : "client";
+    this.quota = new ConnectionQuota(listener, config.limits().maxConnections());
     this.limiter = new ConnectionLimiter(quota);
   }
 
@@ -78,62 +78,63 @@ public final class TransportServer implements AutoCloseable {
    * @throws IOException when a URL can't be bound or the TLS files can't be read
    */
   public static TransportServer open(
-      TransportConfig settings, MethodRegistry methods, HttpHandler http) throws IOException {
-    TransportServer edge =
+      TransportConfig config, MethodRegistry methodRegistry, HttpHandler httpHandler)
+      throws IOException {
+    TransportServer transport =
         new TransportServer(
-            new TransportEventLoops(settings.member()), settings, methods.readiness());
+            new TransportEventLoops(config.member()), config, methodRegistry.readiness());
     try {
-      TlsConfig chosen = settings.tls();
+      TlsConfig tlsConfig = config.tls();
       ServerTlsContext tls =
-          chosen == null ? null : new ServerTlsContext(settings.member(), chosen);
-      edge.tls = tls;
-      boolean withPages = settings.pageUrls().isEmpty();
-      for (Listener listener : listeners(settings.listenUrls())) {
+          tlsConfig == null ? null : new ServerTlsContext(config.member(), tlsConfig);
+      transport.tls = tls;
+      boolean servesHttp = config.httpUrls().isEmpty();
+      for (Listener listener : listeners(config.listenUrls())) {
         URI url = listener.url();
-        edge.bind(
+        transport.bind(
             url,
             new MultiProtocolNegotiator(
-                tlsOf(url, tls),
+                tlsFor(url, tls),
                 listener.tlsOptional(),
-                settings,
-                withPages ? ListenerMode.BOTH : ListenerMode.GRPC,
-                http,
-                edge.connections,
-                edge.bounds),
-            settings,
-            methods);
+                config,
+                servesHttp ? ListenerMode.BOTH : ListenerMode.GRPC,
+                httpHandler,
+                transport.connections,
+                transport.limiters),
+            config,
+            methodRegistry);
       }
-      edge.callUrls = edge.servers.size();
-      for (Listener listener : listeners(settings.pageUrls())) {
+      transport.grpcListenerCount = transport.servers.size();
+      for (Listener listener : listeners(config.httpUrls())) {
         URI url = listener.url();
-        edge.bind(
+        transport.bind(
             url,
             new MultiProtocolNegotiator(
-                tlsOf(url, tls),
+                tlsFor(url, tls),
                 listener.tlsOptional(),
-                settings,
-                ListenerMode.PAGES,
-                http,
-                edge.connections,
-                edge.bounds),
-            settings,
-            methods);
+                config,
+                ListenerMode.HTTP,
+                httpHandler,
+                transport.connections,
+                transport.limiters),
+            config,
+            methodRegistry);
       }
-      return edge;
+      return transport;
     } catch (IOException | RuntimeException e) {
-      edge.close();
+      transport.close();
       throw e;
     }
   }
 
   /** Bytes that network buffers of this process may take in all. */
-  public static long bufferBytesMax() {
+  public static long maxDirectMemory() {
     return PlatformDependent.maxDirectMemory();
   }
 
   /** Ports in the order of the listen addresses; -1 for a unix socket. */
   public List<Integer> ports() {
-    return servers.stream().limit(callUrls).map(Server::getPort).toList();
+    return servers.stream().limit(grpcListenerCount).map(Server::getPort).toList();
   }
 
   /** Connections open now, whatever they speak. */
@@ -147,8 +148,8 @@ public final class TransportServer implements AutoCloseable {
   }
 
   /** What clients make this edge hold. */
-  TransportLimiters bounds() {
-    return bounds;
+  TransportLimiters limiters() {
+    return limiters;
   }
 
   /** Stops accepting and tells clients to move on; running calls go on. Does not block. */
@@ -164,12 +165,12 @@ public final class TransportServer implements AutoCloseable {
     boolean interrupted = false;
     for (Server server : servers) {
       try {
-        server.awaitTermination(STOP_SECONDS, TimeUnit.SECONDS);
+        server.awaitTermination(SHUTDOWN_TIMEOUT_SECONDS, TimeUnit.SECONDS);
       } catch (InterruptedException e) {
         interrupted = true;
       }
     }
-    loops.close();
+    eventLoops.close();
     if (tls != null) {
       tls.close();
     }
@@ -179,29 +180,35 @@ public final class TransportServer implements AutoCloseable {
   }
 
   private void bind(
-      URI url, MultiProtocolNegotiator negotiator, TransportConfig settings, MethodRegistry methods)
+      URI url,
+      MultiProtocolNegotiator negotiator,
+      TransportConfig config,
+      MethodRegistry methodRegistry)
       throws IOException {
     boolean unix = Urls.isUnix(url);
-    TransportConfig.Keepalive keepalive = settings.keepalive();
+    TransportConfig.Keepalive keepalive = config.keepalive();
     NettyServerBuilder builder =
         NettyServerBuilder.forAddress(
                 unix ? new DomainSocketAddress(Urls.address(url)) : address(url))
             .directExecutor()
-            .bossEventLoopGroup(loops.acceptors())
-            .workerEventLoopGroup(loops.workers())
-            .channelFactory(() -> limited(unix ? loops.unix() : loops.tcp()))
+            .bossEventLoopGroup(eventLoops.bossGroup())
+            .workerEventLoopGroup(eventLoops.workerGroup())
+            .channelFactory(
+                () ->
+                    withConnectionLimiter(
+                        unix ? eventLoops.newUnixChannel() : eventLoops.newTcpChannel()))
             .protocolNegotiator(negotiator)
-            .permitKeepAliveTime(leastPause(keepalive).toMillis(), TimeUnit.MILLISECONDS)
+            .permitKeepAliveTime(permittedPingInterval(keepalive).toMillis(), TimeUnit.MILLISECONDS)
             .permitKeepAliveWithoutCalls(true)
-            .maxInboundMessageSize(oversize(settings.messageBytesMax()))
+            .maxInboundMessageSize(maxInboundMessageSize(config.maxMessageBytes()))
             .flowControlWindow(RequestAdmission.WINDOW_BYTES)
-            .maxInboundMetadataSize(METADATA_BYTES_MAX)
-            .maxConcurrentCallsPerConnection(settings.concurrentStreamsMax())
-            .handshakeTimeout(HANDSHAKE_DAYS, TimeUnit.DAYS)
-            .addStreamTracerFactory(bounds.arriving())
-            .addStreamTracerFactory(new MetricsTracerFactory(methods.tallies()))
-            .fallbackHandlerRegistry(methods);
-    if (keepalive.serverPings()) {
+            .maxInboundMetadataSize(MAX_METADATA_BYTES)
+            .maxConcurrentCallsPerConnection(config.maxConcurrentStreams())
+            .handshakeTimeout(HANDSHAKE_TIMEOUT_DAYS, TimeUnit.DAYS)
+            .addStreamTracerFactory(limiters.inboundBytes())
+            .addStreamTracerFactory(new MetricsTracerFactory(methodRegistry.grpcMetrics()))
+            .fallbackHandlerRegistry(methodRegistry);
+    if (keepalive.isServerPingEnabled()) {
       builder
           .keepAliveTime(keepalive.serverPingInterval().toMillis(), TimeUnit.MILLISECONDS)
           .keepAliveTimeout(keepalive.serverPingTimeout().toMillis(), TimeUnit.MILLISECONDS);
@@ -233,14 +240,14 @@ public final class TransportServer implements AutoCloseable {
     return byAddress.values();
   }
 
-  private ServerChannel limited(ServerChannel listener) {
+  private ServerChannel withConnectionLimiter(ServerChannel listener) {
     listener.pipeline().addFirst(limiter);
     return listener;
   }
 
   /** Pings that leave a client at the least pause may well arrive a little closer together. */
-  private static Duration leastPause(TransportConfig.Keepalive keepalive) {
-    return keepalive.clientPingMin().multipliedBy(9).dividedBy(10);
+  private static Duration permittedPingInterval(TransportConfig.Keepalive keepalive) {
+    return keepalive.minClientPingInterval().multipliedBy(9).dividedBy(10);
   }
 
   private static String rootMessage(Throwable e) {
@@ -252,11 +259,11 @@ public final class TransportServer implements AutoCloseable {
   }
 
   /** The size up to which a message is read. */
-  static int oversize(int messageBytesMax) {
-    return (int) Math.min(Integer.MAX_VALUE, (long) messageBytesMax * OVERSIZE_FACTOR);
+  static int maxInboundMessageSize(int maxMessageBytes) {
+    return (int) Math.min(Integer.MAX_VALUE, (long) maxMessageBytes * OVERSIZE_FACTOR);
   }
 
-  private static @Nullable ServerTlsContext tlsOf(URI url, @Nullable ServerTlsContext tls)
+  private static @Nullable ServerTlsContext tlsFor(URI url, @Nullable ServerTlsContext tls)
       throws IOException {
     if (!Urls.isTls(url)) {
       return null;

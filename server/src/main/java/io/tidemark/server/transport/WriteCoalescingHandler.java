@@ -17,73 +17,73 @@ import org.jspecify.annotations.Nullable;
  * passed on when full. Thread: the connection's event loop.
  */
 final class WriteCoalescingHandler extends ChannelOutboundHandlerAdapter {
-  static final int PIECE_BYTES_MAX = 4 * 1024;
-  static final int BUFFER_BYTES_MAX = 16 * 1024;
+  static final int MAX_COALESCED_WRITE_BYTES = 4 * 1024;
+  static final int MAX_BUFFER_BYTES = 16 * 1024;
 
   /** It grows from here: flushes that wait for a client hold little more than their bytes. */
-  private static final int FIRST_BYTES = 256;
+  private static final int INITIAL_BUFFER_BYTES = 256;
 
-  private @Nullable ByteBuf gathered;
+  private @Nullable ByteBuf coalesced;
   private final List<ChannelPromise> promises = new ArrayList<>();
 
   @Override
   public void write(ChannelHandlerContext ctx, Object message, ChannelPromise promise) {
-    if (!(message instanceof ByteBuf piece) || piece.readableBytes() > PIECE_BYTES_MAX) {
-      passOn(ctx);
+    if (!(message instanceof ByteBuf data) || data.readableBytes() > MAX_COALESCED_WRITE_BYTES) {
+      writeCoalesced(ctx);
       var unused = ctx.write(message, promise);
       return;
     }
     try {
-      roomFor(piece.readableBytes(), ctx).writeBytes(piece);
+      bufferFor(data.readableBytes(), ctx).writeBytes(data);
       promises.add(promise);
     } catch (OutOfMemoryError noBuffer) {
       var unused = ctx.close(); // nothing may follow a gap
       throw noBuffer;
     } finally {
-      piece.release();
+      data.release();
     }
   }
 
-  private ByteBuf roomFor(int bytes, ChannelHandlerContext ctx) {
-    if (gathered != null && gathered.readableBytes() + bytes > BUFFER_BYTES_MAX) {
-      passOn(ctx);
+  private ByteBuf bufferFor(int bytes, ChannelHandlerContext ctx) {
+    if (coalesced != null && coalesced.readableBytes() + bytes > MAX_BUFFER_BYTES) {
+      writeCoalesced(ctx);
     }
-    if (gathered == null) {
-      gathered = ctx.alloc().ioBuffer(FIRST_BYTES);
+    if (coalesced == null) {
+      coalesced = ctx.alloc().ioBuffer(INITIAL_BUFFER_BYTES);
     }
-    return gathered;
+    return coalesced;
   }
 
   @Override
   public void flush(ChannelHandlerContext ctx) {
-    passOn(ctx);
+    writeCoalesced(ctx);
     ctx.flush();
   }
 
   @Override
   public void close(ChannelHandlerContext ctx, ChannelPromise promise) {
-    passOn(ctx);
+    writeCoalesced(ctx);
     var unused = ctx.close(promise);
   }
 
   @Override
   public void handlerRemoved(ChannelHandlerContext ctx) {
-    passOn(ctx);
+    writeCoalesced(ctx);
   }
 
-  private void passOn(ChannelHandlerContext ctx) {
-    ByteBuf buffer = gathered;
+  private void writeCoalesced(ChannelHandlerContext ctx) {
+    ByteBuf buffer = coalesced;
     if (buffer == null) {
       return;
     }
-    List<ChannelPromise> waiting = List.copyOf(promises);
-    gathered = null;
+    List<ChannelPromise> pending = List.copyOf(promises);
+    coalesced = null;
     promises.clear();
     var unused =
         ctx.write(buffer)
             .addListener(
                 written -> {
-                  for (ChannelPromise promise : waiting) {
+                  for (ChannelPromise promise : pending) {
                     if (written.isSuccess()) {
                       promise.trySuccess();
                     } else {

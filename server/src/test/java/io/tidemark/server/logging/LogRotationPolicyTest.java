@@ -38,7 +38,8 @@ class LogRotationPolicyTest {
   @TempDir Path directory;
 
   /** A file that is full, two that were put aside earlier, and two that only look like it. */
-  private List<String> afterOneLine(LogRotationConfig rotation, ZoneId zone) throws Exception {
+  private List<String> backupsAfterRotation(LogRotationConfig rotation, ZoneId zone)
+      throws Exception {
     Files.writeString(file("member.log"), "x".repeat(MEGABYTE - 1) + "\n");
     for (String name :
         List.of(OLDEST, OLDER, "member-2026.log", "other-2026-03-01T10-00-00.000.log")) {
@@ -48,7 +49,7 @@ class LogRotationPolicyTest {
     context.setMDCAdapter(new LogbackMDCAdapter());
     Clock clock = Clock.fixed(Instant.parse("2026-03-10T10:00:00Z"), zone);
     OutputStreamAppender<ILoggingEvent> appender =
-        LoggingConfigurator.appender(file("member.log").toString(), rotation, clock, context);
+        LoggingConfigurator.createAppender(file("member.log").toString(), rotation, clock, context);
     JsonLogEncoder json = new JsonLogEncoder();
     json.setContext(context);
     json.start();
@@ -78,40 +79,41 @@ class LogRotationPolicyTest {
   }
 
   @Test
-  void everythingIsKept() throws Exception {
+  void keepsAllBackupsByDefault() throws Exception {
     assertEquals(
         List.of(OLDEST, OLDER, NEW),
-        afterOneLine(new LogRotationConfig(1, 0, 0, false, false), ZoneOffset.ofHours(2)));
+        backupsAfterRotation(new LogRotationConfig(1, 0, 0, false, false), ZoneOffset.ofHours(2)));
     assertEquals(MEGABYTE, Files.size(file(NEW)));
     assertTrue(Files.exists(file("member-2026.log")));
     assertTrue(Files.exists(file("other-2026-03-01T10-00-00.000.log")));
   }
 
   @Test
-  void onlySoManyAreKept() throws Exception {
+  void honorsMaxBackups() throws Exception {
     assertEquals(
         List.of(OLDER, NEW),
-        afterOneLine(new LogRotationConfig(1, 0, 2, false, false), ZoneOffset.UTC));
+        backupsAfterRotation(new LogRotationConfig(1, 0, 2, false, false), ZoneOffset.UTC));
   }
 
   @Test
-  void onlyRecentOnesAreKept() throws Exception {
+  void honorsMaxAge() throws Exception {
     assertEquals(
-        List.of(NEW), afterOneLine(new LogRotationConfig(1, 1, 0, false, false), ZoneOffset.UTC));
+        List.of(NEW),
+        backupsAfterRotation(new LogRotationConfig(1, 1, 0, false, false), ZoneOffset.UTC));
   }
 
   @Test
-  void namesTellTheTimeOfThisPlace() throws Exception {
+  void backupNamesUseLocalTime() throws Exception {
     assertEquals(
         List.of(OLDER, "member-2026-03-10T12-00-00.000.log"),
-        afterOneLine(new LogRotationConfig(1, 5, 0, true, false), ZoneOffset.ofHours(2)));
+        backupsAfterRotation(new LogRotationConfig(1, 5, 0, true, false), ZoneOffset.ofHours(2)));
   }
 
   @Test
-  void oldOnesAreCompressed() throws Exception {
+  void compressesBackups() throws Exception {
     assertEquals(
         List.of(OLDEST + ".gz", OLDER, NEW + ".gz"),
-        afterOneLine(new LogRotationConfig(1, 0, 0, false, true), ZoneOffset.UTC));
+        backupsAfterRotation(new LogRotationConfig(1, 0, 0, false, true), ZoneOffset.UTC));
     assertEquals(OLDEST, unpacked(OLDEST + ".gz"));
     assertEquals(MEGABYTE, unpacked(NEW + ".gz").length());
   }

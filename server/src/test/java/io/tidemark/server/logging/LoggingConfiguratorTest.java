@@ -19,9 +19,9 @@ class LoggingConfiguratorTest {
   /** Frames hold passwords and tokens. */
   @ParameterizedTest
   @EnumSource(LoggingConfig.Level.class)
-  void noLevelShowsWhatGoesOverConnections(LoggingConfig.Level level) {
+  void noLevelEnablesFrameLogging(LoggingConfig.Level level) {
     LoggerContext context = new LoggerContext();
-    LoggingConfigurator.levels(context, level);
+    LoggingConfigurator.setLevels(context, level);
     for (String library :
         List.of(
             "io.grpc.netty.NettyServerHandler",
@@ -37,18 +37,18 @@ class LoggingConfiguratorTest {
 
   /** Nobody would miss the log before it is needed. */
   @Test
-  void anOutputThatCannotBeWrittenIsRefused() throws Exception {
+  void rejectsUnwritableOutput() throws Exception {
     Path file = Files.createFile(directory.resolve("file"));
     for (Path path : List.of(directory, file.resolve("below.log"))) {
       String output = path.toString();
-      LoggingConfig logging =
+      LoggingConfig loggingConfig =
           new LoggingConfig(
               LoggingConfig.Level.INFO, LoggingConfig.Format.JSON, List.of(output), null);
-      IOException refused =
+      IOException rejection =
           assertThrows(
               IOException.class,
-              () -> LoggingConfigurator.opened(output, logging, new LoggerContext()));
-      assertEquals("open sink \"" + output + "\": can't be written to", refused.getMessage());
+              () -> LoggingConfigurator.startAppender(output, loggingConfig, new LoggerContext()));
+      assertEquals("open sink \"" + output + "\": can't be written to", rejection.getMessage());
     }
   }
 }

@@ -7,27 +7,27 @@ import io.tidemark.raftcore.metrics.BucketHistogram;
 import org.junit.jupiter.api.Test;
 
 class MetricFamiliesTest {
-  private final MetricFamilies families = new MetricFamilies();
+  private final MetricFamilies metricFamilies = new MetricFamilies();
 
   @Test
-  void samplesOfAFamilyStandTogether() {
-    families.gauge("b{x=\"1\"}", 1);
-    families.counter("a_total", 2.5);
-    families.gauge("b{x=\"2\"}", -3);
-    String text = families.text();
+  void groupsSamplesByFamily() {
+    metricFamilies.gauge("b{x=\"1\"}", 1);
+    metricFamilies.counter("a_total", 2.5);
+    metricFamilies.gauge("b{x=\"2\"}", -3);
+    String text = metricFamilies.toText();
     assertEquals(
         "# TYPE a_total counter\na_total 2.5\n# TYPE b gauge\nb{x=\"1\"} 1\nb{x=\"2\"} -3\n", text);
     assertEquals(2, PrometheusTextParser.read(text).families().size());
   }
 
   @Test
-  void bucketsAddUp() {
-    BucketHistogram buckets = BucketHistogram.exponential(0.001, 2, 3);
+  void histogramBucketsAreCumulative() {
+    BucketHistogram bucketHistogram = BucketHistogram.exponential(0.001, 2, 3);
     for (double value : new double[] {0.0005, 0.001, 0.0011, 0.004, 9}) {
-      buckets.observe(value);
+      bucketHistogram.observe(value);
     }
-    families.histogram("h_seconds{op=\"x\"}", buckets);
-    PrometheusTextParser text = PrometheusTextParser.read(families.text());
+    metricFamilies.histogram("h_seconds{op=\"x\"}", bucketHistogram);
+    PrometheusTextParser text = PrometheusTextParser.read(metricFamilies.toText());
     assertEquals(2, text.value("h_seconds_bucket{op=\"x\",le=\"0.001\"}"));
     assertEquals(3, text.value("h_seconds_bucket{op=\"x\",le=\"0.002\"}"));
     assertEquals(4, text.value("h_seconds_bucket{op=\"x\",le=\"0.004\"}"));
@@ -38,7 +38,7 @@ class MetricFamiliesTest {
 
   @Test
   void oneNameHasOneType() {
-    families.gauge("a", 1);
-    assertThrows(IllegalStateException.class, () -> families.counter("a", 1));
+    metricFamilies.gauge("a", 1);
+    assertThrows(IllegalStateException.class, () -> metricFamilies.counter("a", 1));
   }
 }

@@ -32,23 +32,23 @@ import org.junit.jupiter.api.io.TempDir;
 /** {@code docs/metrics.md} against the page of a real member. */
 class MetricsTableTest {
   private static final Path TABLE = Path.of("..", "docs", "metrics.md");
-  private static final Pattern ETCDS = Pattern.compile("(etcd|grpc|process|os)_.*");
-  private static final Pattern OURS = Pattern.compile("(tidemark|jvm|ratis)_.*");
+  private static final Pattern ETCD_METRIC = Pattern.compile("(etcd|grpc|process|os)_.*");
+  private static final Pattern TIDEMARK_METRIC = Pattern.compile("(tidemark|jvm|ratis)_.*");
 
-  private static SingleMemberCluster lone;
+  private static SingleMemberCluster server;
 
   @BeforeAll
   static void start(@TempDir Path data) throws Exception {
-    lone = SingleMemberCluster.start(data);
+    server = SingleMemberCluster.start(data);
   }
 
   @AfterAll
   static void stop() {
-    lone.close();
+    server.close();
   }
 
   /** A row without the back quotes. */
-  private record Row(String name, String type, Set<String> labels, String here, String note) {
+  private record Row(String name, String type, Set<String> labels, String support, String note) {
     static Row of(String line) {
       List<String> cells = Arrays.stream(line.split("\\|")).map(String::strip).toList();
       Set<String> labels =
@@ -83,45 +83,46 @@ class MetricsTableTest {
   }
 
   /** A client may have its answer before its call has been counted. */
-  private static PrometheusTextParser scrapeWith(
+  private static PrometheusTextParser scrapeUntil(
       SingleMemberCluster target, String sample, double value) throws Exception {
     long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(30);
-    PrometheusTextParser page = scrape(target);
-    while (!page.has(sample) || page.value(sample) != value) {
+    PrometheusTextParser metrics = scrape(target);
+    while (!metrics.has(sample) || metrics.value(sample) != value) {
       if (System.nanoTime() - end > 0) {
-        assertEquals(value, page.value(sample), sample);
+        assertEquals(value, metrics.value(sample), sample);
       }
-      page = scrape(target);
+      metrics = scrape(target);
     }
-    return page;
+    return metrics;
   }
 
   @Test
-  void tableAndPageSayTheSame() throws Exception {
-    Map<String, PrometheusTextParser.Family> families = scrape(lone).families();
+  void documentedMetricsMatchExportedMetrics() throws Exception {
+    Map<String, PrometheusTextParser.Family> families = scrape(server).families();
     Map<String, String> expected = new TreeMap<>();
     for (Row row : rows()) {
-      if (row.here.equals("yes") || (row.here.equals("lazy") && families.containsKey(row.name))) {
+      if (row.support.equals("yes")
+          || (row.support.equals("lazy") && families.containsKey(row.name))) {
         expected.put(row.name, row.type + " " + row.labels);
       }
     }
     Map<String, String> actual = new TreeMap<>();
     for (PrometheusTextParser.Family family : families.values()) {
-      if (ETCDS.matcher(family.name()).matches()) {
+      if (ETCD_METRIC.matcher(family.name()).matches()) {
         actual.put(family.name(), family.type() + " " + family.labels());
       } else {
-        assertTrue(OURS.matcher(family.name()).matches(), family.name());
+        assertTrue(TIDEMARK_METRIC.matcher(family.name()).matches(), family.name());
       }
     }
     assertEquals(expected, actual);
   }
 
   @Test
-  void whatIsAbsentHasItsReason() throws Exception {
+  void everyUnsupportedMetricHasANote() throws Exception {
     for (Row row : rows()) {
       assertTrue(
-          Set.of("yes", "no", "extensive", "peers", "lazy").contains(row.here), row.toString());
-      assertTrue(!row.here.equals("no") || !row.note.isEmpty(), row.toString());
+          Set.of("yes", "no", "extensive", "peers", "lazy").contains(row.support), row.toString());
+      assertTrue(!row.support.equals("no") || !row.note.isEmpty(), row.toString());
     }
   }
 
@@ -167,37 +168,37 @@ class MetricsTableTest {
       for (String[] request : requests) {
         send(fresh, "/v3/" + request[0], request[1].replace('\'', '"'));
       }
-      PrometheusTextParser page =
-          scrapeWith(
+      PrometheusTextParser metrics =
+          scrapeUntil(
               fresh,
               "etcd_server_request_duration_seconds_count{type=\"Put\",success=\"true\"}",
               5);
-      assertEquals(5, page.value("etcd_mvcc_range_total"));
-      assertEquals(7, page.value("etcd_mvcc_put_total"));
-      assertEquals(3, page.value("etcd_mvcc_delete_total"));
-      assertEquals(4, page.value("etcd_mvcc_txn_total"));
-      assertEquals(2, page.value("etcd_debugging_mvcc_keys_total"));
-      assertEquals(10, page.value("etcd_debugging_mvcc_total_put_size_in_bytes"));
+      assertEquals(5, metrics.value("etcd_mvcc_range_total"));
+      assertEquals(7, metrics.value("etcd_mvcc_put_total"));
+      assertEquals(3, metrics.value("etcd_mvcc_delete_total"));
+      assertEquals(4, metrics.value("etcd_mvcc_txn_total"));
+      assertEquals(2, metrics.value("etcd_debugging_mvcc_keys_total"));
+      assertEquals(10, metrics.value("etcd_debugging_mvcc_total_put_size_in_bytes"));
       assertEquals(
           1,
-          page.value(
+          metrics.value(
               "etcd_server_request_duration_seconds_count{type=\"ReadonlyTxn\",success=\"true\"}"));
       assertEquals(
           1,
-          page.value(
+          metrics.value(
               "etcd_server_apply_duration_seconds_count{op=\"Put\",success=\"false\",version=\"v3\"}"));
-      assertTrue(page.value("etcd_disk_wal_write_bytes_total") > 0);
+      assertTrue(metrics.value("etcd_disk_wal_write_bytes_total") > 0);
 
       send(fresh, "/v3/kv/compaction", "{\"revision\":9}");
-      scrapeWith(fresh, "etcd_debugging_mvcc_db_compaction_total_duration_milliseconds_count", 1);
+      scrapeUntil(fresh, "etcd_debugging_mvcc_db_compaction_total_duration_milliseconds_count", 1);
       send(fresh, "/v3/maintenance/defragment", "{}");
       send(fresh, "/v3/maintenance/hashkv", "{}");
       send(fresh, "/v3/cluster/member/promote", "{\"ID\":1}");
-      scrapeWith(fresh, "etcd_debugging_mvcc_db_compaction_keys_total", 9);
-      scrapeWith(fresh, "etcd_disk_backend_defrag_duration_seconds_count", 1);
-      scrapeWith(fresh, "etcd_mvcc_hash_rev_duration_seconds_count", 1);
-      scrapeWith(fresh, "etcd_mvcc_db_open_read_transactions", 0);
-      scrapeWith(
+      scrapeUntil(fresh, "etcd_debugging_mvcc_db_compaction_keys_total", 9);
+      scrapeUntil(fresh, "etcd_disk_backend_defrag_duration_seconds_count", 1);
+      scrapeUntil(fresh, "etcd_mvcc_hash_rev_duration_seconds_count", 1);
+      scrapeUntil(fresh, "etcd_mvcc_db_open_read_transactions", 0);
+      scrapeUntil(
           fresh,
           "etcd_server_learner_promote_failures{Reason=\"etcdserver: member not found\"}",
           1);
@@ -206,15 +207,15 @@ class MetricsTableTest {
 
   @Test
   void debugVarsHasEtcdsVariables() throws Exception {
-    JsonObject vars = JsonParser.parseString(send(lone, "/debug/vars", "")).getAsJsonObject();
+    JsonObject vars = JsonParser.parseString(send(server, "/debug/vars", "")).getAsJsonObject();
     assertEquals(
         Set.of("cmdline", "file_descriptor_limit", "memstats", "raft.status"), vars.keySet());
     assertEquals(
-        "--name=" + lone.member.name(), vars.getAsJsonArray("cmdline").get(1).getAsString());
+        "--name=" + server.member.name(), vars.getAsJsonArray("cmdline").get(1).getAsString());
     JsonObject raft = vars.getAsJsonObject("raft.status");
     assertEquals("StateLeader", raft.get("raftState").getAsString());
-    assertEquals(Long.toHexString(lone.member.id()), raft.get("lead").getAsString());
-    assertEquals(lone.member.term(), raft.get("term").getAsLong());
+    assertEquals(Long.toHexString(server.member.id()), raft.get("lead").getAsString());
+    assertEquals(server.member.term(), raft.get("term").getAsLong());
   }
 
   /** Calls count the same, whichever way they come. */
@@ -223,15 +224,15 @@ class MetricsTableTest {
     String put = "{grpc_method=\"Put\",grpc_service=\"etcdserverpb.KV\",grpc_type=\"unary\"}";
     String ok = put.replace("{", "{grpc_code=\"OK\",");
     String bad = put.replace("{", "{grpc_code=\"InvalidArgument\",");
-    PrometheusTextParser before = scrape(lone);
+    PrometheusTextParser before = scrape(server);
     assertEquals(0, before.value("grpc_server_started_total" + put));
-    KVGrpc.newBlockingStub(lone.channel)
+    KVGrpc.newBlockingStub(server.channel)
         .put(PutRequest.newBuilder().setKey(ByteString.copyFromUtf8("a")).build());
-    send(lone, "/v3/kv/put", "{\"key\":\"YQ==\"}");
-    send(lone, "/v3/kv/put", "{}");
-    send(lone, "/health", "");
-    send(lone, "/livez", "");
-    PrometheusTextParser after = scrapeWith(lone, "grpc_server_handled_total" + ok, 2);
+    send(server, "/v3/kv/put", "{\"key\":\"YQ==\"}");
+    send(server, "/v3/kv/put", "{}");
+    send(server, "/health", "");
+    send(server, "/livez", "");
+    PrometheusTextParser after = scrapeUntil(server, "grpc_server_handled_total" + ok, 2);
     assertEquals(3, after.value("grpc_server_started_total" + put));
     assertEquals(3, after.value("grpc_server_msg_received_total" + put));
     assertEquals(2, after.value("grpc_server_msg_sent_total" + put));

@@ -21,7 +21,7 @@ public final class PrometheusTextParser {
       Pattern.compile("([a-zA-Z_:][a-zA-Z0-9_:]*)(?:\\{(.*)})? (\\S+)");
   private static final Pattern LABEL =
       Pattern.compile("([a-zA-Z_][a-zA-Z0-9_]*)=\"((?:[^\"\\\\\n]|\\\\[\\\\\"n])*)\"(,|$)");
-  private static final Set<String> PARTS = Set.of("_bucket", "_sum", "_count");
+  private static final Set<String> SUFFIXES = Set.of("_bucket", "_sum", "_count");
 
   private final Map<String, Family> families = new TreeMap<>();
   private final Map<String, Double> samples = new LinkedHashMap<>();
@@ -35,12 +35,12 @@ public final class PrometheusTextParser {
   public record Family(String name, String type, Set<String> labels) {}
 
   /** Reads a page; fails on the first line that is wrong. */
-  public static PrometheusTextParser read(String page) {
-    if (!page.endsWith("\n")) {
+  public static PrometheusTextParser read(String exposition) {
+    if (!exposition.endsWith("\n")) {
       throw new AssertionError("the last line has no end");
     }
     PrometheusTextParser text = new PrometheusTextParser();
-    page.lines().forEach(text::line);
+    exposition.lines().forEach(text::parseLine);
     text.checkHistograms();
     return text;
   }
@@ -62,7 +62,7 @@ public final class PrometheusTextParser {
     return value;
   }
 
-  private void line(String line) {
+  private void parseLine(String line) {
     if (line.startsWith("# TYPE ")) {
       Matcher type = TYPE.matcher(line);
       check(type.matches(), line);
@@ -86,7 +86,7 @@ public final class PrometheusTextParser {
     return name.equals(family.name)
         ? !family.type.equals("histogram")
         : name.startsWith(family.name)
-            && PARTS.contains(name.substring(family.name.length()))
+            && SUFFIXES.contains(name.substring(family.name.length()))
             && !family.type.equals("gauge")
             && !family.type.equals("counter");
   }
@@ -135,8 +135,8 @@ public final class PrometheusTextParser {
         });
   }
 
-  private static void check(boolean right, String line) {
-    if (!right) {
+  private static void check(boolean condition, String line) {
+    if (!condition) {
       throw new AssertionError("not Prometheus's format: " + line);
     }
   }

@@ -11,16 +11,16 @@ class MemoryValidatorTest {
 
   @Test
   void bothLimitsAreChecked() {
-    assertEquals(Optional.empty(), MemoryValidator.problem(MIB, 128 * MIB, 96 * MIB));
-    assertTrue(MemoryValidator.problem(MIB, 128 * MIB - 1, 96 * MIB).isPresent());
-    assertTrue(MemoryValidator.problem(MIB, 128 * MIB, 96 * MIB - 1).isPresent());
+    assertEquals(Optional.empty(), MemoryValidator.validate(MIB, 128 * MIB, 96 * MIB));
+    assertTrue(MemoryValidator.validate(MIB, 128 * MIB - 1, 96 * MIB).isPresent());
+    assertTrue(MemoryValidator.validate(MIB, 128 * MIB, 96 * MIB - 1).isPresent());
   }
 
   @Test
   void theRemedyLowersNeitherLimit() {
-    String direct = MemoryValidator.problem(MIB, 4096 * MIB, 64 * MIB).orElseThrow();
+    String direct = MemoryValidator.validate(MIB, 4096 * MIB, 64 * MIB).orElseThrow();
     assertTrue(direct.contains("-Xmx4096m -XX:MaxDirectMemorySize=96m"), direct);
-    String heap = MemoryValidator.problem(MIB, 64 * MIB, 512 * MIB).orElseThrow();
+    String heap = MemoryValidator.validate(MIB, 64 * MIB, 512 * MIB).orElseThrow();
     assertTrue(heap.contains("-Xmx144m -XX:MaxDirectMemorySize=512m"), heap);
   }
 }

@@ -49,30 +49,30 @@ final class BackendQuotaTest {
   private static final String NO_SPACE = "etcdserver: mvcc: database space exceeded";
 
   @TempDir Path data;
-  private SingleMemberCluster lone;
+  private SingleMemberCluster server;
   private KVGrpc.KVBlockingStub kv;
   private MaintenanceGrpc.MaintenanceBlockingStub maintenance;
 
   @BeforeEach
   void start() throws Exception {
-    lone = SingleMemberCluster.start(data, "--quota-backend-bytes=200000");
-    kv = KVGrpc.newBlockingStub(lone.channel);
-    maintenance = MaintenanceGrpc.newBlockingStub(lone.channel);
+    server = SingleMemberCluster.start(data, "--quota-backend-bytes=200000");
+    kv = KVGrpc.newBlockingStub(server.channel);
+    maintenance = MaintenanceGrpc.newBlockingStub(server.channel);
   }
 
   @AfterEach
   void stop() {
-    lone.close();
+    server.close();
   }
 
   @Test
-  void aFullStoreTakesNothingUntilItIsMendedAndDisarmed() {
+  void noSpaceAlarmRejectsWritesUntilDisarmed() {
     for (int n = 0; n < 4; n++) {
       put("k", 30_000);
     }
     StatusResponse before = status();
     assertEquals(List.of(), before.getErrorsList());
-    refused(Status.Code.RESOURCE_EXHAUSTED, NO_SPACE, () -> put("k", 150_000));
+    assertRejected(Status.Code.RESOURCE_EXHAUSTED, NO_SPACE, () -> put("k", 150_000));
     AlarmMember alarm =
         AlarmMember.newBuilder()
             .setMemberID(before.getHeader().getMemberId())
@@ -85,23 +85,23 @@ final class BackendQuotaTest {
                 + Long.toUnsignedString(before.getHeader().getMemberId())
                 + " alarm:NOSPACE"),
         status().getErrorsList());
-    refused(Status.Code.RESOURCE_EXHAUSTED, NO_SPACE, () -> put("k", 1));
-    refused(Status.Code.RESOURCE_EXHAUSTED, NO_SPACE, () -> put("", 150_000));
-    refused(
+    assertRejected(Status.Code.RESOURCE_EXHAUSTED, NO_SPACE, () -> put("k", 1));
+    assertRejected(Status.Code.RESOURCE_EXHAUSTED, NO_SPACE, () -> put("", 150_000));
+    assertRejected(
         Status.Code.RESOURCE_EXHAUSTED,
         NO_SPACE,
         () -> kv.txn(TxnRequest.newBuilder().addFailure(op("k")).build()));
-    refused(
+    assertRejected(
         Status.Code.RESOURCE_EXHAUSTED,
         NO_SPACE,
         () ->
-            LeaseGrpc.newBlockingStub(lone.channel)
+            LeaseGrpc.newBlockingStub(server.channel)
                 .leaseGrant(LeaseGrantRequest.newBuilder().setTTL(60).build()));
-    refused(
+    assertRejected(
         Status.Code.UNKNOWN,
         NO_SPACE,
         () ->
-            LockGrpc.newBlockingStub(lone.channel)
+            LockGrpc.newBlockingStub(server.channel)
                 .lock(LockRequest.newBuilder().setName(bytes("l")).setLease(1).build()));
     long revision = status().getHeader().getRevision();
     assertEquals(5, revision, "nothing was changed");
@@ -116,7 +116,7 @@ final class BackendQuotaTest {
         DefragmentResponse.getDefaultInstance(),
         maintenance.defragment(DefragmentRequest.getDefaultInstance()));
     assertTrue(status().getDbSize() < 50_000, () -> "size " + status().getDbSize());
-    refused(Status.Code.RESOURCE_EXHAUSTED, NO_SPACE, () -> put("k", 1));
+    assertRejected(Status.Code.RESOURCE_EXHAUSTED, NO_SPACE, () -> put("k", 1));
     assertEquals(
         List.of(alarm), alarms(AlarmAction.DEACTIVATE, alarm.getMemberID(), AlarmType.NOSPACE));
     assertEquals(List.of(), alarms(AlarmAction.GET, 0, AlarmType.NONE));
@@ -131,51 +131,51 @@ final class BackendQuotaTest {
             .setName(bytes("e"))
             .setLease(1)
             .setValue(ByteString.copyFrom(new byte[150_000]));
-    refused(
+    assertRejected(
         Status.Code.UNKNOWN,
         NO_SPACE,
-        () -> ElectionGrpc.newBlockingStub(lone.channel).campaign(campaign.build()));
+        () -> ElectionGrpc.newBlockingStub(server.channel).campaign(campaign.build()));
     assertEquals(
         List.of(AlarmType.NOSPACE),
         alarms(AlarmAction.GET, 0, AlarmType.NONE).stream().map(AlarmMember::getAlarm).toList());
   }
 
   @Test
-  void aCorruptClusterIsShownAndKeepsWhatItHas() {
+  void corruptAlarmIsReportedAndRejectsWrites() {
     put("k", 1);
     assertEquals(List.of(), alarms(AlarmAction.ACTIVATE, 5, AlarmType.NONE));
     assertEquals(1, alarms(AlarmAction.ACTIVATE, 5, AlarmType.CORRUPT).size());
     assertEquals(List.of("memberID:5 alarm:CORRUPT"), status().getErrorsList());
-    refused(Status.Code.DATA_LOSS, "etcdserver: corrupt cluster", () -> put("k", 2));
-    refused(
+    assertRejected(Status.Code.DATA_LOSS, "etcdserver: corrupt cluster", () -> put("k", 2));
+    assertRejected(
         Status.Code.DATA_LOSS,
         "etcdserver: corrupt cluster",
         () ->
-            LeaseGrpc.newBlockingStub(lone.channel)
+            LeaseGrpc.newBlockingStub(server.channel)
                 .leaseGrant(LeaseGrantRequest.newBuilder().setTTL(Long.MAX_VALUE).build()));
     assertEquals(1, kv.range(RangeRequest.newBuilder().setKey(bytes("k")).build()).getCount());
   }
 
   @Test
-  void leadershipIsMovedByItsHolderToAVoter() {
+  void moveLeaderAcceptsOnlyVoters() {
     long self = status().getHeader().getMemberId();
     assertEquals(
         MoveLeaderResponse.getDefaultInstance(),
         maintenance.moveLeader(MoveLeaderRequest.newBuilder().setTargetID(self).build()));
-    refused(
+    assertRejected(
         Status.Code.FAILED_PRECONDITION,
         "etcdserver: bad leader transferee",
         () -> maintenance.moveLeader(MoveLeaderRequest.newBuilder().setTargetID(7).build()));
   }
 
   @Test
-  void aDowngradeIsCheckedKeptAndForgotten() {
-    refused(
+  void downgradeIsValidatedEnabledAndCanceled() {
+    assertRejected(
         Status.Code.INVALID_ARGUMENT,
         "etcdserver: wrong downgrade target version format",
         () -> downgrade(DowngradeAction.VALIDATE, "three"));
     for (String target : List.of("3.7", "3.5.0", "4.6", "3.8")) {
-      refused(
+      assertRejected(
           Status.Code.INVALID_ARGUMENT,
           "etcdserver: invalid downgrade target version",
           () -> downgrade(DowngradeAction.ENABLE, target));
@@ -185,7 +185,7 @@ final class BackendQuotaTest {
     assertEquals("3.7", downgrade(DowngradeAction.ENABLE, "3.6.9").getVersion());
     assertEquals(true, status().getDowngradeInfo().getEnabled());
     assertEquals("3.6.0", status().getDowngradeInfo().getTargetVersion());
-    refused(
+    assertRejected(
         Status.Code.FAILED_PRECONDITION,
         "etcdserver: cluster has a downgrade job in progress",
         () -> downgrade(DowngradeAction.ENABLE, "3.6"));
@@ -227,7 +227,7 @@ final class BackendQuotaTest {
     return ByteString.copyFromUtf8(text);
   }
 
-  private static void refused(Status.Code code, String text, Executable call) {
+  private static void assertRejected(Status.Code code, String text, Executable call) {
     StatusRuntimeException e = assertThrows(StatusRuntimeException.class, call);
     assertEquals(code, e.getStatus().getCode());
     assertEquals(text, e.getStatus().getDescription());

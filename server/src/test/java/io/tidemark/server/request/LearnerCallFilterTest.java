@@ -56,7 +56,7 @@ final class LearnerCallFilterTest {
           .setValue(ByteString.copyFromUtf8("v"))
           .build();
 
-  private static final RangeRequest LOCAL =
+  private static final RangeRequest SERIALIZABLE_RANGE =
       RangeRequest.newBuilder().setKey(PUT.getKey()).setSerializable(true).build();
 
   private static SingleMemberCluster voter;
@@ -69,7 +69,8 @@ final class LearnerCallFilterTest {
     voter = SingleMemberCluster.start(first);
     KVGrpc.newBlockingStub(voter.channel).put(PUT);
     MemberConfig second =
-        SingleMemberCluster.joining("learner", data.resolve("learner"), "lone=" + peerUrl(first));
+        SingleMemberCluster.joiningConfig(
+            "learner", data.resolve("learner"), "lone=" + peerUrl(first));
     ClusterGrpc.newBlockingStub(voter.channel)
         .memberAdd(
             MemberAddRequest.newBuilder()
@@ -96,40 +97,40 @@ final class LearnerCallFilterTest {
   }
 
   @TestFactory
-  Stream<DynamicTest> everyMethodIsServedOrRefused() {
+  Stream<DynamicTest> everyMethodIsServedOrRejected() {
     return EmptyRpcs.methods()
         .map(
             method ->
                 DynamicTest.dynamicTest(
-                    method.getFullMethodName(), () -> assertServedOrRefused(method)));
+                    method.getFullMethodName(), () -> assertServedOrRejected(method)));
   }
 
-  private static void assertServedOrRefused(MethodDescriptor<?, ?> method) throws Exception {
+  private static void assertServedOrRejected(MethodDescriptor<?, ?> method) throws Exception {
     boolean served = SERVED.contains(method.getFullMethodName());
     Status status =
-        EmptyRpcs.answerToNothing(channel, method, served ? 1 : 20).get(20, TimeUnit.SECONDS);
-    boolean refused =
+        EmptyRpcs.callWithEmptyRequest(channel, method, served ? 1 : 20).get(20, TimeUnit.SECONDS);
+    boolean rejected =
         status.getCode() == Status.Code.FAILED_PRECONDITION
             && EtcdError.NOT_SUPPORTED_FOR_LEARNER.message().equals(status.getDescription());
-    assertEquals(!served, refused, status::toString);
+    assertEquals(!served, rejected, status::toString);
   }
 
   @Test
-  void itReadsItsOwnStore() {
-    var read = KVGrpc.newBlockingStub(channel).range(LOCAL);
+  void servesSerializableReads() {
+    var read = KVGrpc.newBlockingStub(channel).range(SERIALIZABLE_RANGE);
     assertEquals(1, read.getCount());
     assertEquals("v", read.getKvs(0).getValue().toStringUtf8());
   }
 
   @Test
-  void itSaysThatItIsOne() {
+  void statusReportsIsLearner() {
     var status =
         MaintenanceGrpc.newBlockingStub(channel).status(StatusRequest.getDefaultInstance());
     assertTrue(status.getIsLearner());
   }
 
   @Test
-  void itsStoreCanBeSaved() {
+  void servesSnapshot() {
     Iterator<SnapshotResponse> parts =
         MaintenanceGrpc.newBlockingStub(channel).snapshot(SnapshotRequest.getDefaultInstance());
     long bytes = 0;

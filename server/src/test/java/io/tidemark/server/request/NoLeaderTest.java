@@ -49,7 +49,7 @@ final class NoLeaderTest {
 
   @BeforeAll
   static void start(@TempDir Path data) throws Exception {
-    List<MemberConfig> pair = SingleMemberCluster.pair(data);
+    List<MemberConfig> pair = SingleMemberCluster.twoMemberConfigs(data);
     member = Member.start(pair.get(0));
     try (Member other = Member.start(pair.get(1))) {
       member.ready().get();
@@ -84,7 +84,7 @@ final class NoLeaderTest {
   }
 
   @Test
-  void callsThatRequireALeaderAreRefusedAtOnce() throws Exception {
+  void requireLeaderCallsAreRejectedImmediately() throws Exception {
     assertNoLeader(
         assertThrows(
                 StatusRuntimeException.class,
@@ -121,7 +121,7 @@ final class NoLeaderTest {
   }
 
   @Test
-  void localReadsGoOn() {
+  void serializableReadsStillSucceed() {
     assertEquals(
         0,
         KVGrpc.newBlockingStub(channel)

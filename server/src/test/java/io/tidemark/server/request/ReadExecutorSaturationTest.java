@@ -38,62 +38,63 @@ public final class ReadExecutorSaturationTest {
   }
 
   @Test
-  void aWaiterThatIsWokenMeanwhileGetsTheLock() throws Exception {
-    CountDownLatch goesOn = new CountDownLatch(1);
-    try (SingleMemberCluster lone = SingleMemberCluster.start(data);
-        ServiceFixture services = new ServiceFixture(lone.member)) {
-      services.serveQueues();
-      KVGrpc.KVBlockingStub kv = KVGrpc.newBlockingStub(lone.channel);
+  void waiterAcquiresLockWhileReadExecutorIsSaturated() throws Exception {
+    CountDownLatch unblock = new CountDownLatch(1);
+    try (SingleMemberCluster server = SingleMemberCluster.start(data);
+        ServiceFixture services = new ServiceFixture(server.member)) {
+      services.registerLockAndElectionServices();
+      KVGrpc.KVBlockingStub kv = KVGrpc.newBlockingStub(server.channel);
       for (long lease = 1; lease <= 2; lease++) {
         var granted =
-            LeaseGrpc.newBlockingStub(lone.channel)
+            LeaseGrpc.newBlockingStub(server.channel)
                 .leaseGrant(LeaseGrantRequest.newBuilder().setID(lease).setTTL(600).build());
       }
-      var owner = LockGrpc.newBlockingStub(lone.channel).lock(lock(1));
+      var owner = LockGrpc.newBlockingStub(server.channel).lock(lock(1));
       FakeServerCall waiter = services.call(LockGrpc.getLockMethod(), lock(2));
-      await(() -> lone.member.raft().watchableStore().stats().watchers() > 0);
-      fill(services.lanes.scans(), goesOn);
+      await(() -> server.member.raft().watchableStore().stats().watchers() > 0);
+      saturate(services.lanes.scans(), unblock);
       long deleted =
           kv.deleteRange(DeleteRangeRequest.newBuilder().setKey(owner.getKey()).build())
               .getHeader()
               .getRevision();
-      await(() -> lone.member.raft().status().dispatchedRevision() >= deleted);
-      goesOn.countDown();
+      await(() -> server.member.raft().status().dispatchedRevision() >= deleted);
+      unblock.countDown();
       assertEquals(Status.OK, waiter.closed.get());
       assertEquals(
-          "q/2", LockResponse.parseFrom(waiter.messages.remove().joined()).getKey().toStringUtf8());
+          "q/2",
+          LockResponse.parseFrom(waiter.messages.remove().toByteString()).getKey().toStringUtf8());
     }
   }
 
   @Test
-  void hashesNeedNoneOfTheThreadsForReads() throws Exception {
-    CountDownLatch goesOn = new CountDownLatch(1);
-    try (SingleMemberCluster lone = SingleMemberCluster.start(data);
-        ServiceFixture services = new ServiceFixture(lone.member);
-        HashRpcHandler hashes =
+  void hashKvDoesNotUseReadExecutors() throws Exception {
+    CountDownLatch unblock = new CountDownLatch(1);
+    try (SingleMemberCluster server = SingleMemberCluster.start(data);
+        ServiceFixture services = new ServiceFixture(server.member);
+        HashRpcHandler hashRpcHandler =
             new HashRpcHandler(
                 "direct",
-                services.guard,
+                services.authorizer,
                 services.reads(services.lanes.scans()),
-                services.headers,
+                services.responseHeaders,
                 new MetricRegistry())) {
-      hashes.register(services.methods);
-      fill(services.lanes.scans(), goesOn);
-      fill(services.lanes.quick(), goesOn);
+      hashRpcHandler.register(services.methodRegistry);
+      saturate(services.lanes.scans(), unblock);
+      saturate(services.lanes.shortReads(), unblock);
       FakeServerCall hash =
           services.call(MaintenanceGrpc.getHashKVMethod(), HashKVRequest.getDefaultInstance());
       assertEquals(Status.OK, hash.closed.get());
-      goesOn.countDown();
+      unblock.countDown();
     }
   }
 
   /** Takes every thread and every place in the queue. */
-  public static void fill(Executor lane, CountDownLatch goesOn) {
+  public static void saturate(Executor executor, CountDownLatch unblock) {
     assertThrows(
         RejectedExecutionException.class,
         () -> {
           while (true) {
-            lane.execute(() -> await(goesOn));
+            executor.execute(() -> await(unblock));
           }
         });
   }

@@ -14,7 +14,7 @@ final class ResponseHeadersTest {
   private static final long MEMBER = 7;
   private static final long TERM = 300;
 
-  private final ResponseHeaders headers = new ResponseHeaders(CLUSTER, MEMBER, () -> TERM);
+  private final ResponseHeaders responseHeaders = new ResponseHeaders(CLUSTER, MEMBER, () -> TERM);
 
   private static ResponseHeader header(long revision) {
     return ResponseHeader.newBuilder()
@@ -26,44 +26,50 @@ final class ResponseHeadersTest {
   }
 
   @Test
-  void idsAndTermJoinTheRevisionThatIsThere() {
-    PutResponse bare =
+  void addsIdsAndTermToExistingRevision() {
+    PutResponse partial =
         PutResponse.newBuilder()
             .setHeader(ResponseHeader.newBuilder().setRevision(1L << 40))
             .setPrevKv(KeyValue.newBuilder().setKey(ByteString.copyFromUtf8("k")))
             .build();
-    PutResponse whole = bare.toBuilder().setHeader(header(1L << 40)).build();
+    PutResponse expected = partial.toBuilder().setHeader(header(1L << 40)).build();
     // byte for byte: one header, fields in order
-    assertEquals(whole.toByteString(), headers.complete(bare.toByteString()).joined());
+    assertEquals(
+        expected.toByteString(), responseHeaders.withHeader(partial.toByteString()).toByteString());
   }
 
   @Test
   void headerThatIsPresentButEmptyIsFilled() {
-    TxnResponse bare =
+    TxnResponse partial =
         TxnResponse.newBuilder()
             .setHeader(ResponseHeader.getDefaultInstance())
             .setSucceeded(true)
             .build();
-    TxnResponse whole = bare.toBuilder().setHeader(header(0)).build();
-    assertEquals(whole.toByteString(), headers.complete(bare.toByteString()).joined());
+    TxnResponse expected = partial.toBuilder().setHeader(header(0)).build();
+    assertEquals(
+        expected.toByteString(), responseHeaders.withHeader(partial.toByteString()).toByteString());
   }
 
   @Test
   void responseWithoutHeaderGetsOne() {
-    TxnResponse bare = TxnResponse.newBuilder().setSucceeded(true).build();
-    TxnResponse whole = bare.toBuilder().setHeader(header(0)).build();
-    assertEquals(whole.toByteString(), headers.complete(bare.toByteString()).joined());
+    TxnResponse partial = TxnResponse.newBuilder().setSucceeded(true).build();
+    TxnResponse expected = partial.toBuilder().setHeader(header(0)).build();
+    assertEquals(
+        expected.toByteString(), responseHeaders.withHeader(partial.toByteString()).toByteString());
     assertEquals(
         PutResponse.newBuilder().setHeader(header(0)).build().toByteString(),
-        headers.complete(ByteString.EMPTY).joined());
+        responseHeaders.withHeader(ByteString.EMPTY).toByteString());
   }
 
   @Test
   void fieldAndMessageAgree() {
     for (long revision : new long[] {0, 1, 127, 128, Long.MAX_VALUE}) {
       assertEquals(
-          PutResponse.newBuilder().setHeader(headers.message(revision)).build().toByteString(),
-          headers.field(revision));
+          PutResponse.newBuilder()
+              .setHeader(responseHeaders.build(revision))
+              .build()
+              .toByteString(),
+          responseHeaders.encodeField(revision));
     }
   }
 }

@@ -12,10 +12,10 @@ import org.junit.jupiter.api.Test;
 
 final class MetricsTracerFactoryTest {
   private final MetricRegistry registry = new MetricRegistry();
-  private final GrpcServerMetrics tallies = new GrpcServerMetrics(registry, false);
+  private final GrpcServerMetrics metrics = new GrpcServerMetrics(registry, false);
 
   private long handled(String code) {
-    return MonotonicCounter.in(
+    return MonotonicCounter.getOrRegister(
             registry,
             "grpc_server_handled_total{grpc_code=\""
                 + code
@@ -25,15 +25,15 @@ final class MetricsTracerFactoryTest {
   }
 
   private void end(Status status) {
-    new MetricsTracerFactory(tallies)
+    new MetricsTracerFactory(metrics)
         .newServerStreamTracer(WatchGrpc.getWatchMethod().getFullMethodName(), new Metadata())
         .streamClosed(status);
   }
 
   /** As in etcd: its alerts leave out what clients cancel, and count what isn't available. */
   @Test
-  void clientsThatVanishHaveCancelledTheirCalls() {
-    tallies.add(WatchGrpc.getWatchMethod());
+  void countsClientDisconnectAsCanceled() {
+    metrics.register(WatchGrpc.getWatchMethod());
     end(Status.UNAVAILABLE.withDescription("connection terminated for unknown reason"));
     end(Status.CANCELLED);
     assertEquals(2, handled("Canceled"));

@@ -45,7 +45,7 @@ class SlowCallLoggerTest {
   private Level before;
 
   @BeforeEach
-  void listen() {
+  void captureLog() {
     before = log.getLevel();
     log.setLevel(Level.WARN);
     lines.start();
@@ -53,13 +53,13 @@ class SlowCallLoggerTest {
   }
 
   @AfterEach
-  void stopListening() {
+  void restoreLog() {
     log.detachAppender(lines);
     log.setLevel(before);
   }
 
   private record Line(String message, Map<String, String> pairs) {
-    String told(String name) {
+    String field(String name) {
       return pairs.getOrDefault(name, "");
     }
   }
@@ -80,12 +80,12 @@ class SlowCallLoggerTest {
     }
 
     /** The next such line; others are passed over. */
-    Line next(Predicate<Line> wanted) throws InterruptedException {
+    Line next(Predicate<Line> filter) throws InterruptedException {
       while (true) {
         Line line = all.poll(20, TimeUnit.SECONDS);
         assertNotNull(line, "no such line");
         assertFalse(line.toString().contains(SECRET), line.toString());
-        if (wanted.test(line)) {
+        if (filter.test(line)) {
           return line;
         }
       }
@@ -97,62 +97,63 @@ class SlowCallLoggerTest {
   }
 
   private static Predicate<Line> of(String message, String request) {
-    return line -> line.message.equals(message) && request.equals(line.told("request"));
+    return line -> line.message.equals(message) && request.equals(line.field("request"));
   }
 
   private static Predicate<Line> callOf(String method) {
-    return line -> line.message.equals(CALL) && ("/" + method).equals(line.told("response type"));
+    return line -> line.message.equals(CALL) && ("/" + method).equals(line.field("response type"));
   }
 
   @Test
-  void slowOnesAreToldWithTheirStageAndWithoutSecrets(@TempDir Path data) throws Exception {
-    try (SingleMemberCluster lone =
+  void logsSlowRequestsWithStageAndWithoutSecrets(@TempDir Path data) throws Exception {
+    try (SingleMemberCluster server =
         SingleMemberCluster.start(
             data, "--warning-apply-duration=1ns", "--warning-unary-request-duration=1ns")) {
-      KVGrpc.KVBlockingStub kv = KVGrpc.newBlockingStub(lone.channel);
+      KVGrpc.KVBlockingStub kv = KVGrpc.newBlockingStub(server.channel);
       kv.put(PutRequest.newBuilder().setKey(bytes("k")).setValue(bytes(SECRET)).build());
       Line applied = lines.next(of(APPLY, "put key:\"k\" value_size:6"));
-      assertTrue(applied.told("took").matches("[0-9]+\\.[0-9]{3}ms"), applied.toString());
-      assertEquals("0.000ms", applied.told("expected-duration"));
+      assertTrue(applied.field("took").matches("[0-9]+\\.[0-9]{3}ms"), applied.toString());
+      assertEquals("0.000ms", applied.field("expected-duration"));
       Line put = lines.next(callOf("etcdserverpb.KV/Put"));
-      assertEquals("key:\"k\" value_size:6", put.told("request"));
-      assertEquals("OK", put.told("status"));
-      assertTrue(put.told("remote").startsWith("/127.0.0.1:"), put.toString());
+      assertEquals("key:\"k\" value_size:6", put.field("request"));
+      assertEquals("OK", put.field("status"));
+      assertTrue(put.field("remote").startsWith("/127.0.0.1:"), put.toString());
       List<String> stages = List.of("handling", "queue", "commit", "apply", "reply");
-      assertTrue(stages.contains(put.told("longest stage")), put.toString());
+      assertTrue(stages.contains(put.field("longest stage")), put.toString());
 
       kv.range(RangeRequest.newBuilder().setKey(bytes("k")).build());
       Line read = lines.next(of(APPLY, "key:\"k\""));
-      assertEquals("read-only range ", read.told("prefix"));
+      assertEquals("read-only range ", read.field("prefix"));
       Line range = lines.next(callOf("etcdserverpb.KV/Range"));
       stages = List.of("handling", "barrier", "thread", "read", "reply");
-      assertTrue(stages.contains(range.told("longest stage")), range.toString());
+      assertTrue(stages.contains(range.field("longest stage")), range.toString());
 
       ByteString large = ByteString.copyFrom(new byte[100_000]);
       kv.put(PutRequest.newBuilder().setKey(bytes("l")).setValue(large).build());
       assertEquals(
-          "key:\"l\" value_size:100000", lines.next(callOf("etcdserverpb.KV/Put")).told("request"));
+          "key:\"l\" value_size:100000",
+          lines.next(callOf("etcdserverpb.KV/Put")).field("request"));
 
-      AuthGrpc.newBlockingStub(lone.channel)
+      AuthGrpc.newBlockingStub(server.channel)
           .userAdd(AuthUserAddRequest.newBuilder().setName("u").setPassword(SECRET).build());
       assertFalse(lines.next(callOf("etcdserverpb.Auth/UserAdd")).pairs.containsKey("request"));
-      assertTrue(lone.member.raft().writeMetrics().slowApplies() >= 3);
+      assertTrue(server.member.raft().writeMetrics().slowApplies() >= 3);
     }
   }
 
   /** Waiting for others is what a lock is for; what fails counts like what doesn't. */
   @Test
-  void locksAreLeftOutAndRefusalsAreNot(@TempDir Path data) throws Exception {
-    try (SingleMemberCluster lone =
+  void skipsLocksButLogsRejectedRequests(@TempDir Path data) throws Exception {
+    try (SingleMemberCluster server =
         SingleMemberCluster.start(data, "--warning-unary-request-duration=1ns")) {
-      LockGrpc.newBlockingStub(lone.channel)
+      LockGrpc.newBlockingStub(server.channel)
           .lock(LockRequest.newBuilder().setName(bytes("lock")).build());
       try {
-        var unused = KVGrpc.newBlockingStub(lone.channel).put(PutRequest.newBuilder().build());
-      } catch (io.grpc.StatusRuntimeException refused) {
+        var unused = KVGrpc.newBlockingStub(server.channel).put(PutRequest.newBuilder().build());
+      } catch (io.grpc.StatusRuntimeException rejection) {
         Line line = lines.next(any -> any.message.equals(CALL));
-        assertEquals("/etcdserverpb.KV/Put", line.told("response type"));
-        assertEquals("INVALID_ARGUMENT", line.told("status"));
+        assertEquals("/etcdserverpb.KV/Put", line.field("response type"));
+        assertEquals("INVALID_ARGUMENT", line.field("status"));
         return;
       }
       throw new AssertionError("an empty key was taken");
@@ -161,11 +162,11 @@ class SlowCallLoggerTest {
 
   /** How fast this machine is just now is no question here, so the limits are far away. */
   @Test
-  void quickOnesAreNotTold(@TempDir Path data) throws Exception {
-    try (SingleMemberCluster lone =
+  void doesNotLogFastRequests(@TempDir Path data) throws Exception {
+    try (SingleMemberCluster server =
         SingleMemberCluster.start(
             data, "--warning-apply-duration=1m", "--warning-unary-request-duration=1m")) {
-      KVGrpc.KVBlockingStub kv = KVGrpc.newBlockingStub(lone.channel);
+      KVGrpc.KVBlockingStub kv = KVGrpc.newBlockingStub(server.channel);
       for (int n = 0; n < 100; n++) {
         kv.put(PutRequest.newBuilder().setKey(bytes("k" + n)).build());
       }

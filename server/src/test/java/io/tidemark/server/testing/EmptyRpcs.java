@@ -52,9 +52,9 @@ public final class EmptyRpcs {
    * Calls with one empty message. Completes with the status, or with OK when the method answers
    * otherwise first; a stream that would wait for ever is ended.
    */
-  public static CompletableFuture<Status> answerToNothing(
+  public static CompletableFuture<Status> callWithEmptyRequest(
       Channel channel, MethodDescriptor<?, ?> method, long seconds) {
-    CompletableFuture<Status> answer = new CompletableFuture<>();
+    CompletableFuture<Status> result = new CompletableFuture<>();
     ClientCall<byte[], byte[]> call =
         channel.newCall(
             method.toBuilder(new ByteArrayMarshaller(), new ByteArrayMarshaller()).build(),
@@ -63,20 +63,20 @@ public final class EmptyRpcs {
         new ClientCall.Listener<>() {
           @Override
           public void onMessage(byte[] message) {
-            answer.complete(Status.OK);
+            result.complete(Status.OK);
             call.cancel("answered", null);
           }
 
           @Override
           public void onClose(Status status, Metadata trailers) {
-            answer.complete(status);
+            result.complete(status);
           }
         },
         new Metadata());
     call.request(1);
     call.sendMessage(new byte[0]);
     call.halfClose();
-    return answer;
+    return result;
   }
 
   /** Messages as they are on the wire. */

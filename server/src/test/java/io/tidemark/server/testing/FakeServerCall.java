@@ -40,23 +40,25 @@ public final class FakeServerCall extends ServerCall<RawRequest, CompositeMessag
     this.method = method;
     this.attributes =
         Attributes.newBuilder()
-            .set(CallAttributes.KEY, loop)
-            .set(CallAttributes.RESPONSES, responses)
+            .set(CallAttributes.EVENT_LOOP, loop)
+            .set(CallAttributes.RESPONSE_ACCOUNT, responses)
             .build();
     this.listener = method.getServerCallHandler().startCall(this, new Metadata());
   }
 
   /** Calls with one request, and says so. */
   static FakeServerCall start(
-      MethodRegistry methods,
+      MethodRegistry methodRegistry,
       MethodDescriptor<?, ?> method,
       MessageLite request,
       ScheduledExecutorService loop,
       ByteSemaphore.@Nullable Account responses) {
     FakeServerCall call =
         new FakeServerCall(
-            Objects.requireNonNull(methods.find(method.getFullMethodName())), loop, responses);
-    RawRequest message = RawRequest.of(request.toByteString(), methods.messageBytesMax());
+            Objects.requireNonNull(methodRegistry.find(method.getFullMethodName())),
+            loop,
+            responses);
+    RawRequest message = RawRequest.of(request.toByteString(), methodRegistry.maxMessageBytes());
     // Calls belong to their event loop, which may have something to tell this one by now.
     CompletableFuture.runAsync(
             () -> {
@@ -69,7 +71,7 @@ public final class FakeServerCall extends ServerCall<RawRequest, CompositeMessag
   }
 
   /** The client takes another message. */
-  public void takeMore() {
+  public void signalReady() {
     ready = true;
     listener.onReady();
   }

@@ -42,105 +42,109 @@ import org.jspecify.annotations.Nullable;
  * The parts of a member that services are built of, in the hands of a test; nobody needs a name.
  */
 public final class ServiceFixture implements AutoCloseable {
-  static final int BYTES_MAX = 1 << 21;
+  static final int MAX_MESSAGE_BYTES = 1 << 21;
 
   public final ReadExecutors lanes = new ReadExecutors("direct");
-  public final MethodRegistry methods = new MethodRegistry(BYTES_MAX);
-  public final ResponseHeaders headers = new ResponseHeaders(1, 2, () -> 3);
+  public final MethodRegistry methodRegistry = new MethodRegistry(MAX_MESSAGE_BYTES);
+  public final ResponseHeaders responseHeaders = new ResponseHeaders(1, 2, () -> 3);
   public final AdmissionValidator checks =
-      new AdmissionValidator(new RequestLimits(128, BYTES_MAX));
+      new AdmissionValidator(new RequestLimits(128, MAX_MESSAGE_BYTES));
 
   /** Every view that was opened. */
   public final BlockingQueue<ReadView> views = new LinkedBlockingQueue<>();
 
-  public final ManualTimerEventLoop loop = new ManualTimerEventLoop();
+  public final ManualTimerEventLoop manualTimerEventLoop = new ManualTimerEventLoop();
 
   /** The account of the calls' connection; none unless a test sets one. */
   public ByteSemaphore.@Nullable Account responses;
 
   public final Replica replica;
-  public final Authorizer guard;
-  public final BackendQuota quota;
+  public final Authorizer authorizer;
+  public final BackendQuota backendQuota;
 
   /** Whether the store can't be read any more. */
-  public volatile boolean broken;
+  public volatile boolean storeClosed;
 
-  /** Whether what the log answers waits in {@link #answers} for the test to hand it over. */
-  public volatile boolean holdsAnswers;
+  /**
+   * Whether what the log answers waits in {@link #deferredResults} for the test to hand it over.
+   */
+  public volatile boolean deferProposalResults;
 
-  public final BlockingQueue<Runnable> answers = new LinkedBlockingQueue<>();
+  public final BlockingQueue<Runnable> deferredResults = new LinkedBlockingQueue<>();
 
-  private final LeaderLossMonitor leaderLoss;
+  private final LeaderLossMonitor leaderLossMonitor;
 
   public ServiceFixture(Member member) {
-    Replica whole = new RaftReplica(member.raft());
+    Replica delegate = new RaftReplica(member.raft());
     replica =
         (Replica)
             Proxy.newProxyInstance(
                 Replica.class.getClassLoader(),
                 new Class<?>[] {Replica.class},
                 (proxy, method, arguments) -> {
-                  if (broken && method.getName().equals("view")) {
+                  if (storeClosed && method.getName().equals("view")) {
                     throw new IllegalStateException("the store is closed");
                   }
                   try {
-                    Object result = method.invoke(whole, arguments);
+                    Object result = method.invoke(delegate, arguments);
                     if (result instanceof ReadView view) {
                       views.add(view);
                     }
-                    return holdsAnswers && method.getName().equals("propose")
-                        ? held((CompletableFuture<?>) result)
+                    return deferProposalResults && method.getName().equals("propose")
+                        ? defer((CompletableFuture<?>) result)
                         : result;
                   } catch (InvocationTargetException e) {
                     throw e.getCause();
                   }
                 });
-    guard =
+    authorizer =
         new Authorizer(new RequireLeaderCheck(() -> true), new AnonymousAuthenticator(), replica);
-    quota = new BackendQuota(replica, -1, 2);
-    leaderLoss = new LeaderLossMonitor("direct", guard.gate(), Duration.ofHours(1));
+    backendQuota = new BackendQuota(replica, -1, 2);
+    leaderLossMonitor =
+        new LeaderLossMonitor("direct", authorizer.requireLeader(), Duration.ofHours(1));
   }
 
-  private <T> CompletableFuture<T> held(CompletableFuture<T> answer) {
-    CompletableFuture<T> late = new CompletableFuture<>();
-    var unused = answer.thenAccept(value -> answers.add(() -> late.complete(value)));
-    return late;
+  private <T> CompletableFuture<T> defer(CompletableFuture<T> result) {
+    CompletableFuture<T> deferred = new CompletableFuture<>();
+    var unused = result.thenAccept(value -> deferredResults.add(() -> deferred.complete(value)));
+    return deferred;
   }
 
   /** Serves locks and elections from now on. */
-  public void serveQueues() {
+  public void registerLockAndElectionServices() {
     LeaseGrantFactory grants = new LeaseGrantFactory(Duration.ofSeconds(1));
     new ConcurrencyServices(
             new ConcurrencyServices.Dependencies(
-                guard, quota, checks, replica, reads(lanes.scans()), lanes, grants),
-            leaderLoss,
-            headers)
-        .register(methods);
+                authorizer, backendQuota, checks, replica, reads(lanes.scans()), lanes, grants),
+            leaderLossMonitor,
+            responseHeaders)
+        .register(methodRegistry);
   }
 
   public ReadHandler reads(Executor scans) {
-    return new ReadHandler(replica, guard, scans, scans, new MetricRegistry());
+    return new ReadHandler(replica, authorizer, scans, scans, new MetricRegistry());
   }
 
   public FakeServerCall call(MethodDescriptor<?, ?> method, MessageLite request) {
-    return FakeServerCall.start(methods, method, request, loop, responses);
+    return FakeServerCall.start(methodRegistry, method, request, manualTimerEventLoop, responses);
   }
 
   @Override
   public void close() {
-    leaderLoss.close();
-    loop.shutdownNow();
+    leaderLossMonitor.close();
+    manualTimerEventLoop.shutdownNow();
     lanes.close();
   }
 
   private static final class AnonymousAuthenticator implements Authenticator {
     @Override
-    public AuthenticationResult of(Metadata headers, Attributes attributes, AuthState state) {
+    public AuthenticationResult authenticate(
+        Metadata headers, Attributes attributes, AuthState state) {
       return new AuthenticationResult(AuthInfo.ANONYMOUS, null);
     }
 
     @Override
-    public Metadata credentials(Metadata headers) {
+    public Metadata extractCredentials(Metadata headers) {
       return headers;
     }
 
@@ -150,7 +154,7 @@ public final class ServiceFixture implements AutoCloseable {
     }
 
     @Override
-    public boolean isAhead(Metadata headers) {
+    public boolean isAheadOfAppliedIndex(Metadata headers) {
       return false;
     }
   }

@@ -40,18 +40,18 @@ public final class SingleMemberCluster implements AutoCloseable {
   }
 
   public static SingleMemberCluster start(MemberConfig config) throws Exception {
-    Member member = Member.start(config, SingleMemberCluster::failOnFault);
+    Member member = Member.start(config, SingleMemberCluster::failOnFatalError);
     member.ready().get(60, TimeUnit.SECONDS);
     return new SingleMemberCluster(member);
   }
 
   /** Doesn't wait until it is ready, which may need other members. */
   public static SingleMemberCluster launch(MemberConfig config) throws Exception {
-    return new SingleMemberCluster(Member.start(config, SingleMemberCluster::failOnFault));
+    return new SingleMemberCluster(Member.start(config, SingleMemberCluster::failOnFatalError));
   }
 
   /** Makes root, with the password {@code r}, and asks everybody to sign in from now on. */
-  public void demandPasswords() {
+  public void enableAuth() {
     AuthGrpc.AuthBlockingStub auth = AuthGrpc.newBlockingStub(channel);
     var added =
         auth.userAdd(AuthUserAddRequest.newBuilder().setName("root").setPassword("r").build());
@@ -61,7 +61,7 @@ public final class SingleMemberCluster implements AutoCloseable {
     var enabled = auth.authEnable(AuthEnableRequest.getDefaultInstance());
   }
 
-  /** The channel for root, who has signed in with a password; needs {@link #demandPasswords}. */
+  /** The channel for root, who has signed in with a password; needs {@link #enableAuth}. */
   public Channel asRoot(String password) {
     String token =
         AuthGrpc.newBlockingStub(channel)
@@ -78,20 +78,20 @@ public final class SingleMemberCluster implements AutoCloseable {
    * A configuration on free ports.
    *
    * @param others further entries of the initial cluster
-   * @param further flags
+   * @param extraFlags flags
    */
-  public static MemberConfig config(Path data, List<String> others, String... further)
+  public static MemberConfig config(Path data, List<String> others, String... extraFlags)
       throws Exception {
-    return config("lone", freeUrl(), data, others, further);
+    return config("lone", freeUrl(), data, others, extraFlags);
   }
 
   /** As the other, for a member of another name that joins those which are there. */
-  public static MemberConfig joining(String name, Path data, String others) throws Exception {
+  public static MemberConfig joiningConfig(String name, Path data, String others) throws Exception {
     return config(name, freeUrl(), data, List.of(others), "--initial-cluster-state=existing");
   }
 
   /** The configurations of a cluster of two, with directories below {@code data}. */
-  public static List<MemberConfig> pair(Path data) throws Exception {
+  public static List<MemberConfig> twoMemberConfigs(Path data) throws Exception {
     String a = freeUrl();
     String b = freeUrl();
     return List.of(
@@ -104,7 +104,7 @@ public final class SingleMemberCluster implements AutoCloseable {
   }
 
   public static MemberConfig config(
-      String name, String peer, Path data, List<String> others, String... further) {
+      String name, String peer, Path data, List<String> others, String... extraFlags) {
     List<String> cluster = new ArrayList<>(List.of(name + "=" + peer));
     cluster.addAll(others);
     List<String> flags =
@@ -117,7 +117,7 @@ public final class SingleMemberCluster implements AutoCloseable {
                 "--listen-peer-urls=" + peer,
                 "--initial-advertise-peer-urls=" + peer,
                 "--initial-cluster=" + String.join(",", cluster)));
-    flags.addAll(List.of(further));
+    flags.addAll(List.of(extraFlags));
     ConfigResult result = MemberConfigReader.read(flags.toArray(String[]::new), Map.of());
     if (result instanceof ConfigResult.Valid valid) {
       return valid.config();
@@ -125,7 +125,7 @@ public final class SingleMemberCluster implements AutoCloseable {
     throw new IllegalArgumentException(result.toString());
   }
 
-  private static void failOnFault(String member, String what, Throwable cause) {
+  private static void failOnFatalError(String member, String what, Throwable cause) {
     throw new AssertionError(member + ": " + what, cause);
   }
 

@@ -49,7 +49,7 @@ final class BackpressureTest {
       TestTransportServer.open(
           new TransportLimits(1 << 30, 2 * LARGE_BYTES + 500_000, LARGE_BYTES, 2, 1 << 30, 100),
           TransportConfig.Timeouts.defaults());
-  private final ByteSemaphore requests = server.edge.bounds().requests();
+  private final ByteSemaphore requests = server.transport.limiters().requestBytes();
   private final ManagedChannel channel = server.client().build();
 
   BackpressureTest() throws Exception {}
@@ -65,7 +65,7 @@ final class BackpressureTest {
   @Test
   void largeCallsWaitAndSmallOnesPass() throws Exception {
     Future<BytesValue> first = call(TestTransportServer.NEVER, LARGE);
-    Responder unanswered = server.unanswered.take();
+    Responder pendingReply = server.pendingReplies.take();
     List<Future<BytesValue>> waiting =
         List.of(call(TestTransportServer.ECHO, LARGE), call(TestTransportServer.ECHO, LARGE));
     await(() -> requests.waiters() == 2);
@@ -76,7 +76,7 @@ final class BackpressureTest {
         "RESOURCE_EXHAUSTED etcdserver: too many requests",
         failure(call(TestTransportServer.ECHO, LARGE)));
 
-    unanswered.send(CompositeMessage.of(small.toByteString()));
+    pendingReply.sendAndClose(CompositeMessage.of(small.toByteString()));
     assertEquals(small, first.get());
     for (Future<BytesValue> call : waiting) {
       assertEquals(LARGE, call.get());
@@ -107,13 +107,14 @@ final class BackpressureTest {
   @Test
   void aClientThatStopsSendingIsDisconnectedWhenAnotherWaits() throws Exception {
     try (Http2FrameClient stalled = Http2FrameClient.connect(server)) {
-      stalled.open(1, post("/" + TestTransportServer.ECHO.getFullMethodName(), "application/grpc"));
+      stalled.openStream(
+          1, post("/" + TestTransportServer.ECHO.getFullMethodName(), "application/grpc"));
       stalled.write(Http2FrameClient.DATA, 0, 1, PREFIX);
       send(stalled, 1, WINDOW_BYTES - PREFIX.length);
       await(() -> requests.usedBytes() == LARGE_BYTES);
 
       assertEquals(LARGE, call(TestTransportServer.ECHO, LARGE).get());
-      await(() -> server.edge.connectionCount() == 1);
+      await(() -> server.transport.connectionCount() == 1);
     }
   }
 
@@ -122,10 +123,10 @@ final class BackpressureTest {
     try (Http2FrameClient grpc = Http2FrameClient.connect(server);
         Http2FrameClient http = Http2FrameClient.connect(server)) {
       for (int stream = 1; stream < 10; stream += 2) {
-        grpc.open(
+        grpc.openStream(
             stream, post("/" + TestTransportServer.ECHO.getFullMethodName(), "application/grpc"));
         grpc.write(Http2FrameClient.DATA, 0, stream, PREFIX);
-        http.open(stream, post("/hello", "text/plain").addInt("content-length", LARGE_BYTES));
+        http.openStream(stream, post("/hello", "text/plain").addInt("content-length", LARGE_BYTES));
       }
       for (Http2FrameClient client : List.of(grpc, http)) {
         client.ping(1);
@@ -139,7 +140,7 @@ final class BackpressureTest {
   @Test
   void aFullQueueRejectsACallOfTheConnectionWithTheMostWaiters() throws Exception {
     var unused = call(TestTransportServer.NEVER, LARGE);
-    Responder unanswered = server.unanswered.take();
+    Responder pendingReply = server.pendingReplies.take();
     BlockingQueue<Status.Code> outcomes = new LinkedBlockingQueue<>();
     for (int i = 0; i < 2; i++) {
       var call = channel.newCall(TestTransportServer.ECHO, CallOptions.DEFAULT);
@@ -162,7 +163,7 @@ final class BackpressureTest {
           ClientCalls.futureUnaryCall(
               other.newCall(TestTransportServer.ECHO, CallOptions.DEFAULT), LARGE);
       assertEquals(Status.Code.RESOURCE_EXHAUSTED, outcomes.take());
-      unanswered.send(CompositeMessage.of(ByteString.EMPTY));
+      pendingReply.sendAndClose(CompositeMessage.of(ByteString.EMPTY));
       assertEquals(LARGE, newcomer.get());
       assertEquals(Status.Code.OK, outcomes.take());
     } finally {
@@ -178,17 +179,18 @@ final class BackpressureTest {
     try (TestTransportServer tight =
             TestTransportServer.open(limits, TransportConfig.Timeouts.defaults());
         Http2FrameClient client = Http2FrameClient.connect(tight)) {
-      client.open(1, post("/" + TestTransportServer.BIG.getFullMethodName(), "application/grpc"));
+      client.openStream(
+          1, post("/" + TestTransportServer.BIG.getFullMethodName(), "application/grpc"));
       byte[] size = Int64Value.of(LARGE_BYTES).toByteArray();
       ByteBuffer message = ByteBuffer.allocate(5 + size.length).put((byte) 0).putInt(size.length);
       client.write(
           Http2FrameClient.DATA, Http2FrameClient.END_STREAM, 1, message.put(size).array());
       client.write(Http2FrameClient.WINDOW_UPDATE, 0, 0, increment(LARGE_BYTES));
       for (int i = 0; i < 20; i++) {
-        assertFalse(client.isSentAwayUntil(System.nanoTime() + 200_000_000));
+        assertFalse(client.receivesGoAwayBefore(System.nanoTime() + 200_000_000));
         client.write(Http2FrameClient.WINDOW_UPDATE, 0, 1, increment(4096));
       }
-      assertEquals(1, tight.edge.connectionCount());
+      assertEquals(1, tight.transport.connectionCount());
     }
   }
 
@@ -207,15 +209,15 @@ final class BackpressureTest {
             .POST(BodyPublishers.ofInputStream(() -> new ByteArrayInputStream(body)))
             .build();
     var first = http.sendAsync(sized, BodyHandlers.ofString());
-    var unanswered = server.slowPages.take();
+    var pendingReply = server.pendingHttpResponses.take();
     var second = http.sendAsync(sized, BodyHandlers.ofString());
     var third = http.sendAsync(chunked, BodyHandlers.ofString());
     await(() -> requests.waiters() == 2);
-    assertEquals(0, server.slowPages.size());
+    assertEquals(0, server.pendingHttpResponses.size());
 
-    unanswered.complete(ServerHttpResponse.text(200, "done"));
-    server.slowPages.take().complete(ServerHttpResponse.text(200, "done"));
-    server.slowPages.take().complete(ServerHttpResponse.text(200, "done"));
+    pendingReply.complete(ServerHttpResponse.text(200, "done"));
+    server.pendingHttpResponses.take().complete(ServerHttpResponse.text(200, "done"));
+    server.pendingHttpResponses.take().complete(ServerHttpResponse.text(200, "done"));
     for (var response : List.of(first, second, third)) {
       assertEquals("done", response.get().body());
     }
@@ -230,10 +232,11 @@ final class BackpressureTest {
             TestTransportServer.open(limits, TransportConfig.Timeouts.defaults());
         Http2FrameClient client = Http2FrameClient.connect(tight)) {
       for (int stream : List.of(1, 3)) {
-        client.open(stream, post("/hello", "text/plain").addInt("content-length", LARGE_BYTES));
+        client.openStream(
+            stream, post("/hello", "text/plain").addInt("content-length", LARGE_BYTES));
         send(client, stream, WINDOW_BYTES);
       }
-      await(() -> tight.edge.bounds().requests().waiters() == 1);
+      await(() -> tight.transport.limiters().requestBytes().waiters() == 1);
       sendBody(client, 1, LARGE_BYTES - WINDOW_BYTES);
       sendBody(client, 3, LARGE_BYTES - WINDOW_BYTES);
     }
@@ -258,7 +261,7 @@ final class BackpressureTest {
     client.write(Http2FrameClient.DATA, Http2FrameClient.END_STREAM, stream, new byte[0]);
     Http2FrameClient.Frame response = client.read(Http2FrameClient.HEADERS);
     assertEquals(stream, response.stream());
-    assertEquals("200", client.fields(response).status().toString());
+    assertEquals("200", client.decodeHeaders(response).status().toString());
   }
 
   private static void send(Http2FrameClient client, int stream, int bytes) throws Exception {

@@ -31,12 +31,12 @@ import org.junit.jupiter.api.Timeout;
 @Timeout(30)
 final class CallAndConnectionLimitsTest {
   private static final int FIELD_BYTES = 6000;
-  private static final int FITTING = 10;
+  private static final int MAX_CALLS = 10;
   private static final String STREAM = "/" + TestTransportServer.ECHO_STREAM.getFullMethodName();
 
   /** A call of {@link #headers}. */
   private static final long CALL_BYTES =
-      CallMemoryLimiter.CALL_BYTES
+      CallMemoryLimiter.CALL_OVERHEAD_BYTES
           + bytes(":method", "POST")
           + bytes(":scheme", "http")
           + bytes(":path", STREAM)
@@ -45,7 +45,7 @@ final class CallAndConnectionLimitsTest {
           + bytes("te", "trailers")
           + bytes("junk", "x".repeat(FIELD_BYTES));
 
-  private static final long BYTES_MAX = FITTING * CALL_BYTES;
+  private static final long MAX_BYTES = MAX_CALLS * CALL_BYTES;
 
   private TestTransportServer server;
 
@@ -53,7 +53,7 @@ final class CallAndConnectionLimitsTest {
   void open() throws Exception {
     server =
         TestTransportServer.open(
-            TestTransportServer.limits(BYTES_MAX, 1 << 20, 3), TransportConfig.Timeouts.defaults());
+            TestTransportServer.limits(MAX_BYTES, 1 << 20, 3), TransportConfig.Timeouts.defaults());
   }
 
   @AfterEach
@@ -76,32 +76,32 @@ final class CallAndConnectionLimitsTest {
         .add("junk", "x".repeat(FIELD_BYTES));
   }
 
-  private long held() {
-    return server.edge.bounds().open().bytes();
+  private long openCallBytes() {
+    return server.transport.limiters().callMemory().usedBytes();
   }
 
   @Test
-  void streamsBeyondTheBudgetAreRefusedAndForgotten() throws Exception {
+  void streamsBeyondBudgetAreRejectedAndReset() throws Exception {
     try (Http2FrameClient client = Http2FrameClient.connect(server)) {
-      for (int i = 0; i < FITTING; i++) {
-        client.open(2 * i + 1, headers(STREAM, "application/grpc"));
+      for (int i = 0; i < MAX_CALLS; i++) {
+        client.openStream(2 * i + 1, headers(STREAM, "application/grpc"));
         assertEquals(
-            "200", client.fields(client.read(Http2FrameClient.HEADERS)).status().toString());
+            "200", client.decodeHeaders(client.read(Http2FrameClient.HEADERS)).status().toString());
       }
-      assertEquals(BYTES_MAX, held());
-      for (int i = FITTING; i < 3 * FITTING; i++) {
+      assertEquals(MAX_BYTES, openCallBytes());
+      for (int i = MAX_CALLS; i < 3 * MAX_CALLS; i++) {
         int id = 2 * i + 1;
-        client.open(id, headers(STREAM, "application/grpc"));
-        Http2FrameClient.Frame refusal = client.read(Http2FrameClient.HEADERS);
-        assertEquals(id, refusal.stream());
-        assertEquals(Http2FrameClient.END_STREAM | Http2FrameClient.END_HEADERS, refusal.flags());
+        client.openStream(id, headers(STREAM, "application/grpc"));
+        Http2FrameClient.Frame rejection = client.read(Http2FrameClient.HEADERS);
+        assertEquals(id, rejection.stream());
+        assertEquals(Http2FrameClient.END_STREAM | Http2FrameClient.END_HEADERS, rejection.flags());
         assertEquals(
             new DefaultHttp2Headers()
                 .status("200")
                 .add("content-type", "application/grpc")
                 .add("grpc-status", "8")
                 .add("grpc-message", "etcdserver: too many requests"),
-            client.fields(refusal));
+            client.decodeHeaders(rejection));
         // without it the connection would remember the half that the client leaves open
         Http2FrameClient.Frame reset = client.read(Http2FrameClient.RST_STREAM);
         assertEquals(id, reset.stream());
@@ -109,25 +109,25 @@ final class CallAndConnectionLimitsTest {
         // what the client sent before it knew
         client.write(Http2FrameClient.DATA, 0, id, new byte[100]);
       }
-      assertEquals(BYTES_MAX, held());
-      assertEquals(FITTING, server.streams.size());
+      assertEquals(MAX_BYTES, openCallBytes());
+      assertEquals(MAX_CALLS, server.streams.size());
       // one ends, another one fits
       client.write(Http2FrameClient.RST_STREAM, 0, 1, new byte[] {0, 0, 0, 8});
       server.streams.take().cancelled.get(10, TimeUnit.SECONDS);
-      int next = 6 * FITTING + 1;
-      client.open(next, headers(STREAM, "application/grpc"));
-      Http2FrameClient.Frame taken = client.read(Http2FrameClient.HEADERS);
-      assertEquals(next, taken.stream());
-      assertEquals(Http2FrameClient.END_HEADERS, taken.flags());
+      int next = 6 * MAX_CALLS + 1;
+      client.openStream(next, headers(STREAM, "application/grpc"));
+      Http2FrameClient.Frame accepted = client.read(Http2FrameClient.HEADERS);
+      assertEquals(next, accepted.stream());
+      assertEquals(Http2FrameClient.END_HEADERS, accepted.flags());
     }
     server.close();
-    assertEquals(0, held());
+    assertEquals(0, openCallBytes());
   }
 
-  private void awaitArriving(long bytes) throws InterruptedException {
-    while (server.edge.bounds().arriving().bytes() != bytes) {
+  private void awaitInboundBytes(long bytes) throws InterruptedException {
+    while (server.transport.limiters().inboundBytes().usedBytes() != bytes) {
       if (Thread.interrupted()) {
-        throw new InterruptedException("" + server.edge.bounds().arriving().bytes());
+        throw new InterruptedException("" + server.transport.limiters().inboundBytes().usedBytes());
       }
       Thread.onSpinWait();
     }
@@ -135,11 +135,11 @@ final class CallAndConnectionLimitsTest {
 
   /** A client that never ends its half of the call would have its request kept for ever. */
   @Test
-  void wholeRequestsCountUntilTheirCallIsOver() throws Exception {
+  void completeRequestsCountUntilCallEnds() throws Exception {
     int messageBytes = 10_000;
-    long kept = messageBytes + 512;
+    long retainedBytes = messageBytes + 512;
     // of such small ones three and a half
-    TransportLimits limits = TestTransportServer.limits(1 << 20, kept * 7 / 3, 3);
+    TransportLimits limits = TestTransportServer.limits(1 << 20, retainedBytes * 7 / 3, 3);
     byte[] message =
         ByteBuffer.allocate(5 + messageBytes).put((byte) 0).putInt(messageBytes).array();
     Http2Headers headers =
@@ -148,34 +148,35 @@ final class CallAndConnectionLimitsTest {
     server = TestTransportServer.open(limits, TransportConfig.Timeouts.defaults());
     try (Http2FrameClient client = Http2FrameClient.connect(server)) {
       for (int calls = 1; calls <= 3; calls++) {
-        client.open(2 * calls - 1, headers);
+        client.openStream(2 * calls - 1, headers);
         client.write(Http2FrameClient.DATA, 0, 2 * calls - 1, message);
-        awaitArriving(calls * kept);
+        awaitInboundBytes(calls * retainedBytes);
       }
-      client.open(7, headers);
+      client.openStream(7, headers);
       client.write(Http2FrameClient.DATA, 0, 7, message);
-      Http2FrameClient.Frame refusal = client.read(Http2FrameClient.HEADERS);
-      assertEquals(7, refusal.stream());
+      Http2FrameClient.Frame rejection = client.read(Http2FrameClient.HEADERS);
+      assertEquals(7, rejection.stream());
       assertEquals(
-          "etcdserver: too many requests", client.fields(refusal).get("grpc-message").toString());
-      awaitArriving(3 * kept);
+          "etcdserver: too many requests",
+          client.decodeHeaders(rejection).get("grpc-message").toString());
+      awaitInboundBytes(3 * retainedBytes);
       client.write(Http2FrameClient.RST_STREAM, 0, 1, new byte[] {0, 0, 0, 8});
-      awaitArriving(2 * kept);
+      awaitInboundBytes(2 * retainedBytes);
       client.write(Http2FrameClient.DATA, Http2FrameClient.END_STREAM, 3, new byte[0]);
-      awaitArriving(kept);
+      awaitInboundBytes(retainedBytes);
     }
-    awaitArriving(0);
+    awaitInboundBytes(0);
   }
 
   @Test
-  void clientsHearTheExactStatus() throws Exception {
+  void rejectedClientsGetResourceExhausted() throws Exception {
     ManagedChannel channel = server.client().build();
     try (Http2FrameClient client = Http2FrameClient.connect(server)) {
-      for (int i = 0; i < FITTING; i++) {
-        client.open(2 * i + 1, headers(STREAM, "application/grpc"));
+      for (int i = 0; i < MAX_CALLS; i++) {
+        client.openStream(2 * i + 1, headers(STREAM, "application/grpc"));
         server.streams.take();
       }
-      StatusRuntimeException refused =
+      StatusRuntimeException rejection =
           assertThrows(
               StatusRuntimeException.class,
               () ->
@@ -184,53 +185,53 @@ final class CallAndConnectionLimitsTest {
                       TestTransportServer.ECHO,
                       CallOptions.DEFAULT,
                       BytesValue.getDefaultInstance()));
-      assertEquals(Status.Code.RESOURCE_EXHAUSTED, refused.getStatus().getCode());
-      assertEquals("etcdserver: too many requests", refused.getStatus().getDescription());
+      assertEquals(Status.Code.RESOURCE_EXHAUSTED, rejection.getStatus().getCode());
+      assertEquals("etcdserver: too many requests", rejection.getStatus().getDescription());
     } finally {
       TestTransportServer.stop(channel);
     }
   }
 
   @Test
-  void pagesOverHttp2AreCountedToo() throws Exception {
+  void http2RequestsCountAgainstBudget() throws Exception {
     try (Http2FrameClient client = Http2FrameClient.connect(server)) {
-      for (int i = 0; i < FITTING; i++) {
-        client.open(2 * i + 1, headers("/hello", "text/plain"));
+      for (int i = 0; i < MAX_CALLS; i++) {
+        client.openStream(2 * i + 1, headers("/hello", "text/plain"));
       }
-      client.open(2 * FITTING + 1, headers("/hello", "text/plain").add("more", "x"));
-      Http2FrameClient.Frame refusal = client.read(Http2FrameClient.HEADERS);
-      while (refusal.stream() != 2 * FITTING + 1) {
-        client.fields(refusal);
-        refusal = client.read(Http2FrameClient.HEADERS);
+      client.openStream(2 * MAX_CALLS + 1, headers("/hello", "text/plain").add("more", "x"));
+      Http2FrameClient.Frame rejection = client.read(Http2FrameClient.HEADERS);
+      while (rejection.stream() != 2 * MAX_CALLS + 1) {
+        client.decodeHeaders(rejection);
+        rejection = client.read(Http2FrameClient.HEADERS);
       }
-      assertEquals("429", client.fields(refusal).status().toString());
+      assertEquals("429", client.decodeHeaders(rejection).status().toString());
     }
     server.close();
-    assertEquals(0, held());
+    assertEquals(0, openCallBytes());
   }
 
   @Test
-  void pagesOverHttp1AreCountedWhileTheyAreAnswered() throws Exception {
+  void http1RequestsCountUntilResponseIsSent() throws Exception {
     try (Socket first = connect();
         Socket second = connect()) {
       String head = "GET /slow HTTP/1.1\r\nHost: a\r\nJunk: " + "x".repeat(100_000) + "\r\n\r\n";
       send(first, head);
-      var answer = server.slowPages.take();
+      var response = server.pendingHttpResponses.take();
       send(second, head);
       assertEquals(
           List.of("HTTP/1.1 429 Too Many Requests", "etcdserver: too many requests"),
           firstAndLast(second));
-      answer.complete(ServerHttpResponse.text(200, "at last"));
-      read(first, "at last");
+      response.complete(ServerHttpResponse.text(200, "at last"));
+      readUntil(first, "at last");
       // given back behind the answer's last byte, which the client may see first
-      while (held() > 0) {
+      while (openCallBytes() > 0) {
         Thread.onSpinWait();
       }
     }
   }
 
   @Test
-  void probesAreAnsweredWhenEveryBudgetIsUsedUp() throws Exception {
+  void healthProbesBypassExhaustedBudgets() throws Exception {
     server.close();
     server =
         TestTransportServer.open(
@@ -244,10 +245,10 @@ final class CallAndConnectionLimitsTest {
           send(http1, "GET " + path + " HTTP/1.1\r\nHost: a\r\nConnection: close\r\n\r\n");
           assertEquals("HTTP/1.1 " + status, firstAndLast(http1).get(0).substring(0, 12));
         }
-        http2.open(stream, headers(path, "text/plain").method("GET"));
+        http2.openStream(stream, headers(path, "text/plain").method("GET"));
         http2.write(Http2FrameClient.DATA, Http2FrameClient.END_STREAM, stream, new byte[0]);
         assertEquals(
-            status, http2.fields(http2.read(Http2FrameClient.HEADERS)).status().toString());
+            status, http2.decodeHeaders(http2.read(Http2FrameClient.HEADERS)).status().toString());
         stream += 2;
       }
     }
@@ -260,7 +261,7 @@ final class CallAndConnectionLimitsTest {
         Socket third = connect()) {
       for (Socket open : List.of(first, second, third)) {
         send(open, "GET /hello HTTP/1.1\r\nHost: a\r\n\r\n");
-        read(open, "hello []");
+        readUntil(open, "hello []");
       }
       try (Socket fourth = connect()) {
         assertEquals(-1, fourth.getInputStream().read());
@@ -273,16 +274,16 @@ final class CallAndConnectionLimitsTest {
         send(fourth, "POST /hello HTTP/1.1\r\nHost: a\r\n\r\n");
         assertEquals("HTTP/1.1 429 Too Many Requests", firstAndLast(fourth).get(0));
       }
-      while (server.edge.rejectedConnections() < 2) {
+      while (server.transport.rejectedConnections() < 2) {
         Thread.onSpinWait();
       }
       first.close();
-      while (server.edge.connectionCount() > 2) {
+      while (server.transport.connectionCount() > 2) {
         Thread.onSpinWait();
       }
       try (Socket fourth = connect()) {
         send(fourth, "GET /hello HTTP/1.1\r\nHost: a\r\n\r\n");
-        read(fourth, "hello []");
+        readUntil(fourth, "hello []");
       }
     }
   }
@@ -296,7 +297,7 @@ final class CallAndConnectionLimitsTest {
   }
 
   /** Reads on until that has come. */
-  private static void read(Socket socket, String end) throws Exception {
+  private static void readUntil(Socket socket, String end) throws Exception {
     InputStream in = socket.getInputStream();
     StringBuilder all = new StringBuilder();
     while (all.indexOf(end) < 0) {

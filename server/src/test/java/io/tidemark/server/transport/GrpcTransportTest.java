@@ -71,13 +71,13 @@ final class GrpcTransportTest {
   }
 
   @Test
-  void unaryCallIsAnswered() {
+  void unaryCallSucceeds() {
     BytesValue request = BytesValue.of(ByteString.copyFromUtf8("abc"));
     assertEquals(request, call(TestTransportServer.ECHO, request));
   }
 
   @Test
-  void statusTextArrivesLetterByLetter() {
+  void statusDescriptionArrivesUnchanged() {
     for (String text :
         List.of(
             "etcdserver: mvcc: required revision has been compacted",
@@ -103,8 +103,8 @@ final class GrpcTransportTest {
   }
 
   @Test
-  void oversizeRequestIsRefusedInEtcdsWords() {
-    BytesValue request = bytes(TestTransportServer.MESSAGE_BYTES_MAX);
+  void rejectsOversizedRequestWithEtcdMessage() {
+    BytesValue request = bytes(TestTransportServer.MAX_MESSAGE_BYTES);
     StatusRuntimeException e =
         assertThrows(StatusRuntimeException.class, () -> call(TestTransportServer.ECHO, request));
     assertEquals(Status.Code.RESOURCE_EXHAUSTED, e.getStatus().getCode());
@@ -112,18 +112,18 @@ final class GrpcTransportTest {
         "grpc: received message larger than max ("
             + request.getSerializedSize()
             + " vs. "
-            + TestTransportServer.MESSAGE_BYTES_MAX
+            + TestTransportServer.MAX_MESSAGE_BYTES
             + ")",
         e.getStatus().getDescription());
     assertEquals(bytes(3), call(TestTransportServer.ECHO, bytes(3)));
   }
 
   @Test
-  void hugeRequestIsRefused() {
+  void rejectsHugeRequest() {
     StatusRuntimeException e =
         assertThrows(
             StatusRuntimeException.class,
-            () -> call(TestTransportServer.ECHO, bytes(5 * TestTransportServer.MESSAGE_BYTES_MAX)));
+            () -> call(TestTransportServer.ECHO, bytes(5 * TestTransportServer.MAX_MESSAGE_BYTES)));
     assertEquals(Status.Code.RESOURCE_EXHAUSTED, e.getStatus().getCode());
   }
 
@@ -145,8 +145,8 @@ final class GrpcTransportTest {
   /** On a busy machine a call may be over before it has left the client; then another is made. */
   @Test
   void deadlineEndsTheCallOnBothSides() throws Exception {
-    Responder reply = null;
-    while (reply == null) {
+    Responder responder = null;
+    while (responder == null) {
       StatusRuntimeException e =
           assertThrows(
               StatusRuntimeException.class,
@@ -157,9 +157,9 @@ final class GrpcTransportTest {
                       CallOptions.DEFAULT.withDeadlineAfter(200, TimeUnit.MILLISECONDS),
                       bytes(1)));
       assertEquals(Status.Code.DEADLINE_EXCEEDED, e.getStatus().getCode());
-      reply = server.unanswered.poll();
+      responder = server.pendingReplies.poll();
     }
-    awaitOver(reply);
+    awaitDone(responder);
   }
 
   @Test
@@ -169,10 +169,10 @@ final class GrpcTransportTest {
     call.start(new Collector(), new Metadata());
     call.sendMessage(bytes(1));
     call.halfClose();
-    Responder reply = server.unanswered.take();
-    assertFalse(reply.isOver());
+    Responder responder = server.pendingReplies.take();
+    assertFalse(responder.isDone());
     call.cancel("probe", null);
-    awaitOver(reply);
+    awaitDone(responder);
   }
 
   @Test
@@ -183,16 +183,16 @@ final class GrpcTransportTest {
       call.start(new Collector(), new Metadata());
       call.sendMessage(bytes(1));
       call.halfClose();
-      Responder reply = server.unanswered.take();
+      Responder responder = server.pendingReplies.take();
       call.cancel("probe", null);
-      awaitOver(reply);
+      awaitDone(responder);
     }
     assertEquals(bytes(3), call(TestTransportServer.ECHO, bytes(3)));
-    assertEquals(1, server.edge.connectionCount());
+    assertEquals(1, server.transport.connectionCount());
   }
 
   @Test
-  void halfClosedStreamGoesOnUntilItIsCancelled() throws Exception {
+  void halfClosedStreamStaysOpenUntilCanceled() throws Exception {
     ClientCall<BytesValue, BytesValue> call =
         channel.newCall(TestTransportServer.ECHO_STREAM, CallOptions.DEFAULT);
     Collector collector = new Collector();
@@ -270,10 +270,10 @@ final class GrpcTransportTest {
     return ManagementFactory.getMemoryMXBean().getHeapMemoryUsage().getUsed();
   }
 
-  private static void awaitOver(Responder reply) throws Exception {
-    CompletableFuture<Void> over = new CompletableFuture<>();
-    reply.whenOver(() -> over.complete(null));
-    over.get(5, TimeUnit.SECONDS);
+  private static void awaitDone(Responder responder) throws Exception {
+    CompletableFuture<Void> done = new CompletableFuture<>();
+    responder.setOnDoneHandler(() -> done.complete(null));
+    done.get(5, TimeUnit.SECONDS);
   }
 
   /** Keeps what the client receives. */

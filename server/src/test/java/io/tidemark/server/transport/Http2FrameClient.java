@@ -33,7 +33,7 @@ final class Http2FrameClient implements AutoCloseable {
 
   private static final byte[] PREFACE =
       "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n".getBytes(StandardCharsets.US_ASCII);
-  private static final int PATIENCE_MILLIS = 20_000;
+  private static final int READ_TIMEOUT_MILLIS = 20_000;
 
   private final DefaultHttp2HeadersEncoder encoder = new DefaultHttp2HeadersEncoder();
   private final DefaultHttp2HeadersDecoder decoder = new DefaultHttp2HeadersDecoder();
@@ -41,7 +41,7 @@ final class Http2FrameClient implements AutoCloseable {
   private final DataInputStream in;
 
   record Frame(int type, int flags, int stream, ByteString payload) {
-    boolean isAnswerToPing() {
+    boolean isPingAck() {
       return type == PING && flags == ACK;
     }
   }
@@ -50,7 +50,7 @@ final class Http2FrameClient implements AutoCloseable {
     this.socket = socket;
     this.in = new DataInputStream(socket.getInputStream());
     socket.setTcpNoDelay(true);
-    socket.setSoTimeout(PATIENCE_MILLIS);
+    socket.setSoTimeout(READ_TIMEOUT_MILLIS);
   }
 
   /** Connects and says hello: preface and empty SETTINGS. */
@@ -93,14 +93,14 @@ final class Http2FrameClient implements AutoCloseable {
   }
 
   /** Opens a stream and leaves it open. */
-  void open(int stream, Http2Headers headers) throws Exception {
+  void openStream(int stream, Http2Headers headers) throws Exception {
     ByteBuf block = Unpooled.buffer();
     encoder.encodeHeaders(stream, headers, block);
     write(HEADERS, END_HEADERS, stream, ByteBufUtil.getBytes(block));
   }
 
   /** The fields of a HEADERS frame; all have to be read, in order. */
-  Http2Headers fields(Frame frame) throws Exception {
+  Http2Headers decodeHeaders(Frame frame) throws Exception {
     return decoder.decodeHeaders(
         frame.stream(), Unpooled.wrappedBuffer(frame.payload().toByteArray()));
   }
@@ -125,7 +125,7 @@ final class Http2FrameClient implements AutoCloseable {
   }
 
   /** Reads until the time has come, and says whether a GOAWAY was among what came. */
-  boolean isSentAwayUntil(long nanoTime) throws IOException {
+  boolean receivesGoAwayBefore(long nanoTime) throws IOException {
     try {
       while (true) {
         long left = TimeUnit.NANOSECONDS.toMillis(nanoTime - System.nanoTime());
@@ -137,10 +137,10 @@ final class Http2FrameClient implements AutoCloseable {
           return true;
         }
       }
-    } catch (SocketTimeoutException quiet) {
+    } catch (SocketTimeoutException timeout) {
       return false;
     } finally {
-      socket.setSoTimeout(PATIENCE_MILLIS);
+      socket.setSoTimeout(READ_TIMEOUT_MILLIS);
     }
   }
 

@@ -30,11 +30,11 @@ class HttpAccessPolicyTest {
           + "This requirement has been added to help prevent \"DNS Rebinding\" attacks"
           + " (CVE-2018-5702).\n\n";
 
-  private static SingleMemberCluster lone;
+  private static SingleMemberCluster server;
 
   @BeforeAll
   static void start(@TempDir Path data) throws Exception {
-    lone =
+    server =
         SingleMemberCluster.start(
             data,
             "--host-whitelist=good.example,::1",
@@ -43,12 +43,12 @@ class HttpAccessPolicyTest {
 
   @AfterAll
   static void stop() {
-    lone.close();
+    server.close();
   }
 
   /** The head in lower case and the body of an answer, with an empty line between them. */
-  private static String ask(String method, String host, String origin) throws IOException {
-    try (Socket socket = new Socket("127.0.0.1", lone.member.clientPorts().get(0))) {
+  private static String send(String method, String host, String origin) throws IOException {
+    try (Socket socket = new Socket("127.0.0.1", server.member.clientPorts().get(0))) {
       String request =
           method
               + " /version HTTP/1.1\r\nConnection: close\r\nHost: "
@@ -56,53 +56,54 @@ class HttpAccessPolicyTest {
               + (origin.isEmpty() ? "" : "\r\nOrigin: " + origin)
               + "\r\n\r\n";
       socket.getOutputStream().write(request.getBytes(StandardCharsets.US_ASCII));
-      String answer =
+      String response =
           new String(socket.getInputStream().readAllBytes(), StandardCharsets.ISO_8859_1);
-      int body = answer.indexOf("\r\n\r\n");
-      return answer.substring(0, body).toLowerCase(Locale.ROOT) + answer.substring(body);
+      int body = response.indexOf("\r\n\r\n");
+      return response.substring(0, body).toLowerCase(Locale.ROOT) + response.substring(body);
     }
   }
 
   @Test
-  void anUnknownNameIsRefused() throws IOException {
-    String answer = ask("GET", "127.0.0.1:2379", "http://a.example:80");
-    assertTrue(answer.startsWith("http/1.1 421 misdirected request\r\n"), answer);
-    assertTrue(answer.contains("\r\ncontent-type: text/plain; charset=utf-8\r\n"), answer);
-    assertFalse(answer.contains("access-control"), answer);
-    assertEquals(MISDIRECTED, answer.substring(answer.indexOf("\r\n\r\n") + 4));
+  void rejectsHostNotInWhitelist() throws IOException {
+    String response = send("GET", "127.0.0.1:2379", "http://a.example:80");
+    assertTrue(response.startsWith("http/1.1 421 misdirected request\r\n"), response);
+    assertTrue(response.contains("\r\ncontent-type: text/plain; charset=utf-8\r\n"), response);
+    assertFalse(response.contains("access-control"), response);
+    assertEquals(MISDIRECTED, response.substring(response.indexOf("\r\n\r\n") + 4));
   }
 
   @ParameterizedTest
   @ValueSource(strings = {"good.example", "good.example:99", "[::1]:2379"})
-  void aKnownNameIsServedWithAnyPort(String host) throws IOException {
-    assertTrue(ask("GET", host, "").startsWith("http/1.1 200 ok\r\n"), host);
+  void acceptsWhitelistedHostWithAnyPort(String host) throws IOException {
+    assertTrue(send("GET", host, "").startsWith("http/1.1 200 ok\r\n"), host);
   }
 
   @ParameterizedTest
   @ValueSource(strings = {"good.example.", "evil.good.example", "[::1]", "good.example:1:2", ""})
-  void namesThatOnlyLookAlikeAreRefused(String host) throws IOException {
-    assertTrue(ask("GET", host, "").startsWith("http/1.1 421 "), host);
+  void rejectsLookalikeHosts(String host) throws IOException {
+    assertTrue(send("GET", host, "").startsWith("http/1.1 421 "), host);
   }
 
   @Test
-  void anotherSiteIsToldNothing() throws IOException {
-    String answer = ask("GET", "good.example", "http://c.example:80");
-    assertTrue(answer.startsWith("http/1.1 200 ok\r\n"), answer);
-    assertFalse(answer.contains("access-control"), answer);
+  void omitsCorsHeadersForUnlistedOrigin() throws IOException {
+    String response = send("GET", "good.example", "http://c.example:80");
+    assertTrue(response.startsWith("http/1.1 200 ok\r\n"), response);
+    assertFalse(response.contains("access-control"), response);
   }
 
   @ParameterizedTest
   @ValueSource(strings = {"GET", "OPTIONS"})
-  void aListedSiteMayRead(String method) throws IOException {
-    String answer = ask(method, "good.example", "http://b.example:80");
-    assertTrue(answer.startsWith("http/1.1 200 ok\r\n"), answer);
-    assertTrue(answer.contains("\r\naccess-control-allow-origin: http://b.example:80\r\n"), answer);
+  void sendsCorsHeadersForListedOrigin(String method) throws IOException {
+    String response = send(method, "good.example", "http://b.example:80");
+    assertTrue(response.startsWith("http/1.1 200 ok\r\n"), response);
     assertTrue(
-        answer.contains("\r\naccess-control-allow-methods: post, get, options, put, delete\r\n"),
-        answer);
+        response.contains("\r\naccess-control-allow-origin: http://b.example:80\r\n"), response);
     assertTrue(
-        answer.contains(
+        response.contains("\r\naccess-control-allow-methods: post, get, options, put, delete\r\n"),
+        response);
+    assertTrue(
+        response.contains(
             "\r\naccess-control-allow-headers: accept, content-type, authorization\r\n"),
-        answer);
+        response);
   }
 }

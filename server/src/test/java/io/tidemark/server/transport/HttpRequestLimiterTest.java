@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Timeout;
 final class HttpRequestLimiterTest {
   private static final Duration NEVER = Duration.ofHours(1);
   private static final Duration SOON = Duration.ofMillis(200);
-  private static final int ARRIVING_BYTES_MAX = 400_000;
+  private static final int MAX_INBOUND_BYTES = 400_000;
   private static final String TOO_MANY =
       "HTTP/1.1 429 Too Many Requests\r\netcdserver: too many requests";
 
@@ -32,14 +32,14 @@ final class HttpRequestLimiterTest {
   private void open(Duration request, Duration idle) throws Exception {
     server =
         TestTransportServer.open(
-            TestTransportServer.limits(1 << 30, ARRIVING_BYTES_MAX, 1000),
+            TestTransportServer.limits(1 << 30, MAX_INBOUND_BYTES, 1000),
             new TransportConfig.Timeouts(NEVER, Duration.ofSeconds(2), request, idle));
   }
 
   @AfterEach
   void close() {
     server.close();
-    assertEquals(0, server.edge.bounds().arriving().bytes());
+    assertEquals(0, server.transport.limiters().inboundBytes().usedBytes());
   }
 
   private Socket connect(String start) throws Exception {
@@ -58,8 +58,8 @@ final class HttpRequestLimiterTest {
     return "POST /hello HTTP/1.1\r\nHost: a\r\n" + length + "\r\n\r\n";
   }
 
-  private void awaitArriving(long bytes) throws InterruptedException {
-    while (server.edge.bounds().arriving().bytes() < bytes) {
+  private void awaitInboundBytes(long bytes) throws InterruptedException {
+    while (server.transport.limiters().inboundBytes().usedBytes() < bytes) {
       if (Thread.interrupted()) {
         throw new InterruptedException();
       }
@@ -68,7 +68,7 @@ final class HttpRequestLimiterTest {
   }
 
   /** Status line and last line of the answer, behind which the connection ends. */
-  private static String answer(Socket socket) throws Exception {
+  private static String readResponse(Socket socket) throws Exception {
     List<String> lines =
         new String(socket.getInputStream().readAllBytes(), StandardCharsets.US_ASCII)
             .lines()
@@ -76,7 +76,7 @@ final class HttpRequestLimiterTest {
     return lines.isEmpty() ? "" : lines.get(0) + "\r\n" + lines.get(lines.size() - 1);
   }
 
-  private static void read(Socket socket, String end) throws Exception {
+  private static void readUntil(Socket socket, String end) throws Exception {
     InputStream in = socket.getInputStream();
     StringBuilder all = new StringBuilder();
     while (all.indexOf(end) < 0) {
@@ -87,70 +87,70 @@ final class HttpRequestLimiterTest {
   }
 
   @Test
-  void bodiesThatDontFitArePromisedInVain() throws Exception {
+  void rejectsContentLengthBeyondRemainingBudget() throws Exception {
     open(NEVER, NEVER);
     String body = "x".repeat(120_000);
     try (Socket first = connect(post("Content-Length: 120001") + body);
         Socket second = connect(post("Content-Length: 120001") + body)) {
-      awaitArriving(240_000);
+      awaitInboundBytes(240_000);
       try (Socket third = connect(post("Content-Length: 200000"))) {
-        assertEquals(TOO_MANY, answer(third));
+        assertEquals(TOO_MANY, readResponse(third));
       }
       // small ones pass, and what is whole makes room
       try (Socket small = connect(post("Connection: close\r\nContent-Length: 1") + "x")) {
-        assertEquals("HTTP/1.1 200 OK\r\nhello []", answer(small));
+        assertEquals("HTTP/1.1 200 OK\r\nhello []", readResponse(small));
       }
       send(first, "x");
-      read(first, "hello []");
+      readUntil(first, "hello []");
       String close = "Connection: close\r\nContent-Length: 200000";
       try (Socket third = connect(post(close) + "x".repeat(200_000))) {
-        assertEquals("HTTP/1.1 200 OK\r\nhello []", answer(third));
+        assertEquals("HTTP/1.1 200 OK\r\nhello []", readResponse(third));
       }
       send(second, "x");
-      read(second, "hello []");
-      assertEquals(0, server.edge.bounds().arriving().bytes());
+      readUntil(second, "hello []");
+      assertEquals(0, server.transport.limiters().inboundBytes().usedBytes());
     }
   }
 
   @Test
-  void chunksBeyondTheBudgetAreRefused() throws Exception {
+  void rejectsChunksBeyondBudget() throws Exception {
     open(NEVER, NEVER);
     try (Socket first = connect(post("Content-Length: 300001") + "x".repeat(300_000))) {
-      awaitArriving(300_000);
+      awaitInboundBytes(300_000);
       String chunk = "ea60\r\n" + "x".repeat(60_000) + "\r\n";
       try (Socket second = connect(post("Transfer-Encoding: chunked") + chunk.repeat(3))) {
-        assertEquals(TOO_MANY, answer(second));
+        assertEquals(TOO_MANY, readResponse(second));
       }
       send(first, "x");
-      read(first, "hello []");
+      readUntil(first, "hello []");
     }
   }
 
   @Test
-  void heldBytesStayUnderTheBudgetWhateverComes() throws Exception {
+  void bufferedBytesNeverExceedBudget() throws Exception {
     open(NEVER, NEVER);
     try (Socket head = connect("GET /hello HTTP/1.1\r\nHost: a\r\nX: " + "x".repeat(300_000))) {
-      awaitArriving(300_000);
+      awaitInboundBytes(300_000);
       for (int i = 0; i < 20; i++) {
         try (Socket another = connect(post("Content-Length: 1500000"))) {
-          assertEquals(TOO_MANY, answer(another));
+          assertEquals(TOO_MANY, readResponse(another));
         }
       }
-      assertTrue(server.edge.bounds().arriving().bytes() <= ARRIVING_BYTES_MAX);
+      assertTrue(server.transport.limiters().inboundBytes().usedBytes() <= MAX_INBOUND_BYTES);
     }
   }
 
   @Test
-  void bodiesLargerThanAnyAreRefusedBeforeTheyCome() throws Exception {
+  void rejectsOversizedContentLengthBeforeReadingBody() throws Exception {
     open(NEVER, NEVER);
-    String refusal = "HTTP/1.1 413 Request Entity Too Large\r\n413 Request Entity Too Large";
+    String rejection = "HTTP/1.1 413 Request Entity Too Large\r\n413 Request Entity Too Large";
     try (Socket client = connect(post("Content-Length: 100000000"))) {
-      assertEquals(refusal, answer(client));
+      assertEquals(rejection, readResponse(client));
     }
   }
 
   @Test
-  void requestsThatAreNeverWholeAreGivenUp() throws Exception {
+  void incompleteRequestsTimeOut() throws Exception {
     open(SOON, NEVER);
     String late = "HTTP/1.1 408 Request Timeout\r\n408 Request Timeout";
     for (String start :
@@ -160,22 +160,22 @@ final class HttpRequestLimiterTest {
             post("Content-Length: 10") + "xxx",
             post("Transfer-Encoding: chunked") + "3\r\nxxx\r\n")) {
       try (Socket client = connect(start)) {
-        assertEquals(late, answer(client));
+        assertEquals(late, readResponse(client));
       }
     }
     // the second of a connection
     try (Socket client = connect("GET /hello HTTP/1.1\r\nHost: a\r\n\r\n")) {
-      read(client, "hello []");
+      readUntil(client, "hello []");
       send(client, "GET /hel");
-      assertEquals(late, answer(client));
+      assertEquals(late, readResponse(client));
     }
   }
 
   @Test
-  void unfinishedPagesOverHttp2AreGivenUp() throws Exception {
+  void incompleteHttp2RequestsTimeOut() throws Exception {
     open(SOON, NEVER);
     try (Http2FrameClient client = Http2FrameClient.connect(server)) {
-      client.open(
+      client.openStream(
           1,
           new DefaultHttp2Headers()
               .method("POST")
@@ -184,8 +184,8 @@ final class HttpRequestLimiterTest {
               .authority("a")
               .add("content-type", "text/plain"));
       client.write(Http2FrameClient.DATA, 0, 1, new byte[10]);
-      var refusal = client.read(Http2FrameClient.HEADERS);
-      assertEquals("408", client.fields(refusal).status().toString());
+      var rejection = client.read(Http2FrameClient.HEADERS);
+      assertEquals("408", client.decodeHeaders(rejection).status().toString());
     }
   }
 
@@ -193,24 +193,24 @@ final class HttpRequestLimiterTest {
   void idleConnectionsAreClosed() throws Exception {
     open(NEVER, SOON);
     try (Socket client = connect("GET /hello HTTP/1.1\r\nHost: a\r\n\r\n")) {
-      read(client, "hello []");
-      assertEquals("", answer(client));
+      readUntil(client, "hello []");
+      assertEquals("", readResponse(client));
     }
   }
 
   @Test
-  void whatIsAnsweredIsNotCut() throws Exception {
+  void requestBeingHandledDoesNotTimeOut() throws Exception {
     open(SOON, SOON);
     try (Socket slow = connect("GET /slow HTTP/1.1\r\nHost: a\r\n\r\n")) {
-      var answer = server.slowPages.take();
+      var response = server.pendingHttpResponses.take();
       // others that come later are late meanwhile, more than once
       for (int i = 0; i < 3; i++) {
         try (Socket late = connect("GET /hel")) {
-          assertEquals("HTTP/1.1 408 Request Timeout\r\n408 Request Timeout", answer(late));
+          assertEquals("HTTP/1.1 408 Request Timeout\r\n408 Request Timeout", readResponse(late));
         }
       }
-      answer.complete(ServerHttpResponse.text(200, "at last"));
-      read(slow, "at last");
+      response.complete(ServerHttpResponse.text(200, "at last"));
+      readUntil(slow, "at last");
     }
   }
 }

@@ -62,10 +62,10 @@ final class HttpTransportTest {
 
   @Test
   void http1AndGrpcShareThePort() throws Exception {
-    HttpResponse<String> page = get(HttpClient.Version.HTTP_1_1, "/hello?name=a%20b&name=c");
-    assertEquals(200, page.statusCode());
-    assertEquals("hello [a b, c]", page.body());
-    assertEquals("*", page.headers().firstValue("access-control-allow-origin").orElseThrow());
+    HttpResponse<String> response = get(HttpClient.Version.HTTP_1_1, "/hello?name=a%20b&name=c");
+    assertEquals(200, response.statusCode());
+    assertEquals("hello [a b, c]", response.body());
+    assertEquals("*", response.headers().firstValue("access-control-allow-origin").orElseThrow());
     assertEquals(404, get(HttpClient.Version.HTTP_1_1, "/nothing").statusCode());
     ManagedChannel channel = server.client().build();
     BytesValue message = BytesValue.of(ByteString.copyFromUtf8("x"));
@@ -77,7 +77,7 @@ final class HttpTransportTest {
   }
 
   @Test
-  void oddAddressesAreAnswered() throws Exception {
+  void handlesUnusualRequestTargets() throws Exception {
     assertEquals("HTTP/1.1 400 Bad Request", statusLine("GET /%zz HTTP/1.1"));
     assertEquals("HTTP/1.1 400 Bad Request", statusLine("GET /hello?a=%z HTTP/1.1"));
     assertEquals("HTTP/1.1 400 Bad Request", statusLine("GET /hello%2 HTTP/1.1"));
@@ -93,7 +93,7 @@ final class HttpTransportTest {
         .orElseThrow();
   }
 
-  private static void assertRefused(String status, String text, String response) {
+  private static void assertRejected(String status, String text, String response) {
     assertTrue(response.startsWith("HTTP/1.1 " + status + "\r\n"), response);
     assertTrue(response.toLowerCase(Locale.ROOT).contains("connection: close"), response);
     assertTrue(response.endsWith("\r\n\r\n" + text), response);
@@ -101,30 +101,30 @@ final class HttpTransportTest {
 
   /** Go's limit, and so etcd's: 1 MiB for the head of a request. */
   @Test
-  void headUpToOneMebibyteIsTaken() throws Exception {
+  void acceptsHeadersUpToOneMebibyte() throws Exception {
     String close = "Host: a\r\nConnection: close\r\n";
     String large = "X: " + "x".repeat(1_000_000) + "\r\n";
     assertTrue(
         exchange("GET /hello HTTP/1.1\r\n" + close + large + "\r\n")
             .startsWith("HTTP/1.1 200 OK\r\n"));
-    assertRefused(
+    assertRejected(
         "431 Request Header Fields Too Large",
         "431 Request Header Fields Too Large",
         exchange("GET /hello HTTP/1.1\r\n" + close + large + large + "\r\n"));
-    assertRefused(
+    assertRejected(
         "431 Request Header Fields Too Large",
         "431 Request Header Fields Too Large",
         exchange("GET /hello?name=" + "x".repeat(2_000_000) + " HTTP/1.1\r\n" + close + "\r\n"));
   }
 
   @Test
-  void hostIsDemandedOfHttp11() throws Exception {
+  void http11RequiresHostHeader() throws Exception {
     String get = "GET /hello HTTP/1.1\r\n";
     String missing = "400 Bad Request: missing required Host header";
-    assertRefused("400 Bad Request", missing, exchange(get + "\r\n"));
-    assertRefused(
+    assertRejected("400 Bad Request", missing, exchange(get + "\r\n"));
+    assertRejected(
         "400 Bad Request", "400 Bad Request", exchange(get + "Host: a\r\nHost: b\r\n\r\n"));
-    assertRefused(
+    assertRejected(
         "400 Bad Request",
         "400 Bad Request: malformed Host header",
         exchange(get + "Host: a b\r\n\r\n"));
@@ -139,33 +139,33 @@ final class HttpTransportTest {
 
   /** A client may close its half right behind its requests; it gets its answers all the same. */
   @Test
-  void halfClosedClientGetsItsAnswers() throws Exception {
+  void halfClosedClientGetsItsResponses() throws Exception {
     String get = "GET /hello HTTP/1.1\r\nHost: a\r\n\r\n";
     for (String requests : List.of(get, get + get, "")) {
       try (Socket socket = server.connect("http/1.1")) {
         socket.getOutputStream().write(requests.getBytes(StandardCharsets.US_ASCII));
         socket.shutdownOutput();
         String all = new String(socket.getInputStream().readAllBytes(), StandardCharsets.US_ASCII);
-        int answers = requests.length() / get.length();
-        assertEquals(answers + 1, all.split("HTTP/1.1 200 OK\r\n", -1).length, all);
-        assertEquals(answers + 1, all.split("hello \\[\\]", -1).length, all);
+        int responses = requests.length() / get.length();
+        assertEquals(responses + 1, all.split("HTTP/1.1 200 OK\r\n", -1).length, all);
+        assertEquals(responses + 1, all.split("hello \\[\\]", -1).length, all);
       }
     }
   }
 
   /** The JDK's client asks for an upgrade to h2c and goes on in HTTP/1.1 when it isn't granted. */
   @Test
-  void upgradeToH2cIsAnsweredAsHttp1() throws Exception {
-    HttpResponse<String> page = get(HttpClient.Version.HTTP_2, "/hello");
+  void h2cUpgradeIsIgnored() throws Exception {
+    HttpResponse<String> response = get(HttpClient.Version.HTTP_2, "/hello");
     // inside TLS there is nothing to upgrade: client and server agree at once
     assertEquals(
         wire == Wire.PLAIN ? HttpClient.Version.HTTP_1_1 : HttpClient.Version.HTTP_2,
-        page.version());
-    assertEquals("hello []", page.body());
+        response.version());
+    assertEquals("hello []", response.body());
   }
 
   @Test
-  void pipelinedRequestsAreAnsweredInOrder() throws Exception {
+  void pipelinedResponsesKeepRequestOrder() throws Exception {
     String all =
         exchange(
             "GET /hello?name=1 HTTP/1.1\r\nHost: a\r\n\r\n"
@@ -193,7 +193,7 @@ final class HttpTransportTest {
   }
 
   @Test
-  void settingsComeBeforeTheClientSaysWhatItWants() throws Exception {
+  void sendsSettingsBeforeFirstRequest() throws Exception {
     try (Http2FrameClient client = Http2FrameClient.connect(server)) {
       Http2FrameClient.Frame first = client.read();
       assertEquals(Http2FrameClient.SETTINGS, first.type());
@@ -203,7 +203,7 @@ final class HttpTransportTest {
 
   /** Prior knowledge of HTTP/2, but no gRPC: a page. */
   @Test
-  void pageOverHttp2WithPriorKnowledge() throws Exception {
+  void servesHttp2WithPriorKnowledge() throws Exception {
     try (Http2FrameClient client = Http2FrameClient.connect(server)) {
       // :method GET, :scheme http, :path /hello, :authority a
       byte[] block = {

@@ -29,10 +29,10 @@ final class KeepalivePingTest {
   private static void openCall(Http2FrameClient client, TestTransportServer server)
       throws Exception {
     client.call("/" + TestTransportServer.NEVER.getFullMethodName());
-    assertNotNull(server.unanswered.poll(10, TimeUnit.SECONDS), "the call came in");
+    assertNotNull(server.pendingReplies.poll(10, TimeUnit.SECONDS), "the call came in");
   }
 
-  private static void assertSentAway(Frame goAway) {
+  private static void assertTooManyPingsGoAway(Frame goAway) {
     // last stream, code, text
     assertEquals(ENHANCE_YOUR_CALM, goAway.payload().byteAt(7));
     assertEquals(ByteString.copyFromUtf8("too_many_pings"), goAway.payload().substring(8));
@@ -44,18 +44,18 @@ final class KeepalivePingTest {
    * and ends at the fourth.)
    */
   @Test
-  void everyFiveSecondsIsWelcomeAndEverySecondIsNot() throws Exception {
+  void allowsPingEveryFiveSecondsButNotEverySecond() throws Exception {
     ExecutorService clients = Executors.newCachedThreadPool();
     try (TestTransportServer plain = TestTransportServer.open(Wire.PLAIN, Keepalive.defaults());
         TestTransportServer tls = TestTransportServer.open(Wire.TLS, Keepalive.defaults())) {
-      List<Callable<Integer>> paces = new ArrayList<>();
+      List<Callable<Integer>> scenarios = new ArrayList<>();
       for (TestTransportServer server : List.of(plain, tls)) {
-        paces.add(() -> answersToSteadyPings(server, false));
-        paces.add(() -> answersToSteadyPings(server, true));
-        paces.add(() -> pingsUntilSentAway(server));
+        scenarios.add(() -> countAcksOfSteadyPings(server, false));
+        scenarios.add(() -> countAcksOfSteadyPings(server, true));
+        scenarios.add(() -> pingsUntilGoAway(server));
       }
       List<Integer> results = new ArrayList<>();
-      for (Future<Integer> result : clients.invokeAll(paces)) {
+      for (Future<Integer> result : clients.invokeAll(scenarios)) {
         results.add(result.get());
       }
       assertEquals(List.of(4, 4, 3, 4, 4, 3), results);
@@ -65,41 +65,41 @@ final class KeepalivePingTest {
   }
 
   /** Four pings at a rate of one in five seconds; fails at a GOAWAY. */
-  private static int answersToSteadyPings(TestTransportServer server, boolean withCall)
+  private static int countAcksOfSteadyPings(TestTransportServer server, boolean withCall)
       throws Exception {
     try (Http2FrameClient client = Http2FrameClient.connect(server)) {
       if (withCall) {
         openCall(client, server);
       }
-      int answers = 0;
+      int acks = 0;
       long start = System.nanoTime();
       for (int i = 0; i < 4; i++) {
-        assertFalse(client.isSentAwayUntil(start + TimeUnit.SECONDS.toNanos(5) * i), "GOAWAY");
+        assertFalse(client.receivesGoAwayBefore(start + TimeUnit.SECONDS.toNanos(5) * i), "GOAWAY");
         client.ping(i);
-        answers += answeredOrFail(client, i);
+        acks += awaitPingAck(client, i);
       }
-      assertFalse(client.isSentAwayUntil(System.nanoTime() + 100_000_000L), "GOAWAY");
-      return answers;
+      assertFalse(client.receivesGoAwayBefore(System.nanoTime() + 100_000_000L), "GOAWAY");
+      return acks;
     }
   }
 
   /** One ping a second; gives how many it took. */
-  private static int pingsUntilSentAway(TestTransportServer server) throws Exception {
+  private static int pingsUntilGoAway(TestTransportServer server) throws Exception {
     try (Http2FrameClient client = Http2FrameClient.connect(server)) {
       long start = System.nanoTime();
       int sent = 0;
       do {
         client.ping(sent);
         sent++;
-      } while (!client.isSentAwayUntil(start + TimeUnit.SECONDS.toNanos(sent)));
+      } while (!client.receivesGoAwayBefore(start + TimeUnit.SECONDS.toNanos(sent)));
       return sent;
     }
   }
 
-  private static int answeredOrFail(Http2FrameClient client, int number) throws Exception {
+  private static int awaitPingAck(Http2FrameClient client, int number) throws Exception {
     Frame frame = client.read();
     // the server measures the path by pings of its own
-    while (!frame.isAnswerToPing()) {
+    while (!frame.isPingAck()) {
       assertTrue(frame.type() != Http2FrameClient.GOAWAY, "GOAWAY");
       frame = client.read();
     }
@@ -108,45 +108,47 @@ final class KeepalivePingTest {
   }
 
   /** Twenty pings at the allowed pace: each is acknowledged, no GOAWAY. */
-  private static void assertPingsAreWelcome(Http2FrameClient client, Duration pause)
+  private static void assertPingsAreAllowed(Http2FrameClient client, Duration pause)
       throws Exception {
     for (int i = 0; i < 20; i++) {
       client.ping(i);
-      assertEquals(1, answeredOrFail(client, i));
+      assertEquals(1, awaitPingAck(client, i));
       // counted from the answer: the server takes a ping in before it answers, however late
-      assertFalse(client.isSentAwayUntil(System.nanoTime() + pause.toNanos()), "GOAWAY");
+      assertFalse(client.receivesGoAwayBefore(System.nanoTime() + pause.toNanos()), "GOAWAY");
     }
   }
 
   @ParameterizedTest
   @EnumSource
-  void pingsWithoutCallsAreWelcome(Wire wire) throws Exception {
+  void allowsPingsWithoutCalls(Wire wire) throws Exception {
     try (TestTransportServer server = TestTransportServer.open(wire);
         Http2FrameClient client = Http2FrameClient.connect(server)) {
-      assertPingsAreWelcome(client, TestTransportServer.PING_MIN);
+      assertPingsAreAllowed(client, TestTransportServer.MIN_PING_INTERVAL);
     }
   }
 
   @ParameterizedTest
   @EnumSource
-  void pingsDuringACallAreWelcome(Wire wire) throws Exception {
+  void allowsPingsDuringCall(Wire wire) throws Exception {
     try (TestTransportServer server = TestTransportServer.open(wire);
         Http2FrameClient client = Http2FrameClient.connect(server)) {
       openCall(client, server);
-      assertPingsAreWelcome(client, TestTransportServer.PING_MIN);
+      assertPingsAreAllowed(client, TestTransportServer.MIN_PING_INTERVAL);
     }
   }
 
   @Test
-  void aZeroSwitchesTheServersOwnPingsOff() throws Exception {
+  void zeroDisablesServerKeepalive() throws Exception {
     for (Keepalive off :
         List.of(
-            new Keepalive(TestTransportServer.PING_MIN, Duration.ofHours(2), Duration.ZERO),
-            new Keepalive(TestTransportServer.PING_MIN, Duration.ZERO, Duration.ofSeconds(20)))) {
+            new Keepalive(
+                TestTransportServer.MIN_PING_INTERVAL, Duration.ofHours(2), Duration.ZERO),
+            new Keepalive(
+                TestTransportServer.MIN_PING_INTERVAL, Duration.ZERO, Duration.ofSeconds(20)))) {
       try (TestTransportServer server = TestTransportServer.open(Wire.PLAIN, off);
           Http2FrameClient client = Http2FrameClient.connect(server)) {
         client.ping(1);
-        assertEquals(1, answeredOrFail(client, 1));
+        assertEquals(1, awaitPingAck(client, 1));
       }
     }
   }
@@ -154,11 +156,11 @@ final class KeepalivePingTest {
   /** Pings far faster than allowed end the connection, as etcd does. */
   @ParameterizedTest
   @EnumSource
-  void floodOfPingsIsSentAway(Wire wire) throws Exception {
+  void pingFloodGetsGoAway(Wire wire) throws Exception {
     try (TestTransportServer server = TestTransportServer.open(wire);
         Http2FrameClient client = Http2FrameClient.connect(server)) {
       client.pings(20);
-      assertSentAway(client.read(Http2FrameClient.GOAWAY));
+      assertTooManyPingsGoAway(client.read(Http2FrameClient.GOAWAY));
     }
   }
 }

@@ -38,20 +38,21 @@ class ListenClientHttpUrlsTest {
   private static final HttpClient HTTP =
       HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
 
-  private static SingleMemberCluster lone;
-  private static int pages;
-  private static int calls;
+  private static SingleMemberCluster server;
+  private static int httpPort;
+  private static int grpcPort;
 
   @BeforeAll
   static void start(@TempDir Path data) throws Exception {
-    pages = TestPortAllocator.take();
-    lone = SingleMemberCluster.start(data, "--listen-client-http-urls=http://127.0.0.1:" + pages);
-    calls = lone.member.clientPorts().get(0);
+    httpPort = TestPortAllocator.take();
+    server =
+        SingleMemberCluster.start(data, "--listen-client-http-urls=http://127.0.0.1:" + httpPort);
+    grpcPort = server.member.clientPorts().get(0);
   }
 
   @AfterAll
   static void stop() {
-    lone.close();
+    server.close();
   }
 
   private static HttpResponse<String> get(int port, String path)
@@ -66,24 +67,24 @@ class ListenClientHttpUrlsTest {
   }
 
   @Test
-  void clientPortsAreTheOnesForCalls() {
-    assertEquals(1, lone.member.clientPorts().size());
+  void clientPortsListsOnlyGrpcPorts() {
+    assertEquals(1, server.member.clientPorts().size());
   }
 
   @Test
-  void everyPageHasMoved() throws Exception {
+  void httpEndpointsAreServedOnHttpPort() throws Exception {
     for (String path :
         new String[] {"/health", "/livez", "/readyz", "/metrics", "/version", "/tidemark/status"}) {
-      assertEquals(200, get(pages, path).statusCode(), path);
+      assertEquals(200, get(httpPort, path).statusCode(), path);
     }
-    assertEquals(200, get(pages, "/console/").statusCode());
+    assertEquals(200, get(httpPort, "/console/").statusCode());
   }
 
   @Test
   void jsonCallsReachTheSameData() throws Exception {
     HttpResponse<String> put =
         HTTP.send(
-            HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + pages + "/v3/kv/put"))
+            HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + httpPort + "/v3/kv/put"))
                 .POST(BodyPublishers.ofString("{\"key\":\"YQ==\",\"value\":\"Yg==\"}"))
                 .build(),
             BodyHandlers.ofString());
@@ -91,7 +92,7 @@ class ListenClientHttpUrlsTest {
     ByteString key = ByteString.copyFromUtf8("a");
     assertEquals(
         "b",
-        kv(lone.channel)
+        kv(server.channel)
             .range(RangeRequest.newBuilder().setKey(key).build())
             .getKvs(0)
             .getValue()
@@ -100,33 +101,33 @@ class ListenClientHttpUrlsTest {
 
   /** What comes back is HTTP/2's way of ending a connection, as from etcd. */
   @Test
-  void pagesAreGoneFromTheCallsPort() throws Exception {
+  void httpEndpointsAreNotServedOnGrpcPort() throws Exception {
     for (String path : new String[] {"/health", "/metrics", "/v3/kv/range", "/console/"}) {
-      assertThrows(IOException.class, () -> get(calls, path), path);
+      assertThrows(IOException.class, () -> get(grpcPort, path), path);
     }
-    try (Socket socket = new Socket("127.0.0.1", calls)) {
+    try (Socket socket = new Socket("127.0.0.1", grpcPort)) {
       socket
           .getOutputStream()
           .write("GET /metrics HTTP/1.1\r\nHost: a\r\n\r\n".getBytes(StandardCharsets.US_ASCII));
       InputStream in = socket.getInputStream();
-      String answer = new String(in.readAllBytes(), StandardCharsets.ISO_8859_1);
-      assertFalse(answer.startsWith("HTTP/1"), answer);
-      assertFalse(answer.contains("etcd_server"), answer);
+      String response = new String(in.readAllBytes(), StandardCharsets.ISO_8859_1);
+      assertFalse(response.startsWith("HTTP/1"), response);
+      assertFalse(response.contains("etcd_server"), response);
     }
   }
 
   @Test
-  void grpcIsNotThereOnThePagesPort() {
+  void grpcIsNotServedOnHttpPort() {
     ManagedChannel channel =
-        NettyChannelBuilder.forAddress("127.0.0.1", pages).usePlaintext().build();
+        NettyChannelBuilder.forAddress("127.0.0.1", httpPort).usePlaintext().build();
     try {
       PutRequest put = PutRequest.newBuilder().setKey(ByteString.copyFromUtf8("x")).build();
-      StatusRuntimeException refused =
+      StatusRuntimeException rejection =
           assertThrows(StatusRuntimeException.class, () -> kv(channel).put(put));
-      assertEquals(Status.Code.UNIMPLEMENTED, refused.getStatus().getCode());
+      assertEquals(Status.Code.UNIMPLEMENTED, rejection.getStatus().getCode());
       assertTrue(
-          String.valueOf(refused.getStatus().getDescription()).contains("404"),
-          refused.getStatus().toString());
+          String.valueOf(rejection.getStatus().getDescription()).contains("404"),
+          rejection.getStatus().toString());
     } finally {
       channel.shutdownNow();
     }

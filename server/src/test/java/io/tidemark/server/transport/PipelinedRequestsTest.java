@@ -29,14 +29,14 @@ final class PipelinedRequestsTest {
   /** Writes that the client hasn't taken yet. */
   private final Deque<ChannelPromise> unread = new ArrayDeque<>();
 
-  private final List<String> asked = new ArrayList<>();
+  private final List<String> handledPaths = new ArrayList<>();
   private final CallMemoryLimiter open = new CallMemoryLimiter(1 << 20);
   private final EmbeddedChannel channel = new EmbeddedChannel();
 
   PipelinedRequestsTest() {
     TransportLimiters bounds =
         TransportLimiters.of(
-            TestTransportServer.limits(1 << 20, 1 << 20, 1), ReadinessGate.opened());
+            TestTransportServer.limits(1 << 20, 1 << 20, 1), ReadinessGate.alreadyOpen());
     ClientConnection.install(channel, bounds);
     channel
         .pipeline()
@@ -49,16 +49,16 @@ final class PipelinedRequestsTest {
               }
             },
             HttpConnectionHandler.http1(
-                question -> {
-                  asked.add(question.path());
+                request -> {
+                  handledPaths.add(request.path());
                   return CompletableFuture.completedFuture(ServerHttpResponse.text(200, "hello"));
                 },
-                HttpAccessPolicy.anybody(),
+                HttpAccessPolicy.allowAll(),
                 open,
                 new HttpRequestLimiter(
                     ClientConnection.of(channel),
                     1 << 20,
-                    bounds.arriving(),
+                    bounds.inboundBytes(),
                     TransportConfig.Timeouts.defaults())));
   }
 
@@ -75,21 +75,21 @@ final class PipelinedRequestsTest {
   }
 
   @Test
-  void eachIsAnsweredOnceTheLastAnswerIsWritten() {
+  void handlesNextRequestOnlyAfterPreviousResponseIsWritten() {
     FullHttpRequest last = get("/3");
     last.headers().set(HttpHeaderNames.CONNECTION, "close");
     channel.writeInbound(get("/1"), get("/2"), last);
-    assertEquals(List.of("/1"), asked);
+    assertEquals(List.of("/1"), handledPaths);
     assertEquals(1, unread.size());
     assertFalse(channel.config().isAutoRead());
     read();
-    assertEquals(List.of("/1", "/2"), asked);
+    assertEquals(List.of("/1", "/2"), handledPaths);
     assertEquals(1, unread.size());
     read();
-    assertEquals(List.of("/1", "/2", "/3"), asked);
+    assertEquals(List.of("/1", "/2", "/3"), handledPaths);
     assertTrue(channel.isOpen());
     read();
     assertFalse(channel.isOpen());
-    assertEquals(0, open.bytes());
+    assertEquals(0, open.usedBytes());
   }
 }

@@ -38,7 +38,7 @@ final class SharedListenAddressTest {
     int grpc = TestPortAllocator.take();
     int http = TestPortAllocator.take();
     Path socket = data.resolve("http.sock");
-    try (SingleMemberCluster lone =
+    try (SingleMemberCluster server =
         SingleMemberCluster.start(
             data.resolve("data"),
             "--auto-tls",
@@ -50,7 +50,7 @@ final class SharedListenAddressTest {
                 + socket
                 + ",unixs://"
                 + socket)) {
-      assertEquals(2, KVGrpc.newBlockingStub(lone.channel).put(PUT).getHeader().getRevision());
+      assertEquals(2, KVGrpc.newBlockingStub(server.channel).put(PUT).getHeader().getRevision());
       ManagedChannel tls =
           NettyChannelBuilder.forAddress("127.0.0.1", grpc)
               .sslContext(

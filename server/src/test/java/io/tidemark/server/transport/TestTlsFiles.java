@@ -29,8 +29,8 @@ final class TestTlsFiles {
   }
 
   /** A server's files; with an authority, clients must show a certificate that it signed. */
-  static TlsInfo files(String certificate, String key, @Nullable String authority) {
-    Path trusted = authority == null ? null : file(authority);
+  static TlsInfo files(String certificate, String key, @Nullable String ca) {
+    Path trusted = ca == null ? null : file(ca);
     return new TlsInfo(
         file(certificate),
         file(key),
@@ -46,7 +46,7 @@ final class TestTlsFiles {
   }
 
   /** For clients: trusts the authority that signed the servers' certificates. */
-  static SSLContext trusting() throws Exception {
+  static SSLContext clientContext() throws Exception {
     KeyStore store = KeyStore.getInstance(KeyStore.getDefaultType());
     store.load(null, null);
     try (InputStream in = TestTlsFiles.class.getResourceAsStream("/tls/ca.crt")) {

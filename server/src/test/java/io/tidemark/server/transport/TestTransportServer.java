@@ -40,7 +40,7 @@ import org.jspecify.annotations.Nullable;
 
 /** An edge with small services that show what the transport does. */
 final class TestTransportServer implements AutoCloseable {
-  static final int MESSAGE_BYTES_MAX = 2 * 1024 * 1024;
+  static final int MAX_MESSAGE_BYTES = 2 * 1024 * 1024;
 
   static final MethodDescriptor<BytesValue, BytesValue> ECHO =
       method("Echo", MethodType.UNARY, BytesValue.getDefaultInstance());
@@ -56,7 +56,7 @@ final class TestTransportServer implements AutoCloseable {
       method("Flood", MethodType.BIDI_STREAMING, BytesValue.getDefaultInstance());
 
   /** Least pause between a client's pings, short so that probes take little time. */
-  static final Duration PING_MIN = Duration.ofMillis(50);
+  static final Duration MIN_PING_INTERVAL = Duration.ofMillis(50);
 
   /** What lies between client and server. */
   enum Wire {
@@ -67,17 +67,17 @@ final class TestTransportServer implements AutoCloseable {
   private final Wire wire;
 
   /** Calls to NEVER in order of arrival. */
-  final BlockingQueue<Responder> unanswered = new LinkedBlockingQueue<>();
+  final BlockingQueue<Responder> pendingReplies = new LinkedBlockingQueue<>();
 
   /** Open ECHO_STREAM calls. */
   final BlockingQueue<OpenStream> streams = new LinkedBlockingQueue<>();
 
   /** Answers to {@code /slow} that are still to be given. */
-  final BlockingQueue<CompletableFuture<ServerHttpResponse>> slowPages =
+  final BlockingQueue<CompletableFuture<ServerHttpResponse>> pendingHttpResponses =
       new LinkedBlockingQueue<>();
 
   final AtomicLong floodBytes = new AtomicLong();
-  final TransportServer edge;
+  final TransportServer transport;
 
   /** One call to ECHO_STREAM, as the server sees it. */
   static final class OpenStream extends ServerCall.Listener<RawRequest> {
@@ -106,85 +106,90 @@ final class TestTransportServer implements AutoCloseable {
     }
   }
 
-  private TestTransportServer(Wire wire, TransportConfig settings) throws IOException {
+  private TestTransportServer(Wire wire, TransportConfig config) throws IOException {
     this.wire = wire;
-    MethodRegistry methods =
-        new MethodRegistry(MESSAGE_BYTES_MAX)
+    MethodRegistry methodRegistry =
+        new MethodRegistry(MAX_MESSAGE_BYTES)
             .add(
                 ECHO,
                 BytesValue.parser(),
-                (q, reply) -> reply.send(CompositeMessage.of(q.toByteString())))
+                (request, responder) ->
+                    responder.sendAndClose(CompositeMessage.of(request.toByteString())))
             .add(
                 FAIL,
                 StringValue.parser(),
-                (q, reply) -> reply.fail(Status.FAILED_PRECONDITION.withDescription(q.getValue())))
-            .add(BIG, Int64Value.parser(), (q, reply) -> reply.send(CompositeMessage.of(zeros(q))))
-            .add(NEVER, BytesValue.parser(), (q, reply) -> unanswered.add(reply))
-            .addStream(ECHO_STREAM, (call, headers) -> openStream(call))
-            .addStream(FLOOD, (call, headers) -> new Flood(call));
-    edge = TransportServer.open(settings, methods, this::page);
+                (request, responder) ->
+                    responder.fail(Status.FAILED_PRECONDITION.withDescription(request.getValue())))
+            .add(
+                BIG,
+                Int64Value.parser(),
+                (request, responder) -> responder.sendAndClose(CompositeMessage.of(zeros(request))))
+            .add(NEVER, BytesValue.parser(), (request, responder) -> pendingReplies.add(responder))
+            .addClientStreaming(ECHO_STREAM, (call, headers) -> openStream(call))
+            .addClientStreaming(FLOOD, (call, headers) -> new Flood(call));
+    transport = TransportServer.open(config, methodRegistry, this::handleHttp);
   }
 
   static TestTransportServer open(Wire wire) throws IOException {
-    return open(wire, new Keepalive(PING_MIN, Duration.ofHours(2), Duration.ofSeconds(20)));
+    return open(
+        wire, new Keepalive(MIN_PING_INTERVAL, Duration.ofHours(2), Duration.ofSeconds(20)));
   }
 
   static TestTransportServer open(Wire wire, Keepalive keepalive) throws IOException {
     return new TestTransportServer(
         wire,
         wire == Wire.TLS
-            ? settings("https://127.0.0.1:0", TestTlsFiles.server(), keepalive)
-            : settings("http://127.0.0.1:0", null, keepalive));
+            ? config("https://127.0.0.1:0", TestTlsFiles.server(), keepalive)
+            : config("http://127.0.0.1:0", null, keepalive));
   }
 
   static TestTransportServer tls(TlsConfig files) throws IOException {
     return new TestTransportServer(
-        Wire.TLS, settings("https://127.0.0.1:0", files, Keepalive.defaults()));
+        Wire.TLS, config("https://127.0.0.1:0", files, Keepalive.defaults()));
   }
 
   /** Limits under which nothing waits. */
-  static TransportLimits limits(long openBytes, long arrivingBytes, int connections) {
-    return new TransportLimits(openBytes, arrivingBytes, 1 << 30, 0, 1 << 30, connections);
+  static TransportLimits limits(long openBytes, long inboundBytes, int connections) {
+    return new TransportLimits(openBytes, inboundBytes, 1 << 30, 0, 1 << 30, connections);
   }
 
   /** Without TLS. */
-  static TestTransportServer open(TransportLimits limits, TransportConfig.Timeouts timings)
+  static TestTransportServer open(TransportLimits limits, TransportConfig.Timeouts timeouts)
       throws IOException {
     return new TestTransportServer(
-        Wire.PLAIN, settings("http://127.0.0.1:0", null, Keepalive.defaults(), limits, timings));
+        Wire.PLAIN, config("http://127.0.0.1:0", null, Keepalive.defaults(), limits, timeouts));
   }
 
-  private static TransportConfig settings(
-      String url, @Nullable TlsConfig tls, Keepalive keepalive) {
-    return settings(
+  private static TransportConfig config(String url, @Nullable TlsConfig tls, Keepalive keepalive) {
+    return config(
         url,
         tls,
         keepalive,
-        TransportLimits.ofProcess(MESSAGE_BYTES_MAX, 64 << 20),
+        TransportLimits.forProcess(MAX_MESSAGE_BYTES, 64 << 20),
         TransportConfig.Timeouts.defaults());
   }
 
-  private static TransportConfig settings(
+  private static TransportConfig config(
       String url,
       @Nullable TlsConfig tls,
       Keepalive keepalive,
       TransportLimits limits,
-      TransportConfig.Timeouts timings) {
+      TransportConfig.Timeouts timeouts) {
     return new TransportConfig(
         "probe",
         List.of(URI.create(url)),
         List.of(),
         tls,
-        MESSAGE_BYTES_MAX,
+        MAX_MESSAGE_BYTES,
         Integer.MAX_VALUE,
         keepalive,
-        timings,
+        timeouts,
         limits,
-        HttpAccessPolicy.anybody());
+        HttpAccessPolicy.allowAll());
   }
 
   int port() {
-    return edge.ports().get(0);
+    return transport.ports().get(0);
   }
 
   NettyChannelBuilder client() throws IOException {
@@ -198,7 +203,10 @@ final class TestTransportServer implements AutoCloseable {
   }
 
   HttpClient http(HttpClient.Version version) throws Exception {
-    return HttpClient.newBuilder().version(version).sslContext(TestTlsFiles.trusting()).build();
+    return HttpClient.newBuilder()
+        .version(version)
+        .sslContext(TestTlsFiles.clientContext())
+        .build();
   }
 
   URI uri(String path) {
@@ -216,7 +224,7 @@ final class TestTransportServer implements AutoCloseable {
       return new Socket(host, port());
     }
     SSLSocket socket =
-        (SSLSocket) TestTlsFiles.trusting().getSocketFactory().createSocket(host, port());
+        (SSLSocket) TestTlsFiles.clientContext().getSocketFactory().createSocket(host, port());
     SSLParameters parameters = socket.getSSLParameters();
     parameters.setApplicationProtocols(new String[] {protocol});
     socket.setSSLParameters(parameters);
@@ -226,7 +234,7 @@ final class TestTransportServer implements AutoCloseable {
 
   @Override
   public void close() {
-    edge.close();
+    transport.close();
   }
 
   static void stop(ManagedChannel channel) {
@@ -242,15 +250,15 @@ final class TestTransportServer implements AutoCloseable {
     return stream;
   }
 
-  private CompletionStage<ServerHttpResponse> page(ServerHttpRequest question) {
-    if (question.path().equals("/slow")) {
-      CompletableFuture<ServerHttpResponse> answer = new CompletableFuture<>();
-      slowPages.add(answer);
-      return answer;
+  private CompletionStage<ServerHttpResponse> handleHttp(ServerHttpRequest request) {
+    if (request.path().equals("/slow")) {
+      CompletableFuture<ServerHttpResponse> response = new CompletableFuture<>();
+      pendingHttpResponses.add(response);
+      return response;
     }
     return CompletableFuture.completedFuture(
-        question.path().equals("/hello")
-            ? ServerHttpResponse.text(200, "hello " + question.parameters("name"))
+        request.path().equals("/hello")
+            ? ServerHttpResponse.text(200, "hello " + request.parameters("name"))
             : ServerHttpResponse.notFound());
   }
 

@@ -42,33 +42,34 @@ final class TlsTransportTest {
       assertEquals(MESSAGE, echo(channel));
       TestTransportServer.stop(channel);
       for (HttpClient.Version version : HttpClient.Version.values()) {
-        HttpResponse<String> page =
+        HttpResponse<String> response =
             HttpClient.newBuilder()
                 .version(version)
-                .sslContext(TestTlsFiles.trusting())
+                .sslContext(TestTlsFiles.clientContext())
                 .build()
                 .send(
                     HttpRequest.newBuilder(
                             URI.create("https://localhost:" + server.port() + "/hello"))
                         .build(),
                     HttpResponse.BodyHandlers.ofString());
-        assertEquals("hello []", page.body());
-        assertEquals(version, page.version());
+        assertEquals("hello []", response.body());
+        assertEquals(version, response.version());
       }
     }
   }
 
   @Test
-  void clientCertificateIsDemanded() throws Exception {
-    TlsConfig demanding = new TlsConfig(TestTlsFiles.files("rsa.crt", "rsa-pkcs1.key", "ca.crt"));
-    try (TestTransportServer server = TestTransportServer.tls(demanding)) {
-      ManagedChannel known = channel(server, "client");
-      assertEquals(MESSAGE, echo(known));
-      ManagedChannel stranger = channel(server, null);
-      StatusRuntimeException e = assertThrows(StatusRuntimeException.class, () -> echo(stranger));
+  void requiresClientCertificate() throws Exception {
+    TlsConfig mutualTls = new TlsConfig(TestTlsFiles.files("rsa.crt", "rsa-pkcs1.key", "ca.crt"));
+    try (TestTransportServer server = TestTransportServer.tls(mutualTls)) {
+      ManagedChannel authenticated = channel(server, "client");
+      assertEquals(MESSAGE, echo(authenticated));
+      ManagedChannel unauthenticated = channel(server, null);
+      StatusRuntimeException e =
+          assertThrows(StatusRuntimeException.class, () -> echo(unauthenticated));
       assertEquals(Status.Code.UNAVAILABLE, e.getStatus().getCode());
-      TestTransportServer.stop(known);
-      TestTransportServer.stop(stranger);
+      TestTransportServer.stop(authenticated);
+      TestTransportServer.stop(unauthenticated);
     }
   }
 
@@ -96,40 +97,43 @@ final class TlsTransportTest {
   }
 
   /** Version and suite that a client gets which can do {@code offered}. */
-  private static String agreed(TestTransportServer server, String... offered) throws Exception {
+  private static String negotiate(TestTransportServer server, String... offered) throws Exception {
     try (SSLSocket socket =
         (SSLSocket)
-            TestTlsFiles.trusting().getSocketFactory().createSocket("localhost", server.port())) {
+            TestTlsFiles.clientContext()
+                .getSocketFactory()
+                .createSocket("localhost", server.port())) {
       socket.setEnabledProtocols(offered);
       socket.startHandshake();
       return socket.getSession().getProtocol() + " " + socket.getSession().getCipherSuite();
     }
   }
 
-  private static TestTransportServer choosy(List<String> protocols, List<String> ciphers)
+  private static TestTransportServer serverWith(List<String> protocols, List<String> ciphers)
       throws Exception {
     return TestTransportServer.tls(
         new TlsConfig(TestTlsFiles.files("rsa.crt", "rsa-pkcs8.key", null), protocols, ciphers));
   }
 
   @Test
-  void versionsAndSuitesAreThoseThatWereChosen() throws Exception {
+  void honorsConfiguredVersionsAndCipherSuites() throws Exception {
     String suite = "TLS_ECDHE_RSA_WITH_AES_256_GCM_SHA384";
-    try (TestTransportServer server = choosy(List.of("TLSv1.2"), List.of(suite))) {
-      assertEquals("TLSv1.2 " + suite, agreed(server, "TLSv1.3", "TLSv1.2"));
-      assertThrows(SSLException.class, () -> agreed(server, "TLSv1.3"));
+    try (TestTransportServer server = serverWith(List.of("TLSv1.2"), List.of(suite))) {
+      assertEquals("TLSv1.2 " + suite, negotiate(server, "TLSv1.3", "TLSv1.2"));
+      assertThrows(SSLException.class, () -> negotiate(server, "TLSv1.3"));
     }
-    try (TestTransportServer server = choosy(List.of("TLSv1.3"), List.of())) {
-      assertThrows(SSLException.class, () -> agreed(server, "TLSv1.2"));
+    try (TestTransportServer server = serverWith(List.of("TLSv1.3"), List.of())) {
+      assertThrows(SSLException.class, () -> negotiate(server, "TLSv1.2"));
     }
-    try (TestTransportServer server = choosy(List.of("TLSv1.3", "TLSv1.2"), List.of(suite))) {
-      assertEquals("TLSv1.2 " + suite, agreed(server, "TLSv1.2"));
-      assertEquals("TLSv1.3", agreed(server, "TLSv1.3", "TLSv1.2").substring(0, 7));
+    try (TestTransportServer server = serverWith(List.of("TLSv1.3", "TLSv1.2"), List.of(suite))) {
+      assertEquals("TLSv1.2 " + suite, negotiate(server, "TLSv1.2"));
+      assertEquals("TLSv1.3", negotiate(server, "TLSv1.3", "TLSv1.2").substring(0, 7));
     }
     assertEquals(
         "TLS files of the client port: unknown cipher suite TLS_NO_SUCH",
         assertThrows(
-                IOException.class, () -> choosy(List.of("TLSv1.2"), List.of("TLS_NO_SUCH")).close())
+                IOException.class,
+                () -> serverWith(List.of("TLSv1.2"), List.of("TLS_NO_SUCH")).close())
             .getMessage());
   }
 }

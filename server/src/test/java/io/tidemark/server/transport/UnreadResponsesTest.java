@@ -39,19 +39,19 @@ final class UnreadResponsesTest {
   private static final int MIB = 1024 * 1024;
 
   @TempDir Path data;
-  private SingleMemberCluster lone;
+  private SingleMemberCluster server;
   private ServiceFixture services;
 
   @BeforeEach
   void start() throws Exception {
-    lone = SingleMemberCluster.start(data);
-    services = new ServiceFixture(lone.member);
+    server = SingleMemberCluster.start(data);
+    services = new ServiceFixture(server.member);
   }
 
   @AfterEach
   void stop() {
     services.close();
-    lone.close();
+    server.close();
   }
 
   private FakeServerCall range(long limit) {
@@ -60,25 +60,26 @@ final class UnreadResponsesTest {
   }
 
   /** Ranges are read on the caller's thread, at first. */
-  private void serve(ReadHandler reads, BiFunction<ReadView, RangeRequest, ByteString> answer) {
-    services.methods.add(
+  private void serve(
+      ReadHandler readHandler, BiFunction<ReadView, RangeRequest, ByteString> responder) {
+    services.methodRegistry.add(
         KVGrpc.getRangeMethod(),
         RangeRequest.parser(),
         (request, reply) ->
-            reads.answer(
+            readHandler.read(
                 false,
                 Runnable::run,
                 RequiredPermission.NONE,
                 reply,
-                view -> CompositeMessage.of(answer.apply(view, request))));
+                view -> CompositeMessage.of(responder.apply(view, request))));
   }
 
   @Test
   void largeResponsesWaitWithoutAThread() throws Exception {
     ByteSemaphore responses = limitResponses();
     BlockingQueue<Runnable> waiting = new LinkedBlockingQueue<>();
-    ReadHandler reads = services.reads(waiting::add);
-    serve(reads, (view, request) -> ByteString.copyFrom(new byte[(int) request.getLimit()]));
+    ReadHandler readHandler = services.reads(waiting::add);
+    serve(readHandler, (view, request) -> ByteString.copyFrom(new byte[(int) request.getLimit()]));
     FakeServerCall unread = range(LARGE_BYTES);
     assertEquals(LARGE_BYTES, unread.messages.remove().size());
     FakeServerCall large = range(LARGE_BYTES);
@@ -126,11 +127,11 @@ final class UnreadResponsesTest {
   private ByteSemaphore limitResponses() {
     ByteSemaphore responses = new ByteSemaphore(LARGE_BYTES, 0, 0);
     services.responses =
-        responses.account(
+        responses.newAccount(
             new ByteSemaphore.Link() {
               @Override
-              public ScheduledExecutorService loop() {
-                return services.loop;
+              public ScheduledExecutorService eventLoop() {
+                return services.manualTimerEventLoop;
               }
 
               @Override
@@ -146,23 +147,23 @@ final class UnreadResponsesTest {
 
   private void serveKv(int chunkBytes) {
     new KvService(
-            services.guard,
-            services.quota,
+            services.authorizer,
+            services.backendQuota,
             services.checks,
             services.reads(services.lanes.scans()),
-            new WriteHandler(services.replica, services.guard, services.headers),
+            new WriteHandler(services.replica, services.authorizer, services.responseHeaders),
             services.lanes,
-            services.headers,
+            services.responseHeaders,
             services.replica.kvCounters(),
             chunkBytes)
-        .register(services.methods);
+        .register(services.methodRegistry);
   }
 
   /** Two of them at once could be more than the heap. */
   @Test
-  void whatIsLargeForTheHeapIsReadWhenTheOthersAreSent() throws Exception {
+  void hugeRangeIsReadOnlyAfterEarlierResponsesAreSent() throws Exception {
     limitResponses();
-    KVGrpc.KVBlockingStub kv = KVGrpc.newBlockingStub(lone.channel);
+    KVGrpc.KVBlockingStub kv = KVGrpc.newBlockingStub(server.channel);
     int keys = 2 + (int) (Runtime.getRuntime().maxMemory() / 32 / MIB);
     for (int key = 0; key < keys; key++) {
       var put =
@@ -173,8 +174,8 @@ final class UnreadResponsesTest {
                   .build());
     }
     BlockingQueue<Runnable> waiting = new LinkedBlockingQueue<>();
-    ReadHandler reads = services.reads(waiting::add);
-    serve(reads, (view, request) -> KvReader.range(view, request).kvs());
+    ReadHandler readHandler = services.reads(waiting::add);
+    serve(readHandler, (view, request) -> KvReader.range(view, request).kvs());
     RangeRequest all =
         RangeRequest.newBuilder()
             .setKey(ByteString.copyFromUtf8("k"))
@@ -195,8 +196,8 @@ final class UnreadResponsesTest {
   }
 
   @Test
-  void aStreamThatNobodyReadsLetsTheStoreGo() throws Exception {
-    KVGrpc.KVBlockingStub kv = KVGrpc.newBlockingStub(lone.channel);
+  void unreadRangeStreamTimesOutAndClosesReadView() throws Exception {
+    KVGrpc.KVBlockingStub kv = KVGrpc.newBlockingStub(server.channel);
     for (int key = 10; key < 40; key++) { // the first chunk has 10, the second one 5
       var put =
           kv.put(
@@ -212,10 +213,10 @@ final class UnreadResponsesTest {
             .setRangeEnd(ByteString.copyFromUtf8("4"))
             .build();
     FakeServerCall call = services.call(KVGrpc.getRangeStreamMethod(), all);
-    ServiceFixture.Timer first = services.loop.timers.take();
+    ServiceFixture.Timer first = services.manualTimerEventLoop.timers.take();
     assertEquals(5, first.minutes());
-    call.takeMore();
-    ServiceFixture.Timer second = services.loop.timers.take();
+    call.signalReady();
+    ServiceFixture.Timer second = services.manualTimerEventLoop.timers.take();
     assertTrue(first.future().isCancelled());
     assertEquals(2, call.messages.size());
     second.action().run();

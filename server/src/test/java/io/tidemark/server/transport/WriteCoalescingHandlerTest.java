@@ -30,36 +30,36 @@ class WriteCoalescingHandlerTest {
   }
 
   @Test
-  void piecesOfAnySizeKeepTheirOrderAndAreReleased() {
+  void writesOfAnySizeKeepOrderAndAreReleased() {
     Random random = new Random(1);
     List<ByteString> sent = new ArrayList<>();
-    List<ByteBuf> pieces = new ArrayList<>();
+    List<ByteBuf> chunks = new ArrayList<>();
     List<ChannelFuture> writes = new ArrayList<>();
     for (int i = 0; i < 1000; i++) {
       byte[] bytes = new byte[random.nextInt(1 << random.nextInt(15))];
       random.nextBytes(bytes);
       sent.add(ByteString.copyFrom(bytes));
-      pieces.add(Unpooled.buffer().writeBytes(bytes));
-      writes.add(channel.pipeline().write(pieces.get(i)));
+      chunks.add(Unpooled.buffer().writeBytes(bytes));
+      writes.add(channel.pipeline().write(chunks.get(i)));
     }
     writes.forEach(write -> assertFalse(write.isDone()));
     assertEquals(ByteString.copyFrom(sent), ByteString.copyFrom(flushed()));
     writes.forEach(write -> assertTrue(write.isSuccess()));
-    pieces.forEach(piece -> assertEquals(0, piece.refCnt()));
+    chunks.forEach(chunk -> assertEquals(0, chunk.refCnt()));
   }
 
   @Test
-  void smallOnesShareBuffers() {
-    for (int i = 0; i <= WriteCoalescingHandler.BUFFER_BYTES_MAX / Long.BYTES; i++) {
+  void smallWritesAreCoalesced() {
+    for (int i = 0; i <= WriteCoalescingHandler.MAX_BUFFER_BYTES / Long.BYTES; i++) {
       var unused = channel.pipeline().write(Unpooled.copyLong(i));
     }
     assertEquals(
-        List.of(WriteCoalescingHandler.BUFFER_BYTES_MAX, Long.BYTES),
+        List.of(WriteCoalescingHandler.MAX_BUFFER_BYTES, Long.BYTES),
         flushed().stream().map(ByteString::size).toList());
   }
 
   @Test
-  void whatWaitsFailsWhenTheConnectionBreaks() {
+  void pendingWritesFailWhenChannelCloses() {
     ChannelFuture write = channel.pipeline().write(Unpooled.copyLong(1));
     channel.unsafe().close(channel.voidPromise());
     channel.runPendingTasks();

@@ -209,7 +209,7 @@ final class RequestFuzzingIT {
     assertTrue(puts > 0 && written >= puts && written <= most, puts + " " + written + " " + most);
 
     send(requests / 10, List.of(account.login("root")), NOT_AS_ROOT);
-    assertFalse(cluster.member(0).server().ended().isDone());
+    assertFalse(cluster.member(0).server().terminated().isDone());
     account.assertServes();
     // What was written is kept for watchers.
     assertMemory(heap + WatchLimits.defaults().maxRingBytes() / MIB, direct);

@@ -57,13 +57,13 @@ public final class ConsoleAssetHandler implements HttpHandler {
    * Nothing but this member's own files and answers, no script in the page, no frame around it; and
    * text never becomes markup, since nothing may turn it into such.
    */
-  static final String POLICY =
+  static final String CONTENT_SECURITY_POLICY =
       "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; connect-src 'self';"
           + " base-uri 'none'; form-action 'none'; frame-ancestors 'none';"
           + " require-trusted-types-for 'script'; trusted-types 'none'";
 
-  private static final String FOLDER = "/console/";
-  private static final Map<String, String> TYPES =
+  private static final String PATH_PREFIX = "/console/";
+  private static final Map<String, String> MEDIA_TYPES =
       Map.of(
           "html", "text/html; charset=utf-8",
           "css", "text/css; charset=utf-8",
@@ -75,56 +75,57 @@ public final class ConsoleAssetHandler implements HttpHandler {
   /** Reads all files. */
   public ConsoleAssetHandler() {
     for (String name : FILES) {
-      byPath.put(FOLDER + name, page(name, content(name)));
+      byPath.put(PATH_PREFIX + name, assetResponse(name, readResource(name)));
     }
-    byPath.put(FOLDER, page("index.html", content("index.html")));
+    byPath.put(PATH_PREFIX, assetResponse("index.html", readResource("index.html")));
   }
 
-  public void register(HttpRouter pages) {
-    pages.addGet("/console", question -> done(moved())).addGet(FOLDER, this);
+  public void register(HttpRouter router) {
+    router.addGet("/console", request -> completed(redirect())).addGet(PATH_PREFIX, this);
   }
 
   @Override
-  public CompletionStage<ServerHttpResponse> answer(ServerHttpRequest question) {
-    ServerHttpResponse page = byPath.get(question.path());
-    if (page == null) {
-      return done(ServerHttpResponse.notFound());
+  public CompletionStage<ServerHttpResponse> handle(ServerHttpRequest request) {
+    ServerHttpResponse asset = byPath.get(request.path());
+    if (asset == null) {
+      return completed(ServerHttpResponse.notFound());
     }
-    String tag = page.headers().get("etag");
-    return tag != null && tag.equals(question.headers().get("if-none-match"))
-        ? done(with(304, page.contentType(), ByteString.EMPTY, page.headers()))
-        : done(page);
+    String etag = asset.headers().get("etag");
+    return etag != null && etag.equals(request.headers().get("if-none-match"))
+        ? completed(response(304, asset.contentType(), ByteString.EMPTY, asset.headers()))
+        : completed(asset);
   }
 
-  private static ServerHttpResponse moved() {
-    return with(308, "text/plain; charset=utf-8", ByteString.EMPTY, Map.of("location", FOLDER));
+  private static ServerHttpResponse redirect() {
+    return response(
+        308, "text/plain; charset=utf-8", ByteString.EMPTY, Map.of("location", PATH_PREFIX));
   }
 
-  private static ServerHttpResponse page(String name, ByteString content) {
-    String type = TYPES.get(name.substring(name.lastIndexOf('.') + 1));
+  private static ServerHttpResponse assetResponse(String name, ByteString content) {
+    String type = MEDIA_TYPES.get(name.substring(name.lastIndexOf('.') + 1));
     if (type == null) {
       throw new IllegalArgumentException("no media type for " + name);
     }
     Map<String, String> headers =
         Map.of(
-            "content-security-policy", POLICY,
+            "content-security-policy", CONTENT_SECURITY_POLICY,
             "x-content-type-options", "nosniff",
             "referrer-policy", "no-referrer",
             "cross-origin-resource-policy", "same-origin",
             "cache-control", "no-cache",
-            "etag", tag(content));
-    return with(200, type, content, headers);
+            "etag", etag(content));
+    return response(200, type, content, headers);
   }
 
-  private static ServerHttpResponse with(
+  private static ServerHttpResponse response(
       int status, String type, ByteString body, Map<String, String> headers) {
     return new ServerHttpResponse(status, type, body, headers, null);
   }
 
-  private static ByteString content(String name) {
-    try (InputStream in = ConsoleAssetHandler.class.getResourceAsStream(FOLDER + name)) {
+  private static ByteString readResource(String name) {
+    try (InputStream in = ConsoleAssetHandler.class.getResourceAsStream(PATH_PREFIX + name)) {
       if (in == null) {
-        throw new IllegalStateException("this build lacks " + FOLDER + name);
+        throw new IllegalStateException("this build lacks " + PATH_PREFIX + name);
       }
       return ByteString.readFrom(in);
     } catch (IOException e) {
@@ -132,7 +133,7 @@ public final class ConsoleAssetHandler implements HttpHandler {
     }
   }
 
-  private static String tag(ByteString content) {
+  private static String etag(ByteString content) {
     try {
       byte[] digest = MessageDigest.getInstance("SHA-256").digest(content.toByteArray());
       return '"' + HexFormat.of().formatHex(digest, 0, 12) + '"';
@@ -141,7 +142,7 @@ public final class ConsoleAssetHandler implements HttpHandler {
     }
   }
 
-  private static CompletionStage<ServerHttpResponse> done(ServerHttpResponse answer) {
-    return CompletableFuture.completedFuture(answer);
+  private static CompletionStage<ServerHttpResponse> completed(ServerHttpResponse response) {
+    return CompletableFuture.completedFuture(response);
   }
 }

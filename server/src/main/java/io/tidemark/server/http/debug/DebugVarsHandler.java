@@ -38,7 +38,7 @@ public final class DebugVarsHandler implements HttpHandler {
   }
 
   @Override
-  public CompletionStage<ServerHttpResponse> answer(ServerHttpRequest question) {
+  public CompletionStage<ServerHttpResponse> handle(ServerHttpRequest request) {
     JsonObject vars = new JsonObject();
     vars.add("cmdline", cmdline());
     if (ManagementFactory.getOperatingSystemMXBean() instanceof UnixOperatingSystemMXBean os) {
@@ -52,18 +52,18 @@ public final class DebugVarsHandler implements HttpHandler {
   }
 
   private JsonArray cmdline() {
-    JsonArray words = new JsonArray();
-    words.add("tidemark");
+    JsonArray arguments = new JsonArray();
+    arguments.add("tidemark");
     settings.forEach(
         (flag, value) ->
-            words.add(
+            arguments.add(
                 "--"
                     + flag
                     + "="
                     + (value instanceof List<?> items
                         ? items.stream().map(String::valueOf).collect(Collectors.joining(","))
                         : value)));
-    return words;
+    return arguments;
   }
 
   private static JsonObject memstats() {

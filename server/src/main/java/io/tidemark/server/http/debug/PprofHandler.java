@@ -36,13 +36,13 @@ public final class PprofHandler implements AutoCloseable {
       profile?seconds=N  where time and memory go, for Java Mission Control or `jfr print`
       """;
 
-  private static final int DEFAULT_SECONDS = 30;
-  private static final int MOST_SECONDS = 300;
-  private static final long MOST_BYTES = 16L << 20;
-  private static final Duration SAMPLED_EVERY = Duration.ofMillis(20);
+  private static final int DEFAULT_PROFILE_SECONDS = 30;
+  private static final int MAX_PROFILE_SECONDS = 300;
+  private static final long MAX_PROFILE_BYTES = 16L << 20;
+  private static final Duration SAMPLE_PERIOD = Duration.ofMillis(20);
 
   /** Recordings know variables and flags of the process too; these events don't. */
-  private static final List<String> EVENTS =
+  private static final List<String> JFR_EVENTS =
       List.of(
           "jdk.ObjectAllocationSample",
           "jdk.JavaMonitorEnter",
@@ -53,38 +53,38 @@ public final class PprofHandler implements AutoCloseable {
           "jdk.CPULoad",
           "jdk.ThreadCPULoad");
 
-  private final ExecutorService thread;
+  private final ExecutorService executor;
   private final AtomicBoolean busy = new AtomicBoolean();
   private volatile @Nullable Recording recording;
 
   /** Pages of the JVM that this member lives in. */
   public PprofHandler(String member) {
-    thread =
+    executor =
         Executors.newSingleThreadExecutor(
             task -> {
-              Thread made = new Thread(task, "tidemark-" + member + "-debug");
-              made.setDaemon(true);
-              return made;
+              Thread thread = new Thread(task, "tidemark-" + member + "-debug");
+              thread.setDaemon(true);
+              return thread;
             });
   }
 
   /** Adds them. */
-  public void register(HttpRouter pages) {
-    pages
-        .addGet("/debug/pprof", question -> index())
+  public void register(HttpRouter router) {
+    router
+        .addGet("/debug/pprof", request -> index())
         .addGet(
             "/debug/pprof/",
-            question ->
-                question.path().endsWith("/pprof/")
+            request ->
+                request.path().endsWith("/pprof/")
                     ? index()
                     : CompletableFuture.completedFuture(ServerHttpResponse.notFound()))
-        .addGet("/debug/pprof/goroutine", question -> asked("threadPrint", "-l"))
+        .addGet("/debug/pprof/goroutine", request -> diagnosticResponse("threadPrint", "-l"))
         .addGet(
             "/debug/pprof/heap",
-            question ->
-                question.parameters("gc").contains("1")
-                    ? asked("gcClassHistogram")
-                    : asked("gcClassHistogram", "-all"))
+            request ->
+                request.parameters("gc").contains("1")
+                    ? diagnosticResponse("gcClassHistogram")
+                    : diagnosticResponse("gcClassHistogram", "-all"))
         .addGet("/debug/pprof/profile", this::profile);
   }
 
@@ -93,59 +93,62 @@ public final class PprofHandler implements AutoCloseable {
   }
 
   /** What {@code jcmd} says to this. */
-  private CompletionStage<ServerHttpResponse> asked(String command, String... words) {
-    return alone(
-        free ->
-            free.thenApplyAsync(
-                unused -> ServerHttpResponse.text(200, diagnosis(command, words)), thread));
+  private CompletionStage<ServerHttpResponse> diagnosticResponse(
+      String command, String... arguments) {
+    return runExclusively(
+        start ->
+            start.thenApplyAsync(
+                unused -> ServerHttpResponse.text(200, runDiagnosticCommand(command, arguments)),
+                executor));
   }
 
-  private static String diagnosis(String command, String... words) {
+  private static String runDiagnosticCommand(String command, String... arguments) {
     try {
       return (String)
           ManagementFactory.getPlatformMBeanServer()
               .invoke(
                   new ObjectName("com.sun.management:type=DiagnosticCommand"),
                   command,
-                  new Object[] {words},
+                  new Object[] {arguments},
                   new String[] {String[].class.getName()});
     } catch (JMException e) {
       throw new IllegalStateException(command, e);
     }
   }
 
-  private CompletionStage<ServerHttpResponse> profile(ServerHttpRequest question) {
-    List<String> given = question.parameters("seconds");
-    int seconds = given.isEmpty() ? DEFAULT_SECONDS : whole(given.get(0));
-    if (seconds < 1 || seconds > MOST_SECONDS) {
+  private CompletionStage<ServerHttpResponse> profile(ServerHttpRequest request) {
+    List<String> values = request.parameters("seconds");
+    int seconds = values.isEmpty() ? DEFAULT_PROFILE_SECONDS : parseSeconds(values.get(0));
+    if (seconds < 1 || seconds > MAX_PROFILE_SECONDS) {
       return CompletableFuture.completedFuture(
           ServerHttpResponse.text(
-              400, "seconds must be a number from 1 to " + MOST_SECONDS + "\n"));
+              400, "seconds must be a number from 1 to " + MAX_PROFILE_SECONDS + "\n"));
     }
-    return alone(
-        free ->
-            free.thenApplyAsync(unused -> begun(), thread)
+    return runExclusively(
+        start ->
+            start
+                .thenApplyAsync(unused -> startRecording(), executor)
                 .thenApplyAsync(
-                    PprofHandler::ended,
-                    CompletableFuture.delayedExecutor(seconds, TimeUnit.SECONDS, thread)));
+                    PprofHandler::stopRecording,
+                    CompletableFuture.delayedExecutor(seconds, TimeUnit.SECONDS, executor)));
   }
 
-  private static int whole(String text) {
+  private static int parseSeconds(String text) {
     return text.matches("\\d{1,6}") ? Integer.parseInt(text) : 0;
   }
 
-  private Recording begun() {
-    Recording begun = new Recording();
-    recording = begun;
-    begun.setMaxSize(MOST_BYTES);
-    begun.enable("jdk.ExecutionSample").withPeriod(SAMPLED_EVERY);
-    begun.enable("jdk.NativeMethodSample").withPeriod(SAMPLED_EVERY);
-    EVENTS.forEach(begun::enable);
-    begun.start();
-    return begun;
+  private Recording startRecording() {
+    Recording started = new Recording();
+    recording = started;
+    started.setMaxSize(MAX_PROFILE_BYTES);
+    started.enable("jdk.ExecutionSample").withPeriod(SAMPLE_PERIOD);
+    started.enable("jdk.NativeMethodSample").withPeriod(SAMPLE_PERIOD);
+    JFR_EVENTS.forEach(started::enable);
+    started.start();
+    return started;
   }
 
-  private static ServerHttpResponse ended(Recording recording) {
+  private static ServerHttpResponse stopRecording(Recording recording) {
     try (recording) {
       recording.stop();
       try (InputStream in = recording.getStream(null, null)) {
@@ -162,21 +165,20 @@ public final class PprofHandler implements AutoCloseable {
   }
 
   /** Unless another one is being answered: what they ask for costs all who live here. */
-  private CompletionStage<ServerHttpResponse> alone(
-      Function<CompletableFuture<Void>, CompletableFuture<ServerHttpResponse>> question) {
+  private CompletionStage<ServerHttpResponse> runExclusively(
+      Function<CompletableFuture<Void>, CompletableFuture<ServerHttpResponse>> task) {
     if (!busy.compareAndSet(false, true)) {
       return CompletableFuture.completedFuture(
           ServerHttpResponse.text(503, "another profile is being made\n"));
     }
-    return question
-        .apply(CompletableFuture.completedFuture(null))
-        .whenComplete((answer, failure) -> busy.set(false));
+    return task.apply(CompletableFuture.completedFuture(null))
+        .whenComplete((response, failure) -> busy.set(false));
   }
 
   /** Ends a profile that is being made; whoever waits for it gets no answer. */
   @Override
   public void close() {
-    thread.shutdownNow();
+    executor.shutdownNow();
     Recording running = recording;
     if (running != null) {
       running.close();

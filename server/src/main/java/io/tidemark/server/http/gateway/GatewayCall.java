@@ -45,64 +45,64 @@ import org.slf4j.LoggerFactory;
  */
 final class GatewayCall extends ServerCall<RawRequest, CompositeMessage> implements StreamingBody {
   private static final Logger LOG = LoggerFactory.getLogger(GatewayCall.class);
-  private static final int READY_BYTES = 64 * 1024;
+  private static final int DEFAULT_READY_THRESHOLD_BYTES = 64 * 1024;
 
   /** A reply is deeper than its request by what it found, and requests may be 100 deep. */
-  private static final int REPLY_DEPTH_MAX = 200;
+  private static final int MAX_RESPONSE_DEPTH = 200;
 
   /** Smaller replies become JSON where they are. */
-  private static final int HEAVY_BYTES = 64 * 1024;
+  private static final int OFFLOAD_THRESHOLD_BYTES = 64 * 1024;
 
-  private final GatewayRoute route;
+  private final GatewayRoute gatewayRoute;
   private final MethodDescriptor<RawRequest, CompositeMessage> method;
-  private final HttpRequestContext caller;
-  private final ScheduledExecutorService loop;
-  private final Executor heavy;
-  private final JsonRequestReader requests;
-  private final CompletableFuture<ServerHttpResponse> answer = new CompletableFuture<>();
-  private final AtomicInteger granted = new AtomicInteger();
+  private final HttpRequestContext context;
+  private final ScheduledExecutorService eventLoop;
+  private final Executor encodeExecutor;
+  private final JsonRequestReader requestReader;
+  private final CompletableFuture<ServerHttpResponse> httpResponse = new CompletableFuture<>();
+  private final AtomicInteger requestedMessages = new AtomicInteger();
   private final AtomicLong unsentBytes = new AtomicLong();
-  private volatile int readyBytes = READY_BYTES;
+  private volatile int readyThresholdBytes = DEFAULT_READY_THRESHOLD_BYTES;
   private volatile boolean cancelled;
 
-  private GrpcServerMetrics.@Nullable CallMetrics tally;
+  private GrpcServerMetrics.@Nullable CallMetrics callMetrics;
   private Listener<RawRequest> listener = new Listener<>() {};
-  private boolean pumping;
-  private boolean inputOver;
+  private boolean delivering;
+  private boolean halfClosed;
   private boolean ended;
-  private boolean told;
+  private boolean listenerNotified;
   private @Nullable ScheduledFuture<?> deadline;
 
   /** The reply of a call with one reply, until the call is closed. */
-  private @Nullable CompositeMessage single;
+  private @Nullable CompositeMessage unaryResponse;
 
   /** Lines that were made before the head was on its way; bounded as those behind it. */
-  private final Deque<ByteString> early = new ArrayDeque<>();
+  private final Deque<ByteString> pendingLines = new ArrayDeque<>();
 
-  private boolean endsEarly;
+  private boolean endPending;
   private @Nullable Sink sink;
 
   GatewayCall(
-      GatewayRoute route,
+      GatewayRoute gatewayRoute,
       MethodDescriptor<RawRequest, CompositeMessage> method,
-      HttpRequestContext caller,
-      JsonRequestReader requests,
-      Executor heavy) {
-    this.route = route;
+      HttpRequestContext context,
+      JsonRequestReader requestReader,
+      Executor encodeExecutor) {
+    this.gatewayRoute = gatewayRoute;
     this.method = method;
-    this.caller = caller;
-    this.loop = CallAttributes.of(caller.attributes());
-    this.requests = requests;
-    this.heavy = heavy;
+    this.context = context;
+    this.eventLoop = CallAttributes.eventLoop(context.attributes());
+    this.requestReader = requestReader;
+    this.encodeExecutor = encodeExecutor;
   }
 
-  CompletableFuture<ServerHttpResponse> answer() {
-    return answer;
+  CompletableFuture<ServerHttpResponse> response() {
+    return httpResponse;
   }
 
   /** Says who counts this call; before it starts. */
-  void countedBy(GrpcServerMetrics.@Nullable CallMetrics call) {
-    tally = call;
+  void setMetrics(GrpcServerMetrics.@Nullable CallMetrics call) {
+    callMetrics = call;
   }
 
   /**
@@ -116,45 +116,47 @@ final class GatewayCall extends ServerCall<RawRequest, CompositeMessage> impleme
       long timeoutNanos) {
     try {
       listener = handler.startCall(this, headers);
-      pump();
+      deliverRequests();
       listener.onReady();
     } catch (RuntimeException e) {
       LOG.atError()
-          .addKeyValue("method", route.method())
+          .addKeyValue("method", gatewayRoute.method())
           .setCause(e)
           .log("request failed with an internal error");
       cancel(Status.UNKNOWN.withDescription("etcdserver: internal error: " + e.getMessage()));
     }
     if (timeoutNanos != GatewayHeaders.NO_TIMEOUT && !ended) {
-      Status late = Status.DEADLINE_EXCEEDED.withDescription("context deadline exceeded");
-      deadline = loop.schedule(() -> cancel(late), timeoutNanos, TimeUnit.NANOSECONDS);
+      Status deadlineExceeded =
+          Status.DEADLINE_EXCEEDED.withDescription("context deadline exceeded");
+      deadline =
+          eventLoop.schedule(() -> cancel(deadlineExceeded), timeoutNanos, TimeUnit.NANOSECONDS);
     }
-    caller.whenOver(this::over);
-    caller.whenGone(() -> cancel(Status.CANCELLED.withDescription("context canceled")));
+    context.onDone(this::onRequestDone);
+    context.onDisconnect(() -> cancel(Status.CANCELLED.withDescription("context canceled")));
   }
 
   @Override
   public void request(int count) {
-    granted.addAndGet(count);
-    onLoop(this::pump);
+    requestedMessages.addAndGet(count);
+    runOnEventLoop(this::deliverRequests);
   }
 
   /** Hands over as many requests as the handler wants. */
-  private void pump() {
-    if (pumping) {
+  private void deliverRequests() {
+    if (delivering) {
       return;
     }
-    pumping = true;
+    delivering = true;
     try {
-      while (granted.get() > 0 && !ended && !inputOver) {
-        RawRequest next = requests.next();
+      while (requestedMessages.get() > 0 && !ended && !halfClosed) {
+        RawRequest next = requestReader.next();
         if (next == null) {
-          inputOver = true;
+          halfClosed = true;
           listener.onHalfClose();
         } else {
-          granted.decrementAndGet();
-          if (tally != null) {
-            tally.receivedMessage();
+          requestedMessages.decrementAndGet();
+          if (callMetrics != null) {
+            callMetrics.onMessageReceived();
           }
           listener.onMessage(next);
         }
@@ -162,7 +164,7 @@ final class GatewayCall extends ServerCall<RawRequest, CompositeMessage> impleme
     } catch (BadRequestException e) {
       cancel(Status.INVALID_ARGUMENT.withDescription(e.text()));
     } finally {
-      pumping = false;
+      delivering = false;
     }
   }
 
@@ -171,32 +173,32 @@ final class GatewayCall extends ServerCall<RawRequest, CompositeMessage> impleme
 
   @Override
   public void sendMessage(CompositeMessage message) {
-    GrpcServerMetrics.CallMetrics counted = tally;
-    if (counted != null) {
-      counted.sentMessage();
+    GrpcServerMetrics.CallMetrics metrics = callMetrics;
+    if (metrics != null) {
+      metrics.onMessageSent();
     }
-    if (!route.manyReplies()) {
-      onLoop(() -> single = message);
+    if (!gatewayRoute.serverStreaming()) {
+      runOnEventLoop(() -> unaryResponse = message);
       return;
     }
     unsentBytes.addAndGet(message.size());
-    onLoop(() -> line(message));
+    runOnEventLoop(() -> sendLine(message));
   }
 
   @Override
   public void close(Status status, Metadata trailers) {
-    onLoop(() -> end(status));
+    runOnEventLoop(() -> end(status));
   }
 
   @Override
   public boolean isReady() {
-    return !cancelled && unsentBytes.get() < readyBytes;
+    return !cancelled && unsentBytes.get() < readyThresholdBytes;
   }
 
   /** Before anything is sent. */
   @Override
   public void setOnReadyThreshold(int bytes) {
-    readyBytes = bytes;
+    readyThresholdBytes = bytes;
   }
 
   @Override
@@ -211,45 +213,45 @@ final class GatewayCall extends ServerCall<RawRequest, CompositeMessage> impleme
 
   @Override
   public Attributes getAttributes() {
-    return caller.attributes();
+    return context.attributes();
   }
 
   @Override
-  public void start(Sink open) {
-    sink = open;
-    early.forEach(line -> write(open, line));
-    early.clear();
-    if (endsEarly) {
-      open.end();
+  public void start(Sink openSink) {
+    sink = openSink;
+    pendingLines.forEach(line -> write(openSink, line));
+    pendingLines.clear();
+    if (endPending) {
+      openSink.end();
     }
   }
 
-  private void line(CompositeMessage message) {
+  private void sendLine(CompositeMessage message) {
     if (ended) {
       return;
     }
-    ByteString line = JsonMessageCodec.write("{\"result\":", message(message), "}\n");
+    ByteString line = JsonMessageCodec.encode("{\"result\":", parseResponse(message), "}\n");
     unsentBytes.addAndGet(line.size() - message.size());
     emit(line);
   }
 
   private void emit(ByteString line) {
-    Sink open = sink;
-    if (open != null) {
-      write(open, line);
+    Sink openSink = sink;
+    if (openSink != null) {
+      write(openSink, line);
       return;
     }
-    early.add(line);
-    answer.complete(ServerHttpResponse.jsonLines(this));
+    pendingLines.add(line);
+    httpResponse.complete(ServerHttpResponse.jsonLines(this));
   }
 
-  private void write(Sink open, ByteString line) {
-    open.write(line, () -> written(line.size()));
+  private void write(Sink openSink, ByteString line) {
+    openSink.write(line, () -> onWritten(line.size()));
   }
 
-  private void written(int bytes) {
-    long left = unsentBytes.addAndGet(-bytes);
-    if (!ended && left < readyBytes && left + bytes >= readyBytes) {
+  private void onWritten(int bytes) {
+    long remaining = unsentBytes.addAndGet(-bytes);
+    if (!ended && remaining < readyThresholdBytes && remaining + bytes >= readyThresholdBytes) {
       listener.onReady();
     }
   }
@@ -260,118 +262,121 @@ final class GatewayCall extends ServerCall<RawRequest, CompositeMessage> impleme
       return;
     }
     ended = true;
-    if (tally != null) {
-      tally.ended(status);
+    if (callMetrics != null) {
+      callMetrics.onClosed(status);
     }
-    ScheduledFuture<?> limit = deadline;
-    if (limit != null) {
-      limit.cancel(false);
+    ScheduledFuture<?> deadlineTimer = deadline;
+    if (deadlineTimer != null) {
+      deadlineTimer.cancel(false);
     }
-    boolean answered = answer.isDone();
-    if (answered && !status.isOk()) {
-      ByteString line = ByteString.copyFromUtf8(JsonErrors.line(status));
+    boolean responseStarted = httpResponse.isDone();
+    if (responseStarted && !status.isOk()) {
+      ByteString line = ByteString.copyFromUtf8(JsonErrors.streamErrorLine(status));
       unsentBytes.addAndGet(line.size());
       emit(line);
     }
-    if (answered) {
-      endLines();
+    if (responseStarted) {
+      endStream();
     } else if (!status.isOk()) {
-      answer.complete(
-          route.manyReplies() ? JsonErrors.onlyLine(status) : JsonErrors.answer(status));
-    } else if (route.manyReplies()) {
-      endLines();
-      answer.complete(ServerHttpResponse.jsonLines(this));
+      httpResponse.complete(
+          gatewayRoute.serverStreaming()
+              ? JsonErrors.streamError(status)
+              : JsonErrors.unaryError(status));
+    } else if (gatewayRoute.serverStreaming()) {
+      endStream();
+      httpResponse.complete(ServerHttpResponse.jsonLines(this));
     } else {
-      endWhole();
+      endUnary();
     }
   }
 
-  private void endLines() {
-    endsEarly = true;
-    Sink open = sink;
-    if (open != null) {
-      open.end();
+  private void endStream() {
+    endPending = true;
+    Sink openSink = sink;
+    if (openSink != null) {
+      openSink.end();
     }
   }
 
-  private void endWhole() {
-    CompositeMessage reply = single;
-    single = null;
-    if (reply == null) {
-      answer.complete(
-          JsonErrors.answer(Status.INTERNAL.withDescription("the call ended without a reply")));
-    } else if (reply.size() < HEAVY_BYTES) {
-      answerWith(reply);
+  private void endUnary() {
+    CompositeMessage message = unaryResponse;
+    unaryResponse = null;
+    if (message == null) {
+      httpResponse.complete(
+          JsonErrors.unaryError(Status.INTERNAL.withDescription("the call ended without a reply")));
+    } else if (message.size() < OFFLOAD_THRESHOLD_BYTES) {
+      respondWith(message);
     } else {
       try {
-        ByteSemaphore.Account responses = caller.attributes().get(CallAttributes.RESPONSES);
+        ByteSemaphore.Account responses = context.attributes().get(CallAttributes.RESPONSE_ACCOUNT);
         if (responses != null) {
-          responses.suspendChecksDuring(answer);
+          responses.suspendChecksDuring(httpResponse);
         }
-        heavy.execute(() -> answerWith(reply));
+        encodeExecutor.execute(() -> respondWith(message));
       } catch (RejectedExecutionException full) {
-        answer.complete(tooLarge());
+        httpResponse.complete(tooLarge());
       }
     }
   }
 
   /** Any thread. */
-  private void answerWith(CompositeMessage reply) {
+  private void respondWith(CompositeMessage message) {
     try {
-      answer.complete(ServerHttpResponse.json(200, JsonMessageCodec.write("", message(reply), "")));
+      httpResponse.complete(
+          ServerHttpResponse.json(200, JsonMessageCodec.encode("", parseResponse(message), "")));
     } catch (OutOfMemoryError e) {
       // One reply too many is no reason to stop.
-      answer.complete(tooLarge());
+      httpResponse.complete(tooLarge());
     } catch (RuntimeException e) {
-      answer.completeExceptionally(e);
+      httpResponse.completeExceptionally(e);
     }
   }
 
   private static ServerHttpResponse tooLarge() {
-    return JsonErrors.answer(RpcStatus.RESPONSE_TOO_LARGE);
+    return JsonErrors.unaryError(RpcStatus.RESPONSE_TOO_LARGE);
   }
 
-  private Message message(CompositeMessage reply) {
+  private Message parseResponse(CompositeMessage message) {
     try {
-      CodedInputStream in = reply.joined().newCodedInput();
-      in.setRecursionLimit(REPLY_DEPTH_MAX);
-      return route.reply().getParserForType().parseFrom(in);
+      CodedInputStream in = message.toByteString().newCodedInput();
+      in.setRecursionLimit(MAX_RESPONSE_DEPTH);
+      return gatewayRoute.responsePrototype().getParserForType().parseFrom(in);
     } catch (InvalidProtocolBufferException e) {
       throw new IllegalStateException("a reply of this member is unreadable", e);
     }
   }
 
   /** Ends the call from this side. */
-  private void cancel(Status why) {
+  private void cancel(Status status) {
     if (ended) {
       return;
     }
     cancelled = true;
-    end(why);
-    tell(true);
+    end(status);
+    notifyListener(true);
   }
 
   /** The answer is written, or there is nobody to write it to. */
-  private void over() {
+  private void onRequestDone() {
     cancel(Status.CANCELLED.withDescription("context canceled"));
-    tell(false);
+    notifyListener(false);
   }
 
-  private void tell(boolean gone) {
-    if (told) {
+  private void notifyListener(boolean wasCancelled) {
+    if (listenerNotified) {
       return;
     }
-    told = true;
-    if (gone) {
+    listenerNotified = true;
+    if (wasCancelled) {
       listener.onCancel();
     } else {
       listener.onComplete();
     }
   }
 
-  private void onLoop(Runnable task) {
+  private void runOnEventLoop(Runnable task) {
     try {
-      loop.execute(task);
+      eventLoop.execute(task);
     } catch (RejectedExecutionException stopped) {
       LOG.debug("call outlived its event loop");
     }

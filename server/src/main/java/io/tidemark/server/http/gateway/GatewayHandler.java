@@ -25,85 +25,98 @@ import org.jspecify.annotations.Nullable;
  */
 public final class GatewayHandler implements HttpHandler {
   private static final long READY_TIMEOUT_SECONDS = 7;
-  private static final GatewayRoutes ETCD = GatewayRoutes.ofEtcd();
-  private static final Map<String, GatewayRoutes> BY_PREFIX =
-      Map.of("/v3/", ETCD, "/v3beta/", ETCD, "/console/api/", GatewayRoutes.ofConsole());
+  private static final GatewayRoutes ETCD_ROUTES = GatewayRoutes.etcdRoutes();
+  private static final Map<String, GatewayRoutes> ROUTES_BY_PREFIX =
+      Map.of(
+          "/v3/",
+          ETCD_ROUTES,
+          "/v3beta/",
+          ETCD_ROUTES,
+          "/console/api/",
+          GatewayRoutes.consoleRoutes());
 
-  private final MethodRegistry methods;
-  private final Executor heavy;
+  private final MethodRegistry methodRegistry;
+  private final Executor encodeExecutor;
 
   /**
    * A gateway to these methods.
    *
-   * @param heavy where large replies are turned into JSON
+   * @param encodeExecutor where large replies are turned into JSON
    */
-  public GatewayHandler(MethodRegistry methods, Executor heavy) {
-    this.methods = methods;
-    this.heavy = heavy;
+  public GatewayHandler(MethodRegistry methodRegistry, Executor encodeExecutor) {
+    this.methodRegistry = methodRegistry;
+    this.encodeExecutor = encodeExecutor;
   }
 
-  public void register(HttpRouter pages) {
-    BY_PREFIX.keySet().forEach(prefix -> pages.add(prefix, this));
+  public void register(HttpRouter router) {
+    ROUTES_BY_PREFIX.keySet().forEach(prefix -> router.add(prefix, this));
   }
 
   @Override
-  public CompletionStage<ServerHttpResponse> answer(ServerHttpRequest question) {
-    GatewayRoute route = route(question.path());
-    if (route == null) {
-      return refused(Status.NOT_FOUND.withDescription("Not Found"));
+  public CompletionStage<ServerHttpResponse> handle(ServerHttpRequest request) {
+    GatewayRoute gatewayRoute = findRoute(request.path());
+    if (gatewayRoute == null) {
+      return errorResponse(Status.NOT_FOUND.withDescription("Not Found"));
     }
-    if (!question.method().equals("POST")) {
-      return refused(Status.UNIMPLEMENTED.withDescription("Method Not Allowed"));
+    if (!request.method().equals("POST")) {
+      return errorResponse(Status.UNIMPLEMENTED.withDescription("Method Not Allowed"));
     }
-    ServerMethodDefinition<RawRequest, CompositeMessage> method = methods.find(route.method());
+    ServerMethodDefinition<RawRequest, CompositeMessage> method =
+        methodRegistry.find(gatewayRoute.method());
     if (method == null) {
-      return refused(Status.UNIMPLEMENTED.withDescription("Method not found: " + route.method()));
+      return errorResponse(
+          Status.UNIMPLEMENTED.withDescription("Method not found: " + gatewayRoute.method()));
     }
-    return methods.readiness().isOpen()
-        ? call(route, method, question)
-        : callWhenReady(route, method, question);
+    return methodRegistry.readiness().isOpen()
+        ? call(gatewayRoute, method, request)
+        : callWhenReady(gatewayRoute, method, request);
   }
 
   /** Waits for a starting member, for as long as a write waits for a leader. */
   private CompletionStage<ServerHttpResponse> callWhenReady(
-      GatewayRoute route,
+      GatewayRoute gatewayRoute,
       ServerMethodDefinition<RawRequest, CompositeMessage> method,
-      ServerHttpRequest question) {
+      ServerHttpRequest request) {
     CompletableFuture<Boolean> ready = new CompletableFuture<>();
     Runnable waiter = () -> ready.complete(true);
-    methods.readiness().whenOpen(waiter);
+    methodRegistry.readiness().whenOpen(waiter);
     return ready
         .completeOnTimeout(false, READY_TIMEOUT_SECONDS, TimeUnit.SECONDS)
-        .whenComplete((open, failure) -> methods.readiness().cancel(waiter))
+        .whenComplete((open, failure) -> methodRegistry.readiness().cancel(waiter))
         .thenComposeAsync(
             open ->
                 open
-                    ? call(route, method, question)
-                    : refused(Status.UNAVAILABLE.withDescription(ReadinessGate.NOT_READY)),
-            CallAttributes.of(question.caller().attributes()));
+                    ? call(gatewayRoute, method, request)
+                    : errorResponse(Status.UNAVAILABLE.withDescription(ReadinessGate.NOT_READY)),
+            CallAttributes.eventLoop(request.context().attributes()));
   }
 
   private CompletionStage<ServerHttpResponse> call(
-      GatewayRoute route,
+      GatewayRoute gatewayRoute,
       ServerMethodDefinition<RawRequest, CompositeMessage> method,
-      ServerHttpRequest question) {
+      ServerHttpRequest request) {
     try {
-      JsonRequestReader requests =
-          new JsonRequestReader(route, question.body(), methods.messageBytesMax());
-      long timeout = GatewayHeaders.timeoutNanos(question.headers());
+      JsonRequestReader requestReader =
+          new JsonRequestReader(gatewayRoute, request.body(), methodRegistry.maxMessageBytes());
+      long timeout = GatewayHeaders.timeoutNanos(request.headers());
       GatewayCall call =
-          new GatewayCall(route, method.getMethodDescriptor(), question.caller(), requests, heavy);
-      Metadata headers = GatewayHeaders.metadata(question.headers());
-      call.countedBy(methods.tallies().begin(route.method(), headers));
+          new GatewayCall(
+              gatewayRoute,
+              method.getMethodDescriptor(),
+              request.context(),
+              requestReader,
+              encodeExecutor);
+      Metadata headers = GatewayHeaders.toMetadata(request.headers());
+      call.setMetrics(methodRegistry.grpcMetrics().startCall(gatewayRoute.method(), headers));
       call.start(method.getServerCallHandler(), headers, timeout);
-      return call.answer();
+      return call.response();
     } catch (BadRequestException e) {
-      return refused(Status.INVALID_ARGUMENT.withDescription(e.text()));
+      return errorResponse(Status.INVALID_ARGUMENT.withDescription(e.text()));
     }
   }
 
-  private static @Nullable GatewayRoute route(String path) {
-    for (Map.Entry<String, GatewayRoutes> entry : BY_PREFIX.entrySet()) {
+  private static @Nullable GatewayRoute findRoute(String path) {
+    for (Map.Entry<String, GatewayRoutes> entry : ROUTES_BY_PREFIX.entrySet()) {
       if (path.startsWith(entry.getKey())) {
         return entry.getValue().find(path.substring(entry.getKey().length()));
       }
@@ -111,7 +124,7 @@ public final class GatewayHandler implements HttpHandler {
     return null;
   }
 
-  private static CompletionStage<ServerHttpResponse> refused(Status status) {
-    return CompletableFuture.completedFuture(JsonErrors.answer(status));
+  private static CompletionStage<ServerHttpResponse> errorResponse(Status status) {
+    return CompletableFuture.completedFuture(JsonErrors.unaryError(status));
   }
 }

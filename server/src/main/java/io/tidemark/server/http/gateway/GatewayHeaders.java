@@ -13,8 +13,8 @@ final class GatewayHeaders {
   /** No limit. */
   static final long NO_TIMEOUT = -1;
 
-  private static final String METADATA = "grpc-metadata-";
-  private static final Pattern NAME = Pattern.compile("[0-9a-z_.-]+");
+  private static final String METADATA_PREFIX = "grpc-metadata-";
+  private static final Pattern VALID_NAME = Pattern.compile("[0-9a-z_.-]+");
   private static final Pattern TIMEOUT = Pattern.compile("(\\d{1,8})([HMSmun])");
 
   private GatewayHeaders() {}
@@ -24,34 +24,34 @@ final class GatewayHeaders {
    *
    * @param headers names in lower case
    */
-  static Metadata metadata(Map<String, String> headers) {
+  static Metadata toMetadata(Map<String, String> headers) {
     Metadata metadata = new Metadata();
     headers.forEach(
         (name, value) -> {
           if (name.equals("authorization")) {
             put(metadata, name, value);
-          } else if (name.startsWith(METADATA)) {
-            put(metadata, name.substring(METADATA.length()), value);
+          } else if (name.startsWith(METADATA_PREFIX)) {
+            put(metadata, name.substring(METADATA_PREFIX.length()), value);
           }
         });
     return metadata;
   }
 
   private static void put(Metadata metadata, String name, String value) {
-    if (NAME.matcher(name).matches() && !name.endsWith(Metadata.BINARY_HEADER_SUFFIX)) {
+    if (VALID_NAME.matcher(name).matches() && !name.endsWith(Metadata.BINARY_HEADER_SUFFIX)) {
       metadata.put(Metadata.Key.of(name, Metadata.ASCII_STRING_MARSHALLER), value);
     }
   }
 
   /** How many nanoseconds the call may take; {@link #NO_TIMEOUT} when nothing is said. */
   static long timeoutNanos(Map<String, String> headers) throws BadRequestException {
-    String wish = headers.get("grpc-timeout");
-    if (wish == null) {
+    String value = headers.get("grpc-timeout");
+    if (value == null) {
       return NO_TIMEOUT;
     }
-    var parts = TIMEOUT.matcher(wish);
+    var parts = TIMEOUT.matcher(value);
     if (!parts.matches()) {
-      throw new BadRequestException("invalid grpc-timeout: " + wish);
+      throw new BadRequestException("invalid grpc-timeout: " + value);
     }
     return unit(parts.group(2)).toNanos(Long.parseLong(parts.group(1)));
   }

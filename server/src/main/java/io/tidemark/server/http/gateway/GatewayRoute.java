@@ -9,24 +9,28 @@ import java.util.Objects;
  * Where a path leads.
  *
  * @param method full gRPC name
- * @param manyRequests whether the body may hold several requests
- * @param manyReplies whether the answer is one line per reply
- * @param request an empty request
- * @param reply an empty reply
+ * @param clientStreaming whether the body may hold several requests
+ * @param serverStreaming whether the answer is one line per reply
+ * @param requestPrototype an empty request
+ * @param responsePrototype an empty reply
  */
 record GatewayRoute(
-    String method, boolean manyRequests, boolean manyReplies, Message request, Message reply) {
+    String method,
+    boolean clientStreaming,
+    boolean serverStreaming,
+    Message requestPrototype,
+    Message responsePrototype) {
 
-  static GatewayRoute to(MethodDescriptor<?, ?> method) {
+  static GatewayRoute of(MethodDescriptor<?, ?> method) {
     return new GatewayRoute(
         method.getFullMethodName(),
         !method.getType().clientSendsOneMessage(),
         !method.getType().serverSendsOneMessage(),
-        empty(method.getRequestMarshaller()),
-        empty(method.getResponseMarshaller()));
+        prototype(method.getRequestMarshaller()),
+        prototype(method.getResponseMarshaller()));
   }
 
-  private static Message empty(MethodDescriptor.Marshaller<?> marshaller) {
+  private static Message prototype(MethodDescriptor.Marshaller<?> marshaller) {
     if (marshaller instanceof PrototypeMarshaller<?> generated) {
       return (Message) Objects.requireNonNull(generated.getMessagePrototype());
     }

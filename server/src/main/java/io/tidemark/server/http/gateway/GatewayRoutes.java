@@ -21,18 +21,18 @@ final class GatewayRoutes {
   private GatewayRoutes() {}
 
   /** Etcd's. */
-  static GatewayRoutes ofEtcd() {
-    GatewayRoutes routes = new GatewayRoutes();
-    routes.keys();
-    routes.leases();
-    routes.members();
-    routes.users();
-    routes.recipes();
-    return routes;
+  static GatewayRoutes etcdRoutes() {
+    GatewayRoutes gatewayRoutes = new GatewayRoutes();
+    gatewayRoutes.addKvRoutes();
+    gatewayRoutes.addLeaseRoutes();
+    gatewayRoutes.addClusterRoutes();
+    gatewayRoutes.addAuthRoutes();
+    gatewayRoutes.addConcurrencyRoutes();
+    return gatewayRoutes;
   }
 
   /** What the console asks beside them, without {@code /console/api/} in front. */
-  static GatewayRoutes ofConsole() {
+  static GatewayRoutes consoleRoutes() {
     return new GatewayRoutes()
         .add("members", ConsoleGrpc.getMembersMethod())
         .add("children", ConsoleGrpc.getChildrenMethod())
@@ -48,11 +48,11 @@ final class GatewayRoutes {
   }
 
   private GatewayRoutes add(String path, MethodDescriptor<?, ?> method) {
-    byPath.put(path, GatewayRoute.to(method));
+    byPath.put(path, GatewayRoute.of(method));
     return this;
   }
 
-  private void keys() {
+  private void addKvRoutes() {
     add("kv/range", KVGrpc.getRangeMethod())
         .add("kv/put", KVGrpc.getPutMethod())
         .add("kv/deleterange", KVGrpc.getDeleteRangeMethod())
@@ -61,7 +61,7 @@ final class GatewayRoutes {
         .add("watch", WatchGrpc.getWatchMethod());
   }
 
-  private void leases() {
+  private void addLeaseRoutes() {
     add("lease/grant", LeaseGrpc.getLeaseGrantMethod())
         .add("lease/keepalive", LeaseGrpc.getLeaseKeepAliveMethod());
     for (String prefix : new String[] {"lease/", "kv/lease/"}) {
@@ -71,7 +71,7 @@ final class GatewayRoutes {
     }
   }
 
-  private void members() {
+  private void addClusterRoutes() {
     add("cluster/member/add", ClusterGrpc.getMemberAddMethod())
         .add("cluster/member/remove", ClusterGrpc.getMemberRemoveMethod())
         .add("cluster/member/update", ClusterGrpc.getMemberUpdateMethod())
@@ -87,7 +87,7 @@ final class GatewayRoutes {
         .add("maintenance/downgrade", MaintenanceGrpc.getDowngradeMethod());
   }
 
-  private void users() {
+  private void addAuthRoutes() {
     add("auth/enable", AuthGrpc.getAuthEnableMethod())
         .add("auth/disable", AuthGrpc.getAuthDisableMethod())
         .add("auth/status", AuthGrpc.getAuthStatusMethod())
@@ -107,7 +107,7 @@ final class GatewayRoutes {
         .add("auth/role/revoke", AuthGrpc.getRoleRevokePermissionMethod());
   }
 
-  private void recipes() {
+  private void addConcurrencyRoutes() {
     add("lock/lock", LockGrpc.getLockMethod())
         .add("lock/unlock", LockGrpc.getUnlockMethod())
         .add("election/campaign", ElectionGrpc.getCampaignMethod())

@@ -11,10 +11,10 @@ final class JsonErrors {
   private JsonErrors() {}
 
   /** The answer to a call that failed before it had answered anything. */
-  static ServerHttpResponse answer(Status status) {
-    String text = JsonMessageCodec.quoted(text(status));
+  static ServerHttpResponse unaryError(Status status) {
+    String text = JsonMessageCodec.quote(description(status));
     return ServerHttpResponse.json(
-        http(status.getCode()),
+        httpStatus(status.getCode()),
         "{\"error\":"
             + text
             + ",\"code\":"
@@ -25,26 +25,26 @@ final class JsonErrors {
   }
 
   /** The answer to a stream that failed before its first line. */
-  static ServerHttpResponse onlyLine(Status status) {
-    return ServerHttpResponse.json(http(status.getCode()), line(status));
+  static ServerHttpResponse streamError(Status status) {
+    return ServerHttpResponse.json(httpStatus(status.getCode()), streamErrorLine(status));
   }
 
   /** The last line of a stream that failed. */
-  static String line(Status status) {
+  static String streamErrorLine(Status status) {
     int code = status.getCode().value();
     return "{\"error\":{\"grpc_code\":"
         + code
         + ",\"http_code\":"
-        + http(status.getCode())
+        + httpStatus(status.getCode())
         + ",\"code\":"
         + code
         + ",\"message\":"
-        + JsonMessageCodec.quoted(text(status))
+        + JsonMessageCodec.quote(description(status))
         + "}}\n";
   }
 
   /** The HTTP status of a gRPC code. */
-  static int http(Status.Code code) {
+  static int httpStatus(Status.Code code) {
     return switch (code) {
       case OK -> 200;
       case INVALID_ARGUMENT, FAILED_PRECONDITION, OUT_OF_RANGE -> 400;
@@ -61,7 +61,7 @@ final class JsonErrors {
     };
   }
 
-  private static String text(Status status) {
+  private static String description(Status status) {
     String description = status.getDescription();
     return description == null ? "" : description;
   }

@@ -25,18 +25,18 @@ final class JsonMessageCodec {
   private JsonMessageCodec() {}
 
   /** A text in quotes. */
-  static String quoted(String text) {
+  static String quote(String text) {
     return new JsonPrimitive(text).toString();
   }
 
   /** The message as JSON between two pieces of ASCII text. */
-  static ByteString write(String before, Message message, String after) {
+  static ByteString encode(String prefix, Message message, String suffix) {
     ByteString.Output out =
         ByteString.newOutput(Math.max(256, message.getSerializedSize() * 3 / 2));
     try (Writer writer = new OutputStreamWriter(out, StandardCharsets.UTF_8)) {
-      writer.write(before);
+      writer.write(prefix);
       PRINTER.appendTo(message, writer);
-      writer.write(after);
+      writer.write(suffix);
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
@@ -46,11 +46,11 @@ final class JsonMessageCodec {
   /**
    * Reads a message.
    *
-   * @param empty a message of the kind
+   * @param prototype a message of the kind
    */
-  static Message read(String json, Message empty) throws BadRequestException {
-    JsonNumberValidator.check(json, empty.getDescriptorForType());
-    Message.Builder message = empty.newBuilderForType();
+  static Message decode(String json, Message prototype) throws BadRequestException {
+    JsonNumberValidator.validate(json, prototype.getDescriptorForType());
+    Message.Builder message = prototype.newBuilderForType();
     try {
       PARSER.merge(json, message);
       return message.build();

@@ -9,27 +9,28 @@ import org.jspecify.annotations.Nullable;
  * empty request when there is none; the rest of its body is not looked at. Not thread-safe.
  */
 final class JsonRequestReader {
-  private final GatewayRoute route;
-  private final int bytesMax;
+  private final GatewayRoute gatewayRoute;
+  private final int maxBytes;
   private final JsonValueSplitter values;
-  private boolean over;
+  private boolean exhausted;
 
-  JsonRequestReader(GatewayRoute route, ByteString body, int bytesMax) {
-    this.route = route;
-    this.bytesMax = bytesMax;
+  JsonRequestReader(GatewayRoute gatewayRoute, ByteString body, int maxBytes) {
+    this.gatewayRoute = gatewayRoute;
+    this.maxBytes = maxBytes;
     this.values = new JsonValueSplitter(body);
   }
 
   /** The next one; null when all were taken. */
   @Nullable RawRequest next() throws BadRequestException {
-    if (over) {
+    if (exhausted) {
       return null;
     }
     String json = values.next();
-    over = json == null || !route.manyRequests();
+    exhausted = json == null || !gatewayRoute.clientStreaming();
     if (json != null) {
-      return RawRequest.of(JsonMessageCodec.read(json, route.request()).toByteString(), bytesMax);
+      return RawRequest.of(
+          JsonMessageCodec.decode(json, gatewayRoute.requestPrototype()).toByteString(), maxBytes);
     }
-    return route.manyRequests() ? null : RawRequest.of(ByteString.EMPTY, bytesMax);
+    return gatewayRoute.clientStreaming() ? null : RawRequest.of(ByteString.EMPTY, maxBytes);
   }
 }

@@ -9,10 +9,10 @@ import org.jspecify.annotations.Nullable;
  */
 final class JsonValueSplitter {
   /** More than any message that the parser takes. */
-  private static final int NESTING_MAX = 256;
+  private static final int MAX_DEPTH = 256;
 
   private final ByteString body;
-  private int at;
+  private int position;
 
   JsonValueSplitter(ByteString body) {
     this.body = body;
@@ -24,54 +24,54 @@ final class JsonValueSplitter {
    * @throws BadRequestException when the body ends in the middle of it, or it is nested too deep
    */
   @Nullable String next() throws BadRequestException {
-    while (at < body.size() && isSpace(body.byteAt(at))) {
-      at++;
+    while (position < body.size() && isWhitespace(body.byteAt(position))) {
+      position++;
     }
-    if (at == body.size()) {
+    if (position == body.size()) {
       return null;
     }
-    int start = at;
-    at = end(start);
-    return body.substring(start, at).toStringUtf8();
+    int start = position;
+    position = findEnd(start);
+    return body.substring(start, position).toStringUtf8();
   }
 
-  private int end(int start) throws BadRequestException {
+  private int findEnd(int start) throws BadRequestException {
     byte first = body.byteAt(start);
     if (first != '{' && first != '[' && first != '"') {
       int end = start + 1;
-      while (end < body.size() && !isSpace(body.byteAt(end)) && body.byteAt(end) != '{') {
+      while (end < body.size() && !isWhitespace(body.byteAt(end)) && body.byteAt(end) != '{') {
         end++;
       }
       return end;
     }
     int depth = 0;
-    boolean inText = false;
+    boolean inString = false;
     for (int i = start; i < body.size(); i++) {
       byte b = body.byteAt(i);
-      if (inText) {
+      if (inString) {
         if (b == '\\') {
           i++;
         } else if (b == '"') {
-          inText = false;
+          inString = false;
         }
       } else if (b == '"') {
-        inText = true;
+        inString = true;
       } else if (b == '{' || b == '[') {
         depth++;
-        if (depth > NESTING_MAX) {
+        if (depth > MAX_DEPTH) {
           throw new BadRequestException("exceeded max depth");
         }
       } else if (b == '}' || b == ']') {
         depth--;
       }
-      if (depth == 0 && !inText) {
+      if (depth == 0 && !inString) {
         return i + 1;
       }
     }
     throw new BadRequestException("unexpected EOF");
   }
 
-  private static boolean isSpace(byte b) {
+  private static boolean isWhitespace(byte b) {
     return b == ' ' || b == '\n' || b == '\r' || b == '\t';
   }
 }

@@ -22,65 +22,65 @@ public final class HealthHandler {
 
   private static final String OK = "";
 
-  private final HealthChecks probes;
+  private final HealthChecks healthChecks;
   private final MetricRegistry registry;
   private final MonotonicCounter successes;
   private final MonotonicCounter failures;
 
   /** Checks in the order in which they are listed. */
-  private final Map<String, Supplier<CompletionStage<String>>> live = new LinkedHashMap<>();
+  private final Map<String, Supplier<CompletionStage<String>>> livezChecks = new LinkedHashMap<>();
 
-  private final Map<String, Supplier<CompletionStage<String>>> ready = new LinkedHashMap<>();
+  private final Map<String, Supplier<CompletionStage<String>>> readyzChecks = new LinkedHashMap<>();
 
   /**
    * The pages.
    *
    * @param registry counts what was answered
    */
-  public HealthHandler(HealthChecks probes, MetricRegistry registry) {
-    this.probes = probes;
+  public HealthHandler(HealthChecks healthChecks, MetricRegistry registry) {
+    this.healthChecks = healthChecks;
     this.registry = registry;
-    successes = MonotonicCounter.in(registry, "etcd_server_health_success");
-    failures = MonotonicCounter.in(registry, "etcd_server_health_failures");
-    live.put("serializable_read", probes::serializableRead);
-    ready.put("data_corruption", this::dataCorruption);
-    ready.put("serializable_read", probes::serializableRead);
-    ready.put("linearizable_read", probes::linearizableRead);
-    ready.put("non_learner", this::nonLearner);
-    live.keySet().forEach(name -> series("livez", name));
-    ready.keySet().forEach(name -> series("readyz", name));
+    successes = MonotonicCounter.getOrRegister(registry, "etcd_server_health_success");
+    failures = MonotonicCounter.getOrRegister(registry, "etcd_server_health_failures");
+    livezChecks.put("serializable_read", healthChecks::serializableRead);
+    readyzChecks.put("data_corruption", this::checkDataCorruption);
+    readyzChecks.put("serializable_read", healthChecks::serializableRead);
+    readyzChecks.put("linearizable_read", healthChecks::linearizableRead);
+    readyzChecks.put("non_learner", this::checkNonLearner);
+    livezChecks.keySet().forEach(name -> registerMetrics("livez", name));
+    readyzChecks.keySet().forEach(name -> registerMetrics("readyz", name));
   }
 
-  public void register(HttpRouter pages) {
-    pages
+  public void register(HttpRouter router) {
+    router
         .addGet("/health", this::health)
-        .addGet("/livez", question -> checks(question, "livez", live))
-        .addGet("/livez/", question -> single(question, "livez", live))
-        .addGet("/readyz", question -> checks(question, "readyz", ready))
-        .addGet("/readyz/", question -> single(question, "readyz", ready));
+        .addGet("/livez", request -> runChecks(request, "livez", livezChecks))
+        .addGet("/livez/", request -> runSingleCheck(request, "livez", livezChecks))
+        .addGet("/readyz", request -> runChecks(request, "readyz", readyzChecks))
+        .addGet("/readyz/", request -> runSingleCheck(request, "readyz", readyzChecks));
   }
 
-  private CompletionStage<ServerHttpResponse> health(ServerHttpRequest question) {
-    return judged(question)
+  private CompletionStage<ServerHttpResponse> health(ServerHttpRequest request) {
+    return checkHealth(request)
         .thenApply(
-            answer -> {
-              (answer.status() == 200 ? successes : failures).inc();
-              return answer;
+            response -> {
+              (response.status() == 200 ? successes : failures).inc();
+              return response;
             });
   }
 
-  private CompletionStage<ServerHttpResponse> judged(ServerHttpRequest question) {
-    List<String> excluded = question.parameters("exclude");
-    for (String alarm : probes.alarms()) {
+  private CompletionStage<ServerHttpResponse> checkHealth(ServerHttpRequest request) {
+    List<String> excluded = request.parameters("exclude");
+    for (String alarm : healthChecks.alarms()) {
       if (!excluded.contains(alarm)) {
         return CompletableFuture.completedFuture(unhealthy("ALARM " + alarm));
       }
     }
-    boolean local = question.flag("serializable");
-    if (!local && !probes.hasLeader()) {
+    boolean serializable = request.flag("serializable");
+    if (!serializable && !healthChecks.hasLeader()) {
       return CompletableFuture.completedFuture(unhealthy("RAFT NO LEADER"));
     }
-    return (local ? probes.serializableRead() : probes.linearizableRead())
+    return (serializable ? healthChecks.serializableRead() : healthChecks.linearizableRead())
         .thenApply(
             error ->
                 error.isEmpty()
@@ -93,68 +93,73 @@ public final class HealthHandler {
     return ServerHttpResponse.json(503, "{\"health\":\"false\",\"reason\":\"" + reason + "\"}");
   }
 
-  private CompletionStage<String> dataCorruption() {
+  private CompletionStage<String> checkDataCorruption() {
     return CompletableFuture.completedFuture(
-        probes.alarms().contains("CORRUPT") ? "alarm activated: CORRUPT" : OK);
+        healthChecks.alarms().contains("CORRUPT") ? "alarm activated: CORRUPT" : OK);
   }
 
-  private CompletionStage<String> nonLearner() {
-    return CompletableFuture.completedFuture(probes.isVoter() ? OK : "local node is a learner");
+  private CompletionStage<String> checkNonLearner() {
+    return CompletableFuture.completedFuture(
+        healthChecks.isVoter() ? OK : "local node is a learner");
   }
 
-  private CompletionStage<ServerHttpResponse> single(
-      ServerHttpRequest question, String type, Map<String, Supplier<CompletionStage<String>>> all) {
-    String name = question.path().substring(type.length() + 2);
-    Supplier<CompletionStage<String>> check = all.get(name);
+  private CompletionStage<ServerHttpResponse> runSingleCheck(
+      ServerHttpRequest request,
+      String type,
+      Map<String, Supplier<CompletionStage<String>>> checks) {
+    String name = request.path().substring(type.length() + 2);
+    Supplier<CompletionStage<String>> check = checks.get(name);
     return check == null
         ? CompletableFuture.completedFuture(ServerHttpResponse.notFound())
-        : checks(question, type, Map.of(name, check));
+        : runChecks(request, type, Map.of(name, check));
   }
 
   /** Runs the checks together and lists them in order. */
-  private CompletionStage<ServerHttpResponse> checks(
-      ServerHttpRequest question, String type, Map<String, Supplier<CompletionStage<String>>> all) {
-    List<String> excluded = question.parameters("exclude");
-    List<String> names = all.keySet().stream().filter(name -> !excluded.contains(name)).toList();
+  private CompletionStage<ServerHttpResponse> runChecks(
+      ServerHttpRequest request,
+      String type,
+      Map<String, Supplier<CompletionStage<String>>> checks) {
+    List<String> excluded = request.parameters("exclude");
+    List<String> names = checks.keySet().stream().filter(name -> !excluded.contains(name)).toList();
     CompletionStage<List<String>> errors = CompletableFuture.completedFuture(new ArrayList<>());
-    for (Map.Entry<String, Supplier<CompletionStage<String>>> check : all.entrySet()) {
+    for (Map.Entry<String, Supplier<CompletionStage<String>>> check : checks.entrySet()) {
       if (names.contains(check.getKey())) {
         errors =
             errors.thenCombine(
                 check.getValue().get(),
                 (list, error) -> {
-                  count(type, check.getKey(), error.isEmpty());
+                  recordResult(type, check.getKey(), error.isEmpty());
                   list.add(error);
                   return list;
                 });
       }
     }
-    return errors.thenApply(list -> report(names, list, question.flag("verbose")));
+    return errors.thenApply(list -> report(names, list, request.flag("verbose")));
   }
 
   /** Makes the series of a check, with what they say before it has ever run. */
-  private void series(String type, String name) {
-    registry.gauge(labelled("etcd_server_healthcheck", type, name, ""), LastResult::new);
-    total(type, name, true);
-    total(type, name, false);
+  private void registerMetrics(String type, String name) {
+    registry.gauge(metricName("etcd_server_healthcheck", type, name, ""), LastResult::new);
+    resultCounter(type, name, true);
+    resultCounter(type, name, false);
   }
 
-  private void count(String type, String name, boolean success) {
-    total(type, name, success).inc();
-    if (registry.getMetrics().get(labelled("etcd_server_healthcheck", type, name, ""))
+  private void recordResult(String type, String name, boolean success) {
+    resultCounter(type, name, success).inc();
+    if (registry.getMetrics().get(metricName("etcd_server_healthcheck", type, name, ""))
         instanceof LastResult last) {
       last.success = success;
     }
   }
 
-  private MonotonicCounter total(String type, String name, boolean success) {
+  private MonotonicCounter resultCounter(String type, String name, boolean success) {
     String status = ",status=\"" + (success ? "success" : "error") + "\"";
-    return MonotonicCounter.in(
-        registry, labelled("etcd_server_healthchecks_total", type, name, status));
+    return MonotonicCounter.getOrRegister(
+        registry, metricName("etcd_server_healthchecks_total", type, name, status));
   }
 
-  private static String labelled(String metric, String type, String name, String more) {
-    return metric + "{type=\"" + type + "\",name=\"" + name + "\"" + more + "}";
+  private static String metricName(String metric, String type, String name, String extraLabels) {
+    return metric + "{type=\"" + type + "\",name=\"" + name + "\"" + extraLabels + "}";
   }
 
   /** Written by whoever completes a check, read by the metrics page. */

@@ -30,40 +30,41 @@ import java.util.function.Consumer;
  */
 public final class MetricsHandler implements HttpHandler, AutoCloseable {
   private static final String CONTENT_TYPE = "text/plain; version=0.0.4; charset=utf-8";
-  private static final double NANOS = 1e9;
-  private static final int QUEUED_MAX = 64;
+  private static final double NANOS_PER_SECOND = 1e9;
+  private static final int MAX_QUEUED_SCRAPES = 64;
 
   private final MetricRegistry registry;
-  private final Consumer<MetricFamilies> more;
-  private final ThreadPoolExecutor thread;
+  private final Consumer<MetricFamilies> collector;
+  private final ThreadPoolExecutor executor;
 
   /**
    * A page.
    *
-   * @param more adds the figures that nobody keeps in the registry
+   * @param collector adds the figures that nobody keeps in the registry
    */
-  public MetricsHandler(String member, MetricRegistry registry, Consumer<MetricFamilies> more) {
+  public MetricsHandler(
+      String member, MetricRegistry registry, Consumer<MetricFamilies> collector) {
     this.registry = registry;
-    this.more = more;
-    this.thread =
+    this.collector = collector;
+    this.executor =
         new ThreadPoolExecutor(
             1,
             1,
             1,
             TimeUnit.MINUTES,
-            new ArrayBlockingQueue<>(QUEUED_MAX),
+            new ArrayBlockingQueue<>(MAX_QUEUED_SCRAPES),
             task -> {
               Thread scraper = new Thread(task, "tidemark-" + member + "-metrics");
               scraper.setDaemon(true);
               return scraper;
             });
-    thread.allowCoreThreadTimeOut(true);
+    executor.allowCoreThreadTimeOut(true);
   }
 
   @Override
-  public CompletionStage<ServerHttpResponse> answer(ServerHttpRequest question) {
+  public CompletionStage<ServerHttpResponse> handle(ServerHttpRequest request) {
     try {
-      return CompletableFuture.supplyAsync(this::scrape, thread);
+      return CompletableFuture.supplyAsync(this::scrape, executor);
     } catch (RejectedExecutionException e) {
       return CompletableFuture.completedFuture(
           ServerHttpResponse.text(503, "too many concurrent scrapes, or the member is stopping\n"));
@@ -72,37 +73,40 @@ public final class MetricsHandler implements HttpHandler, AutoCloseable {
 
   @Override
   public void close() {
-    thread.shutdown();
+    executor.shutdown();
   }
 
   private ServerHttpResponse scrape() {
-    MetricFamilies families = new MetricFamilies();
-    more.accept(families);
-    registry.getMetrics().forEach((name, metric) -> add(families, prometheus(name), metric));
-    return ServerHttpResponse.of(200, CONTENT_TYPE, ByteString.copyFromUtf8(families.text()));
+    MetricFamilies metricFamilies = new MetricFamilies();
+    collector.accept(metricFamilies);
+    registry
+        .getMetrics()
+        .forEach((name, metric) -> add(metricFamilies, sanitizeName(name), metric));
+    return ServerHttpResponse.of(
+        200, CONTENT_TYPE, ByteString.copyFromUtf8(metricFamilies.toText()));
   }
 
   private static void add(MetricFamilies out, String name, Metric metric) {
-    if (metric instanceof MonotonicCounter total) {
-      out.counter(name, total.getCount());
+    if (metric instanceof MonotonicCounter monotonicCounter) {
+      out.counter(name, monotonicCounter.getCount());
     } else if (metric instanceof Counter counter) {
       // Libraries count down with these as well.
       out.gauge(name, counter.getCount());
-    } else if (metric instanceof BucketHistogram buckets) {
-      out.histogram(name, buckets);
+    } else if (metric instanceof BucketHistogram bucketHistogram) {
+      out.histogram(name, bucketHistogram);
     } else if (metric instanceof Meter meter) {
       out.counter(name + "_total", meter.getCount());
     } else if (metric instanceof Histogram histogram) {
       out.summary(name, histogram.getSnapshot(), histogram.getCount(), 1);
     } else if (metric instanceof Timer timer) {
-      out.summary(name + "_seconds", timer.getSnapshot(), timer.getCount(), NANOS);
+      out.summary(name + "_seconds", timer.getSnapshot(), timer.getCount(), NANOS_PER_SECOND);
     } else if (metric instanceof Gauge<?> gauge && gauge.getValue() instanceof Number number) {
       out.gauge(name, number.doubleValue());
     }
   }
 
   /** Libraries use other characters; names with labels are our own. */
-  private static String prometheus(String name) {
+  private static String sanitizeName(String name) {
     return name.indexOf('{') >= 0 ? name : name.replaceAll("[^a-zA-Z0-9_:]", "_");
   }
 }

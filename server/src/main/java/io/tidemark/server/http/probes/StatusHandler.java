@@ -35,7 +35,7 @@ public final class StatusHandler implements HttpHandler {
   }
 
   @Override
-  public CompletionStage<ServerHttpResponse> answer(ServerHttpRequest question) {
+  public CompletionStage<ServerHttpResponse> handle(ServerHttpRequest request) {
     if (!ready.getAsBoolean()) {
       return CompletableFuture.completedFuture(
           ServerHttpResponse.text(503, ReadinessGate.NOT_READY + "\n"));

@@ -9,8 +9,8 @@ import java.util.function.BooleanSupplier;
 
 /** {@code /version}. */
 public final class VersionHandler implements HttpHandler {
-  private final String server;
-  private final String cluster;
+  private final String serverVersion;
+  private final String clusterVersion;
   private final BooleanSupplier decided;
 
   /** A cluster that had a leader once has a version for good. */
@@ -21,20 +21,23 @@ public final class VersionHandler implements HttpHandler {
    *
    * @param decided whether the cluster exists, so that it has a version
    */
-  public VersionHandler(String server, String cluster, BooleanSupplier decided) {
-    this.server = server;
-    this.cluster = cluster;
+  public VersionHandler(String serverVersion, String clusterVersion, BooleanSupplier decided) {
+    this.serverVersion = serverVersion;
+    this.clusterVersion = clusterVersion;
     this.decided = decided;
   }
 
   @Override
-  public CompletionStage<ServerHttpResponse> answer(ServerHttpRequest question) {
+  public CompletionStage<ServerHttpResponse> handle(ServerHttpRequest request) {
     boolean known = wasDecided || decided.getAsBoolean();
     wasDecided = known;
     return CompletableFuture.completedFuture(
         ServerHttpResponse.json(
             200,
             "{\"etcdserver\":\"%s\",\"etcdcluster\":\"%s\",\"storage\":\"%s\"}"
-                .formatted(server, known ? cluster : "not_decided", known ? cluster : "unknown")));
+                .formatted(
+                    serverVersion,
+                    known ? clusterVersion : "not_decided",
+                    known ? clusterVersion : "unknown")));
   }
 }

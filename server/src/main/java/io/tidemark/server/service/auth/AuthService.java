@@ -54,43 +54,50 @@ import java.util.function.Function;
  * who may set one.
  */
 public final class AuthService {
-  private static final Permission EVERYTHING =
+  private static final Permission ROOT_PERMISSION =
       Permission.newBuilder()
           .setPermType(Permission.Type.READWRITE)
           .setRangeEnd(ByteString.copyFrom(new byte[1]))
           .build();
 
-  private final Authorizer guard;
-  private final ReadHandler reads;
-  private final WriteHandler writes;
-  private final ReadExecutors lanes;
-  private final ResponseHeaders headers;
-  private final AuthenticationManager login;
+  private final Authorizer authorizer;
+  private final ReadHandler readHandler;
+  private final WriteHandler writeHandler;
+  private final ReadExecutors readExecutors;
+  private final ResponseHeaders responseHeaders;
+  private final AuthenticationManager authManager;
 
   /**
-   * @param login what the configuration chose for passwords and tokens
+   * @param authManager what the configuration chose for passwords and tokens
    */
   public AuthService(
-      Authorizer guard,
-      ReadHandler reads,
-      WriteHandler writes,
-      ReadExecutors lanes,
-      ResponseHeaders headers,
-      AuthenticationManager login) {
-    this.guard = guard;
-    this.reads = reads;
-    this.writes = writes;
-    this.lanes = lanes;
-    this.headers = headers;
-    this.login = login;
+      Authorizer authorizer,
+      ReadHandler readHandler,
+      WriteHandler writeHandler,
+      ReadExecutors readExecutors,
+      ResponseHeaders responseHeaders,
+      AuthenticationManager authManager) {
+    this.authorizer = authorizer;
+    this.readHandler = readHandler;
+    this.writeHandler = writeHandler;
+    this.readExecutors = readExecutors;
+    this.responseHeaders = responseHeaders;
+    this.authManager = authManager;
   }
 
-  public void register(MethodRegistry methods) {
-    AuthenticateHandler logins =
-        new AuthenticateHandler(guard, reads, login.passwords(), login.issuer(writes, headers));
-    methods
-        .add(AuthGrpc.getAuthenticateMethod(), AuthenticateRequest.parser(), logins::authenticate)
-        .add(AuthGrpc.getAuthStatusMethod(), AuthStatusRequest.parser(), this::status)
+  public void register(MethodRegistry methodRegistry) {
+    AuthenticateHandler authenticateHandler =
+        new AuthenticateHandler(
+            authorizer,
+            readHandler,
+            authManager.passwordHasher(),
+            authManager.tokenIssuer(writeHandler, responseHeaders));
+    methodRegistry
+        .add(
+            AuthGrpc.getAuthenticateMethod(),
+            AuthenticateRequest.parser(),
+            authenticateHandler::authenticate)
+        .add(AuthGrpc.getAuthStatusMethod(), AuthStatusRequest.parser(), this::authStatus)
         .add(AuthGrpc.getUserAddMethod(), AuthUserAddRequest.parser(), this::userAdd)
         .add(AuthGrpc.getUserGetMethod(), AuthUserGetRequest.parser(), this::userGet)
         .add(AuthGrpc.getUserListMethod(), AuthUserListRequest.parser(), this::userList)
@@ -100,219 +107,229 @@ public final class AuthService {
             this::changePassword)
         .add(AuthGrpc.getRoleGetMethod(), AuthRoleGetRequest.parser(), this::roleGet)
         .add(AuthGrpc.getRoleListMethod(), AuthRoleListRequest.parser(), this::roleList);
-    methods
+    methodRegistry
         .add(
             AuthGrpc.getAuthEnableMethod(),
             AuthEnableRequest.parser(),
-            change(request -> new AuthChange.Enable()))
+            changeHandler(request -> new AuthChange.Enable()))
         .add(
             AuthGrpc.getAuthDisableMethod(),
             AuthDisableRequest.parser(),
-            change(request -> new AuthChange.Disable()))
+            changeHandler(request -> new AuthChange.Disable()))
         .add(
             AuthGrpc.getUserDeleteMethod(),
             AuthUserDeleteRequest.parser(),
-            change(AuthChange.UserDelete::new))
+            changeHandler(AuthChange.UserDelete::new))
         .add(
             AuthGrpc.getUserGrantRoleMethod(),
             AuthUserGrantRoleRequest.parser(),
-            change(AuthChange.UserGrantRole::new))
+            changeHandler(AuthChange.UserGrantRole::new))
         .add(
             AuthGrpc.getUserRevokeRoleMethod(),
             AuthUserRevokeRoleRequest.parser(),
-            change(AuthChange.UserRevokeRole::new))
+            changeHandler(AuthChange.UserRevokeRole::new))
         .add(
             AuthGrpc.getRoleAddMethod(),
             AuthRoleAddRequest.parser(),
-            change(AuthChange.RoleAdd::new))
+            changeHandler(AuthChange.RoleAdd::new))
         .add(
             AuthGrpc.getRoleDeleteMethod(),
             AuthRoleDeleteRequest.parser(),
-            change(AuthChange.RoleDelete::new))
+            changeHandler(AuthChange.RoleDelete::new))
         .add(
             AuthGrpc.getRoleGrantPermissionMethod(),
             AuthRoleGrantPermissionRequest.parser(),
-            change(AuthChange.RoleGrantPermission::new))
+            changeHandler(AuthChange.RoleGrantPermission::new))
         .add(
             AuthGrpc.getRoleRevokePermissionMethod(),
             AuthRoleRevokePermissionRequest.parser(),
-            change(AuthChange.RoleRevokePermission::new));
+            changeHandler(AuthChange.RoleRevokePermission::new));
   }
 
-  private <Q> RequestHandler<Q> change(Function<Q, AuthChange> change) {
-    return (request, reply) -> {
-      if (!gated(reply)) {
-        writes.propose(new Command.Auth(change.apply(request)), reply);
+  private <Q> RequestHandler<Q> changeHandler(Function<Q, AuthChange> change) {
+    return (request, responder) -> {
+      if (!rejectIfNoLeader(responder)) {
+        writeHandler.propose(new Command.Auth(change.apply(request)), responder);
       }
     };
   }
 
-  private void userAdd(AuthUserAddRequest request, Responder reply) {
-    AuthUserAddRequest plain = request.toBuilder().clearPassword().clearHashedPassword().build();
+  private void userAdd(AuthUserAddRequest request, Responder responder) {
+    AuthUserAddRequest withoutPassword =
+        request.toBuilder().clearPassword().clearHashedPassword().build();
     if (request.getOptions().getNoPassword()) {
-      this.<AuthUserAddRequest>change(AuthChange.UserAdd::new).answer(plain, reply);
+      this.<AuthUserAddRequest>changeHandler(AuthChange.UserAdd::new)
+          .handle(withoutPassword, responder);
       return;
     }
-    hashed(
+    proposeWithPasswordHash(
         request.getPassword(),
-        reply,
-        hash -> new AuthChange.UserAdd(plain.toBuilder().setHashedPassword(hash).build()));
+        responder,
+        hash ->
+            new AuthChange.UserAdd(withoutPassword.toBuilder().setHashedPassword(hash).build()));
   }
 
-  private void changePassword(AuthUserChangePasswordRequest request, Responder reply) {
-    AuthUserChangePasswordRequest plain =
+  private void changePassword(AuthUserChangePasswordRequest request, Responder responder) {
+    AuthUserChangePasswordRequest withoutPassword =
         request.toBuilder().clearPassword().clearHashedPassword().build();
-    hashed(
+    proposeWithPasswordHash(
         request.getPassword(),
-        reply,
+        responder,
         hash ->
-            new AuthChange.UserChangePassword(plain.toBuilder().setHashedPassword(hash).build()));
+            new AuthChange.UserChangePassword(
+                withoutPassword.toBuilder().setHashedPassword(hash).build()));
   }
 
   /** Proposes a change with the hash of a password, in base 64. */
-  private void hashed(String password, Responder reply, Function<String, AuthChange> change) {
-    if (gated(reply)) {
+  private void proposeWithPasswordHash(
+      String password, Responder responder, Function<String, AuthChange> change) {
+    if (rejectIfNoLeader(responder)) {
       return;
     }
-    guard.passWrite(
-        reply,
+    authorizer.authorizeWriteThen(
+        responder,
         RequiredPermission.ADMIN,
-        admission -> {
+        authorization -> {
           try {
-            login
-                .passwords()
-                .lane()
-                .execute(() -> ReadHandler.guarded(reply, () -> propose(password, reply, change)));
+            authManager
+                .passwordHasher()
+                .executor()
+                .execute(
+                    () ->
+                        ReadHandler.runOrFail(
+                            responder, () -> hashAndPropose(password, responder, change)));
           } catch (RejectedExecutionException full) {
-            reply.fail(EtcdError.TOO_MANY_REQUESTS);
+            responder.fail(EtcdError.TOO_MANY_REQUESTS);
           }
         });
   }
 
   /** Thread: passwords. */
-  private void propose(String password, Responder reply, Function<String, AuthChange> change) {
-    if (!PasswordHasher.isShortEnough(password)) {
-      reply.fail(Status.UNKNOWN.withDescription("bcrypt: password length exceeds 72 bytes"));
+  private void hashAndPropose(
+      String password, Responder responder, Function<String, AuthChange> change) {
+    if (!PasswordHasher.isWithinLengthLimit(password)) {
+      responder.fail(Status.UNKNOWN.withDescription("bcrypt: password length exceeds 72 bytes"));
       return;
     }
     String hash =
-        Base64.getEncoder().encodeToString(login.passwords().hash(password).toByteArray());
-    writes.propose(new Command.Auth(change.apply(hash)), reply);
+        Base64.getEncoder()
+            .encodeToString(authManager.passwordHasher().hash(password).toByteArray());
+    writeHandler.propose(new Command.Auth(change.apply(hash)), responder);
   }
 
-  private void status(AuthStatusRequest request, Responder reply) {
-    answer(
-        reply,
+  private void authStatus(AuthStatusRequest request, Responder responder) {
+    query(
+        responder,
         RequiredPermission.NONE,
         (state, revision) ->
-            reply.send(
-                spliced(
+            responder.sendAndClose(
+                serialize(
                     AuthStatusResponse.newBuilder()
-                        .setHeader(headers.message(revision))
+                        .setHeader(responseHeaders.build(revision))
                         .setEnabled(state.isEnabled())
                         .setAuthRevision(state.revision())
                         .build())));
   }
 
-  private void userGet(AuthUserGetRequest request, Responder reply) {
-    answer(
-        reply,
-        permissions -> permissions.checkUserGet(request.getName()),
+  private void userGet(AuthUserGetRequest request, Responder responder) {
+    query(
+        responder,
+        permissionChecker -> permissionChecker.checkUserGet(request.getName()),
         (state, revision) -> {
           User user = state.user(request.getName());
           if (user == null) {
-            reply.fail(EtcdError.USER_NOT_FOUND);
+            responder.fail(EtcdError.USER_NOT_FOUND);
             return;
           }
-          reply.send(
-              spliced(
+          responder.sendAndClose(
+              serialize(
                   AuthUserGetResponse.newBuilder()
-                      .setHeader(headers.message(revision))
+                      .setHeader(responseHeaders.build(revision))
                       .addAllRoles(user.getRolesList())
                       .build()));
         });
   }
 
-  private void userList(AuthUserListRequest request, Responder reply) {
-    answer(
-        reply,
+  private void userList(AuthUserListRequest request, Responder responder) {
+    query(
+        responder,
         RequiredPermission.ADMIN,
         (state, revision) ->
-            reply.send(
-                spliced(
+            responder.sendAndClose(
+                serialize(
                     AuthUserListResponse.newBuilder()
-                        .setHeader(headers.message(revision))
+                        .setHeader(responseHeaders.build(revision))
                         .addAllUsers(state.userNames())
                         .build())));
   }
 
-  private void roleGet(AuthRoleGetRequest request, Responder reply) {
-    answer(
-        reply,
-        permissions -> permissions.checkRoleGet(request.getRole()),
+  private void roleGet(AuthRoleGetRequest request, Responder responder) {
+    query(
+        responder,
+        permissionChecker -> permissionChecker.checkRoleGet(request.getRole()),
         (state, revision) -> {
           Role role = state.role(request.getRole());
           if (role == null) {
-            reply.fail(EtcdError.ROLE_NOT_FOUND);
+            responder.fail(EtcdError.ROLE_NOT_FOUND);
             return;
           }
           AuthRoleGetResponse.Builder response =
-              AuthRoleGetResponse.newBuilder().setHeader(headers.message(revision));
+              AuthRoleGetResponse.newBuilder().setHeader(responseHeaders.build(revision));
           if (request.getRole().equals(AuthState.ROOT)) {
-            response.addPerm(EVERYTHING);
+            response.addPerm(ROOT_PERMISSION);
           } else {
             response.addAllPerm(role.getKeyPermissionList());
           }
-          reply.send(spliced(response.build()));
+          responder.sendAndClose(serialize(response.build()));
         });
   }
 
-  private void roleList(AuthRoleListRequest request, Responder reply) {
-    answer(
-        reply,
+  private void roleList(AuthRoleListRequest request, Responder responder) {
+    query(
+        responder,
         RequiredPermission.ADMIN,
         (state, revision) ->
-            reply.send(
-                spliced(
+            responder.sendAndClose(
+                serialize(
                     AuthRoleListResponse.newBuilder()
-                        .setHeader(headers.message(revision))
+                        .setHeader(responseHeaders.build(revision))
                         .addAllRoles(state.roleNames())
                         .build())));
   }
 
   /** Answers from one state: the one that allows the question also holds the answer. */
-  private void answer(Responder reply, RequiredPermission right, AuthQuery answer) {
-    if (gated(reply)) {
+  private void query(Responder responder, RequiredPermission required, AuthQuery query) {
+    if (rejectIfNoLeader(responder)) {
       return;
     }
-    reads.afterBarrier(
+    readHandler.afterReadBarrier(
         true,
-        lanes.quick(),
-        reply,
+        readExecutors.shortReads(),
+        responder,
         () -> {
-          AuthorizationResult admission = guard.admit(reply, right);
-          if (admission.refusal() != null) {
-            reply.fail(admission.refusal());
+          AuthorizationResult authorization = authorizer.authorize(responder, required);
+          if (authorization.rejection() != null) {
+            responder.fail(authorization.rejection());
           } else {
-            answer.give(admission.state(), reads.revision());
+            query.respond(authorization.state(), readHandler.revision());
           }
         });
   }
 
-  private boolean gated(Responder reply) {
-    EtcdError refusal = guard.gate().refusal(reply.headers());
-    if (refusal != null) {
-      reply.fail(refusal);
+  private boolean rejectIfNoLeader(Responder responder) {
+    EtcdError rejection = authorizer.requireLeader().check(responder.headers());
+    if (rejection != null) {
+      responder.fail(rejection);
     }
-    return refusal != null;
+    return rejection != null;
   }
 
-  private static CompositeMessage spliced(MessageLite message) {
+  private static CompositeMessage serialize(MessageLite message) {
     return CompositeMessage.of(message.toByteString());
   }
 
   @FunctionalInterface
   private interface AuthQuery {
-    void give(AuthState state, long revision);
+    void respond(AuthState state, long revision);
   }
 }

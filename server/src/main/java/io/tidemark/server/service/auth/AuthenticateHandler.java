@@ -21,77 +21,86 @@ import org.slf4j.LoggerFactory;
 final class AuthenticateHandler {
   private static final Logger LOG = LoggerFactory.getLogger(AuthenticateHandler.class);
 
-  private final Authorizer guard;
-  private final ReadHandler reads;
-  private final PasswordHasher passwords;
+  private final Authorizer authorizer;
+  private final ReadHandler readHandler;
+  private final PasswordHasher passwordHasher;
   private final TokenIssuer issuer;
 
   AuthenticateHandler(
-      Authorizer guard, ReadHandler reads, PasswordHasher passwords, TokenIssuer issuer) {
-    this.guard = guard;
-    this.reads = reads;
-    this.passwords = passwords;
+      Authorizer authorizer,
+      ReadHandler readHandler,
+      PasswordHasher passwordHasher,
+      TokenIssuer issuer) {
+    this.authorizer = authorizer;
+    this.readHandler = readHandler;
+    this.passwordHasher = passwordHasher;
     this.issuer = issuer;
   }
 
-  void authenticate(AuthenticateRequest request, Responder reply) {
-    EtcdError gated = guard.gate().refusal(reply.headers());
-    if (gated != null) {
-      reply.fail(gated);
+  void authenticate(AuthenticateRequest request, Responder responder) {
+    EtcdError rejection = authorizer.requireLeader().check(responder.headers());
+    if (rejection != null) {
+      responder.fail(rejection);
       return;
     }
-    reads.afterBarrier(true, passwords.lane(), reply, () -> check(request, reply));
+    readHandler.afterReadBarrier(
+        true, passwordHasher.executor(), responder, () -> checkPassword(request, responder));
   }
 
   /** Thread: passwords. */
-  private void check(AuthenticateRequest request, Responder reply) {
-    AuthState state = guard.state();
+  private void checkPassword(AuthenticateRequest request, Responder responder) {
+    AuthState state = authorizer.authState();
     if (!state.isEnabled()) {
-      reply.fail(EtcdError.AUTH_NOT_ENABLED);
+      responder.fail(EtcdError.AUTH_NOT_ENABLED);
       return;
     }
     User user = state.user(request.getName());
     if (user != null && user.getOptions().getNoPassword()) {
-      reply.fail(
+      responder.fail(
           Status.UNKNOWN.withDescription(
               "auth: authentication failed, password was given for no password user"));
       return;
     }
     ByteString hash = user == null ? null : user.getPassword();
-    if (passwords.matches(request.getPassword(), hash) && hash != null) {
-      issue(request, hash, state, reply);
+    if (passwordHasher.matches(request.getPassword(), hash) && hash != null) {
+      issue(request, hash, state, responder);
     } else {
       // An unknown name is not logged: it may be a mistyped password, and of any length.
       LOG.atWarn()
           .addKeyValue("user", user == null ? "" : request.getName())
-          .addKeyValue("remote-addr", reply.attributes().get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR))
+          .addKeyValue("remote-addr", responder.attributes().get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR))
           .addKeyValue("error", EtcdError.AUTH_FAILED.message())
           .log("invalid authentication was requested");
-      reply.fail(EtcdError.AUTH_FAILED);
+      responder.fail(EtcdError.AUTH_FAILED);
     }
   }
 
   private void issue(
-      AuthenticateRequest request, ByteString checkedHash, AuthState state, Responder reply) {
+      AuthenticateRequest request, ByteString verifiedHash, AuthState state, Responder responder) {
     issuer.issue(
-        request.getName(), state.revision(), reply, () -> again(request, checkedHash, reply));
+        request.getName(),
+        state.revision(),
+        responder,
+        () -> retry(request, verifiedHash, responder));
   }
 
   /**
    * Users or roles changed since the password was checked. It needs no second check unless it is
    * another one by now.
    */
-  private void again(AuthenticateRequest request, ByteString checkedHash, Responder reply) {
-    AuthState state = guard.state();
+  private void retry(AuthenticateRequest request, ByteString verifiedHash, Responder responder) {
+    AuthState state = authorizer.authState();
     User user = state.user(request.getName());
-    if (state.isEnabled() && user != null && user.getPassword().equals(checkedHash)) {
-      issue(request, checkedHash, state, reply);
+    if (state.isEnabled() && user != null && user.getPassword().equals(verifiedHash)) {
+      issue(request, verifiedHash, state, responder);
       return;
     }
     try {
-      passwords.lane().execute(() -> ReadHandler.guarded(reply, () -> check(request, reply)));
+      passwordHasher
+          .executor()
+          .execute(() -> ReadHandler.runOrFail(responder, () -> checkPassword(request, responder)));
     } catch (RejectedExecutionException full) {
-      reply.fail(EtcdError.TOO_MANY_REQUESTS);
+      responder.fail(EtcdError.TOO_MANY_REQUESTS);
     }
   }
 
@@ -101,8 +110,8 @@ final class AuthenticateHandler {
      * Answers the call with a token. Any thread; doesn't block.
      *
      * @param authRevision under which the password was checked
-     * @param overtaken run in place of an answer when that revision is over
+     * @param onStaleRevision run in place of an answer when that revision is over
      */
-    void issue(String user, long authRevision, Responder reply, Runnable overtaken);
+    void issue(String user, long authRevision, Responder responder, Runnable onStaleRevision);
   }
 }

@@ -17,11 +17,12 @@ import org.jspecify.annotations.Nullable;
  * Thread-safe.
  */
 public final class AuthenticationManager implements AutoCloseable {
-  private static final String LETTERS = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz";
-  private static final int LETTERS_COUNT = 16;
+  private static final String TOKEN_ALPHABET =
+      "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz";
+  private static final int TOKEN_LENGTH = 16;
 
-  private final PasswordHasher passwords;
-  private final Authenticator identities;
+  private final PasswordHasher passwordHasher;
+  private final Authenticator authenticator;
   private final @Nullable JwtTokenProvider jwt;
   private final Replica replica;
   private final SecureRandom random = new SecureRandom();
@@ -32,17 +33,17 @@ public final class AuthenticationManager implements AutoCloseable {
    * @param token {@code simple}, or {@code jwt} and its options
    * @param tokenTtl time to live of a simple token
    * @param bcryptCost work factor of new hashes
-   * @param certificates whether a client certificate's common name is a user's name
+   * @param clientCertAuth whether a client certificate's common name is a user's name
    */
-  public record Config(String token, Duration tokenTtl, int bcryptCost, boolean certificates) {}
+  public record Config(String token, Duration tokenTtl, int bcryptCost, boolean clientCertAuth) {}
 
   private AuthenticationManager(
-      PasswordHasher passwords,
-      Authenticator identities,
+      PasswordHasher passwordHasher,
+      Authenticator authenticator,
       @Nullable JwtTokenProvider jwt,
       Replica replica) {
-    this.passwords = passwords;
-    this.identities = identities;
+    this.passwordHasher = passwordHasher;
+    this.authenticator = authenticator;
     this.jwt = jwt;
     this.replica = replica;
   }
@@ -53,63 +54,64 @@ public final class AuthenticationManager implements AutoCloseable {
    * @throws IOException when a key file can't be read
    * @throws IllegalArgumentException when the choice makes no sense
    */
-  public static AuthenticationManager open(String member, Config choice, Replica replica)
+  public static AuthenticationManager open(String member, Config config, Replica replica)
       throws IOException {
     JwtTokenProvider jwt =
-        JwtTokenProvider.isChosen(choice.token()) ? JwtTokenProvider.open(choice.token()) : null;
-    TokenProvider tokens;
+        JwtTokenProvider.isSelected(config.token()) ? JwtTokenProvider.open(config.token()) : null;
+    TokenProvider tokenProvider;
     if (jwt == null) {
       SimpleTokenProvider simple =
           new SimpleTokenProvider(
-              choice.tokenTtl(), System::nanoTime, () -> replica.status().appliedIndex());
-      replica.authority().setTokenListener(simple);
-      tokens = simple;
+              config.tokenTtl(), System::nanoTime, () -> replica.status().appliedIndex());
+      replica.authStore().setTokenListener(simple);
+      tokenProvider = simple;
     } else {
-      tokens = jwt;
+      tokenProvider = jwt;
     }
     return new AuthenticationManager(
-        new PasswordHasher(member, choice.bcryptCost()),
-        new CredentialsAuthenticator(tokens, choice.certificates()),
+        new PasswordHasher(member, config.bcryptCost()),
+        new CredentialsAuthenticator(tokenProvider, config.clientCertAuth()),
         jwt,
         replica);
   }
 
   /** Who calls. */
-  public Authenticator identities() {
-    return identities;
+  public Authenticator authenticator() {
+    return authenticator;
   }
 
-  PasswordHasher passwords() {
-    return passwords;
+  PasswordHasher passwordHasher() {
+    return passwordHasher;
   }
 
-  AuthenticateHandler.TokenIssuer issuer(WriteHandler writes, ResponseHeaders headers) {
+  AuthenticateHandler.TokenIssuer tokenIssuer(
+      WriteHandler writeHandler, ResponseHeaders responseHeaders) {
     if (jwt != null) {
-      return jwt.issuer(() -> headers.message(replica.status().appliedRevision()));
+      return jwt.issuer(() -> responseHeaders.build(replica.status().appliedRevision()));
     }
-    return (user, authRevision, reply, overtaken) ->
-        writes.proposeFreely(
-            new Command.Auth(new AuthChange.IssueToken(user, letters(), authRevision)),
-            reply,
+    return (user, authRevision, responder, onStaleRevision) ->
+        writeHandler.proposeWithoutAuthorization(
+            new Command.Auth(new AuthChange.IssueToken(user, randomTokenPrefix(), authRevision)),
+            responder,
             error -> {
               if (error == EtcdError.AUTH_OLD_REVISION) {
-                overtaken.run();
+                onStaleRevision.run();
               } else {
-                reply.fail(error);
+                responder.fail(error);
               }
             });
   }
 
-  private String letters() {
-    StringBuilder letters = new StringBuilder(LETTERS_COUNT);
-    for (int i = 0; i < LETTERS_COUNT; i++) {
-      letters.append(LETTERS.charAt(random.nextInt(LETTERS.length())));
+  private String randomTokenPrefix() {
+    StringBuilder prefix = new StringBuilder(TOKEN_LENGTH);
+    for (int i = 0; i < TOKEN_LENGTH; i++) {
+      prefix.append(TOKEN_ALPHABET.charAt(random.nextInt(TOKEN_ALPHABET.length())));
     }
-    return letters.toString();
+    return prefix.toString();
   }
 
   @Override
   public void close() {
-    passwords.close();
+    passwordHasher.close();
   }
 }

@@ -27,29 +27,31 @@ final class CredentialsAuthenticator implements Authenticator {
       Metadata.Key.of("authorization", Metadata.ASCII_STRING_MARSHALLER);
 
   /** Set by proxies that speak for other people with a certificate of their own. */
-  private static final Metadata.Key<String> GATEWAY =
+  private static final Metadata.Key<String> GATEWAY_ACCEPT =
       Metadata.Key.of("grpcgateway-accept", Metadata.ASCII_STRING_MARSHALLER);
 
-  private static final String BEARER = "Bearer ";
+  private static final String BEARER_PREFIX = "Bearer ";
 
-  private final TokenProvider tokens;
-  private final boolean certificates;
+  private final TokenProvider tokenProvider;
+  private final boolean clientCertAuth;
 
   /**
-   * @param certificates whether the common name of a verified client certificate is a user's name
+   * @param clientCertAuth whether the common name of a verified client certificate is a user's name
    */
-  CredentialsAuthenticator(TokenProvider tokens, boolean certificates) {
-    this.tokens = tokens;
-    this.certificates = certificates;
+  CredentialsAuthenticator(TokenProvider tokenProvider, boolean clientCertAuth) {
+    this.tokenProvider = tokenProvider;
+    this.clientCertAuth = clientCertAuth;
   }
 
   @Override
-  public AuthenticationResult of(Metadata headers, Attributes attributes, AuthState state) {
+  public AuthenticationResult authenticate(
+      Metadata headers, Attributes attributes, AuthState state) {
     String token = token(headers);
     if (token != null) {
-      return tokens.of(token, state);
+      return tokenProvider.authenticate(token, state);
     }
-    String name = certificates && !headers.containsKey(GATEWAY) ? commonName(attributes) : null;
+    String name =
+        clientCertAuth && !headers.containsKey(GATEWAY_ACCEPT) ? commonName(attributes) : null;
     return name == null
         ? AuthenticationResult.ANONYMOUS
         : AuthenticationResult.of(new AuthInfo(name, state.revision()));
@@ -61,16 +63,16 @@ final class CredentialsAuthenticator implements Authenticator {
   }
 
   @Override
-  public boolean isAhead(Metadata headers) {
+  public boolean isAheadOfAppliedIndex(Metadata headers) {
     String token = token(headers);
-    return token != null && tokens.isAhead(token);
+    return token != null && tokenProvider.isAheadOfAppliedIndex(token);
   }
 
   @Override
-  public Metadata credentials(Metadata headers) {
+  public Metadata extractCredentials(Metadata headers) {
     Metadata kept = new Metadata();
-    for (Metadata.Key<String> key : List.of(TOKEN, AUTHORIZATION, GATEWAY)) {
-      String value = first(headers, key);
+    for (Metadata.Key<String> key : List.of(TOKEN, AUTHORIZATION, GATEWAY_ACCEPT)) {
+      String value = firstValue(headers, key);
       if (value != null) {
         kept.put(key, value);
       }
@@ -79,14 +81,16 @@ final class CredentialsAuthenticator implements Authenticator {
   }
 
   private static @Nullable String token(Metadata headers) {
-    String token = first(headers, TOKEN);
+    String token = firstValue(headers, TOKEN);
     if (token == null) {
-      token = first(headers, AUTHORIZATION);
+      token = firstValue(headers, AUTHORIZATION);
     }
-    return token != null && token.startsWith(BEARER) ? token.substring(BEARER.length()) : token;
+    return token != null && token.startsWith(BEARER_PREFIX)
+        ? token.substring(BEARER_PREFIX.length())
+        : token;
   }
 
-  private static @Nullable String first(Metadata headers, Metadata.Key<String> key) {
+  private static @Nullable String firstValue(Metadata headers, Metadata.Key<String> key) {
     Iterable<String> all = headers.getAll(key);
     Iterator<String> values = all == null ? null : all.iterator();
     return values != null && values.hasNext() ? values.next() : null;
@@ -99,8 +103,8 @@ final class CredentialsAuthenticator implements Authenticator {
     }
     try {
       Certificate[] chain = session.getPeerCertificates();
-      return chain.length > 0 && chain[0] instanceof X509Certificate first
-          ? SubjectNames.commonName(first).orElse(null)
+      return chain.length > 0 && chain[0] instanceof X509Certificate leaf
+          ? SubjectNames.commonName(leaf).orElse(null)
           : null;
     } catch (SSLPeerUnverifiedException noCertificate) {
       return null;

@@ -15,7 +15,7 @@ import java.util.Set;
 
 /** EdDSA with the JDK's own implementation; the library would want another one for it. */
 final class EdDsa {
-  private static final String NAME = "EdDSA";
+  private static final String ALGORITHM = "EdDSA";
 
   private EdDsa() {}
 
@@ -30,7 +30,7 @@ final class EdDsa {
     @Override
     public Base64URL sign(JWSHeader header, byte[] input) throws JOSEException {
       try {
-        Signature signature = Signature.getInstance(NAME);
+        Signature signature = Signature.getInstance(ALGORITHM);
         signature.initSign(key);
         signature.update(input);
         return Base64URL.encode(signature.sign());
@@ -51,7 +51,7 @@ final class EdDsa {
     @Override
     public boolean verify(JWSHeader header, byte[] input, Base64URL signed) throws JOSEException {
       try {
-        Signature signature = Signature.getInstance(NAME);
+        Signature signature = Signature.getInstance(ALGORITHM);
         signature.initVerify(key);
         signature.update(input);
         return signature.verify(signed.decode());

@@ -45,11 +45,11 @@ import org.jspecify.annotations.Nullable;
  * @param signer null when tokens are only recognised here
  */
 record JwtKeys(@Nullable JWSSigner signer, JWSVerifier verifier) {
-  private static final Pattern PUBLIC =
+  private static final Pattern PUBLIC_KEY_PEM =
       Pattern.compile("-----BEGIN PUBLIC KEY-----(.*?)-----END PUBLIC KEY-----", Pattern.DOTALL);
   private static final List<String> ALGORITHMS = List.of("RSA", "EC", "EdDSA");
 
-  static boolean isKnown(JWSAlgorithm algorithm) {
+  static boolean isSupported(JWSAlgorithm algorithm) {
     return JWSAlgorithm.Family.HMAC_SHA.contains(algorithm)
         || JWSAlgorithm.Family.RSA.contains(algorithm)
         || isEc(algorithm)
@@ -60,14 +60,14 @@ record JwtKeys(@Nullable JWSSigner signer, JWSVerifier verifier) {
   static JwtKeys read(JwtOptions options) throws IOException {
     try {
       return JWSAlgorithm.Family.HMAC_SHA.contains(options.algorithm())
-          ? secret(options)
-          : pair(options);
+          ? fromSecret(options)
+          : fromKeyPair(options);
     } catch (GeneralSecurityException | JOSEException e) {
       throw new IOException("keys of --auth-token: " + e.getMessage(), e);
     }
   }
 
-  private static JwtKeys secret(JwtOptions options) throws IOException, JOSEException {
+  private static JwtKeys fromSecret(JwtOptions options) throws IOException, JOSEException {
     Path file = options.privateKey() == null ? options.publicKey() : options.privateKey();
     if (file == null) {
       throw new IOException("keys of --auth-token: no file with the secret");
@@ -76,7 +76,7 @@ record JwtKeys(@Nullable JWSSigner signer, JWSVerifier verifier) {
     return new JwtKeys(new MACSigner(secret), new MACVerifier(secret));
   }
 
-  private static JwtKeys pair(JwtOptions options)
+  private static JwtKeys fromKeyPair(JwtOptions options)
       throws IOException, GeneralSecurityException, JOSEException {
     Path file = options.privateKey();
     PrivateKey privateKey = file == null ? null : PrivateKeyFile.read(file);
@@ -84,26 +84,27 @@ record JwtKeys(@Nullable JWSSigner signer, JWSVerifier verifier) {
     JWSAlgorithm algorithm = options.algorithm();
     if (publicKey instanceof RSAPublicKey rsa && JWSAlgorithm.Family.RSA.contains(algorithm)) {
       JWSSigner signer = privateKey instanceof RSAPrivateKey key ? new RSASSASigner(key) : null;
-      return matched(new JwtKeys(signer, new RSASSAVerifier(rsa)), privateKey, publicKey);
+      return requireMatching(new JwtKeys(signer, new RSASSAVerifier(rsa)), privateKey, publicKey);
     }
     if (publicKey instanceof ECPublicKey ec && isEc(algorithm)) {
       JWSSigner signer = privateKey instanceof ECPrivateKey key ? new ECDSASigner(key) : null;
-      return matched(new JwtKeys(signer, new ECDSAVerifier(ec)), privateKey, publicKey);
+      return requireMatching(new JwtKeys(signer, new ECDSAVerifier(ec)), privateKey, publicKey);
     }
     if (publicKey instanceof EdECPublicKey ed && algorithm.equals(JWSAlgorithm.EdDSA)) {
       JWSSigner signer = privateKey instanceof EdECPrivateKey key ? new EdDsa.Signer(key) : null;
-      return matched(new JwtKeys(signer, new EdDsa.Verifier(ed)), privateKey, publicKey);
+      return requireMatching(new JwtKeys(signer, new EdDsa.Verifier(ed)), privateKey, publicKey);
     }
     throw new InvalidKeySpecException("the key doesn't fit sign-method " + algorithm);
   }
 
-  private static JwtKeys matched(JwtKeys keys, @Nullable PrivateKey given, PublicKey shown)
+  private static JwtKeys requireMatching(
+      JwtKeys keys, @Nullable PrivateKey privateKey, PublicKey publicKey)
       throws GeneralSecurityException {
-    if (given != null && keys.signer() == null) {
+    if (privateKey != null && keys.signer() == null) {
       throw new InvalidKeySpecException("the private key is of another kind than the public one");
     }
     // Else whoever signs in would be refused afterwards, and nobody could switch that off.
-    if (given != null && !KeyPairValidator.match(given, shown)) {
+    if (privateKey != null && !KeyPairValidator.match(privateKey, publicKey)) {
       throw new InvalidKeySpecException("the private key doesn't belong to the public one");
     }
     return keys;
@@ -134,7 +135,7 @@ record JwtKeys(@Nullable JWSSigner signer, JWSVerifier verifier) {
           .generateCertificate(new ByteArrayInputStream(pem.getBytes(StandardCharsets.ISO_8859_1)))
           .getPublicKey();
     }
-    Matcher block = PUBLIC.matcher(pem);
+    Matcher block = PUBLIC_KEY_PEM.matcher(pem);
     if (!block.find()) {
       throw new InvalidKeySpecException("no public key in " + file);
     }

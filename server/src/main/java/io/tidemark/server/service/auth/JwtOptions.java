@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  */
 record JwtOptions(
     JWSAlgorithm algorithm, @Nullable Path publicKey, @Nullable Path privateKey, Duration ttl) {
-  private static final Duration TTL_DEFAULT = Duration.ofMinutes(5);
+  private static final Duration DEFAULT_TTL = Duration.ofMinutes(5);
 
   static JwtOptions parse(String text) {
     Map<String, String> options = new HashMap<>();
@@ -28,7 +28,7 @@ record JwtOptions(
       int equals = option.indexOf('=');
       if (equals > 0) {
         options.put(option.substring(0, equals), option.substring(equals + 1));
-      } else if (!option.equals(JwtTokenProvider.KIND)) {
+      } else if (!option.equals(JwtTokenProvider.TOKEN_TYPE)) {
         throw new IllegalArgumentException("--auth-token: not an option of jwt: " + option);
       }
     }
@@ -36,8 +36,8 @@ record JwtOptions(
     if (method == null) {
       throw new IllegalArgumentException("--auth-token: jwt needs sign-method");
     }
-    Path publicKey = path(options.remove("pub-key"));
-    Path privateKey = path(options.remove("priv-key"));
+    Path publicKey = parsePath(options.remove("pub-key"));
+    Path privateKey = parsePath(options.remove("priv-key"));
     String ttl = options.remove("ttl");
     if (!options.isEmpty()) {
       throw new IllegalArgumentException(
@@ -47,18 +47,18 @@ record JwtOptions(
       throw new IllegalArgumentException("--auth-token: jwt needs pub-key or priv-key");
     }
     JWSAlgorithm algorithm = JWSAlgorithm.parse(method);
-    if (!JwtKeys.isKnown(algorithm)) {
+    if (!JwtKeys.isSupported(algorithm)) {
       throw new IllegalArgumentException("--auth-token: unknown sign-method " + method);
     }
     return new JwtOptions(
-        algorithm, publicKey, privateKey, ttl == null ? TTL_DEFAULT : duration(ttl));
+        algorithm, publicKey, privateKey, ttl == null ? DEFAULT_TTL : parseDuration(ttl));
   }
 
-  private static @Nullable Path path(@Nullable String text) {
+  private static @Nullable Path parsePath(@Nullable String text) {
     return text == null || text.isEmpty() ? null : Path.of(text);
   }
 
-  private static Duration duration(String text) {
+  private static Duration parseDuration(String text) {
     return GoDuration.parse(text)
         .filter(ttl -> !ttl.isNegative() && !ttl.isZero())
         .orElseThrow(

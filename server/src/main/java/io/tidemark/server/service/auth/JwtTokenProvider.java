@@ -33,34 +33,35 @@ import org.jspecify.annotations.Nullable;
  * revision of users and roles that it names: any change ends its rights.
  *
  * <p>A checked signature is remembered, because checking one costs as much as a small read. Bound:
- * {@value #REMEMBERED_MAX} tokens; when full, all are forgotten. Thread-safe.
+ * {@value #MAX_CACHED_TOKENS} tokens; when full, all are forgotten. Thread-safe.
  */
 final class JwtTokenProvider implements TokenProvider {
-  static final String KIND = "jwt";
+  static final String TOKEN_TYPE = "jwt";
 
-  private static final int REMEMBERED_MAX = 10_000;
-  private static final String USER = "username";
-  private static final String REVISION = "revision";
+  private static final int MAX_CACHED_TOKENS = 10_000;
+  private static final String USERNAME_CLAIM = "username";
+  private static final String REVISION_CLAIM = "revision";
 
   private final JwtOptions options;
   private final JwtKeys keys;
   private final Clock clock;
-  private final ConcurrentHashMap<ByteString, VerifiedToken> checked = new ConcurrentHashMap<>();
+  private final ConcurrentHashMap<ByteString, VerifiedToken> verifiedTokens =
+      new ConcurrentHashMap<>();
 
   /**
    * What a good signature stands under.
    *
-   * @param begins null for long ago
-   * @param expires null for never
+   * @param notBefore null for long ago
+   * @param expiresAt null for never
    */
   private record VerifiedToken(
-      AuthInfo caller, @Nullable Instant begins, @Nullable Instant expires) {
-    boolean isOver(Instant now) {
-      return expires != null && !now.isBefore(expires);
+      AuthInfo principal, @Nullable Instant notBefore, @Nullable Instant expiresAt) {
+    boolean isExpired(Instant now) {
+      return expiresAt != null && !now.isBefore(expiresAt);
     }
 
-    boolean isToCome(Instant now) {
-      return begins != null && now.isBefore(begins);
+    boolean isNotYetValid(Instant now) {
+      return notBefore != null && now.isBefore(notBefore);
     }
   }
 
@@ -71,14 +72,14 @@ final class JwtTokenProvider implements TokenProvider {
   }
 
   /** Whether the flag asks for this kind; anything else has to be {@code simple}. */
-  static boolean isChosen(String flag) {
+  static boolean isSelected(String flag) {
     if (flag.equals("simple") || flag.isEmpty()) {
       return false;
     }
-    if (flag.equals(KIND) || flag.startsWith(KIND + ",")) {
+    if (flag.equals(TOKEN_TYPE) || flag.startsWith(TOKEN_TYPE + ",")) {
       return true;
     }
-    throw new IllegalArgumentException("--auth-token: unknown kind of token: " + kind(flag));
+    throw new IllegalArgumentException("--auth-token: unknown kind of token: " + tokenType(flag));
   }
 
   static JwtTokenProvider open(String flag) throws IOException {
@@ -87,42 +88,42 @@ final class JwtTokenProvider implements TokenProvider {
   }
 
   @Override
-  public AuthenticationResult of(String token, AuthState state) {
-    ByteString digest = digest(token);
-    VerifiedToken known = checked.get(digest);
-    if (known == null) {
-      known = check(token);
-      if (known == null) {
-        return AuthenticationResult.refused(EtcdError.INVALID_AUTH_TOKEN);
+  public AuthenticationResult authenticate(String token, AuthState state) {
+    ByteString tokenHash = sha256(token);
+    VerifiedToken verified = verifiedTokens.get(tokenHash);
+    if (verified == null) {
+      verified = verify(token);
+      if (verified == null) {
+        return AuthenticationResult.rejected(EtcdError.INVALID_AUTH_TOKEN);
       }
-      if (checked.size() >= REMEMBERED_MAX) {
-        checked.clear();
+      if (verifiedTokens.size() >= MAX_CACHED_TOKENS) {
+        verifiedTokens.clear();
       }
-      checked.put(digest, known);
+      verifiedTokens.put(tokenHash, verified);
     }
     Instant now = clock.instant();
-    if (known.isOver(now)) {
-      checked.remove(digest);
+    if (verified.isExpired(now)) {
+      verifiedTokens.remove(tokenHash);
     }
-    return known.isOver(now) || known.isToCome(now)
-        ? AuthenticationResult.refused(EtcdError.INVALID_AUTH_TOKEN)
-        : AuthenticationResult.of(known.caller());
+    return verified.isExpired(now) || verified.isNotYetValid(now)
+        ? AuthenticationResult.rejected(EtcdError.INVALID_AUTH_TOKEN)
+        : AuthenticationResult.of(verified.principal());
   }
 
   @Override
-  public boolean isAhead(String token) {
+  public boolean isAheadOfAppliedIndex(String token) {
     return false;
   }
 
   AuthenticateHandler.TokenIssuer issuer(Supplier<ResponseHeader> header) {
-    return (user, authRevision, reply, overtaken) -> {
+    return (user, authRevision, responder, onStaleRevision) -> {
       JWSSigner signer = keys.signer();
       if (signer == null) {
-        reply.fail(
+        responder.fail(
             Status.UNKNOWN.withDescription("auth: token signing attempted with verify-only key"));
         return;
       }
-      reply.send(
+      responder.sendAndClose(
           CompositeMessage.of(
               AuthenticateResponse.newBuilder()
                   .setHeader(header.get())
@@ -137,8 +138,8 @@ final class JwtTokenProvider implements TokenProvider {
         new SignedJWT(
             new JWSHeader(options.algorithm()),
             new JWTClaimsSet.Builder()
-                .claim(USER, user)
-                .claim(REVISION, authRevision)
+                .claim(USERNAME_CLAIM, user)
+                .claim(REVISION_CLAIM, authRevision)
                 .expirationTime(Date.from(clock.instant().plus(options.ttl())))
                 .build());
     try {
@@ -149,17 +150,17 @@ final class JwtTokenProvider implements TokenProvider {
     return token.serialize();
   }
 
-  private @Nullable VerifiedToken check(String token) {
+  private @Nullable VerifiedToken verify(String token) {
     try {
       SignedJWT jwt = SignedJWT.parse(token);
-      boolean good =
+      boolean valid =
           jwt.getHeader().getAlgorithm().equals(options.algorithm()) && jwt.verify(keys.verifier());
-      if (!good) {
+      if (!valid) {
         return null;
       }
       JWTClaimsSet claims = jwt.getJWTClaimsSet();
-      String user = claims.getStringClaim(USER);
-      Number revision = (Number) claims.getClaim(REVISION);
+      String user = claims.getStringClaim(USERNAME_CLAIM);
+      Number revision = (Number) claims.getClaim(REVISION_CLAIM);
       if (user == null || user.isEmpty() || revision == null || revision.longValue() <= 0) {
         return null;
       }
@@ -167,7 +168,7 @@ final class JwtTokenProvider implements TokenProvider {
           new AuthInfo(user, revision.longValue()),
           instant(claims.getNotBeforeTime()),
           instant(claims.getExpirationTime()));
-    } catch (ParseException | JOSEException | ClassCastException noToken) {
+    } catch (ParseException | JOSEException | ClassCastException invalidToken) {
       return null;
     }
   }
@@ -176,12 +177,12 @@ final class JwtTokenProvider implements TokenProvider {
     return date == null ? null : date.toInstant();
   }
 
-  private static String kind(String flag) {
+  private static String tokenType(String flag) {
     int comma = flag.indexOf(',');
     return comma < 0 ? flag : flag.substring(0, comma);
   }
 
-  private static ByteString digest(String token) {
+  private static ByteString sha256(String token) {
     try {
       return UnsafeByteOperations.unsafeWrap(
           MessageDigest.getInstance("SHA-256").digest(token.getBytes(StandardCharsets.UTF_8)));

@@ -15,27 +15,27 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Hashes and checks passwords with bcrypt, which takes tens of milliseconds of CPU on purpose: only
- * on the threads of {@link #lane}. Half of the processors at most work on it, so that logins don't
- * starve the rest.
+ * on the threads of {@link #executor}. Half of the processors at most work on it, so that logins
+ * don't starve the rest.
  *
  * <p>Queue bound: count; full policy: {@link java.util.concurrent.RejectedExecutionException},
  * which callers report as "too many requests".
  */
 final class PasswordHasher implements AutoCloseable {
   /** bcrypt looks no further. */
-  private static final int BYTES_MAX = 72;
+  private static final int MAX_PASSWORD_BYTES = 72;
 
-  private static final int SALT_AND_HASH_LETTERS = 53;
+  private static final int SALT_AND_HASH_LENGTH = 53;
 
-  private static final int WAITING_MAX = 1_000;
+  private static final int MAX_QUEUED = 1_000;
 
   private static final BCrypt.Verifyer VERIFIER =
       BCrypt.verifyer(
           BCrypt.Version.VERSION_2A, LongPasswordStrategies.truncate(BCrypt.Version.VERSION_2A));
 
   private final int cost;
-  private final ThreadPoolExecutor lane;
-  private final byte[] nobodysHash;
+  private final ThreadPoolExecutor executor;
+  private final byte[] dummyHash;
 
   /**
    * @param cost binary logarithm of the work for a new hash, 4 to 31
@@ -44,13 +44,13 @@ final class PasswordHasher implements AutoCloseable {
     this.cost = cost;
     int threads = Math.max(1, Runtime.getRuntime().availableProcessors() / 2);
     AtomicInteger number = new AtomicInteger();
-    this.lane =
+    this.executor =
         new ThreadPoolExecutor(
             threads,
             threads,
             0,
             TimeUnit.SECONDS,
-            new ArrayBlockingQueue<>(WAITING_MAX),
+            new ArrayBlockingQueue<>(MAX_QUEUED),
             task -> {
               Thread thread =
                   new Thread(task, "tidemark-" + member + "-password-" + number.getAndIncrement());
@@ -58,19 +58,19 @@ final class PasswordHasher implements AutoCloseable {
               return thread;
             });
     // Salt and hash of zeros: nobody's password, and as much work as anybody's.
-    this.nobodysHash =
-        String.format(Locale.ROOT, "$2a$%02d$%s", cost, ".".repeat(SALT_AND_HASH_LETTERS))
+    this.dummyHash =
+        String.format(Locale.ROOT, "$2a$%02d$%s", cost, ".".repeat(SALT_AND_HASH_LENGTH))
             .getBytes(StandardCharsets.US_ASCII);
   }
 
   /** The threads for this work. */
-  Executor lane() {
-    return lane;
+  Executor executor() {
+    return executor;
   }
 
   /** Whether bcrypt looks at all of it. */
-  static boolean isShortEnough(String password) {
-    return password.getBytes(StandardCharsets.UTF_8).length <= BYTES_MAX;
+  static boolean isWithinLengthLimit(String password) {
+    return password.getBytes(StandardCharsets.UTF_8).length <= MAX_PASSWORD_BYTES;
   }
 
   /** A new hash of a password that is short enough, in the text form that etcd stores. */
@@ -92,9 +92,9 @@ final class PasswordHasher implements AutoCloseable {
   boolean matches(String password, @Nullable ByteString hash) {
     byte[] bytes = password.getBytes(StandardCharsets.UTF_8);
     try {
-      byte[] stored = hash == null || hash.isEmpty() ? nobodysHash : hash.toByteArray();
+      byte[] stored = hash == null || hash.isEmpty() ? dummyHash : hash.toByteArray();
       boolean same = VERIFIER.verify(bytes, stored).verified;
-      return same && stored != nobodysHash;
+      return same && stored != dummyHash;
     } finally {
       Arrays.fill(bytes, (byte) 0);
     }
@@ -102,6 +102,6 @@ final class PasswordHasher implements AutoCloseable {
 
   @Override
   public void close() {
-    lane.shutdownNow();
+    executor.shutdownNow();
   }
 }

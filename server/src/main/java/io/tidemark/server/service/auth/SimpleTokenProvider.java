@@ -21,11 +21,11 @@ import java.util.function.LongSupplier;
  * deletion or change of password, and when authentication is disabled.
  *
  * <p>Kept under their digests: what a look-up takes tells nothing about a token, and memory holds
- * none. Bound: {@value #TOKENS_MAX} tokens; when full, old ones go and then any. Thread-safe.
+ * none. Bound: {@value #MAX_TOKENS} tokens; when full, old ones go and then any. Thread-safe.
  */
 final class SimpleTokenProvider implements TokenProvider, TokenListener {
-  private static final int TOKENS_MAX = 200_000;
-  private static final int SWEEP_EVERY = 256;
+  private static final int MAX_TOKENS = 200_000;
+  private static final int EVICTION_INTERVAL_TOKENS = 256;
 
   private final long ttlNanos;
   private final LongSupplier clockNanos;
@@ -33,15 +33,15 @@ final class SimpleTokenProvider implements TokenProvider, TokenListener {
   private final ConcurrentHashMap<ByteString, Session> sessions = new ConcurrentHashMap<>();
 
   /** Thread: apply. */
-  private int issuedSinceSweep;
+  private int issuedSinceEviction;
 
   private static final class Session {
     final String user;
-    volatile long usedNanos;
+    volatile long lastUsedNanos;
 
-    Session(String user, long usedNanos) {
+    Session(String user, long lastUsedNanos) {
       this.user = user;
-      this.usedNanos = usedNanos;
+      this.lastUsedNanos = lastUsedNanos;
     }
   }
 
@@ -56,41 +56,41 @@ final class SimpleTokenProvider implements TokenProvider, TokenListener {
   }
 
   @Override
-  public AuthenticationResult of(String token, AuthState state) {
-    ByteString digest = digest(token);
-    Session session = sessions.get(digest);
+  public AuthenticationResult authenticate(String token, AuthState state) {
+    ByteString tokenHash = sha256(token);
+    Session session = sessions.get(tokenHash);
     if (session == null) {
-      return AuthenticationResult.refused(EtcdError.INVALID_AUTH_TOKEN);
+      return AuthenticationResult.rejected(EtcdError.INVALID_AUTH_TOKEN);
     }
     long now = clockNanos.getAsLong();
-    if (now - session.usedNanos >= ttlNanos) {
-      sessions.remove(digest, session);
-      return AuthenticationResult.refused(EtcdError.INVALID_AUTH_TOKEN);
+    if (now - session.lastUsedNanos >= ttlNanos) {
+      sessions.remove(tokenHash, session);
+      return AuthenticationResult.rejected(EtcdError.INVALID_AUTH_TOKEN);
     }
-    session.usedNanos = now;
+    session.lastUsedNanos = now;
     return AuthenticationResult.of(new AuthInfo(session.user, state.revision()));
   }
 
   @Override
-  public boolean isAhead(String token) {
+  public boolean isAheadOfAppliedIndex(String token) {
     int dot = token.indexOf('.');
-    if (dot < 0 || sessions.containsKey(digest(token))) {
+    if (dot < 0 || sessions.containsKey(sha256(token))) {
       return false;
     }
     try {
       return Long.parseLong(token.substring(dot + 1)) > appliedIndex.getAsLong();
-    } catch (NumberFormatException noToken) {
+    } catch (NumberFormatException invalidToken) {
       return false;
     }
   }
 
   @Override
   public void onTokenIssued(String token, String user) {
-    issuedSinceSweep++;
-    if (issuedSinceSweep >= SWEEP_EVERY || sessions.size() >= TOKENS_MAX) {
-      sweep();
+    issuedSinceEviction++;
+    if (issuedSinceEviction >= EVICTION_INTERVAL_TOKENS || sessions.size() >= MAX_TOKENS) {
+      evict();
     }
-    sessions.put(digest(token), new Session(user, clockNanos.getAsLong()));
+    sessions.put(sha256(token), new Session(user, clockNanos.getAsLong()));
   }
 
   @Override
@@ -108,18 +108,18 @@ final class SimpleTokenProvider implements TokenProvider, TokenListener {
     return sessions.size();
   }
 
-  private void sweep() {
-    issuedSinceSweep = 0;
+  private void evict() {
+    issuedSinceEviction = 0;
     long now = clockNanos.getAsLong();
-    sessions.values().removeIf(session -> now - session.usedNanos >= ttlNanos);
-    Iterator<ByteString> any = sessions.keySet().iterator();
-    while (sessions.size() >= TOKENS_MAX && any.hasNext()) {
-      any.next();
-      any.remove();
+    sessions.values().removeIf(session -> now - session.lastUsedNanos >= ttlNanos);
+    Iterator<ByteString> iterator = sessions.keySet().iterator();
+    while (sessions.size() >= MAX_TOKENS && iterator.hasNext()) {
+      iterator.next();
+      iterator.remove();
     }
   }
 
-  private static ByteString digest(String token) {
+  private static ByteString sha256(String token) {
     try {
       return UnsafeByteOperations.unsafeWrap(
           MessageDigest.getInstance("SHA-256").digest(token.getBytes(StandardCharsets.UTF_8)));

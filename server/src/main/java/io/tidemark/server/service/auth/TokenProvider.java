@@ -6,8 +6,8 @@ import io.tidemark.statemachine.auth.AuthState;
 /** Recognises tokens of one kind. Any thread; never blocks. */
 interface TokenProvider {
   /** Whom the token stands for, or why it stands for nobody. */
-  AuthenticationResult of(String token, AuthState state);
+  AuthenticationResult authenticate(String token, AuthState state);
 
   /** Whether the token may come from a login that this member has not applied yet. */
-  boolean isAhead(String token);
+  boolean isAheadOfAppliedIndex(String token);
 }

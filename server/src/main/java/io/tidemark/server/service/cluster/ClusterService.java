@@ -34,101 +34,115 @@ import java.util.concurrent.TimeUnit;
  * in etcd.
  */
 public final class ClusterService {
-  private final Authorizer guard;
-  private final ReadHandler reads;
-  private final WriteHandler writes;
-  private final ReadExecutors lanes;
-  private final ResponseHeaders headers;
-  private final Config rules;
+  private final Authorizer authorizer;
+  private final ReadHandler readHandler;
+  private final WriteHandler writeHandler;
+  private final ReadExecutors readExecutors;
+  private final ResponseHeaders responseHeaders;
+  private final Config config;
 
   /**
    * What this member's flags say about changes.
    *
-   * @param token the cluster token, part of new members' ids
-   * @param strict refuse changes that could lose the quorum
-   * @param learnersMax non-voting members at a time
+   * @param clusterToken the cluster token, part of new members' ids
+   * @param strictReconfigCheck refuse changes that could lose the quorum
+   * @param maxLearners non-voting members at a time
    */
-  public record Config(String token, boolean strict, int learnersMax) {}
+  public record Config(String clusterToken, boolean strictReconfigCheck, int maxLearners) {}
 
   public ClusterService(
-      Authorizer guard,
-      ReadHandler reads,
-      WriteHandler writes,
-      ReadExecutors lanes,
-      ResponseHeaders headers,
-      Config rules) {
-    this.guard = guard;
-    this.reads = reads;
-    this.writes = writes;
-    this.lanes = lanes;
-    this.headers = headers;
-    this.rules = rules;
+      Authorizer authorizer,
+      ReadHandler readHandler,
+      WriteHandler writeHandler,
+      ReadExecutors readExecutors,
+      ResponseHeaders responseHeaders,
+      Config config) {
+    this.authorizer = authorizer;
+    this.readHandler = readHandler;
+    this.writeHandler = writeHandler;
+    this.readExecutors = readExecutors;
+    this.responseHeaders = responseHeaders;
+    this.config = config;
   }
 
-  public void register(MethodRegistry methods) {
-    methods
+  public void register(MethodRegistry methodRegistry) {
+    methodRegistry
         .add(ClusterGrpc.getMemberListMethod(), MemberListRequest.parser(), this::memberList)
         .add(ClusterGrpc.getMemberAddMethod(), MemberAddRequest.parser(), this::memberAdd)
         .add(
             ClusterGrpc.getMemberRemoveMethod(),
             MemberRemoveRequest.parser(),
-            (request, reply) ->
-                change(new MemberChange.Remove(request.getID(), rules.strict()), reply))
+            (request, responder) ->
+                changeMembers(
+                    new MemberChange.Remove(request.getID(), config.strictReconfigCheck()),
+                    responder))
         .add(
             ClusterGrpc.getMemberUpdateMethod(),
             MemberUpdateRequest.parser(),
-            (request, reply) ->
-                change(new MemberChange.Update(request.getID(), request.getPeerURLsList()), reply))
+            (request, responder) ->
+                changeMembers(
+                    new MemberChange.Update(request.getID(), request.getPeerURLsList()), responder))
         .add(
             ClusterGrpc.getMemberPromoteMethod(),
             MemberPromoteRequest.parser(),
-            (request, reply) ->
-                change(new MemberChange.Promote(request.getID(), rules.strict()), reply));
+            (request, responder) ->
+                changeMembers(
+                    new MemberChange.Promote(request.getID(), config.strictReconfigCheck()),
+                    responder));
   }
 
-  private void memberList(MemberListRequest request, Responder reply) {
-    EtcdError refusal = guard.gate().refusal(reply.headers());
-    if (refusal != null) {
-      reply.fail(refusal);
+  private void memberList(MemberListRequest request, Responder responder) {
+    EtcdError rejection = authorizer.requireLeader().check(responder.headers());
+    if (rejection != null) {
+      responder.fail(rejection);
       return;
     }
-    reads.answer(
-        request.getLinearizable(), lanes.quick(), RequiredPermission.KNOWN, reply, this::members);
+    readHandler.read(
+        request.getLinearizable(),
+        readExecutors.shortReads(),
+        RequiredPermission.AUTHENTICATED,
+        responder,
+        this::memberListResponse);
   }
 
-  private CompositeMessage members(ReadView view) {
+  private CompositeMessage memberListResponse(ReadView view) {
     return CompositeMessage.of(
         MemberListResponse.newBuilder()
-            .setHeader(headers.message(0))
+            .setHeader(responseHeaders.build(0))
             .addAllMembers(MemberTable.members(view))
             .build()
             .toByteString());
   }
 
-  private void memberAdd(MemberAddRequest request, Responder reply) {
+  private void memberAdd(MemberAddRequest request, Responder responder) {
     Optional<List<URI>> urls = PeerUrls.checked(request.getPeerURLsList());
     if (urls.isEmpty()) {
-      reply.fail(EtcdError.MEMBER_BAD_URLS);
+      responder.fail(EtcdError.MEMBER_BAD_URLS);
       return;
     }
     long seconds = TimeUnit.MILLISECONDS.toSeconds(System.currentTimeMillis());
-    long id = MemberIds.memberId(urls.get(), rules.token(), OptionalLong.of(seconds));
+    long id = MemberIds.memberId(urls.get(), config.clusterToken(), OptionalLong.of(seconds));
     Member member =
         Member.newBuilder()
             .setID(id)
             .addAllPeerURLs(urls.get().stream().map(URI::toString).toList())
             .setIsLearner(request.getIsLearner())
             .build();
-    change(new MemberChange.Add(member, rules.strict(), rules.learnersMax()), reply);
+    changeMembers(
+        new MemberChange.Add(member, config.strictReconfigCheck(), config.maxLearners()),
+        responder);
   }
 
   /** Root's calls look at the caller first. */
-  private void change(MemberChange change, Responder reply) {
-    EtcdError refusal = guard.gate().refusal(reply.headers());
-    if (refusal != null) {
-      reply.fail(refusal);
+  private void changeMembers(MemberChange change, Responder responder) {
+    EtcdError rejection = authorizer.requireLeader().check(responder.headers());
+    if (rejection != null) {
+      responder.fail(rejection);
       return;
     }
-    guard.pass(reply, RequiredPermission.ADMIN, admission -> writes.changeMembers(change, reply));
+    authorizer.authorizeThen(
+        responder,
+        RequiredPermission.ADMIN,
+        authorization -> writeHandler.changeMembers(change, responder));
   }
 }

@@ -13,15 +13,15 @@ final class CallRejectedException extends RuntimeException {
   }
 
   /** Tells the client why its call failed. */
-  static void report(Responder reply, Throwable failure) {
+  static void report(Responder responder, Throwable failure) {
     Throwable cause =
         failure instanceof CompletionException && failure.getCause() != null
             ? failure.getCause()
             : failure;
     if (cause instanceof CallRejectedException) {
-      reply.fail(Status.UNKNOWN.withDescription(cause.getMessage()));
+      responder.fail(Status.UNKNOWN.withDescription(cause.getMessage()));
     } else {
-      reply.fault(cause);
+      responder.failInternal(cause);
     }
   }
 }

@@ -16,65 +16,78 @@ final class CampaignCall extends WaiterCall {
   private final CampaignRequest request;
 
   CampaignCall(
-      LocalKvClient steps, ResponseHeaders headers, CampaignRequest request, Responder reply) {
-    super(steps, headers, request.getName(), request.getLease(), reply);
+      LocalKvClient client,
+      ResponseHeaders responseHeaders,
+      CampaignRequest request,
+      Responder responder) {
+    super(client, responseHeaders, request.getName(), request.getLease(), responder);
     this.request = request;
   }
 
   @Override
   CompletableFuture<Void> run() {
-    return steps.lease(request.getLease()).thenCompose(this::join);
+    return client.leaseOrGrant(request.getLease()).thenCompose(this::enqueue);
   }
 
-  private CompletableFuture<Void> join(long lease) {
+  private CompletableFuture<Void> enqueue(long lease) {
     ByteString key = WaitQueueKeys.key(name, lease);
-    return steps
-        .txn(WaitQueueKeys.join(name, request.getValue(), lease))
-        .thenCompose(joined -> wait(key, lease, joined));
+    return client
+        .txn(WaitQueueKeys.enqueueTxn(name, request.getValue(), lease))
+        .thenCompose(enqueued -> onEnqueued(key, lease, enqueued));
   }
 
-  private CompletableFuture<Void> wait(ByteString key, long lease, TxnResponse joined) {
-    if (joined.getSucceeded()) {
-      long created = joined.getHeader().getRevision();
-      return stand(key, lease, created, created, joined);
+  private CompletableFuture<Void> onEnqueued(ByteString key, long lease, TxnResponse enqueued) {
+    if (enqueued.getSucceeded()) {
+      long created = enqueued.getHeader().getRevision();
+      return awaitLeadership(key, lease, created, created, enqueued);
     }
-    KeyValue stands = joined.getResponses(0).getResponseRange().getKvs(0);
-    LeaderKey place =
+    KeyValue existing = enqueued.getResponses(0).getResponseRange().getKvs(0);
+    LeaderKey leaderKey =
         LeaderKey.newBuilder()
             .setName(name)
             .setKey(key)
-            .setRev(stands.getCreateRevision())
+            .setRev(existing.getCreateRevision())
             .setLease(lease)
             .build();
-    if (stands.getValue().equals(request.getValue())) {
-      return stand(key, lease, place.getRev(), joined.getHeader().getRevision(), joined);
+    if (existing.getValue().equals(request.getValue())) {
+      return awaitLeadership(
+          key, lease, leaderKey.getRev(), enqueued.getHeader().getRevision(), enqueued);
     }
-    return ElectionService.proclaim(steps, place, lease, request.getValue())
+    return ElectionService.proclaim(client, leaderKey, lease, request.getValue())
         .thenCompose(
             proclaimed ->
-                stand(key, lease, place.getRev(), proclaimed.getHeader().getRevision(), joined));
+                awaitLeadership(
+                    key,
+                    lease,
+                    leaderKey.getRev(),
+                    proclaimed.getHeader().getRevision(),
+                    enqueued));
   }
 
-  private CompletableFuture<Void> stand(
-      ByteString key, long lease, long mine, long written, TxnResponse joined) {
-    standsInQueue(key, written);
-    long header = joined.getHeader().getRevision();
-    if (WaitQueueKeys.leads(joined, mine)) {
-      answer(key, lease, mine, header);
+  private CompletableFuture<Void> awaitLeadership(
+      ByteString key, long lease, long createRevision, long modRevision, TxnResponse enqueued) {
+    markEnqueued(key, modRevision);
+    long headerRevision = enqueued.getHeader().getRevision();
+    if (WaitQueueKeys.isFirst(enqueued, createRevision)) {
+      respond(key, lease, createRevision, headerRevision);
       return CompletableFuture.completedFuture(null);
     }
-    return turn(key, mine, ElectionService.NOT_LEADER)
-        .thenAccept(found -> answer(key, lease, mine, header));
+    return awaitPredecessors(key, createRevision, ElectionService.NOT_LEADER)
+        .thenAccept(found -> respond(key, lease, createRevision, headerRevision));
   }
 
-  private void answer(ByteString key, long lease, long mine, long header) {
-    if (keeps()) {
-      reply.send(
+  private void respond(ByteString key, long lease, long createRevision, long headerRevision) {
+    if (tryKeepKey()) {
+      responder.sendAndClose(
           CompositeMessage.of(
               CampaignResponse.newBuilder()
-                  .setHeader(headers.message(header))
+                  .setHeader(responseHeaders.build(headerRevision))
                   .setLeader(
-                      LeaderKey.newBuilder().setName(name).setKey(key).setRev(mine).setLease(lease))
+                      LeaderKey.newBuilder()
+                          .setName(name)
+                          .setKey(key)
+                          .setRev(createRevision)
+                          .setLease(lease))
                   .build()
                   .toByteString()));
     }

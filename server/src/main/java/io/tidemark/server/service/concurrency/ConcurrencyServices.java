@@ -16,35 +16,39 @@ import io.tidemark.statemachine.request.AdmissionValidator;
 public final class ConcurrencyServices implements AutoCloseable {
   private final LockService lock;
   private final ElectionService election;
-  private final WaiterRegistry open = new WaiterRegistry();
+  private final WaiterRegistry waiters = new WaiterRegistry();
 
   /** The parts of a member that stand in for a client's calls. */
   public record Dependencies(
-      Authorizer guard,
+      Authorizer authorizer,
       BackendQuota quota,
-      AdmissionValidator checks,
+      AdmissionValidator validator,
       Replica replica,
-      ReadHandler reads,
-      ReadExecutors lanes,
+      ReadHandler readHandler,
+      ReadExecutors readExecutors,
       LeaseGrantFactory grants) {}
 
   public ConcurrencyServices(
-      Dependencies access, LeaderLossMonitor leaderLoss, ResponseHeaders headers) {
-    LocalKvClient steps =
-        new LocalKvClient(access, new WaiterExecutor(access.lanes.reserved()), null);
-    RequireLeaderCheck gate = access.guard.gate();
-    this.lock = new LockService(gate, steps, headers, open);
-    this.election = new ElectionService(gate, leaderLoss, steps, headers, open);
+      Dependencies dependencies,
+      LeaderLossMonitor leaderLossMonitor,
+      ResponseHeaders responseHeaders) {
+    LocalKvClient client =
+        new LocalKvClient(
+            dependencies, new WaiterExecutor(dependencies.readExecutors.reservedScans()), null);
+    RequireLeaderCheck requireLeader = dependencies.authorizer.requireLeader();
+    this.lock = new LockService(requireLeader, client, responseHeaders, waiters);
+    this.election =
+        new ElectionService(requireLeader, leaderLossMonitor, client, responseHeaders, waiters);
   }
 
-  public void register(MethodRegistry methods) {
-    lock.register(methods);
-    election.register(methods);
+  public void register(MethodRegistry methodRegistry) {
+    lock.register(methodRegistry);
+    election.register(methodRegistry);
   }
 
   /** Ends the calls that wait for their turn. To be closed before the replica. */
   @Override
   public void close() {
-    open.close();
+    waiters.close();
   }
 }

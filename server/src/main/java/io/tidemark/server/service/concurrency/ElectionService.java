@@ -27,29 +27,29 @@ import java.util.concurrent.CompletableFuture;
 final class ElectionService {
   static final String NOT_LEADER = "election: not leader";
   private static final String NO_LEADER = "election: no leader";
-  private static final String NO_FIELD = "\"leader\" field must be provided";
+  private static final String MISSING_LEADER_KEY = "\"leader\" field must be provided";
 
-  private final RequireLeaderCheck gate;
-  private final LeaderLossMonitor leaderLoss;
-  private final LocalKvClient steps;
-  private final ResponseHeaders headers;
-  private final WaiterRegistry open;
+  private final RequireLeaderCheck requireLeader;
+  private final LeaderLossMonitor leaderLossMonitor;
+  private final LocalKvClient client;
+  private final ResponseHeaders responseHeaders;
+  private final WaiterRegistry waiters;
 
   ElectionService(
-      RequireLeaderCheck gate,
-      LeaderLossMonitor leaderLoss,
-      LocalKvClient steps,
-      ResponseHeaders headers,
-      WaiterRegistry open) {
-    this.gate = gate;
-    this.leaderLoss = leaderLoss;
-    this.steps = steps;
-    this.headers = headers;
-    this.open = open;
+      RequireLeaderCheck requireLeader,
+      LeaderLossMonitor leaderLossMonitor,
+      LocalKvClient client,
+      ResponseHeaders responseHeaders,
+      WaiterRegistry waiters) {
+    this.requireLeader = requireLeader;
+    this.leaderLossMonitor = leaderLossMonitor;
+    this.client = client;
+    this.responseHeaders = responseHeaders;
+    this.waiters = waiters;
   }
 
-  void register(MethodRegistry methods) {
-    methods
+  void register(MethodRegistry methodRegistry) {
+    methodRegistry
         .add(ElectionGrpc.getCampaignMethod(), CampaignRequest.parser(), this::campaign)
         .add(ElectionGrpc.getProclaimMethod(), ProclaimRequest.parser(), this::proclaim)
         .add(ElectionGrpc.getLeaderMethod(), LeaderRequest.parser(), this::leader)
@@ -57,30 +57,36 @@ final class ElectionService {
         .add(ElectionGrpc.getResignMethod(), ResignRequest.parser(), this::resign);
   }
 
-  private void campaign(CampaignRequest request, Responder reply) {
-    if (!LockService.refused(gate, reply)) {
-      open.start(new CampaignCall(steps.by(reply), headers, request, reply));
+  private void campaign(CampaignRequest request, Responder responder) {
+    if (!LockService.rejectIfNoLeader(requireLeader, responder)) {
+      waiters.start(
+          new CampaignCall(client.forCall(responder), responseHeaders, request, responder));
     }
   }
 
-  private void observe(LeaderRequest request, Responder reply) {
-    if (!LockService.refused(gate, reply)) {
+  private void observe(LeaderRequest request, Responder responder) {
+    if (!LockService.rejectIfNoLeader(requireLeader, responder)) {
       ObserveCall call =
-          new ObserveCall(steps.by(reply), headers, request.getName(), reply, leaderLoss);
-      leaderLoss.add(call, reply.headers());
+          new ObserveCall(
+              client.forCall(responder),
+              responseHeaders,
+              request.getName(),
+              responder,
+              leaderLossMonitor);
+      leaderLossMonitor.register(call, responder.headers());
       call.start();
     }
   }
 
-  private void leader(LeaderRequest request, Responder reply) {
-    if (LockService.refused(gate, reply)) {
+  private void leader(LeaderRequest request, Responder responder) {
+    if (LockService.rejectIfNoLeader(requireLeader, responder)) {
       return;
     }
-    answer(
-        reply,
-        steps
-            .by(reply)
-            .range(WaitQueueKeys.oldest(WaitQueueKeys.prefix(request.getName())))
+    respond(
+        responder,
+        client
+            .forCall(responder)
+            .range(WaitQueueKeys.firstCreate(WaitQueueKeys.prefix(request.getName())))
             .thenApply(this::leaderResponse));
   }
 
@@ -89,41 +95,42 @@ final class ElectionService {
       throw new CallRejectedException(NO_LEADER);
     }
     return LeaderResponse.newBuilder()
-        .setHeader(headers.message(found.getHeader().getRevision()))
+        .setHeader(responseHeaders.build(found.getHeader().getRevision()))
         .setKv(found.getKvs(0))
         .build();
   }
 
-  private void proclaim(ProclaimRequest request, Responder reply) {
-    if (LockService.refused(gate, reply)) {
+  private void proclaim(ProclaimRequest request, Responder responder) {
+    if (LockService.rejectIfNoLeader(requireLeader, responder)) {
       return;
     }
     if (!request.hasLeader()) {
-      CallRejectedException.report(reply, new CallRejectedException(NO_FIELD));
+      CallRejectedException.report(responder, new CallRejectedException(MISSING_LEADER_KEY));
       return;
     }
-    LocalKvClient caller = steps.by(reply);
-    answer(
-        reply,
-        caller
-            .lease(request.getLeader().getLease())
-            .thenCompose(lease -> proclaim(caller, request.getLeader(), lease, request.getValue()))
+    LocalKvClient callerClient = client.forCall(responder);
+    respond(
+        responder,
+        callerClient
+            .leaseOrGrant(request.getLeader().getLease())
+            .thenCompose(
+                lease -> proclaim(callerClient, request.getLeader(), lease, request.getValue()))
             .thenApply(
                 done ->
                     ProclaimResponse.newBuilder()
-                        .setHeader(headers.message(done.getHeader().getRevision()))
+                        .setHeader(responseHeaders.build(done.getHeader().getRevision()))
                         .build()));
   }
 
   /** Sets the value of a key that is still the one that was put into the queue. */
   static CompletableFuture<TxnResponse> proclaim(
-      LocalKvClient steps, LeaderKey leader, long lease, ByteString value) {
+      LocalKvClient client, LeaderKey leader, long lease, ByteString value) {
     TxnRequest request =
         TxnRequest.newBuilder()
-            .addCompare(WaitQueueKeys.created(leader.getKey(), leader.getRev()))
+            .addCompare(WaitQueueKeys.createRevisionEquals(leader.getKey(), leader.getRev()))
             .addSuccess(WaitQueueKeys.put(leader.getKey(), value, lease))
             .build();
-    return steps
+    return client
         .txn(request)
         .thenApply(
             done -> {
@@ -134,40 +141,42 @@ final class ElectionService {
             });
   }
 
-  private void resign(ResignRequest request, Responder reply) {
-    if (LockService.refused(gate, reply)) {
+  private void resign(ResignRequest request, Responder responder) {
+    if (LockService.rejectIfNoLeader(requireLeader, responder)) {
       return;
     }
     if (!request.hasLeader()) {
-      CallRejectedException.report(reply, new CallRejectedException(NO_FIELD));
+      CallRejectedException.report(responder, new CallRejectedException(MISSING_LEADER_KEY));
       return;
     }
     LeaderKey leader = request.getLeader();
-    TxnRequest leave =
+    TxnRequest deleteIfOwned =
         TxnRequest.newBuilder()
-            .addCompare(WaitQueueKeys.created(leader.getKey(), leader.getRev()))
+            .addCompare(WaitQueueKeys.createRevisionEquals(leader.getKey(), leader.getRev()))
             .addSuccess(
                 RequestOp.newBuilder().setRequestDeleteRange(WaitQueueKeys.delete(leader.getKey())))
             .build();
-    answer(
-        reply,
-        steps
-            .by(reply)
-            .txn(leave)
+    respond(
+        responder,
+        client
+            .forCall(responder)
+            .txn(deleteIfOwned)
             .thenApply(
                 done ->
                     ResignResponse.newBuilder()
-                        .setHeader(headers.message(done.getHeader().getRevision()))
+                        .setHeader(responseHeaders.build(done.getHeader().getRevision()))
                         .build()));
   }
 
-  private static void answer(Responder reply, CompletableFuture<? extends MessageLite> response) {
+  private static void respond(
+      Responder responder, CompletableFuture<? extends MessageLite> response) {
     var unused =
         response
-            .thenAccept(message -> reply.send(CompositeMessage.of(message.toByteString())))
+            .thenAccept(
+                message -> responder.sendAndClose(CompositeMessage.of(message.toByteString())))
             .exceptionally(
                 failure -> {
-                  CallRejectedException.report(reply, failure);
+                  CallRejectedException.report(responder, failure);
                   return null;
                 });
   }

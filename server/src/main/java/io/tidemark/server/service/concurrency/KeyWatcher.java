@@ -17,14 +17,14 @@ import org.jspecify.annotations.Nullable;
  * after the other; after {@link #stop} nothing comes any more. Any thread may call.
  */
 final class KeyWatcher implements AutoCloseable {
-  private final LocalKvClient steps;
+  private final LocalKvClient client;
   private final WatchAuthorizer authorizer;
   private final Listener listener;
-  private final BooleanSupplier takesMore;
-  private final AtomicBoolean called = new AtomicBoolean();
+  private final BooleanSupplier isReady;
+  private final AtomicBoolean pollScheduled = new AtomicBoolean();
 
   /** Held while messages are handed over. */
-  private final Object turn = new Object();
+  private final Object deliveryLock = new Object();
 
   @GuardedBy("this")
   private @Nullable WatchStream stream;
@@ -36,30 +36,30 @@ final class KeyWatcher implements AutoCloseable {
    * A watch on nothing yet.
    *
    * @param authorizer a watch that it cancels is reported as lost
-   * @param takesMore whether another message may be handed over; when it may again, call {@link
+   * @param isReady whether another message may be handed over; when it may again, call {@link
    *     #resume}
    */
   KeyWatcher(
-      LocalKvClient steps,
+      LocalKvClient client,
       WatchAuthorizer authorizer,
       Listener listener,
-      BooleanSupplier takesMore) {
-    this.steps = steps;
+      BooleanSupplier isReady) {
+    this.client = client;
     this.authorizer = authorizer;
     this.listener = listener;
-    this.takesMore = takesMore;
+    this.isReady = isReady;
   }
 
   /** Thread: a read thread. */
   interface Listener {
     /** Something happened to the keys. The watch goes on until it is stopped. */
-    void events(List<EncodedEvent> events);
+    void onEvents(List<EncodedEvent> events);
 
     /** The watch has lost its place: read the keys again and watch from there. */
-    void lost();
+    void onWatchLost();
 
     /** The member has too many watches. */
-    void refused(CallRejectedException why);
+    void onRejected(CallRejectedException cause);
   }
 
   /** Watches from a revision on, in place of what was watched before. */
@@ -69,7 +69,7 @@ final class KeyWatcher implements AutoCloseable {
       return;
     }
     WatchStream opened =
-        steps.replica().watch().newWatchStream("", authorizer, this::somethingCame);
+        client.replica().watchableStore().newWatchStream("", authorizer, this::schedulePoll);
     stream = opened;
     opened.create(new WatchSpec(range, fromRevision, 0, false, deletesOnly, false, false, false));
   }
@@ -91,34 +91,34 @@ final class KeyWatcher implements AutoCloseable {
 
   /** Hands over what waits. */
   void resume() {
-    somethingCame();
+    schedulePoll();
   }
 
-  private void somethingCame() {
-    if (called.compareAndSet(false, true)) {
-      steps.lane().execute(this::poll);
+  private void schedulePoll() {
+    if (pollScheduled.compareAndSet(false, true)) {
+      client.executor().execute(this::poll);
     }
   }
 
   private void poll() {
-    called.set(false);
-    synchronized (turn) {
-      for (WatchMessage message = next(); message != null; message = next()) {
+    pollScheduled.set(false);
+    synchronized (deliveryLock) {
+      for (WatchMessage message = nextMessage(); message != null; message = nextMessage()) {
         if (message instanceof WatchMessage.Events events) {
-          listener.events(events.events());
+          listener.onEvents(events.events());
         } else if (message instanceof WatchMessage.Compacted
             || message instanceof WatchMessage.Failed) {
           stop();
-          listener.lost();
-        } else if (message instanceof WatchMessage.Rejected refusal) {
+          listener.onWatchLost();
+        } else if (message instanceof WatchMessage.Rejected rejection) {
           stop();
-          listener.refused(new CallRejectedException(refusal.reason()));
+          listener.onRejected(new CallRejectedException(rejection.reason()));
         }
       }
     }
   }
 
-  private synchronized @Nullable WatchMessage next() {
-    return stream == null || !takesMore.getAsBoolean() ? null : stream.poll();
+  private synchronized @Nullable WatchMessage nextMessage() {
+    return stream == null || !isReady.getAsBoolean() ? null : stream.poll();
   }
 }

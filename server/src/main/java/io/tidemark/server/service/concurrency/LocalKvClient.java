@@ -34,54 +34,57 @@ import org.jspecify.annotations.Nullable;
  */
 final class LocalKvClient {
   /** For callers without a lease: theirs lives so long, and nobody renews it. */
-  private static final long SESSION_SECONDS = 60;
+  private static final long DEFAULT_SESSION_TTL_SECONDS = 60;
 
-  private final ConcurrencyServices.Dependencies access;
-  private final Executor lane;
+  private final ConcurrencyServices.Dependencies dependencies;
+  private final Executor executor;
   private final Replica replica;
-  private final ReadHandler reads;
+  private final ReadHandler readHandler;
   private final @Nullable Responder call;
 
   /** Who was last let through; null before the first step that writes. */
-  private volatile @Nullable AuthInfo admitted;
+  private volatile @Nullable AuthInfo lastAuthInfo;
 
   /**
-   * @param lane where queues are read; refuses nothing
+   * @param executor where queues are read; refuses nothing
    * @param call whose caller takes the steps; null before anybody calls
    */
-  LocalKvClient(ConcurrencyServices.Dependencies access, Executor lane, @Nullable Responder call) {
-    this.access = access;
-    this.lane = lane;
-    this.replica = access.replica();
-    this.reads = access.reads();
+  LocalKvClient(
+      ConcurrencyServices.Dependencies dependencies, Executor executor, @Nullable Responder call) {
+    this.dependencies = dependencies;
+    this.executor = executor;
+    this.replica = dependencies.replica();
+    this.readHandler = dependencies.readHandler();
     this.call = call;
   }
 
   /** The steps of one call. */
-  LocalKvClient by(Responder reply) {
-    return new LocalKvClient(access, lane, reply);
+  LocalKvClient forCall(Responder responder) {
+    return new LocalKvClient(dependencies, executor, responder);
   }
 
   /** The lease itself, or a new one for none. */
-  CompletableFuture<Long> lease(long lease) {
+  CompletableFuture<Long> leaseOrGrant(long lease) {
     if (lease != 0) {
       return CompletableFuture.completedFuture(lease);
     }
     Command.LeaseGrant grant =
-        access.grants().command(LeaseGrantRequest.newBuilder().setTTL(SESSION_SECONDS).build());
-    return result(grant, BackendQuota.LEASE_COST, null)
+        dependencies
+            .grants()
+            .create(LeaseGrantRequest.newBuilder().setTTL(DEFAULT_SESSION_TTL_SECONDS).build());
+    return execute(grant, BackendQuota.LEASE_COST, null)
         .thenApply(granted -> grant.request().getID());
   }
 
   CompletableFuture<TxnResponse> txn(TxnRequest request) {
-    return result(
+    return execute(
             new Command.Txn(request),
             BackendQuota.cost(request),
-            access.checks().validateTxn(request))
+            dependencies.validator().validateTxn(request))
         .thenApply(
-            done -> {
+            success -> {
               try {
-                return TxnResponse.parseFrom(done.response());
+                return TxnResponse.parseFrom(success.response());
               } catch (InvalidProtocolBufferException e) {
                 throw new IllegalStateException("a response of our own making is unreadable", e);
               }
@@ -91,7 +94,10 @@ final class LocalKvClient {
   /** The revision of the delete, or the present one if there was nothing to delete. */
   CompletableFuture<Long> delete(ByteString key) {
     DeleteRangeRequest request = WaitQueueKeys.delete(key);
-    return result(new Command.DeleteRange(request), 0, access.checks().validateDeleteRange(request))
+    return execute(
+            new Command.DeleteRange(request),
+            0,
+            dependencies.validator().validateDeleteRange(request))
         .thenApply(CommandResult.Success::revision);
   }
 
@@ -100,54 +106,57 @@ final class LocalKvClient {
    * run out since, and whoever waits behind would wait for the lease's end. Completes with the
    * log's first answer; it may take more than one.
    */
-  CompletableFuture<Void> giveUp(TxnRequest request) {
+  CompletableFuture<Void> cleanUp(TxnRequest request) {
     Command command = new Command.Txn(request);
-    Executor later = CompletableFuture.delayedExecutor(1, TimeUnit.SECONDS, lane);
-    return new WaiterKeyCleanup(replica::propose, later, () -> asAdmitted(command)).start();
+    Executor retryExecutor = CompletableFuture.delayedExecutor(1, TimeUnit.SECONDS, executor);
+    return new WaiterKeyCleanup(replica::propose, retryExecutor, () -> withLastAuthInfo(command))
+        .start();
   }
 
   /** Under the users and roles of now, which the log looks at. */
-  private Command asAdmitted(Command command) {
-    AuthInfo caller = admitted;
-    return caller == null || caller.isAnonymous()
+  private Command withLastAuthInfo(Command command) {
+    AuthInfo authInfo = lastAuthInfo;
+    return authInfo == null || authInfo.isAnonymous()
         ? command
         : new Command.Authenticated(
-            new AuthInfo(caller.user(), access.guard().state().revision()), command);
+            new AuthInfo(authInfo.user(), dependencies.authorizer().authState().revision()),
+            command);
   }
 
   /** A linearizable range. */
   CompletableFuture<RangeResponse> range(RangeRequest request) {
-    CompletableFuture<RangeResponse> answer = new CompletableFuture<>();
+    CompletableFuture<RangeResponse> response = new CompletableFuture<>();
     Futures.logFailure(
-        reads
-            .barrier()
+        readHandler
+            .readBarrier()
             .thenAccept(
                 failure ->
                     failure.ifPresentOrElse(
-                        error -> answer.completeExceptionally(refused(error)),
-                        () -> read(request, answer))));
-    return answer;
+                        error -> response.completeExceptionally(toException(error)),
+                        () -> readAsync(request, response))));
+    return response;
   }
 
-  private void read(RangeRequest request, CompletableFuture<RangeResponse> answer) {
-    lane.execute(
+  private void readAsync(RangeRequest request, CompletableFuture<RangeResponse> response) {
+    executor.execute(
         () -> {
           try {
-            answer.complete(here(request));
+            response.complete(serializableRange(request));
           } catch (RuntimeException e) {
-            answer.completeExceptionally(e);
+            response.completeExceptionally(e);
           }
         });
   }
 
   /** A range of this member's newest state. Thread: a read thread; blocks on disk. */
-  RangeResponse here(RangeRequest request) {
-    RequiredPermission right = permissions -> permissions.checkRange(request);
-    ReadHandler.AuthorizedView permitted =
-        reads.permitted(right, caller().headers(), caller().attributes());
-    ReadView allowed = permitted.view();
+  RangeResponse serializableRange(RangeRequest request) {
+    RequiredPermission required = permissionChecker -> permissionChecker.checkRange(request);
+    ReadHandler.AuthorizedView authorized =
+        readHandler.openAuthorizedView(
+            required, requireCall().headers(), requireCall().attributes());
+    ReadView allowed = authorized.view();
     if (allowed == null) {
-      throw refused(permitted.reason());
+      throw toException(authorized.rejection());
     }
     try (ReadView view = allowed) {
       return RangeResponse.parseFrom(KvReader.rangeResponse(view, request));
@@ -157,13 +166,14 @@ final class LocalKvClient {
   }
 
   /** Authorizes watches whose events are sent to the client. */
-  StreamAuthorizer authorizer() {
-    return new StreamAuthorizer(access.guard(), caller().headers(), caller().attributes());
+  StreamAuthorizer streamAuthorizer() {
+    return new StreamAuthorizer(
+        dependencies.authorizer(), requireCall().headers(), requireCall().attributes());
   }
 
   /** Where queues are read. */
-  Executor lane() {
-    return lane;
+  Executor executor() {
+    return executor;
   }
 
   Replica replica() {
@@ -174,69 +184,74 @@ final class LocalKvClient {
    * What became of a command that passes by the same checks as a client's own.
    *
    * @param cost what it may add to the store
-   * @param wrong what is wrong with the request, or null
+   * @param validationError what is wrong with the request, or null
    */
-  private CompletableFuture<CommandResult.Success> result(
-      Command command, long cost, @Nullable EtcdError wrong) {
-    CompletableFuture<CommandResult.Success> full = new CompletableFuture<>();
-    if (!access.quota().admits(cost, error -> full.completeExceptionally(refused(error)))) {
-      return full;
+  private CompletableFuture<CommandResult.Success> execute(
+      Command command, long cost, @Nullable EtcdError validationError) {
+    CompletableFuture<CommandResult.Success> overQuota = new CompletableFuture<>();
+    if (!dependencies
+        .quota()
+        .checkAvailable(cost, error -> overQuota.completeExceptionally(toException(error)))) {
+      return overQuota;
     }
-    return wrong != null ? CompletableFuture.failedFuture(refused(wrong)) : permitted(command);
+    return validationError != null
+        ? CompletableFuture.failedFuture(toException(validationError))
+        : authorizeAndPropose(command);
   }
 
   /** Only behind a barrier is a right known to be missing. */
-  private CompletableFuture<CommandResult.Success> permitted(Command command) {
-    RequiredPermission right = RequiredPermission.to(command);
-    AuthorizationResult admission = access.guard().admit(caller(), right);
-    if (admission.refusal() == null) {
-      return propose(command, admission);
+  private CompletableFuture<CommandResult.Success> authorizeAndPropose(Command command) {
+    RequiredPermission required = RequiredPermission.forCommand(command);
+    AuthorizationResult authorization =
+        dependencies.authorizer().authorize(requireCall(), required);
+    if (authorization.rejection() == null) {
+      return propose(command, authorization);
     }
-    return access
-        .guard()
-        .barrier()
+    return dependencies
+        .authorizer()
+        .readBarrier()
         .thenCompose(
             failure -> {
               if (failure.isPresent()) {
-                throw refused(failure.get());
+                throw toException(failure.get());
               }
-              return propose(command, access.guard().admit(caller(), right));
+              return propose(command, dependencies.authorizer().authorize(requireCall(), required));
             });
   }
 
   private CompletableFuture<CommandResult.Success> propose(
-      Command command, AuthorizationResult admission) {
-    if (admission.refusal() != null) {
-      return CompletableFuture.failedFuture(refused(admission.refusal()));
+      Command command, AuthorizationResult authorization) {
+    if (authorization.rejection() != null) {
+      return CompletableFuture.failedFuture(toException(authorization.rejection()));
     }
-    admitted = admission.caller();
+    lastAuthInfo = authorization.authInfo();
     return replica
-        .propose(admission.onBehalf(command))
+        .propose(authorization.withAuthInfo(command))
         .thenCompose(
             result ->
-                wasOutdated(admission, result)
-                    ? permitted(command)
-                    : CompletableFuture.completedFuture(result.accept(DONE)));
+                usedStaleAuthState(authorization, result)
+                    ? authorizeAndPropose(command)
+                    : CompletableFuture.completedFuture(result.accept(RESULT_EXTRACTOR)));
   }
 
-  private boolean wasOutdated(AuthorizationResult admission, ProposalResult result) {
+  private boolean usedStaleAuthState(AuthorizationResult authorization, ProposalResult result) {
     return result instanceof ProposalResult.Applied applied
         && applied.commandResult() instanceof CommandResult.Rejected rejected
-        && access.guard().wasOutdated(admission, rejected.error());
+        && dependencies.authorizer().usedStaleAuthState(authorization, rejected.error());
   }
 
-  private Responder caller() {
+  private Responder requireCall() {
     if (call == null) {
       throw new IllegalStateException("steps without a caller");
     }
     return call;
   }
 
-  static CallRejectedException refused(EtcdError error) {
+  static CallRejectedException toException(EtcdError error) {
     return new CallRejectedException(error.message());
   }
 
-  private static final ResultExtractor DONE = new ResultExtractor();
+  private static final ResultExtractor RESULT_EXTRACTOR = new ResultExtractor();
 
   /** Gives what was done, or throws what keeps it from being done. */
   private static final class ResultExtractor
@@ -249,22 +264,22 @@ final class LocalKvClient {
 
     @Override
     public CommandResult.Success notStarted(ProposalResult.NotStarted notStarted) {
-      throw refused(notStarted.error());
+      throw toException(notStarted.error());
     }
 
     @Override
     public CommandResult.Success unknown(ProposalResult.Unknown unknown) {
-      throw refused(unknown.error());
+      throw toException(unknown.error());
     }
 
     @Override
-    public CommandResult.Success success(CommandResult.Success done) {
-      return done;
+    public CommandResult.Success success(CommandResult.Success success) {
+      return success;
     }
 
     @Override
     public CommandResult.Success rejected(CommandResult.Rejected rejected) {
-      throw refused(rejected.error());
+      throw toException(rejected.error());
     }
   }
 }

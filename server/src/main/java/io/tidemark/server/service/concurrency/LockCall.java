@@ -13,43 +13,47 @@ import java.util.concurrent.CompletableFuture;
 final class LockCall extends WaiterCall {
   private final LockRequest request;
 
-  LockCall(LocalKvClient steps, ResponseHeaders headers, LockRequest request, Responder reply) {
-    super(steps, headers, request.getName(), request.getLease(), reply);
+  LockCall(
+      LocalKvClient client,
+      ResponseHeaders responseHeaders,
+      LockRequest request,
+      Responder responder) {
+    super(client, responseHeaders, request.getName(), request.getLease(), responder);
     this.request = request;
   }
 
   @Override
   CompletableFuture<Void> run() {
-    return steps.lease(request.getLease()).thenCompose(this::join);
+    return client.leaseOrGrant(request.getLease()).thenCompose(this::enqueue);
   }
 
-  private CompletableFuture<Void> join(long lease) {
+  private CompletableFuture<Void> enqueue(long lease) {
     ByteString key = WaitQueueKeys.key(name, lease);
-    return steps
-        .txn(WaitQueueKeys.join(name, ByteString.EMPTY, lease))
-        .thenCompose(joined -> wait(key, joined));
+    return client
+        .txn(WaitQueueKeys.enqueueTxn(name, ByteString.EMPTY, lease))
+        .thenCompose(enqueued -> awaitOwnership(key, enqueued));
   }
 
-  private CompletableFuture<Void> wait(ByteString key, TxnResponse joined) {
-    long mine =
-        joined.getSucceeded()
-            ? joined.getHeader().getRevision()
-            : joined.getResponses(0).getResponseRange().getKvs(0).getCreateRevision();
-    standsInQueue(key, joined.getHeader().getRevision());
-    if (WaitQueueKeys.leads(joined, mine)) {
-      answer(key, joined.getHeader().getRevision());
+  private CompletableFuture<Void> awaitOwnership(ByteString key, TxnResponse enqueued) {
+    long createRevision =
+        enqueued.getSucceeded()
+            ? enqueued.getHeader().getRevision()
+            : enqueued.getResponses(0).getResponseRange().getKvs(0).getCreateRevision();
+    markEnqueued(key, enqueued.getHeader().getRevision());
+    if (WaitQueueKeys.isFirst(enqueued, createRevision)) {
+      respond(key, enqueued.getHeader().getRevision());
       return CompletableFuture.completedFuture(null);
     }
-    return turn(key, mine, "mutex: session is expired")
-        .thenAccept(found -> answer(key, found.getHeader().getRevision()));
+    return awaitPredecessors(key, createRevision, "mutex: session is expired")
+        .thenAccept(found -> respond(key, found.getHeader().getRevision()));
   }
 
-  private void answer(ByteString key, long revision) {
-    if (keeps()) {
-      reply.send(
+  private void respond(ByteString key, long revision) {
+    if (tryKeepKey()) {
+      responder.sendAndClose(
           CompositeMessage.of(
               LockResponse.newBuilder()
-                  .setHeader(headers.message(revision))
+                  .setHeader(responseHeaders.build(revision))
                   .setKey(key)
                   .build()
                   .toByteString()));

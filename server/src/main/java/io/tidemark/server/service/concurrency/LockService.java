@@ -13,59 +13,62 @@ import io.tidemark.server.rpc.Responder;
 
 /** {@code v3lockpb.Lock}. */
 final class LockService {
-  private final RequireLeaderCheck gate;
-  private final LocalKvClient steps;
-  private final ResponseHeaders headers;
-  private final WaiterRegistry open;
+  private final RequireLeaderCheck requireLeader;
+  private final LocalKvClient client;
+  private final ResponseHeaders responseHeaders;
+  private final WaiterRegistry waiters;
 
   LockService(
-      RequireLeaderCheck gate, LocalKvClient steps, ResponseHeaders headers, WaiterRegistry open) {
-    this.gate = gate;
-    this.steps = steps;
-    this.headers = headers;
-    this.open = open;
+      RequireLeaderCheck requireLeader,
+      LocalKvClient client,
+      ResponseHeaders responseHeaders,
+      WaiterRegistry waiters) {
+    this.requireLeader = requireLeader;
+    this.client = client;
+    this.responseHeaders = responseHeaders;
+    this.waiters = waiters;
   }
 
-  void register(MethodRegistry methods) {
-    methods
+  void register(MethodRegistry methodRegistry) {
+    methodRegistry
         .add(LockGrpc.getLockMethod(), LockRequest.parser(), this::lock)
         .add(LockGrpc.getUnlockMethod(), UnlockRequest.parser(), this::unlock);
   }
 
-  private void lock(LockRequest request, Responder reply) {
-    if (!refused(gate, reply)) {
-      open.start(new LockCall(steps.by(reply), headers, request, reply));
+  private void lock(LockRequest request, Responder responder) {
+    if (!rejectIfNoLeader(requireLeader, responder)) {
+      waiters.start(new LockCall(client.forCall(responder), responseHeaders, request, responder));
     }
   }
 
-  private void unlock(UnlockRequest request, Responder reply) {
-    if (refused(gate, reply)) {
+  private void unlock(UnlockRequest request, Responder responder) {
+    if (rejectIfNoLeader(requireLeader, responder)) {
       return;
     }
     var unused =
-        steps
-            .by(reply)
+        client
+            .forCall(responder)
             .delete(request.getKey())
             .thenAccept(
                 revision ->
-                    reply.send(
+                    responder.sendAndClose(
                         CompositeMessage.of(
                             UnlockResponse.newBuilder()
-                                .setHeader(headers.message(revision))
+                                .setHeader(responseHeaders.build(revision))
                                 .build()
                                 .toByteString())))
             .exceptionally(
                 failure -> {
-                  CallRejectedException.report(reply, failure);
+                  CallRejectedException.report(responder, failure);
                   return null;
                 });
   }
 
-  static boolean refused(RequireLeaderCheck gate, Responder reply) {
-    EtcdError refusal = gate.refusal(reply.headers());
-    if (refusal != null) {
-      reply.fail(refusal);
+  static boolean rejectIfNoLeader(RequireLeaderCheck requireLeader, Responder responder) {
+    EtcdError rejection = requireLeader.check(responder.headers());
+    if (rejection != null) {
+      responder.fail(rejection);
     }
-    return refusal != null;
+    return rejection != null;
   }
 }

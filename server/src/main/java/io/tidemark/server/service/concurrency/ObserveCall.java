@@ -24,112 +24,112 @@ import java.util.List;
  * its own watch, which waits while the transport has no room.
  */
 final class ObserveCall implements KeyWatcher.Listener, LeaderLossMonitor.TerminableStream {
-  private final LocalKvClient steps;
-  private final ResponseHeaders headers;
+  private final LocalKvClient client;
+  private final ResponseHeaders responseHeaders;
   private final ByteString prefix;
-  private final Responder reply;
-  private final LeaderLossMonitor leaderLoss;
-  private final KeyWatcher watch;
-  private boolean somebodyLeads;
+  private final Responder responder;
+  private final LeaderLossMonitor leaderLossMonitor;
+  private final KeyWatcher watcher;
+  private boolean hasLeader;
 
   ObserveCall(
-      LocalKvClient steps,
-      ResponseHeaders headers,
+      LocalKvClient client,
+      ResponseHeaders responseHeaders,
       ByteString name,
-      Responder reply,
-      LeaderLossMonitor leaderLoss) {
-    this.steps = steps;
-    this.headers = headers;
+      Responder responder,
+      LeaderLossMonitor leaderLossMonitor) {
+    this.client = client;
+    this.responseHeaders = responseHeaders;
     this.prefix = WaitQueueKeys.prefix(name);
-    this.reply = reply;
-    this.leaderLoss = leaderLoss;
-    this.watch = new KeyWatcher(steps, steps.authorizer(), this, reply::isReady);
+    this.responder = responder;
+    this.leaderLossMonitor = leaderLossMonitor;
+    this.watcher = new KeyWatcher(client, client.streamAuthorizer(), this, responder::isReady);
   }
 
   void start() {
-    reply.whenReady(watch::resume);
-    reply.whenOver(this::close);
+    responder.setOnReadyHandler(watcher::resume);
+    responder.setOnDoneHandler(this::close);
     var unused =
-        steps
-            .range(WaitQueueKeys.oldest(prefix))
-            .thenAccept(this::found)
+        client
+            .range(WaitQueueKeys.firstCreate(prefix))
+            .thenAccept(this::onCurrentLeader)
             .exceptionally(
                 failure -> {
-                  CallRejectedException.report(reply, failure);
+                  CallRejectedException.report(responder, failure);
                   return null;
                 });
   }
 
   @Override
   public void terminate(Status status) {
-    reply.fail(status);
+    responder.fail(status);
     close();
   }
 
   @Override
-  public void events(List<EncodedEvent> events) {
+  public void onEvents(List<EncodedEvent> events) {
     for (EncodedEvent encoded : events) {
-      Event event = event(encoded);
+      Event event = decodeEvent(encoded);
       if (event.getType() == Event.EventType.PUT) {
-        tell(event.getKv(), encoded.revision());
-        if (!somebodyLeads) {
-          follow(event.getKv().getKey(), encoded.revision());
+        sendLeader(event.getKv(), encoded.revision());
+        if (!hasLeader) {
+          watchLeaderKey(event.getKv().getKey(), encoded.revision());
           return;
         }
-      } else if (somebodyLeads) {
-        watch.stop();
-        lost();
+      } else if (hasLeader) {
+        watcher.stop();
+        onWatchLost();
         return;
       }
     }
   }
 
   @Override
-  public void lost() {
+  public void onWatchLost() {
     try {
-      found(steps.here(WaitQueueKeys.oldest(prefix)));
+      onCurrentLeader(client.serializableRange(WaitQueueKeys.firstCreate(prefix)));
     } catch (RuntimeException e) {
-      CallRejectedException.report(reply, e);
+      CallRejectedException.report(responder, e);
     }
   }
 
   @Override
-  public void refused(CallRejectedException why) {
-    CallRejectedException.report(reply, why);
+  public void onRejected(CallRejectedException cause) {
+    CallRejectedException.report(responder, cause);
   }
 
-  private void found(RangeResponse oldest) {
+  private void onCurrentLeader(RangeResponse oldest) {
     long revision = oldest.getHeader().getRevision();
     if (oldest.getKvsCount() == 0) {
-      somebodyLeads = false;
-      watch.start(new KeyRange(prefix, WaitQueueKeys.end(prefix)), revision + 1, false);
+      hasLeader = false;
+      watcher.start(new KeyRange(prefix, WaitQueueKeys.prefixEnd(prefix)), revision + 1, false);
       return;
     }
-    tell(oldest.getKvs(0), revision);
-    follow(oldest.getKvs(0).getKey(), revision);
+    sendLeader(oldest.getKvs(0), revision);
+    watchLeaderKey(oldest.getKvs(0).getKey(), revision);
   }
 
-  private void follow(ByteString key, long revision) {
-    somebodyLeads = true;
-    watch.start(new KeyRange(key, ByteString.EMPTY), revision + 1, false);
+  private void watchLeaderKey(ByteString key, long revision) {
+    hasLeader = true;
+    watcher.start(new KeyRange(key, ByteString.EMPTY), revision + 1, false);
   }
 
-  private void tell(KeyValue leader, long revision) {
-    reply.sendPart(
+  private void sendLeader(KeyValue leader, long revision) {
+    responder.sendMessage(
         CompositeMessage.of(
             LeaderResponse.newBuilder()
-                .setHeader(headers.message(revision))
+                .setHeader(responseHeaders.build(revision))
                 .setKv(leader)
                 .build()
                 .toByteString()));
   }
 
   private void close() {
-    watch.close();
-    leaderLoss.remove(this);
+    watcher.close();
+    leaderLossMonitor.unregister(this);
   }
 
-  private static Event event(EncodedEvent encoded) {
+  private static Event decodeEvent(EncodedEvent encoded) {
     try {
       return Event.parseFrom(encoded.bytes());
     } catch (InvalidProtocolBufferException e) {

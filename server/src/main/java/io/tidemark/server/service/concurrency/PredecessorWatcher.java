@@ -16,71 +16,72 @@ import java.util.concurrent.CompletableFuture;
  * shows nothing deleted that isn't.
  */
 final class PredecessorWatcher implements KeyWatcher.Listener, AutoCloseable {
-  private final LocalKvClient steps;
+  private final LocalKvClient client;
   private final ByteString prefix;
-  private final long revision;
-  private final KeyWatcher watch;
-  private final CompletableFuture<Void> comes = new CompletableFuture<>();
+  private final long createRevision;
+  private final KeyWatcher keyWatcher;
+  private final CompletableFuture<Void> noPredecessor = new CompletableFuture<>();
 
-  private PredecessorWatcher(LocalKvClient steps, ByteString prefix, long revision) {
-    this.steps = steps;
+  private PredecessorWatcher(LocalKvClient client, ByteString prefix, long createRevision) {
+    this.client = client;
     this.prefix = prefix;
-    this.revision = revision;
+    this.createRevision = createRevision;
     // Events only wake the call, which then reads the queue with the client's permissions.
-    this.watch = new KeyWatcher(steps, WatchAuthorizer.ALLOW_ALL, this, () -> true);
+    this.keyWatcher = new KeyWatcher(client, WatchAuthorizer.ALLOW_ALL, this, () -> true);
   }
 
   /**
    * Takes a place.
    *
-   * @param revision the create revision of the key that waits; this member has applied it
+   * @param createRevision the create revision of the key that waits; this member has applied it
    */
-  static PredecessorWatcher at(LocalKvClient steps, ByteString prefix, long revision) {
-    PredecessorWatcher turn = new PredecessorWatcher(steps, prefix, revision);
-    steps.lane().execute(turn::look);
-    return turn;
+  static PredecessorWatcher start(LocalKvClient client, ByteString prefix, long createRevision) {
+    PredecessorWatcher watcher = new PredecessorWatcher(client, prefix, createRevision);
+    client.executor().execute(watcher::checkPredecessor);
+    return watcher;
   }
 
   /** Completes when no older key is left, or fails with {@link CallRejectedException}. */
-  CompletableFuture<Void> comes() {
-    return comes;
+  CompletableFuture<Void> whenFirst() {
+    return noPredecessor;
   }
 
   @Override
-  public void events(List<EncodedEvent> events) {
-    watch.stop();
-    look();
+  public void onEvents(List<EncodedEvent> events) {
+    keyWatcher.stop();
+    checkPredecessor();
   }
 
   @Override
-  public void lost() {
-    look();
+  public void onWatchLost() {
+    checkPredecessor();
   }
 
   @Override
-  public void refused(CallRejectedException why) {
-    comes.completeExceptionally(why);
+  public void onRejected(CallRejectedException cause) {
+    noPredecessor.completeExceptionally(cause);
   }
 
   /** Gives the place up. */
   @Override
   public void close() {
-    watch.close();
+    keyWatcher.close();
   }
 
-  private void look() {
+  private void checkPredecessor() {
     try {
-      RangeResponse before = steps.here(WaitQueueKeys.before(prefix, revision));
-      if (before.getKvsCount() == 0) {
-        comes.complete(null);
+      RangeResponse predecessor =
+          client.serializableRange(WaitQueueKeys.lastCreateBefore(prefix, createRevision));
+      if (predecessor.getKvsCount() == 0) {
+        noPredecessor.complete(null);
         return;
       }
-      watch.start(
-          new KeyRange(before.getKvs(0).getKey(), ByteString.EMPTY),
-          before.getHeader().getRevision() + 1,
+      keyWatcher.start(
+          new KeyRange(predecessor.getKvs(0).getKey(), ByteString.EMPTY),
+          predecessor.getHeader().getRevision() + 1,
           true);
     } catch (RuntimeException e) {
-      comes.completeExceptionally(e);
+      noPredecessor.completeExceptionally(e);
     }
   }
 }

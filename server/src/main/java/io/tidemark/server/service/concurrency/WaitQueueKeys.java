@@ -24,8 +24,8 @@ final class WaitQueueKeys {
   }
 
   /** The key of the longest waiting. */
-  static RangeRequest oldest(ByteString prefix) {
-    return queue(prefix)
+  static RangeRequest firstCreate(ByteString prefix) {
+    return prefixRange(prefix)
         .setLimit(1)
         .setSortTarget(RangeRequest.SortTarget.CREATE)
         .setSortOrder(RangeRequest.SortOrder.ASCEND)
@@ -33,8 +33,8 @@ final class WaitQueueKeys {
   }
 
   /** The youngest key that is older than a revision. */
-  static RangeRequest before(ByteString prefix, long revision) {
-    return queue(prefix)
+  static RangeRequest lastCreateBefore(ByteString prefix, long revision) {
+    return prefixRange(prefix)
         .setLimit(1)
         .setSortTarget(RangeRequest.SortTarget.CREATE)
         .setSortOrder(RangeRequest.SortOrder.DESCEND)
@@ -52,7 +52,7 @@ final class WaitQueueKeys {
   }
 
   /** The end of the range of keys with a prefix, which ends in a slash. */
-  static ByteString end(ByteString prefix) {
+  static ByteString prefixEnd(ByteString prefix) {
     int last = prefix.size() - 1;
     return prefix
         .substring(0, last)
@@ -65,14 +65,14 @@ final class WaitQueueKeys {
    * isn't his to give up any more, however late he wakes. In both cases gets the queue's oldest key
    * as well, without its value.
    */
-  static TxnRequest join(ByteString name, ByteString value, long lease) {
+  static TxnRequest enqueueTxn(ByteString name, ByteString value, long lease) {
     ByteString key = key(name, lease);
     RequestOp first =
         RequestOp.newBuilder()
-            .setRequestRange(oldest(prefix(name)).toBuilder().setKeysOnly(true))
+            .setRequestRange(firstCreate(prefix(name)).toBuilder().setKeysOnly(true))
             .build();
     return TxnRequest.newBuilder()
-        .addCompare(created(key, 0))
+        .addCompare(createRevisionEquals(key, 0))
         .addSuccess(put(key, value, lease))
         .addSuccess(first)
         .addFailure(RequestOp.newBuilder().setRequestRange(get(key)))
@@ -85,12 +85,12 @@ final class WaitQueueKeys {
   }
 
   /** Whether the key of a create revision was the oldest of the queue when it joined. */
-  static boolean leads(TxnResponse joined, long revision) {
-    return joined.getResponses(1).getResponseRange().getKvs(0).getCreateRevision() == revision;
+  static boolean isFirst(TxnResponse enqueued, long revision) {
+    return enqueued.getResponses(1).getResponseRange().getKvs(0).getCreateRevision() == revision;
   }
 
   /** Holds if the key was created at a revision; 0 for a key that isn't there. */
-  static Compare created(ByteString key, long revision) {
+  static Compare createRevisionEquals(ByteString key, long revision) {
     return Compare.newBuilder()
         .setTarget(Compare.CompareTarget.CREATE)
         .setResult(Compare.CompareResult.EQUAL)
@@ -100,7 +100,7 @@ final class WaitQueueKeys {
   }
 
   /** Deletes a key, unless it was written after that revision. */
-  static TxnRequest leave(ByteString key, long revision) {
+  static TxnRequest deleteIfUnmodifiedTxn(ByteString key, long revision) {
     return TxnRequest.newBuilder()
         .addCompare(
             Compare.newBuilder()
@@ -118,7 +118,7 @@ final class WaitQueueKeys {
         .build();
   }
 
-  private static RangeRequest.Builder queue(ByteString prefix) {
-    return RangeRequest.newBuilder().setKey(prefix).setRangeEnd(end(prefix));
+  private static RangeRequest.Builder prefixRange(ByteString prefix) {
+    return RangeRequest.newBuilder().setKey(prefix).setRangeEnd(prefixEnd(prefix));
   }
 }

@@ -20,9 +20,9 @@ import org.jspecify.annotations.Nullable;
  * its lease ends.
  */
 abstract class WaiterCall {
-  final LocalKvClient steps;
-  final ResponseHeaders headers;
-  final Responder reply;
+  final LocalKvClient client;
+  final ResponseHeaders responseHeaders;
+  final Responder responder;
   final ByteString name;
 
   /** Whether the lease is the client's, and not made for this call alone. */
@@ -30,7 +30,7 @@ abstract class WaiterCall {
 
   /** What ends the stay in the queue; null before it began and after it ended well. */
   @GuardedBy("this")
-  private @Nullable QueueEntry place;
+  private @Nullable QueueEntry entry;
 
   /**
    * Doesn't stand anywhere yet.
@@ -38,40 +38,45 @@ abstract class WaiterCall {
    * @param lease the one that the client names; 0 for none
    */
   WaiterCall(
-      LocalKvClient steps, ResponseHeaders headers, ByteString name, long lease, Responder reply) {
-    this.steps = steps;
-    this.headers = headers;
+      LocalKvClient client,
+      ResponseHeaders responseHeaders,
+      ByteString name,
+      long lease,
+      Responder responder) {
+    this.client = client;
+    this.responseHeaders = responseHeaders;
     this.name = name;
     this.sharesKey = lease != 0;
-    this.reply = reply;
+    this.responder = responder;
   }
 
   /**
    * Where the key stands.
    *
-   * @param turn null while nothing is waited for
+   * @param predecessorWatcher null while nothing is waited for
    */
-  private record QueueEntry(TxnRequest leave, @Nullable PredecessorWatcher turn) {}
+  private record QueueEntry(
+      TxnRequest cleanupTxn, @Nullable PredecessorWatcher predecessorWatcher) {}
 
   abstract CompletableFuture<Void> run();
 
   /**
    * Takes a place in the queue and waits there.
    *
-   * @param over called once the call has ended
+   * @param onDone called once the call has ended
    */
-  final void start(Runnable over) {
-    reply.whenOver(
+  final void start(Runnable onDone) {
+    responder.setOnDoneHandler(
         () -> {
-          var unused = leave();
-          over.run();
+          var unused = dequeue();
+          onDone.run();
         });
     var unused =
         run()
             .exceptionally(
                 failure -> {
-                  var unused2 = leave();
-                  CallRejectedException.report(reply, failure);
+                  var unused2 = dequeue();
+                  CallRejectedException.report(responder, failure);
                   return null;
                 });
   }
@@ -79,67 +84,71 @@ abstract class WaiterCall {
   /**
    * Notes that the key stands in the queue.
    *
-   * @param written the revision at which this call wrote it
+   * @param modRevision the revision at which this call wrote it
    */
-  final synchronized void standsInQueue(ByteString key, long written) {
-    place = new QueueEntry(WaitQueueKeys.leave(key, written), null);
+  final synchronized void markEnqueued(ByteString key, long modRevision) {
+    entry = new QueueEntry(WaitQueueKeys.deleteIfUnmodifiedTxn(key, modRevision), null);
   }
 
   /**
    * Waits until no older key is left, and gets the key then.
    *
-   * @param gone why the call fails if its lease has ended meanwhile, and the key with it
+   * @param keyDeletedMessage why the call fails if its lease has ended meanwhile, and the key with
+   *     it
    */
-  final CompletableFuture<RangeResponse> turn(ByteString key, long revision, String gone) {
-    if (reply.isOver()) {
-      var unused = leave();
+  final CompletableFuture<RangeResponse> awaitPredecessors(
+      ByteString key, long revision, String keyDeletedMessage) {
+    if (responder.isDone()) {
+      var unused = dequeue();
     }
-    PredecessorWatcher turn;
+    PredecessorWatcher predecessorWatcher;
     synchronized (this) {
-      if (place == null) {
-        return CompletableFuture.failedFuture(LocalKvClient.refused(EtcdError.CANCELED));
+      if (entry == null) {
+        return CompletableFuture.failedFuture(LocalKvClient.toException(EtcdError.CANCELED));
       }
-      turn = PredecessorWatcher.at(steps, WaitQueueKeys.prefix(name), revision);
-      place = new QueueEntry(place.leave, turn);
+      predecessorWatcher = PredecessorWatcher.start(client, WaitQueueKeys.prefix(name), revision);
+      entry = new QueueEntry(entry.cleanupTxn, predecessorWatcher);
     }
-    return turn.comes()
-        .thenCompose(mineNow -> steps.range(WaitQueueKeys.get(key)))
-        .thenApply(found -> there(found, revision, gone));
+    return predecessorWatcher
+        .whenFirst()
+        .thenCompose(ignored -> client.range(WaitQueueKeys.get(key)))
+        .thenApply(found -> requireKeyExists(found, revision, keyDeletedMessage));
   }
 
-  private static RangeResponse there(RangeResponse found, long revision, String gone) {
+  private static RangeResponse requireKeyExists(
+      RangeResponse found, long revision, String keyDeletedMessage) {
     if (found.getKvsCount() == 0 || found.getKvs(0).getCreateRevision() != revision) {
-      throw new CallRejectedException(gone);
+      throw new CallRejectedException(keyDeletedMessage);
     }
     return found;
   }
 
   /** The key stays: the call ends well. False if nobody waits for the answer any more. */
-  final boolean keeps() {
-    if (reply.isOver()) {
-      var unused = leave();
+  final boolean tryKeepKey() {
+    if (responder.isDone()) {
+      var unused = dequeue();
       return false;
     }
     synchronized (this) {
-      boolean here = place != null;
-      place = null;
-      return here;
+      boolean enqueued = entry != null;
+      entry = null;
+      return enqueued;
     }
   }
 
   /** Gives the place up, if there is one. Completes when the log has heard of it. */
-  final CompletableFuture<Void> leave() {
-    QueueEntry left;
+  final CompletableFuture<Void> dequeue() {
+    QueueEntry removed;
     synchronized (this) {
-      left = place;
-      place = null;
+      removed = entry;
+      entry = null;
     }
-    if (left == null || (left.turn == null && sharesKey)) {
+    if (removed == null || (removed.predecessorWatcher == null && sharesKey)) {
       return CompletableFuture.completedFuture(null);
     }
-    if (left.turn != null) {
-      left.turn.close();
+    if (removed.predecessorWatcher != null) {
+      removed.predecessorWatcher.close();
     }
-    return steps.giveUp(left.leave);
+    return client.cleanUp(removed.cleanupTxn);
   }
 }

@@ -13,52 +13,52 @@ import java.util.concurrent.atomic.AtomicInteger;
  * being given up. Any thread.
  */
 final class WaiterExecutor implements Executor {
-  private static final int TURNS_MAX = 2;
+  private static final int MAX_WORKERS = 2;
 
   /** Then others get the thread. */
-  private static final int TASKS_A_TURN = 64;
+  private static final int MAX_TASKS_PER_DRAIN = 64;
 
-  private final Executor threads;
-  private final Queue<Runnable> waiting = new ConcurrentLinkedQueue<>();
-  private final AtomicInteger turns = new AtomicInteger();
+  private final Executor delegate;
+  private final Queue<Runnable> queue = new ConcurrentLinkedQueue<>();
+  private final AtomicInteger activeWorkers = new AtomicInteger();
 
   /**
-   * @param threads refuses nothing until the member stops
+   * @param delegate refuses nothing until the member stops
    */
-  WaiterExecutor(Executor threads) {
-    this.threads = threads;
+  WaiterExecutor(Executor delegate) {
+    this.delegate = delegate;
   }
 
   @Override
   public void execute(Runnable task) {
-    waiting.add(task);
-    wake();
+    queue.add(task);
+    scheduleDrain();
   }
 
-  private void wake() {
-    if (turns.getAndUpdate(now -> Math.min(TURNS_MAX, now + 1)) == TURNS_MAX) {
+  private void scheduleDrain() {
+    if (activeWorkers.getAndUpdate(active -> Math.min(MAX_WORKERS, active + 1)) == MAX_WORKERS) {
       return;
     }
     try {
-      threads.execute(this::turn);
+      delegate.execute(this::drain);
     } catch (RejectedExecutionException stopped) {
-      turns.decrementAndGet();
-      waiting.clear();
+      activeWorkers.decrementAndGet();
+      queue.clear();
     }
   }
 
-  private void turn() {
+  private void drain() {
     try {
-      Runnable task = waiting.poll();
+      Runnable task = queue.poll();
       for (int done = 1; task != null; done++) {
         task.run();
-        task = done < TASKS_A_TURN ? waiting.poll() : null;
+        task = done < MAX_TASKS_PER_DRAIN ? queue.poll() : null;
       }
     } finally {
-      turns.decrementAndGet();
+      activeWorkers.decrementAndGet();
       // Also for those that came after the last look, when no further turn was to be had.
-      if (!waiting.isEmpty()) {
-        wake();
+      if (!queue.isEmpty()) {
+        scheduleDrain();
       }
     }
   }

@@ -15,37 +15,37 @@ import java.util.function.Supplier;
  * renewed. The command may come to the log late, and more than once, so it has to name the revision
  * at which the key was written.
  *
- * @param log proposes a command, and never fails
- * @param later where it is proposed again, after a while
+ * @param proposer proposes a command, and never fails
+ * @param retryExecutor where it is proposed again, after a while
  * @param command made anew each time
  */
 record WaiterKeyCleanup(
-    Function<Command, CompletableFuture<ProposalResult>> log,
-    Executor later,
+    Function<Command, CompletableFuture<ProposalResult>> proposer,
+    Executor retryExecutor,
     Supplier<Command> command)
     implements ProposalResult.Visitor<WaiterKeyCleanup.RetryDecision>,
         CommandResult.Visitor<WaiterKeyCleanup.RetryDecision> {
 
   enum RetryDecision {
-    ENOUGH,
-    AT_ONCE,
-    LATER
+    STOP,
+    RETRY_NOW,
+    RETRY_LATER
   }
 
   /** Completes with the log's first answer, whatever that is. */
   CompletableFuture<Void> start() {
-    return log.apply(command.get()).thenAccept(result -> goOn(result.accept(this)));
+    return proposer.apply(command.get()).thenAccept(result -> proceed(result.accept(this)));
   }
 
-  private void goOn(RetryDecision next) {
-    switch (next) {
-      case ENOUGH -> {}
-      case AT_ONCE -> again();
-      case LATER -> later.execute(this::again);
+  private void proceed(RetryDecision decision) {
+    switch (decision) {
+      case STOP -> {}
+      case RETRY_NOW -> retry();
+      case RETRY_LATER -> retryExecutor.execute(this::retry);
     }
   }
 
-  private void again() {
+  private void retry() {
     var unused = start();
   }
 
@@ -56,22 +56,22 @@ record WaiterKeyCleanup(
 
   @Override
   public RetryDecision notStarted(ProposalResult.NotStarted notStarted) {
-    return undecided(notStarted.error());
+    return retryUnlessStopped(notStarted.error());
   }
 
   @Override
   public RetryDecision unknown(ProposalResult.Unknown unknown) {
-    return undecided(unknown.error());
+    return retryUnlessStopped(unknown.error());
   }
 
   /** A member that stops lets the place be: its lease ends without it. */
-  private RetryDecision undecided(EtcdError error) {
-    return error == EtcdError.STOPPED ? RetryDecision.ENOUGH : RetryDecision.LATER;
+  private RetryDecision retryUnlessStopped(EtcdError error) {
+    return error == EtcdError.STOPPED ? RetryDecision.STOP : RetryDecision.RETRY_LATER;
   }
 
   @Override
-  public RetryDecision success(CommandResult.Success done) {
-    return RetryDecision.ENOUGH;
+  public RetryDecision success(CommandResult.Success success) {
+    return RetryDecision.STOP;
   }
 
   /** Users and roles may have changed on the way, and the entry may have been too full. */
@@ -79,7 +79,7 @@ record WaiterKeyCleanup(
   public RetryDecision rejected(CommandResult.Rejected rejected) {
     EtcdError error = rejected.error();
     return error == EtcdError.AUTH_OLD_REVISION || error == EtcdError.TOO_MANY_REQUESTS
-        ? RetryDecision.AT_ONCE
-        : RetryDecision.ENOUGH;
+        ? RetryDecision.RETRY_NOW
+        : RetryDecision.STOP;
   }
 }

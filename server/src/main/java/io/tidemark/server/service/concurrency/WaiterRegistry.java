@@ -11,18 +11,18 @@ import java.util.concurrent.TimeUnit;
  * would stop all behind them until their leases end. Any thread.
  */
 final class WaiterRegistry implements AutoCloseable {
-  private static final long LEAVE_MILLIS = 300;
+  private static final long CLEANUP_TIMEOUT_MILLIS = 300;
 
-  private final Set<WaiterCall> open = ConcurrentHashMap.newKeySet();
+  private final Set<WaiterCall> calls = ConcurrentHashMap.newKeySet();
   private volatile boolean closed;
 
   void start(WaiterCall call) {
-    open.add(call);
+    calls.add(call);
     if (closed) {
-      call.reply.fail(EtcdError.STOPPED);
+      call.responder.fail(EtcdError.STOPPED);
       return;
     }
-    call.start(() -> open.remove(call));
+    call.start(() -> calls.remove(call));
   }
 
   /**
@@ -32,9 +32,10 @@ final class WaiterRegistry implements AutoCloseable {
   @Override
   public void close() {
     closed = true;
-    CompletableFuture.allOf(open.stream().map(WaiterCall::leave).toArray(CompletableFuture[]::new))
-        .completeOnTimeout(null, LEAVE_MILLIS, TimeUnit.MILLISECONDS)
+    CompletableFuture.allOf(
+            calls.stream().map(WaiterCall::dequeue).toArray(CompletableFuture[]::new))
+        .completeOnTimeout(null, CLEANUP_TIMEOUT_MILLIS, TimeUnit.MILLISECONDS)
         .join();
-    open.forEach(call -> call.reply.fail(EtcdError.STOPPED));
+    calls.forEach(call -> call.responder.fail(EtcdError.STOPPED));
   }
 }

@@ -31,124 +31,126 @@ import java.util.List;
  * a member wants to see that member.
  */
 public final class ConsoleService {
-  private static final int VERSIONS_MAX = 100;
-  private static final int VERSIONS_DEFAULT = 20;
+  private static final int MAX_VERSIONS = 100;
+  private static final int DEFAULT_VERSIONS = 20;
 
   /** Versions of a key may be large; an answer stays near this size. */
-  private static final int HISTORY_BYTES = 4 << 20;
+  private static final int MAX_HISTORY_BYTES = 4 << 20;
 
   private static final ByteString FIRST_KEY = ByteString.copyFrom(new byte[] {0});
 
-  private final Authorizer guard;
+  private final Authorizer authorizer;
   private final Replica replica;
-  private final ReadHandler reads;
-  private final ReadExecutors lanes;
-  private final ResponseHeaders headers;
+  private final ReadHandler readHandler;
+  private final ReadExecutors readExecutors;
+  private final ResponseHeaders responseHeaders;
 
   public ConsoleService(
-      Authorizer guard,
+      Authorizer authorizer,
       Replica replica,
-      ReadHandler reads,
-      ReadExecutors lanes,
-      ResponseHeaders headers) {
-    this.guard = guard;
+      ReadHandler readHandler,
+      ReadExecutors readExecutors,
+      ResponseHeaders responseHeaders) {
+    this.authorizer = authorizer;
     this.replica = replica;
-    this.reads = reads;
-    this.lanes = lanes;
-    this.headers = headers;
+    this.readHandler = readHandler;
+    this.readExecutors = readExecutors;
+    this.responseHeaders = responseHeaders;
   }
 
-  public void register(MethodRegistry methods) {
-    methods
+  public void register(MethodRegistry methodRegistry) {
+    methodRegistry
         .add(ConsoleGrpc.getMembersMethod(), MembersRequest.parser(), this::members)
         .add(ConsoleGrpc.getChildrenMethod(), ChildrenRequest.parser(), this::children)
         .add(ConsoleGrpc.getHistoryMethod(), HistoryRequest.parser(), this::history);
   }
 
   /** Some user sees figures; only root sees which keys are watched. */
-  private void members(MembersRequest request, Responder reply) {
-    guard.pass(
-        reply,
-        RequiredPermission.KNOWN,
-        admission -> {
-          boolean root = guard.admit(reply, RequiredPermission.ADMIN).refusal() == null;
-          reply.faultOn(replica.everyone().thenAccept(views -> send(reply, members(views, root))));
+  private void members(MembersRequest request, Responder responder) {
+    authorizer.authorizeThen(
+        responder,
+        RequiredPermission.AUTHENTICATED,
+        authorization -> {
+          boolean isRoot =
+              authorizer.authorize(responder, RequiredPermission.ADMIN).rejection() == null;
+          responder.failOnException(
+              replica.clusterStatus().thenAccept(views -> send(responder, members(views, isRoot))));
         });
   }
 
-  private MembersResponse members(List<MemberView> views, boolean root) {
+  private MembersResponse members(List<MemberView> views, boolean isRoot) {
     MembersResponse.Builder response =
-        MembersResponse.newBuilder().setHeader(headers.message(replica.revision()));
-    views.forEach(view -> response.addMembers(root ? view : withoutKeys(view)));
+        MembersResponse.newBuilder().setHeader(responseHeaders.build(replica.revision()));
+    views.forEach(view -> response.addMembers(isRoot ? view : withoutKeys(view)));
     return response.build();
   }
 
   private static MemberView withoutKeys(MemberView view) {
     MemberView.Builder copy = view.toBuilder();
     if (view.hasFigures()) {
-      MemberFigures.Builder figures = copy.getFiguresBuilder();
-      figures.getWatchersBuilder().clearSlowest();
+      MemberFigures.Builder metrics = copy.getFiguresBuilder();
+      metrics.getWatchersBuilder().clearSlowest();
     }
     return copy.build();
   }
 
-  private void children(ChildrenRequest request, Responder reply) {
+  private void children(ChildrenRequest request, Responder responder) {
     if (request.getSeparator().isEmpty()) {
-      reply.fail(Status.INVALID_ARGUMENT.withDescription("console: separator is not provided"));
+      responder.fail(Status.INVALID_ARGUMENT.withDescription("console: separator is not provided"));
       return;
     }
     if (!request.getAfter().isEmpty() && !request.getAfter().startsWith(request.getPrefix())) {
       // It would go on among keys that nobody asked the caller's right for.
-      reply.fail(Status.INVALID_ARGUMENT.withDescription("console: after is not below prefix"));
+      responder.fail(Status.INVALID_ARGUMENT.withDescription("console: after is not below prefix"));
       return;
     }
     KeyRange range = KeyRange.prefix(request.getPrefix());
     ByteString first = range.key().isEmpty() ? FIRST_KEY : range.key();
-    reads.answer(
+    readHandler.read(
         false,
-        lanes.scans(),
-        permissions -> permissions.checkRead(first, range.rangeEnd()),
-        reply,
+        readExecutors.scans(),
+        permissionChecker -> permissionChecker.checkRead(first, range.rangeEnd()),
+        responder,
         view ->
-            spliced(
-                KeyTreeLister.read(view, request)
-                    .setHeader(headers.message(view.revision()))
+            serialize(
+                KeyTreeLister.list(view, request)
+                    .setHeader(responseHeaders.build(view.revision()))
                     .build()));
   }
 
-  private void history(HistoryRequest request, Responder reply) {
+  private void history(HistoryRequest request, Responder responder) {
     if (request.getKey().isEmpty()) {
-      reply.fail(EtcdError.EMPTY_KEY);
+      responder.fail(EtcdError.EMPTY_KEY);
       return;
     }
-    reads.answer(
+    readHandler.read(
         false,
-        lanes.scans(),
-        permissions -> permissions.checkRead(request.getKey(), ByteString.EMPTY),
-        reply,
-        view -> spliced(versions(view, request)));
+        readExecutors.scans(),
+        permissionChecker -> permissionChecker.checkRead(request.getKey(), ByteString.EMPTY),
+        responder,
+        view -> serialize(versions(view, request)));
   }
 
   private HistoryResponse versions(ReadView view, HistoryRequest request) {
-    int limit = limit(request.getLimit(), VERSIONS_DEFAULT, VERSIONS_MAX);
+    int limit = clampLimit(request.getLimit(), DEFAULT_VERSIONS, MAX_VERSIONS);
     HistoryResponse.Builder response =
         HistoryResponse.newBuilder()
-            .setHeader(headers.message(view.revision()))
+            .setHeader(responseHeaders.build(view.revision()))
             .setCompactRevision(view.compactRevision());
     int[] bytes = {0};
     view.forEachVersion(
         request.getKey(),
         request.getBefore(),
         version -> {
-          if (response.getVersionsCount() == limit || bytes[0] > HISTORY_BYTES) {
+          if (response.getVersionsCount() == limit || bytes[0] > MAX_HISTORY_BYTES) {
             response.setMore(true);
             return false;
           }
-          KeyVersion.Builder shown = KeyVersion.newBuilder().setRevision(version.revision());
+          KeyVersion.Builder keyVersion = KeyVersion.newBuilder().setRevision(version.revision());
           if (version.kv() == null) {
-            response.addVersions(shown.setDeleted(true));
+            response.addVersions(keyVersion.setDeleted(true));
           } else {
-            response.addVersions(shown.setKv(version.kv()));
+            response.addVersions(keyVersion.setKv(version.kv()));
             bytes[0] += version.kv().getSerializedSize();
           }
           return true;
@@ -157,15 +159,15 @@ public final class ConsoleService {
   }
 
   /** A wish within bounds; 0 and what looks negative stand for the default. */
-  static int limit(int wish, int usual, int most) {
-    return wish <= 0 ? usual : Math.min(wish, most);
+  static int clampLimit(int requested, int defaultLimit, int maxLimit) {
+    return requested <= 0 ? defaultLimit : Math.min(requested, maxLimit);
   }
 
-  private static CompositeMessage spliced(MessageLite message) {
+  private static CompositeMessage serialize(MessageLite message) {
     return CompositeMessage.of(message.toByteString());
   }
 
-  private static void send(Responder reply, MessageLite message) {
-    reply.send(spliced(message));
+  private static void send(Responder responder, MessageLite message) {
+    responder.sendAndClose(serialize(message));
   }
 }

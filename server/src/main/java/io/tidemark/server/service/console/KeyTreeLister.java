@@ -15,26 +15,27 @@ import org.jspecify.annotations.Nullable;
  * stored. One thread.
  */
 final class KeyTreeLister {
-  private static final int CHILDREN_MAX = 1000;
-  private static final int CHILDREN_DEFAULT = 200;
+  private static final int MAX_CHILDREN = 1000;
+  private static final int DEFAULT_CHILDREN = 200;
   private static final ByteString ZERO = ByteString.copyFrom(new byte[] {0});
 
   private final ReadView view;
   private final ChildrenRequest request;
-  private final KeyRange all;
+  private final KeyRange prefixRange;
   private final int limit;
   private final ChildrenResponse.Builder response = ChildrenResponse.newBuilder();
 
   /** Where to go on; null when there is nothing left. */
-  private @Nullable ByteString from;
+  private @Nullable ByteString nextKey;
 
   private KeyTreeLister(ReadView view, ChildrenRequest request) {
     this.view = view;
     this.request = request;
-    this.all = KeyRange.prefix(request.getPrefix());
-    this.limit = ConsoleService.limit(request.getLimit(), CHILDREN_DEFAULT, CHILDREN_MAX);
+    this.prefixRange = KeyRange.prefix(request.getPrefix());
+    this.limit = ConsoleService.clampLimit(request.getLimit(), DEFAULT_CHILDREN, MAX_CHILDREN);
     ByteString after = request.getAfter();
-    this.from = after.isEmpty() ? all.key() : behind(after, separatorIn(after) >= 0);
+    this.nextKey =
+        after.isEmpty() ? prefixRange.key() : keyAfter(after, indexOfSeparator(after) >= 0);
   }
 
   /**
@@ -43,40 +44,40 @@ final class KeyTreeLister {
    *
    * @throws io.tidemark.mvcc.model.RevisionException if its revision is compacted or in the future
    */
-  static ChildrenResponse.Builder read(ReadView view, ChildrenRequest request) {
-    KeyTreeLister folders = new KeyTreeLister(view, request);
-    folders.walk();
+  static ChildrenResponse.Builder list(ReadView view, ChildrenRequest request) {
+    KeyTreeLister lister = new KeyTreeLister(view, request);
+    lister.walk();
     if (request.getCount()) {
-      folders.response.setCount(view.count(folders.all, request.getRevision()));
+      lister.response.setCount(view.count(lister.prefixRange, request.getRevision()));
     }
-    return folders.response;
+    return lister.response;
   }
 
   private void walk() {
-    while (from != null && !response.getMore()) {
-      KeyRange rest = new KeyRange(from, all.rangeEnd());
-      from = null;
-      if (!rest.isEmpty()) {
-        view.forEach(rest, request.getRevision(), this::visit);
+    while (nextKey != null && !response.getMore()) {
+      KeyRange remaining = new KeyRange(nextKey, prefixRange.rangeEnd());
+      nextKey = null;
+      if (!remaining.isEmpty()) {
+        view.forEach(remaining, request.getRevision(), this::visit);
       }
     }
   }
 
-  private boolean visit(KeyValue pair) {
+  private boolean visit(KeyValue kv) {
     if (response.getChildrenCount() == limit) {
       response.setMore(true);
       return false;
     }
-    ByteString key = pair.getKey();
-    int separator = separatorIn(key);
+    ByteString key = kv.getKey();
+    int separator = indexOfSeparator(key);
     if (separator < 0) {
       response.addChildren(
           Child.newBuilder()
               .setKey(key)
-              .setModRevision(pair.getModRevision())
-              .setVersion(pair.getVersion())
-              .setLease(pair.getLease())
-              .setValueSize(pair.getValue().size()));
+              .setModRevision(kv.getModRevision())
+              .setVersion(kv.getVersion())
+              .setLease(kv.getLease())
+              .setValueSize(kv.getValue().size()));
       return true;
     }
     ByteString folder = key.substring(0, separator + request.getSeparator().size());
@@ -85,12 +86,12 @@ final class KeyTreeLister {
       child.setCount(view.count(KeyRange.prefix(folder), request.getRevision()));
     }
     response.addChildren(child);
-    from = behind(folder, true);
+    nextKey = keyAfter(folder, true);
     return false;
   }
 
   /** The smallest key that can belong to the next child. */
-  private static @Nullable ByteString behind(ByteString child, boolean folder) {
+  private static @Nullable ByteString keyAfter(ByteString child, boolean folder) {
     if (!folder) {
       return child.concat(ZERO);
     }
@@ -99,7 +100,7 @@ final class KeyTreeLister {
   }
 
   /** Where the first separator behind the prefix begins, or -1. */
-  private int separatorIn(ByteString key) {
+  private int indexOfSeparator(ByteString key) {
     ByteString separator = request.getSeparator();
     for (int i = request.getPrefix().size(); i + separator.size() <= key.size(); i++) {
       if (key.substring(i, i + separator.size()).equals(separator)) {

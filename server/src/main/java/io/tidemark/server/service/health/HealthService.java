@@ -12,42 +12,42 @@ import java.util.function.Consumer;
 
 /** {@code grpc.health.v1.Health}; only the empty service name is known, as in etcd. */
 public final class HealthService {
-  private final ServingState serving;
+  private final ServingState servingState;
 
-  public HealthService(ServingState serving) {
-    this.serving = serving;
+  public HealthService(ServingState servingState) {
+    this.servingState = servingState;
   }
 
-  public void register(MethodRegistry methods) {
-    methods
+  public void register(MethodRegistry methodRegistry) {
+    methodRegistry
         .add(HealthGrpc.getCheckMethod(), HealthCheckRequest.parser(), this::check)
         .add(HealthGrpc.getWatchMethod(), HealthCheckRequest.parser(), this::watch);
   }
 
-  private void check(HealthCheckRequest request, Responder reply) {
+  private void check(HealthCheckRequest request, Responder responder) {
     if (request.getService().isEmpty()) {
-      reply.send(message(status(serving.now())));
+      responder.sendAndClose(response(status(servingState.isServing())));
     } else {
-      reply.fail(Status.NOT_FOUND.withDescription("unknown service"));
+      responder.fail(Status.NOT_FOUND.withDescription("unknown service"));
     }
   }
 
-  private void watch(HealthCheckRequest request, Responder reply) {
+  private void watch(HealthCheckRequest request, Responder responder) {
     if (!request.getService().isEmpty()) {
-      reply.sendPart(message(ServingStatus.SERVICE_UNKNOWN));
+      responder.sendMessage(response(ServingStatus.SERVICE_UNKNOWN));
       return;
     }
-    Consumer<Boolean> listener = value -> reply.sendPart(message(status(value)));
-    reply.whenOver(() -> serving.forget(listener));
-    serving.listen(listener);
-    reply.sendPart(message(status(serving.now())));
+    Consumer<Boolean> listener = value -> responder.sendMessage(response(status(value)));
+    responder.setOnDoneHandler(() -> servingState.removeListener(listener));
+    servingState.addListener(listener);
+    responder.sendMessage(response(status(servingState.isServing())));
   }
 
-  private static ServingStatus status(boolean serves) {
-    return serves ? ServingStatus.SERVING : ServingStatus.NOT_SERVING;
+  private static ServingStatus status(boolean serving) {
+    return serving ? ServingStatus.SERVING : ServingStatus.NOT_SERVING;
   }
 
-  private static CompositeMessage message(ServingStatus status) {
+  private static CompositeMessage response(ServingStatus status) {
     return CompositeMessage.of(
         HealthCheckResponse.newBuilder().setStatus(status).build().toByteString());
   }

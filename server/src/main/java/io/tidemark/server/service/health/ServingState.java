@@ -13,28 +13,28 @@ public final class ServingState {
   @GuardedBy("this")
   private boolean serving;
 
-  public synchronized boolean now() {
+  public synchronized boolean isServing() {
     return serving;
   }
 
   /** Tells all listeners when the state is another one. */
-  public void set(boolean value) {
-    List<Consumer<Boolean>> told;
+  public void setServing(boolean value) {
+    List<Consumer<Boolean>> snapshot;
     synchronized (this) {
       if (serving == value) {
         return;
       }
       serving = value;
-      told = List.copyOf(listeners);
+      snapshot = List.copyOf(listeners);
     }
-    told.forEach(listener -> listener.accept(value));
+    snapshot.forEach(listener -> listener.accept(value));
   }
 
-  synchronized void listen(Consumer<Boolean> listener) {
+  synchronized void addListener(Consumer<Boolean> listener) {
     listeners.add(listener);
   }
 
-  synchronized void forget(Consumer<Boolean> listener) {
+  synchronized void removeListener(Consumer<Boolean> listener) {
     listeners.remove(listener);
   }
 }

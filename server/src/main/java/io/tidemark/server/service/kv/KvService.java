@@ -30,15 +30,15 @@ import org.jspecify.annotations.Nullable;
 /** {@code etcdserverpb.KV}. A call is first gated, then checked, then read or proposed. */
 public final class KvService {
   /** Ranges of more keys than this are long reads. */
-  private static final long QUICK_KEYS_MAX = 500;
+  private static final long MAX_SHORT_READ_KEYS = 500;
 
-  private final Authorizer guard;
+  private final Authorizer authorizer;
   private final BackendQuota quota;
-  private final AdmissionValidator checks;
-  private final ReadHandler reads;
-  private final WriteHandler writes;
-  private final ReadExecutors lanes;
-  private final ResponseHeaders headers;
+  private final AdmissionValidator validator;
+  private final ReadHandler readHandler;
+  private final WriteHandler writeHandler;
+  private final ReadExecutors readExecutors;
+  private final ResponseHeaders responseHeaders;
   private final KvCounters counters;
   private final int streamChunkBytes;
 
@@ -46,28 +46,28 @@ public final class KvService {
    * @param streamChunkBytes size that the chunks of a streamed range aim at
    */
   public KvService(
-      Authorizer guard,
+      Authorizer authorizer,
       BackendQuota quota,
-      AdmissionValidator checks,
-      ReadHandler reads,
-      WriteHandler writes,
-      ReadExecutors lanes,
-      ResponseHeaders headers,
+      AdmissionValidator validator,
+      ReadHandler readHandler,
+      WriteHandler writeHandler,
+      ReadExecutors readExecutors,
+      ResponseHeaders responseHeaders,
       KvCounters counters,
       int streamChunkBytes) {
     this.counters = counters;
-    this.guard = guard;
+    this.authorizer = authorizer;
     this.quota = quota;
-    this.checks = checks;
-    this.reads = reads;
-    this.writes = writes;
-    this.lanes = lanes;
-    this.headers = headers;
+    this.validator = validator;
+    this.readHandler = readHandler;
+    this.writeHandler = writeHandler;
+    this.readExecutors = readExecutors;
+    this.responseHeaders = responseHeaders;
     this.streamChunkBytes = streamChunkBytes;
   }
 
-  public void register(MethodRegistry methods) {
-    methods
+  public void register(MethodRegistry methodRegistry) {
+    methodRegistry
         .add(KVGrpc.getRangeMethod(), RangeRequest.parser(), this::range)
         .add(KVGrpc.getRangeStreamMethod(), RangeRequest.parser(), this::rangeStream)
         .add(KVGrpc.getPutMethod(), PutRequest.parser(), this::put)
@@ -76,15 +76,15 @@ public final class KvService {
         .add(KVGrpc.getCompactMethod(), CompactionRequest.parser(), this::compact);
   }
 
-  private void range(RangeRequest request, Responder reply) {
-    if (refused(reply, checks.validateRange(request))) {
+  private void range(RangeRequest request, Responder responder) {
+    if (rejectIfNoLeaderOrInvalid(responder, validator.validateRange(request))) {
       return;
     }
-    reads.answer(
+    readHandler.read(
         !request.getSerializable(),
-        lane(request),
-        permissions -> permissions.checkRange(request),
-        reply,
+        executorFor(request),
+        permissionChecker -> permissionChecker.checkRange(request),
+        responder,
         view -> rangeResponse(view, request));
   }
 
@@ -92,99 +92,110 @@ public final class KvService {
     RangeResult page = KvReader.range(view, request);
     counters.countRange();
     return CompositeMessage.of(
-        headers.field(view.revision()),
+        responseHeaders.encodeField(view.revision()),
         page.kvs(),
-        RangeResponseSuffix.of(page.more(), page.count()));
+        RangeResponseSuffix.encode(page.more(), page.count()));
   }
 
-  private void rangeStream(RangeRequest request, Responder reply) {
-    if (refused(reply, checks.validateRange(request))) {
+  private void rangeStream(RangeRequest request, Responder responder) {
+    if (rejectIfNoLeaderOrInvalid(responder, validator.validateRange(request))) {
       return;
     }
-    String unsupported = checks.unsupportedStreamReason(request);
+    String unsupported = validator.unsupportedStreamReason(request);
     if (unsupported != null) {
-      reply.fail(Status.UNIMPLEMENTED.withDescription(unsupported));
+      responder.fail(Status.UNIMPLEMENTED.withDescription(unsupported));
       return;
     }
     counters.countRange();
     RangeStreamCall call =
-        new RangeStreamCall(request, reply, reads, lanes.scans(), headers, streamChunkBytes);
-    reads.afterBarrier(!request.getSerializable(), lanes.scans(), reply, call::start);
+        new RangeStreamCall(
+            request,
+            responder,
+            readHandler,
+            readExecutors.scans(),
+            responseHeaders,
+            streamChunkBytes);
+    readHandler.afterReadBarrier(
+        !request.getSerializable(), readExecutors.scans(), responder, call::start);
   }
 
-  private void put(PutRequest request, Responder reply) {
-    if (grows(reply, BackendQuota.cost(request)) && !failed(reply, checks.validatePut(request))) {
-      writes.propose(new Command.Put(request), reply);
+  private void put(PutRequest request, Responder responder) {
+    if (checkLeaderAndQuota(responder, BackendQuota.cost(request))
+        && !failIfError(responder, validator.validatePut(request))) {
+      writeHandler.propose(new Command.Put(request), responder);
     }
   }
 
-  private void deleteRange(DeleteRangeRequest request, Responder reply) {
-    if (!refused(reply, checks.validateDeleteRange(request))) {
-      writes.propose(new Command.DeleteRange(request), reply);
+  private void deleteRange(DeleteRangeRequest request, Responder responder) {
+    if (!rejectIfNoLeaderOrInvalid(responder, validator.validateDeleteRange(request))) {
+      writeHandler.propose(new Command.DeleteRange(request), responder);
     }
   }
 
-  private void txn(TxnRequest request, Responder reply) {
-    if (!grows(reply, BackendQuota.cost(request)) || failed(reply, checks.validateTxn(request))) {
+  private void txn(TxnRequest request, Responder responder) {
+    if (!checkLeaderAndQuota(responder, BackendQuota.cost(request))
+        || failIfError(responder, validator.validateTxn(request))) {
       return;
     }
-    if (!checks.isReadOnly(request)) {
-      writes.propose(new Command.Txn(request), reply);
+    if (!validator.isReadOnly(request)) {
+      writeHandler.propose(new Command.Txn(request), responder);
       return;
     }
-    reply.markReadOnlyTxn();
-    reads.answer(
-        !checks.isSerializableRead(request),
-        lanes.scans(),
-        permissions -> permissions.checkTxn(request),
-        reply,
-        view -> headers.complete(KvReader.readOnlyTxnResponse(view, request, counters)));
+    responder.markReadOnlyTxn();
+    readHandler.read(
+        !validator.isSerializableRead(request),
+        readExecutors.scans(),
+        permissionChecker -> permissionChecker.checkTxn(request),
+        responder,
+        view -> responseHeaders.withHeader(KvReader.readOnlyTxnResponse(view, request, counters)));
   }
 
-  private void compact(CompactionRequest request, Responder reply) {
-    if (refused(reply, null)) {
+  private void compact(CompactionRequest request, Responder responder) {
+    if (rejectIfNoLeaderOrInvalid(responder, null)) {
       return;
     }
     // Root's calls look at the caller first.
-    guard.pass(
-        reply,
+    authorizer.authorizeThen(
+        responder,
         RequiredPermission.ADMIN,
-        admission -> {
-          EtcdError wrong = checks.validateCompact(request);
-          if (wrong != null) {
-            reply.fail(wrong);
+        authorization -> {
+          EtcdError validationError = validator.validateCompact(request);
+          if (validationError != null) {
+            responder.fail(validationError);
           } else if (request.getPhysical()) {
-            writes.compactPhysically(request, reply);
+            writeHandler.compactPhysically(request, responder);
           } else {
-            writes.propose(new Command.Compact(request), reply);
+            writeHandler.propose(new Command.Compact(request), responder);
           }
         });
   }
 
   /** The gate comes first, whatever is wrong with the request. */
-  private boolean refused(Responder reply, @Nullable EtcdError wrong) {
-    EtcdError gated = guard.gate().refusal(reply.headers());
-    return failed(reply, gated != null ? gated : wrong);
+  private boolean rejectIfNoLeaderOrInvalid(
+      Responder responder, @Nullable EtcdError validationError) {
+    EtcdError noLeader = authorizer.requireLeader().check(responder.headers());
+    return failIfError(responder, noLeader != null ? noLeader : validationError);
   }
 
   /** As above for what adds to the store: whether it fits comes before what is wrong with it. */
-  private boolean grows(Responder reply, long cost) {
-    return !refused(reply, null) && quota.admits(cost, reply::fail);
+  private boolean checkLeaderAndQuota(Responder responder, long cost) {
+    return !rejectIfNoLeaderOrInvalid(responder, null)
+        && quota.checkAvailable(cost, responder::fail);
   }
 
-  private static boolean failed(Responder reply, @Nullable EtcdError refusal) {
-    if (refusal != null) {
-      reply.fail(refusal);
+  private static boolean failIfError(Responder responder, @Nullable EtcdError rejection) {
+    if (rejection != null) {
+      responder.fail(rejection);
     }
-    return refusal != null;
+    return rejection != null;
   }
 
-  private Executor lane(RangeRequest request) {
-    boolean single = request.getRangeEnd().isEmpty();
-    boolean fewKeys = request.getLimit() > 0 && request.getLimit() <= QUICK_KEYS_MAX;
+  private Executor executorFor(RangeRequest request) {
+    boolean singleKey = request.getRangeEnd().isEmpty();
+    boolean fewKeys = request.getLimit() > 0 && request.getLimit() <= MAX_SHORT_READ_KEYS;
     boolean byKey =
         request.getSortTarget() == RangeRequest.SortTarget.KEY
             && request.getSortOrder() != RangeRequest.SortOrder.DESCEND;
-    return single || (fewKeys && byKey) ? lanes.quick() : lanes.scans();
+    return singleKey || (fewKeys && byKey) ? readExecutors.shortReads() : readExecutors.scans();
   }
 }

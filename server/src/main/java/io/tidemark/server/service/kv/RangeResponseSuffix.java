@@ -7,7 +7,7 @@ import io.tidemark.api.etcdserverpb.RangeResponse;
 final class RangeResponseSuffix {
   private RangeResponseSuffix() {}
 
-  static ByteString of(boolean more, long count) {
+  static ByteString encode(boolean more, long count) {
     return RangeResponse.newBuilder().setMore(more).setCount(count).build().toByteString();
   }
 }

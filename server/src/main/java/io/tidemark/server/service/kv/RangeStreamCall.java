@@ -32,13 +32,13 @@ import org.jspecify.annotations.Nullable;
  * minutes is let go, since what it pins can't be reclaimed.
  */
 final class RangeStreamCall {
-  private static final long STALLED_MINUTES_MAX = 5;
+  private static final long STALL_TIMEOUT_MINUTES = 5;
 
   private final RangeRequest request;
-  private final Responder reply;
-  private final ReadHandler reads;
-  private final Executor lane;
-  private final ResponseHeaders headers;
+  private final Responder responder;
+  private final ReadHandler readHandler;
+  private final Executor executor;
+  private final ResponseHeaders responseHeaders;
   private final int chunkBytes;
 
   @GuardedBy("this")
@@ -49,120 +49,123 @@ final class RangeStreamCall {
 
   /** Lets the client go; null while it takes what comes. */
   @GuardedBy("this")
-  private @Nullable ScheduledFuture<?> stalled;
+  private @Nullable ScheduledFuture<?> stallTimer;
 
   @GuardedBy("this")
-  private boolean over;
+  private boolean released;
 
   RangeStreamCall(
       RangeRequest request,
-      Responder reply,
-      ReadHandler reads,
-      Executor lane,
-      ResponseHeaders headers,
+      Responder responder,
+      ReadHandler readHandler,
+      Executor executor,
+      ResponseHeaders responseHeaders,
       int chunkBytes) {
     this.request = request;
-    this.reply = reply;
-    this.reads = reads;
-    this.lane = lane;
-    this.headers = headers;
+    this.responder = responder;
+    this.readHandler = readHandler;
+    this.executor = executor;
+    this.responseHeaders = responseHeaders;
     this.chunkBytes = chunkBytes;
-    reply.whenReady(this::schedule);
-    reply.whenOver(this::end);
+    responder.setOnReadyHandler(this::scheduleNextChunk);
+    responder.setOnDoneHandler(this::onCallDone);
   }
 
   /** Thread: scan. The member's data is fresh enough now. */
   void start() {
     synchronized (this) {
-      if (over) {
+      if (released) {
         return;
       }
-      ReadView pinned = reads.view(permissions -> permissions.checkRange(request), reply);
+      ReadView pinned =
+          readHandler.openViewOrFail(
+              permissionChecker -> permissionChecker.checkRange(request), responder);
       if (pinned == null) {
         return;
       }
       view = pinned;
       chunks = new RangeChunkIterator(pinned, request, chunkBytes);
     }
-    turn();
+    sendNextChunk();
   }
 
   /** Sends one chunk and comes back for the next one, so that scans share their threads. */
-  private synchronized void turn() {
+  private synchronized void sendNextChunk() {
     RangeChunkIterator source = chunks;
     ReadView pinned = view;
-    if (over || source == null || pinned == null) {
+    if (released || source == null || pinned == null) {
       return;
     }
-    if (!reply.isReady()) {
-      awaitClient();
+    if (!responder.isReady()) {
+      startStallTimer();
       return;
     }
-    taken();
-    if (!reply.reserve(chunkBytes, this::schedule)) {
+    cancelStallTimer();
+    if (!responder.reserve(chunkBytes, this::scheduleNextChunk)) {
       return;
     }
     long revision = request.getRevision() > 0 ? request.getRevision() : pinned.revision();
-    if (reads.compactRevision() > revision) {
-      reply.fail(EtcdError.COMPACTED);
+    if (readHandler.compactRevision() > revision) {
+      responder.fail(EtcdError.COMPACTED);
       return;
     }
     ByteString chunk = source.next();
     if (source.hasNext()) {
-      reply.sendPart(wrapped(CompositeMessage.of(chunk)));
-      schedule();
+      responder.sendMessage(wrapInStreamResponse(CompositeMessage.of(chunk)));
+      scheduleNextChunk();
     } else {
-      reply.send(wrapped(headers.complete(chunk)));
+      responder.sendAndClose(wrapInStreamResponse(responseHeaders.withHeader(chunk)));
       release();
     }
   }
 
   @GuardedBy("this")
-  private void awaitClient() {
-    if (stalled == null || stalled.isDone()) {
-      stalled =
-          CallAttributes.of(reply.attributes())
-              .schedule(this::letGo, STALLED_MINUTES_MAX, TimeUnit.MINUTES);
+  private void startStallTimer() {
+    if (stallTimer == null || stallTimer.isDone()) {
+      stallTimer =
+          CallAttributes.eventLoop(responder.attributes())
+              .schedule(this::onStallTimeout, STALL_TIMEOUT_MINUTES, TimeUnit.MINUTES);
     }
   }
 
   @GuardedBy("this")
-  private void taken() {
-    if (stalled != null) {
-      stalled.cancel(false);
-      stalled = null;
+  private void cancelStallTimer() {
+    if (stallTimer != null) {
+      stallTimer.cancel(false);
+      stallTimer = null;
     }
   }
 
   /** Thread: event loop. The status may never get to the client, so the call may never be over. */
-  private void letGo() {
-    if (!reply.isReady()) {
-      reply.fail(Status.ABORTED.withDescription("etcdserver: range not taken for five minutes"));
-      end();
+  private void onStallTimeout() {
+    if (!responder.isReady()) {
+      responder.fail(
+          Status.ABORTED.withDescription("etcdserver: range not taken for five minutes"));
+      onCallDone();
     }
   }
 
-  private void schedule() {
+  private void scheduleNextChunk() {
     try {
-      lane.execute(() -> ReadHandler.guarded(reply, this::turn));
+      executor.execute(() -> ReadHandler.runOrFail(responder, this::sendNextChunk));
     } catch (RejectedExecutionException full) {
-      reply.fail(EtcdError.TOO_MANY_REQUESTS);
+      responder.fail(EtcdError.TOO_MANY_REQUESTS);
     }
   }
 
   /** Thread: event loop. A chunk may be being read: closing the view waits on a scan thread. */
-  private void end() {
+  private void onCallDone() {
     try {
-      lane.execute(this::release);
+      executor.execute(this::release);
     } catch (RejectedExecutionException full) {
       release();
     }
   }
 
   private synchronized void release() {
-    over = true;
+    released = true;
     chunks = null;
-    taken();
+    cancelStallTimer();
     if (view != null) {
       view.close();
       view = null;
@@ -170,7 +173,7 @@ final class RangeStreamCall {
   }
 
   /** As field {@code range_response} of the stream's message. */
-  private static CompositeMessage wrapped(CompositeMessage response) {
+  private static CompositeMessage wrapInStreamResponse(CompositeMessage response) {
     int size = response.size();
     byte[] tag = new byte[1 + CodedOutputStream.computeUInt32SizeNoTag(size)];
     try {
@@ -182,6 +185,6 @@ final class RangeStreamCall {
     } catch (IOException e) {
       throw new IllegalStateException("an array of the right size was too small", e);
     }
-    return response.after(UnsafeByteOperations.unsafeWrap(tag));
+    return response.prepend(UnsafeByteOperations.unsafeWrap(tag));
   }
 }

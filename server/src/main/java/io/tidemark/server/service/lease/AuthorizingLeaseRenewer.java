@@ -25,20 +25,20 @@ final class AuthorizingLeaseRenewer {
   private static final Logger LOG = LoggerFactory.getLogger(AuthorizingLeaseRenewer.class);
 
   private final Replica replica;
-  private final Authorizer guard;
-  private final ReadExecutors lanes;
+  private final Authorizer authorizer;
+  private final ReadExecutors readExecutors;
   private final Metadata credentials;
   private final Attributes attributes;
 
   AuthorizingLeaseRenewer(
       Replica replica,
-      Authorizer guard,
-      ReadExecutors lanes,
+      Authorizer authorizer,
+      ReadExecutors readExecutors,
       Metadata credentials,
       Attributes attributes) {
     this.replica = replica;
-    this.guard = guard;
-    this.lanes = lanes;
+    this.authorizer = authorizer;
+    this.readExecutors = readExecutors;
     this.credentials = credentials;
     this.attributes = attributes;
   }
@@ -50,26 +50,28 @@ final class AuthorizingLeaseRenewer {
 
   /** Never completes exceptionally. */
   CompletableFuture<KeepAliveResult> renew(long id) {
-    if (!guard.state().isEnabled()) {
+    if (!authorizer.authState().isEnabled()) {
       return replica.keepAlive(id);
     }
     CompletableFuture<Optional<EtcdError>> ready =
-        guard.needsBarrier(credentials)
-            ? guard.barrier()
+        authorizer.needsReadBarrier(credentials)
+            ? authorizer.readBarrier()
             : CompletableFuture.completedFuture(Optional.empty());
-    return ready.thenCompose(failure -> failure.isPresent() ? failed(failure.get()) : checked(id));
+    return ready.thenCompose(
+        failure -> failure.isPresent() ? failed(failure.get()) : authorizeAndRenew(id));
   }
 
-  private CompletableFuture<KeepAliveResult> checked(long id) {
+  private CompletableFuture<KeepAliveResult> authorizeAndRenew(long id) {
     try {
-      return CompletableFuture.supplyAsync(() -> Optional.ofNullable(refusal(id)), lanes.renewals())
+      return CompletableFuture.supplyAsync(
+              () -> Optional.ofNullable(checkPermission(id)), readExecutors.leaseRenewals())
           .thenCompose(
-              refusal -> refusal.isPresent() ? failed(refusal.get()) : replica.keepAlive(id))
+              rejection -> rejection.isPresent() ? failed(rejection.get()) : replica.keepAlive(id))
           .exceptionally(
-              storeIsGone -> {
+              storeClosed -> {
                 LOG.atWarn()
                     .addKeyValue("lease-id", Long.toHexString(id))
-                    .addKeyValue("error", storeIsGone.toString())
+                    .addKeyValue("error", storeClosed.toString())
                     .log("failed to renew lease");
                 return new KeepAliveResult.Failed(EtcdError.STOPPED);
               });
@@ -78,10 +80,12 @@ final class AuthorizingLeaseRenewer {
     }
   }
 
-  private @Nullable EtcdError refusal(long id) {
-    RequiredPermission right = permissions -> permissions.checkLeaseWrite(id);
+  private @Nullable EtcdError checkPermission(long id) {
+    RequiredPermission required = permissionChecker -> permissionChecker.checkLeaseWrite(id);
     try (ReadView view = replica.view()) {
-      return guard.admit(credentials, attributes, right, LeaseReader.keyLookup(view)).refusal();
+      return authorizer
+          .authorize(credentials, attributes, required, LeaseReader.keyLookup(view))
+          .rejection();
     }
   }
 

@@ -34,33 +34,33 @@ import org.slf4j.LoggerFactory;
 final class KeepAliveCall extends ServerCall.Listener<RawRequest>
     implements LeaderLossMonitor.TerminableStream {
   private static final Logger LOG = LoggerFactory.getLogger(KeepAliveCall.class);
-  private static final int UNANSWERED_MAX = 1024;
+  private static final int MAX_PENDING_RENEWALS = 1024;
 
   private final ServerCall<RawRequest, CompositeMessage> call;
-  private final MethodRegistry methods;
-  private final AuthorizingLeaseRenewer renewals;
-  private final ResponseHeaders headers;
-  private final ScheduledExecutorService loop;
-  private final Consumer<KeepAliveCall> onEnd;
-  private final Deque<PendingRenewal> unanswered = new ArrayDeque<>();
-  private final AtomicBoolean called = new AtomicBoolean();
-  private boolean holdsRequests;
+  private final MethodRegistry methodRegistry;
+  private final AuthorizingLeaseRenewer renewer;
+  private final ResponseHeaders responseHeaders;
+  private final ScheduledExecutorService eventLoop;
+  private final Consumer<KeepAliveCall> onClose;
+  private final Deque<PendingRenewal> pending = new ArrayDeque<>();
+  private final AtomicBoolean flushScheduled = new AtomicBoolean();
+  private boolean requestsPaused;
   private boolean halfClosed;
-  private boolean over;
+  private boolean closed;
 
   KeepAliveCall(
       ServerCall<RawRequest, CompositeMessage> call,
-      MethodRegistry methods,
-      AuthorizingLeaseRenewer renewals,
-      ResponseHeaders headers,
-      ScheduledExecutorService loop,
-      Consumer<KeepAliveCall> onEnd) {
+      MethodRegistry methodRegistry,
+      AuthorizingLeaseRenewer renewer,
+      ResponseHeaders responseHeaders,
+      ScheduledExecutorService eventLoop,
+      Consumer<KeepAliveCall> onClose) {
     this.call = call;
-    this.methods = methods;
-    this.renewals = renewals;
-    this.headers = headers;
-    this.loop = loop;
-    this.onEnd = onEnd;
+    this.methodRegistry = methodRegistry;
+    this.renewer = renewer;
+    this.responseHeaders = responseHeaders;
+    this.eventLoop = eventLoop;
+    this.onClose = onClose;
   }
 
   void start() {
@@ -70,42 +70,42 @@ final class KeepAliveCall extends ServerCall.Listener<RawRequest>
 
   @Override
   public void onMessage(RawRequest message) {
-    if (over) {
+    if (closed) {
       return;
     }
     try {
-      long id = methods.parse(message, LeaseKeepAliveRequest.parser()).getID();
+      long id = methodRegistry.parse(message, LeaseKeepAliveRequest.parser()).getID();
       // Read before the renewal: whoever sees the revision later knows the lease lived then.
-      long revision = renewals.revision();
-      PendingRenewal question = new PendingRenewal(id, revision, renewals.renew(id));
-      unanswered.add(question);
-      Futures.logFailure(question.result.thenRun(this::answerSoon));
+      long revision = renewer.revision();
+      PendingRenewal renewal = new PendingRenewal(id, revision, renewer.renew(id));
+      pending.add(renewal);
+      Futures.logFailure(renewal.result.thenRun(this::scheduleFlush));
     } catch (MethodRegistry.InvalidMessageException e) {
       end(e.status());
       return;
     }
-    takeNextRequest();
+    requestNextMessage();
   }
 
   @Override
   public void onReady() {
-    answer();
+    flushResponses();
   }
 
   @Override
   public void onHalfClose() {
     halfClosed = true;
-    answer();
+    flushResponses();
   }
 
   @Override
   public void onCancel() {
-    forget();
+    cleanUp();
   }
 
   @Override
   public void onComplete() {
-    forget();
+    cleanUp();
   }
 
   @Override
@@ -114,69 +114,69 @@ final class KeepAliveCall extends ServerCall.Listener<RawRequest>
   }
 
   /** Any thread. */
-  private void answerSoon() {
-    if (called.compareAndSet(false, true)) {
+  private void scheduleFlush() {
+    if (flushScheduled.compareAndSet(false, true)) {
       execute(
           () -> {
-            called.set(false);
-            answer();
+            flushScheduled.set(false);
+            flushResponses();
           });
     }
   }
 
   private void execute(Runnable task) {
     try {
-      loop.execute(task);
+      eventLoop.execute(task);
     } catch (RejectedExecutionException stopped) {
       LOG.debug("keep-alive call outlived its event loop");
     }
   }
 
-  private void answer() {
-    for (PendingRenewal head = unanswered.peek();
-        !over && head != null && head.result.isDone() && call.isReady();
-        head = unanswered.peek()) {
-      unanswered.remove();
+  private void flushResponses() {
+    for (PendingRenewal head = pending.peek();
+        !closed && head != null && head.result.isDone() && call.isReady();
+        head = pending.peek()) {
+      pending.remove();
       head.result.join().accept(new ResponseSender(head));
     }
-    if (over) {
+    if (closed) {
       return;
     }
-    if (halfClosed && unanswered.isEmpty()) {
+    if (halfClosed && pending.isEmpty()) {
       end(Status.OK);
-    } else if (holdsRequests) {
-      takeNextRequest();
+    } else if (requestsPaused) {
+      requestNextMessage();
     }
   }
 
-  private void takeNextRequest() {
-    holdsRequests = unanswered.size() >= UNANSWERED_MAX || !call.isReady();
-    if (!holdsRequests) {
+  private void requestNextMessage() {
+    requestsPaused = pending.size() >= MAX_PENDING_RENEWALS || !call.isReady();
+    if (!requestsPaused) {
       call.request(1);
     }
   }
 
   private void end(Status status) {
-    if (!over) {
-      forget();
+    if (!closed) {
+      cleanUp();
       call.close(status, new Metadata());
     }
   }
 
-  private void forget() {
-    over = true;
-    unanswered.clear();
-    onEnd.accept(this);
+  private void cleanUp() {
+    closed = true;
+    pending.clear();
+    onClose.accept(this);
   }
 
   private record PendingRenewal(
       long id, long revision, CompletableFuture<KeepAliveResult> result) {}
 
   private final class ResponseSender implements KeepAliveResult.Visitor<Boolean> {
-    private final PendingRenewal question;
+    private final PendingRenewal renewal;
 
-    ResponseSender(PendingRenewal question) {
-      this.question = question;
+    ResponseSender(PendingRenewal renewal) {
+      this.renewal = renewal;
     }
 
     @Override
@@ -184,8 +184,8 @@ final class KeepAliveCall extends ServerCall.Listener<RawRequest>
       call.sendMessage(
           CompositeMessage.of(
               LeaseKeepAliveResponse.newBuilder()
-                  .setHeader(headers.message(question.revision))
-                  .setID(question.id)
+                  .setHeader(responseHeaders.build(renewal.revision))
+                  .setID(renewal.id)
                   .setTTL(renewed.ttlSeconds())
                   .build()
                   .toByteString()));

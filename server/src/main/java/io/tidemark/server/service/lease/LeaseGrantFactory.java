@@ -7,15 +7,15 @@ import java.util.concurrent.ThreadLocalRandom;
 
 /** Makes the command of a grant: the id if the client has no wish, and the least time to live. */
 public final class LeaseGrantFactory {
-  private final long ttlMinSeconds;
+  private final long minTtlSeconds;
 
   /** The least time to live is one and a half election time-outs, in whole seconds. */
   public LeaseGrantFactory(Duration electionTimeout) {
-    this.ttlMinSeconds = (electionTimeout.toMillis() * 3 / 2 + 999) / 1000;
+    this.minTtlSeconds = (electionTimeout.toMillis() * 3 / 2 + 999) / 1000;
   }
 
   /** The command for a request of a client. */
-  public Command.LeaseGrant command(LeaseGrantRequest request) {
+  public Command.LeaseGrant create(LeaseGrantRequest request) {
     long id =
         request.getID() != 0
             ? request.getID()
@@ -23,7 +23,7 @@ public final class LeaseGrantFactory {
     return new Command.LeaseGrant(
         LeaseGrantRequest.newBuilder()
             .setID(id)
-            .setTTL(Math.max(ttlMinSeconds, request.getTTL()))
+            .setTTL(Math.max(minTtlSeconds, request.getTTL()))
             .build());
   }
 }

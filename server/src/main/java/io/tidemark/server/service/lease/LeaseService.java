@@ -45,93 +45,96 @@ import java.util.concurrent.ConcurrentHashMap;
  * clock that this member hears from the log.
  */
 public final class LeaseService implements AutoCloseable {
-  private static final long NO_LEASE = -1;
+  private static final long TTL_NOT_FOUND = -1;
 
-  private final Authorizer guard;
-  private final LeaderLossMonitor leaderLoss;
+  private final Authorizer authorizer;
+  private final LeaderLossMonitor leaderLossMonitor;
   private final Replica replica;
-  private final ReadHandler reads;
-  private final WriteHandler writes;
-  private final ReadExecutors lanes;
-  private final ResponseHeaders headers;
+  private final ReadHandler readHandler;
+  private final WriteHandler writeHandler;
+  private final ReadExecutors readExecutors;
+  private final ResponseHeaders responseHeaders;
   private final BackendQuota quota;
-  private final LeaseGrantFactory grants;
-  private final Set<KeepAliveCall> open = ConcurrentHashMap.newKeySet();
+  private final LeaseGrantFactory grantFactory;
+  private final Set<KeepAliveCall> openStreams = ConcurrentHashMap.newKeySet();
 
   /** The parts of a member that every service uses, in one. */
   public record Dependencies(
-      Authorizer guard,
-      LeaderLossMonitor leaderLoss,
+      Authorizer authorizer,
+      LeaderLossMonitor leaderLossMonitor,
       Replica replica,
-      ReadHandler reads,
-      WriteHandler writes,
-      ReadExecutors lanes,
-      ResponseHeaders headers) {}
+      ReadHandler readHandler,
+      WriteHandler writeHandler,
+      ReadExecutors readExecutors,
+      ResponseHeaders responseHeaders) {}
 
-  public LeaseService(Dependencies access, BackendQuota quota, LeaseGrantFactory grants) {
+  public LeaseService(
+      Dependencies dependencies, BackendQuota quota, LeaseGrantFactory grantFactory) {
     this.quota = quota;
-    this.guard = access.guard;
-    this.leaderLoss = access.leaderLoss;
-    this.replica = access.replica;
-    this.reads = access.reads;
-    this.writes = access.writes;
-    this.lanes = access.lanes;
-    this.headers = access.headers;
-    this.grants = grants;
+    this.authorizer = dependencies.authorizer;
+    this.leaderLossMonitor = dependencies.leaderLossMonitor;
+    this.replica = dependencies.replica;
+    this.readHandler = dependencies.readHandler;
+    this.writeHandler = dependencies.writeHandler;
+    this.readExecutors = dependencies.readExecutors;
+    this.responseHeaders = dependencies.responseHeaders;
+    this.grantFactory = grantFactory;
   }
 
-  public void register(MethodRegistry methods) {
-    methods
+  public void register(MethodRegistry methodRegistry) {
+    methodRegistry
         .add(LeaseGrpc.getLeaseGrantMethod(), LeaseGrantRequest.parser(), this::grant)
         .add(LeaseGrpc.getLeaseRevokeMethod(), LeaseRevokeRequest.parser(), this::revoke)
-        .add(LeaseGrpc.getLeaseTimeToLiveMethod(), LeaseTimeToLiveRequest.parser(), this::left)
+        .add(
+            LeaseGrpc.getLeaseTimeToLiveMethod(), LeaseTimeToLiveRequest.parser(), this::timeToLive)
         .add(LeaseGrpc.getLeaseLeasesMethod(), LeaseLeasesRequest.parser(), this::leases)
-        .addStream(
+        .addClientStreaming(
             LeaseGrpc.getLeaseKeepAliveMethod(),
-            (call, metadata) -> keepAlive(methods, call, metadata));
+            (call, metadata) -> keepAlive(methodRegistry, call, metadata));
   }
 
   /** Sends the clients of open streams to another member. */
   @Override
   public void close() {
     Status stopped = RpcStatus.of(EtcdError.STOPPED);
-    open.forEach(call -> call.terminate(stopped));
+    openStreams.forEach(call -> call.terminate(stopped));
   }
 
   /** Its TTL is judged when it is applied, after the alarms, as etcd does. */
-  private void grant(LeaseGrantRequest request, Responder reply) {
-    if (!refused(reply) && quota.admits(BackendQuota.LEASE_COST, reply::fail)) {
-      writes.propose(grants.command(request), reply);
+  private void grant(LeaseGrantRequest request, Responder responder) {
+    if (!rejectIfNoLeader(responder)
+        && quota.checkAvailable(BackendQuota.LEASE_COST, responder::fail)) {
+      writeHandler.propose(grantFactory.create(request), responder);
     }
   }
 
-  private void revoke(LeaseRevokeRequest request, Responder reply) {
-    if (!refused(reply)) {
-      writes.propose(new Command.LeaseRevoke(request), reply);
+  private void revoke(LeaseRevokeRequest request, Responder responder) {
+    if (!rejectIfNoLeader(responder)) {
+      writeHandler.propose(new Command.LeaseRevoke(request), responder);
     }
   }
 
-  private void left(LeaseTimeToLiveRequest request, Responder reply) {
-    if (!refused(reply)) {
-      reads.answer(
+  private void timeToLive(LeaseTimeToLiveRequest request, Responder responder) {
+    if (!rejectIfNoLeader(responder)) {
+      readHandler.read(
           true,
-          request.getKeys() ? lanes.scans() : lanes.quick(),
+          request.getKeys() ? readExecutors.scans() : readExecutors.shortReads(),
           request.getKeys()
-              ? permissions -> permissions.checkLeaseRead(request.getID())
-              : RequiredPermission.KNOWN,
-          reply,
-          view -> left(view, request));
+              ? permissionChecker -> permissionChecker.checkLeaseRead(request.getID())
+              : RequiredPermission.AUTHENTICATED,
+          responder,
+          view -> timeToLive(view, request));
     }
   }
 
-  private CompositeMessage left(ReadView view, LeaseTimeToLiveRequest request) {
+  private CompositeMessage timeToLive(ReadView view, LeaseTimeToLiveRequest request) {
     LeaseTimeToLiveResponse.Builder response =
         LeaseTimeToLiveResponse.newBuilder()
-            .setHeader(headers.message(view.revision()))
+            .setHeader(responseHeaders.build(view.revision()))
             .setID(request.getID());
     Lease lease = LeaseReader.find(view, request.getID());
     if (lease == null) {
-      return bytes(response.setTTL(NO_LEASE).build());
+      return serialize(response.setTTL(TTL_NOT_FOUND).build());
     }
     response
         .setTTL(Math.max(0, lease.remainingMillis(replica.leaseClock()) / 1000))
@@ -139,68 +142,75 @@ public final class LeaseService implements AutoCloseable {
     if (request.getKeys()) {
       response.addAllKeys(LeaseReader.keys(view, request.getID()));
     }
-    return bytes(response.build());
+    return serialize(response.build());
   }
 
-  private void leases(LeaseLeasesRequest request, Responder reply) {
-    if (!refused(reply)) {
-      reads.answer(false, lanes.scans(), PermissionChecker::checkLeaseList, reply, this::leases);
+  private void leases(LeaseLeasesRequest request, Responder responder) {
+    if (!rejectIfNoLeader(responder)) {
+      readHandler.read(
+          false, readExecutors.scans(), PermissionChecker::checkLeaseList, responder, this::leases);
     }
   }
 
   private CompositeMessage leases(ReadView view) {
     long clock = replica.leaseClock();
-    List<RemainingTtl> waiting = new ArrayList<>();
+    List<RemainingTtl> remainingTtls = new ArrayList<>();
     LeaseReader.forEach(
-        view, (id, lease) -> waiting.add(new RemainingTtl(id, lease.remainingMillis(clock))));
-    waiting.sort(
+        view, (id, lease) -> remainingTtls.add(new RemainingTtl(id, lease.remainingMillis(clock))));
+    remainingTtls.sort(
         Comparator.comparingLong(RemainingTtl::millis).thenComparingLong(RemainingTtl::id));
     LeaseLeasesResponse.Builder response =
-        LeaseLeasesResponse.newBuilder().setHeader(headers.message(view.revision()));
-    for (RemainingTtl lease : waiting) {
+        LeaseLeasesResponse.newBuilder().setHeader(responseHeaders.build(view.revision()));
+    for (RemainingTtl lease : remainingTtls) {
       response.addLeases(LeaseStatus.newBuilder().setID(lease.id));
     }
-    return bytes(response.build());
+    return serialize(response.build());
   }
 
   private ServerCall.Listener<RawRequest> keepAlive(
-      MethodRegistry methods, ServerCall<RawRequest, CompositeMessage> call, Metadata metadata) {
-    EtcdError refusal = guard.gate().refusal(metadata);
-    if (refusal != null) {
-      call.close(RpcStatus.of(refusal), new Metadata());
+      MethodRegistry methodRegistry,
+      ServerCall<RawRequest, CompositeMessage> call,
+      Metadata metadata) {
+    EtcdError rejection = authorizer.requireLeader().check(metadata);
+    if (rejection != null) {
+      call.close(RpcStatus.of(rejection), new Metadata());
       return new ServerCall.Listener<>() {};
     }
     KeepAliveCall stream =
         new KeepAliveCall(
             call,
-            methods,
+            methodRegistry,
             new AuthorizingLeaseRenewer(
-                replica, guard, lanes, guard.credentials(metadata), call.getAttributes()),
-            headers,
-            CallAttributes.of(call.getAttributes()),
-            this::forget);
-    open.add(stream);
-    InboundBytesLimiter.whenTooMany(
+                replica,
+                authorizer,
+                readExecutors,
+                authorizer.credentials(metadata),
+                call.getAttributes()),
+            responseHeaders,
+            CallAttributes.eventLoop(call.getAttributes()),
+            this::unregister);
+    openStreams.add(stream);
+    InboundBytesLimiter.onLimitExceeded(
         () -> stream.terminate(RpcStatus.of(EtcdError.TOO_MANY_REQUESTS)));
-    leaderLoss.add(stream, metadata);
+    leaderLossMonitor.register(stream, metadata);
     stream.start();
     return stream;
   }
 
-  private void forget(KeepAliveCall stream) {
-    open.remove(stream);
-    leaderLoss.remove(stream);
+  private void unregister(KeepAliveCall stream) {
+    openStreams.remove(stream);
+    leaderLossMonitor.unregister(stream);
   }
 
-  private boolean refused(Responder reply) {
-    EtcdError gated = guard.gate().refusal(reply.headers());
-    if (gated != null) {
-      reply.fail(gated);
+  private boolean rejectIfNoLeader(Responder responder) {
+    EtcdError rejection = authorizer.requireLeader().check(responder.headers());
+    if (rejection != null) {
+      responder.fail(rejection);
     }
-    return gated != null;
+    return rejection != null;
   }
 
-  private static CompositeMessage bytes(MessageLite message) {
+  private static CompositeMessage serialize(MessageLite message) {
     return CompositeMessage.of(message.toByteString());
   }
 

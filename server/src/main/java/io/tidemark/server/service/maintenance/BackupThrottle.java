@@ -11,45 +11,46 @@ import java.util.concurrent.TimeUnit;
  * nobody writes there are none. One thread.
  */
 final class BackupThrottle {
-  private static final long WORK_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
-  private static final long REST_NANOS_MAX = TimeUnit.MILLISECONDS.toNanos(50);
+  private static final long WORK_SLICE_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
+  private static final long MAX_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
 
   /** Who writes less often than this isn't disturbed by much. */
-  private static final long QUIET_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
+  private static final long IDLE_THRESHOLD_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
   /** Rest for each piece of work, at first and in the end; one less after each step of time. */
-  private static final long FIRST_SHARE = 9;
+  private static final long INITIAL_PAUSE_RATIO = 9;
 
-  private static final long LAST_SHARE = 2;
-  private static final long STEP_NANOS = TimeUnit.SECONDS.toNanos(30);
+  private static final long MIN_PAUSE_RATIO = 2;
+  private static final long RATIO_STEP_NANOS = TimeUnit.SECONDS.toNanos(30);
 
   private final long startNanos;
-  private long beganNanos;
+  private long sliceStartNanos;
   private long revision;
-  private long writtenNanos;
+  private long lastWriteNanos;
 
   /** A pace that begins to work now, at the newest revision. */
-  BackupThrottle(long nanos, long revision) {
-    this.startNanos = nanos;
-    this.beganNanos = nanos;
+  BackupThrottle(long nowNanos, long revision) {
+    this.startNanos = nowNanos;
+    this.sliceStartNanos = nowNanos;
     this.revision = revision;
-    this.writtenNanos = nanos - QUIET_NANOS;
+    this.lastWriteNanos = nowNanos - IDLE_THRESHOLD_NANOS;
   }
 
   /** How long to rest before working on, in nanoseconds; mostly 0. */
-  long restAt(long nanos, long newestRevision) {
+  long pauseNanos(long nowNanos, long newestRevision) {
     if (newestRevision != revision) {
       revision = newestRevision;
-      writtenNanos = nanos;
+      lastWriteNanos = nowNanos;
     }
-    long worked = nanos - beganNanos;
-    if (worked < WORK_NANOS) {
+    long worked = nowNanos - sliceStartNanos;
+    if (worked < WORK_SLICE_NANOS) {
       return 0;
     }
-    long share = Math.max(LAST_SHARE, FIRST_SHARE - (nanos - startNanos) / STEP_NANOS);
-    boolean quiet = nanos - writtenNanos >= QUIET_NANOS;
-    long rest = quiet ? 0 : Math.min(share * worked, REST_NANOS_MAX);
-    beganNanos = nanos + rest;
-    return rest;
+    long pauseRatio =
+        Math.max(MIN_PAUSE_RATIO, INITIAL_PAUSE_RATIO - (nowNanos - startNanos) / RATIO_STEP_NANOS);
+    boolean idle = nowNanos - lastWriteNanos >= IDLE_THRESHOLD_NANOS;
+    long pause = idle ? 0 : Math.min(pauseRatio * worked, MAX_PAUSE_NANOS);
+    sliceStartNanos = nowNanos + pause;
+    return pause;
   }
 }

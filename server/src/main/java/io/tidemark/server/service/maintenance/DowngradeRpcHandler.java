@@ -30,108 +30,111 @@ public final class DowngradeRpcHandler {
   private static final Status UNKNOWN_METHOD =
       Status.UNKNOWN.withDescription("etcdserver: unknown method");
 
-  private final Authorizer guard;
+  private final Authorizer authorizer;
   private final Replica replica;
-  private final WriteHandler writes;
-  private final ResponseHeaders headers;
-  private final Matcher cluster;
+  private final WriteHandler writeHandler;
+  private final ResponseHeaders responseHeaders;
+  private final Matcher clusterVersionParts;
 
   /**
    * @param clusterVersion {@code x.y.z}
    */
   public DowngradeRpcHandler(
-      Authorizer guard,
+      Authorizer authorizer,
       Replica replica,
-      WriteHandler writes,
-      ResponseHeaders headers,
+      WriteHandler writeHandler,
+      ResponseHeaders responseHeaders,
       String clusterVersion) {
-    this.guard = guard;
+    this.authorizer = authorizer;
     this.replica = replica;
-    this.writes = writes;
-    this.headers = headers;
-    this.cluster = VERSION.matcher(clusterVersion);
-    if (!cluster.matches()) {
+    this.writeHandler = writeHandler;
+    this.responseHeaders = responseHeaders;
+    this.clusterVersionParts = VERSION.matcher(clusterVersion);
+    if (!clusterVersionParts.matches()) {
       throw new IllegalArgumentException("no version: " + clusterVersion);
     }
   }
 
-  public void register(MethodRegistry methods) {
-    methods.add(MaintenanceGrpc.getDowngradeMethod(), DowngradeRequest.parser(), this::downgrade);
+  public void register(MethodRegistry methodRegistry) {
+    methodRegistry.add(
+        MaintenanceGrpc.getDowngradeMethod(), DowngradeRequest.parser(), this::downgrade);
   }
 
-  private void downgrade(DowngradeRequest request, Responder reply) {
-    EtcdError gated = guard.gate().refusal(reply.headers());
-    if (gated != null) {
-      reply.fail(gated);
+  private void downgrade(DowngradeRequest request, Responder responder) {
+    EtcdError rejection = authorizer.requireLeader().check(responder.headers());
+    if (rejection != null) {
+      responder.fail(rejection);
       return;
     }
-    guard.pass(reply, RequiredPermission.ADMIN, admission -> admitted(request, reply));
+    authorizer.authorizeThen(
+        responder, RequiredPermission.ADMIN, authorization -> dispatch(request, responder));
   }
 
-  private void admitted(DowngradeRequest request, Responder reply) {
+  private void dispatch(DowngradeRequest request, Responder responder) {
     switch (request.getAction()) {
-      case VALIDATE -> guard.behindBarrier(reply, () -> validate(request, reply));
-      case ENABLE -> guard.behindBarrier(reply, () -> enable(request, reply));
-      case CANCEL -> propose(DowngradeInfo.getDefaultInstance(), reply);
-      case UNRECOGNIZED -> reply.fail(UNKNOWN_METHOD);
+      case VALIDATE -> authorizer.afterReadBarrier(responder, () -> validate(request, responder));
+      case ENABLE -> authorizer.afterReadBarrier(responder, () -> enable(request, responder));
+      case CANCEL -> propose(DowngradeInfo.getDefaultInstance(), responder);
+      case UNRECOGNIZED -> responder.fail(UNKNOWN_METHOD);
     }
   }
 
-  private void validate(DowngradeRequest request, Responder reply) {
-    refusal(request.getVersion())
+  private void validate(DowngradeRequest request, Responder responder) {
+    validateTarget(request.getVersion())
         .ifPresentOrElse(
-            reply::fail,
+            responder::fail,
             () ->
-                reply.send(
+                responder.sendAndClose(
                     CompositeMessage.of(
                         DowngradeResponse.newBuilder()
-                            .setHeader(headers.message(replica.status().appliedRevision()))
+                            .setHeader(responseHeaders.build(replica.status().appliedRevision()))
                             .setVersion(clusterVersion())
                             .build()
                             .toByteString())));
   }
 
-  private void enable(DowngradeRequest request, Responder reply) {
-    Optional<EtcdError> refusal = refusal(request.getVersion());
-    if (refusal.isPresent()) {
-      reply.fail(refusal.get());
+  private void enable(DowngradeRequest request, Responder responder) {
+    Optional<EtcdError> rejection = validateTarget(request.getVersion());
+    if (rejection.isPresent()) {
+      responder.fail(rejection.get());
       return;
     }
     propose(
         DowngradeInfo.newBuilder()
             .setEnabled(true)
-            .setTargetVersion(cluster.group(1) + "." + lowerMinor() + ".0")
+            .setTargetVersion(clusterVersionParts.group(1) + "." + previousMinor() + ".0")
             .build(),
-        reply);
+        responder);
   }
 
-  private Optional<EtcdError> refusal(String wanted) {
-    Matcher target = VERSION.matcher(wanted);
+  private Optional<EtcdError> validateTarget(String targetVersion) {
+    Matcher target = VERSION.matcher(targetVersion);
     if (!target.matches()) {
       return Optional.of(EtcdError.WRONG_DOWNGRADE_VERSION_FORMAT);
     }
     boolean oneBelow =
-        target.group(1).equals(cluster.group(1))
-            && Integer.parseInt(target.group(2)) == lowerMinor();
+        target.group(1).equals(clusterVersionParts.group(1))
+            && Integer.parseInt(target.group(2)) == previousMinor();
     if (!oneBelow) {
       return Optional.of(EtcdError.INVALID_DOWNGRADE_TARGET_VERSION);
     }
-    return replica.downgrade().getEnabled()
+    return replica.downgradeInfo().getEnabled()
         ? Optional.of(EtcdError.DOWNGRADE_IN_PROCESS)
         : Optional.empty();
   }
 
-  private void propose(DowngradeInfo info, Responder reply) {
+  private void propose(DowngradeInfo info, Responder responder) {
     ByteString version =
         DowngradeResponse.newBuilder().setVersion(clusterVersion()).build().toByteString();
-    writes.propose(new Command.Downgrade(info), reply, response -> response.concat(version));
+    writeHandler.propose(
+        new Command.Downgrade(info), responder, response -> response.concat(version));
   }
 
-  private int lowerMinor() {
-    return Integer.parseInt(cluster.group(2)) - 1;
+  private int previousMinor() {
+    return Integer.parseInt(clusterVersionParts.group(2)) - 1;
   }
 
   private String clusterVersion() {
-    return cluster.group(1) + "." + cluster.group(2);
+    return clusterVersionParts.group(1) + "." + clusterVersionParts.group(2);
   }
 }

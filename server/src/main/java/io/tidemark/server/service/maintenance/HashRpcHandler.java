@@ -39,121 +39,129 @@ import java.util.function.Function;
  * pinned. Any thread.
  */
 public final class HashRpcHandler implements AutoCloseable {
-  private static final int WAITING_MAX = 16;
-  private static final int ROWS_AT_ONCE = 256;
-  private static final long STOP_SECONDS = 2;
+  private static final int MAX_QUEUED = 16;
+  private static final int ROWS_PER_BATCH = 256;
+  private static final long SHUTDOWN_TIMEOUT_SECONDS = 2;
 
-  private final Authorizer guard;
-  private final ReadHandler reads;
-  private final ResponseHeaders headers;
-  private final ThreadPoolExecutor thread;
+  private final Authorizer authorizer;
+  private final ReadHandler readHandler;
+  private final ResponseHeaders responseHeaders;
+  private final ThreadPoolExecutor executor;
   private final BucketHistogram hashSeconds = BucketHistogram.exponential(0.01, 2, 15);
   private final BucketHistogram hashKvSeconds = BucketHistogram.exponential(0.01, 2, 15);
 
   public HashRpcHandler(
       String member,
-      Authorizer guard,
-      ReadHandler reads,
-      ResponseHeaders headers,
+      Authorizer authorizer,
+      ReadHandler readHandler,
+      ResponseHeaders responseHeaders,
       MetricRegistry registry) {
     registry.register("etcd_mvcc_hash_duration_seconds", hashSeconds);
     registry.register("etcd_mvcc_hash_rev_duration_seconds", hashKvSeconds);
-    this.guard = guard;
-    this.reads = reads;
-    this.headers = headers;
-    this.thread =
+    this.authorizer = authorizer;
+    this.readHandler = readHandler;
+    this.responseHeaders = responseHeaders;
+    this.executor =
         new ThreadPoolExecutor(
             1,
             1,
             1,
             TimeUnit.SECONDS,
-            new ArrayBlockingQueue<>(WAITING_MAX),
+            new ArrayBlockingQueue<>(MAX_QUEUED),
             task -> {
-              Thread hashing = new Thread(task, "tidemark-" + member + "-hash");
-              hashing.setDaemon(true);
-              return hashing;
+              Thread thread = new Thread(task, "tidemark-" + member + "-hash");
+              thread.setDaemon(true);
+              return thread;
             });
-    thread.allowCoreThreadTimeOut(true);
+    executor.allowCoreThreadTimeOut(true);
   }
 
-  public void register(MethodRegistry methods) {
-    methods
+  public void register(MethodRegistry methodRegistry) {
+    methodRegistry
         .add(
             MaintenanceGrpc.getHashMethod(),
             HashRequest.parser(),
-            (request, reply) ->
-                answer(reply, view -> view.hashCursor(0), hashSeconds, HashRpcHandler::hash))
+            (request, responder) ->
+                handle(
+                    responder,
+                    view -> view.hashCursor(0),
+                    hashSeconds,
+                    HashRpcHandler::hashResponse))
         .add(
             MaintenanceGrpc.getHashKVMethod(),
             HashKVRequest.parser(),
-            (request, reply) ->
-                answer(
-                    reply,
+            (request, responder) ->
+                handle(
+                    responder,
                     view -> view.visibleKeysHashCursor(request.getRevision()),
                     hashKvSeconds,
-                    HashRpcHandler::hashKv));
+                    HashRpcHandler::hashKvResponse));
   }
 
-  private void answer(
-      Responder reply,
-      Function<ReadView, KvHashCursor> scope,
+  private void handle(
+      Responder responder,
+      Function<ReadView, KvHashCursor> openCursor,
       BucketHistogram seconds,
-      BiFunction<ResponseHeader, KvHash, MessageLite> response) {
-    EtcdError gated = guard.gate().refusal(reply.headers());
-    if (gated != null) {
-      reply.fail(gated);
+      BiFunction<ResponseHeader, KvHash, MessageLite> toResponse) {
+    EtcdError rejection = authorizer.requireLeader().check(responder.headers());
+    if (rejection != null) {
+      responder.fail(rejection);
       return;
     }
-    guard.pass(
-        reply,
+    authorizer.authorizeThen(
+        responder,
         RequiredPermission.ADMIN,
-        admission ->
-            reads.afterBarrier(
-                false, thread, reply, () -> seconds.time(() -> read(reply, scope, response))));
+        authorization ->
+            readHandler.afterReadBarrier(
+                false,
+                executor,
+                responder,
+                () -> seconds.time(() -> computeHash(responder, openCursor, toResponse))));
   }
 
   /** Thread: the one that hashes. */
-  private void read(
-      Responder reply,
-      Function<ReadView, KvHashCursor> scope,
-      BiFunction<ResponseHeader, KvHash, MessageLite> response) {
-    ReadView view = reads.view(RequiredPermission.ADMIN, reply);
+  private void computeHash(
+      Responder responder,
+      Function<ReadView, KvHashCursor> openCursor,
+      BiFunction<ResponseHeader, KvHash, MessageLite> toResponse) {
+    ReadView view = readHandler.openViewOrFail(RequiredPermission.ADMIN, responder);
     if (view == null) {
       return;
     }
     try (view;
-        KvHashCursor cursor = scope.apply(view)) {
-      while (!cursor.advance(ROWS_AT_ONCE)) {
-        if (thread.isShutdown() || reply.isOver()) {
+        KvHashCursor cursor = openCursor.apply(view)) {
+      while (!cursor.advance(ROWS_PER_BATCH)) {
+        if (executor.isShutdown() || responder.isDone()) {
           // Says nothing to a call that is over.
-          reply.fail(EtcdError.STOPPED);
+          responder.fail(EtcdError.STOPPED);
           return;
         }
       }
-      ResponseHeader header = headers.message(view.revision());
-      reply.send(CompositeMessage.of(response.apply(header, cursor.result()).toByteString()));
+      ResponseHeader header = responseHeaders.build(view.revision());
+      responder.sendAndClose(
+          CompositeMessage.of(toResponse.apply(header, cursor.result()).toByteString()));
     }
   }
 
-  private static MessageLite hash(ResponseHeader header, KvHash digest) {
-    return HashResponse.newBuilder().setHeader(header).setHash(digest.hash()).build();
+  private static MessageLite hashResponse(ResponseHeader header, KvHash hash) {
+    return HashResponse.newBuilder().setHeader(header).setHash(hash.hash()).build();
   }
 
-  private static MessageLite hashKv(ResponseHeader header, KvHash digest) {
+  private static MessageLite hashKvResponse(ResponseHeader header, KvHash hash) {
     return HashKVResponse.newBuilder()
         .setHeader(header)
-        .setHash(digest.hash())
-        .setCompactRevision(digest.compactRevision())
-        .setHashRevision(digest.revision())
+        .setHash(hash.hash())
+        .setCompactRevision(hash.compactRevision())
+        .setHashRevision(hash.revision())
         .build();
   }
 
   /** Waits until the store isn't read any more, two seconds at most. */
   @Override
   public void close() {
-    thread.shutdownNow();
+    executor.shutdownNow();
     try {
-      thread.awaitTermination(STOP_SECONDS, TimeUnit.SECONDS);
+      executor.awaitTermination(SHUTDOWN_TIMEOUT_SECONDS, TimeUnit.SECONDS);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }

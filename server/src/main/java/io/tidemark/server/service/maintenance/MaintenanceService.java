@@ -49,13 +49,13 @@ public final class MaintenanceService {
       Status.UNKNOWN.withDescription(
           "etcdserver: request timed out, leader transfer took too long");
 
-  private final Authorizer guard;
+  private final Authorizer authorizer;
   private final Replica replica;
-  private final ReadHandler reads;
-  private final WriteHandler writes;
-  private final ReadExecutors lanes;
-  private final ResponseHeaders headers;
-  private final ServerInfo about;
+  private final ReadHandler readHandler;
+  private final WriteHandler writeHandler;
+  private final ReadExecutors readExecutors;
+  private final ResponseHeaders responseHeaders;
+  private final ServerInfo serverInfo;
   private final BucketHistogram defragSeconds = BucketHistogram.exponential(0.1, 2, 13);
   private final Counter defragsInFlight;
 
@@ -69,108 +69,114 @@ public final class MaintenanceService {
   public record ServerInfo(String version, String storageVersion, long quotaBytes) {}
 
   public MaintenanceService(
-      Authorizer guard,
+      Authorizer authorizer,
       Replica replica,
-      ReadHandler reads,
-      WriteHandler writes,
-      ReadExecutors lanes,
-      ResponseHeaders headers,
-      ServerInfo about,
+      ReadHandler readHandler,
+      WriteHandler writeHandler,
+      ReadExecutors readExecutors,
+      ResponseHeaders responseHeaders,
+      ServerInfo serverInfo,
       MetricRegistry registry) {
     registry.register("etcd_disk_backend_defrag_duration_seconds", defragSeconds);
     this.defragsInFlight = registry.counter("etcd_disk_defrag_inflight");
-    this.guard = guard;
+    this.authorizer = authorizer;
     this.replica = replica;
-    this.reads = reads;
-    this.writes = writes;
-    this.lanes = lanes;
-    this.headers = headers;
-    this.about = about;
+    this.readHandler = readHandler;
+    this.writeHandler = writeHandler;
+    this.readExecutors = readExecutors;
+    this.responseHeaders = responseHeaders;
+    this.serverInfo = serverInfo;
   }
 
-  public void register(MethodRegistry methods) {
-    methods
+  public void register(MethodRegistry methodRegistry) {
+    methodRegistry
         .add(
             MaintenanceGrpc.getStatusMethod(),
             StatusRequest.parser(),
-            (request, reply) -> gated(reply, RequiredPermission.KNOWN, this::status))
+            (request, responder) ->
+                authorizeThen(responder, RequiredPermission.AUTHENTICATED, this::status))
         .add(
             MaintenanceGrpc.getAlarmMethod(),
             AlarmRequest.parser(),
-            (request, reply) ->
-                gated(
-                    reply,
+            (request, responder) ->
+                authorizeThen(
+                    responder,
                     request.getAction() == AlarmRequest.AlarmAction.GET
-                        ? RequiredPermission.KNOWN
+                        ? RequiredPermission.AUTHENTICATED
                         : RequiredPermission.ADMIN,
-                    open -> alarm(request, open)))
+                    authorized -> alarm(request, authorized)))
         .add(
             MaintenanceGrpc.getDefragmentMethod(),
             DefragmentRequest.parser(),
-            (request, reply) -> gated(reply, RequiredPermission.ADMIN, this::defragment))
+            (request, responder) ->
+                authorizeThen(responder, RequiredPermission.ADMIN, this::defragment))
         .add(
             MaintenanceGrpc.getMoveLeaderMethod(),
             MoveLeaderRequest.parser(),
-            (request, reply) ->
-                gated(reply, RequiredPermission.ADMIN, open -> moveLeader(request, open)));
+            (request, responder) ->
+                authorizeThen(
+                    responder,
+                    RequiredPermission.ADMIN,
+                    authorized -> moveLeader(request, authorized)));
   }
 
-  private void gated(Responder reply, RequiredPermission right, Consumer<Responder> handler) {
-    EtcdError refusal = guard.gate().refusal(reply.headers());
-    if (refusal != null) {
-      reply.fail(refusal);
+  private void authorizeThen(
+      Responder responder, RequiredPermission required, Consumer<Responder> handler) {
+    EtcdError rejection = authorizer.requireLeader().check(responder.headers());
+    if (rejection != null) {
+      responder.fail(rejection);
     } else {
-      guard.pass(reply, right, admission -> handler.accept(reply));
+      authorizer.authorizeThen(responder, required, authorization -> handler.accept(responder));
     }
   }
 
-  private void status(Responder reply) {
+  private void status(Responder responder) {
     RaftStatus status = replica.status();
     StatusResponse.Builder response =
         StatusResponse.newBuilder()
-            .setHeader(headers.message(status.appliedRevision()))
-            .setVersion(about.version())
-            .setStorageVersion(about.storageVersion())
+            .setHeader(responseHeaders.build(status.appliedRevision()))
+            .setVersion(serverInfo.version())
+            .setStorageVersion(serverInfo.storageVersion())
             .setDbSize(Math.max(1, status.dbSize()))
             .setDbSizeInUse(status.dbSizeInUse())
-            .setDbSizeQuota(about.quotaBytes())
+            .setDbSizeQuota(serverInfo.quotaBytes())
             .setLeader(status.leaderId())
             .setRaftTerm(status.term())
             .setRaftIndex(status.commitIndex())
             .setRaftAppliedIndex(status.appliedIndex())
             .setIsLearner(status.isLearner())
-            .setDowngradeInfo(replica.downgrade());
+            .setDowngradeInfo(replica.downgradeInfo());
     if (status.leaderId() == 0) {
       response.addErrors(NO_LEADER);
     }
-    replica.alarms().all().forEach(alarm -> response.addErrors(text(alarm)));
-    send(reply, response.build());
+    replica.alarms().all().forEach(alarm -> response.addErrors(formatAlarm(alarm)));
+    send(responder, response.build());
   }
 
-  private static String text(AlarmMember alarm) {
+  private static String formatAlarm(AlarmMember alarm) {
     return "memberID:"
         + Long.toUnsignedString(alarm.getMemberID())
         + " alarm:"
         + alarm.getAlarm().name();
   }
 
-  private void alarm(AlarmRequest request, Responder reply) {
+  private void alarm(AlarmRequest request, Responder responder) {
     if (request.getAction() != AlarmRequest.AlarmAction.GET) {
-      writes.propose(new Command.Alarm(request), reply);
+      writeHandler.propose(new Command.Alarm(request), responder);
       return;
     }
-    reads.answer(
+    readHandler.read(
         true,
-        lanes.quick(),
-        RequiredPermission.KNOWN,
-        reply,
-        view -> alarms(view, request.getAlarm()));
+        readExecutors.shortReads(),
+        RequiredPermission.AUTHENTICATED,
+        responder,
+        view -> alarmResponse(view, request.getAlarm()));
   }
 
-  private CompositeMessage alarms(ReadView view, AlarmType type) {
+  private CompositeMessage alarmResponse(ReadView view, AlarmType type) {
     return CompositeMessage.of(
         AlarmResponse.newBuilder()
-            .setHeader(headers.message(view.revision()))
+            .setHeader(responseHeaders.build(view.revision()))
             .addAllAlarms(ActiveAlarms.load(view).ofType(type))
             .build()
             .toByteString());
@@ -180,18 +186,19 @@ public final class MaintenanceService {
    * There is nothing to defragment. What compaction has left behind is waited for, so that the size
    * has fallen when this answers; reads and writes go on meanwhile.
    */
-  private void defragment(Responder reply) {
+  private void defragment(Responder responder) {
     LOG.info("starting defragment");
     long startNanos = System.nanoTime();
     defragsInFlight.inc();
-    reply.faultOn(
+    responder.failOnException(
         replica
             .defragment()
-            .whenComplete((done, failure) -> defragmented(System.nanoTime() - startNanos, failure))
-            .thenRun(() -> send(reply, DefragmentResponse.getDefaultInstance())));
+            .whenComplete(
+                (done, failure) -> onDefragmentDone(System.nanoTime() - startNanos, failure))
+            .thenRun(() -> send(responder, DefragmentResponse.getDefaultInstance())));
   }
 
-  private void defragmented(long nanos, @Nullable Throwable failure) {
+  private void onDefragmentDone(long nanos, @Nullable Throwable failure) {
     defragsInFlight.dec();
     if (failure != null) {
       LOG.atWarn().addKeyValue("error", failure.toString()).log("failed to defragment");
@@ -204,21 +211,23 @@ public final class MaintenanceService {
         .log("finished defragment");
   }
 
-  private void moveLeader(MoveLeaderRequest request, Responder reply) {
-    reply.faultOn(
-        replica.moveLeadership(request.getTargetID()).thenAccept(move -> moved(move, reply)));
+  private void moveLeader(MoveLeaderRequest request, Responder responder) {
+    responder.failOnException(
+        replica
+            .transferLeadership(request.getTargetID())
+            .thenAccept(result -> respondToMoveLeader(result, responder)));
   }
 
-  private static void moved(LeadershipTransferResult move, Responder reply) {
-    switch (move) {
-      case DONE -> send(reply, MoveLeaderResponse.getDefaultInstance());
-      case NOT_LEADING -> reply.fail(EtcdError.NOT_LEADER);
-      case NO_SUCH_VOTER -> reply.fail(EtcdError.BAD_LEADER_TRANSFEREE);
-      case TIMED_OUT -> reply.fail(TRANSFER_TIMED_OUT);
+  private static void respondToMoveLeader(LeadershipTransferResult result, Responder responder) {
+    switch (result) {
+      case DONE -> send(responder, MoveLeaderResponse.getDefaultInstance());
+      case NOT_LEADING -> responder.fail(EtcdError.NOT_LEADER);
+      case NO_SUCH_VOTER -> responder.fail(EtcdError.BAD_LEADER_TRANSFEREE);
+      case TIMED_OUT -> responder.fail(TRANSFER_TIMED_OUT);
     }
   }
 
-  private static void send(Responder reply, MessageLite message) {
-    reply.send(CompositeMessage.of(message.toByteString()));
+  private static void send(Responder responder, MessageLite message) {
+    responder.sendAndClose(CompositeMessage.of(message.toByteString()));
   }
 }

@@ -29,77 +29,77 @@ final class SnapshotCall {
   private static final Logger LOG = LoggerFactory.getLogger(SnapshotCall.class);
 
   /** etcd's size of a piece. */
-  private static final int PIECE_BYTES = 32 * 1024;
+  private static final int CHUNK_BYTES = 32 * 1024;
 
-  private static final Duration STALLED_MAX = Duration.ofMinutes(5);
+  private static final Duration STALL_TIMEOUT = Duration.ofMinutes(5);
 
-  private final Responder reply;
+  private final Responder responder;
   private final String storageVersion;
-  private final byte[] piece = new byte[PIECE_BYTES];
-  private Runnable rests = () -> {};
+  private final byte[] chunk = new byte[CHUNK_BYTES];
+  private Runnable throttleStep = () -> {};
   private int filled;
-  private long remaining;
+  private long remainingBytes;
 
   @GuardedBy("this")
   private boolean stopped;
 
-  SnapshotCall(Responder reply, String storageVersion) {
-    this.reply = reply;
+  SnapshotCall(Responder responder, String storageVersion) {
+    this.responder = responder;
     this.storageVersion = storageVersion;
-    reply.whenReady(this::wake);
-    reply.whenOver(this::wake);
+    responder.setOnReadyHandler(this::signal);
+    responder.setOnDoneHandler(this::signal);
   }
 
   void run(Replica replica) {
     try (ReadView view = replica.view()) {
-      BackupThrottle pace = new BackupThrottle(System.nanoTime(), replica.revision());
-      rests = () -> rest(pace.restAt(System.nanoTime(), replica.revision()));
-      SnapshotFileWriter backup = SnapshotFileWriter.measure(view, rests);
-      remaining = backup.sizeBytes();
+      BackupThrottle throttle = new BackupThrottle(System.nanoTime(), replica.revision());
+      throttleStep = () -> pause(throttle.pauseNanos(System.nanoTime(), replica.revision()));
+      SnapshotFileWriter backup = SnapshotFileWriter.measure(view, throttleStep);
+      remainingBytes = backup.sizeBytes();
       long startNanos = System.nanoTime();
       LOG.atInfo()
           .addKeyValue("total-bytes", backup.sizeBytes())
           .addKeyValue("revision", view.revision())
           .addKeyValue("storage-version", storageVersion)
           .log("sending database snapshot to client");
-      byte[] digest = backup.writeTo(this::write);
+      byte[] sha256 = backup.writeTo(this::write);
       flush();
-      awaitRoom();
-      reply.send(message(UnsafeByteOperations.unsafeWrap(digest)));
+      awaitWritable();
+      responder.sendAndClose(response(UnsafeByteOperations.unsafeWrap(sha256)));
       LOG.atInfo()
           .addKeyValue("total-bytes", backup.sizeBytes())
           .addKeyValue("took", GoDuration.millis(System.nanoTime() - startNanos))
           .log("successfully sent database snapshot to client");
-    } catch (CallEndedException ended) {
+    } catch (CallEndedException callEndedException) {
       // The client went away, or was told why by whoever ended it.
       LOG.atWarn()
-          .addKeyValue("remaining-bytes", remaining)
+          .addKeyValue("remaining-bytes", remainingBytes)
           .log("stopped sending database snapshot to client");
     } catch (IOException | RuntimeException e) {
-      reply.fault(e);
+      responder.failInternal(e);
     }
   }
 
   /** Ends the call. Any thread. */
   void stop() {
-    reply.fail(EtcdError.STOPPED);
+    responder.fail(EtcdError.STOPPED);
     synchronized (this) {
       stopped = true;
       notifyAll();
     }
   }
 
-  private synchronized void wake() {
+  private synchronized void signal() {
     notifyAll();
   }
 
   private void write(byte[] bytes, int length) throws IOException {
     for (int from = 0; from < length; ) {
-      int part = Math.min(length - from, PIECE_BYTES - filled);
-      System.arraycopy(bytes, from, piece, filled, part);
+      int part = Math.min(length - from, CHUNK_BYTES - filled);
+      System.arraycopy(bytes, from, chunk, filled, part);
       filled += part;
       from += part;
-      if (filled == PIECE_BYTES) {
+      if (filled == CHUNK_BYTES) {
         flush();
       }
     }
@@ -109,60 +109,60 @@ final class SnapshotCall {
     if (filled == 0) {
       return;
     }
-    rests.run();
-    awaitRoom();
-    remaining -= filled;
-    reply.sendPart(message(ByteString.copyFrom(piece, 0, filled)));
+    throttleStep.run();
+    awaitWritable();
+    remainingBytes -= filled;
+    responder.sendMessage(response(ByteString.copyFrom(chunk, 0, filled)));
     filled = 0;
   }
 
-  private CompositeMessage message(ByteString blob) {
+  private CompositeMessage response(ByteString blob) {
     return CompositeMessage.of(
         SnapshotResponse.newBuilder()
-            .setRemainingBytes(remaining)
+            .setRemainingBytes(remainingBytes)
             .setBlob(blob)
             .setVersion(storageVersion)
             .build()
             .toByteString());
   }
 
-  private synchronized void rest(long nanos) throws CallEndedException {
-    long end = System.nanoTime() + nanos;
-    goOn();
-    for (long left = nanos; left > 0; left = end - System.nanoTime()) {
+  private synchronized void pause(long nanos) throws CallEndedException {
+    long deadline = System.nanoTime() + nanos;
+    throwIfEnded();
+    for (long timeLeft = nanos; timeLeft > 0; timeLeft = deadline - System.nanoTime()) {
       try {
-        TimeUnit.NANOSECONDS.timedWait(this, left);
+        TimeUnit.NANOSECONDS.timedWait(this, timeLeft);
       } catch (InterruptedException e) {
         Thread.currentThread().interrupt();
         throw new CallEndedException();
       }
-      goOn();
+      throwIfEnded();
     }
   }
 
-  private synchronized void goOn() throws CallEndedException {
-    if (stopped || reply.isOver()) {
+  private synchronized void throwIfEnded() throws CallEndedException {
+    if (stopped || responder.isDone()) {
       throw new CallEndedException();
     }
   }
 
-  private synchronized void awaitRoom() throws CallEndedException {
-    long end = System.nanoTime() + STALLED_MAX.toNanos();
-    goOn();
-    while (!reply.isReady()) {
-      long left = Duration.ofNanos(end - System.nanoTime()).toMillis();
-      if (left <= 0) {
-        reply.fail(
+  private synchronized void awaitWritable() throws CallEndedException {
+    long deadline = System.nanoTime() + STALL_TIMEOUT.toNanos();
+    throwIfEnded();
+    while (!responder.isReady()) {
+      long timeLeft = Duration.ofNanos(deadline - System.nanoTime()).toMillis();
+      if (timeLeft <= 0) {
+        responder.fail(
             Status.ABORTED.withDescription("etcdserver: snapshot not taken for five minutes"));
         throw new CallEndedException();
       }
       try {
-        wait(left);
+        wait(timeLeft);
       } catch (InterruptedException e) {
         Thread.currentThread().interrupt();
         throw new CallEndedException();
       }
-      goOn();
+      throwIfEnded();
     }
   }
 

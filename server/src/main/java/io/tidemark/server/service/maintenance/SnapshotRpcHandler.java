@@ -23,14 +23,14 @@ import java.util.Set;
  * view and a chunk. Any thread.
  */
 public final class SnapshotRpcHandler implements AutoCloseable {
-  private static final int RUNNING_MAX = 2;
-  private static final Duration STOP = Duration.ofSeconds(2);
+  private static final int MAX_CONCURRENT_SNAPSHOTS = 2;
+  private static final Duration SHUTDOWN_TIMEOUT = Duration.ofSeconds(2);
 
   private final String member;
-  private final Authorizer guard;
+  private final Authorizer authorizer;
   private final Replica replica;
   private final String storageVersion;
-  private final BucketHistogram seconds = BucketHistogram.exponential(0.01, 2, 17);
+  private final BucketHistogram durationSeconds = BucketHistogram.exponential(0.01, 2, 17);
 
   @GuardedBy("this")
   private final Set<SnapshotCall> running = new HashSet<>();
@@ -45,43 +45,44 @@ public final class SnapshotRpcHandler implements AutoCloseable {
    */
   public SnapshotRpcHandler(
       String member,
-      Authorizer guard,
+      Authorizer authorizer,
       Replica replica,
       String storageVersion,
       MetricRegistry registry) {
-    registry.register("etcd_disk_backend_snapshot_duration_seconds", seconds);
+    registry.register("etcd_disk_backend_snapshot_duration_seconds", durationSeconds);
     this.member = member;
-    this.guard = guard;
+    this.authorizer = authorizer;
     this.replica = replica;
     this.storageVersion = storageVersion;
   }
 
-  public void register(MethodRegistry methods) {
-    methods.add(
+  public void register(MethodRegistry methodRegistry) {
+    methodRegistry.add(
         MaintenanceGrpc.getSnapshotMethod(),
         SnapshotRequest.parser(),
-        (request, reply) -> snapshot(reply));
+        (request, responder) -> snapshot(responder));
   }
 
-  private void snapshot(Responder reply) {
-    EtcdError gated = guard.gate().refusal(reply.headers());
-    if (gated != null) {
-      reply.fail(gated);
+  private void snapshot(Responder responder) {
+    EtcdError rejection = authorizer.requireLeader().check(responder.headers());
+    if (rejection != null) {
+      responder.fail(rejection);
       return;
     }
-    guard.pass(reply, RequiredPermission.ADMIN, admission -> answer(reply));
+    authorizer.authorizeThen(
+        responder, RequiredPermission.ADMIN, authorization -> startSnapshot(responder));
   }
 
   /** Answers with a backup of the newest applied state. Doesn't block. */
-  private void answer(Responder reply) {
-    SnapshotCall call = new SnapshotCall(reply, storageVersion);
+  private void startSnapshot(Responder responder) {
+    SnapshotCall call = new SnapshotCall(responder, storageVersion);
     synchronized (this) {
       if (closed) {
-        reply.fail(EtcdError.STOPPED);
+        responder.fail(EtcdError.STOPPED);
         return;
       }
-      if (running.size() >= RUNNING_MAX) {
-        reply.fail(EtcdError.TOO_MANY_REQUESTS);
+      if (running.size() >= MAX_CONCURRENT_SNAPSHOTS) {
+        responder.fail(EtcdError.TOO_MANY_REQUESTS);
         return;
       }
       running.add(call);
@@ -92,11 +93,11 @@ public final class SnapshotRpcHandler implements AutoCloseable {
   }
 
   private void run(SnapshotCall call) {
-    long began = System.nanoTime();
+    long startNanos = System.nanoTime();
     try {
       call.run(replica);
     } finally {
-      seconds.observe((System.nanoTime() - began) / 1e9);
+      durationSeconds.observe((System.nanoTime() - startNanos) / 1e9);
       synchronized (this) {
         running.remove(call);
         notifyAll();
@@ -109,11 +110,12 @@ public final class SnapshotRpcHandler implements AutoCloseable {
   public synchronized void close() {
     closed = true;
     running.forEach(SnapshotCall::stop);
-    long end = System.nanoTime() + STOP.toNanos();
+    long deadline = System.nanoTime() + SHUTDOWN_TIMEOUT.toNanos();
     try {
-      for (long left = STOP.toMillis(); !running.isEmpty() && left > 0; ) {
-        wait(left);
-        left = Duration.ofNanos(end - System.nanoTime()).toMillis();
+      for (long remainingMillis = SHUTDOWN_TIMEOUT.toMillis();
+          !running.isEmpty() && remainingMillis > 0; ) {
+        wait(remainingMillis);
+        remainingMillis = Duration.ofNanos(deadline - System.nanoTime()).toMillis();
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();

@@ -29,62 +29,62 @@ import org.slf4j.LoggerFactory;
  * waits here is what the transport buffers, and {@link WatchSendBudget} bounds that over all calls.
  * A client that closes its side goes on getting events; one that cancels is forgotten at once.
  *
- * <p>Thread: the connection's event loop, but for {@link #somethingToSend}.
+ * <p>Thread: the connection's event loop, but for {@link #scheduleSend}.
  */
 final class WatchCall extends ServerCall.Listener<RawRequest>
     implements LeaderLossMonitor.TerminableStream {
   private static final Logger LOG = LoggerFactory.getLogger(WatchCall.class);
   private static final ByteString FIRST_KEY = ByteString.copyFrom(new byte[] {0});
-  private static final long LOOK_AGAIN_MILLIS = 10;
+  private static final long RECHECK_INTERVAL_MILLIS = 10;
 
   private final ServerCall<RawRequest, CompositeMessage> call;
   private final StreamAuthorizer authorizer;
   private final WatchService service;
-  private final ScheduledExecutorService loop;
-  private final WatchSendScheduler turns;
+  private final ScheduledExecutorService eventLoop;
+  private final WatchSendScheduler scheduler;
   private final WatchStream stream;
-  private final WatchSendBudget.Account room;
-  private final AtomicBoolean waitsForTurn = new AtomicBoolean();
-  private boolean holdsRequests;
+  private final WatchSendBudget.Account budgetAccount;
+  private final AtomicBoolean sendScheduled = new AtomicBoolean();
+  private boolean requestsPaused;
 
   /** A timer stands, whether or not requests are held by the time it fires: one is enough. */
-  private boolean looksAgain;
+  private boolean recheckScheduled;
 
   /** The transport ended the last turn, and more was queued. */
-  private boolean cutShort;
+  private boolean hasBacklog;
 
-  private boolean over;
+  private boolean closed;
 
   WatchCall(
       ServerCall<RawRequest, CompositeMessage> call,
       Metadata headers,
       WatchService service,
-      ScheduledExecutorService loop,
-      WatchSendScheduler turns) {
+      ScheduledExecutorService eventLoop,
+      WatchSendScheduler scheduler) {
     this.call = call;
-    this.authorizer = service.authorizer(headers, call.getAttributes());
+    this.authorizer = service.newAuthorizer(headers, call.getAttributes());
     this.service = service;
-    this.loop = loop;
-    this.turns = turns;
-    this.stream = service.open(call.getAttributes(), authorizer, this::somethingToSend);
-    this.room =
+    this.eventLoop = eventLoop;
+    this.scheduler = scheduler;
+    this.stream = service.openStream(call.getAttributes(), authorizer, this::scheduleSend);
+    this.budgetAccount =
         service
             .budget()
-            .share(call.getAttributes(), this::somethingToSend, stream::hasQueuedEvents);
+            .newAccount(call.getAttributes(), this::scheduleSend, stream::hasQueuedEvents);
   }
 
   void start() {
-    call.setOnReadyThreshold(WatchSendBudget.READY_BYTES);
+    call.setOnReadyThreshold(WatchSendBudget.READY_THRESHOLD_BYTES);
     call.sendHeaders(new Metadata());
     call.request(1);
   }
 
   /** Any thread. */
-  void startLater() {
+  void startOnEventLoop() {
     try {
-      loop.execute(
+      eventLoop.execute(
           () -> {
-            if (!over) {
+            if (!closed) {
               start();
             }
           });
@@ -95,39 +95,39 @@ final class WatchCall extends ServerCall.Listener<RawRequest>
 
   @Override
   public void onMessage(RawRequest message) {
-    if (over) {
+    if (closed) {
       return;
     }
     try {
-      handle(service.methods().parse(message, WatchRequest.parser()));
+      handle(service.methodRegistry().parse(message, WatchRequest.parser()));
     } catch (MethodRegistry.InvalidMessageException e) {
       end(e.status());
       return;
     }
-    takeNextRequest();
+    requestNextMessage();
   }
 
   @Override
   public void onReady() {
-    somethingToSend();
+    scheduleSend();
   }
 
   @Override
   public void onCancel() {
-    forget();
-    room.written();
+    cleanUp();
+    budgetAccount.onWritten();
   }
 
   @Override
   public void onComplete() {
-    forget();
-    room.written();
+    cleanUp();
+    budgetAccount.onWritten();
   }
 
   /** Any thread; doesn't block. */
-  private void somethingToSend() {
-    if (waitsForTurn.compareAndSet(false, true)) {
-      turns.add(this);
+  private void scheduleSend() {
+    if (sendScheduled.compareAndSet(false, true)) {
+      scheduler.enqueue(this);
     }
   }
 
@@ -135,18 +135,18 @@ final class WatchCall extends ServerCall.Listener<RawRequest>
    * Asks for no turn until it gets one, which the caller owes it; false if it has asked already, or
    * has more to send.
    */
-  boolean rest() {
-    return !cutShort && waitsForTurn.compareAndSet(false, true);
+  boolean tryDefer() {
+    return !hasBacklog && sendScheduled.compareAndSet(false, true);
   }
 
   /** Sends what the transport takes; says how many bytes. A failure ends this call alone. */
-  long turn() {
-    waitsForTurn.set(false);
+  long runSend() {
+    sendScheduled.set(false);
     try {
       return send();
     } catch (RuntimeException | Error failure) {
       LOG.warn("closing watch stream after an error", failure);
-      giveUp();
+      abort();
       return 0;
     }
   }
@@ -154,7 +154,7 @@ final class WatchCall extends ServerCall.Listener<RawRequest>
   @Override
   public void terminate(Status status) {
     try {
-      loop.execute(() -> end(status));
+      eventLoop.execute(() -> end(status));
     } catch (RejectedExecutionException stopped) {
       LOG.debug("watch call outlived its event loop");
     }
@@ -162,56 +162,56 @@ final class WatchCall extends ServerCall.Listener<RawRequest>
 
   private long send() {
     long sent = 0;
-    long last = 0;
-    while (!over && call.isReady()) {
-      room.written();
-      WatchMessage message = stream.poll(room);
+    long lastSize = 0;
+    while (!closed && call.isReady()) {
+      budgetAccount.onWritten();
+      WatchMessage message = stream.poll(budgetAccount);
       if (message == null) {
         break;
       }
-      CompositeMessage reply = turns.replies().of(message);
-      call.sendMessage(reply);
-      last = reply.size();
-      sent += last;
+      CompositeMessage response = scheduler.responseCache().encode(message);
+      call.sendMessage(response);
+      lastSize = response.size();
+      sent += lastSize;
     }
     // The gateway makes more bytes of a message, later: a turn may find it so with nothing sent.
-    boolean clogged = !over && !call.isReady();
-    if (clogged) {
-      room.clogged(last);
+    boolean notReady = !closed && !call.isReady();
+    if (notReady) {
+      budgetAccount.onNotReady(lastSize);
     }
-    cutShort = clogged && stream.hasQueuedEvents();
-    room.pause();
-    if (holdsRequests) {
-      takeNextRequest();
+    hasBacklog = notReady && stream.hasQueuedEvents();
+    budgetAccount.pause();
+    if (requestsPaused) {
+      requestNextMessage();
     }
     return sent;
   }
 
   /** The bound on requests and their answers: none is read while too many are unanswered. */
-  private void takeNextRequest() {
-    holdsRequests = !over && !stream.acceptsRequests();
-    if (over) {
+  private void requestNextMessage() {
+    requestsPaused = !closed && !stream.acceptsRequests();
+    if (closed) {
       return;
     }
-    if (!holdsRequests) {
+    if (!requestsPaused) {
       call.request(1);
-    } else if (!looksAgain) {
-      lookAgainLater();
+    } else if (!recheckScheduled) {
+      scheduleRecheck();
     }
   }
 
   /** Requests without an answer free their place silently. */
-  private void lookAgainLater() {
-    looksAgain = true;
+  private void scheduleRecheck() {
+    recheckScheduled = true;
     var unused =
-        loop.schedule(
+        eventLoop.schedule(
             () -> {
-              looksAgain = false;
-              if (holdsRequests) {
-                takeNextRequest();
+              recheckScheduled = false;
+              if (requestsPaused) {
+                requestNextMessage();
               }
             },
-            LOOK_AGAIN_MILLIS,
+            RECHECK_INTERVAL_MILLIS,
             TimeUnit.MILLISECONDS);
   }
 
@@ -227,16 +227,16 @@ final class WatchCall extends ServerCall.Listener<RawRequest>
   /** The end is asked about as the client sent it: no end needs a right without end. */
   private void create(WatchCreateRequest request) {
     ByteString key = request.getKey().isEmpty() ? FIRST_KEY : request.getKey();
-    WatchSpec spec = spec(key, request);
-    EtcdError refusal = authorizer.admit(spec.range());
-    if (refusal == null) {
+    WatchSpec spec = toSpec(key, request);
+    EtcdError rejection = authorizer.authorizeCreate(spec.range());
+    if (rejection == null) {
       stream.create(spec);
     } else {
-      stream.reject(RpcStatus.inGoWords(refusal));
+      stream.reject(RpcStatus.toGoErrorString(rejection));
     }
   }
 
-  private static WatchSpec spec(ByteString key, WatchCreateRequest request) {
+  private static WatchSpec toSpec(ByteString key, WatchCreateRequest request) {
     return new WatchSpec(
         new KeyRange(key, request.getRangeEnd()),
         request.getStartRevision(),
@@ -249,27 +249,27 @@ final class WatchCall extends ServerCall.Listener<RawRequest>
   }
 
   private void end(Status status) {
-    if (!over) {
-      forget();
+    if (!closed) {
+      cleanUp();
       call.close(status, new Metadata());
     }
   }
 
   /** The client goes on elsewhere from where it was. */
-  private void giveUp() {
+  private void abort() {
     try {
       end(RpcStatus.of(EtcdError.STOPPED));
-    } catch (RuntimeException | Error closed) {
+    } catch (RuntimeException | Error alreadyClosed) {
       // After an Error the transport has closed the call already, and says so.
-      LOG.trace("watch call not closed", closed);
+      LOG.trace("watch call not closed", alreadyClosed);
     }
   }
 
-  private void forget() {
-    over = true;
-    holdsRequests = false;
+  private void cleanUp() {
+    closed = true;
+    requestsPaused = false;
     stream.close();
-    room.pause();
-    service.forget(this);
+    budgetAccount.pause();
+    service.unregister(this);
   }
 }

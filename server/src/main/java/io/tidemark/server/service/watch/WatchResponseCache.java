@@ -13,52 +13,54 @@ import org.jspecify.annotations.Nullable;
  * <p>Thread: that event loop. Keeps the last list of events until the calls of a turn are through.
  */
 final class WatchResponseCache {
-  private final WatchResponseEncoder replies;
-  private WatchMessage.@Nullable Events last;
+  private final WatchResponseEncoder encoder;
+  private WatchMessage.@Nullable Events lastEvents;
   private long lastTerm;
-  private @Nullable CompositeMessage reply;
+  private @Nullable CompositeMessage lastResponse;
   private boolean shared;
 
-  WatchResponseCache(WatchResponseEncoder replies) {
-    this.replies = replies;
+  WatchResponseCache(WatchResponseEncoder encoder) {
+    this.encoder = encoder;
   }
 
-  CompositeMessage of(WatchMessage message) {
-    return message instanceof WatchMessage.Events list ? events(list) : replies.of(message);
+  CompositeMessage encode(WatchMessage message) {
+    return message instanceof WatchMessage.Events batch
+        ? encodeEvents(batch)
+        : encoder.encode(message);
   }
 
   /** Nobody is left to share the last reply with. */
   void clear() {
-    last = null;
-    reply = null;
+    lastEvents = null;
+    lastResponse = null;
   }
 
-  private CompositeMessage events(WatchMessage.Events list) {
-    CompositeMessage known = reply;
-    long term = replies.term();
-    if (known == null || last == null || term != lastTerm || !same(last, list)) {
-      known = replies.of(list);
+  private CompositeMessage encodeEvents(WatchMessage.Events batch) {
+    CompositeMessage response = lastResponse;
+    long term = encoder.term();
+    if (response == null || lastEvents == null || term != lastTerm || !isSame(lastEvents, batch)) {
+      response = encoder.encode(batch);
       shared = false;
-      last = list;
+      lastEvents = batch;
       lastTerm = term;
     } else if (!shared) {
-      known = CompositeMessage.of(known.joined());
+      response = CompositeMessage.of(response.toByteString());
       shared = true;
     }
-    reply = known;
-    return known;
+    lastResponse = response;
+    return response;
   }
 
   /** Events are the same when they are the same objects: each is encoded once. */
-  private static boolean same(WatchMessage.Events a, WatchMessage.Events b) {
+  private static boolean isSame(WatchMessage.Events a, WatchMessage.Events b) {
     return a.watchId() == b.watchId()
         && a.revision() == b.revision()
         && a.fragment() == b.fragment()
-        && same(a.events(), b.events());
+        && isSame(a.events(), b.events());
   }
 
   @SuppressWarnings("ReferenceEquality")
-  private static boolean same(List<EncodedEvent> a, List<EncodedEvent> b) {
+  private static boolean isSame(List<EncodedEvent> a, List<EncodedEvent> b) {
     int size = a.size();
     if (size != b.size()) {
       return false;

@@ -18,35 +18,35 @@ import java.util.List;
  * watchers; here they only get a tag and a length in front.
  */
 final class WatchResponseEncoder implements WatchMessage.Visitor<CompositeMessage> {
-  private static final long REFUSED = -1;
+  private static final long INVALID_WATCH_ID = -1;
 
-  private final ResponseHeaders headers;
+  private final ResponseHeaders responseHeaders;
 
-  WatchResponseEncoder(ResponseHeaders headers) {
-    this.headers = headers;
+  WatchResponseEncoder(ResponseHeaders responseHeaders) {
+    this.responseHeaders = responseHeaders;
   }
 
   /** The term that a reply made now names. */
   long term() {
-    return headers.term();
+    return responseHeaders.term();
   }
 
-  CompositeMessage of(WatchMessage message) {
+  CompositeMessage encode(WatchMessage message) {
     return message.accept(this);
   }
 
   @Override
   public CompositeMessage created(WatchMessage.Created message) {
-    return plain(
+    return withHeader(
         message, WatchResponse.newBuilder().setWatchId(message.watchId()).setCreated(true));
   }
 
   @Override
   public CompositeMessage rejected(WatchMessage.Rejected message) {
-    return plain(
+    return withHeader(
         message,
         WatchResponse.newBuilder()
-            .setWatchId(REFUSED)
+            .setWatchId(INVALID_WATCH_ID)
             .setCreated(true)
             .setCanceled(true)
             .setCancelReason(message.reason()));
@@ -54,13 +54,13 @@ final class WatchResponseEncoder implements WatchMessage.Visitor<CompositeMessag
 
   @Override
   public CompositeMessage canceled(WatchMessage.Canceled message) {
-    return plain(
+    return withHeader(
         message, WatchResponse.newBuilder().setWatchId(message.watchId()).setCanceled(true));
   }
 
   @Override
   public CompositeMessage compacted(WatchMessage.Compacted message) {
-    return plain(
+    return withHeader(
         message,
         WatchResponse.newBuilder()
             .setWatchId(message.watchId())
@@ -70,7 +70,7 @@ final class WatchResponseEncoder implements WatchMessage.Visitor<CompositeMessag
 
   @Override
   public CompositeMessage failed(WatchMessage.Failed message) {
-    return plain(
+    return withHeader(
         message,
         WatchResponse.newBuilder()
             .setWatchId(message.watchId())
@@ -80,14 +80,14 @@ final class WatchResponseEncoder implements WatchMessage.Visitor<CompositeMessag
 
   @Override
   public CompositeMessage progress(WatchMessage.Progress message) {
-    return plain(message, WatchResponse.newBuilder().setWatchId(message.watchId()));
+    return withHeader(message, WatchResponse.newBuilder().setWatchId(message.watchId()));
   }
 
   @Override
   public CompositeMessage events(WatchMessage.Events message) {
     List<EncodedEvent> events = message.events();
-    List<ByteString> pieces = new ArrayList<>(2 * events.size() + 2);
-    pieces.add(headers.field(message.revision()));
+    List<ByteString> parts = new ArrayList<>(2 * events.size() + 2);
+    parts.add(responseHeaders.encodeField(message.revision()));
     ByteString fields =
         WatchResponse.newBuilder()
             .setWatchId(message.watchId())
@@ -95,17 +95,18 @@ final class WatchResponseEncoder implements WatchMessage.Visitor<CompositeMessag
             .build()
             .toByteString();
     if (!fields.isEmpty()) {
-      pieces.add(fields);
+      parts.add(fields);
     }
     for (EncodedEvent event : events) {
-      pieces.add(tagAndLength(event.bytes().size()));
-      pieces.add(event.bytes());
+      parts.add(tagAndLength(event.bytes().size()));
+      parts.add(event.bytes());
     }
-    return CompositeMessage.of(pieces);
+    return CompositeMessage.of(parts);
   }
 
-  private CompositeMessage plain(WatchMessage message, WatchResponse.Builder fields) {
-    return CompositeMessage.of(headers.field(message.revision()), fields.build().toByteString());
+  private CompositeMessage withHeader(WatchMessage message, WatchResponse.Builder fields) {
+    return CompositeMessage.of(
+        responseHeaders.encodeField(message.revision()), fields.build().toByteString());
   }
 
   private static ByteString tagAndLength(int size) {

@@ -32,239 +32,248 @@ import org.slf4j.LoggerFactory;
  */
 final class WatchSendBudget {
   /** A transport takes lists while it has less than this of a call; nobody counts those. */
-  static final int READY_BYTES = 8 * 1024;
+  static final int READY_THRESHOLD_BYTES = 8 * 1024;
 
   private static final Logger LOG = LoggerFactory.getLogger(WatchSendBudget.class);
-  private static final int SMALL_BYTES = 64 * 1024;
+  private static final int SMALL_RESPONSE_BYTES = 64 * 1024;
 
   /** Time to read a list, and a second more for each so many of its bytes. */
-  private static final int READ_SECONDS = 30;
+  private static final int READ_TIMEOUT_SECONDS = 30;
 
-  private static final int BYTES_PER_SECOND = 256 * 1024;
+  private static final int MIN_BYTES_PER_SECOND = 256 * 1024;
 
-  private final long bytesMax;
-  private final long connectionBytesMax;
-  private final BooleanSupplier queuesShort;
-  private final AtomicLong cloggedBytes = new AtomicLong();
+  private final long maxBytes;
+  private final long maxBytesPerConnection;
+  private final BooleanSupplier queuesFull;
+  private final AtomicLong blockedBytes = new AtomicLong();
 
   /** Bytes in buffers by connection, of those that have any. */
   @GuardedBy("this")
-  private final Map<Attributes, Long> byConnection = new IdentityHashMap<>();
+  private final Map<Attributes, Long> bytesByConnection = new IdentityHashMap<>();
 
   @GuardedBy("this")
-  private final Set<Account> line = new LinkedHashSet<>();
+  private final Set<Account> waiters = new LinkedHashSet<>();
 
   /** Those in line whose lists are small. */
   @GuardedBy("this")
-  private final Set<Account> small = new LinkedHashSet<>();
+  private final Set<Account> smallWaiters = new LinkedHashSet<>();
 
   @GuardedBy("this")
-  private long bytes;
+  private long usedBytes;
 
   /**
    * A budget.
    *
-   * @param bytesMax bytes of large lists in buffers, a quarter of it for one connection; a single
+   * @param maxBytes bytes of large lists in buffers, a quarter of it for one connection; a single
    *     larger list goes alone
-   * @param queuesShort whether somebody waits for room in the streams' queues, where the lists of
+   * @param queuesFull whether somebody waits for room in the streams' queues, where the lists of
    *     those in line are
    */
-  WatchSendBudget(long bytesMax, BooleanSupplier queuesShort) {
-    this.queuesShort = queuesShort;
-    this.bytesMax = bytesMax;
-    this.connectionBytesMax = bytesMax / 4;
+  WatchSendBudget(long maxBytes, BooleanSupplier queuesFull) {
+    this.queuesFull = queuesFull;
+    this.maxBytes = maxBytes;
+    this.maxBytesPerConnection = maxBytes / 4;
   }
 
   /**
    * The part of one call, with nothing in it yet.
    *
    * @param connection the attributes that all calls of its connection have
-   * @param onRoom has the call send again; any thread, doesn't block
+   * @param onCapacity has the call send again; any thread, doesn't block
    * @param hasQueued whether its stream has events queued
    */
-  Account share(Attributes connection, Runnable onRoom, BooleanSupplier hasQueued) {
-    return new Account(connection, onRoom, hasQueued);
+  Account newAccount(Attributes connection, Runnable onCapacity, BooleanSupplier hasQueued) {
+    return new Account(connection, onCapacity, hasQueued);
   }
 
-  private synchronized boolean enter(Account share, long size) {
-    share.wanted = size;
-    line.add(share);
-    small.remove(share);
-    if (next() != share) {
-      if (size <= SMALL_BYTES) {
-        small.add(share);
+  private synchronized boolean tryAcquire(Account account, long size) {
+    account.requestedBytes = size;
+    waiters.add(account);
+    smallWaiters.remove(account);
+    if (nextGrantable() != account) {
+      if (size <= SMALL_RESPONSE_BYTES) {
+        smallWaiters.add(account);
       }
       return false;
     }
-    line.remove(share);
-    bytes += size;
-    byConnection.merge(share.connection, size, Long::sum);
+    waiters.remove(account);
+    usedBytes += size;
+    bytesByConnection.merge(account.connection, size, Long::sum);
     return true;
   }
 
-  private void free(Account share, long size) {
+  private void release(Account account, long size) {
     Account next;
     synchronized (this) {
-      bytes -= size;
-      byConnection.computeIfPresent(
-          share.connection, (connection, held) -> held == size ? null : held - size);
-      next = toWake();
+      usedBytes -= size;
+      bytesByConnection.computeIfPresent(
+          account.connection, (connection, held) -> held == size ? null : held - size);
+      next = nextToWake();
     }
     wake(next);
   }
 
-  private void pass(Account share, boolean stays) {
+  private void wakeNextWaiter(Account account, boolean keepWaiting) {
     Account next;
     synchronized (this) {
-      if (!stays) {
-        line.remove(share);
-        small.remove(share);
+      if (!keepWaiting) {
+        waiters.remove(account);
+        smallWaiters.remove(account);
       }
-      next = toWake();
+      next = nextToWake();
     }
     wake(next);
   }
 
-  private boolean smallOnesWait() {
-    return cloggedBytes.get() >= bytesMax;
+  private boolean mustSmallResponsesWait() {
+    return blockedBytes.get() >= maxBytes;
   }
 
   /** Somebody in line who can go now; leaving it, that call wakes the next. */
-  private synchronized @Nullable Account toWake() {
-    return small.isEmpty() || smallOnesWait() ? next() : small.iterator().next();
+  private synchronized @Nullable Account nextToWake() {
+    return smallWaiters.isEmpty() || mustSmallResponsesWait()
+        ? nextGrantable()
+        : smallWaiters.iterator().next();
   }
 
   /** The first in line whose connection may have more, if there is room for its list. */
   @GuardedBy("this")
-  private @Nullable Account next() {
-    Account first = first();
-    return first != null && (bytes == 0 || bytes + first.wanted <= bytesMax) ? first : null;
+  private @Nullable Account nextGrantable() {
+    Account first = firstEligible();
+    return first != null && (usedBytes == 0 || usedBytes + first.requestedBytes <= maxBytes)
+        ? first
+        : null;
   }
 
   /** The first in line whose connection may have more. */
   @GuardedBy("this")
-  private @Nullable Account first() {
-    for (Account share : line) {
-      Long held = byConnection.get(share.connection);
-      if (held == null || held + share.wanted <= connectionBytesMax) {
-        return share;
+  private @Nullable Account firstEligible() {
+    for (Account account : waiters) {
+      Long held = bytesByConnection.get(account.connection);
+      if (held == null || held + account.requestedBytes <= maxBytesPerConnection) {
+        return account;
       }
     }
     return null;
   }
 
   /** Whether somebody waits for what others have. */
-  private synchronized boolean isShort() {
-    return first() != null && next() == null;
+  private synchronized boolean isExhausted() {
+    return firstEligible() != null && nextGrantable() == null;
   }
 
   private static void wake(@Nullable Account next) {
     if (next != null) {
-      next.onRoom.run();
+      next.onCapacity.run();
     }
   }
 
-  /** What one call has of the budget. Thread: the call's event loop, but for {@link #wanted}. */
+  /**
+   * What one call has of the budget. Thread: the call's event loop, but for {@link
+   * #requestedBytes}.
+   */
   final class Account implements LongPredicate {
     private final Attributes connection;
-    private final Runnable onRoom;
+    private final Runnable onCapacity;
     private final BooleanSupplier hasQueued;
 
     /** Size of the list that waits; guarded by the budget. */
-    private long wanted;
+    private long requestedBytes;
 
-    private long unwritten;
+    private long unwrittenBytes;
 
-    /** This call's part of {@link #cloggedBytes}. */
-    private long clogging;
+    /** This call's part of {@link #blockedBytes}. */
+    private long blockingBytes;
 
     /** Runs while something is unwritten or clogging. */
     private @Nullable Future<?> deadline;
 
     /** This call may stand in line. */
-    private boolean inLine;
+    private boolean queued;
 
-    private boolean refused;
+    private boolean denied;
 
-    private Account(Attributes connection, Runnable onRoom, BooleanSupplier hasQueued) {
+    private Account(Attributes connection, Runnable onCapacity, BooleanSupplier hasQueued) {
       this.connection = connection;
-      this.onRoom = onRoom;
+      this.onCapacity = onCapacity;
       this.hasQueued = hasQueued;
     }
 
     /** Takes room for a list; if there is none, the call is woken when there may be. */
     @Override
     public boolean test(long size) {
-      if (size <= WatchLimits.SMALL_BATCH_BYTES || (size <= SMALL_BYTES && !smallOnesWait())) {
-        refused = false; // it may have asked for more just before
+      if (size <= WatchLimits.SMALL_BATCH_BYTES
+          || (size <= SMALL_RESPONSE_BYTES && !mustSmallResponsesWait())) {
+        denied = false; // it may have asked for more just before
         return true;
       }
-      inLine = true;
-      refused = !enter(this, size);
-      if (!refused) {
-        unwritten += size;
+      queued = true;
+      denied = !tryAcquire(this, size);
+      if (!denied) {
+        unwrittenBytes += size;
         startDeadline();
       }
-      return !refused;
+      return !denied;
     }
 
     /** The transport takes no more since a message of so many bytes. */
-    void clogged(long size) {
-      if (unwritten == 0 && clogging == 0) {
-        clogging = READY_BYTES + size;
-        cloggedBytes.addAndGet(clogging);
+    void onNotReady(long size) {
+      if (unwrittenBytes == 0 && blockingBytes == 0) {
+        blockingBytes = READY_THRESHOLD_BYTES + size;
+        blockedBytes.addAndGet(blockingBytes);
         startDeadline();
       }
     }
 
     private void startDeadline() {
       if (deadline == null) {
-        long seconds = READ_SECONDS + unwritten / BYTES_PER_SECOND;
+        long seconds = READ_TIMEOUT_SECONDS + unwrittenBytes / MIN_BYTES_PER_SECOND;
         deadline =
-            CallAttributes.of(connection).schedule(this::passDeadline, seconds, TimeUnit.SECONDS);
+            CallAttributes.eventLoop(connection)
+                .schedule(this::onDeadline, seconds, TimeUnit.SECONDS);
       }
     }
 
-    private void passDeadline() {
+    private void onDeadline() {
       deadline = null;
-      Runnable hangUp = connection.get(CallAttributes.HANG_UP);
-      boolean inTheWay = isShort() && (unwritten > 0 || smallOnesWait());
+      Runnable closeConnection = connection.get(CallAttributes.CLOSE_CONNECTION);
+      boolean blocksOthers = isExhausted() && (unwrittenBytes > 0 || mustSmallResponsesWait());
       // With a large list it holds up the queues of its connection's other calls, too.
-      inTheWay |= queuesShort.getAsBoolean() && (unwritten > 0 || hasQueued.getAsBoolean());
-      if (hangUp != null && inTheWay) {
+      blocksOthers |= queuesFull.getAsBoolean() && (unwrittenBytes > 0 || hasQueued.getAsBoolean());
+      if (closeConnection != null && blocksOthers) {
         LOG.info("closed the connection of a client that does not read its watch responses");
-        hangUp.run();
+        closeConnection.run();
       } else {
         startDeadline();
       }
     }
 
     /** The transport has nothing left of what it got. */
-    void written() {
+    void onWritten() {
       if (deadline != null) {
         deadline.cancel(false);
         deadline = null;
       }
-      if (clogging > 0) {
-        long before = cloggedBytes.getAndAdd(-clogging);
-        clogging = 0;
-        if (before >= bytesMax) {
-          wake(toWake());
+      if (blockingBytes > 0) {
+        long before = blockedBytes.getAndAdd(-blockingBytes);
+        blockingBytes = 0;
+        if (before >= maxBytes) {
+          wake(nextToWake());
         }
       }
-      if (unwritten > 0) {
-        long size = unwritten;
-        unwritten = 0;
-        free(this, size);
+      if (unwrittenBytes > 0) {
+        long size = unwrittenBytes;
+        unwrittenBytes = 0;
+        release(this, size);
       }
     }
 
     /** The call sends no more for now. It keeps its place if that is for want of room. */
     void pause() {
-      if (inLine) {
-        inLine = refused;
-        refused = false;
-        pass(this, inLine);
+      if (queued) {
+        queued = denied;
+        denied = false;
+        wakeNextWaiter(this, queued);
       }
     }
   }

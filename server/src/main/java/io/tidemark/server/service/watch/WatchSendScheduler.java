@@ -15,69 +15,69 @@ import java.util.concurrent.atomic.AtomicBoolean;
  */
 final class WatchSendScheduler {
   /** Nothing of a turn leaves the network buffers before its end. */
-  static final long TURN_BYTES = 4 << 20;
+  static final long MAX_BYTES_PER_RUN = 4 << 20;
 
   /** So many calls in one turn are a crowd, if they had few bytes each. */
-  static final int CROWD_CALLS = 64;
+  static final int FAN_OUT_THRESHOLD_CALLS = 64;
 
   /** With as many bytes, what a message costs by itself doesn't count any more. */
-  private static final long FEW_BYTES = 32 << 10;
+  private static final long SMALL_SEND_BYTES = 32 << 10;
 
   /** A crowd rests so many times as long as it took to serve. */
-  private static final int REST_FACTOR = 10;
+  private static final int BATCH_DELAY_FACTOR = 10;
 
-  private static final long REST_NANOS_MAX = TimeUnit.MILLISECONDS.toNanos(25);
+  private static final long MAX_BATCH_DELAY_NANOS = TimeUnit.MILLISECONDS.toNanos(25);
 
-  private final ScheduledExecutorService loop;
-  private final WatchResponseCache replies;
-  private final ConcurrentLinkedQueue<WatchCall> waiting = new ConcurrentLinkedQueue<>();
-  private final AtomicBoolean awake = new AtomicBoolean();
+  private final ScheduledExecutorService eventLoop;
+  private final WatchResponseCache responseCache;
+  private final ConcurrentLinkedQueue<WatchCall> readyCalls = new ConcurrentLinkedQueue<>();
+  private final AtomicBoolean runScheduled = new AtomicBoolean();
 
-  WatchSendScheduler(ScheduledExecutorService loop, WatchResponseEncoder replies) {
-    this.loop = loop;
-    this.replies = new WatchResponseCache(replies);
+  WatchSendScheduler(ScheduledExecutorService eventLoop, WatchResponseEncoder encoder) {
+    this.eventLoop = eventLoop;
+    this.responseCache = new WatchResponseCache(encoder);
   }
 
   /** Thread: the event loop. */
-  WatchResponseCache replies() {
-    return replies;
+  WatchResponseCache responseCache() {
+    return responseCache;
   }
 
   /** Any thread. The caller sees to it that the call isn't waiting here already. */
-  void add(WatchCall call) {
-    waiting.add(call);
-    wake();
+  void enqueue(WatchCall call) {
+    readyCalls.add(call);
+    scheduleRun();
   }
 
-  private void wake() {
-    if (awake.compareAndSet(false, true)) {
+  private void scheduleRun() {
+    if (runScheduled.compareAndSet(false, true)) {
       try {
-        loop.execute(this::run);
+        eventLoop.execute(this::run);
       } catch (RejectedExecutionException stopped) {
-        waiting.clear();
+        readyCalls.clear();
       }
     }
   }
 
   private void run() {
-    awake.set(false);
-    long began = System.nanoTime();
-    List<WatchCall> served = new ArrayList<>();
+    runScheduled.set(false);
+    long startNanos = System.nanoTime();
+    List<WatchCall> smallSends = new ArrayList<>();
     long sent = 0;
-    for (WatchCall call = waiting.poll(); call != null; call = waiting.poll()) {
-      long bytes = call.turn();
-      if (bytes > 0 && bytes < FEW_BYTES) {
-        served.add(call);
+    for (WatchCall call = readyCalls.poll(); call != null; call = readyCalls.poll()) {
+      long bytes = call.runSend();
+      if (bytes > 0 && bytes < SMALL_SEND_BYTES) {
+        smallSends.add(call);
       }
       sent += bytes;
-      if (sent >= TURN_BYTES) {
-        wake(); // behind the tasks that write what was sent
+      if (sent >= MAX_BYTES_PER_RUN) {
+        scheduleRun(); // behind the tasks that write what was sent
         return;
       }
     }
-    replies.clear();
-    if (served.size() >= CROWD_CALLS) {
-      rest(served, began);
+    responseCache.clear();
+    if (smallSends.size() >= FAN_OUT_THRESHOLD_CALLS) {
+      delayForBatching(smallSends, startNanos);
     }
   }
 
@@ -86,13 +86,16 @@ final class WatchSendScheduler {
    * the loop to itself, and writers would wait behind it; after a rest it gets all that came
    * meanwhile in one message each. Other calls are served as ever.
    */
-  private void rest(List<WatchCall> crowd, long beganNanos) {
-    crowd.removeIf(call -> !call.rest());
+  private void delayForBatching(List<WatchCall> calls, long startNanos) {
+    calls.removeIf(call -> !call.tryDefer());
     // Behind the tasks that write what was sent, which are most of the work.
-    loop.execute(
+    eventLoop.execute(
         () -> {
-          long nanos = Math.min(REST_NANOS_MAX, REST_FACTOR * (System.nanoTime() - beganNanos));
-          var unused = loop.schedule(() -> crowd.forEach(this::add), nanos, TimeUnit.NANOSECONDS);
+          long nanos =
+              Math.min(
+                  MAX_BATCH_DELAY_NANOS, BATCH_DELAY_FACTOR * (System.nanoTime() - startNanos));
+          var unused =
+              eventLoop.schedule(() -> calls.forEach(this::enqueue), nanos, TimeUnit.NANOSECONDS);
         });
   }
 }

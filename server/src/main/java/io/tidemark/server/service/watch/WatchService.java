@@ -32,64 +32,65 @@ import java.util.concurrent.ScheduledExecutorService;
  */
 public final class WatchService implements AutoCloseable {
   private final Replica replica;
-  private final Authorizer guard;
-  private final MethodRegistry methods;
-  private final WatchResponseEncoder replies;
+  private final Authorizer authorizer;
+  private final MethodRegistry methodRegistry;
+  private final WatchResponseEncoder encoder;
   private final WatchSendBudget budget;
-  private final Set<WatchCall> open = ConcurrentHashMap.newKeySet();
-  private final LeaderLossMonitor leaderLoss;
-  private final ConcurrentHashMap<ScheduledExecutorService, WatchSendScheduler> turns =
+  private final Set<WatchCall> openCalls = ConcurrentHashMap.newKeySet();
+  private final LeaderLossMonitor leaderLossMonitor;
+  private final ConcurrentHashMap<ScheduledExecutorService, WatchSendScheduler> schedulers =
       new ConcurrentHashMap<>();
 
   /**
    * Not served before it is registered.
    *
-   * @param unwrittenBytesMax bytes of large lists of events in network buffers, over all calls;
+   * @param maxUnwrittenBytes bytes of large lists of events in network buffers, over all calls;
    *     small ones may have as much again
    */
   public WatchService(
       Replica replica,
-      Authorizer guard,
-      LeaderLossMonitor leaderLoss,
-      MethodRegistry methods,
-      ResponseHeaders headers,
-      long unwrittenBytesMax) {
+      Authorizer authorizer,
+      LeaderLossMonitor leaderLossMonitor,
+      MethodRegistry methodRegistry,
+      ResponseHeaders responseHeaders,
+      long maxUnwrittenBytes) {
     this.replica = replica;
-    this.guard = guard;
-    this.leaderLoss = leaderLoss;
-    this.methods = methods;
-    this.replies = new WatchResponseEncoder(headers);
+    this.authorizer = authorizer;
+    this.leaderLossMonitor = leaderLossMonitor;
+    this.methodRegistry = methodRegistry;
+    this.encoder = new WatchResponseEncoder(responseHeaders);
     this.budget =
-        new WatchSendBudget(unwrittenBytesMax, () -> replica.watch().isQueueBudgetExhausted());
+        new WatchSendBudget(
+            maxUnwrittenBytes, () -> replica.watchableStore().isQueueBudgetExhausted());
   }
 
   public void register() {
-    methods.addStream(WatchGrpc.getWatchMethod(), this::start);
+    methodRegistry.addClientStreaming(WatchGrpc.getWatchMethod(), this::start);
   }
 
   /** Sends every client to another member. */
   @Override
   public void close() {
     Status stopped = RpcStatus.of(EtcdError.STOPPED);
-    open.forEach(call -> call.terminate(stopped));
+    openCalls.forEach(call -> call.terminate(stopped));
   }
 
   private ServerCall.Listener<RawRequest> start(
       ServerCall<RawRequest, CompositeMessage> call, Metadata headers) {
-    EtcdError refusal = guard.gate().refusal(headers);
-    if (refusal != null) {
-      call.close(RpcStatus.of(refusal), new Metadata());
+    EtcdError rejection = authorizer.requireLeader().check(headers);
+    if (rejection != null) {
+      call.close(RpcStatus.of(rejection), new Metadata());
       return new ServerCall.Listener<>() {};
     }
-    ScheduledExecutorService loop = CallAttributes.of(call.getAttributes());
-    WatchCall watch = new WatchCall(call, headers, this, loop, turnsOf(loop));
-    open.add(watch);
-    InboundBytesLimiter.whenTooMany(
+    ScheduledExecutorService eventLoop = CallAttributes.eventLoop(call.getAttributes());
+    WatchCall watch = new WatchCall(call, headers, this, eventLoop, schedulerFor(eventLoop));
+    openCalls.add(watch);
+    InboundBytesLimiter.onLimitExceeded(
         () -> watch.terminate(RpcStatus.of(EtcdError.TOO_MANY_REQUESTS)));
-    leaderLoss.add(watch, headers);
-    if (guard.needsBarrier(headers) || guard.mayLagBehindAuthEnable(headers)) {
+    leaderLossMonitor.register(watch, headers);
+    if (authorizer.needsReadBarrier(headers) || authorizer.mayLagBehindAuthEnable(headers)) {
       // A login that this member hasn't heard of: requests wait in the transport until it has.
-      Futures.whenComplete(guard.barrier(), (passed, failed) -> watch.startLater());
+      Futures.whenComplete(authorizer.readBarrier(), (passed, failed) -> watch.startOnEventLoop());
     } else {
       watch.start();
     }
@@ -97,35 +98,37 @@ public final class WatchService implements AutoCloseable {
   }
 
   /** A stream in the name of whoever is at the other end of the connection. */
-  WatchStream open(Attributes attributes, StreamAuthorizer authorizer, Runnable onOutbound) {
-    return replica.watch().newWatchStream(address(attributes), authorizer, onOutbound);
+  WatchStream openStream(Attributes attributes, StreamAuthorizer authorizer, Runnable onOutbound) {
+    return replica
+        .watchableStore()
+        .newWatchStream(remoteAddress(attributes), authorizer, onOutbound);
   }
 
-  private static String address(Attributes attributes) {
+  private static String remoteAddress(Attributes attributes) {
     SocketAddress remote = attributes.get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR);
     return remote instanceof InetSocketAddress inet
         ? inet.getAddress().getHostAddress() + ":" + inet.getPort()
         : String.valueOf(remote);
   }
 
-  StreamAuthorizer authorizer(Metadata headers, Attributes attributes) {
-    return new StreamAuthorizer(guard, headers, attributes);
+  StreamAuthorizer newAuthorizer(Metadata headers, Attributes attributes) {
+    return new StreamAuthorizer(authorizer, headers, attributes);
   }
 
-  MethodRegistry methods() {
-    return methods;
+  MethodRegistry methodRegistry() {
+    return methodRegistry;
   }
 
   WatchSendBudget budget() {
     return budget;
   }
 
-  private WatchSendScheduler turnsOf(ScheduledExecutorService loop) {
-    return turns.computeIfAbsent(loop, key -> new WatchSendScheduler(key, replies));
+  private WatchSendScheduler schedulerFor(ScheduledExecutorService eventLoop) {
+    return schedulers.computeIfAbsent(eventLoop, key -> new WatchSendScheduler(key, encoder));
   }
 
-  void forget(WatchCall call) {
-    open.remove(call);
-    leaderLoss.remove(call);
+  void unregister(WatchCall call) {
+    openCalls.remove(call);
+    leaderLossMonitor.unregister(call);
   }
 }

@@ -69,7 +69,7 @@ public final class ByteSemaphore {
   /** One direction of a client connection. */
   public interface Link {
     /** The connection's event loop, on which the other methods are called. */
-    ScheduledExecutorService loop();
+    ScheduledExecutorService eventLoop();
 
     /** Bytes transferred so far in this direction. */
     long transferredBytes();
@@ -86,7 +86,7 @@ public final class ByteSemaphore {
   }
 
   /** The account of a new connection. It needs no closing, but its permits must be released. */
-  public Account account(Link link) {
+  public Account newAccount(Link link) {
     return new Account(link);
   }
 
@@ -107,7 +107,7 @@ public final class ByteSemaphore {
       return List.of();
     }
     List<Permit> granted = new ArrayList<>();
-    for (Permit next = next(); next != null && fits(next); next = next()) {
+    for (Permit next = nextWaiter(); next != null && fits(next); next = nextWaiter()) {
       Account account = next.account;
       next.dequeue();
       if (waiting.remove(account)) {
@@ -117,13 +117,13 @@ public final class ByteSemaphore {
       reservations++;
       account.reserved++;
       next.borrow(0);
-      next.resize(next.wanted);
+      next.resize(next.requestedBytes);
       granted.add(next);
     }
     for (Account account : List.copyOf(waiting)) {
       for (Permit head = account.head(); head != null && canBorrow(head); head = account.head()) {
         head.dequeue();
-        head.borrow(head.needed);
+        head.borrow(head.neededBytes);
         granted.add(head);
       }
     }
@@ -131,10 +131,10 @@ public final class ByteSemaphore {
   }
 
   @GuardedBy("this")
-  private @Nullable Permit next() {
+  private @Nullable Permit nextWaiter() {
     for (Account account : waiting) {
       Permit head = account.queue.iterator().next();
-      if (account.reserved == 0 || account.held + head.wanted <= capacity / 2) {
+      if (account.reserved == 0 || account.held + head.requestedBytes <= capacity / 2) {
         return head;
       }
     }
@@ -143,13 +143,14 @@ public final class ByteSemaphore {
 
   @GuardedBy("this")
   private boolean fits(Permit permit) {
-    return used + permit.wanted <= capacity || (reservations == 0 && used <= capacity);
+    return used + permit.requestedBytes <= capacity || (reservations == 0 && used <= capacity);
   }
 
   @GuardedBy("this")
   private boolean canBorrow(Permit permit) {
-    long more = permit.needed - permit.borrowed;
-    return spareUsed + more <= spare && permit.account.borrowed + more <= sparePerAccount;
+    long additional = permit.neededBytes - permit.borrowed;
+    return spareUsed + additional <= spare
+        && permit.account.borrowed + additional <= sparePerAccount;
   }
 
   /** What one connection holds and waits for. Its fields are guarded by the semaphore. */
@@ -172,8 +173,8 @@ public final class ByteSemaphore {
     }
 
     /** A permit that holds nothing yet, and whose progress is that of the connection. */
-    public Permit permit() {
-      return permit(link::transferredBytes, () -> {});
+    public Permit newPermit() {
+      return newPermit(link::transferredBytes, () -> {});
     }
 
     /**
@@ -183,7 +184,7 @@ public final class ByteSemaphore {
      *     it must not block
      * @param onRejected runs if {@link #limitWaiters} ends the permit's wait
      */
-    public Permit permit(LongSupplier progress, Runnable onRejected) {
+    public Permit newPermit(LongSupplier progress, Runnable onRejected) {
       return new Permit(this, progress, onRejected);
     }
 
@@ -204,7 +205,7 @@ public final class ByteSemaphore {
         newest = longest.queue.stream().reduce((older, newer) -> newer).orElseThrow();
         newest.dequeue();
       }
-      newest.account.onLoop(newest.onRejected, 0);
+      newest.account.runOnEventLoop(newest.onRejected, 0);
     }
 
     private @Nullable Permit head() {
@@ -226,22 +227,22 @@ public final class ByteSemaphore {
     }
 
     private void scheduleCheck() {
-      onLoop(this::check, 1);
+      runOnEventLoop(this::check, 1);
     }
 
     private void check() {
       long heldBytes;
-      boolean late;
+      boolean stalled;
       synchronized (ByteSemaphore.this) {
         checking = !transfers.isEmpty();
         if (!checking) {
           return;
         }
         checks += suspensions > 0 ? 0 : 1;
-        late = isStalled() || isTooSlow();
+        stalled = isStalled() || isTooSlow();
         heldBytes = held + borrowed;
       }
-      if (late) {
+      if (stalled) {
         link.closeStalled(heldBytes);
       } else {
         scheduleCheck();
@@ -250,13 +251,13 @@ public final class ByteSemaphore {
 
     @GuardedBy("ByteSemaphore.this")
     private boolean isStalled() {
-      int progressBytes = othersWait() ? PROGRESS_BYTES_CONTENDED : PROGRESS_BYTES;
+      int progressBytes = hasOtherWaiters() ? PROGRESS_BYTES_CONTENDED : PROGRESS_BYTES;
       for (Permit permit : transfers) {
         long transferred = permit.progress.getAsLong();
         if (suspensions > 0 || transferred - permit.transferredAtProgress >= progressBytes) {
           permit.transferredAtProgress = transferred;
           permit.progressCheck = checks;
-        } else if (checks - permit.progressCheck >= stalledChecksMax()) {
+        } else if (checks - permit.progressCheck >= maxStalledChecks()) {
           return true;
         }
       }
@@ -264,12 +265,12 @@ public final class ByteSemaphore {
     }
 
     @GuardedBy("ByteSemaphore.this")
-    private boolean othersWait() {
+    private boolean hasOtherWaiters() {
       return waiters > queue.size();
     }
 
     @GuardedBy("ByteSemaphore.this")
-    private int stalledChecksMax() {
+    private int maxStalledChecks() {
       if (used > 2 * capacity) {
         return STALLED_CHECKS_OVERCOMMITTED;
       }
@@ -279,12 +280,12 @@ public final class ByteSemaphore {
     @GuardedBy("ByteSemaphore.this")
     private boolean isTooSlow() {
       long age = checks - transfers.iterator().next().firstCheck;
-      return othersWait() && age > SLOW_CHECKS + (held + borrowed) / SLOW_BYTES_PER_CHECK;
+      return hasOtherWaiters() && age > SLOW_CHECKS + (held + borrowed) / SLOW_BYTES_PER_CHECK;
     }
 
-    private void onLoop(Runnable task, long delaySeconds) {
+    private void runOnEventLoop(Runnable task, long delaySeconds) {
       try {
-        var unused = link.loop().schedule(task, delaySeconds, TimeUnit.SECONDS);
+        var unused = link.eventLoop().schedule(task, delaySeconds, TimeUnit.SECONDS);
       } catch (RejectedExecutionException stopping) {
         // The event loop has closed its connections.
       }
@@ -297,8 +298,8 @@ public final class ByteSemaphore {
     private final LongSupplier progress;
     private final Runnable onRejected;
     private volatile Runnable onGranted = () -> {};
-    private long wanted;
-    private long needed;
+    private long requestedBytes;
+    private long neededBytes;
     private long bytes;
     private long borrowed;
     private boolean reserved;
@@ -335,8 +336,8 @@ public final class ByteSemaphore {
           return true;
         }
         this.onGranted = onGranted;
-        wanted = size;
-        needed = neededNow;
+        requestedBytes = size;
+        neededBytes = neededNow;
         waiters += account.queue.add(this) ? 1 : 0;
         waiting.add(account);
         granted = grant();
@@ -427,7 +428,7 @@ public final class ByteSemaphore {
     }
 
     private void notifyGranted() {
-      account.onLoop(onGranted, 0);
+      account.runOnEventLoop(onGranted, 0);
     }
   }
 }

@@ -12,42 +12,42 @@ import java.util.regex.Pattern;
  */
 public final class CallMemoryLimiter {
   /** A call without its headers; a watch with its stream of HTTP/2 is the largest. */
-  public static final int CALL_BYTES = 8 * 1024;
+  public static final int CALL_OVERHEAD_BYTES = 8 * 1024;
 
-  private static final Pattern PROBE = Pattern.compile("/(livez|readyz|health)([/?].*)?");
+  private static final Pattern PROBE_PATH = Pattern.compile("/(livez|readyz|health)([/?].*)?");
 
-  private final long bytesMax;
-  private final AtomicLong bytes = new AtomicLong();
+  private final long maxBytes;
+  private final AtomicLong usedBytes = new AtomicLong();
 
-  public CallMemoryLimiter(long bytesMax) {
-    this.bytesMax = bytesMax;
+  public CallMemoryLimiter(long maxBytes) {
+    this.maxBytes = maxBytes;
   }
 
   /**
    * Whether a request is a health probe of ordinary size. Those are never rejected for overload: a
    * member that fails them is restarted or taken out of service.
    *
-   * @param bytes what the request would be counted with
+   * @param requestBytes what the request would be counted with
    */
-  public static boolean isProbe(CharSequence uri, long bytes) {
-    return bytes <= 2 * CALL_BYTES && PROBE.matcher(uri).matches();
+  public static boolean isProbe(CharSequence uri, long requestBytes) {
+    return requestBytes <= 2 * CALL_OVERHEAD_BYTES && PROBE_PATH.matcher(uri).matches();
   }
 
   /** Whether there was room; then they have to be given back. */
-  public boolean take(long more) {
-    if (bytes.addAndGet(more) <= bytesMax) {
+  public boolean tryAcquire(long bytes) {
+    if (usedBytes.addAndGet(bytes) <= maxBytes) {
       return true;
     }
-    giveBack(more);
+    release(bytes);
     return false;
   }
 
-  public void giveBack(long less) {
-    bytes.addAndGet(-less);
+  public void release(long bytes) {
+    usedBytes.addAndGet(-bytes);
   }
 
   /** Held now. */
-  public long bytes() {
-    return bytes.get();
+  public long usedBytes() {
+    return usedBytes.get();
   }
 }

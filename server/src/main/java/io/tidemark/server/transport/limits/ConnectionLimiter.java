@@ -25,20 +25,20 @@ import java.util.concurrent.TimeUnit;
  */
 @ChannelHandler.Sharable
 public final class ConnectionLimiter extends ChannelInboundHandlerAdapter {
-  private static final int OVERFLOW_CONNECTIONS = 24;
+  private static final int MAX_OVERFLOW_CONNECTIONS = 24;
 
   /** Fewer than all, since a displaced connection keeps its descriptor until it has closed. */
-  private static final int UNSERVED_CONNECTIONS = 16;
+  private static final int MAX_UNSERVED_CONNECTIONS = 16;
 
-  private static final long REQUEST_SECONDS = 2;
-  private static final long RESPONSE_SECONDS = 10;
+  private static final long REQUEST_TIMEOUT_SECONDS = 2;
+  private static final long RESPONSE_TIMEOUT_SECONDS = 10;
 
   /** Set on overflow connections only: whether a request was served. */
   private static final AttributeKey<Boolean> SERVED =
       AttributeKey.valueOf(ConnectionLimiter.class, "SERVED");
 
   private final ConnectionQuota quota;
-  private final Semaphore overflow = new Semaphore(OVERFLOW_CONNECTIONS);
+  private final Semaphore overflowPermits = new Semaphore(MAX_OVERFLOW_CONNECTIONS);
 
   /** Overflow connections, oldest first; served and closed ones are dropped at the next accept. */
   private final Queue<Channel> unserved = new ConcurrentLinkedQueue<>();
@@ -53,7 +53,7 @@ public final class ConnectionLimiter extends ChannelInboundHandlerAdapter {
   }
 
   /** Whether a request may be served on a connection. */
-  public static boolean admits(Channel connection, boolean isGet) {
+  public static boolean tryAdmitRequest(Channel connection, boolean isGet) {
     return !isOverflow(connection) || (isGet && !connection.attr(SERVED).getAndSet(true));
   }
 
@@ -63,7 +63,7 @@ public final class ConnectionLimiter extends ChannelInboundHandlerAdapter {
     if (quota.tryAcquire()) {
       var unused = connection.closeFuture().addListener(closed -> quota.release());
       ctx.fireChannelRead(connection);
-    } else if (overflow.tryAcquire()) {
+    } else if (overflowPermits.tryAcquire()) {
       acceptOverflow(ctx, connection);
     } else {
       quota.recordRejection(connection.remoteAddress());
@@ -79,18 +79,18 @@ public final class ConnectionLimiter extends ChannelInboundHandlerAdapter {
             .closeFuture()
             .addListener(
                 closed -> {
-                  overflow.release();
+                  overflowPermits.release();
                   if (!connection.attr(SERVED).get()) {
                     quota.recordRejection(remote);
                   }
                 });
     ctx.fireChannelRead(connection); // gives it an event loop
-    closeAfter(connection, REQUEST_SECONDS, false);
-    closeAfter(connection, RESPONSE_SECONDS, true);
+    closeAfter(connection, REQUEST_TIMEOUT_SECONDS, false);
+    closeAfter(connection, RESPONSE_TIMEOUT_SECONDS, true);
     unserved.removeIf(other -> !other.isOpen() || other.attr(SERVED).get());
     unserved.add(connection);
-    if (unserved.size() > UNSERVED_CONNECTIONS) {
-      displace(ctx.channel(), unserved.remove());
+    if (unserved.size() > MAX_UNSERVED_CONNECTIONS) {
+      evict(ctx.channel(), unserved.remove());
     }
   }
 
@@ -98,7 +98,7 @@ public final class ConnectionLimiter extends ChannelInboundHandlerAdapter {
    * Accepts nothing until the oldest connection has closed. So new connections wait in the listen
    * backlog, and cannot displace a probe faster than the event loops read.
    */
-  private static void displace(Channel listener, Channel oldest) {
+  private static void evict(Channel listener, Channel oldest) {
     listener.config().setAutoRead(false);
     oldest
         .eventLoop()

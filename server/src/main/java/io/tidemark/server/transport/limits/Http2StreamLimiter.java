@@ -26,23 +26,24 @@ import java.util.Set;
  */
 public final class Http2StreamLimiter extends Http2FrameListenerDecorator {
   /** Of a header field, besides name and value; what HTTP/2 counts for its own limit. */
-  private static final int FIELD_BYTES = 32;
+  private static final int HEADER_FIELD_OVERHEAD_BYTES = 32;
 
   /** Probes of one connection that may be open beyond the budget. */
-  private static final int PROBES_MAX = 4;
+  private static final int MAX_PROBE_STREAMS = 4;
 
   private final Http2ConnectionHandler http2;
-  private final CallMemoryLimiter budget;
+  private final CallMemoryLimiter callMemory;
   private final boolean grpc;
-  private final Http2Connection.PropertyKey taken;
-  private final Set<Integer> probes = new HashSet<>();
+  private final Http2Connection.PropertyKey acquiredBytesKey;
+  private final Set<Integer> probeStreamIds = new HashSet<>();
 
-  private Http2StreamLimiter(Http2ConnectionHandler http2, CallMemoryLimiter budget, boolean grpc) {
+  private Http2StreamLimiter(
+      Http2ConnectionHandler http2, CallMemoryLimiter callMemory, boolean grpc) {
     super(http2.decoder().frameListener());
     this.http2 = http2;
-    this.budget = budget;
+    this.callMemory = callMemory;
     this.grpc = grpc;
-    this.taken = http2.connection().newKey();
+    this.acquiredBytesKey = http2.connection().newKey();
   }
 
   /**
@@ -50,117 +51,133 @@ public final class Http2StreamLimiter extends Http2FrameListenerDecorator {
    *
    * @param grpc whether refusals are gRPC's or those of a page
    */
-  public static void count(Http2ConnectionHandler http2, CallMemoryLimiter budget, boolean grpc) {
-    Http2StreamLimiter streams = new Http2StreamLimiter(http2, budget, grpc);
-    http2.decoder().frameListener(streams);
+  public static void install(
+      Http2ConnectionHandler http2, CallMemoryLimiter callMemory, boolean grpc) {
+    Http2StreamLimiter limiter = new Http2StreamLimiter(http2, callMemory, grpc);
+    http2.decoder().frameListener(limiter);
     http2
         .connection()
         .addListener(
             new Http2ConnectionAdapter() {
               @Override
               public void onStreamRemoved(Http2Stream stream) {
-                streams.giveBack(stream);
+                limiter.release(stream);
               }
             });
   }
 
   @Override
   public void onHeadersRead(
-      ChannelHandlerContext ctx, int id, Http2Headers headers, int padding, boolean end)
+      ChannelHandlerContext ctx,
+      int streamId,
+      Http2Headers headers,
+      int padding,
+      boolean endOfStream)
       throws Http2Exception {
-    if (taken(ctx, id, headers)) {
-      super.onHeadersRead(ctx, id, headers, padding, end);
+    if (tryAdmit(ctx, streamId, headers)) {
+      super.onHeadersRead(ctx, streamId, headers, padding, endOfStream);
     }
   }
 
   @Override
   public void onHeadersRead(
       ChannelHandlerContext ctx,
-      int id,
+      int streamId,
       Http2Headers headers,
       int dependency,
       short weight,
       boolean exclusive,
       int padding,
-      boolean end)
+      boolean endOfStream)
       throws Http2Exception {
-    if (taken(ctx, id, headers)) {
-      super.onHeadersRead(ctx, id, headers, dependency, weight, exclusive, padding, end);
+    if (tryAdmit(ctx, streamId, headers)) {
+      super.onHeadersRead(
+          ctx, streamId, headers, dependency, weight, exclusive, padding, endOfStream);
     }
   }
 
   /** Until the reset is written the rest of a refused stream may still come. */
   @Override
-  public int onDataRead(ChannelHandlerContext ctx, int id, ByteBuf data, int padding, boolean end)
+  public int onDataRead(
+      ChannelHandlerContext ctx, int streamId, ByteBuf data, int padding, boolean endOfStream)
       throws Http2Exception {
-    Http2Stream stream = http2.connection().stream(id);
-    return stream == null || stream.getProperty(taken) == null
+    Http2Stream stream = http2.connection().stream(streamId);
+    return stream == null || stream.getProperty(acquiredBytesKey) == null
         ? data.readableBytes() + padding
-        : super.onDataRead(ctx, id, data, padding, end);
+        : super.onDataRead(ctx, streamId, data, padding, endOfStream);
   }
 
-  private boolean taken(ChannelHandlerContext ctx, int id, Http2Headers headers) {
-    Http2Stream stream = http2.connection().stream(id);
+  private boolean tryAdmit(ChannelHandlerContext ctx, int streamId, Http2Headers headers) {
+    Http2Stream stream = http2.connection().stream(streamId);
     if (stream == null) {
       return true;
     }
-    Long before = stream.getProperty(taken);
-    long bytes = bytes(headers) + (before == null ? CallMemoryLimiter.CALL_BYTES : 0);
-    if (budget.take(bytes)) {
-      stream.setProperty(taken, before == null ? bytes : before + bytes);
+    Long before = stream.getProperty(acquiredBytesKey);
+    long bytes =
+        headerBytes(headers) + (before == null ? CallMemoryLimiter.CALL_OVERHEAD_BYTES : 0);
+    if (callMemory.tryAcquire(bytes)) {
+      stream.setProperty(acquiredBytesKey, before == null ? bytes : before + bytes);
       return true;
     }
     CharSequence path = headers.path();
     boolean probe =
         !grpc && before == null && path != null && CallMemoryLimiter.isProbe(path, bytes);
-    if (probe && probes.size() < PROBES_MAX) {
-      probes.add(id);
-      stream.setProperty(taken, 0L);
+    if (probe && probeStreamIds.size() < MAX_PROBE_STREAMS) {
+      probeStreamIds.add(streamId);
+      stream.setProperty(acquiredBytesKey, 0L);
       return true;
     }
     if (before == null) {
-      refuse(ctx, id);
+      rejectStream(ctx, streamId);
     } else {
-      reset(ctx, id, Http2Error.ENHANCE_YOUR_CALM);
+      reset(ctx, streamId, Http2Error.ENHANCE_YOUR_CALM);
     }
     return false;
   }
 
-  private void giveBack(Http2Stream stream) {
-    if (!probes.isEmpty()) {
-      probes.remove(stream.id());
+  private void release(Http2Stream stream) {
+    if (!probeStreamIds.isEmpty()) {
+      probeStreamIds.remove(stream.id());
     }
-    Long bytes = stream.removeProperty(taken);
+    Long bytes = stream.removeProperty(acquiredBytesKey);
     if (bytes != null) {
-      budget.giveBack(bytes);
+      callMemory.release(bytes);
     }
   }
 
-  private void refuse(ChannelHandlerContext ctx, int id) {
+  private void rejectStream(ChannelHandlerContext ctx, int streamId) {
     var written =
         http2
             .encoder()
-            .writeHeaders(ctx, id, grpc ? inGrpc() : inHttp(), 0, true, ctx.newPromise());
-    reset(ctx, id, Http2Error.NO_ERROR);
+            .writeHeaders(
+                ctx,
+                streamId,
+                grpc ? grpcRejectionHeaders() : httpRejectionHeaders(),
+                0,
+                true,
+                ctx.newPromise());
+    reset(ctx, streamId, Http2Error.NO_ERROR);
   }
 
   /** Rejects a gRPC call that has started already. */
   public static void rejectCall(
       ChannelHandlerContext ctx, Http2ConnectionHandler http2, Http2Stream stream) {
-    Http2Error why = Http2Error.ENHANCE_YOUR_CALM;
+    Http2Error errorCode = Http2Error.ENHANCE_YOUR_CALM;
     if (!stream.isHeadersSent()) {
       var written =
-          http2.encoder().writeHeaders(ctx, stream.id(), inGrpc(), 0, true, ctx.newPromise());
-      why = Http2Error.NO_ERROR;
+          http2
+              .encoder()
+              .writeHeaders(ctx, stream.id(), grpcRejectionHeaders(), 0, true, ctx.newPromise());
+      errorCode = Http2Error.NO_ERROR;
     }
-    var reset = http2.resetStream(ctx, stream.id(), why.code(), ctx.newPromise());
+    var reset = http2.resetStream(ctx, stream.id(), errorCode.code(), ctx.newPromise());
   }
 
-  private void reset(ChannelHandlerContext ctx, int id, Http2Error why) {
-    var written = http2.resetStream(ctx, id, why.code(), ctx.newPromise());
+  private void reset(ChannelHandlerContext ctx, int streamId, Http2Error errorCode) {
+    var written = http2.resetStream(ctx, streamId, errorCode.code(), ctx.newPromise());
   }
 
-  private static Http2Headers inGrpc() {
+  private static Http2Headers grpcRejectionHeaders() {
     return new DefaultHttp2Headers()
         .status("200")
         .add("content-type", "application/grpc")
@@ -168,14 +185,14 @@ public final class Http2StreamLimiter extends Http2FrameListenerDecorator {
         .add("grpc-message", EtcdError.TOO_MANY_REQUESTS.message());
   }
 
-  private static Http2Headers inHttp() {
+  private static Http2Headers httpRejectionHeaders() {
     return new DefaultHttp2Headers().status("429");
   }
 
-  private static long bytes(Http2Headers headers) {
+  private static long headerBytes(Http2Headers headers) {
     long bytes = 0;
     for (Map.Entry<CharSequence, CharSequence> field : headers) {
-      bytes += field.getKey().length() + field.getValue().length() + FIELD_BYTES;
+      bytes += field.getKey().length() + field.getValue().length() + HEADER_FIELD_OVERHEAD_BYTES;
     }
     return bytes;
   }

@@ -19,31 +19,31 @@ public final class InboundBytesLimiter extends ServerStreamTracer {
       Context.key("tidemark-arriving-bytes");
 
   /** What keeping a piece costs besides; a message in single bytes is no small one. */
-  private static final int PIECE_BYTES = 512;
+  private static final int FRAME_OVERHEAD_BYTES = 512;
 
   private final Budget budget;
   private long bytes;
-  private boolean kept;
+  private boolean retained;
   private @Nullable Runnable onOverflow;
 
   private InboundBytesLimiter(Budget budget) {
     this.budget = budget;
   }
 
-  /** Has the call that starts now ended by {@code refusal} should the budget be used up. */
-  public static void whenTooMany(Runnable refusal) {
-    InboundBytesLimiter arriving = KEY.get();
-    if (arriving != null) {
-      arriving.onOverflow = refusal;
+  /** Has the call that starts now ended by {@code onOverflow} should the budget be used up. */
+  public static void onLimitExceeded(Runnable onOverflow) {
+    InboundBytesLimiter limiter = KEY.get();
+    if (limiter != null) {
+      limiter.onOverflow = onOverflow;
     }
   }
 
-  /** As {@link #whenTooMany}, for a call that keeps the message it gets. */
-  public static void keep(Runnable refusal) {
-    whenTooMany(refusal);
-    InboundBytesLimiter arriving = KEY.get();
-    if (arriving != null) {
-      arriving.kept = true;
+  /** As {@link #onLimitExceeded}, for a call that keeps the message it gets. */
+  public static void retainUntilClose(Runnable onOverflow) {
+    onLimitExceeded(onOverflow);
+    InboundBytesLimiter limiter = KEY.get();
+    if (limiter != null) {
+      limiter.retained = true;
     }
   }
 
@@ -53,37 +53,38 @@ public final class InboundBytesLimiter extends ServerStreamTracer {
   }
 
   /** A piece of the message has come. Whether there was room for it; it counts in any case. */
-  public boolean arrived(long more) {
-    long cost = more + PIECE_BYTES;
+  public boolean record(long addedBytes) {
+    long cost = addedBytes + FRAME_OVERHEAD_BYTES;
     bytes += cost;
-    long all = budget.bytes.addAndGet(cost);
-    return all <= (bytes > Budget.SMALL_BYTES ? budget.bytesMax : budget.smallBytesMax);
+    long total = budget.bytes.addAndGet(cost);
+    return total
+        <= (bytes > Budget.SMALL_MESSAGE_BYTES ? budget.maxBytes : budget.maxBytesForSmallMessages);
   }
 
   @Override
-  public void inboundWireSize(long more) {
-    boolean room = arrived(more);
-    Runnable refusal = onOverflow;
-    if (!room && refusal != null) {
+  public void inboundWireSize(long addedBytes) {
+    boolean withinLimit = record(addedBytes);
+    Runnable callback = onOverflow;
+    if (!withinLimit && callback != null) {
       onOverflow = null;
-      refusal.run();
+      callback.run();
     }
   }
 
   @Override
   public void inboundMessageRead(int sequence, long wireSize, long size) {
-    if (!kept) {
-      taken();
+    if (!retained) {
+      release();
     }
   }
 
   @Override
   public void streamClosed(io.grpc.Status status) {
-    taken();
+    release();
   }
 
   /** The message is handed over or given up: its pieces are gone. */
-  public void taken() {
+  public void release() {
     budget.bytes.addAndGet(-bytes);
     bytes = 0;
   }
@@ -95,30 +96,30 @@ public final class InboundBytesLimiter extends ServerStreamTracer {
    * of 64 KiB at most have half as much again, so that large ones don't shut them out. Thread-safe.
    */
   public static final class Budget extends ServerStreamTracer.Factory {
-    private static final int SMALL_BYTES = 64 * 1024;
+    private static final int SMALL_MESSAGE_BYTES = 64 * 1024;
 
-    private final long bytesMax;
-    private final long smallBytesMax;
+    private final long maxBytes;
+    private final long maxBytesForSmallMessages;
     private final AtomicLong bytes = new AtomicLong();
 
     /** A budget of so many bytes. */
-    public Budget(long bytesMax) {
-      this.bytesMax = bytesMax;
-      this.smallBytesMax = bytesMax + bytesMax / 2;
+    public Budget(long maxBytes) {
+      this.maxBytes = maxBytes;
+      this.maxBytesForSmallMessages = maxBytes + maxBytes / 2;
     }
 
     /** For a message that doesn't come in a gRPC call. */
-    public InboundBytesLimiter open() {
+    public InboundBytesLimiter newLimiter() {
       return new InboundBytesLimiter(this);
     }
 
     /** Whether so much more could come now; nothing is set aside for it. */
-    public boolean hasRoomFor(long promised) {
-      return promised <= SMALL_BYTES || bytes.get() + promised <= bytesMax;
+    public boolean hasCapacityFor(long declaredBytes) {
+      return declaredBytes <= SMALL_MESSAGE_BYTES || bytes.get() + declaredBytes <= maxBytes;
     }
 
     /** Bytes that count now. */
-    public long bytes() {
+    public long usedBytes() {
       return bytes.get();
     }
 

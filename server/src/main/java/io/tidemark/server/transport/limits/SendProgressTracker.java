@@ -32,7 +32,7 @@ public final class SendProgressTracker extends Http2FrameListenerDecorator {
   private final LongSupplier writtenBytes;
 
   /** The sum of a stream's window increments. */
-  private final Http2Connection.PropertyKey credit;
+  private final Http2Connection.PropertyKey creditKey;
 
   private SendProgressTracker(
       Http2ConnectionHandler http2, boolean grpc, LongSupplier writtenBytes) {
@@ -40,7 +40,7 @@ public final class SendProgressTracker extends Http2FrameListenerDecorator {
     this.http2 = http2;
     this.grpc = grpc;
     this.writtenBytes = writtenBytes;
-    this.credit = http2.connection().newKey();
+    this.creditKey = http2.connection().newKey();
   }
 
   /** Observes a connection that has no streams yet and has written {@code writtenBytes}. */
@@ -52,13 +52,13 @@ public final class SendProgressTracker extends Http2FrameListenerDecorator {
   }
 
   /** The measure of a gRPC call. The last value of a header counts, so no client can forge it. */
-  public LongSupplier ofCall(Metadata headers) {
-    String id = headers.get(STREAM_ID);
-    return id == null ? writtenBytes : ofStream(Integer.parseInt(id));
+  public LongSupplier forCall(Metadata headers) {
+    String streamId = headers.get(STREAM_ID);
+    return streamId == null ? writtenBytes : forStream(Integer.parseInt(streamId));
   }
 
   /** A count of bytes that grows while the stream advances. */
-  public LongSupplier ofStream(int id) {
+  public LongSupplier forStream(int streamId) {
     return new LongSupplier() {
       private long advanced;
       private long lastCredit;
@@ -66,7 +66,7 @@ public final class SendProgressTracker extends Http2FrameListenerDecorator {
 
       @Override
       public long getAsLong() {
-        Http2Stream stream = http2.connection().stream(id);
+        Http2Stream stream = http2.connection().stream(streamId);
         boolean blocked =
             stream != null && http2.encoder().flowController().windowSize(stream) <= 0;
         long granted = stream == null ? lastCredit : credit(stream);
@@ -80,34 +80,35 @@ public final class SendProgressTracker extends Http2FrameListenerDecorator {
   }
 
   private long credit(Http2Stream stream) {
-    return Objects.requireNonNullElse(stream.<Long>getProperty(credit), 0L);
+    return Objects.requireNonNullElse(stream.<Long>getProperty(creditKey), 0L);
   }
 
   @Override
-  public void onWindowUpdateRead(ChannelHandlerContext ctx, int id, int increment)
+  public void onWindowUpdateRead(ChannelHandlerContext ctx, int streamId, int increment)
       throws Http2Exception {
-    Http2Stream stream = http2.connection().stream(id);
+    Http2Stream stream = http2.connection().stream(streamId);
     if (stream != null) {
-      stream.setProperty(credit, credit(stream) + increment);
+      stream.setProperty(creditKey, credit(stream) + increment);
     }
-    super.onWindowUpdateRead(ctx, id, increment);
+    super.onWindowUpdateRead(ctx, streamId, increment);
   }
 
   /** Netty's decoder calls this overload for every HEADERS frame. */
   @Override
   public void onHeadersRead(
       ChannelHandlerContext ctx,
-      int id,
+      int streamId,
       Http2Headers headers,
       int dependency,
       short weight,
       boolean exclusive,
       int padding,
-      boolean end)
+      boolean endOfStream)
       throws Http2Exception {
     if (grpc) {
-      headers.add(STREAM_HEADER, AsciiString.of(Integer.toString(id)));
+      headers.add(STREAM_HEADER, AsciiString.of(Integer.toString(streamId)));
     }
-    super.onHeadersRead(ctx, id, headers, dependency, weight, exclusive, padding, end);
+    super.onHeadersRead(
+        ctx, streamId, headers, dependency, weight, exclusive, padding, endOfStream);
   }
 }

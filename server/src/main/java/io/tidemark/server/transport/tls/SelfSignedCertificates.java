@@ -43,12 +43,12 @@ public final class SelfSignedCertificates {
   private SelfSignedCertificates() {}
 
   /** The certificate's file in a directory. */
-  public static Path certificate(Path directory) {
+  public static Path certificateFile(Path directory) {
     return directory.resolve("cert.pem");
   }
 
   /** The key's file in a directory. */
-  public static Path key(Path directory) {
+  public static Path keyFile(Path directory) {
     return directory.resolve("key.pem");
   }
 
@@ -58,24 +58,24 @@ public final class SelfSignedCertificates {
    * @param hosts names and addresses that it speaks for
    * @param years how long it is valid, at least 1
    */
-  public static void provide(Path directory, Collection<String> hosts, int years)
+  public static void generateIfAbsent(Path directory, Collection<String> hosts, int years)
       throws IOException {
-    if (Files.exists(certificate(directory)) && Files.exists(key(directory))) {
+    if (Files.exists(certificateFile(directory)) && Files.exists(keyFile(directory))) {
       return;
     }
     Files.createDirectories(directory);
     try {
       KeyPairGenerator generator = KeyPairGenerator.getInstance("EC");
       generator.initialize(new ECGenParameterSpec("secp256r1"));
-      KeyPair pair = generator.generateKeyPair();
-      writePrivate(key(directory), new JcaPKCS8Generator(pair.getPrivate(), null));
-      writePrivate(certificate(directory), sign(pair, hosts, years));
+      KeyPair keyPair = generator.generateKeyPair();
+      writeOwnerOnlyPem(keyFile(directory), new JcaPKCS8Generator(keyPair.getPrivate(), null));
+      writeOwnerOnlyPem(certificateFile(directory), sign(keyPair, hosts, years));
     } catch (GeneralSecurityException | OperatorCreationException e) {
       throw new IOException("cannot make a certificate: " + e.getMessage(), e);
     }
   }
 
-  private static X509CertificateHolder sign(KeyPair pair, Collection<String> hosts, int years)
+  private static X509CertificateHolder sign(KeyPair keyPair, Collection<String> hosts, int years)
       throws IOException, OperatorCreationException {
     X500Name name = new X500Name("O=tidemark");
     ZonedDateTime now = Instant.now().atZone(ZoneOffset.UTC);
@@ -86,7 +86,7 @@ public final class SelfSignedCertificates {
             Date.from(now.toInstant()),
             Date.from(now.plusYears(years).toInstant()),
             name,
-            pair.getPublic());
+            keyPair.getPublic());
     builder.addExtension(Extension.basicConstraints, true, new BasicConstraints(true));
     builder.addExtension(
         Extension.keyUsage, true, new KeyUsage(KeyUsage.digitalSignature | KeyUsage.keyCertSign));
@@ -101,17 +101,18 @@ public final class SelfSignedCertificates {
         new GeneralNames(
             hosts.stream()
                 .distinct()
-                .map(SelfSignedCertificates::name)
+                .map(SelfSignedCertificates::subjectAltName)
                 .toArray(GeneralName[]::new)));
-    return builder.build(new JcaContentSignerBuilder("SHA256withECDSA").build(pair.getPrivate()));
+    return builder.build(
+        new JcaContentSignerBuilder("SHA256withECDSA").build(keyPair.getPrivate()));
   }
 
-  private static GeneralName name(String host) {
+  private static GeneralName subjectAltName(String host) {
     boolean address = host.indexOf(':') >= 0 || host.matches("[0-9.]+");
     return new GeneralName(address ? GeneralName.iPAddress : GeneralName.dNSName, host);
   }
 
-  private static void writePrivate(Path file, Object content) throws IOException {
+  private static void writeOwnerOnlyPem(Path file, Object content) throws IOException {
     StringWriter text = new StringWriter();
     try (JcaPEMWriter pem = new JcaPEMWriter(text)) {
       pem.writeObject(content);

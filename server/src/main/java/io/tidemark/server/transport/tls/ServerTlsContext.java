@@ -22,18 +22,18 @@ public final class ServerTlsContext implements AutoCloseable {
   private final SslContext context;
 
   /** Blocks on the files. */
-  public ServerTlsContext(String member, TlsConfig settings) throws IOException {
+  public ServerTlsContext(String member, TlsConfig config) throws IOException {
     try {
       this.certificates =
           new CertificateReloader(
               "tidemark-" + member + "-certificates",
-              settings.files(),
+              config.files(),
               new LoggingReloadListener("client port"));
     } catch (IOException e) {
       throw new IOException("TLS files of the client port: " + e.getMessage(), e);
     }
     try {
-      this.context = context(settings);
+      this.context = context(config);
     } catch (GeneralSecurityException e) {
       certificates.close();
       throw new IOException("TLS files of the client port: " + e.getMessage(), e);
@@ -49,11 +49,11 @@ public final class ServerTlsContext implements AutoCloseable {
     certificates.close();
   }
 
-  private SslContext context(TlsConfig settings) throws IOException, GeneralSecurityException {
+  private SslContext context(TlsConfig config) throws IOException, GeneralSecurityException {
     SslContextBuilder builder =
         SslContextBuilder.forServer(certificates.keys())
             .sslProvider(SslProvider.JDK)
-            .protocols(settings.protocols())
+            .protocols(config.protocols())
             .applicationProtocolConfig(
                 new ApplicationProtocolConfig(
                     Protocol.ALPN,
@@ -61,7 +61,7 @@ public final class ServerTlsContext implements AutoCloseable {
                     SelectedListenerFailureBehavior.ACCEPT,
                     ApplicationProtocolNames.HTTP_2,
                     ApplicationProtocolNames.HTTP_1_1));
-    List<String> suites = settings.enabledSuites();
+    List<String> suites = config.enabledSuites();
     if (!suites.isEmpty()) {
       builder.ciphers(suites);
     }

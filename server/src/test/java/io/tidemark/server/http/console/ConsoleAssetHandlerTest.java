@@ -24,23 +24,23 @@ import org.junit.jupiter.api.Test;
 class ConsoleAssetHandlerTest {
   private static final Path SOURCES = Path.of("src/main/resources/console");
 
-  private final HttpRouter pages = new HttpRouter();
+  private final HttpRouter router = new HttpRouter();
 
   ConsoleAssetHandlerTest() {
-    new ConsoleAssetHandler().register(pages);
+    new ConsoleAssetHandler().register(router);
   }
 
-  private ServerHttpResponse ask(String method, String path, Map<String, String> headers) {
-    return pages
-        .answer(
+  private ServerHttpResponse send(String method, String path, Map<String, String> headers) {
+    return router
+        .handle(
             new ServerHttpRequest(
-                method, path, Map.of(), headers, ByteString.EMPTY, HttpRequestContext.nobody()))
+                method, path, Map.of(), headers, ByteString.EMPTY, HttpRequestContext.detached()))
         .toCompletableFuture()
         .join();
   }
 
   private ServerHttpResponse get(String path) {
-    return ask("GET", path, Map.of());
+    return send("GET", path, Map.of());
   }
 
   @Test
@@ -51,51 +51,51 @@ class ConsoleAssetHandlerTest {
           Set.copyOf(ConsoleAssetHandler.FILES));
     }
     for (String name : ConsoleAssetHandler.FILES) {
-      ServerHttpResponse answer = get("/console/" + name);
-      assertEquals(200, answer.status(), name);
+      ServerHttpResponse response = get("/console/" + name);
+      assertEquals(200, response.status(), name);
       assertEquals(
-          ByteString.copyFrom(Files.readAllBytes(SOURCES.resolve(name))), answer.body(), name);
+          ByteString.copyFrom(Files.readAllBytes(SOURCES.resolve(name))), response.body(), name);
     }
     assertEquals(get("/console/index.html"), get("/console/"));
     for (String path : List.of("/console/x.js", "/console/../pom.xml", "/console/app.js/")) {
       assertEquals(ServerHttpResponse.notFound(), get(path), path);
     }
-    assertEquals(ServerHttpResponse.methodNotAllowed("GET"), ask("POST", "/console/", Map.of()));
+    assertEquals(ServerHttpResponse.methodNotAllowed("GET"), send("POST", "/console/", Map.of()));
   }
 
   @Test
-  void theShortAddressLeadsToThePage() {
-    ServerHttpResponse answer = get("/console");
-    assertEquals(308, answer.status());
-    assertEquals("/console/", answer.headers().get("location"));
+  void redirectsPathWithoutTrailingSlash() {
+    ServerHttpResponse response = get("/console");
+    assertEquals(308, response.status());
+    assertEquals("/console/", response.headers().get("location"));
   }
 
   @Test
-  void whatTheBrowserHasIsNotSentAgain() {
+  void returnsNotModifiedForMatchingEtag() {
     ServerHttpResponse first = get("/console/app.js");
     String tag = Objects.requireNonNull(first.headers().get("etag"));
-    ServerHttpResponse second = ask("GET", "/console/app.js", Map.of("if-none-match", tag));
+    ServerHttpResponse second = send("GET", "/console/app.js", Map.of("if-none-match", tag));
     assertEquals(304, second.status());
     assertEquals(ByteString.EMPTY, second.body());
-    assertEquals(200, ask("GET", "/console/app.js", Map.of("if-none-match", "\"x\"")).status());
+    assertEquals(200, send("GET", "/console/app.js", Map.of("if-none-match", "\"x\"")).status());
   }
 
   @Test
-  void headersKeepThePageToItself() {
-    ServerHttpResponse answer = get("/console/");
-    assertEquals("text/html; charset=utf-8", answer.contentType());
+  void setsSecurityHeaders() {
+    ServerHttpResponse response = get("/console/");
+    assertEquals("text/html; charset=utf-8", response.contentType());
     assertEquals(
         "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self';"
             + " connect-src 'self'; base-uri 'none'; form-action 'none'; frame-ancestors 'none';"
             + " require-trusted-types-for 'script'; trusted-types 'none'",
-        answer.headers().get("content-security-policy"));
-    assertEquals("nosniff", answer.headers().get("x-content-type-options"));
-    assertEquals("no-referrer", answer.headers().get("referrer-policy"));
+        response.headers().get("content-security-policy"));
+    assertEquals("nosniff", response.headers().get("x-content-type-options"));
+    assertEquals("no-referrer", response.headers().get("referrer-policy"));
   }
 
   /** No script or style in the page, nothing from elsewhere, and nobody parses markup. */
   @Test
-  void filesKeepThePolicy() throws IOException {
+  void filesComplyWithContentSecurityPolicy() throws IOException {
     Pattern banned =
         Pattern.compile(
             "innerHTML|outerHTML|insertAdjacentHTML|document\\.write|DOMParser|eval\\(|new Function"
@@ -111,7 +111,7 @@ class ConsoleAssetHandlerTest {
 
   /** Modules are asked for one after the other, so a name that leads nowhere breaks the page. */
   @Test
-  void everyImportLeadsToAFile() throws IOException {
+  void everyImportResolves() throws IOException {
     Set<String> unknown = new TreeSet<>();
     for (String name : ConsoleAssetHandler.FILES) {
       Matcher from =

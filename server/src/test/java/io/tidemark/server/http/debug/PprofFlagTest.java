@@ -18,20 +18,23 @@ import org.junit.jupiter.params.provider.CsvSource;
 class PprofFlagTest {
   @ParameterizedTest
   @CsvSource({"--enable-pprof, 200", "--log-level=debug, 200", "--enable-pprof=false, 404"})
-  void pagesAreThereWhenTheyAreWanted(String flag, int status, @TempDir Path data)
+  void pprofEndpointsAreServedOnlyWhenEnabled(String flag, int status, @TempDir Path data)
       throws Exception {
-    try (SingleMemberCluster lone =
+    try (SingleMemberCluster server =
         SingleMemberCluster.start(data, flag, "--enable-grpc-gateway=false")) {
-      for (String page : new String[] {"", "goroutine", "heap", "profile?seconds=1"}) {
+      for (String endpoint : new String[] {"", "goroutine", "heap", "profile?seconds=1"}) {
         URI address =
             URI.create(
-                "http://127.0.0.1:" + lone.member.clientPorts().get(0) + "/debug/pprof/" + page);
+                "http://127.0.0.1:"
+                    + server.member.clientPorts().get(0)
+                    + "/debug/pprof/"
+                    + endpoint);
         assertEquals(
             status,
             HttpClient.newHttpClient()
                 .send(HttpRequest.newBuilder(address).build(), BodyHandlers.discarding())
                 .statusCode(),
-            page);
+            endpoint);
       }
     }
   }

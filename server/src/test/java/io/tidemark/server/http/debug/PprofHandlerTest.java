@@ -25,72 +25,73 @@ import org.junit.jupiter.api.io.TempDir;
 
 @Timeout(60)
 class PprofHandlerTest {
-  private final PprofHandler debugging = new PprofHandler("m");
-  private final HttpRouter pages = new HttpRouter();
+  private final PprofHandler debugHandler = new PprofHandler("m");
+  private final HttpRouter router = new HttpRouter();
 
   PprofHandlerTest() {
-    debugging.register(pages);
+    debugHandler.register(router);
   }
 
   @AfterEach
   void close() {
-    debugging.close();
+    debugHandler.close();
   }
 
-  private CompletableFuture<ServerHttpResponse> asking(
+  private CompletableFuture<ServerHttpResponse> sendAsync(
       String method, String path, Map<String, List<String>> query) {
-    ServerHttpRequest question =
+    ServerHttpRequest request =
         new ServerHttpRequest(
-            method, path, query, Map.of(), ByteString.EMPTY, HttpRequestContext.nobody());
-    return pages.answer(question).toCompletableFuture();
+            method, path, query, Map.of(), ByteString.EMPTY, HttpRequestContext.detached());
+    return router.handle(request).toCompletableFuture();
   }
 
-  private ServerHttpResponse ask(String path, Map<String, List<String>> query) throws Exception {
-    return asking("GET", path, query).get(30, TimeUnit.SECONDS);
+  private ServerHttpResponse get(String path, Map<String, List<String>> query) throws Exception {
+    return sendAsync("GET", path, query).get(30, TimeUnit.SECONDS);
   }
 
-  private static String told(ServerHttpResponse answer) {
-    return answer.status() + " " + answer.body().toStringUtf8();
+  private static String statusAndBody(ServerHttpResponse response) {
+    return response.status() + " " + response.body().toStringUtf8();
   }
 
   @Test
   void threadsAndWhatTheyDo() throws Exception {
-    String text = told(ask("/debug/pprof/goroutine", Map.of()));
+    String text = statusAndBody(get("/debug/pprof/goroutine", Map.of()));
     String own = '"' + Thread.currentThread().getName() + '"';
     assertTrue(text.startsWith("200 ") && text.contains(own), text);
     assertTrue(text.contains("PprofHandlerTest.threadsAndWhatTheyDo"), text);
   }
 
   @Test
-  void objectsByClass() throws Exception {
+  void heapEndpointReturnsClassHistogram() throws Exception {
     for (Map<String, List<String>> query :
         List.<Map<String, List<String>>>of(Map.of(), Map.of("gc", List.of("1")))) {
-      String text = told(ask("/debug/pprof/heap", query));
+      String text = statusAndBody(get("/debug/pprof/heap", query));
       assertTrue(text.startsWith("200 ") && text.contains(" java.lang.String "), text);
     }
   }
 
   @Test
-  void theIndexNamesThem() throws Exception {
-    String text = told(ask("/debug/pprof/", Map.of()));
-    assertEquals(text, told(ask("/debug/pprof", Map.of())));
+  void indexListsEndpoints() throws Exception {
+    String text = statusAndBody(get("/debug/pprof/", Map.of()));
+    assertEquals(text, statusAndBody(get("/debug/pprof", Map.of())));
     assertTrue(text.startsWith("200 goroutine "), text);
-    assertEquals("404 404 page not found\n", told(ask("/debug/pprof/cmdline", Map.of())));
+    assertEquals("404 404 page not found\n", statusAndBody(get("/debug/pprof/cmdline", Map.of())));
     assertEquals(
-        405, asking("POST", "/debug/pprof/heap", Map.of()).get(30, TimeUnit.SECONDS).status());
+        405, sendAsync("POST", "/debug/pprof/heap", Map.of()).get(30, TimeUnit.SECONDS).status());
   }
 
   /** One at a time; and what a recording could tell of the process's secrets isn't in it. */
   @Test
-  void aProfileHoldsSamplesAlone(@TempDir Path directory) throws Exception {
+  void profileContainsOnlySamplingEvents(@TempDir Path directory) throws Exception {
     CompletableFuture<ServerHttpResponse> profile =
-        asking("GET", "/debug/pprof/profile", Map.of("seconds", List.of("1")));
+        sendAsync("GET", "/debug/pprof/profile", Map.of("seconds", List.of("1")));
     assertEquals(
-        "503 another profile is being made\n", told(ask("/debug/pprof/goroutine", Map.of())));
-    ServerHttpResponse answer = profile.get(30, TimeUnit.SECONDS);
-    assertEquals(200, answer.status());
+        "503 another profile is being made\n",
+        statusAndBody(get("/debug/pprof/goroutine", Map.of())));
+    ServerHttpResponse response = profile.get(30, TimeUnit.SECONDS);
+    assertEquals(200, response.status());
     Path file = directory.resolve("profile.jfr");
-    Files.write(file, answer.body().toByteArray());
+    Files.write(file, response.body().toByteArray());
     List<RecordedEvent> events = RecordingFile.readAllEvents(file);
     Set<String> types =
         events.stream().map(event -> event.getEventType().getName()).collect(Collectors.toSet());
@@ -108,15 +109,15 @@ class PprofHandlerTest {
             "jdk.CPULoad",
             "jdk.ThreadCPULoad"));
     assertEquals(Set.of(), types);
-    assertEquals(200, ask("/debug/pprof/heap", Map.of()).status());
+    assertEquals(200, get("/debug/pprof/heap", Map.of()).status());
   }
 
   @Test
-  void secondsWithinReason() throws Exception {
+  void rejectsOutOfRangeSeconds() throws Exception {
     for (String seconds : List.of("0", "301", "-1", "x")) {
       assertEquals(
           "400 seconds must be a number from 1 to 300\n",
-          told(ask("/debug/pprof/profile", Map.of("seconds", List.of(seconds)))));
+          statusAndBody(get("/debug/pprof/profile", Map.of("seconds", List.of(seconds)))));
     }
   }
 }

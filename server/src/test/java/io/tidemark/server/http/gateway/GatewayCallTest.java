@@ -33,11 +33,11 @@ import org.junit.jupiter.api.Timeout;
 @Timeout(30)
 class GatewayCallTest {
   private static final int CHUNK = 10_000;
-  private static final int ENOUGH = 64 * 1024;
+  private static final int HIGH_WATERMARK_BYTES = 64 * 1024;
 
   private final ScheduledExecutorService loop = Executors.newSingleThreadScheduledExecutor();
   private final HttpRequestContext caller =
-      new HttpRequestContext(Attributes.newBuilder().set(CallAttributes.KEY, loop).build());
+      new HttpRequestContext(Attributes.newBuilder().set(CallAttributes.EVENT_LOOP, loop).build());
 
   /** Sends chunks whenever it may. */
   private static final class Flood extends ServerCall.Listener<RawRequest> {
@@ -108,23 +108,23 @@ class GatewayCallTest {
   @BeforeEach
   void start() throws Exception {
     CompletableFuture<Flood> handler = new CompletableFuture<>();
-    MethodRegistry methods =
+    MethodRegistry methodRegistry =
         new MethodRegistry(1000)
-            .addStream(
+            .addClientStreaming(
                 MaintenanceGrpc.getSnapshotMethod(),
                 (opened, headers) -> {
                   Flood made = new Flood(opened);
                   handler.complete(made);
                   return made;
                 });
-    GatewayRoute route = GatewayRoute.to(MaintenanceGrpc.getSnapshotMethod());
-    var method = Objects.requireNonNull(methods.find(route.method()));
+    GatewayRoute gatewayRoute = GatewayRoute.of(MaintenanceGrpc.getSnapshotMethod());
+    var method = Objects.requireNonNull(methodRegistry.find(gatewayRoute.method()));
     call =
         new GatewayCall(
-            route,
+            gatewayRoute,
             method.getMethodDescriptor(),
             caller,
-            new JsonRequestReader(route, ByteString.EMPTY, 1000),
+            new JsonRequestReader(gatewayRoute, ByteString.EMPTY, 1000),
             Runnable::run);
     onLoop(
         () -> call.start(method.getServerCallHandler(), new Metadata(), GatewayHeaders.NO_TIMEOUT));
@@ -143,44 +143,44 @@ class GatewayCallTest {
   }
 
   @Test
-  void clientThatReadsNothingBoundsWhatWaits() throws Exception {
-    ServerHttpResponse answer = call.answer().get(10, TimeUnit.SECONDS);
-    assertEquals(200, answer.status());
+  void appliesBackpressureWhenClientDoesNotRead() throws Exception {
+    ServerHttpResponse response = call.response().get(10, TimeUnit.SECONDS);
+    assertEquals(200, response.status());
     SlowClient client = new SlowClient();
     int first = flood.sent;
-    onLoop(() -> Objects.requireNonNull(answer.flow()).start(client));
+    onLoop(() -> Objects.requireNonNull(response.streamingBody()).start(client));
     assertEquals(first, flood.sent);
     assertEquals(first, client.parts.size());
     // up to the limit, and one message; base64 makes a third more of it
-    assertTrue(client.bytes() < ENOUGH * 3 / 2, () -> "" + client.bytes());
+    assertTrue(client.bytes() < HIGH_WATERMARK_BYTES * 3 / 2, () -> "" + client.bytes());
     onLoop(client::readAll);
     assertTrue(flood.sent > first);
     assertTrue(flood.sent <= 2 * first, () -> "" + flood.sent);
   }
 
   @Test
-  void streamThatFailsTellsSoInItsLastLine() throws Exception {
-    ServerHttpResponse answer = call.answer().get(10, TimeUnit.SECONDS);
+  void failedStreamEndsWithErrorLine() throws Exception {
+    ServerHttpResponse response = call.response().get(10, TimeUnit.SECONDS);
     SlowClient client = new SlowClient();
-    onLoop(() -> Objects.requireNonNull(answer.flow()).start(client));
+    onLoop(() -> Objects.requireNonNull(response.streamingBody()).start(client));
     onLoop(() -> flood.call.close(Status.UNAVAILABLE.withDescription("gone"), new Metadata()));
     assertTrue(client.ended);
     assertEquals(
         "{\"error\":{\"grpc_code\":14,\"http_code\":503,\"code\":14,\"message\":\"gone\"}}\n",
         client.parts.get(client.parts.size() - 1).toStringUtf8());
     assertFalse(flood.completed);
-    onLoop(caller::markOver);
+    onLoop(caller::markDone);
     assertTrue(flood.completed);
     assertFalse(flood.cancelled);
   }
 
   @Test
-  void clientThatGoesAwayCancels() throws Exception {
-    onLoop(caller::markGone);
+  void clientDisconnectCancelsCall() throws Exception {
+    onLoop(caller::markDisconnected);
     assertTrue(flood.cancelled);
     assertTrue(flood.call.isCancelled());
     assertFalse(flood.call.isReady());
-    onLoop(caller::markOver);
+    onLoop(caller::markDone);
     assertFalse(flood.completed);
   }
 }

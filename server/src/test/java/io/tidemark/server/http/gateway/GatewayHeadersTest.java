@@ -10,9 +10,9 @@ import org.junit.jupiter.api.Test;
 
 class GatewayHeadersTest {
   @Test
-  void onlyTheTokenAndNamedMetadataGoOn() {
+  void forwardsOnlyAuthorizationAndGrpcMetadataHeaders() {
     Metadata metadata =
-        GatewayHeaders.metadata(
+        GatewayHeaders.toMetadata(
             Map.of(
                 "authorization", "secret.1",
                 "grpc-metadata-hasleader", "true",
@@ -43,12 +43,12 @@ class GatewayHeadersTest {
       assertEquals(
           entry.getValue(), GatewayHeaders.timeoutNanos(Map.of("grpc-timeout", entry.getKey())));
     }
-    for (String wrong : new String[] {"", "1", "S", "-1S", "1s", "123456789S"}) {
+    for (String invalid : new String[] {"", "1", "S", "-1S", "1s", "123456789S"}) {
       BadRequestException e =
           assertThrows(
               BadRequestException.class,
-              () -> GatewayHeaders.timeoutNanos(Map.of("grpc-timeout", wrong)));
-      assertEquals("invalid grpc-timeout: " + wrong, e.text());
+              () -> GatewayHeaders.timeoutNanos(Map.of("grpc-timeout", invalid)));
+      assertEquals("invalid grpc-timeout: " + invalid, e.text());
     }
   }
 }

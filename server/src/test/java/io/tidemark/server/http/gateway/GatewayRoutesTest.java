@@ -20,7 +20,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 class GatewayRoutesTest {
-  private final GatewayRoutes routes = GatewayRoutes.ofEtcd();
+  private final GatewayRoutes gatewayRoutes = GatewayRoutes.etcdRoutes();
 
   /** All of etcd's methods but the one that it does not offer as JSON either. */
   @Test
@@ -40,7 +40,7 @@ class GatewayRoutesTest {
             .collect(Collectors.toCollection(TreeSet::new));
     expected.remove(KVGrpc.getRangeStreamMethod().getFullMethodName());
     Set<String> routed =
-        routes.all().values().stream()
+        gatewayRoutes.all().values().stream()
             .map(GatewayRoute::method)
             .collect(Collectors.toCollection(TreeSet::new));
     assertEquals(expected, routed);
@@ -53,7 +53,10 @@ class GatewayRoutesTest {
         .getMethods()
         .forEach(method -> expected.add(method.getFullMethodName()));
     Set<String> routed = new TreeSet<>();
-    GatewayRoutes.ofConsole().all().values().forEach(route -> routed.add(route.method()));
+    GatewayRoutes.consoleRoutes()
+        .all()
+        .values()
+        .forEach(gatewayRoute -> routed.add(gatewayRoute.method()));
     assertEquals(expected, routed);
   }
 
@@ -61,11 +64,12 @@ class GatewayRoutesTest {
   @Test
   void onlyLeasesHaveTwoPaths() {
     Set<String> second =
-        routes.all().keySet().stream()
+        gatewayRoutes.all().keySet().stream()
             .filter(path -> path.startsWith("kv/lease/"))
             .collect(Collectors.toCollection(TreeSet::new));
     assertEquals(Set.of("kv/lease/leases", "kv/lease/revoke", "kv/lease/timetolive"), second);
-    long methods = routes.all().values().stream().map(GatewayRoute::method).distinct().count();
-    assertEquals(routes.all().size(), methods + second.size());
+    long methods =
+        gatewayRoutes.all().values().stream().map(GatewayRoute::method).distinct().count();
+    assertEquals(gatewayRoutes.all().size(), methods + second.size());
   }
 }

@@ -33,21 +33,22 @@ class JsonErrorsTest {
                 Map.entry(Status.Code.DATA_LOSS, 500)));
     Map<Status.Code, Integer> actual = new EnumMap<>(Status.Code.class);
     for (Status.Code code : Status.Code.values()) {
-      actual.put(code, JsonErrors.http(code));
+      actual.put(code, JsonErrors.httpStatus(code));
     }
     assertEquals(expected, actual);
   }
 
   @Test
-  void bothOldAndNewNamesAreThere() {
-    ServerHttpResponse answer = JsonErrors.answer(Status.NOT_FOUND.withDescription("no \"x\"\n"));
-    assertEquals(404, answer.status());
-    assertEquals("application/json", answer.contentType());
+  void errorBodyHasOldAndNewFieldNames() {
+    ServerHttpResponse response =
+        JsonErrors.unaryError(Status.NOT_FOUND.withDescription("no \"x\"\n"));
+    assertEquals(404, response.status());
+    assertEquals("application/json", response.contentType());
     assertEquals(
         "{\"error\":\"no \\\"x\\\"\\n\",\"code\":5,\"message\":\"no \\\"x\\\"\\n\"}",
-        answer.body().toStringUtf8());
+        response.body().toStringUtf8());
     assertEquals(
         "{\"error\":{\"grpc_code\":14,\"http_code\":503,\"code\":14,\"message\":\"m\"}}\n",
-        JsonErrors.line(Status.UNAVAILABLE.withDescription("m")));
+        JsonErrors.streamErrorLine(Status.UNAVAILABLE.withDescription("m")));
   }
 }

@@ -33,23 +33,23 @@ class JsonGatewayTest {
   private static final HttpClient HTTP =
       HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
 
-  private static SingleMemberCluster lone;
+  private static SingleMemberCluster server;
   private static KVGrpc.KVBlockingStub kv;
 
   @BeforeAll
   static void start(@TempDir Path data) throws Exception {
-    lone = SingleMemberCluster.start(data);
-    kv = KVGrpc.newBlockingStub(lone.channel);
+    server = SingleMemberCluster.start(data);
+    kv = KVGrpc.newBlockingStub(server.channel);
   }
 
   @AfterAll
   static void stop() {
-    lone.close();
+    server.close();
   }
 
   private static HttpRequest.Builder request(String path, String body) {
     return HttpRequest.newBuilder(
-            URI.create("http://127.0.0.1:" + lone.member.clientPorts().get(0) + path))
+            URI.create("http://127.0.0.1:" + server.member.clientPorts().get(0) + path))
         .POST(HttpRequest.BodyPublishers.ofString(body));
   }
 
@@ -57,7 +57,7 @@ class JsonGatewayTest {
     return HTTP.send(request(path, body).build(), HttpResponse.BodyHandlers.ofString());
   }
 
-  private static void answers(int status, String body, HttpResponse<String> response) {
+  private static void assertResponse(int status, String body, HttpResponse<String> response) {
     assertEquals(body, response.body().replaceFirst("\\{\"cluster_id\"[^}]*}", "{}"));
     assertEquals(status, response.statusCode());
     assertEquals("application/json", response.headers().firstValue("content-type").orElseThrow());
@@ -69,7 +69,7 @@ class JsonGatewayTest {
   }
 
   /** Of a stream that failed before its first line. */
-  private static String lineOfError(int http, int code, String text) {
+  private static String streamError(int http, int code, String text) {
     return "{\"error\":{\"grpc_code\":%d,\"http_code\":%d,\"code\":%d,\"message\":\"%s\"}}"
         .formatted(code, http, code, text);
   }
@@ -86,8 +86,8 @@ class JsonGatewayTest {
   }
 
   @Test
-  void putAndRangeOfBothPrefixes() throws Exception {
-    answers(
+  void servesPutAndRangeUnderV3AndV3beta() throws Exception {
+    assertResponse(
         200,
         "{\"header\":{}}",
         post("/v3/kv/put", "{\"key\":\"" + base64("a") + "\",\"value\":\"" + base64("1") + "\"}"));
@@ -99,7 +99,7 @@ class JsonGatewayTest {
         "{\"header\":{},\"kvs\":[{\"key\":\"YQ==\",\"create_revision\":\"%d\",\"mod_revision\":\"%d\","
             + "\"version\":\"1\",\"value\":\"MQ==\"}],\"count\":\"1\"}";
     for (String prefix : new String[] {"/v3/", "/v3beta/"}) {
-      answers(
+      assertResponse(
           200,
           expected.formatted(revision, revision),
           post(prefix + "kv/range", "{\"key\":\"YQ==\",\"new_field\":1}"));
@@ -107,28 +107,28 @@ class JsonGatewayTest {
   }
 
   @Test
-  void refusals() throws Exception {
-    answers(400, error(3, "etcdserver: key is not provided"), post("/v3/kv/range", ""));
-    answers(400, error(3, "unexpected EOF"), post("/v3/kv/range", "{"));
-    answers(
+  void mapsErrorsToHttpResponses() throws Exception {
+    assertResponse(400, error(3, "etcdserver: key is not provided"), post("/v3/kv/range", ""));
+    assertResponse(400, error(3, "unexpected EOF"), post("/v3/kv/range", "{"));
+    assertResponse(
         404,
         error(5, "etcdserver: requested lease not found"),
         post("/v3/lease/revoke", "{\"ID\":9}"));
-    answers(404, error(5, "Not Found"), post("/v3/nothing", "{}"));
+    assertResponse(404, error(5, "Not Found"), post("/v3/nothing", "{}"));
     assertEquals(404, post("/v3alpha/kv/range", "{}").statusCode());
-    answers(
+    assertResponse(
         501,
         error(12, "Method Not Allowed"),
         HTTP.send(request("/v3/kv/range", "").GET().build(), HttpResponse.BodyHandlers.ofString()));
-    answers(
+    assertResponse(
         400,
         error(3, "invalid grpc-timeout: x"),
         HTTP.send(
             request("/v3/kv/range", "{}").header("Grpc-Timeout", "x").build(),
             HttpResponse.BodyHandlers.ofString()));
-    answers(
+    assertResponse(
         504,
-        lineOfError(504, 4, "context deadline exceeded") + "\n",
+        streamError(504, 4, "context deadline exceeded") + "\n",
         HTTP.send(
             request("/v3/election/observe", "{\"name\":\"bm9uZQ==\"}")
                 .header("Grpc-Timeout", "50m")
@@ -140,11 +140,11 @@ class JsonGatewayTest {
   @Test
   void sizesAreLimited() throws Exception {
     String start = "{\"key\":\"YQ==\",\"value\":\"";
-    answers(
+    assertResponse(
         400,
         error(3, "etcdserver: request is too large"),
         post("/v3/kv/put", start + base64("x".repeat(1_600_000)) + "\"}"));
-    answers(
+    assertResponse(
         429,
         error(8, "grpc: received message larger than max (2200008 vs. 2097152)"),
         post("/v3/kv/put", start + base64("x".repeat(2_200_000)) + "\"}"));
@@ -154,10 +154,10 @@ class JsonGatewayTest {
 
   /** What the reply of the deepest one holds lies deeper than anything in the request. */
   @Test
-  void transactionsAreAnsweredToAnyDepthThatIsTaken() throws Exception {
+  void encodesResponseOfEveryAcceptedTxnDepth() throws Exception {
     put("deep", ByteString.EMPTY);
     String get = "{\"request_range\":{\"key\":\"" + base64("deep") + "\"}}";
-    StringBuilder taken = new StringBuilder();
+    StringBuilder accepted = new StringBuilder();
     for (int depth = 1; depth <= 60; depth++) {
       String json =
           "{\"success\":[{\"request_txn\":".repeat(depth)
@@ -165,19 +165,19 @@ class JsonGatewayTest {
               + get
               + "]}"
               + "}]}".repeat(depth);
-      HttpResponse<String> answer = post("/v3/kv/txn", json);
-      taken.append(answer.statusCode() == 200 ? '+' : '-');
-      if (answer.statusCode() == 200) {
-        assertTrue(answer.body().contains("\"count\":\"1\""), answer.body());
+      HttpResponse<String> response = post("/v3/kv/txn", json);
+      accepted.append(response.statusCode() == 200 ? '+' : '-');
+      if (response.statusCode() == 200) {
+        assertTrue(response.body().contains("\"count\":\"1\""), response.body());
       } else {
-        assertEquals(400, answer.statusCode(), answer.body());
+        assertEquals(400, response.statusCode(), response.body());
       }
     }
-    assertEquals("+".repeat(49) + "-".repeat(11), taken.toString());
+    assertEquals("+".repeat(49) + "-".repeat(11), accepted.toString());
   }
 
   @Test
-  void largeAnswerIsWhole() throws Exception {
+  void largeResponseIsComplete() throws Exception {
     ByteString value = ByteString.copyFrom(new byte[300_000]);
     put("large", value);
     HttpResponse<String> response = post("/v3/kv/range", "{\"key\":\"" + base64("large") + "\"}");
@@ -188,7 +188,7 @@ class JsonGatewayTest {
   }
 
   @Test
-  void watchTellsEventsLineByLine() throws Exception {
+  void watchStreamsOneJsonLinePerResponse() throws Exception {
     long revision = put("watched", ByteString.copyFromUtf8("old"));
     HttpResponse<Stream<String>> response =
         HTTP.send(
@@ -216,8 +216,8 @@ class JsonGatewayTest {
   }
 
   @Test
-  void keepAliveAnswersEachRequestAndEnds() throws Exception {
-    answers(
+  void keepAliveRespondsToEachRequestAndEnds() throws Exception {
+    assertResponse(
         200,
         "{\"header\":{},\"ID\":\"77\",\"TTL\":\"60\"}",
         post("/v3/lease/grant", "{\"TTL\":\"60\",\"ID\":\"77\"}"));
@@ -232,17 +232,17 @@ class JsonGatewayTest {
 
   /** A caller that goes away must not get a lock that nobody would ever unlock. */
   @Test
-  void closedConnectionGivesUpItsPlaceInTheQueue() throws Exception {
-    answersLock(post("/v3/lock/lock", "{\"name\":\"" + base64("l") + "\"}"));
+  void closedConnectionRemovesLockWaiter() throws Exception {
+    assertLockAcquired(post("/v3/lock/lock", "{\"name\":\"" + base64("l") + "\"}"));
     String body = "{\"name\":\"" + base64("l") + "\"}";
-    try (Socket socket = new Socket("127.0.0.1", lone.member.clientPorts().get(0))) {
+    try (Socket socket = new Socket("127.0.0.1", server.member.clientPorts().get(0))) {
       send(socket, "/v3/lock/lock", body);
       awaitKeys(2);
     }
     awaitKeys(1);
   }
 
-  private static void answersLock(HttpResponse<String> response) {
+  private static void assertLockAcquired(HttpResponse<String> response) {
     assertEquals(200, response.statusCode());
     assertTrue(response.body().contains("\"key\":"), response.body());
   }
@@ -275,8 +275,8 @@ class JsonGatewayTest {
 
   /** As in etcd: who closes its half cancels what it waits for. */
   @Test
-  void halfClosedClientIsToldThatItsCallIsCancelled() throws Exception {
-    try (Socket socket = new Socket("127.0.0.1", lone.member.clientPorts().get(0))) {
+  void halfCloseCancelsCall() throws Exception {
+    try (Socket socket = new Socket("127.0.0.1", server.member.clientPorts().get(0))) {
       send(socket, "/v3/election/observe", "{\"name\":\"bm9uZQ==\"}");
       socket.shutdownOutput();
       BufferedReader in =
@@ -287,14 +287,14 @@ class JsonGatewayTest {
       for (String line = in.readLine(); line != null; line = in.readLine()) {
         last = line;
       }
-      assertEquals(lineOfError(499, 1, "context canceled"), last);
+      assertEquals(streamError(499, 1, "context canceled"), last);
     }
   }
 
   /** An HTTP/1.0 client knows no chunks: the end of the connection ends its body. */
   @Test
-  void streamForAnOldClientIsNotChunked() throws Exception {
-    try (Socket socket = new Socket("127.0.0.1", lone.member.clientPorts().get(0))) {
+  void streamForHttp10ClientIsNotChunked() throws Exception {
+    try (Socket socket = new Socket("127.0.0.1", server.member.clientPorts().get(0))) {
       String body = "{\"ID\":\"78\"}";
       socket
           .getOutputStream()
@@ -311,7 +311,7 @@ class JsonGatewayTest {
   }
 
   @Test
-  void watchesManyAtATimeOnConnectionsOfTheirOwn() throws Exception {
+  void servesConcurrentWatchesOnSeparateConnections() throws Exception {
     CompletableFuture<?>[] all = new CompletableFuture<?>[50];
     for (int i = 0; i < all.length; i++) {
       String body = "{\"create_request\":{\"key\":\"" + base64("m" + i) + "\"}}";

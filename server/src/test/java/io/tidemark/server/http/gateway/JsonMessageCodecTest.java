@@ -19,11 +19,11 @@ import org.junit.jupiter.api.Timeout;
 
 class JsonMessageCodecTest {
   private static String written(Message message) {
-    return JsonMessageCodec.write("", message, "").toStringUtf8();
+    return JsonMessageCodec.encode("", message, "").toStringUtf8();
   }
 
   private static <M extends Message> Message read(String json, M empty) throws Exception {
-    return JsonMessageCodec.read(json, empty);
+    return JsonMessageCodec.decode(json, empty);
   }
 
   @Test
@@ -48,10 +48,10 @@ class JsonMessageCodecTest {
   }
 
   @Test
-  void textIsPutAround() {
+  void writesPrefixAndSuffix() {
     assertEquals(
         "{\"result\":{\"ID\":\"7\"}}\n",
-        JsonMessageCodec.write(
+        JsonMessageCodec.encode(
                 "{\"result\":", LeaseGrantRequest.newBuilder().setID(7).build(), "}\n")
             .toStringUtf8());
   }
@@ -79,7 +79,7 @@ class JsonMessageCodecTest {
   }
 
   @Test
-  void unknownFieldsArePassedOverAtAnyDepth() throws Exception {
+  void ignoresUnknownFieldsAtAnyDepth() throws Exception {
     TxnRequest expected =
         TxnRequest.newBuilder()
             .addCompare(
@@ -111,14 +111,14 @@ class JsonMessageCodecTest {
   }
 
   private static void assertInvalid(String field, String json, Message empty) {
-    BadRequestException refusal =
-        assertThrows(BadRequestException.class, () -> JsonMessageCodec.read(json, empty));
-    assertEquals("invalid value for field " + field, refusal.text());
+    BadRequestException rejection =
+        assertThrows(BadRequestException.class, () -> JsonMessageCodec.decode(json, empty));
+    assertEquals("invalid value for field " + field, rejection.text());
   }
 
   /** However it's spoilt, and however deep. */
   @Test
-  void whatIsNoJsonIsABadRequest() {
+  void malformedJsonIsBadRequest() {
     TxnRequest txn = TxnRequest.getDefaultInstance();
     String nested = "{\"success\":[{\"requestTxn\":";
     for (String json :
@@ -130,14 +130,14 @@ class JsonMessageCodecTest {
           nested.repeat(20_000),
           nested.repeat(20_000) + "{}" + "}]}".repeat(20_000)
         }) {
-      assertThrows(BadRequestException.class, () -> JsonMessageCodec.read(json, txn));
+      assertThrows(BadRequestException.class, () -> JsonMessageCodec.decode(json, txn));
     }
   }
 
   /** Working out what such a number is would take from seconds to days. */
   @Test
   @Timeout(20)
-  void numbersWithTooManyDigitsAreRefusedUnread() throws Exception {
+  void rejectsOverlongNumbersWithoutParsing() throws Exception {
     String digits = "1".repeat(200_000);
     RangeRequest range = RangeRequest.getDefaultInstance();
     assertInvalid("limit", "{\"key\":\"YQ==\",\"limit\":\"" + digits + "\"}", range);
@@ -160,7 +160,7 @@ class JsonMessageCodecTest {
   }
 
   @Test
-  void whatIsNoMessageIsRefused() {
+  void rejectsJsonThatIsNotAValidMessage() {
     for (String json :
         new String[] {"{", "[]", "7", "{\"key\":5.5}", "{\"key\":\"%\"}", "{\"limit\":\"x\"}"}) {
       assertThrows(

@@ -19,7 +19,7 @@ class JsonValueSplitterTest {
   }
 
   @Test
-  void valuesMayStandSideBySide() throws Exception {
+  void splitsConcatenatedValues() throws Exception {
     assertEquals(List.of(), values(""));
     assertEquals(List.of(), values(" \r\n\t"));
     assertEquals(List.of("{\"a\":1}"), values(" {\"a\":1} "));
@@ -35,7 +35,7 @@ class JsonValueSplitterTest {
   }
 
   @Test
-  void endInTheMiddleOfAValueIsTold() {
+  void truncatedValueIsUnexpectedEof() {
     for (String body : new String[] {"{", "{}{", "{\"a", "[{}", "\"", "{\"a\\"}) {
       BadRequestException e = assertThrows(BadRequestException.class, () -> values(body), body);
       assertEquals("unexpected EOF", e.text());

@@ -16,12 +16,12 @@ import org.junit.jupiter.api.Test;
 
 final class HealthHandlerTest {
   private boolean leader = true;
-  private String local = "";
-  private String majority = "";
+  private String serializableReadError = "";
+  private String linearizableReadError = "";
   private boolean voter = true;
   private List<String> alarms = List.of();
 
-  private final HttpRouter pages = new HttpRouter();
+  private final HttpRouter router = new HttpRouter();
 
   HealthHandlerTest() {
     new HealthHandler(
@@ -43,27 +43,27 @@ final class HealthHandlerTest {
 
               @Override
               public CompletionStage<String> serializableRead() {
-                return CompletableFuture.completedFuture(local);
+                return CompletableFuture.completedFuture(serializableReadError);
               }
 
               @Override
               public CompletionStage<String> linearizableRead() {
-                return CompletableFuture.completedFuture(majority);
+                return CompletableFuture.completedFuture(linearizableReadError);
               }
             },
             new MetricRegistry())
-        .register(pages);
+        .register(router);
   }
 
   private String get(String path, Map<String, List<String>> query) {
-    ServerHttpResponse answer =
-        pages
-            .answer(
+    ServerHttpResponse response =
+        router
+            .handle(
                 new ServerHttpRequest(
-                    "GET", path, query, Map.of(), ByteString.EMPTY, HttpRequestContext.nobody()))
+                    "GET", path, query, Map.of(), ByteString.EMPTY, HttpRequestContext.detached()))
             .toCompletableFuture()
             .join();
-    return answer.status() + " " + answer.body().toStringUtf8();
+    return response.status() + " " + response.body().toStringUtf8();
   }
 
   private String get(String path) {
@@ -71,7 +71,7 @@ final class HealthHandlerTest {
   }
 
   @Test
-  void allIsWell() {
+  void healthyMemberPassesAllChecks() {
     assertEquals("200 {\"health\":\"true\",\"reason\":\"\"}", get("/health"));
     assertEquals("200 ok\n", get("/livez"));
     assertEquals("200 ok\n", get("/readyz"));
@@ -85,7 +85,7 @@ final class HealthHandlerTest {
   @Test
   void withoutLeaderOnlyLocalChecksPass() {
     leader = false;
-    majority = "etcdserver: request timed out";
+    linearizableReadError = "etcdserver: request timed out";
     assertEquals("503 {\"health\":\"false\",\"reason\":\"RAFT NO LEADER\"}", get("/health"));
     assertEquals(
         "200 {\"health\":\"true\",\"reason\":\"\"}",
@@ -101,14 +101,14 @@ final class HealthHandlerTest {
 
   @Test
   void failedReadIsTheReason() {
-    majority = "etcdserver: request timed out";
+    linearizableReadError = "etcdserver: request timed out";
     assertEquals(
         "503 {\"health\":\"false\",\"reason\":\"RANGE ERROR:etcdserver: request timed out\"}",
         get("/health"));
   }
 
   @Test
-  void alarmsComeBeforeAllElse() {
+  void alarmsTakePrecedence() {
     alarms = List.of("NOSPACE", "CORRUPT");
     leader = false;
     assertEquals("503 {\"health\":\"false\",\"reason\":\"ALARM NOSPACE\"}", get("/health"));
@@ -136,19 +136,19 @@ final class HealthHandlerTest {
   @Test
   void unknownCheckAndOtherMethods() {
     assertEquals("404 404 page not found\n", get("/livez/linearizable_read"));
-    ServerHttpResponse answer =
-        pages
-            .answer(
+    ServerHttpResponse response =
+        router
+            .handle(
                 new ServerHttpRequest(
                     "POST",
                     "/health",
                     Map.of(),
                     Map.of(),
                     ByteString.EMPTY,
-                    HttpRequestContext.nobody()))
+                    HttpRequestContext.detached()))
             .toCompletableFuture()
             .join();
-    assertEquals(405, answer.status());
-    assertEquals("GET", answer.headers().get("allow"));
+    assertEquals(405, response.status());
+    assertEquals("GET", response.headers().get("allow"));
   }
 }

@@ -28,7 +28,7 @@ class MetricsPortTest {
   @Test
   void showsMetricsAndHealthAndNothingElse(@TempDir Path data) throws Exception {
     int port = TestPortAllocator.take();
-    try (SingleMemberCluster lone =
+    try (SingleMemberCluster server =
         SingleMemberCluster.start(data, "--listen-metrics-urls=http://127.0.0.1:" + port)) {
       assertEquals("{\"health\":\"true\",\"reason\":\"\"}", get(port, "/health").body());
       assertEquals("ok\n", get(port, "/readyz").body());
@@ -36,7 +36,7 @@ class MetricsPortTest {
       for (String path : new String[] {"/version", "/tidemark/status", "/v3/kv/range"}) {
         assertEquals(404, get(port, path).statusCode(), path);
       }
-      int clientPort = lone.member.clientPorts().get(0);
+      int clientPort = server.member.clientPorts().get(0);
       assertEquals(200, get(clientPort, "/version").statusCode());
       assertEquals(200, get(clientPort, "/metrics").statusCode());
       assertEquals(404, get(clientPort, "/nothing").statusCode());

@@ -13,26 +13,27 @@ import org.junit.jupiter.api.Test;
 
 final class StatusHandlerTest {
   @Test
-  void namesTheLagAndHowOldTheNewsIs() {
-    RaftStatus cutOff =
+  void reportsLagAndAgeOfLeaderCommit() {
+    RaftStatus partitioned =
         new RaftStatus(0xabL, 0, 7, 90, 88, false, 95, Duration.ofSeconds(12), 41, 40, 1, 1);
-    StatusHandler page = new StatusHandler(() -> cutOff, () -> true);
-    ServerHttpResponse answer =
-        page.answer(
+    StatusHandler handler = new StatusHandler(() -> partitioned, () -> true);
+    ServerHttpResponse response =
+        handler
+            .handle(
                 new ServerHttpRequest(
                     "GET",
                     "/tidemark/status",
                     Map.of(),
                     Map.of(),
                     ByteString.EMPTY,
-                    HttpRequestContext.nobody()))
+                    HttpRequestContext.detached()))
             .toCompletableFuture()
             .join();
-    assertEquals(200, answer.status());
+    assertEquals(200, response.status());
     assertEquals(
         "{\"memberId\":\"ab\",\"leaderId\":\"0\",\"term\":\"7\",\"commitIndex\":\"90\","
             + "\"appliedIndex\":\"88\",\"appliedRevision\":\"41\",\"dispatchedRevision\":\"40\","
             + "\"leaderCommitHeard\":\"95\",\"leaderCommitAgeMillis\":\"12000\"}",
-        answer.body().toStringUtf8());
+        response.body().toStringUtf8());
   }
 }

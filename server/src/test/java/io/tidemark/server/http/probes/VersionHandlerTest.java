@@ -10,17 +10,18 @@ import org.junit.jupiter.api.Test;
 
 final class VersionHandlerTest {
   private boolean decided;
-  private final VersionHandler page = new VersionHandler("3.7.1", "3.7.0", () -> decided);
+  private final VersionHandler handler = new VersionHandler("3.7.1", "3.7.0", () -> decided);
 
   private String body() {
-    return page.answer(
+    return handler
+        .handle(
             new ServerHttpRequest(
                 "GET",
                 "/version",
                 Map.of(),
                 Map.of(),
                 ByteString.EMPTY,
-                HttpRequestContext.nobody()))
+                HttpRequestContext.detached()))
         .toCompletableFuture()
         .join()
         .body()

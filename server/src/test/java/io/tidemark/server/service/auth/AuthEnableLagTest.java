@@ -36,39 +36,39 @@ import org.junit.jupiter.api.io.TempDir;
  */
 @Timeout(60)
 final class AuthEnableLagTest {
-  private static final String POINT = "/beforeApplyOneEntryNormal";
+  private static final String FAILPOINT = "/beforeApplyOneEntryNormal";
 
   @TempDir Path data;
   private final HttpClient http = HttpClient.newHttpClient();
 
-  private String ask(FailpointServer faults, String method, String path, String body)
+  private String send(FailpointServer failpoints, String method, String path, String body)
       throws Exception {
-    URI uri = URI.create("http://127.0.0.1:" + faults.port() + path);
+    URI uri = URI.create("http://127.0.0.1:" + failpoints.port() + path);
     return http.send(
             HttpRequest.newBuilder(uri).method(method, BodyPublishers.ofString(body)).build(),
             BodyHandlers.ofString())
         .body();
   }
 
-  private static void assertRefused(EtcdError error, ListenableFuture<?> call) {
-    ExecutionException refused =
+  private static void assertRejected(EtcdError error, ListenableFuture<?> call) {
+    ExecutionException rejection =
         assertThrows(ExecutionException.class, () -> call.get(30, TimeUnit.SECONDS));
-    assertEquals(error.message(), Status.fromThrowable(refused).getDescription());
+    assertEquals(error.message(), Status.fromThrowable(rejection).getDescription());
   }
 
   @Test
-  void whoeverBringsATokenHearsThatItIsBad() throws Exception {
-    try (SingleMemberCluster lone = SingleMemberCluster.start(data, "--bcrypt-cost=4");
-        FailpointServer faults = FailpointServer.listen("127.0.0.1:0")) {
-      lone.demandPasswords();
-      Channel root = lone.asRoot("r");
+  void requestWithTokenRacingAuthEnableGetsInvalidAuthToken() throws Exception {
+    try (SingleMemberCluster server = SingleMemberCluster.start(data, "--bcrypt-cost=4");
+        FailpointServer failpoints = FailpointServer.listen("127.0.0.1:0")) {
+      server.enableAuth();
+      Channel root = server.asRoot("r");
       var disabled =
           AuthGrpc.newBlockingStub(root).authDisable(AuthDisableRequest.newBuilder().build());
 
-      ask(faults, "PUT", POINT, "1*sleep(1000)");
+      send(failpoints, "PUT", FAILPOINT, "1*sleep(1000)");
       var enabling =
-          AuthGrpc.newFutureStub(lone.channel).authEnable(AuthEnableRequest.getDefaultInstance());
-      while (!ask(faults, "GET", POINT + "/count", "").equals("1")) {
+          AuthGrpc.newFutureStub(server.channel).authEnable(AuthEnableRequest.getDefaultInstance());
+      while (!send(failpoints, "GET", FAILPOINT + "/count", "").equals("1")) {
         Thread.onSpinWait(); // it is in the log, and not applied yet
       }
       ByteString key = ByteString.copyFromUtf8("k");
@@ -76,11 +76,11 @@ final class AuthEnableLagTest {
       var late = KVGrpc.newFutureStub(root).put(put);
       var lateLock =
           LockGrpc.newFutureStub(root).lock(LockRequest.newBuilder().setName(key).build());
-      var nobody = KVGrpc.newFutureStub(lone.channel).put(put);
+      var anonymous = KVGrpc.newFutureStub(server.channel).put(put);
 
-      assertRefused(EtcdError.INVALID_AUTH_TOKEN, late);
-      assertRefused(EtcdError.INVALID_AUTH_TOKEN, lateLock);
-      assertRefused(EtcdError.USER_EMPTY, nobody);
+      assertRejected(EtcdError.INVALID_AUTH_TOKEN, late);
+      assertRejected(EtcdError.INVALID_AUTH_TOKEN, lateLock);
+      assertRejected(EtcdError.USER_EMPTY, anonymous);
       var done = enabling.get(30, TimeUnit.SECONDS);
     }
   }

@@ -44,19 +44,19 @@ final class JwtAndCertificateAuthTest {
           auth.userAdd(AuthUserAddRequest.newBuilder().setName(name).setPassword(name).build());
     }
     var role = auth.roleAdd(AuthRoleAddRequest.newBuilder().setName("keys").build());
-    grant(channel, "k");
-    hold(auth, "root", "root");
-    hold(auth, user, "keys");
+    grantPermission(channel, "k");
+    grantRole(auth, "root", "root");
+    grantRole(auth, user, "keys");
     var enabled = auth.authEnable(AuthEnableRequest.getDefaultInstance());
   }
 
-  private static void hold(AuthGrpc.AuthBlockingStub auth, String user, String role) {
+  private static void grantRole(AuthGrpc.AuthBlockingStub auth, String user, String role) {
     var unused =
         auth.userGrantRole(
             AuthUserGrantRoleRequest.newBuilder().setUser(user).setRole(role).build());
   }
 
-  private static void grant(Channel channel, String key) {
+  private static void grantPermission(Channel channel, String key) {
     var unused =
         AuthGrpc.newBlockingStub(channel)
             .roleGrantPermission(
@@ -74,10 +74,10 @@ final class JwtAndCertificateAuthTest {
         AuthGrpc.newBlockingStub(channel)
             .authenticate(AuthenticateRequest.newBuilder().setName(user).setPassword(user).build())
             .getToken();
-    return with(channel, "authorization", "Bearer " + token);
+    return withHeader(channel, "authorization", "Bearer " + token);
   }
 
-  private static Channel with(Channel channel, String name, String value) {
+  private static Channel withHeader(Channel channel, String name, String value) {
     Metadata headers = new Metadata();
     headers.put(Metadata.Key.of(name, Metadata.ASCII_STRING_MARSHALLER), value);
     return ClientInterceptors.intercept(
@@ -90,31 +90,33 @@ final class JwtAndCertificateAuthTest {
             .put(PutRequest.newBuilder().setKey(ByteString.copyFromUtf8(key)).build());
   }
 
-  private static void refused(EtcdError error, Executable call) {
-    StatusRuntimeException refused = assertThrows(StatusRuntimeException.class, call);
-    assertEquals(error.code(), refused.getStatus().getCode().value());
-    assertEquals(error.message(), refused.getStatus().getDescription());
+  private static void assertRejected(EtcdError error, Executable call) {
+    StatusRuntimeException rejection = assertThrows(StatusRuntimeException.class, call);
+    assertEquals(error.code(), rejection.getStatus().getCode().value());
+    assertEquals(error.message(), rejection.getStatus().getDescription());
   }
 
   @Test
-  void aJsonWebTokenHoldsUntilUsersOrRolesChange() throws Exception {
+  void jwtIsValidUntilAuthRevisionChanges() throws Exception {
     Path secret = Files.write(data.resolve("secret"), new byte[32]);
-    try (SingleMemberCluster lone =
+    try (SingleMemberCluster server =
         SingleMemberCluster.start(
             data.resolve("member"),
             "--bcrypt-cost=4",
             "--auth-token=jwt,sign-method=HS256,priv-key=" + secret)) {
-      setUp(lone.channel, "ann");
-      Channel ann = login(lone.channel, "ann");
+      setUp(server.channel, "ann");
+      Channel ann = login(server.channel, "ann");
       put(ann, "k");
-      refused(EtcdError.PERMISSION_DENIED, () -> put(ann, "x"));
-      Channel root = login(lone.channel, "root");
-      grant(root, "x");
-      refused(EtcdError.AUTH_OLD_REVISION, () -> put(ann, "k"));
-      put(login(lone.channel, "ann"), "x");
-      grant(root, "y");
-      refused(EtcdError.INVALID_AUTH_TOKEN, () -> put(with(lone.channel, "token", "a.b.c"), "k"));
-      refused(EtcdError.USER_EMPTY, () -> put(lone.channel, "k"));
+      assertRejected(EtcdError.PERMISSION_DENIED, () -> put(ann, "x"));
+      Channel root = login(server.channel, "root");
+      grantPermission(root, "x");
+      assertRejected(EtcdError.AUTH_OLD_REVISION, () -> put(ann, "k"));
+      put(login(server.channel, "ann"), "x");
+      grantPermission(root, "y");
+      assertRejected(
+          EtcdError.INVALID_AUTH_TOKEN,
+          () -> put(withHeader(server.channel, "token", "a.b.c"), "k"));
+      assertRejected(EtcdError.USER_EMPTY, () -> put(server.channel, "k"));
     }
   }
 
@@ -126,8 +128,8 @@ final class JwtAndCertificateAuthTest {
   }
 
   @Test
-  void theNameInAClientCertificateIsAUser() throws Exception {
-    try (SingleMemberCluster lone =
+  void clientCertificateCommonNameIsTheUser() throws Exception {
+    try (SingleMemberCluster server =
         SingleMemberCluster.start(
             data,
             "--bcrypt-cost=4",
@@ -138,7 +140,7 @@ final class JwtAndCertificateAuthTest {
             "--trusted-ca-file=" + tls("ca.crt"),
             "--client-cert-auth=true")) {
       ManagedChannel channel =
-          NettyChannelBuilder.forAddress("127.0.0.1", lone.member.clientPorts().get(0))
+          NettyChannelBuilder.forAddress("127.0.0.1", server.member.clientPorts().get(0))
               .overrideAuthority("localhost")
               .sslContext(
                   GrpcSslContexts.forClient()
@@ -149,11 +151,13 @@ final class JwtAndCertificateAuthTest {
       try {
         setUp(channel, "client");
         put(channel, "k");
-        refused(EtcdError.PERMISSION_DENIED, () -> put(channel, "x"));
+        assertRejected(EtcdError.PERMISSION_DENIED, () -> put(channel, "x"));
         // A token goes before the certificate; a gateway speaks for others.
         put(login(channel, "root"), "x");
-        refused(EtcdError.INVALID_AUTH_TOKEN, () -> put(with(channel, "token", "a.1"), "k"));
-        refused(EtcdError.USER_EMPTY, () -> put(with(channel, "grpcgateway-accept", "*"), "k"));
+        assertRejected(
+            EtcdError.INVALID_AUTH_TOKEN, () -> put(withHeader(channel, "token", "a.1"), "k"));
+        assertRejected(
+            EtcdError.USER_EMPTY, () -> put(withHeader(channel, "grpcgateway-accept", "*"), "k"));
       } finally {
         channel.shutdownNow();
       }
@@ -162,8 +166,8 @@ final class JwtAndCertificateAuthTest {
 
   @Test
   void aUserWithoutPasswordCannotLogIn() throws Exception {
-    try (SingleMemberCluster lone = SingleMemberCluster.start(data, "--bcrypt-cost=4")) {
-      AuthGrpc.AuthBlockingStub auth = AuthGrpc.newBlockingStub(lone.channel);
+    try (SingleMemberCluster server = SingleMemberCluster.start(data, "--bcrypt-cost=4")) {
+      AuthGrpc.AuthBlockingStub auth = AuthGrpc.newBlockingStub(server.channel);
       var added =
           auth.userAdd(
               AuthUserAddRequest.newBuilder()
@@ -171,18 +175,18 @@ final class JwtAndCertificateAuthTest {
                   .setPassword("ignored")
                   .setOptions(UserAddOptions.newBuilder().setNoPassword(true))
                   .build());
-      setUp(lone.channel, "ann");
-      StatusRuntimeException refused =
-          assertThrows(StatusRuntimeException.class, () -> login(lone.channel, "certified"));
+      setUp(server.channel, "ann");
+      StatusRuntimeException rejection =
+          assertThrows(StatusRuntimeException.class, () -> login(server.channel, "certified"));
       assertEquals(
           "UNKNOWN: auth: authentication failed, password was given for no password user",
-          refused.getMessage());
-      refused(EtcdError.AUTH_FAILED, () -> login(lone.channel, "nobody"));
+          rejection.getMessage());
+      assertRejected(EtcdError.AUTH_FAILED, () -> login(server.channel, "nobody"));
       StatusRuntimeException tooLong =
           assertThrows(
               StatusRuntimeException.class,
               () ->
-                  AuthGrpc.newBlockingStub(login(lone.channel, "root"))
+                  AuthGrpc.newBlockingStub(login(server.channel, "root"))
                       .userAdd(
                           AuthUserAddRequest.newBuilder()
                               .setName("long")

@@ -35,17 +35,17 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 final class JwtTokenProviderTest {
   private static final AuthenticationResult INVALID =
-      AuthenticationResult.refused(EtcdError.INVALID_AUTH_TOKEN);
+      AuthenticationResult.rejected(EtcdError.INVALID_AUTH_TOKEN);
   private static final Instant NOW = Instant.parse("2026-01-01T00:00:00Z");
 
   @TempDir Path directory;
 
-  private static JwtTokenProvider at(Instant now, JwtOptions options) throws IOException {
+  private static JwtTokenProvider tokensAt(Instant now, JwtOptions options) throws IOException {
     return new JwtTokenProvider(options, JwtKeys.read(options), Clock.fixed(now, ZoneOffset.UTC));
   }
 
-  private static AuthenticationResult of(JwtTokenProvider tokens, String token) {
-    return tokens.of(token, new AuthStore().state());
+  private static AuthenticationResult authenticate(JwtTokenProvider tokens, String token) {
+    return tokens.authenticate(token, new AuthStore().state());
   }
 
   private static String sign(JwtTokenProvider tokens, JwtOptions options, long revision)
@@ -93,29 +93,30 @@ final class JwtTokenProviderTest {
     "HS256,secret,-",
     "HS512,secret,-"
   })
-  void recognisesWhatItSigns(String method, String kind, String curve) throws Exception {
+  void verifiesTokensItSigned(String method, String kind, String curve) throws Exception {
     JwtOptions options = options(method, kind, curve);
-    JwtTokenProvider tokens = at(NOW, options);
+    JwtTokenProvider tokens = tokensAt(NOW, options);
     String token = sign(tokens, options, 42);
     AuthenticationResult ann = AuthenticationResult.of(new AuthInfo("ann", 42));
-    assertEquals(ann, of(tokens, token));
-    assertEquals(ann, of(tokens, token), "remembered");
-    assertEquals(ann, of(at(NOW.plus(options.ttl()).minusMillis(1), options), token));
-    assertEquals(INVALID, of(at(NOW.plus(options.ttl()), options), token));
+    assertEquals(ann, authenticate(tokens, token));
+    assertEquals(ann, authenticate(tokens, token), "remembered");
+    assertEquals(
+        ann, authenticate(tokensAt(NOW.plus(options.ttl()).minusMillis(1), options), token));
+    assertEquals(INVALID, authenticate(tokensAt(NOW.plus(options.ttl()), options), token));
     int dot = token.lastIndexOf('.');
     char last = token.charAt(dot - 1);
     String changed = token.substring(0, dot - 1) + (last == 'A' ? 'B' : 'A') + token.substring(dot);
-    assertEquals(INVALID, of(tokens, changed));
-    assertEquals(INVALID, of(tokens, token.substring(0, dot + 1)));
+    assertEquals(INVALID, authenticate(tokens, changed));
+    assertEquals(INVALID, authenticate(tokens, token.substring(0, dot + 1)));
     for (String none : new String[] {"", "a.7", "a.b.c", "...", token + ".x"}) {
-      assertEquals(INVALID, of(tokens, none));
+      assertEquals(INVALID, authenticate(tokens, none));
     }
   }
 
   /** Else whoever signs in would be refused afterwards. */
   @ParameterizedTest
   @CsvSource({"ES256,EC,secp256r1", "EdDSA,Ed25519,-"})
-  void keysOfTwoPairsAreRefused(String method, String kind, String curve) throws Exception {
+  void rejectsMismatchedKeyPair(String method, String kind, String curve) throws Exception {
     JwtOptions options = options(method, kind, curve);
     Path old = directory.resolve("old");
     Files.copy(Objects.requireNonNull(options.publicKey()), old);
@@ -128,25 +129,26 @@ final class JwtTokenProviderTest {
   }
 
   @Test
-  void aTokenCannotChooseHowItIsJudged() throws Exception {
+  void rejectsAlgorithmConfusion() throws Exception {
     JwtOptions options = options("RS256", "RSA", "-");
-    JwtTokenProvider tokens = at(NOW, options);
+    JwtTokenProvider tokens = tokensAt(NOW, options);
     JWTClaimsSet claims =
         new JWTClaimsSet.Builder().claim("username", "root").claim("revision", 42).build();
-    assertEquals(INVALID, of(tokens, new PlainJWT(claims).serialize()));
+    assertEquals(INVALID, authenticate(tokens, new PlainJWT(claims).serialize()));
     SignedJWT forged = new SignedJWT(new JWSHeader(JWSAlgorithm.HS256), claims);
     forged.sign(new MACSigner(Files.readAllBytes(Objects.requireNonNull(options.publicKey()))));
-    assertEquals(INVALID, of(tokens, forged.serialize()), "the public key as a secret");
+    assertEquals(INVALID, authenticate(tokens, forged.serialize()), "the public key as a secret");
     JwtOptions other =
         new JwtOptions(
             JWSAlgorithm.RS512, options.publicKey(), options.privateKey(), Duration.ofMinutes(1));
-    assertEquals(INVALID, of(tokens, sign(at(NOW, other), other, 42)), "another method");
+    assertEquals(
+        INVALID, authenticate(tokens, sign(tokensAt(NOW, other), other, 42)), "another method");
   }
 
   @Test
-  void claimsMustBeThere() throws Exception {
+  void rejectsMissingOrInvalidClaims() throws Exception {
     JwtOptions options = options("HS256", "secret", "-");
-    JwtTokenProvider tokens = at(NOW, options);
+    JwtTokenProvider tokens = tokensAt(NOW, options);
     for (JWTClaimsSet claims :
         new JWTClaimsSet[] {
           new JWTClaimsSet.Builder().claim("username", "ann").build(),
@@ -158,12 +160,12 @@ final class JwtTokenProviderTest {
         }) {
       SignedJWT token = new SignedJWT(new JWSHeader(JWSAlgorithm.HS256), claims);
       token.sign(new MACSigner(new byte[64]));
-      assertEquals(INVALID, of(tokens, token.serialize()), claims.toString());
+      assertEquals(INVALID, authenticate(tokens, token.serialize()), claims.toString());
     }
   }
 
   @Test
-  void aTokenHoldsFromItsBeginningToItsEnd() throws Exception {
+  void honorsNotBeforeAndExpiration() throws Exception {
     JwtOptions options = options("HS256", "secret", "-");
     Instant begins = NOW.plusSeconds(10);
     Instant ends = NOW.plusSeconds(20);
@@ -178,25 +180,28 @@ final class JwtTokenProviderTest {
                 .build());
     token.sign(new MACSigner(new byte[64]));
     AuthenticationResult ann = AuthenticationResult.of(new AuthInfo("ann", 42));
-    assertEquals(INVALID, of(at(begins.minusMillis(1), options), token.serialize()));
-    assertEquals(ann, of(at(begins, options), token.serialize()));
-    assertEquals(ann, of(at(ends.minusMillis(1), options), token.serialize()));
-    assertEquals(INVALID, of(at(ends, options), token.serialize()));
+    assertEquals(
+        INVALID, authenticate(tokensAt(begins.minusMillis(1), options), token.serialize()));
+    assertEquals(ann, authenticate(tokensAt(begins, options), token.serialize()));
+    assertEquals(ann, authenticate(tokensAt(ends.minusMillis(1), options), token.serialize()));
+    assertEquals(INVALID, authenticate(tokensAt(ends, options), token.serialize()));
   }
 
   @Test
-  void aMemberWithThePublicKeyAloneRecognisesOnly() throws Exception {
+  void publicKeyAloneOnlyVerifies() throws Exception {
     JwtOptions both = options("ES256", "EC", "secp256r1");
     JwtOptions verifying =
         new JwtOptions(both.algorithm(), both.publicKey(), null, Duration.ofMinutes(1));
     assertNull(JwtKeys.read(verifying).signer());
-    String token = sign(at(NOW, both), both, 9);
-    assertEquals(AuthenticationResult.of(new AuthInfo("ann", 9)), of(at(NOW, verifying), token));
+    String token = sign(tokensAt(NOW, both), both, 9);
+    assertEquals(
+        AuthenticationResult.of(new AuthInfo("ann", 9)),
+        authenticate(tokensAt(NOW, verifying), token));
   }
 
   @Test
-  void wrongOptionsSaySo() throws Exception {
-    for (String wrong :
+  void rejectsInvalidOptions() throws Exception {
+    for (String invalid :
         new String[] {
           "jwt",
           "jwt,sign-method=RS256",
@@ -207,10 +212,10 @@ final class JwtTokenProviderTest {
           "jwt,pub-key=x",
           "jwt,x"
         }) {
-      assertThrows(IllegalArgumentException.class, () -> JwtOptions.parse(wrong), wrong);
+      assertThrows(IllegalArgumentException.class, () -> JwtOptions.parse(invalid), invalid);
     }
-    assertThrows(IllegalArgumentException.class, () -> JwtTokenProvider.isChosen("jwtx"));
-    assertThrows(IllegalArgumentException.class, () -> JwtTokenProvider.isChosen("basic"));
+    assertThrows(IllegalArgumentException.class, () -> JwtTokenProvider.isSelected("jwtx"));
+    assertThrows(IllegalArgumentException.class, () -> JwtTokenProvider.isSelected("basic"));
     JwtOptions rsa = options("RS256", "RSA", "-");
     JwtOptions mixed =
         new JwtOptions(JWSAlgorithm.ES256, rsa.publicKey(), null, Duration.ofMinutes(1));

@@ -9,44 +9,44 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
 final class PasswordHasherTest {
-  private final PasswordHasher passwords = new PasswordHasher("test", 4);
+  private final PasswordHasher passwordHasher = new PasswordHasher("test", 4);
 
   @AfterEach
   void close() {
-    passwords.close();
+    passwordHasher.close();
   }
 
   @Test
-  void knowsItsOwnHashes() {
+  void matchesOwnHashes() {
     for (String password : new String[] {"", "x", "p\u00e4ss\uD83D\uDE00", "y".repeat(72)}) {
-      ByteString hash = passwords.hash(password);
+      ByteString hash = passwordHasher.hash(password);
       assertEquals("$2a$04$", hash.substring(0, 7).toStringUtf8());
       assertEquals(60, hash.size());
-      assertTrue(passwords.matches(password, hash), password);
-      assertFalse(passwords.matches(password + "z", hash) && password.length() < 72);
+      assertTrue(passwordHasher.matches(password, hash), password);
+      assertFalse(passwordHasher.matches(password + "z", hash) && password.length() < 72);
     }
   }
 
   /** Made by Go's bcrypt, as it comes in a backup of etcd: password "rootpw". */
   @Test
-  void knowsHashesOfEtcd() {
+  void matchesEtcdHashes() {
     ByteString hash = ByteString.copyFromUtf8(ETCD_HASH);
-    assertTrue(passwords.matches("rootpw", hash));
-    assertFalse(passwords.matches("rootpx", hash));
+    assertTrue(passwordHasher.matches("rootpw", hash));
+    assertFalse(passwordHasher.matches("rootpx", hash));
   }
 
   @Test
-  void nobodyHasNoPassword() {
-    assertFalse(passwords.matches("nobody's password", null));
-    assertFalse(passwords.matches("nobody's password", ByteString.EMPTY));
-    assertFalse(passwords.matches("", ByteString.EMPTY));
+  void missingHashNeverMatches() {
+    assertFalse(passwordHasher.matches("nobody's password", null));
+    assertFalse(passwordHasher.matches("nobody's password", ByteString.EMPTY));
+    assertFalse(passwordHasher.matches("", ByteString.EMPTY));
   }
 
   @Test
   void seventyTwoBytesAreTheLimit() {
-    assertTrue(PasswordHasher.isShortEnough("x".repeat(72)));
-    assertFalse(PasswordHasher.isShortEnough("x".repeat(73)));
-    assertFalse(PasswordHasher.isShortEnough("\u00e4".repeat(37)));
+    assertTrue(PasswordHasher.isWithinLengthLimit("x".repeat(72)));
+    assertFalse(PasswordHasher.isWithinLengthLimit("x".repeat(73)));
+    assertFalse(PasswordHasher.isWithinLengthLimit("\u00e4".repeat(37)));
   }
 
   private static final String ETCD_HASH =

@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Test;
 
 final class SimpleTokenProviderTest {
   private static final AuthenticationResult INVALID =
-      AuthenticationResult.refused(EtcdError.INVALID_AUTH_TOKEN);
+      AuthenticationResult.rejected(EtcdError.INVALID_AUTH_TOKEN);
   private static final AuthenticationResult ANN = AuthenticationResult.of(new AuthInfo("ann", 1));
 
   private final AtomicLong nanos = new AtomicLong(Long.MAX_VALUE - 5_000_000_000L);
@@ -22,34 +22,34 @@ final class SimpleTokenProviderTest {
   private final SimpleTokenProvider tokens =
       new SimpleTokenProvider(Duration.ofSeconds(300), nanos::get, applied::get);
 
-  private AuthenticationResult of(String token) {
-    return tokens.of(token, new AuthStore().state());
+  private AuthenticationResult authenticate(String token) {
+    return tokens.authenticate(token, new AuthStore().state());
   }
 
-  private void pass(long seconds) {
+  private void advanceSeconds(long seconds) {
     nanos.addAndGet(Duration.ofSeconds(seconds).toNanos());
   }
 
   @Test
-  void aTokenStandsForItsUserAtTheRevisionOfTheMoment() {
+  void tokenResolvesToUserAtCurrentAuthRevision() {
     tokens.onTokenIssued("abc.7", "ann");
-    assertEquals(ANN, of("abc.7"));
-    assertEquals(INVALID, of("abc.8"));
-    assertEquals(INVALID, of("abc"));
-    assertEquals(INVALID, of(""));
+    assertEquals(ANN, authenticate("abc.7"));
+    assertEquals(INVALID, authenticate("abc.8"));
+    assertEquals(INVALID, authenticate("abc"));
+    assertEquals(INVALID, authenticate(""));
   }
 
   @Test
   void useKeepsATokenAlive() {
     tokens.onTokenIssued("abc.7", "ann");
     for (int i = 0; i < 5; i++) {
-      pass(299);
-      assertEquals(ANN, of("abc.7"));
+      advanceSeconds(299);
+      assertEquals(ANN, authenticate("abc.7"));
     }
-    pass(300);
-    assertEquals(INVALID, of("abc.7"));
-    pass(-300);
-    assertEquals(INVALID, of("abc.7"), "gone for good");
+    advanceSeconds(300);
+    assertEquals(INVALID, authenticate("abc.7"));
+    advanceSeconds(-300);
+    assertEquals(INVALID, authenticate("abc.7"), "gone for good");
   }
 
   @Test
@@ -58,36 +58,36 @@ final class SimpleTokenProviderTest {
     tokens.onTokenIssued("b.2", "ann");
     tokens.onTokenIssued("c.3", "bob");
     tokens.onUserTokensInvalidated("ann");
-    assertEquals(INVALID, of("a.1"));
-    assertEquals(INVALID, of("b.2"));
-    assertEquals(AuthenticationResult.of(new AuthInfo("bob", 1)), of("c.3"));
+    assertEquals(INVALID, authenticate("a.1"));
+    assertEquals(INVALID, authenticate("b.2"));
+    assertEquals(AuthenticationResult.of(new AuthInfo("bob", 1)), authenticate("c.3"));
     tokens.onAllTokensInvalidated();
-    assertEquals(INVALID, of("c.3"));
+    assertEquals(INVALID, authenticate("c.3"));
   }
 
   @Test
   void onlyAnUnknownTokenOfALaterEntryIsAhead() {
     tokens.onTokenIssued("a.9", "ann");
-    assertFalse(tokens.isAhead("a.9"));
-    assertTrue(tokens.isAhead("b.9"));
-    assertFalse(tokens.isAhead("b.7"));
-    assertFalse(tokens.isAhead("b"));
-    assertFalse(tokens.isAhead("b.x"));
-    assertFalse(tokens.isAhead("b.99999999999999999999"));
+    assertFalse(tokens.isAheadOfAppliedIndex("a.9"));
+    assertTrue(tokens.isAheadOfAppliedIndex("b.9"));
+    assertFalse(tokens.isAheadOfAppliedIndex("b.7"));
+    assertFalse(tokens.isAheadOfAppliedIndex("b"));
+    assertFalse(tokens.isAheadOfAppliedIndex("b.x"));
+    assertFalse(tokens.isAheadOfAppliedIndex("b.99999999999999999999"));
     applied.set(9);
-    assertFalse(tokens.isAhead("b.9"));
+    assertFalse(tokens.isAheadOfAppliedIndex("b.9"));
   }
 
   @Test
-  void oldTokensAreSweptWhenNewOnesCome() {
+  void expiredTokensAreEvictedWhenNewOnesAreIssued() {
     for (int i = 0; i < 200; i++) {
       tokens.onTokenIssued("old." + i, "ann");
     }
-    pass(301);
+    advanceSeconds(301);
     for (int i = 0; i < 256; i++) {
       tokens.onTokenIssued("new." + i, "ann");
     }
     assertEquals(256, tokens.size());
-    assertEquals(ANN, of("new.0"));
+    assertEquals(ANN, authenticate("new.0"));
   }
 }

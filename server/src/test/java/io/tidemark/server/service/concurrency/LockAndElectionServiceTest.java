@@ -46,7 +46,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** Locks and elections: keys, order, headers and errors as the contract has them. */
 @Timeout(60)
 class LockAndElectionServiceTest {
-  private static SingleMemberCluster lone;
+  private static SingleMemberCluster server;
   private static LeaseGrpc.LeaseBlockingStub leases;
   private static KVGrpc.KVBlockingStub kv;
   private static LockGrpc.LockFutureStub locks;
@@ -55,17 +55,17 @@ class LockAndElectionServiceTest {
 
   @BeforeAll
   static void start(@TempDir Path data) throws Exception {
-    lone = SingleMemberCluster.start(data);
-    leases = LeaseGrpc.newBlockingStub(lone.channel);
-    kv = KVGrpc.newBlockingStub(lone.channel);
-    locks = LockGrpc.newFutureStub(lone.channel);
-    elections = ElectionGrpc.newFutureStub(lone.channel);
-    election = ElectionGrpc.newBlockingStub(lone.channel);
+    server = SingleMemberCluster.start(data);
+    leases = LeaseGrpc.newBlockingStub(server.channel);
+    kv = KVGrpc.newBlockingStub(server.channel);
+    locks = LockGrpc.newFutureStub(server.channel);
+    elections = ElectionGrpc.newFutureStub(server.channel);
+    election = ElectionGrpc.newBlockingStub(server.channel);
   }
 
   @AfterAll
   static void stop() {
-    lone.close();
+    server.close();
   }
 
   private static ByteString utf8(String text) {
@@ -116,8 +116,8 @@ class LockAndElectionServiceTest {
         .toList();
   }
 
-  private static void awaitKeys(String prefix, List<String> wanted) {
-    while (!keys(prefix).equals(wanted)) {
+  private static void awaitKeys(String prefix, List<String> expected) {
+    while (!keys(prefix).equals(expected)) {
       Thread.onSpinWait();
     }
   }
@@ -138,17 +138,17 @@ class LockAndElectionServiceTest {
   }
 
   @Test
-  void theKeyIsNameAndLeaseAndTheHeaderThatOfThePut() throws Exception {
-    long before = lone.member.raft().revision();
+  void lockKeyIsNamePlusLeaseIdAndHeaderHasPutRevision() throws Exception {
+    long before = server.member.raft().revision();
     grant(0xabc);
-    LockResponse mine = lock("plain", 0xabc).get(10, TimeUnit.SECONDS);
-    assertEquals("plain/abc", mine.getKey().toStringUtf8());
-    assertEquals(before + 1, mine.getHeader().getRevision());
+    LockResponse acquired = lock("plain", 0xabc).get(10, TimeUnit.SECONDS);
+    assertEquals("plain/abc", acquired.getKey().toStringUtf8());
+    assertEquals(before + 1, acquired.getHeader().getRevision());
     LockResponse again = lock("plain", 0xabc).get(10, TimeUnit.SECONDS);
-    assertEquals(mine.getKey(), again.getKey());
+    assertEquals(acquired.getKey(), again.getKey());
     assertEquals(before + 2, again.getHeader().getRevision(), "written again as it was");
-    assertEquals(before + 3, unlock(mine.getKey()));
-    assertEquals(before + 3, unlock(mine.getKey()), "a missing key is as good as deleted");
+    assertEquals(before + 3, unlock(acquired.getKey()));
+    assertEquals(before + 3, unlock(acquired.getKey()), "a missing key is as good as deleted");
     grant(-0x10);
     assertEquals(
         "plain/-10", lock("plain", -0x10).get(10, TimeUnit.SECONDS).getKey().toStringUtf8());
@@ -156,16 +156,16 @@ class LockAndElectionServiceTest {
   }
 
   @Test
-  void withoutALeaseThereIsOneForAMinute() throws Exception {
-    LockResponse mine = lock("anonymous", 0).get(10, TimeUnit.SECONDS);
-    RangeRequest get = RangeRequest.newBuilder().setKey(mine.getKey()).build();
+  void lockWithoutLeaseGrantsOne() throws Exception {
+    LockResponse acquired = lock("anonymous", 0).get(10, TimeUnit.SECONDS);
+    RangeRequest get = RangeRequest.newBuilder().setKey(acquired.getKey()).build();
     long lease = kv.range(get).getKvs(0).getLease();
-    assertEquals("anonymous/" + Long.toHexString(lease), mine.getKey().toStringUtf8());
+    assertEquals("anonymous/" + Long.toHexString(lease), acquired.getKey().toStringUtf8());
     revoke(lease);
   }
 
   @Test
-  void waitersGetTheLockInTheirOrder() throws Exception {
+  void waitersAcquireLockInFifoOrder() throws Exception {
     List<Future<LockResponse>> waiting = new ArrayList<>();
     List<String> order = new ArrayList<>();
     for (long lease = 0x901; lease <= 0x905; lease++) {
@@ -185,7 +185,7 @@ class LockAndElectionServiceTest {
   }
 
   @Test
-  void whoGoesAwayLeavesTheQueueAndWakesNobody() throws Exception {
+  void canceledWaiterLeavesQueueWithoutGrantingLock() throws Exception {
     grant(0xa1);
     grant(0xa2);
     grant(0xa3);
@@ -219,9 +219,9 @@ class LockAndElectionServiceTest {
   }
 
   @Test
-  void anElectionGoesFromOneToTheNext() throws Exception {
+  void leadershipPassesToNextCandidate() throws Exception {
     assertUnknown("election: no leader", () -> leader("vote"));
-    long before = lone.member.raft().revision();
+    long before = server.member.raft().revision();
     grant(0xc1);
     grant(0xc2);
     CampaignResponse first = campaign("vote", 0xc1, "one").get(10, TimeUnit.SECONDS);
@@ -298,7 +298,7 @@ class LockAndElectionServiceTest {
   }
 
   @Test
-  void whoGivesUpACampaignIsNoCandidate() {
+  void canceledCampaignRemovesCandidate() {
     grant(0xe1);
     grant(0xe2);
     var unused = campaign("giveup", 0xe1, "one");

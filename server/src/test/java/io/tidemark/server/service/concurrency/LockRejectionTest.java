@@ -30,28 +30,28 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(60)
 final class LockRejectionTest {
   @TempDir Path data;
-  private SingleMemberCluster lone;
+  private SingleMemberCluster server;
   private LockGrpc.LockBlockingStub locks;
   private ElectionGrpc.ElectionBlockingStub elections;
 
   @BeforeEach
   void start() throws Exception {
-    lone = SingleMemberCluster.start(data, "--bcrypt-cost=4");
-    locks = LockGrpc.newBlockingStub(lone.channel);
-    elections = ElectionGrpc.newBlockingStub(lone.channel);
+    server = SingleMemberCluster.start(data, "--bcrypt-cost=4");
+    locks = LockGrpc.newBlockingStub(server.channel);
+    elections = ElectionGrpc.newBlockingStub(server.channel);
   }
 
   @AfterEach
   void stop() {
-    lone.close();
+    server.close();
   }
 
-  private void assertRefused(EtcdError error, Executable call) {
-    long index = lone.member.raft().status().appliedIndex();
+  private void assertRejected(EtcdError error, Executable call) {
+    long index = server.member.raft().status().appliedIndex();
     Status status = assertThrows(StatusRuntimeException.class, call).getStatus();
     assertEquals(Status.Code.UNKNOWN, status.getCode(), status::toString);
     assertEquals(error.message(), status.getDescription());
-    assertEquals(index, lone.member.raft().status().appliedIndex());
+    assertEquals(index, server.member.raft().status().appliedIndex());
   }
 
   private static LockRequest lock(int nameBytes) {
@@ -68,31 +68,31 @@ final class LockRejectionTest {
 
   /** The transaction that joins a queue holds its name seven times. */
   @Test
-  void transactionsThatAreTooLarge() {
-    assertRefused(EtcdError.REQUEST_TOO_LARGE, () -> locks.lock(lock(700_000)));
-    assertRefused(EtcdError.REQUEST_TOO_LARGE, () -> elections.campaign(campaign(700_000)));
+  void rejectsOversizedTxn() {
+    assertRejected(EtcdError.REQUEST_TOO_LARGE, () -> locks.lock(lock(700_000)));
+    assertRejected(EtcdError.REQUEST_TOO_LARGE, () -> elections.campaign(campaign(700_000)));
   }
 
   @Test
-  void keysThatAreNone() {
-    assertRefused(EtcdError.EMPTY_KEY, () -> locks.unlock(UnlockRequest.getDefaultInstance()));
+  void rejectsEmptyKey() {
+    assertRejected(EtcdError.EMPTY_KEY, () -> locks.unlock(UnlockRequest.getDefaultInstance()));
   }
 
   @Test
-  void callersWithoutTheRight() {
-    lone.demandPasswords();
+  void rejectsUnauthenticatedClients() {
+    server.enableAuth();
     UnlockRequest unlock = UnlockRequest.newBuilder().setKey(name(1)).build();
-    assertRefused(EtcdError.USER_EMPTY, () -> locks.unlock(unlock));
-    assertRefused(EtcdError.USER_EMPTY, () -> locks.lock(lock(1)));
-    assertRefused(EtcdError.USER_EMPTY, () -> locks.lock(LockRequest.getDefaultInstance()));
-    assertRefused(EtcdError.USER_EMPTY, () -> elections.campaign(campaign(1)));
+    assertRejected(EtcdError.USER_EMPTY, () -> locks.unlock(unlock));
+    assertRejected(EtcdError.USER_EMPTY, () -> locks.lock(lock(1)));
+    assertRejected(EtcdError.USER_EMPTY, () -> locks.lock(LockRequest.getDefaultInstance()));
+    assertRejected(EtcdError.USER_EMPTY, () -> elections.campaign(campaign(1)));
   }
 
   /** His lease may live long, and all behind him would wait for its end. */
   @Test
-  void aWaiterWhoseTokenRanOutLeavesTheQueue() {
-    lone.demandPasswords();
-    Channel old = lone.asRoot("r");
+  void waiterWithInvalidatedTokenLeavesQueue() {
+    server.enableAuth();
+    Channel old = server.asRoot("r");
     for (long lease : new long[] {1, 2, 3}) {
       var granted =
           LeaseGrpc.newBlockingStub(old)
@@ -101,7 +101,7 @@ final class LockRejectionTest {
     LockGrpc.LockBlockingStub owner = LockGrpc.newBlockingStub(old);
     ByteString held = owner.lock(lock(1)).getKey();
     var waiting = LockGrpc.newFutureStub(old).lock(lock(1).toBuilder().setLease(2).build());
-    while (lone.member.raft().revision() < 3) {
+    while (server.member.raft().revision() < 3) {
       Thread.onSpinWait();
     }
     var changed =
@@ -111,9 +111,9 @@ final class LockRejectionTest {
                     .setName("root")
                     .setPassword("s")
                     .build());
-    assertRefused(EtcdError.INVALID_AUTH_TOKEN, () -> owner.lock(lock(1)));
+    assertRejected(EtcdError.INVALID_AUTH_TOKEN, () -> owner.lock(lock(1)));
     waiting.cancel(true); // unless it has ended for its token
-    LockGrpc.LockBlockingStub next = LockGrpc.newBlockingStub(lone.asRoot("s"));
+    LockGrpc.LockBlockingStub next = LockGrpc.newBlockingStub(server.asRoot("s"));
     var unlocked = next.unlock(UnlockRequest.newBuilder().setKey(held).build());
     assertEquals("x/3", next.lock(lock(1).toBuilder().setLease(3).build()).getKey().toStringUtf8());
   }

@@ -37,21 +37,21 @@ final class LockShutdownTest {
   }
 
   @Test
-  void onlyTheOwnerStays(@TempDir Path data) throws Exception {
+  void shutdownRemovesWaiterKeysAndKeepsOwnerKey(@TempDir Path data) throws Exception {
     MemberConfig config = SingleMemberCluster.config(data, List.of());
     ByteString held;
-    try (SingleMemberCluster lone = SingleMemberCluster.start(config)) {
-      LockGrpc.LockFutureStub locks = LockGrpc.newFutureStub(lone.channel);
+    try (SingleMemberCluster server = SingleMemberCluster.start(config)) {
+      LockGrpc.LockFutureStub locks = LockGrpc.newFutureStub(server.channel);
       LockRequest lock = LockRequest.newBuilder().setName(NAME).build();
       held = locks.lock(lock).get(10, TimeUnit.SECONDS).getKey();
       Future<?> second = locks.lock(lock);
       Future<?> third =
-          ElectionGrpc.newFutureStub(lone.channel)
+          ElectionGrpc.newFutureStub(server.channel)
               .campaign(CampaignRequest.newBuilder().setName(NAME).build());
-      while (lone.member.raft().watchableStore().stats().watchers() < 2) {
+      while (server.member.raft().watchableStore().stats().watchers() < 2) {
         Thread.onSpinWait();
       }
-      lone.member.close();
+      server.member.close();
       assertStopped(second);
       assertStopped(third);
     }

@@ -24,28 +24,28 @@ class LockWakeupTest {
   private static final int WAITERS = 10;
 
   @Test
-  void whoUnlocksWakesOneWaiter(@TempDir Path data) throws Exception {
-    try (SingleMemberCluster lone = SingleMemberCluster.start(data)) {
-      LockGrpc.LockFutureStub locks = LockGrpc.newFutureStub(lone.channel);
+  void unlockWakesOneWaiter(@TempDir Path data) throws Exception {
+    try (SingleMemberCluster server = SingleMemberCluster.start(data)) {
+      LockGrpc.LockFutureStub locks = LockGrpc.newFutureStub(server.channel);
       LockRequest lock = LockRequest.newBuilder().setName(ByteString.copyFromUtf8("herd")).build();
       LockResponse owner = locks.lock(lock).get();
       List<Future<LockResponse>> waiting = new ArrayList<>();
       while (waiting.size() < WAITERS) {
         waiting.add(locks.lock(lock));
-        await(lone, gauges -> gauges.synced() == waiting.size());
+        await(server, stats -> stats.synced() == waiting.size());
       }
       for (Future<LockResponse> next : waiting) {
         locks.unlock(UnlockRequest.newBuilder().setKey(owner.getKey()).build()).get();
         owner = next.get();
       }
-      await(lone, gauges -> gauges.watchers() == 0);
-      assertEquals(WAITERS, lone.member.raft().watchableStore().stats().events());
+      await(server, stats -> stats.watchers() == 0);
+      assertEquals(WAITERS, server.member.raft().watchableStore().stats().events());
     }
   }
 
-  private static void await(SingleMemberCluster lone, Predicate<WatchStats> state)
+  private static void await(SingleMemberCluster server, Predicate<WatchStats> state)
       throws InterruptedException {
-    while (!state.test(lone.member.raft().watchableStore().stats())) {
+    while (!state.test(server.member.raft().watchableStore().stats())) {
       if (Thread.interrupted()) {
         throw new InterruptedException();
       }

@@ -31,20 +31,20 @@ import org.junit.jupiter.api.io.TempDir;
  */
 @Timeout(60)
 final class SharedLeaseLockTest {
-  private static SingleMemberCluster lone;
+  private static SingleMemberCluster server;
   private static ServiceFixture services;
   private static KVGrpc.KVBlockingStub kv;
 
   @BeforeAll
   static void start(@TempDir Path data) throws Exception {
-    lone = SingleMemberCluster.start(data);
-    services = new ServiceFixture(lone.member);
-    services.serveQueues();
-    services.holdsAnswers = true;
-    kv = KVGrpc.newBlockingStub(lone.channel);
+    server = SingleMemberCluster.start(data);
+    services = new ServiceFixture(server.member);
+    services.registerLockAndElectionServices();
+    services.deferProposalResults = true;
+    kv = KVGrpc.newBlockingStub(server.channel);
     for (long lease = 1; lease <= 2; lease++) {
       var granted =
-          LeaseGrpc.newBlockingStub(lone.channel)
+          LeaseGrpc.newBlockingStub(server.channel)
               .leaseGrant(LeaseGrantRequest.newBuilder().setID(lease).setTTL(600).build());
     }
   }
@@ -52,7 +52,7 @@ final class SharedLeaseLockTest {
   @AfterAll
   static void stop() {
     services.close();
-    lone.close();
+    server.close();
   }
 
   private static LockRequest lock(String name, long lease) {
@@ -68,9 +68,10 @@ final class SharedLeaseLockTest {
   }
 
   /** The call ends, and only then hears from the log. */
-  private static void endEarly(FakeServerCall call) throws InterruptedException {
+  private static void cancelBeforeProposalCompletes(FakeServerCall call)
+      throws InterruptedException {
     call.listener.onCancel();
-    services.answers.take().run();
+    services.deferredResults.take().run();
   }
 
   /** The queue once the log has whatever was proposed before. */
@@ -85,45 +86,47 @@ final class SharedLeaseLockTest {
 
   @Test
   void theOwnerKeepsTheLock() throws Exception {
-    var owner = LockGrpc.newBlockingStub(lone.channel).lock(lock("owned", 1));
+    var owner = LockGrpc.newBlockingStub(server.channel).lock(lock("owned", 1));
     List<String> before = queue("owned");
-    endEarly(services.call(LockGrpc.getLockMethod(), lock("owned", 1)));
+    cancelBeforeProposalCompletes(services.call(LockGrpc.getLockMethod(), lock("owned", 1)));
     assertEquals(before, queue("owned"));
   }
 
   @Test
-  void theLeaderGoesOnLeading() throws Exception {
-    var leader = ElectionGrpc.newBlockingStub(lone.channel).campaign(campaign("led", 1));
+  void leaderKeepsLeadership() throws Exception {
+    var leader = ElectionGrpc.newBlockingStub(server.channel).campaign(campaign("led", 1));
     List<String> before = queue("led");
-    endEarly(services.call(ElectionGrpc.getCampaignMethod(), campaign("led", 1)));
+    cancelBeforeProposalCompletes(
+        services.call(ElectionGrpc.getCampaignMethod(), campaign("led", 1)));
     assertEquals(before, queue("led"));
   }
 
   @Test
-  void whoWaitsKeepsThePlace() throws Exception {
-    var owner = LockGrpc.newBlockingStub(lone.channel).lock(lock("wanted", 1));
-    endEarly(services.call(LockGrpc.getLockMethod(), lock("wanted", 2)));
+  void waiterKeepsQueuePosition() throws Exception {
+    var owner = LockGrpc.newBlockingStub(server.channel).lock(lock("wanted", 1));
+    cancelBeforeProposalCompletes(services.call(LockGrpc.getLockMethod(), lock("wanted", 2)));
     List<String> before = queue("wanted");
     assertEquals(2, before.size());
-    endEarly(services.call(ElectionGrpc.getCampaignMethod(), campaign("wanted", 2)));
+    cancelBeforeProposalCompletes(
+        services.call(ElectionGrpc.getCampaignMethod(), campaign("wanted", 2)));
     assertEquals(before, queue("wanted"));
   }
 
   /** As when the member of the first call was stopped, and the client turned to another one. */
   @Test
-  void whoGivesUpLateLeavesThePlaceToTheLaterCall() throws Exception {
-    LockGrpc.LockBlockingStub owner = LockGrpc.newBlockingStub(lone.channel);
+  void lateCancelKeepsKeyOfLaterCall() throws Exception {
+    LockGrpc.LockBlockingStub owner = LockGrpc.newBlockingStub(server.channel);
     ByteString held = owner.lock(lock("late", 1)).getKey();
     FakeServerCall first = services.call(LockGrpc.getLockMethod(), lock("late", 2));
-    services.answers.take().run();
-    long joined = lone.member.raft().revision();
-    var later = LockGrpc.newFutureStub(lone.channel).lock(lock("late", 2));
-    while (lone.member.raft().revision() == joined) {
+    services.deferredResults.take().run();
+    long joined = server.member.raft().revision();
+    var later = LockGrpc.newFutureStub(server.channel).lock(lock("late", 2));
+    while (server.member.raft().revision() == joined) {
       Thread.onSpinWait();
     }
     List<String> before = queue("late");
     first.listener.onCancel();
-    services.answers.take().run();
+    services.deferredResults.take().run();
     assertEquals(before, queue("late"));
     var released = owner.unlock(UnlockRequest.newBuilder().setKey(held).build());
     assertEquals("late/2", later.get(10, TimeUnit.SECONDS).getKey().toStringUtf8());
@@ -131,11 +134,11 @@ final class SharedLeaseLockTest {
 
   /** Nobody else knows that lease. */
   @Test
-  void aLeaseMadeForTheCallLeavesNoKey() throws Exception {
+  void canceledCallWithImplicitLeaseLeavesNoKey() throws Exception {
     FakeServerCall call = services.call(LockGrpc.getLockMethod(), lock("left", 0));
-    services.answers.take().run();
-    endEarly(call);
-    services.answers.take().run();
+    services.deferredResults.take().run();
+    cancelBeforeProposalCompletes(call);
+    services.deferredResults.take().run();
     assertEquals(List.of(), queue("left"));
   }
 }

@@ -18,30 +18,30 @@ import org.junit.jupiter.api.Test;
 
 /** How long a place in a queue is given up for. */
 final class WaiterKeyCleanupTest {
-  private final Queue<Runnable> later = new ArrayDeque<>();
+  private final Queue<Runnable> retries = new ArrayDeque<>();
   private final List<Command> proposed = new ArrayList<>();
 
   /** How often the command was proposed when the log answered with these, one after the other. */
-  private int proposals(ProposalResult... answers) {
+  private int countProposals(ProposalResult... results) {
     proposed.clear();
-    Queue<ProposalResult> left = new ArrayDeque<>(List.of(answers));
+    Queue<ProposalResult> left = new ArrayDeque<>(List.of(results));
     var unused =
         new WaiterKeyCleanup(
                 command -> {
                   proposed.add(command);
                   return CompletableFuture.completedFuture(left.remove());
                 },
-                later::add,
+                retries::add,
                 () -> new Command.Txn(TxnRequest.getDefaultInstance()))
             .start();
-    for (Runnable again = later.poll(); again != null; again = later.poll()) {
+    for (Runnable again = retries.poll(); again != null; again = retries.poll()) {
       again.run();
     }
     return proposed.size();
   }
 
-  private static ProposalResult applied(CommandResult outcome) {
-    return new ProposalResult.Applied(outcome, new ProposalTimestamps(0, 0, 0));
+  private static ProposalResult applied(CommandResult commandResult) {
+    return new ProposalResult.Applied(commandResult, new ProposalTimestamps(0, 0, 0));
   }
 
   private static ProposalResult rejected(EtcdError error) {
@@ -52,12 +52,12 @@ final class WaiterKeyCleanupTest {
       applied(new CommandResult.Success(ByteString.EMPTY, 1));
 
   @Test
-  void endsWithTheLogsDecision() {
-    assertEquals(1, proposals(DONE));
-    assertEquals(1, proposals(rejected(EtcdError.PERMISSION_DENIED)));
+  void retriesUntilProposalHasFinalOutcome() {
+    assertEquals(1, countProposals(DONE));
+    assertEquals(1, countProposals(rejected(EtcdError.PERMISSION_DENIED)));
     assertEquals(
         6,
-        proposals(
+        countProposals(
             new ProposalResult.NotStarted(EtcdError.NO_LEADER),
             new ProposalResult.NotStarted(EtcdError.TOO_MANY_REQUESTS),
             new ProposalResult.Unknown(EtcdError.TIMEOUT),
@@ -67,8 +67,8 @@ final class WaiterKeyCleanupTest {
   }
 
   @Test
-  void endsWithTheMember() {
-    assertEquals(1, proposals(new ProposalResult.NotStarted(EtcdError.STOPPED)));
-    assertEquals(1, proposals(new ProposalResult.Unknown(EtcdError.STOPPED)));
+  void stopsRetryingWhenMemberStops() {
+    assertEquals(1, countProposals(new ProposalResult.NotStarted(EtcdError.STOPPED)));
+    assertEquals(1, countProposals(new ProposalResult.Unknown(EtcdError.STOPPED)));
   }
 }

@@ -42,20 +42,20 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(60)
 class ConsoleServiceTest {
   @TempDir Path data;
-  private SingleMemberCluster lone;
+  private SingleMemberCluster server;
   private KVGrpc.KVBlockingStub kv;
   private ConsoleGrpc.ConsoleBlockingStub console;
 
   @BeforeEach
   void start() throws Exception {
-    lone = SingleMemberCluster.start(data);
-    kv = KVGrpc.newBlockingStub(lone.channel);
-    console = ConsoleGrpc.newBlockingStub(lone.channel);
+    server = SingleMemberCluster.start(data);
+    kv = KVGrpc.newBlockingStub(server.channel);
+    console = ConsoleGrpc.newBlockingStub(server.channel);
   }
 
   @AfterEach
   void stop() {
-    lone.close();
+    server.close();
   }
 
   private static ByteString bytes(String text) {
@@ -74,11 +74,11 @@ class ConsoleServiceTest {
         .getRevision();
   }
 
-  private static ChildrenRequest.Builder below(String prefix) {
+  private static ChildrenRequest.Builder childrenOf(String prefix) {
     return ChildrenRequest.newBuilder().setPrefix(bytes(prefix)).setSeparator(bytes("/"));
   }
 
-  private static List<String> texts(ChildrenResponse response) {
+  private static List<String> describe(ChildrenResponse response) {
     List<String> texts = new ArrayList<>();
     for (Child child : response.getChildrenList()) {
       String key = child.getKey().toString(StandardCharsets.ISO_8859_1);
@@ -91,7 +91,7 @@ class ConsoleServiceTest {
   }
 
   @Test
-  void keysAsFolders() {
+  void listsKeysAsFolders() {
     long first = put("a", "1");
     put("a/", "12");
     put("a/b", "");
@@ -102,18 +102,19 @@ class ConsoleServiceTest {
     put("\u00ff\u00ff/\u00ff\u00ff", "");
     assertEquals(
         List.of("a = 1 B", "a/", "a0 = 0 B", "b/", "\u00ff\u00ff/"),
-        texts(console.children(below("").build())));
+        describe(console.children(childrenOf("").build())));
     assertEquals(
         List.of("a/ = 2 B", "a/b = 0 B", "a/b/ holds 1"),
-        texts(console.children(below("a/").setCount(true).build())));
-    ChildrenResponse counted = console.children(below("").setCount(true).build());
+        describe(console.children(childrenOf("a/").setCount(true).build())));
+    ChildrenResponse counted = console.children(childrenOf("").setCount(true).build());
     assertEquals(
         List.of("a = 1 B", "a/ holds 3", "a0 = 0 B", "b/ holds 1", "\u00ff\u00ff/ holds 2"),
-        texts(counted));
+        describe(counted));
     assertEquals(8, counted.getCount());
-    assertEquals(List.of("a = 1 B"), texts(console.children(below("").setRevision(first).build())));
-    assertEquals(List.of(), texts(console.children(below("nowhere").build())));
-    ChildrenRequest dots = below("").setSeparator(bytes("b/")).build();
+    assertEquals(
+        List.of("a = 1 B"), describe(console.children(childrenOf("").setRevision(first).build())));
+    assertEquals(List.of(), describe(console.children(childrenOf("nowhere").build())));
+    ChildrenRequest dots = childrenOf("").setSeparator(bytes("b/")).build();
     assertEquals(
         List.of(
             "a = 1 B",
@@ -124,52 +125,52 @@ class ConsoleServiceTest {
             "b/",
             "\u00ff\u00ff/x = 0 B",
             "\u00ff\u00ff/\u00ff\u00ff = 0 B"),
-        texts(console.children(dots)));
+        describe(console.children(dots)));
   }
 
   @Test
-  void foldersComeInPages() {
+  void paginatesChildren() {
     for (int i = 0; i < 7; i++) {
       put("d" + i + "/1", "");
       put("d" + i + "/2", "");
       put("k" + i, "");
     }
-    List<String> all = texts(console.children(below("").build()));
+    List<String> all = describe(console.children(childrenOf("").build()));
     assertEquals(14, all.size());
     List<String> paged = new ArrayList<>();
     ByteString after = ByteString.EMPTY;
     boolean more = true;
     while (more) {
-      ChildrenResponse page = console.children(below("").setLimit(3).setAfter(after).build());
+      ChildrenResponse page = console.children(childrenOf("").setLimit(3).setAfter(after).build());
       assertTrue(page.getChildrenCount() <= 3);
-      paged.addAll(texts(page));
+      paged.addAll(describe(page));
       after = page.getChildren(page.getChildrenCount() - 1).getKey();
       more = page.getMore();
     }
     assertEquals(all, paged);
-    assertFalse(console.children(below("").setLimit(14).build()).getMore());
-    assertTrue(console.children(below("").setLimit(13).build()).getMore());
+    assertFalse(console.children(childrenOf("").setLimit(14).build()).getMore());
+    assertTrue(console.children(childrenOf("").setLimit(13).build()).getMore());
   }
 
   @Test
-  void aRevisionThatIsGoneIsRefused() {
+  void rejectsCompactedAndFutureRevisions() {
     put("a", "1");
     long second = put("a", "2");
     var unused = kv.compact(CompactionRequest.newBuilder().setRevision(second).build());
     assertEquals(
         "etcdserver: mvcc: required revision has been compacted",
-        refusal(below("").setRevision(second - 1).build()));
+        rejectionMessage(childrenOf("").setRevision(second - 1).build()));
     assertEquals(
         "etcdserver: mvcc: required revision is a future revision",
-        refusal(below("").setRevision(second + 1).build()));
+        rejectionMessage(childrenOf("").setRevision(second + 1).build()));
     assertEquals(
         "console: separator is not provided",
-        refusal(below("").setSeparator(ByteString.EMPTY).build()));
+        rejectionMessage(childrenOf("").setSeparator(ByteString.EMPTY).build()));
   }
 
   /** The caller's right was asked for what is below the prefix. */
   @Test
-  void aPageGoesOnBelowItsPrefixOnly() {
+  void rejectsPageTokenOutsidePrefix() {
     put("!", "foreign");
     put("a/", "");
     put("a/b", "");
@@ -177,17 +178,20 @@ class ConsoleServiceTest {
     for (String foreign : List.of("\0", "!", "a", "a.", "a0", "b/", "\u00ff")) {
       assertEquals(
           "console: after is not below prefix",
-          refusal(below("a/").setAfter(bytes(foreign)).build()));
+          rejectionMessage(childrenOf("a/").setAfter(bytes(foreign)).build()));
     }
     assertEquals(
-        List.of("a/b = 0 B"), texts(console.children(below("a/").setAfter(bytes("a/")).build())));
+        List.of("a/b = 0 B"),
+        describe(console.children(childrenOf("a/").setAfter(bytes("a/")).build())));
     for (String last : List.of("a/b", "a/b/", "a/\u00ff\u00ff/")) {
       assertEquals(
-          List.of(), texts(console.children(below("a/").setAfter(bytes(last)).build())), last);
+          List.of(),
+          describe(console.children(childrenOf("a/").setAfter(bytes(last)).build())),
+          last);
     }
   }
 
-  private String refusal(ChildrenRequest request) {
+  private String rejectionMessage(ChildrenRequest request) {
     Status status =
         Assertions.assertThrows(StatusRuntimeException.class, () -> console.children(request))
             .getStatus();
@@ -195,15 +199,16 @@ class ConsoleServiceTest {
   }
 
   @Test
-  void theHistoryOfAKey() {
+  void returnsKeyHistory() {
     long one = put("k", "1");
     long two = put("k", "2");
-    long gone = delete("k");
+    long deleted = delete("k");
     long three = put("k", "3");
     HistoryRequest request = HistoryRequest.newBuilder().setKey(bytes("k")).build();
     HistoryResponse all = console.history(request);
     assertEquals(
-        List.of(three + " 3 v1", gone + " deleted", two + " 2 v2", one + " 1 v1"), versions(all));
+        List.of(three + " 3 v1", deleted + " deleted", two + " 2 v2", one + " 1 v1"),
+        versions(all));
     assertFalse(all.getMore());
     assertEquals(-1, all.getCompactRevision());
     HistoryResponse page = console.history(request.toBuilder().setLimit(2).build());
@@ -211,11 +216,11 @@ class ConsoleServiceTest {
     assertTrue(page.getMore());
     assertEquals(
         versions(all).subList(2, 4),
-        versions(console.history(request.toBuilder().setBefore(gone).build())));
-    var unused = kv.compact(CompactionRequest.newBuilder().setRevision(gone).build());
+        versions(console.history(request.toBuilder().setBefore(deleted).build())));
+    var unused = kv.compact(CompactionRequest.newBuilder().setRevision(deleted).build());
     HistoryResponse left = console.history(request);
     assertEquals(List.of(three + " 3 v1"), versions(left));
-    assertEquals(gone, left.getCompactRevision());
+    assertEquals(deleted, left.getCompactRevision());
   }
 
   private static List<String> versions(HistoryResponse response) {
@@ -234,40 +239,40 @@ class ConsoleServiceTest {
   }
 
   @Test
-  void aMemberTellsOfItself() {
+  void reportsMemberStatus() {
     long revision = put("a", "1");
     MembersResponse response = console.members(MembersRequest.getDefaultInstance());
     assertEquals(1, response.getMembersCount());
     assertEquals("lone", response.getMembers(0).getMember().getName());
     assertEquals(0, response.getMembers(0).getRoundTripMicros());
-    MemberFigures figures = response.getMembers(0).getFigures();
-    assertEquals(response.getHeader().getMemberId(), figures.getMemberId());
-    assertEquals(figures.getMemberId(), figures.getLeaderId());
-    assertEquals(revision, figures.getRevision());
-    assertEquals(-1, figures.getCompactRevision());
-    assertEquals(figures.getCommitIndex(), figures.getAppliedIndex());
-    assertEquals(List.of(), figures.getWatchers().getSlowestList());
+    MemberFigures status = response.getMembers(0).getFigures();
+    assertEquals(response.getHeader().getMemberId(), status.getMemberId());
+    assertEquals(status.getMemberId(), status.getLeaderId());
+    assertEquals(revision, status.getRevision());
+    assertEquals(-1, status.getCompactRevision());
+    assertEquals(status.getCommitIndex(), status.getAppliedIndex());
+    assertEquals(List.of(), status.getWatchers().getSlowestList());
   }
 
   @Test
-  void theSameAsJson() throws Exception {
+  void servesSameResponseAsJson() throws Exception {
     put("a/b", "1");
-    HttpResponse<String> answer =
+    HttpResponse<String> response =
         HttpClient.newHttpClient()
             .send(
                 HttpRequest.newBuilder(
                         URI.create(
                             "http://127.0.0.1:"
-                                + lone.member.clientPorts().get(0)
+                                + server.member.clientPorts().get(0)
                                 + "/console/api/children"))
                     .POST(
                         HttpRequest.BodyPublishers.ofString(
                             "{\"separator\":\"Lw==\",\"count\":true}"))
                     .build(),
                 HttpResponse.BodyHandlers.ofString());
-    assertEquals(200, answer.statusCode());
+    assertEquals(200, response.statusCode());
     ChildrenResponse.Builder parsed = ChildrenResponse.newBuilder();
-    JsonFormat.parser().merge(answer.body(), parsed);
-    assertEquals(List.of("a/ holds 1"), texts(parsed.build()));
+    JsonFormat.parser().merge(response.body(), parsed);
+    assertEquals(List.of("a/ holds 1"), describe(parsed.build()));
   }
 }

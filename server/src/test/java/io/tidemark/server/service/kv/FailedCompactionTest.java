@@ -39,10 +39,10 @@ final class FailedCompactionTest {
   @Test
   void compactAndDefragmentReportTheFailure() throws Exception {
     MemberConfig config = SingleMemberCluster.config(data, List.of());
-    try (SingleMemberCluster lone = SingleMemberCluster.start(config)) {
+    try (SingleMemberCluster server = SingleMemberCluster.start(config)) {
       for (String value : List.of("first", "second", "third")) {
         var unused =
-            KVGrpc.newBlockingStub(lone.channel)
+            KVGrpc.newBlockingStub(server.channel)
                 .put(
                     PutRequest.newBuilder()
                         .setKey(ByteString.copyFromUtf8("k"))
@@ -52,16 +52,16 @@ final class FailedCompactionTest {
     }
     truncateFirstRevisionRow();
 
-    try (SingleMemberCluster lone = SingleMemberCluster.start(config)) {
+    try (SingleMemberCluster server = SingleMemberCluster.start(config)) {
       assertFails(
           () ->
-              KVGrpc.newBlockingStub(lone.channel)
+              KVGrpc.newBlockingStub(server.channel)
                   .withDeadlineAfter(20, TimeUnit.SECONDS)
                   .compact(
                       CompactionRequest.newBuilder().setRevision(4).setPhysical(true).build()));
       assertFails(
           () ->
-              MaintenanceGrpc.newBlockingStub(lone.channel)
+              MaintenanceGrpc.newBlockingStub(server.channel)
                   .withDeadlineAfter(20, TimeUnit.SECONDS)
                   .defragment(DefragmentRequest.getDefaultInstance()));
     }

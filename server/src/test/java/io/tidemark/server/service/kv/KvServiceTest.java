@@ -44,18 +44,18 @@ import org.junit.jupiter.api.io.TempDir;
 
 @Timeout(60)
 final class KvServiceTest {
-  private static SingleMemberCluster lone;
+  private static SingleMemberCluster server;
   private static KVGrpc.KVBlockingStub kv;
 
   @BeforeAll
   static void start(@TempDir Path data) throws Exception {
-    lone = SingleMemberCluster.start(data);
-    kv = KVGrpc.newBlockingStub(lone.channel);
+    server = SingleMemberCluster.start(data);
+    kv = KVGrpc.newBlockingStub(server.channel);
   }
 
   @AfterAll
   static void stop() {
-    lone.close();
+    server.close();
   }
 
   private static ByteString utf8(String text) {
@@ -80,11 +80,11 @@ final class KvServiceTest {
   }
 
   @Test
-  void headersNameClusterMemberTermAndRevision() {
+  void headersCarryClusterMemberTermAndRevision() {
     ResponseHeader written = kv.put(put("header/a", "1")).getHeader();
     RangeResponse read = kv.range(prefix("header/"));
     assertTrue(written.getClusterId() != 0 && written.getRaftTerm() > 0);
-    assertEquals(lone.member.raft().status().memberId(), written.getMemberId());
+    assertEquals(server.member.raft().status().memberId(), written.getMemberId());
     assertEquals(written, read.getHeader());
     assertEquals(written.getRevision(), read.getKvs(0).getModRevision());
     assertEquals(1, read.getCount());
@@ -154,7 +154,7 @@ final class KvServiceTest {
   }
 
   @Test
-  void badRequestsAreRefusedInEtcdsWords() {
+  void rejectsInvalidRequestsWithEtcdErrors() {
     assertFails(EtcdError.EMPTY_KEY, () -> kv.put(put("", "x")));
     assertFails(EtcdError.EMPTY_KEY, () -> kv.range(RangeRequest.getDefaultInstance()));
     PutRequest large =
@@ -174,7 +174,7 @@ final class KvServiceTest {
   }
 
   @Test
-  void streamedRangeMergesToTheUnaryAnswer() throws Exception {
+  void streamedRangeMergesToUnaryResponse() throws Exception {
     for (int i = 0; i < 300; i++) {
       kv.put(put("stream/%03d".formatted(i), "v".repeat(97) + (999 - i)));
     }
@@ -215,7 +215,7 @@ final class KvServiceTest {
   @Test
   void statusMembersHealthAndAlarms() {
     StatusResponse status =
-        MaintenanceGrpc.newBlockingStub(lone.channel).status(StatusRequest.getDefaultInstance());
+        MaintenanceGrpc.newBlockingStub(server.channel).status(StatusRequest.getDefaultInstance());
     assertEquals("3.7.1", status.getVersion());
     assertEquals("3.7.0", status.getStorageVersion());
     assertEquals(status.getHeader().getMemberId(), status.getLeader());
@@ -224,16 +224,16 @@ final class KvServiceTest {
     assertEquals(0, status.getErrorsCount());
     assertEquals(2L << 30, status.getDbSizeQuota());
     MemberListResponse members =
-        ClusterGrpc.newBlockingStub(lone.channel)
+        ClusterGrpc.newBlockingStub(server.channel)
             .memberList(MemberListRequest.newBuilder().setLinearizable(true).build());
     assertEquals(0, members.getHeader().getRevision());
     assertEquals(1, members.getMembersCount());
     assertEquals("lone", members.getMembers(0).getName());
     assertEquals("http://127.0.0.1:2379", members.getMembers(0).getClientURLs(0));
     AlarmResponse alarms =
-        MaintenanceGrpc.newBlockingStub(lone.channel).alarm(AlarmRequest.getDefaultInstance());
+        MaintenanceGrpc.newBlockingStub(server.channel).alarm(AlarmRequest.getDefaultInstance());
     assertEquals(0, alarms.getAlarmsCount());
-    HealthGrpc.HealthBlockingStub health = HealthGrpc.newBlockingStub(lone.channel);
+    HealthGrpc.HealthBlockingStub health = HealthGrpc.newBlockingStub(server.channel);
     assertEquals(
         HealthCheckResponse.ServingStatus.SERVING,
         health.check(HealthCheckRequest.getDefaultInstance()).getStatus());

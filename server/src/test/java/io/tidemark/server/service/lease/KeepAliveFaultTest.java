@@ -26,47 +26,48 @@ final class KeepAliveFaultTest {
   @TempDir Path data;
 
   @Test
-  void aStoreThatCantBeReadEndsTheStream() throws Exception {
-    Status status = renewWithPasswords(services -> services.broken = true);
+  void unreadableStoreEndsStreamWithUnavailable() throws Exception {
+    Status status = keepAliveWithAuthEnabled(services -> services.storeClosed = true);
     assertEquals(Status.Code.UNAVAILABLE, status.getCode());
     assertEquals(EtcdError.STOPPED.message(), status.getDescription());
   }
 
   /** It gets as far as the question who may renew. */
   @Test
-  void readsThatWaitAreNoReason() throws Exception {
-    CountDownLatch goesOn = new CountDownLatch(1);
+  void saturatedReadExecutorsDoNotBlockKeepAlive() throws Exception {
+    CountDownLatch unblock = new CountDownLatch(1);
     Status status =
-        renewWithPasswords(
+        keepAliveWithAuthEnabled(
             services -> {
-              ReadExecutorSaturationTest.fill(services.lanes.quick(), goesOn);
-              ReadExecutorSaturationTest.fill(services.lanes.scans(), goesOn);
+              ReadExecutorSaturationTest.saturate(services.lanes.shortReads(), unblock);
+              ReadExecutorSaturationTest.saturate(services.lanes.scans(), unblock);
             });
     assertEquals(EtcdError.USER_EMPTY.message(), status.getDescription());
   }
 
   /** How the stream of somebody without a name ends. */
-  private Status renewWithPasswords(Consumer<ServiceFixture> trouble) throws Exception {
+  private Status keepAliveWithAuthEnabled(Consumer<ServiceFixture> fault) throws Exception {
     Duration second = Duration.ofSeconds(1);
-    try (SingleMemberCluster lone = SingleMemberCluster.start(data, "--bcrypt-cost=4");
-        ServiceFixture services = new ServiceFixture(lone.member);
-        LeaderLossMonitor leaderLoss =
-            new LeaderLossMonitor("direct", services.guard.gate(), second);
+    try (SingleMemberCluster server = SingleMemberCluster.start(data, "--bcrypt-cost=4");
+        ServiceFixture services = new ServiceFixture(server.member);
+        LeaderLossMonitor leaderLossMonitor =
+            new LeaderLossMonitor("direct", services.authorizer.requireLeader(), second);
         LeaseService leases =
             new LeaseService(
                 new LeaseService.Dependencies(
-                    services.guard,
-                    leaderLoss,
+                    services.authorizer,
+                    leaderLossMonitor,
                     services.replica,
                     services.reads(services.lanes.scans()),
-                    new WriteHandler(services.replica, services.guard, services.headers),
+                    new WriteHandler(
+                        services.replica, services.authorizer, services.responseHeaders),
                     services.lanes,
-                    services.headers),
-                services.quota,
+                    services.responseHeaders),
+                services.backendQuota,
                 new LeaseGrantFactory(second))) {
-      leases.register(services.methods);
-      lone.demandPasswords();
-      trouble.accept(services);
+      leases.register(services.methodRegistry);
+      server.enableAuth();
+      fault.accept(services);
       FakeServerCall call =
           services.call(
               LeaseGrpc.getLeaseKeepAliveMethod(),

@@ -39,20 +39,20 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class LeaseServiceTest {
-  private static SingleMemberCluster lone;
+  private static SingleMemberCluster server;
   private static LeaseGrpc.LeaseBlockingStub leases;
   private static KVGrpc.KVBlockingStub kv;
 
   @BeforeAll
   static void start(@TempDir Path data) throws Exception {
-    lone = SingleMemberCluster.start(data);
-    leases = LeaseGrpc.newBlockingStub(lone.channel);
-    kv = KVGrpc.newBlockingStub(lone.channel);
+    server = SingleMemberCluster.start(data);
+    leases = LeaseGrpc.newBlockingStub(server.channel);
+    kv = KVGrpc.newBlockingStub(server.channel);
   }
 
   @AfterAll
   static void stop() {
-    lone.close();
+    server.close();
   }
 
   private LeaseGrantResponse grant(long id, long ttl) {
@@ -66,7 +66,7 @@ class LeaseServiceTest {
         .getRevision();
   }
 
-  private LeaseTimeToLiveResponse left(long id, boolean keys) {
+  private LeaseTimeToLiveResponse timeToLive(long id, boolean keys) {
     return leases.leaseTimeToLive(
         LeaseTimeToLiveRequest.newBuilder().setID(id).setKeys(keys).build());
   }
@@ -84,12 +84,12 @@ class LeaseServiceTest {
   }
 
   @Test
-  void grantsIdsAndRaisesTtls() {
+  void grantAssignsIdsAndEnforcesMinimumTtl() {
     LeaseGrantResponse chosen = grant(0, 60);
     assertTrue(chosen.getID() > 0);
     assertEquals(60, chosen.getTTL());
     assertEquals("", chosen.getError());
-    assertEquals(lone.member.raft().revision(), chosen.getHeader().getRevision());
+    assertEquals(server.member.raft().revision(), chosen.getHeader().getRevision());
     assertTrue(chosen.getHeader().getRaftTerm() > 0);
     LeaseGrantResponse own = grant(-42, -7);
     assertEquals(-42, own.getID());
@@ -104,12 +104,12 @@ class LeaseServiceTest {
   }
 
   @Test
-  void tellsWhatIsLeftAndTheKeys() {
-    long before = lone.member.raft().revision();
+  void timeToLiveReturnsRemainingTtlAndKeys() {
+    long before = server.member.raft().revision();
     grant(11, 100);
     putLeased("left/b", 11);
     putLeased("left/a", 11);
-    LeaseTimeToLiveResponse left = left(11, true);
+    LeaseTimeToLiveResponse left = timeToLive(11, true);
     assertEquals(11, left.getID());
     assertEquals(100, left.getGrantedTTL());
     assertTrue(left.getTTL() == 99 || left.getTTL() == 100, "left: " + left.getTTL());
@@ -117,9 +117,9 @@ class LeaseServiceTest {
         List.of("left/a", "left/b"),
         left.getKeysList().stream().map(ByteString::toStringUtf8).toList());
     assertEquals(before + 2, left.getHeader().getRevision());
-    assertEquals(List.of(), left(11, false).getKeysList());
+    assertEquals(List.of(), timeToLive(11, false).getKeysList());
     assertEquals(before + 3, revoke(11));
-    LeaseTimeToLiveResponse gone = left(11, true);
+    LeaseTimeToLiveResponse gone = timeToLive(11, true);
     assertEquals(-1, gone.getTTL());
     assertEquals(0, gone.getGrantedTTL());
     assertEquals(11, gone.getID());
@@ -131,23 +131,23 @@ class LeaseServiceTest {
   }
 
   @Test
-  void listsLeasesByWhatIsLeft() {
+  void listsLeasesByRemainingTtl() {
     grant(300, 3000);
     grant(100, 1000);
     grant(200, 2000);
     LeaseLeasesResponse response = leases.leaseLeases(LeaseLeasesRequest.getDefaultInstance());
     List<Long> listed = response.getLeasesList().stream().map(LeaseStatus::getID).toList();
-    List<Long> wanted = List.of(100L, 200L, 300L);
-    assertEquals(wanted, listed.stream().filter(wanted::contains).toList());
-    wanted.forEach(this::revoke);
+    List<Long> expected = List.of(100L, 200L, 300L);
+    assertEquals(expected, listed.stream().filter(expected::contains).toList());
+    expected.forEach(this::revoke);
   }
 
   @Test
-  void aLeaseThatNobodyRenewsTakesItsKeysAlong() throws Exception {
+  void expiredLeaseDeletesItsKeys() throws Exception {
     grant(21, 2);
     putLeased("short", 21);
     long begin = System.nanoTime();
-    while (left(21, false).getTTL() >= 0) {
+    while (timeToLive(21, false).getTTL() >= 0) {
       Thread.onSpinWait();
     }
     long millis = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - begin);
@@ -157,7 +157,7 @@ class LeaseServiceTest {
   }
 
   @Test
-  void keepAlivesAreAnsweredInOrderAndHalfCloseEndsTheStream() throws Exception {
+  void keepAliveResponsesAreOrderedAndHalfCloseEndsStream() throws Exception {
     grant(31, 60);
     grant(32, 70);
     KeepAliveStream stream = new KeepAliveStream();
@@ -168,41 +168,41 @@ class LeaseServiceTest {
     }
     stream.requests.onCompleted();
     assertEquals(Optional.empty(), stream.awaitEnd());
-    List<LeaseKeepAliveResponse> answers = new ArrayList<>(stream.answers);
-    assertEquals(1500, answers.size());
+    List<LeaseKeepAliveResponse> responses = new ArrayList<>(stream.responses);
+    assertEquals(1500, responses.size());
     for (int n = 0; n < 1500; n++) {
       long id = 31 + n % 3;
-      assertEquals(id, answers.get(n).getID());
-      assertEquals(id == 31 ? 60 : id == 32 ? 70 : 0, answers.get(n).getTTL());
-      assertTrue(answers.get(n).getHeader().getRevision() > 0);
+      assertEquals(id, responses.get(n).getID());
+      assertEquals(id == 31 ? 60 : id == 32 ? 70 : 0, responses.get(n).getTTL());
+      assertTrue(responses.get(n).getHeader().getRevision() > 0);
     }
     revoke(31);
     revoke(32);
   }
 
   @Test
-  void aKeepAliveAddsTheWholeTtlAgain() throws Exception {
+  void keepAliveResetsTtl() throws Exception {
     grant(41, 3);
     KeepAliveStream stream = new KeepAliveStream();
     long begin = System.nanoTime();
     while (System.nanoTime() - begin < TimeUnit.MILLISECONDS.toNanos(4500)) {
       stream.send(41);
-      LeaseKeepAliveResponse answer = stream.answers.poll(10, TimeUnit.SECONDS);
-      assertEquals(3, answer == null ? -1 : answer.getTTL());
-      assertNull(stream.answers.poll(700, TimeUnit.MILLISECONDS));
+      LeaseKeepAliveResponse response = stream.responses.poll(10, TimeUnit.SECONDS);
+      assertEquals(3, response == null ? -1 : response.getTTL());
+      assertNull(stream.responses.poll(700, TimeUnit.MILLISECONDS));
     }
-    assertTrue(left(41, false).getTTL() >= 0);
+    assertTrue(timeToLive(41, false).getTTL() >= 0);
     revoke(41);
     stream.send(41);
-    LeaseKeepAliveResponse answer = stream.answers.poll(10, TimeUnit.SECONDS);
-    assertEquals(0, answer == null ? -1 : answer.getTTL());
+    LeaseKeepAliveResponse response = stream.responses.poll(10, TimeUnit.SECONDS);
+    assertEquals(0, response == null ? -1 : response.getTTL());
     stream.requests.onCompleted();
   }
 
   private static final class KeepAliveStream implements StreamObserver<LeaseKeepAliveResponse> {
-    final LinkedBlockingQueue<LeaseKeepAliveResponse> answers = new LinkedBlockingQueue<>();
+    final LinkedBlockingQueue<LeaseKeepAliveResponse> responses = new LinkedBlockingQueue<>();
     final StreamObserver<LeaseKeepAliveRequest> requests =
-        LeaseGrpc.newStub(lone.channel).leaseKeepAlive(this);
+        LeaseGrpc.newStub(server.channel).leaseKeepAlive(this);
     private final CountDownLatch ended = new CountDownLatch(1);
     private final AtomicReference<@Nullable Throwable> failure = new AtomicReference<>();
 
@@ -216,8 +216,8 @@ class LeaseServiceTest {
     }
 
     @Override
-    public void onNext(LeaseKeepAliveResponse answer) {
-      answers.add(answer);
+    public void onNext(LeaseKeepAliveResponse response) {
+      responses.add(response);
     }
 
     @Override

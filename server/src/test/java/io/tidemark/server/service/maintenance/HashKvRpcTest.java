@@ -26,9 +26,9 @@ final class HashKvRpcTest {
 
   @Test
   void compactionDoesNotChangeTheHashOfARevision(@TempDir Path data) throws Exception {
-    try (SingleMemberCluster lone = SingleMemberCluster.start(data)) {
-      var kv = KVGrpc.newBlockingStub(lone.channel);
-      var maintenance = MaintenanceGrpc.newBlockingStub(lone.channel);
+    try (SingleMemberCluster server = SingleMemberCluster.start(data)) {
+      var kv = KVGrpc.newBlockingStub(server.channel);
+      var maintenance = MaintenanceGrpc.newBlockingStub(server.channel);
       int emptyKv = hashKv(maintenance, 0);
       int emptyStore = maintenance.hash(HashRequest.getDefaultInstance()).getHash();
       for (String key : List.of("k", "k", "j")) {

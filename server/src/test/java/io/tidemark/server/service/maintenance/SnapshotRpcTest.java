@@ -32,13 +32,13 @@ import org.junit.jupiter.api.io.TempDir;
 
 @Timeout(60)
 final class SnapshotRpcTest {
-  private static SingleMemberCluster lone;
+  private static SingleMemberCluster server;
   @TempDir Path directory;
 
   @BeforeAll
   static void start(@TempDir Path data) throws Exception {
-    lone = SingleMemberCluster.start(data);
-    KVGrpc.KVBlockingStub kv = KVGrpc.newBlockingStub(lone.channel);
+    server = SingleMemberCluster.start(data);
+    KVGrpc.KVBlockingStub kv = KVGrpc.newBlockingStub(server.channel);
     ByteString value = ByteString.copyFrom(new byte[1_000_000]);
     for (int i = 0; i < 12; i++) {
       kv.put(
@@ -51,24 +51,24 @@ final class SnapshotRpcTest {
 
   @AfterAll
   static void stop() {
-    lone.close();
+    server.close();
   }
 
   @Test
-  void piecesCountDownToTheDigest() throws Exception {
-    List<SnapshotResponse> pieces = new ArrayList<>();
-    snapshot().forEachRemaining(pieces::add);
-    SnapshotResponse last = pieces.remove(pieces.size() - 1);
-    long total = pieces.get(0).getRemainingBytes() + pieces.get(0).getBlob().size();
+  void chunksCountDownRemainingBytesAndEndWithSha256() throws Exception {
+    List<SnapshotResponse> chunks = new ArrayList<>();
+    snapshot().forEachRemaining(chunks::add);
+    SnapshotResponse last = chunks.remove(chunks.size() - 1);
+    long total = chunks.get(0).getRemainingBytes() + chunks.get(0).getBlob().size();
     long remaining = total;
     MessageDigest digest = MessageDigest.getInstance("SHA-256");
-    for (SnapshotResponse piece : pieces) {
-      remaining -= piece.getBlob().size();
-      assertEquals(remaining, piece.getRemainingBytes());
-      assertTrue(piece.getBlob().size() <= 32 * 1024);
-      assertEquals("3.7.0", piece.getVersion());
-      assertFalse(piece.hasHeader());
-      digest.update(piece.getBlob().toByteArray());
+    for (SnapshotResponse chunk : chunks) {
+      remaining -= chunk.getBlob().size();
+      assertEquals(remaining, chunk.getRemainingBytes());
+      assertTrue(chunk.getBlob().size() <= 32 * 1024);
+      assertEquals("3.7.0", chunk.getVersion());
+      assertFalse(chunk.hasHeader());
+      digest.update(chunk.getBlob().toByteArray());
     }
     assertEquals(0, remaining);
     assertEquals(0, total % 512);
@@ -77,8 +77,8 @@ final class SnapshotRpcTest {
 
     Path file = directory.resolve("snapshot");
     try (OutputStream out = Files.newOutputStream(file)) {
-      for (SnapshotResponse piece : pieces) {
-        piece.getBlob().writeTo(out);
+      for (SnapshotResponse chunk : chunks) {
+        chunk.getBlob().writeTo(out);
       }
       last.getBlob().writeTo(out);
     }
@@ -94,7 +94,7 @@ final class SnapshotRpcTest {
   }
 
   @Test
-  void aCallThatIsGivenUpLetsGo() throws Exception {
+  void canceledCallReleasesBackupThread() throws Exception {
     try (Context.CancellableContext first = Context.current().withCancellation();
         Context.CancellableContext second = Context.current().withCancellation()) {
       Iterator<SnapshotResponse> one = first.call(SnapshotRpcTest::snapshot);
@@ -102,9 +102,9 @@ final class SnapshotRpcTest {
       assertTrue(one.hasNext());
       assertTrue(two.hasNext());
       // Neither can be sent whole while nobody reads, so both still run.
-      StatusRuntimeException refused =
+      StatusRuntimeException rejection =
           assertThrows(StatusRuntimeException.class, () -> snapshot().hasNext());
-      assertEquals(EtcdError.TOO_MANY_REQUESTS.message(), refused.getStatus().getDescription());
+      assertEquals(EtcdError.TOO_MANY_REQUESTS.message(), rejection.getStatus().getDescription());
       List<Thread> backups = backups();
       assertEquals(2, backups.size());
       first.cancel(null);
@@ -118,7 +118,7 @@ final class SnapshotRpcTest {
   }
 
   private static Iterator<SnapshotResponse> snapshot() {
-    return MaintenanceGrpc.newBlockingStub(lone.channel)
+    return MaintenanceGrpc.newBlockingStub(server.channel)
         .snapshot(SnapshotRequest.getDefaultInstance());
   }
 

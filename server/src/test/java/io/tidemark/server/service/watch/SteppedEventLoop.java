@@ -13,7 +13,7 @@ import java.util.concurrent.TimeUnit;
 /** An event loop that runs a task when told. Any thread may add tasks. */
 final class SteppedEventLoop extends ScheduledThreadPoolExecutor {
   private final Queue<Runnable> tasks = new ConcurrentLinkedQueue<>();
-  private final Map<Object, Duration> asked = new ConcurrentHashMap<>();
+  private final Map<Object, Duration> timerDelays = new ConcurrentHashMap<>();
 
   SteppedEventLoop() {
     super(1);
@@ -29,14 +29,14 @@ final class SteppedEventLoop extends ScheduledThreadPoolExecutor {
   @Override
   public ScheduledFuture<?> schedule(Runnable task, long delay, TimeUnit unit) {
     ScheduledFuture<?> timer = super.schedule(task, 1, TimeUnit.DAYS);
-    asked.put(timer, Duration.ofNanos(unit.toNanos(delay)));
+    timerDelays.put(timer, Duration.ofNanos(unit.toNanos(delay)));
     return timer;
   }
 
   /** How many timers stand that were set for less than this. */
   long timersWithin(Duration time) {
     return getQueue().stream()
-        .filter(timer -> asked.getOrDefault(timer, time).compareTo(time) < 0)
+        .filter(timer -> timerDelays.getOrDefault(timer, time).compareTo(time) < 0)
         .count();
   }
 

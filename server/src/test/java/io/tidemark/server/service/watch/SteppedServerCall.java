@@ -24,7 +24,7 @@ final class SteppedServerCall extends ServerCall<RawRequest, CompositeMessage> {
   /** What all calls of a test have in network buffers. */
   static final class Buffers {
     long bytes;
-    long highest;
+    long peakBytes;
   }
 
   final List<WatchResponse> received = new ArrayList<>();
@@ -34,13 +34,13 @@ final class SteppedServerCall extends ServerCall<RawRequest, CompositeMessage> {
   private ServerCall.Listener<RawRequest> listener = new Listener<>() {};
   private int readyBytes = 32 * 1024;
   private long unwritten;
-  private boolean over;
-  private @Nullable ByteString endless;
-  private int wanted;
-  private boolean delivers;
-  boolean reads = true;
+  private boolean canceled;
+  private @Nullable ByteString repeatedRequest;
+  private int requested;
+  private boolean delivering;
+  boolean clientReading = true;
   @Nullable Error failure;
-  @Nullable Status end;
+  @Nullable Status closeStatus;
 
   SteppedServerCall(SteppedEventLoop loop, Attributes connection, Buffers buffers) {
     this.loop = loop;
@@ -48,9 +48,9 @@ final class SteppedServerCall extends ServerCall<RawRequest, CompositeMessage> {
     this.buffers = buffers;
   }
 
-  void heardBy(ServerCall.Listener<RawRequest> by) {
-    listener = by;
-    by.onReady();
+  void setListener(ServerCall.Listener<RawRequest> newListener) {
+    listener = newListener;
+    newListener.onReady();
   }
 
   void create(String key) {
@@ -65,18 +65,18 @@ final class SteppedServerCall extends ServerCall<RawRequest, CompositeMessage> {
 
   /** The client has sent this request without end: it comes whenever another one is wanted. */
   void flood(WatchRequest request) {
-    endless = request.toByteString();
+    repeatedRequest = request.toByteString();
     deliver();
   }
 
   private void deliver() {
-    if (endless != null && !delivers) {
-      delivers = true;
-      while (wanted > 0) {
-        wanted--;
-        listener.onMessage(new RawRequest(endless, 0));
+    if (repeatedRequest != null && !delivering) {
+      delivering = true;
+      while (requested > 0) {
+        requested--;
+        listener.onMessage(new RawRequest(repeatedRequest, 0));
       }
-      delivers = false;
+      delivering = false;
     }
   }
 
@@ -89,36 +89,36 @@ final class SteppedServerCall extends ServerCall<RawRequest, CompositeMessage> {
   }
 
   /** The client reads what it has left unread. */
-  void readAgain() {
-    reads = true;
+  void resumeReading() {
+    clientReading = true;
     write();
   }
 
   /** The connection is gone. */
-  void cut() {
-    over = true;
-    free();
+  void disconnect() {
+    canceled = true;
+    releaseBuffers();
     listener.onCancel();
   }
 
   private void write() {
-    if (reads && !over) {
+    if (clientReading && !canceled) {
       boolean wasReady = isReady();
-      free();
+      releaseBuffers();
       if (!wasReady) {
         listener.onReady();
       }
     }
   }
 
-  private void free() {
+  private void releaseBuffers() {
     buffers.bytes -= unwritten;
     unwritten = 0;
   }
 
   @Override
   public void request(int count) {
-    wanted += count;
+    requested += count;
     deliver();
   }
 
@@ -133,19 +133,19 @@ final class SteppedServerCall extends ServerCall<RawRequest, CompositeMessage> {
       throw thrown;
     }
     try {
-      received.add(WatchResponse.parseFrom(message.joined()));
-    } catch (InvalidProtocolBufferException broken) {
-      throw new AssertionError(broken);
+      received.add(WatchResponse.parseFrom(message.toByteString()));
+    } catch (InvalidProtocolBufferException e) {
+      throw new AssertionError(e);
     }
     unwritten += message.size();
     buffers.bytes += message.size();
-    buffers.highest = Math.max(buffers.highest, buffers.bytes);
+    buffers.peakBytes = Math.max(buffers.peakBytes, buffers.bytes);
     loop.execute(this::write);
   }
 
   @Override
   public boolean isReady() {
-    return end == null && unwritten < readyBytes;
+    return closeStatus == null && unwritten < readyBytes;
   }
 
   @Override
@@ -155,15 +155,15 @@ final class SteppedServerCall extends ServerCall<RawRequest, CompositeMessage> {
 
   @Override
   public void close(Status status, Metadata trailers) {
-    if (end != null) {
+    if (closeStatus != null) {
       throw new IllegalStateException("call already closed");
     }
-    end = status;
+    closeStatus = status;
   }
 
   @Override
   public boolean isCancelled() {
-    return over;
+    return canceled;
   }
 
   @Override

@@ -52,7 +52,7 @@ import org.junit.jupiter.api.Timeout;
 @Timeout(30)
 final class WatchCallTest {
   private static final int MIB = 1 << 20;
-  private static final int BUFFERS_MAX = 5 * MIB;
+  private static final int MAX_BUFFER_BYTES = 5 * MIB;
   private static final ResponseHeaders HEADERS = new ResponseHeaders(1, 2, () -> 3);
 
   /** Longer than the timer of a call, shorter than the time to read a list. */
@@ -81,12 +81,13 @@ final class WatchCallTest {
   /** Nobody logs in. */
   private static final class UnusedAuthenticator implements Authenticator {
     @Override
-    public AuthenticationResult of(Metadata headers, Attributes attributes, AuthState state) {
+    public AuthenticationResult authenticate(
+        Metadata headers, Attributes attributes, AuthState state) {
       throw new AssertionError("authentication is off");
     }
 
     @Override
-    public Metadata credentials(Metadata headers) {
+    public Metadata extractCredentials(Metadata headers) {
       return headers;
     }
 
@@ -96,16 +97,16 @@ final class WatchCallTest {
     }
 
     @Override
-    public boolean isAhead(Metadata headers) {
+    public boolean isAheadOfAppliedIndex(Metadata headers) {
       return false;
     }
   }
 
-  private final StubHistorySource present = new StubHistorySource();
-  private final WatchableStore store = new WatchableStore("calls", present, WatchLimits.defaults());
-  private final RequireLeaderCheck gate = new RequireLeaderCheck(() -> true);
-  private final LeaderLossMonitor leaderLoss =
-      new LeaderLossMonitor("calls", gate, Duration.ofHours(1));
+  private final StubHistorySource history = new StubHistorySource();
+  private final WatchableStore store = new WatchableStore("calls", history, WatchLimits.defaults());
+  private final RequireLeaderCheck requireLeaderCheck = new RequireLeaderCheck(() -> true);
+  private final LeaderLossMonitor leaderLossMonitor =
+      new LeaderLossMonitor("calls", requireLeaderCheck, Duration.ofHours(1));
   private final SteppedEventLoop loop = new SteppedEventLoop();
   private final SteppedServerCall.Buffers buffers = new SteppedServerCall.Buffers();
   private final List<SteppedServerCall> calls = new ArrayList<>();
@@ -114,7 +115,7 @@ final class WatchCallTest {
 
   @BeforeEach
   void start() {
-    AuthStore authority = new AuthStore();
+    AuthStore authStore = new AuthStore();
     Replica replica =
         (Replica)
             Proxy.newProxyInstance(
@@ -122,15 +123,17 @@ final class WatchCallTest {
                 new Class<?>[] {Replica.class},
                 (self, method, arguments) ->
                     switch (method.getName()) {
-                      case "watch" -> store;
-                      case "authority" -> authority;
+                      case "watchableStore" -> store;
+                      case "authStore" -> authStore;
                       default -> throw new AssertionError(method);
                     });
-    MethodRegistry methods = new MethodRegistry(MIB);
-    Authorizer guard = new Authorizer(gate, new UnusedAuthenticator(), replica);
-    service = new WatchService(replica, guard, leaderLoss, methods, HEADERS, BUFFERS_MAX);
+    MethodRegistry methodRegistry = new MethodRegistry(MIB);
+    Authorizer authorizer = new Authorizer(requireLeaderCheck, new UnusedAuthenticator(), replica);
+    service =
+        new WatchService(
+            replica, authorizer, leaderLossMonitor, methodRegistry, HEADERS, MAX_BUFFER_BYTES);
     service.register();
-    var watch = methods.find(WatchGrpc.getWatchMethod().getFullMethodName());
+    var watch = methodRegistry.find(WatchGrpc.getWatchMethod().getFullMethodName());
     assertNotNull(watch);
     handler = watch.getServerCallHandler();
     store.start();
@@ -139,21 +142,21 @@ final class WatchCallTest {
   @AfterEach
   void stop() {
     store.close();
-    leaderLoss.close();
+    leaderLossMonitor.close();
     loop.shutdownNow();
   }
 
   private Attributes connection() {
     AtomicReference<Attributes> self = new AtomicReference<>();
-    Runnable hangUp =
+    Runnable disconnect =
         () ->
             calls.stream()
                 .filter(call -> call.getAttributes() == self.get())
-                .forEach(SteppedServerCall::cut);
+                .forEach(SteppedServerCall::disconnect);
     Attributes made =
         Attributes.newBuilder()
-            .set(CallAttributes.KEY, loop)
-            .set(CallAttributes.HANG_UP, hangUp)
+            .set(CallAttributes.EVENT_LOOP, loop)
+            .set(CallAttributes.CLOSE_CONNECTION, disconnect)
             .build();
     self.set(made);
     return made;
@@ -169,7 +172,7 @@ final class WatchCallTest {
     List<SteppedServerCall> opened = new ArrayList<>();
     for (Attributes connection : connections) {
       SteppedServerCall call = new SteppedServerCall(loop, connection, buffers);
-      call.heardBy(handler.startCall(call, new Metadata()));
+      call.setListener(handler.startCall(call, new Metadata()));
       call.create(key);
       opened.add(call);
       calls.add(call);
@@ -193,14 +196,14 @@ final class WatchCallTest {
 
   /** Writes, and waits until the calls were told. */
   private long put(String key, int valueBytes) {
-    long revision = present.revision + 1;
+    long revision = history.revision + 1;
     KeyValue pair =
         KeyValue.newBuilder()
             .setKey(ByteString.copyFromUtf8(key))
             .setValue(ByteString.copyFrom(new byte[valueBytes]))
             .setModRevision(revision)
             .build();
-    present.revision = revision;
+    history.revision = revision;
     store.notify(
         List.of(new RevisionBatch(revision, List.of(new Change(false, pair, null)), valueBytes)));
     while (store.notifiedRevision() < revision) {
@@ -215,7 +218,7 @@ final class WatchCallTest {
   }
 
   @Test
-  void aCallWithoutMemoryEndsAlone() {
+  void outOfMemoryEndsOnlyTheAffectedCall() {
     List<SteppedServerCall> three = watch("a", 3);
     three.get(1).failure = new OutOfMemoryError("no buffer");
     long revision = put("a", 10);
@@ -223,15 +226,16 @@ final class WatchCallTest {
     assertEquals(List.of(revision), three.get(0).events());
     assertEquals(List.of(), three.get(1).events());
     assertEquals(List.of(revision), three.get(2).events());
-    assertNull(three.get(0).end);
-    assertNotNull(three.get(1).end);
+    assertNull(three.get(0).closeStatus);
+    assertNotNull(three.get(1).closeStatus);
     assertEquals(2, store.stats().streams());
   }
 
   @Test
-  void aCrowdRestsAndThenGetsAllInOneMessageWhileOthersDoNotWait() {
-    SteppedServerCall lone = watch("b", 1).get(0);
-    List<SteppedServerCall> crowd = watchOneByOne("a", WatchSendScheduler.CROWD_CALLS);
+  void largeFanOutIsDelayedAndBatchedWithoutDelayingOtherCalls() {
+    SteppedServerCall singleCall = watch("b", 1).get(0);
+    List<SteppedServerCall> fanOutCalls =
+        watchOneByOne("a", WatchSendScheduler.FAN_OUT_THRESHOLD_CALLS);
     long first = put("a", 10);
     loop.runAll();
     long second = put("a", 10);
@@ -239,87 +243,88 @@ final class WatchCallTest {
     long third = put("a", 10);
     long other = put("b", 10);
     loop.runAll();
-    assertEquals(List.of(other), lone.events());
-    crowd.forEach(call -> assertEquals(List.of(first), call.events()));
+    assertEquals(List.of(other), singleCall.events());
+    fanOutCalls.forEach(call -> assertEquals(List.of(first), call.events()));
 
     loop.runTimers();
     loop.runAll();
-    crowd.forEach(call -> assertEquals(List.of(first, second, third), call.events()));
-    crowd.forEach(call -> assertEquals(3, call.received.size()));
+    fanOutCalls.forEach(call -> assertEquals(List.of(first, second, third), call.events()));
+    fanOutCalls.forEach(call -> assertEquals(3, call.received.size()));
 
     loop.runTimers(); // a rest in which nothing came is the last
     loop.runAll();
     long fourth = put("a", 10);
     loop.runAll();
-    crowd.forEach(call -> assertEquals(List.of(first, second, third, fourth), call.events()));
+    fanOutCalls.forEach(call -> assertEquals(List.of(first, second, third, fourth), call.events()));
   }
 
   @Test
-  void whatIsSentLeavesTheBuffersBeforeMuchMoreIsSent() {
+  void bytesSentPerLoopIterationAreBounded() {
     List<SteppedServerCall> many = watch("a", 20);
     long revision = put("a", MIB);
     loop.runAll();
     many.forEach(call -> assertEquals(List.of(revision), call.events()));
     assertTrue(
-        buffers.highest < WatchSendScheduler.TURN_BYTES + 2 * MIB, () -> "" + buffers.highest);
+        buffers.peakBytes < WatchSendScheduler.MAX_BYTES_PER_RUN + 2 * MIB,
+        () -> "" + buffers.peakBytes);
   }
 
   @Test
   void clientsThatDoNotReadHoldNoMoreThanTheBudget() {
-    List<SteppedServerCall> stopped = watch("a", 20);
+    List<SteppedServerCall> stalled = watch("a", 20);
     SteppedServerCall small = watch("b", 1).get(0);
-    stopped.forEach(call -> call.reads = false);
+    stalled.forEach(call -> call.clientReading = false);
     long revision = put("a", MIB);
     loop.runAll();
     List<SteppedServerCall> holders =
-        stopped.stream().filter(call -> call.events().equals(List.of(revision))).toList();
+        stalled.stream().filter(call -> call.events().equals(List.of(revision))).toList();
     assertEquals(4, holders.size());
-    assertTrue(buffers.bytes <= BUFFERS_MAX, () -> "" + buffers.bytes);
+    assertTrue(buffers.bytes <= MAX_BUFFER_BYTES, () -> "" + buffers.bytes);
     long other = put("b", 10);
     loop.runAll();
     assertEquals(List.of(other), small.events());
-    holders.get(0).cut();
+    holders.get(0).disconnect();
     loop.runAll();
-    assertEquals(5, stopped.stream().filter(call -> !call.events().isEmpty()).count());
-    SteppedServerCall inLine =
-        stopped.stream().filter(call -> call.events().isEmpty()).findFirst().orElseThrow();
-    inLine.cut();
-    for (SteppedServerCall call : stopped) {
-      call.readAgain();
+    assertEquals(5, stalled.stream().filter(call -> !call.events().isEmpty()).count());
+    SteppedServerCall waiting =
+        stalled.stream().filter(call -> call.events().isEmpty()).findFirst().orElseThrow();
+    waiting.disconnect();
+    for (SteppedServerCall call : stalled) {
+      call.resumeReading();
       loop.runAll();
-      assertTrue(buffers.bytes <= BUFFERS_MAX, () -> "" + buffers.bytes);
+      assertTrue(buffers.bytes <= MAX_BUFFER_BYTES, () -> "" + buffers.bytes);
     }
-    stopped.stream()
-        .filter(call -> call != inLine)
+    stalled.stream()
+        .filter(call -> call != waiting)
         .forEach(call -> assertEquals(List.of(revision), call.events()));
     assertEquals(0, buffers.bytes);
   }
 
   @Test
-  void aClientThatDoesNotReadHoldsUpItselfOnly() {
-    List<SteppedServerCall> stopped = watch("a", Collections.nCopies(20, connection()));
-    stopped.forEach(call -> call.reads = false);
+  void stalledClientBlocksOnlyItself() {
+    List<SteppedServerCall> stalled = watch("a", Collections.nCopies(20, connection()));
+    stalled.forEach(call -> call.clientReading = false);
     long first = put("a", MIB);
     loop.runAll();
-    assertEquals(1, stopped.stream().filter(call -> !call.events().isEmpty()).count());
+    assertEquals(1, stalled.stream().filter(call -> !call.events().isEmpty()).count());
     List<SteppedServerCall> reading = watch("a", 10);
     long second = put("a", MIB);
     loop.runAll();
     reading.forEach(call -> assertEquals(List.of(second), call.events()));
-    for (SteppedServerCall call : stopped) {
-      call.readAgain();
+    for (SteppedServerCall call : stalled) {
+      call.resumeReading();
       loop.runAll();
     }
-    stopped.forEach(call -> assertEquals(List.of(first, second), call.events()));
+    stalled.forEach(call -> assertEquals(List.of(first, second), call.events()));
   }
 
   @Test
   void clientsThatDoNotReadLoseTheirConnectionsWhenOthersWait() {
-    List<SteppedServerCall> stopped = watch("a", 4);
-    stopped.forEach(call -> call.reads = false);
+    List<SteppedServerCall> stalled = watch("a", 4);
+    stalled.forEach(call -> call.clientReading = false);
     long first = put("a", MIB);
     loop.runAll();
-    stopped.forEach(call -> assertEquals(List.of(first), call.events()));
+    stalled.forEach(call -> assertEquals(List.of(first), call.events()));
     loop.runTimers();
     assertEquals(4, store.stats().streams()); // nobody wants the room
     SteppedServerCall reading = watch("b", 1).get(0);
@@ -330,7 +335,7 @@ final class WatchCallTest {
     loop.runAll();
     assertEquals(List.of(second), reading.events());
     assertEquals(4, store.stats().streams()); // one was enough
-    stopped.forEach(SteppedServerCall::readAgain);
+    stalled.forEach(SteppedServerCall::resumeReading);
     loop.runAll();
     assertEquals(0, buffers.bytes);
   }
@@ -338,56 +343,56 @@ final class WatchCallTest {
   /** Only the first has taken its list, and so has nothing queued. */
   @Test
   void aClientWhoseStreamsFillAllQueuesLosesItsConnection() {
-    List<SteppedServerCall> stopped = watch("a", Collections.nCopies(450, connection()));
+    List<SteppedServerCall> stalled = watch("a", Collections.nCopies(450, connection()));
     loop.runTimers(); // created together, they were a crowd
-    stopped.forEach(call -> call.reads = false);
+    stalled.forEach(call -> call.clientReading = false);
     put("a", MIB);
     loop.runAll();
     assertTrue(store.isQueueBudgetExhausted());
     loop.runTimers();
-    stopped.forEach(call -> assertTrue(call.isCancelled()));
+    stalled.forEach(call -> assertTrue(call.isCancelled()));
   }
 
   @Test
-  void smallListsThatNobodyReadsAreBoundedToo() {
-    List<SteppedServerCall> stopped = watch("a", Collections.nCopies(400, connection()));
+  void unreadSmallResponsesAreBounded() {
+    List<SteppedServerCall> stalled = watch("a", Collections.nCopies(400, connection()));
     SteppedServerCall reading = watch("b", 1).get(0);
     loop.runTimers(); // created together, they were a crowd
-    stopped.forEach(call -> call.reads = false);
+    stalled.forEach(call -> call.clientReading = false);
     long first = put("a", 60 * 1024);
     loop.runAll();
     // 76 clog the budget, and 21 more are their connection's share of that for large lists.
-    assertEquals(76 + 21, stopped.stream().filter(call -> !call.events().isEmpty()).count());
+    assertEquals(76 + 21, stalled.stream().filter(call -> !call.events().isEmpty()).count());
     long other = put("b", 10);
     loop.runAll();
     assertEquals(List.of(other), reading.events());
-    stopped.forEach(SteppedServerCall::readAgain);
+    stalled.forEach(SteppedServerCall::resumeReading);
     loop.runAll();
-    stopped.forEach(call -> assertEquals(List.of(first), call.events()));
+    stalled.forEach(call -> assertEquals(List.of(first), call.events()));
     assertEquals(0, buffers.bytes);
   }
 
   @Test
-  void whoLeavesSmallListsUnreadLosesTheConnectionOnlyWhenItIsInTheWay() {
+  void clientWithUnreadSmallResponsesIsDisconnectedOnlyWhenBlockingOthers() {
     SteppedServerCall small = watch("s", 1).get(0);
-    small.reads = false;
-    put("s", WatchSendBudget.READY_BYTES);
-    watch("a", 6).forEach(call -> call.reads = false);
+    small.clientReading = false;
+    put("s", WatchSendBudget.READY_THRESHOLD_BYTES);
+    watch("a", 6).forEach(call -> call.clientReading = false);
     put("a", MIB);
     loop.runAll();
     loop.runTimers();
     loop.runAll();
     assertFalse(small.isCancelled());
 
-    clog(200);
+    fillSmallResponseBudget(200);
     loop.runTimers();
     assertTrue(small.isCancelled());
   }
 
   @Test
-  void tinyListsGoWhateverOthersLeaveUnread() {
+  void tinyResponsesBypassExhaustedBudget() {
     SteppedServerCall reading = watch("b", 1).get(0);
-    clog(200);
+    fillSmallResponseBudget(200);
     long tiny = put("b", 500);
     loop.runAll();
     put("b", 70_000);
@@ -396,9 +401,9 @@ final class WatchCallTest {
   }
 
   @Test
-  void tinyListsAreNotJoinedIntoOneThatWouldHaveToWait() {
+  void tinyResponsesAreNotCoalescedIntoOneThatWouldBlock() {
     SteppedServerCall reading = watch("b", 1).get(0);
-    clog(400);
+    fillSmallResponseBudget(400);
     List<Long> revisions = List.of(put("b", 500), put("b", 500), put("b", 500));
     loop.runAll();
     assertEquals(revisions, reading.events());
@@ -406,77 +411,78 @@ final class WatchCallTest {
   }
 
   @Test
-  void aCrowdWithABacklogDoesNotRest() {
-    List<SteppedServerCall> crowd = watchOneByOne("a", WatchSendScheduler.CROWD_CALLS);
+  void largeFanOutWithBacklogIsNotDelayed() {
+    List<SteppedServerCall> fanOutCalls =
+        watchOneByOne("a", WatchSendScheduler.FAN_OUT_THRESHOLD_CALLS);
     List<Long> revisions = List.of(put("a", 20_000), put("a", 20_000), put("a", 20_000));
     loop.runAll();
-    crowd.forEach(call -> assertEquals(revisions, call.events()));
+    fanOutCalls.forEach(call -> assertEquals(revisions, call.events()));
   }
 
   /** Its connection's share is held by a stream that never reads. */
   @Test
-  void aSmallListGoesAsSoonAsOthersAreNoLongerClogged() {
+  void smallResponseIsSentOnceBudgetIsReleased() {
     Attributes connection = connection();
-    watch("a", List.of(connection)).get(0).reads = false;
+    watch("a", List.of(connection)).get(0).clientReading = false;
     SteppedServerCall reading = watch("b", List.of(connection)).get(0);
     put("a", 2 * MIB);
-    List<SteppedServerCall> clogged = clog(76);
+    List<SteppedServerCall> stalledCalls = fillSmallResponseBudget(76);
     long small = put("b", 2_000);
     loop.runAll();
     assertEquals(List.of(), reading.events());
-    clogged.get(0).readAgain();
+    stalledCalls.get(0).resumeReading();
     loop.runAll();
     assertEquals(List.of(small), reading.events());
   }
 
   /** Calls that don't read a small list; 76 take all room for such. */
-  private List<SteppedServerCall> clog(int count) {
-    List<SteppedServerCall> stopped = watchOneByOne("clog", count);
-    stopped.forEach(call -> call.reads = false);
+  private List<SteppedServerCall> fillSmallResponseBudget(int count) {
+    List<SteppedServerCall> stalled = watchOneByOne("clog", count);
+    stalled.forEach(call -> call.clientReading = false);
     put("clog", 60 * 1024);
     loop.runAll();
-    return stopped;
+    return stalled;
   }
 
   @Test
-  void aListLargerThanTheBudgetGoesAlone() {
+  void responseLargerThanBudgetIsSentExclusively() {
     List<SteppedServerCall> two = watch("a", 2);
-    long revision = put("a", BUFFERS_MAX + MIB);
+    long revision = put("a", MAX_BUFFER_BYTES + MIB);
     loop.runAll();
     two.forEach(call -> assertEquals(List.of(revision), call.events()));
-    assertTrue(buffers.highest < BUFFERS_MAX + 2 * MIB, () -> "" + buffers.highest);
+    assertTrue(buffers.peakBytes < MAX_BUFFER_BYTES + 2 * MIB, () -> "" + buffers.peakBytes);
   }
 
   @Test
   void aCallThatHoldsRequestsHasOneTimer() {
     SteppedServerCall call = new SteppedServerCall(loop, connection(), buffers);
-    call.heardBy(handler.startCall(call, new Metadata()));
-    WatchCreateRequest refused =
+    call.setListener(handler.startCall(call, new Metadata()));
+    WatchCreateRequest invalid =
         WatchCreateRequest.newBuilder()
             .setKey(ByteString.copyFromUtf8("b"))
             .setRangeEnd(ByteString.copyFromUtf8("a"))
             .build();
-    call.flood(WatchRequest.newBuilder().setCreateRequest(refused).build());
+    call.flood(WatchRequest.newBuilder().setCreateRequest(invalid).build());
     while (call.received.size() < 10_000) { // each time there is room for some requests
       loop.step();
       assertTrue(loop.timersWithin(SOON) <= 1);
     }
-    call.reads = false;
+    call.clientReading = false;
     loop.runAll();
     loop.runTimers();
     assertEquals(1, loop.timersWithin(SOON));
   }
 
   @Test
-  void aReplyIsSharedWithinATurnAndNotKept() {
-    WatchSendScheduler turns = new WatchSendScheduler(loop, new WatchResponseEncoder(HEADERS));
+  void encodedResponseIsSharedOnlyWithinOneIteration() {
+    WatchSendScheduler scheduler = new WatchSendScheduler(loop, new WatchResponseEncoder(HEADERS));
     WatchMessage message = new WatchMessage.Events(0, 7, List.of(), false);
-    turns.replies().of(message);
-    CompositeMessage shared = turns.replies().of(message);
-    assertSame(shared, turns.replies().of(message));
+    scheduler.responseCache().encode(message);
+    CompositeMessage shared = scheduler.responseCache().encode(message);
+    assertSame(shared, scheduler.responseCache().encode(message));
     SteppedServerCall idle = new SteppedServerCall(loop, connection(), buffers);
-    turns.add(new WatchCall(idle, new Metadata(), service, loop, turns));
+    scheduler.enqueue(new WatchCall(idle, new Metadata(), service, loop, scheduler));
     loop.runAll();
-    assertNotSame(shared, turns.replies().of(message));
+    assertNotSame(shared, scheduler.responseCache().encode(message));
   }
 }

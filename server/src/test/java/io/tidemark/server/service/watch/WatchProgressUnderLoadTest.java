@@ -35,43 +35,44 @@ import org.junit.jupiter.api.io.TempDir;
 final class WatchProgressUnderLoadTest {
   private static final int WRITERS = 8;
   private static final int WARM_EVENTS = 500;
-  private static final int ROUNDS_MAX = 5;
+  private static final int MAX_ROUNDS = 5;
   private static final long ROUND_NANOS = TimeUnit.SECONDS.toNanos(2);
-  private static final long ASK_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
-  private static final long ANSWER_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
+  private static final long REQUEST_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
+  private static final long MAX_RESPONSE_GAP_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
 
   @Test
-  void requestedProgressIsAnsweredUnderFullLoad(@TempDir Path data) throws Exception {
-    try (SingleMemberCluster lone = SingleMemberCluster.start(data)) {
+  void progressRequestsGetResponsesUnderFullLoad(@TempDir Path data) throws Exception {
+    try (SingleMemberCluster server = SingleMemberCluster.start(data)) {
       Reader reader = new Reader();
-      WatchGrpc.newStub(lone.channel).watch(reader);
+      WatchGrpc.newStub(server.channel).watch(reader);
       reader.create();
       reader.created.await();
-      Writers writers = new Writers(lone);
+      Writers writers = new Writers(server);
       writers.start();
       reader.warm.await();
       // A round in which the machine did something else says nothing about the server; one that is
       // silent because of the load would be so in each.
-      long silence = Long.MAX_VALUE;
-      for (int round = 0; round < ROUNDS_MAX && silence > ANSWER_NANOS; round++) {
-        silence = Math.min(silence, silence(reader));
+      long gapNanos = Long.MAX_VALUE;
+      for (int round = 0; round < MAX_ROUNDS && gapNanos > MAX_RESPONSE_GAP_NANOS; round++) {
+        gapNanos = Math.min(gapNanos, measureLongestGap(reader));
       }
       writers.stop();
-      assertEquals("", reader.fault());
-      assertTrue(silence <= ANSWER_NANOS, silence / 1_000_000 + " ms without an answer");
+      assertEquals("", reader.violation());
+      assertTrue(
+          gapNanos <= MAX_RESPONSE_GAP_NANOS, gapNanos / 1_000_000 + " ms without an answer");
       reader.cancel();
     }
   }
 
   /** Asks each 5 ms for a while; returns the longest time without an answer. */
-  private static long silence(Reader reader) {
+  private static long measureLongestGap(Reader reader) {
     long begun = System.nanoTime();
     reader.begin(begun);
-    for (long due = begun; due - begun < ROUND_NANOS; due += ASK_NANOS) {
+    for (long due = begun; due - begun < ROUND_NANOS; due += REQUEST_INTERVAL_NANOS) {
       for (long wait = due - System.nanoTime(); wait > 0; wait = due - System.nanoTime()) {
         LockSupport.parkNanos(wait);
       }
-      reader.ask();
+      reader.requestProgress();
     }
     return reader.end(System.nanoTime());
   }
@@ -82,8 +83,8 @@ final class WatchProgressUnderLoadTest {
     private final CountDownLatch done = new CountDownLatch(WRITERS);
     private volatile boolean stopped;
 
-    Writers(SingleMemberCluster lone) {
-      this.kv = KVGrpc.newStub(lone.channel);
+    Writers(SingleMemberCluster server) {
+      this.kv = KVGrpc.newStub(server.channel);
     }
 
     void start() {
@@ -132,9 +133,9 @@ final class WatchProgressUnderLoadTest {
     final CountDownLatch warm = new CountDownLatch(WARM_EVENTS);
     private @Nullable ClientCallStreamObserver<WatchRequest> requests;
     private long lastEvent;
-    private long lastAnswer;
-    private long longestSilence;
-    private String fault = "";
+    private long lastResponseNanos;
+    private long longestGapNanos;
+    private String violation = "";
 
     @Override
     public void beforeStart(ClientCallStreamObserver<WatchRequest> stream) {
@@ -156,7 +157,7 @@ final class WatchProgressUnderLoadTest {
                   .build());
     }
 
-    void ask() {
+    void requestProgress() {
       requests()
           .onNext(
               WatchRequest.newBuilder()
@@ -169,16 +170,16 @@ final class WatchProgressUnderLoadTest {
     }
 
     synchronized void begin(long now) {
-      lastAnswer = now;
-      longestSilence = 0;
+      lastResponseNanos = now;
+      longestGapNanos = 0;
     }
 
     synchronized long end(long now) {
-      return Math.max(longestSilence, now - lastAnswer);
+      return Math.max(longestGapNanos, now - lastResponseNanos);
     }
 
-    synchronized String fault() {
-      return fault;
+    synchronized String violation() {
+      return violation;
     }
 
     @Override
@@ -204,12 +205,12 @@ final class WatchProgressUnderLoadTest {
         fail("progress " + revision + " of " + response.getWatchId() + " after " + lastEvent);
       }
       long now = System.nanoTime();
-      longestSilence = Math.max(longestSilence, now - lastAnswer);
-      lastAnswer = now;
+      longestGapNanos = Math.max(longestGapNanos, now - lastResponseNanos);
+      lastResponseNanos = now;
     }
 
     private void fail(String what) {
-      fault = fault.isEmpty() ? what : fault;
+      violation = violation.isEmpty() ? what : violation;
     }
 
     @Override

@@ -49,18 +49,18 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 @Timeout(60)
 final class WatchServiceTest {
-  private static SingleMemberCluster lone;
+  private static SingleMemberCluster server;
   private static KVGrpc.KVBlockingStub kv;
 
   @BeforeAll
   static void start(@TempDir Path data) throws Exception {
-    lone = SingleMemberCluster.start(data);
-    kv = KVGrpc.newBlockingStub(lone.channel);
+    server = SingleMemberCluster.start(data);
+    kv = KVGrpc.newBlockingStub(server.channel);
   }
 
   @AfterAll
   static void stop() {
-    lone.close();
+    server.close();
   }
 
   /** A stream and what came out of it. */
@@ -139,7 +139,7 @@ final class WatchServiceTest {
   }
 
   private static void awaitStreams(int count) {
-    while (lone.member.raft().watchableStore().stats().streams() != count) {
+    while (server.member.raft().watchableStore().stats().streams() != count) {
       Thread.onSpinWait();
     }
   }
@@ -147,8 +147,8 @@ final class WatchServiceTest {
   /** Revoked, or left to expire. */
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
-  void theEndOfALeaseIsOneRevisionOfSortedDeletions(boolean revoked) throws Exception {
-    LeaseGrpc.LeaseBlockingStub leases = LeaseGrpc.newBlockingStub(lone.channel);
+  void leaseEndDeletesKeysInOneRevisionInKeyOrder(boolean revoked) throws Exception {
+    LeaseGrpc.LeaseBlockingStub leases = LeaseGrpc.newBlockingStub(server.channel);
     long lease =
         leases.leaseGrant(LeaseGrantRequest.newBuilder().setTTL(revoked ? 600 : 3).build()).getID();
     TxnRequest.Builder attach = TxnRequest.newBuilder();
@@ -157,7 +157,7 @@ final class WatchServiceTest {
       attach.addSuccessBuilder().getRequestPutBuilder().setKey(key).setValue(key).setLease(lease);
     }
     long attached = kv.txn(attach.build()).getHeader().getRevision();
-    Client client = Client.open(lone);
+    Client client = Client.open(server);
     client.create(
         WatchCreateRequest.newBuilder()
             .setKey(ByteString.copyFromUtf8("leased/"))
@@ -175,26 +175,26 @@ final class WatchServiceTest {
   }
 
   /** Of a key that is its own value, in the revision after it was made. */
-  private static Event deletion(String name, long made, long lease) {
+  private static Event deletion(String name, long createRevision, long lease) {
     ByteString key = ByteString.copyFromUtf8(name);
     return Event.newBuilder()
         .setType(Event.EventType.DELETE)
-        .setKv(KeyValue.newBuilder().setKey(key).setModRevision(made + 1))
+        .setKv(KeyValue.newBuilder().setKey(key).setModRevision(createRevision + 1))
         .setPrevKv(
             KeyValue.newBuilder()
                 .setKey(key)
                 .setValue(key)
-                .setCreateRevision(made)
-                .setModRevision(made)
+                .setCreateRevision(createRevision)
+                .setModRevision(createRevision)
                 .setVersion(1)
                 .setLease(lease))
         .build();
   }
 
   @Test
-  void lifeOfAWatcher() throws Exception {
+  void watcherLifecycle() throws Exception {
     long before = put("life", "0");
-    Client client = Client.open(lone);
+    Client client = Client.open(server);
     client.create("life", 0);
     WatchResponse created = client.next();
     assertTrue(created.getCreated());
@@ -204,7 +204,7 @@ final class WatchServiceTest {
     long revision = put("life", "1");
     WatchResponse event = client.next();
     assertEquals(revision, event.getHeader().getRevision());
-    assertEquals(lone.member.raft().status().memberId(), event.getHeader().getMemberId());
+    assertEquals(server.member.raft().status().memberId(), event.getHeader().getMemberId());
     assertEquals(1, event.getEventsCount());
     assertEquals("1", event.getEvents(0).getKv().getValue().toStringUtf8());
     assertEquals("0", event.getEvents(0).getPrevKv().getValue().toStringUtf8());
@@ -233,7 +233,7 @@ final class WatchServiceTest {
 
   @Test
   void watchesOfOneKeyGetTheSameEventsUnderTheirOwnIds() throws Exception {
-    List<Client> clients = List.of(Client.open(lone), Client.open(lone), Client.open(lone));
+    List<Client> clients = List.of(Client.open(server), Client.open(server), Client.open(server));
     for (Client client : clients) {
       for (int id = 0; id < 2; id++) {
         client.create("same", 0);
@@ -260,7 +260,7 @@ final class WatchServiceTest {
 
   @Test
   void halfClosedStreamKeepsItsEventsUntilCancelled() throws Exception {
-    Client client = Client.open(lone);
+    Client client = Client.open(server);
     client.create("half", 0);
     assertTrue(client.next().getCreated());
     client.requests().onCompleted();
@@ -269,19 +269,19 @@ final class WatchServiceTest {
     client.cancel();
     awaitStreams(0);
     // The dispatcher takes the watchers off in its next turn.
-    while (lone.member.raft().watchableStore().stats().watchers() != 0) {
+    while (server.member.raft().watchableStore().stats().watchers() != 0) {
       Thread.onSpinWait();
     }
   }
 
   @Test
-  void refusedCreateLeavesTheStreamOpen() throws Exception {
-    Client client = Client.open(lone);
+  void rejectedCreateLeavesStreamOpen() throws Exception {
+    Client client = Client.open(server);
     client.create("refused", -1);
-    WatchResponse refused = client.next();
-    assertTrue(refused.getCreated() && refused.getCanceled());
-    assertEquals(-1, refused.getWatchId());
-    assertEquals(EtcdError.COMPACTED.message(), refused.getCancelReason());
+    WatchResponse rejection = client.next();
+    assertTrue(rejection.getCreated() && rejection.getCanceled());
+    assertEquals(-1, rejection.getWatchId());
+    assertEquals(EtcdError.COMPACTED.message(), rejection.getCancelReason());
     client.create("refused", 0);
     assertEquals(0, client.next().getWatchId());
     client.cancel();
@@ -293,7 +293,7 @@ final class WatchServiceTest {
     put("compacted", "1");
     long last = put("compacted", "2");
     kv.compact(CompactionRequest.newBuilder().setRevision(last).build());
-    Client client = Client.open(lone);
+    Client client = Client.open(server);
     client.create("compacted", last - 1);
     assertTrue(client.next().getCreated());
     WatchResponse canceled = client.next();
@@ -305,7 +305,7 @@ final class WatchServiceTest {
 
   /** Five deletions of one revision with 0.9 MB each; a message may have 2 MiB. */
   @Test
-  void onlyWhoAsksGetsARevisionInFragments() throws Exception {
+  void fragmentsRevisionOnlyWhenRequested() throws Exception {
     for (int i = 0; i < 5; i++) {
       put("pieces/" + i, "v".repeat(900_000));
     }
@@ -313,9 +313,9 @@ final class WatchServiceTest {
     ByteString to = ByteString.copyFromUtf8("pieces0");
     WatchCreateRequest.Builder all =
         WatchCreateRequest.newBuilder().setKey(from).setRangeEnd(to).setPrevKv(true);
-    Client whole = Client.open(lone);
+    Client whole = Client.open(server);
     whole.create(all);
-    Client split = Client.open(lone);
+    Client split = Client.open(server);
     split.create(all.setFragment(true));
     assertTrue(whole.next().getCreated() && split.next().getCreated());
     var deleted =
@@ -324,15 +324,18 @@ final class WatchServiceTest {
     WatchResponse one = whole.next();
     assertFalse(one.getFragment());
     assertEquals(5, one.getEventsCount());
-    List<WatchResponse> pieces = List.of(split.next(), split.next(), split.next());
+    List<WatchResponse> fragments = List.of(split.next(), split.next(), split.next());
     assertEquals(
-        List.of(true, true, false), pieces.stream().map(WatchResponse::getFragment).toList());
-    assertEquals(List.of(2, 2, 1), pieces.stream().map(WatchResponse::getEventsCount).toList());
+        List.of(true, true, false), fragments.stream().map(WatchResponse::getFragment).toList());
+    assertEquals(List.of(2, 2, 1), fragments.stream().map(WatchResponse::getEventsCount).toList());
     assertTrue(
         one.getEventsList()
-            .equals(pieces.stream().flatMap(piece -> piece.getEventsList().stream()).toList()));
-    for (WatchResponse piece : pieces) {
-      assertEquals(deleted.getHeader().getRevision(), piece.getHeader().getRevision());
+            .equals(
+                fragments.stream()
+                    .flatMap(fragment -> fragment.getEventsList().stream())
+                    .toList()));
+    for (WatchResponse fragment : fragments) {
+      assertEquals(deleted.getHeader().getRevision(), fragment.getHeader().getRevision());
     }
     whole.cancel();
     split.cancel();
@@ -340,10 +343,10 @@ final class WatchServiceTest {
   }
 
   @Test
-  void aWatchOutlivesItsTokenButNoFurtherOneIsMadeWithIt(@TempDir Path data) throws Exception {
-    try (SingleMemberCluster guarded = SingleMemberCluster.start(data, "--bcrypt-cost=4")) {
-      guarded.demandPasswords();
-      Channel old = guarded.asRoot("r");
+  void invalidatedTokenKeepsExistingWatchButRejectsNewOnes(@TempDir Path data) throws Exception {
+    try (SingleMemberCluster secured = SingleMemberCluster.start(data, "--bcrypt-cost=4")) {
+      secured.enableAuth();
+      Channel old = secured.asRoot("r");
       Client client = Client.open(old);
       client.create("k", 0);
       assertEquals(0, client.next().getWatchId());
@@ -356,14 +359,14 @@ final class WatchServiceTest {
                       .build());
 
       client.create("k", 0);
-      WatchResponse refused = client.next();
-      assertTrue(refused.getCreated() && refused.getCanceled());
-      assertEquals(-1, refused.getWatchId());
+      WatchResponse rejection = client.next();
+      assertTrue(rejection.getCreated() && rejection.getCanceled());
+      assertEquals(-1, rejection.getWatchId());
       assertEquals(
           "rpc error: code = Unauthenticated desc = etcdserver: invalid auth token",
-          refused.getCancelReason());
+          rejection.getCancelReason());
       long revision =
-          KVGrpc.newBlockingStub(guarded.asRoot("s"))
+          KVGrpc.newBlockingStub(secured.asRoot("s"))
               .put(PutRequest.newBuilder().setKey(ByteString.copyFromUtf8("k")).build())
               .getHeader()
               .getRevision();
@@ -375,8 +378,8 @@ final class WatchServiceTest {
 
   /** A client that asks for thousands of watchers before it reads a single answer. */
   @Test
-  void manyCreatesAreAnsweredInOrder() throws Exception {
-    Client client = Client.open(lone);
+  void createResponsesKeepRequestOrder() throws Exception {
+    Client client = Client.open(server);
     int count = 5000;
     for (int i = 0; i < count; i++) {
       client.create("many/" + i, 0);
@@ -396,7 +399,7 @@ final class WatchServiceTest {
     int writes = 200;
     String value = "v".repeat(50_000);
     ClientCallStreamObserver<WatchRequest>[] stream = newArray();
-    WatchGrpc.newStub(lone.channel)
+    WatchGrpc.newStub(server.channel)
         .watch(
             new ClientResponseObserver<WatchRequest, WatchResponse>() {
               private int events;
@@ -457,7 +460,7 @@ final class WatchServiceTest {
   }
 
   @Test
-  void stoppingMemberSendsWatchersElsewhere(@TempDir Path data) throws Exception {
+  void stoppingMemberEndsStreamsWithUnavailable(@TempDir Path data) throws Exception {
     SingleMemberCluster other = SingleMemberCluster.start(data);
     Client client = Client.open(other);
     client.create("stop", 0);

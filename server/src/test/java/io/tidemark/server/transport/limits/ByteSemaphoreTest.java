@@ -33,7 +33,7 @@ final class ByteSemaphoreTest {
   }
 
   @Test
-  void connectionsTakeTurnsAndAnOversizeMessageGoesAlone() {
+  void grantsRoundRobinAndOversizedMessageExclusively() {
     Client a = new Client();
     Client b = new Client();
     List<ByteSemaphore.Permit> inOrder = new ArrayList<>();
@@ -102,9 +102,9 @@ final class ByteSemaphoreTest {
   }
 
   @Test
-  void aStalledMessageIsNotExcusedByItsConnection() {
+  void stalledMessageIsDetectedOnBusyConnection() {
     Client busy = new Client();
-    ByteSemaphore.Permit unread = busy.account.permit(() -> 0, () -> {});
+    ByteSemaphore.Permit unread = busy.account.newPermit(() -> 0, () -> {});
     assertTrue(unread.reserve(100, 100, () -> {}));
     unread.beginTransfer();
     new Client().reserve("waiting", 1);
@@ -112,7 +112,7 @@ final class ByteSemaphoreTest {
   }
 
   @Test
-  void modestMessagesBorrowWhileTheCapacityIsHeld() {
+  void smallMessagesOvercommitWhileCapacityIsExhausted() {
     semaphore = new ByteSemaphore(100, 20, 10);
     new Client().reserve("huge", 110);
     new Client().reserve("large", 11);
@@ -129,7 +129,7 @@ final class ByteSemaphoreTest {
   }
 
   @Test
-  void theMembersOwnDelayIsNotHeldAgainstTheClient() {
+  void serverSideDelayDoesNotCountAsStall() {
     Client client = transferring(201);
     CompletableFuture<Void> work = new CompletableFuture<>();
     client.account.suspendChecksDuring(work);
@@ -146,12 +146,12 @@ final class ByteSemaphoreTest {
   }
 
   private final class Client implements ByteSemaphore.Link {
-    final ByteSemaphore.Account account = semaphore.account(this);
+    final ByteSemaphore.Account account = semaphore.newAccount(this);
     long transferred;
     boolean closed;
 
     ByteSemaphore.Permit reserve(String name, long bytes) {
-      ByteSemaphore.Permit permit = account.permit();
+      ByteSemaphore.Permit permit = account.newPermit();
       if (permit.reserve(bytes, bytes, () -> granted.add(name))) {
         granted.add(name);
       }
@@ -172,7 +172,7 @@ final class ByteSemaphoreTest {
     }
 
     @Override
-    public ScheduledExecutorService loop() {
+    public ScheduledExecutorService eventLoop() {
       return channel.eventLoop();
     }
 

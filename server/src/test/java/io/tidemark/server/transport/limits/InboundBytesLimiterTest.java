@@ -15,86 +15,87 @@ final class InboundBytesLimiterTest {
   private static final int KIB = 1024;
 
   /** What a piece counts besides its bytes. */
-  private static final int PIECE = 512;
+  private static final int FRAME_OVERHEAD_BYTES = 512;
 
   private final InboundBytesLimiter.Budget budget = new InboundBytesLimiter.Budget(200 * KIB);
-  private final AtomicInteger refusals = new AtomicInteger();
+  private final AtomicInteger rejections = new AtomicInteger();
 
   private ServerStreamTracer call() {
     ServerStreamTracer call = budget.newServerStreamTracer("kv/Put", new Metadata());
     call.filterContext(Context.ROOT)
-        .run(() -> InboundBytesLimiter.whenTooMany(refusals::incrementAndGet));
+        .run(() -> InboundBytesLimiter.onLimitExceeded(rejections::incrementAndGet));
     return call;
   }
 
   @Test
-  void theCallThatGoesBeyondTheBudgetIsRefusedOnce() {
+  void callExceedingBudgetIsRejectedOnce() {
     ServerStreamTracer first = call();
     ServerStreamTracer second = call();
     first.inboundWireSize(150 * KIB);
-    second.inboundWireSize(49 * KIB - PIECE);
-    assertEquals(0, refusals.get());
+    second.inboundWireSize(49 * KIB - FRAME_OVERHEAD_BYTES);
+    assertEquals(0, rejections.get());
     second.inboundWireSize(50 * KIB);
-    assertEquals(1, refusals.get());
+    assertEquals(1, rejections.get());
     second.inboundWireSize(50 * KIB);
-    assertEquals(1, refusals.get());
+    assertEquals(1, rejections.get());
     second.streamClosed(Status.UNKNOWN);
-    assertEquals(150 * KIB + PIECE, budget.bytes());
+    assertEquals(150 * KIB + FRAME_OVERHEAD_BYTES, budget.usedBytes());
   }
 
   @Test
-  void smallRequestsHaveHalfAsMuchAgain() {
+  void smallRequestsMayOvercommitByHalf() {
     call().inboundWireSize(199 * KIB);
     call().inboundWireSize(63 * KIB);
-    assertEquals(0, refusals.get());
+    assertEquals(0, rejections.get());
     call().inboundWireSize(36 * KIB);
-    assertEquals(0, refusals.get());
+    assertEquals(0, rejections.get());
     call().inboundWireSize(KIB);
-    assertEquals(1, refusals.get());
+    assertEquals(1, rejections.get());
   }
 
   @Test
-  void aMessageInSingleBytesIsNoSmallOne() {
+  void messageSentByteByByteIsNotTreatedAsSmall() {
     call().inboundWireSize(199 * KIB);
     ServerStreamTracer trickle = call();
     for (int i = 0; i < 2 * KIB; i++) {
       trickle.inboundWireSize(1);
     }
-    assertEquals(1, refusals.get());
+    assertEquals(1, rejections.get());
   }
 
   @Test
-  void nothingIsSetAsideForAPromise() {
-    call().inboundWireSize(100 * KIB - PIECE);
-    assertTrue(budget.hasRoomFor(100 * KIB));
-    assertTrue(budget.hasRoomFor(100 * KIB));
-    assertFalse(budget.hasRoomFor(100 * KIB + 1));
+  void capacityCheckReservesNothing() {
+    call().inboundWireSize(100 * KIB - FRAME_OVERHEAD_BYTES);
+    assertTrue(budget.hasCapacityFor(100 * KIB));
+    assertTrue(budget.hasCapacityFor(100 * KIB));
+    assertFalse(budget.hasCapacityFor(100 * KIB + 1));
     call().inboundWireSize(99 * KIB);
-    assertTrue(budget.hasRoomFor(64 * KIB));
+    assertTrue(budget.hasCapacityFor(64 * KIB));
   }
 
   @Test
-  void bytesAreGivenBackOnceTheMessageIsThereOrTheCallEnds() {
+  void releasesBytesWhenMessageCompletesOrCallEnds() {
     ServerStreamTracer whole = call();
     whole.inboundWireSize(100 * KIB);
     whole.inboundMessageRead(0, 100 * KIB, 100 * KIB);
-    assertEquals(0, budget.bytes());
+    assertEquals(0, budget.usedBytes());
     whole.streamClosed(Status.OK);
-    assertEquals(0, budget.bytes());
+    assertEquals(0, budget.usedBytes());
     ServerStreamTracer cutOff = call();
     cutOff.inboundWireSize(70 * KIB);
     cutOff.streamClosed(Status.CANCELLED);
-    assertEquals(0, budget.bytes());
+    assertEquals(0, budget.usedBytes());
   }
 
   @Test
-  void messagesThatAreKeptCountUntilTheCallEnds() {
+  void retainedMessagesCountUntilCallEnds() {
     ServerStreamTracer call = budget.newServerStreamTracer("kv/Put", new Metadata());
-    call.filterContext(Context.ROOT).run(() -> InboundBytesLimiter.keep(refusals::incrementAndGet));
+    call.filterContext(Context.ROOT)
+        .run(() -> InboundBytesLimiter.retainUntilClose(rejections::incrementAndGet));
     call.inboundWireSize(100 * KIB);
     call.inboundMessageRead(0, 100 * KIB, 100 * KIB);
-    assertEquals(100 * KIB + PIECE, budget.bytes());
+    assertEquals(100 * KIB + FRAME_OVERHEAD_BYTES, budget.usedBytes());
     call.streamClosed(Status.OK);
-    assertEquals(0, budget.bytes());
+    assertEquals(0, budget.usedBytes());
   }
 }
