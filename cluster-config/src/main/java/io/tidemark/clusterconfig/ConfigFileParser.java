@@ -50,67 +50,67 @@ final class ConfigFileParser {
           "discovery-config.client.auth");
 
   private final String file;
-  private final FlagValues settings;
+  private final FlagValues flags;
 
-  ConfigFileParser(String file, FlagValues settings) {
+  ConfigFileParser(String file, FlagValues flags) {
     this.file = file;
-    this.settings = settings;
+    this.flags = flags;
   }
 
-  void read() {
+  void parse() {
     Object root;
     try (Reader reader = Files.newBufferedReader(Path.of(file))) {
       root = new Yaml(new TimestampAsStringConstructor()).load(reader);
     } catch (IOException | InvalidPathException e) {
-      settings.problem("cannot read configuration file " + file + ": " + e);
+      flags.addError("cannot read configuration file " + file + ": " + e);
       return;
     } catch (YAMLException e) {
-      settings.problem("error parsing configuration file " + file + ": " + e.getMessage());
+      flags.addError("error parsing configuration file " + file + ": " + e.getMessage());
       return;
     }
     if (root == null) {
       return;
     }
     if (!(root instanceof Map<?, ?> entries)) {
-      settings.problem("error parsing configuration file " + file + ": not a mapping");
+      flags.addError("error parsing configuration file " + file + ": not a mapping");
       return;
     }
-    entries.forEach((key, value) -> top(String.valueOf(key), value));
+    entries.forEach((key, value) -> parseTopLevelKey(String.valueOf(key), value));
   }
 
-  private void top(String key, @Nullable Object value) {
+  private void parseTopLevelKey(String key, @Nullable Object value) {
     if (key.equals(CLIENT_BLOCK)) {
-      block(key, value, "", CLIENT_KEYS);
+      parseSecurityBlock(key, value, "", CLIENT_KEYS);
     } else if (key.equals(PEER_BLOCK)) {
-      block(key, value, "peer-", PEER_KEYS);
+      parseSecurityBlock(key, value, "peer-", PEER_KEYS);
     } else if (key.equals("discovery-config")) {
-      discovery(key, value);
+      parseDiscovery(key, value);
     } else {
       assign(key, key, value);
     }
   }
 
   /** Flattens etcd's nested sections. */
-  private void discovery(String path, @Nullable Object value) {
+  private void parseDiscovery(String path, @Nullable Object value) {
     if (!DISCOVERY_SECTIONS.contains(path)) {
       String key = path.substring(path.lastIndexOf('.') + 1).replace("username", "user");
       // auth.token is not the discovery token, and has no flag.
       String name = path.endsWith(".auth.token") ? path : "discovery-" + key;
       assign(path, key.startsWith("discovery-") ? key : name, value);
     } else if (value instanceof Map<?, ?> entries) {
-      entries.forEach((key, setting) -> discovery(path + "." + key, setting));
+      entries.forEach((key, setting) -> parseDiscovery(path + "." + key, setting));
     } else if (value != null) {
-      settings.problem(path + " in " + file + ": not a mapping");
+      flags.addError(path + " in " + file + ": not a mapping");
     }
   }
 
-  private void block(
+  private void parseSecurityBlock(
       String block, @Nullable Object value, String prefix, Map<String, String> names) {
     if (value == null) {
       return;
     }
     if (!(value instanceof Map<?, ?> entries)) {
-      settings.problem(block + " in " + file + ": not a mapping");
+      flags.addError(block + " in " + file + ": not a mapping");
       return;
     }
     entries.forEach(
@@ -120,26 +120,26 @@ final class ConfigFileParser {
         });
   }
 
-  private void assign(String shown, String name, @Nullable Object value) {
+  private void assign(String displayKey, String name, @Nullable Object value) {
     Flag flag = FlagRegistry.INSTANCE.find(name);
     if (flag == null || name.equals("config-file")) {
-      settings.suspect("unrecognized key in " + file + ": " + shown);
+      flags.addHint("unrecognized key in " + file + ": " + displayKey);
       return;
     }
     if (value == null) {
       return;
     }
     if (value instanceof Map) {
-      settings.problem("invalid value for " + shown + " in " + file + ": unexpected mapping");
+      flags.addError("invalid value for " + displayKey + " in " + file + ": unexpected mapping");
       return;
     }
-    String text = scalar(flag, value);
+    String text = toFlagValue(flag, value);
     if (!text.isEmpty()) {
-      settings.assign(flag.name(), text, shown + " in " + file);
+      flags.assign(flag.name(), text, displayKey + " in " + file);
     }
   }
 
-  private static String scalar(Flag flag, Object value) {
+  private static String toFlagValue(Flag flag, Object value) {
     if (value instanceof Collection<?> items) {
       return items.stream().map(String::valueOf).collect(Collectors.joining(","));
     }

@@ -5,8 +5,8 @@ import java.util.List;
 /** What came of reading the command line. */
 public sealed interface ConfigResult {
 
-  /** Calls the method of {@code cases} that fits. */
-  <R> R on(Visitor<R> cases);
+  /** Calls the method of {@code visitor} that fits. */
+  <R> R accept(Visitor<R> visitor);
 
   /** One method per variant. */
   interface Visitor<R> {
@@ -26,37 +26,37 @@ public sealed interface ConfigResult {
     }
 
     @Override
-    public <R> R on(Visitor<R> cases) {
-      return cases.valid(this);
+    public <R> R accept(Visitor<R> visitor) {
+      return visitor.valid(this);
     }
   }
 
   /** Everything that is wrong, not only the first thing. Never empty. */
-  record Invalid(List<String> problems, List<String> warnings) implements ConfigResult {
+  record Invalid(List<String> errors, List<String> warnings) implements ConfigResult {
     public Invalid {
-      problems = List.copyOf(problems);
+      errors = List.copyOf(errors);
       warnings = List.copyOf(warnings);
     }
 
     @Override
-    public <R> R on(Visitor<R> cases) {
-      return cases.invalid(this);
+    public <R> R accept(Visitor<R> visitor) {
+      return visitor.invalid(this);
     }
   }
 
   /** {@code --help}: print {@code text} and leave. */
   record Help(String text) implements ConfigResult {
     @Override
-    public <R> R on(Visitor<R> cases) {
-      return cases.help(this);
+    public <R> R accept(Visitor<R> visitor) {
+      return visitor.help(this);
     }
   }
 
   /** {@code --version}: print the version and leave. */
   record Version() implements ConfigResult {
     @Override
-    public <R> R on(Visitor<R> cases) {
-      return cases.version();
+    public <R> R accept(Visitor<R> visitor) {
+      return visitor.version();
     }
   }
 }

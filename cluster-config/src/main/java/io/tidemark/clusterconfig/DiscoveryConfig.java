@@ -42,54 +42,54 @@ public record DiscoveryConfig(
     endpoints = List.copyOf(endpoints);
   }
 
-  /** Returns null without {@code --discovery-endpoints}. Records problems in {@code settings}. */
-  static @Nullable DiscoveryConfig read(FlagValues settings) {
-    requireTogether(settings, "discovery-token", "discovery-endpoints");
-    if (settings.text("discovery-endpoints").isEmpty()) {
+  /** Returns null without {@code --discovery-endpoints}. Records problems in {@code flags}. */
+  static @Nullable DiscoveryConfig read(FlagValues flags) {
+    requireTogether(flags, "discovery-token", "discovery-endpoints");
+    if (flags.string("discovery-endpoints").isEmpty()) {
       return null;
     }
-    requireTogether(settings, "discovery-cert", "discovery-key");
-    requireTogether(settings, "discovery-user", "discovery-password");
-    Duration requestTimeout = settings.duration("discovery-request-timeout");
+    requireTogether(flags, "discovery-cert", "discovery-key");
+    requireTogether(flags, "discovery-user", "discovery-password");
+    Duration requestTimeout = flags.duration("discovery-request-timeout");
     if (requestTimeout.isZero()) {
-      settings.invalid("discovery-request-timeout", "must be positive");
+      flags.addInvalidValue("discovery-request-timeout", "must be positive");
     }
-    boolean skipTlsVerify = settings.bool("discovery-insecure-skip-tls-verify");
+    boolean skipTlsVerify = flags.bool("discovery-insecure-skip-tls-verify");
     boolean tls =
-        !settings.bool("discovery-insecure-transport")
+        !flags.bool("discovery-insecure-transport")
             || skipTlsVerify
             || Stream.of("discovery-cert", "discovery-cacert")
-                .anyMatch(flag -> !settings.text(flag).isEmpty());
+                .anyMatch(flag -> !flags.string(flag).isEmpty());
     return new DiscoveryConfig(
-        settings.text("discovery-token"),
-        endpoints(settings, tls ? "https://" : "http://"),
-        settings.duration("discovery-dial-timeout"),
+        flags.string("discovery-token"),
+        endpoints(flags, tls ? "https://" : "http://"),
+        flags.duration("discovery-dial-timeout"),
         requestTimeout,
-        settings.duration("discovery-keepalive-time"),
-        settings.duration("discovery-keepalive-timeout"),
+        flags.duration("discovery-keepalive-time"),
+        flags.duration("discovery-keepalive-timeout"),
         skipTlsVerify,
-        settings.path("discovery-cert"),
-        settings.path("discovery-key"),
-        settings.path("discovery-cacert"),
-        settings.text("discovery-user"),
-        settings.text("discovery-password"));
+        flags.path("discovery-cert"),
+        flags.path("discovery-key"),
+        flags.path("discovery-cacert"),
+        flags.string("discovery-user"),
+        flags.string("discovery-password"));
   }
 
-  private static void requireTogether(FlagValues settings, String first, String second) {
-    if (settings.text(first).isEmpty() != settings.text(second).isEmpty()) {
-      settings.problem("both --" + first + " and --" + second + " must be set");
+  private static void requireTogether(FlagValues flags, String first, String second) {
+    if (flags.string(first).isEmpty() != flags.string(second).isEmpty()) {
+      flags.addError("both --" + first + " and --" + second + " must be set");
     }
   }
 
   /** As in etcd's client, the TLS flags choose the scheme only for an endpoint that has none. */
-  private static List<URI> endpoints(FlagValues settings, String defaultScheme) {
+  private static List<URI> endpoints(FlagValues flags, String defaultScheme) {
     List<URI> endpoints = new ArrayList<>();
-    for (String item : settings.text("discovery-endpoints").split(",", -1)) {
+    for (String item : flags.string("discovery-endpoints").split(",", -1)) {
       String text = item.trim().replaceFirst("/$", "");
       List<URI> url =
           Urls.parse(text.contains("://") ? text : defaultScheme + text, new ArrayList<>());
       if (url.isEmpty() || Urls.isUnix(url.get(0))) {
-        settings.invalid(
+        flags.addInvalidValue(
             "discovery-endpoints",
             "\"" + item + "\" is not HOST:PORT, http://HOST:PORT or https://HOST:PORT");
       }

@@ -10,12 +10,12 @@ import java.util.Set;
  * isn't built in this way. They are named, so that one that is misspelled is refused.
  */
 final class FeatureGates {
-  private static final Map<String, String> FLAGS =
+  private static final Map<String, String> FLAG_BY_GATE =
       Map.of(
           "InitialCorruptCheck", "initial-corrupt-check",
           "CompactHashCheck", "compact-hash-check-enabled");
 
-  private static final Set<String> OTHERS =
+  private static final Set<String> IGNORED_GATES =
       Set.of(
           "StopGRPCServiceOnDefrag",
           "LeaseCheckpoint",
@@ -25,47 +25,47 @@ final class FeatureGates {
           "TxnModeWriteWithSharedBuffer",
           "FastLeaseKeepAlive");
 
-  private final FlagValues settings;
+  private final FlagValues flags;
   private final Map<String, Boolean> byFlag = new HashMap<>();
 
-  private FeatureGates(FlagValues settings) {
-    this.settings = settings;
+  private FeatureGates(FlagValues flags) {
+    this.flags = flags;
   }
 
   /** Adds to the problems and warnings of the settings. */
-  static FeatureGates read(FlagValues settings) {
-    FeatureGates gates = new FeatureGates(settings);
-    settings.list("feature-gates").forEach(gates::add);
+  static FeatureGates read(FlagValues flags) {
+    FeatureGates gates = new FeatureGates(flags);
+    flags.list("feature-gates").forEach(gates::add);
     return gates;
   }
 
   private void add(String gate) {
     int equals = gate.indexOf('=');
-    Optional<Boolean> on =
-        equals < 0 ? Optional.empty() : FlagValues.truth(gate.substring(equals + 1).trim());
-    if (on.isEmpty()) {
-      settings.invalid("feature-gates", "missing bool value for " + gate);
+    Optional<Boolean> enabled =
+        equals < 0 ? Optional.empty() : FlagValues.parseBool(gate.substring(equals + 1).trim());
+    if (enabled.isEmpty()) {
+      flags.addInvalidValue("feature-gates", "missing bool value for " + gate);
       return;
     }
     String name = gate.substring(0, equals).trim();
-    String flag = FLAGS.get(name);
+    String flag = FLAG_BY_GATE.get(name);
     if (flag != null) {
-      byFlag.put(flag, on.get());
-    } else if (OTHERS.contains(name)) {
-      settings.warn("feature gate " + name + " is accepted but has no effect");
+      byFlag.put(flag, enabled.get());
+    } else if (IGNORED_GATES.contains(name)) {
+      flags.addWarning("feature gate " + name + " is accepted but has no effect");
     } else {
-      settings.invalid("feature-gates", "unrecognized feature gate: " + name);
+      flags.addInvalidValue("feature-gates", "unrecognized feature gate: " + name);
     }
   }
 
   /** The value of a flag that a gate may set in its place. */
-  boolean orFlag(String flag) {
+  boolean isEnabled(String flag) {
     Boolean gate = byFlag.get(flag);
     if (gate == null) {
-      return settings.bool(flag);
+      return flags.bool(flag);
     }
-    if (settings.isSet(flag)) {
-      settings.problem("cannot specify both --feature-gates and --" + flag);
+    if (flags.isSet(flag)) {
+      flags.addError("cannot specify both --feature-gates and --" + flag);
     }
     return gate;
   }

@@ -8,19 +8,19 @@ import java.util.Locale;
  * @param name as spelled on the command line, without dashes
  * @param kind what its value looks like
  * @param defaultValue as one would type it
- * @param standing what becomes of a value given by the user
- * @param text one line of help
+ * @param support what becomes of a value given by the user
+ * @param usage one line of help
  */
-record Flag(String name, Kind kind, String defaultValue, Support standing, String text) {
+record Flag(String name, Kind kind, String defaultValue, Support support, String usage) {
 
   /** Shapes of values. */
   enum Kind {
-    TEXT,
+    STRING,
     BOOL,
     /** Whole number from 0. */
-    COUNT,
+    UINT,
     /** Whole number of either sign. */
-    NUMBER,
+    INT,
     DURATION,
     /** Comma-separated texts. */
     LIST,
@@ -30,17 +30,17 @@ record Flag(String name, Kind kind, String defaultValue, Support standing, Strin
   /** Whether the value changes anything. */
   enum Support {
     /** Honoured, or carried in the configuration for the part that honours it. */
-    HONOURED,
+    SUPPORTED,
     /** Accepted, but has no effect yet: a warning when it is set. */
-    PENDING,
+    NOT_IMPLEMENTED,
     /** Not built, and a member without it would be another than the one asked for: refused. */
-    REFUSED,
+    REJECTED,
     /** There is nothing here that it could set: a warning when it is set. */
-    FOREIGN
+    IGNORED
   }
 
   /** The name of the environment variable. */
-  String environmentName() {
+  String envVarName() {
     return "ETCD_" + name.toUpperCase(Locale.ROOT).replace('-', '_');
   }
 }

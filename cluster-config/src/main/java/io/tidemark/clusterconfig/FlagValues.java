@@ -22,10 +22,10 @@ import org.jspecify.annotations.Nullable;
  * the other problems too. Confined to the start-up thread.
  */
 final class FlagValues {
-  private final Map<String, Assignment> assigned = new LinkedHashMap<>();
-  private final List<String> problems = new ArrayList<>();
+  private final Map<String, Assignment> assignments = new LinkedHashMap<>();
+  private final List<String> errors = new ArrayList<>();
   private final List<String> warnings = new ArrayList<>();
-  private final List<String> suspects = new ArrayList<>();
+  private final List<String> hints = new ArrayList<>();
 
   /**
    * A value given by the user.
@@ -35,23 +35,23 @@ final class FlagValues {
   record Assignment(String value, String source) {}
 
   /** What is wrong, with all suspects behind it. */
-  List<String> problems() {
-    return problems.isEmpty() ? List.of() : joined(problems, suspects);
+  List<String> errors() {
+    return errors.isEmpty() ? List.of() : concat(errors, hints);
   }
 
   List<String> warnings() {
-    return problems.isEmpty() ? joined(warnings, suspects) : warnings;
+    return errors.isEmpty() ? concat(warnings, hints) : warnings;
   }
 
-  private static List<String> joined(List<String> first, List<String> second) {
+  private static List<String> concat(List<String> first, List<String> second) {
     return Stream.concat(first.stream(), second.stream()).toList();
   }
 
-  void problem(String text) {
-    problems.add(text);
+  void addError(String text) {
+    errors.add(text);
   }
 
-  void warn(String text) {
+  void addWarning(String text) {
     warnings.add(text);
   }
 
@@ -59,41 +59,42 @@ final class FlagValues {
    * Something that does no harm by itself, but may be the cause of a problem elsewhere, such as a
    * misspelled key: a warning when all else is well, and listed with the problems otherwise.
    */
-  void suspect(String text) {
-    suspects.add(text);
+  void addHint(String text) {
+    hints.add(text);
   }
 
   void assign(String name, String value, String source) {
-    assigned.put(name, new Assignment(value, source));
+    assignments.put(name, new Assignment(value, source));
     // The JVM replaces the bytes of arguments and variables that it cannot decode.
     if (value.indexOf('\uFFFD') >= 0) {
-      invalid(name, "not valid UTF-8, or the JVM's locale is not UTF-8 (set LC_ALL=C.UTF-8)");
+      addInvalidValue(
+          name, "not valid UTF-8, or the JVM's locale is not UTF-8 (set LC_ALL=C.UTF-8)");
     }
   }
 
   boolean isSet(String name) {
-    return assigned.containsKey(name);
+    return assignments.containsKey(name);
   }
 
   /** Where the value of a flag that is set came from. */
   String source(String name) {
-    Assignment given = assigned.get(name);
-    return given == null ? "default" : given.source();
+    Assignment assignment = assignments.get(name);
+    return assignment == null ? "default" : assignment.source();
   }
 
   /** Whether a flag was given another value than its default; used for flags without effect. */
   boolean differsFromDefault(Flag flag) {
-    Assignment given = assigned.get(flag.name());
-    return given != null && !given.value().equals(flag.defaultValue());
+    Assignment assignment = assignments.get(flag.name());
+    return assignment != null && !assignment.value().equals(flag.defaultValue());
   }
 
-  String text(String name) {
-    Assignment given = assigned.get(name);
-    return given == null ? defaultOf(name) : given.value();
+  String string(String name) {
+    Assignment assignment = assignments.get(name);
+    return assignment == null ? defaultOf(name) : assignment.value();
   }
 
   @Nullable Path path(String name) {
-    return path(name, text(name));
+    return path(name, string(name));
   }
 
   /** A path that is derived from the flag's value; null if it is empty or invalid. */
@@ -104,21 +105,21 @@ final class FlagValues {
     try {
       return Path.of(text);
     } catch (InvalidPathException e) {
-      invalid(name, e.getReason());
+      addInvalidValue(name, e.getReason());
       return null;
     }
   }
 
   boolean bool(String name) {
-    Optional<Boolean> value = truth(text(name));
+    Optional<Boolean> value = parseBool(string(name));
     if (value.isEmpty()) {
-      invalid(name, "parse error");
+      addInvalidValue(name, "parse error");
     }
     return value.orElseGet(() -> Boolean.parseBoolean(defaultOf(name)));
   }
 
   /** Go's spellings of a truth value. */
-  static Optional<Boolean> truth(String text) {
+  static Optional<Boolean> parseBool(String text) {
     return switch (text) {
       case "1", "t", "T", "true", "TRUE", "True" -> Optional.of(true);
       case "0", "f", "F", "false", "FALSE", "False" -> Optional.of(false);
@@ -126,30 +127,30 @@ final class FlagValues {
     };
   }
 
-  int intBetween(String name, int least, int most) {
-    return (int) longBetween(name, least, most);
+  int intInRange(String name, int min, int max) {
+    return (int) longInRange(name, min, max);
   }
 
-  long longBetween(String name, long least, long most) {
-    String text = text(name);
+  long longInRange(String name, long min, long max) {
+    String text = string(name);
     try {
       long value = Long.decode(text);
-      if (value >= least && value <= most) {
+      if (value >= min && value <= max) {
         return value;
       }
-      invalid(name, "value out of range [" + least + ", " + most + "]");
+      addInvalidValue(name, "value out of range [" + min + ", " + max + "]");
     } catch (NumberFormatException e) {
-      invalid(name, "parse error");
+      addInvalidValue(name, "parse error");
     }
     return Long.decode(defaultOf(name));
   }
 
   Duration duration(String name) {
-    Optional<Duration> value = GoDuration.parse(text(name));
+    Optional<Duration> value = GoDuration.parse(string(name));
     if (value.isEmpty()) {
-      invalid(name, "parse error");
+      addInvalidValue(name, "parse error");
     } else if (value.get().isNegative()) {
-      invalid(name, "must not be negative");
+      addInvalidValue(name, "must not be negative");
       value = Optional.empty();
     }
     return value.orElseGet(() -> GoDuration.parse(defaultOf(name)).orElse(Duration.ZERO));
@@ -157,22 +158,22 @@ final class FlagValues {
 
   /** Comma-separated texts, blanks dropped. */
   List<String> list(String name) {
-    return Arrays.stream(text(name).split(",", -1))
+    return Arrays.stream(string(name).split(",", -1))
         .map(String::trim)
         .filter(item -> !item.isEmpty())
         .toList();
   }
 
   List<URI> urls(String name) {
-    List<String> found = new ArrayList<>();
-    List<URI> urls = Urls.parse(text(name), found);
-    found.forEach(problem -> invalid(name, problem));
+    List<String> urlErrors = new ArrayList<>();
+    List<URI> urls = Urls.parse(string(name), urlErrors);
+    urlErrors.forEach(error -> addInvalidValue(name, error));
     return urls;
   }
 
   /** One of the constants of an enum, spelled in lower case. */
-  <E extends Enum<E>> E choice(String name, Class<E> type) {
-    String text = text(name);
+  <E extends Enum<E>> E enumValue(String name, Class<E> type) {
+    String text = string(name);
     for (E constant : type.getEnumConstants()) {
       if (constant.name().toLowerCase(Locale.ROOT).equals(text)) {
         return constant;
@@ -182,19 +183,19 @@ final class FlagValues {
         Arrays.stream(type.getEnumConstants())
             .map(constant -> constant.name().toLowerCase(Locale.ROOT))
             .toList();
-    invalid(name, "must be one of " + String.join(", ", known));
+    addInvalidValue(name, "must be one of " + String.join(", ", known));
     return Enum.valueOf(type, defaultOf(name).toUpperCase(Locale.ROOT));
   }
 
-  void invalid(String name, String why) {
-    problem(invalidValue(name, why));
+  void addInvalidValue(String name, String reason) {
+    addError(invalidValueMessage(name, reason));
   }
 
   /** The message for an invalid value, with where the value came from. */
-  String invalidValue(String name, String why) {
-    Assignment given = assigned.get(name);
-    String source = given == null ? "flag -" + name : given.source();
-    return "invalid value \"" + text(name) + "\" for " + source + ": " + why;
+  String invalidValueMessage(String name, String reason) {
+    Assignment assignment = assignments.get(name);
+    String source = assignment == null ? "flag -" + name : assignment.source();
+    return "invalid value \"" + string(name) + "\" for " + source + ": " + reason;
   }
 
   private static String defaultOf(String name) {

@@ -6,40 +6,40 @@ import java.util.TreeMap;
 
 /** Merges command line, environment and file into {@link FlagValues} by precedence. */
 final class FlagValuesLoader {
-  private static final Set<String> OTHER_VARIABLES =
+  private static final Set<String> NON_FLAG_ENV_VARS =
       Set.of("ETCD_COMPAT_VERSION", "ETCD_UNSUPPORTED_ARCH");
 
-  private final ParsedArgs line;
-  private final FlagValues settings = new FlagValues();
+  private final ParsedArgs args;
+  private final FlagValues flags = new FlagValues();
 
-  FlagValuesLoader(ParsedArgs line) {
-    this.line = line;
+  FlagValuesLoader(ParsedArgs args) {
+    this.args = args;
   }
 
-  FlagValues read(Map<String, String> env) {
-    line.problems().forEach(settings::problem);
+  FlagValues load(Map<String, String> env) {
+    args.errors().forEach(flags::addError);
     String file =
-        line.values().getOrDefault("config-file", env.getOrDefault("ETCD_CONFIG_FILE", ""));
+        args.values().getOrDefault("config-file", env.getOrDefault("ETCD_CONFIG_FILE", ""));
     if (file.isEmpty()) {
       readEnvironment(env);
-      readLine();
+      readArgs();
     } else {
-      new ConfigFileParser(file, settings).read();
-      if (line.values().keySet().stream().anyMatch(name -> !name.equals("config-file"))) {
-        settings.warn(
+      new ConfigFileParser(file, flags).parse();
+      if (args.values().keySet().stream().anyMatch(name -> !name.equals("config-file"))) {
+        flags.addWarning(
             "loaded server configuration from "
                 + file
                 + ", other command line flags and environment variables are ignored");
       }
     }
-    judgeFlagsWithoutEffect();
-    return settings;
+    reportUnsupportedFlags();
+    return flags;
   }
 
   private void readEnvironment(Map<String, String> env) {
     Map<String, Flag> known = new TreeMap<>();
     for (Flag flag : FlagRegistry.INSTANCE.all()) {
-      known.put(flag.environmentName(), flag);
+      known.put(flag.envVarName(), flag);
     }
     new TreeMap<>(env)
         .forEach(
@@ -49,45 +49,45 @@ final class FlagValuesLoader {
               }
               Flag flag = known.get(variable.replace("ETCD_EXPERIMENTAL_", "ETCD_"));
               if (flag != null) {
-                settings.assign(flag.name(), value, variable);
-              } else if (!OTHER_VARIABLES.contains(variable)) {
-                settings.warn("unrecognized environment variable: " + variable + "=" + value);
+                flags.assign(flag.name(), value, variable);
+              } else if (!NON_FLAG_ENV_VARS.contains(variable)) {
+                flags.addWarning("unrecognized environment variable: " + variable + "=" + value);
               }
             });
   }
 
-  private void readLine() {
-    line.values()
+  private void readArgs() {
+    args.values()
         .forEach(
-            (typed, value) -> {
-              Flag flag = FlagRegistry.INSTANCE.find(typed);
+            (typedName, value) -> {
+              Flag flag = FlagRegistry.INSTANCE.find(typedName);
               if (flag == null) {
                 return;
               }
-              if (settings.isSet(flag.name())
-                  && settings.source(flag.name()).equals(flag.environmentName())) {
-                settings.warn(
+              if (flags.isSet(flag.name()) && flags.source(flag.name()).equals(flag.envVarName())) {
+                flags.addWarning(
                     "recognized environment variable "
-                        + flag.environmentName()
+                        + flag.envVarName()
                         + ", but unused: shadowed by corresponding flag");
               }
-              if (!flag.name().equals(typed)) {
-                settings.warn("--" + typed + " is the former name of --" + flag.name());
+              if (!flag.name().equals(typedName)) {
+                flags.addWarning("--" + typedName + " is the former name of --" + flag.name());
               }
-              settings.assign(flag.name(), value, "flag -" + typed);
+              flags.assign(flag.name(), value, "flag -" + typedName);
             });
   }
 
-  private void judgeFlagsWithoutEffect() {
+  private void reportUnsupportedFlags() {
     for (Flag flag : FlagRegistry.INSTANCE.all()) {
-      if (!settings.differsFromDefault(flag)) {
+      if (!flags.differsFromDefault(flag)) {
         continue;
       }
-      switch (flag.standing()) {
-        case PENDING -> settings.warn("--" + flag.name() + " is accepted but not supported yet");
-        case REFUSED -> settings.problem("--" + flag.name() + " is not supported yet");
-        case FOREIGN -> settings.warn("--" + flag.name() + " is accepted but has no effect");
-        case HONOURED -> {}
+      switch (flag.support()) {
+        case NOT_IMPLEMENTED ->
+            flags.addWarning("--" + flag.name() + " is accepted but not supported yet");
+        case REJECTED -> flags.addError("--" + flag.name() + " is not supported yet");
+        case IGNORED -> flags.addWarning("--" + flag.name() + " is accepted but has no effect");
+        case SUPPORTED -> {}
       }
     }
   }

@@ -20,15 +20,15 @@ public final class MemberConfigReader {
    * @param env the process environment
    */
   public static ConfigResult read(String[] args, Map<String, String> env) {
-    ParsedArgs line = ParsedArgs.parse(args);
-    if (line.helpAsked()) {
+    ParsedArgs parsedArgs = ParsedArgs.parse(args);
+    if (parsedArgs.helpRequested()) {
       return new ConfigResult.Help(HelpText.render(FlagRegistry.INSTANCE));
     }
-    if (line.versionAsked()) {
+    if (parsedArgs.versionRequested()) {
       return new ConfigResult.Version();
     }
-    FlagValuesLoader reading = new FlagValuesLoader(line);
-    FlagValues settings = reading.read(env);
-    return MemberConfigFactory.assemble(settings);
+    FlagValuesLoader loader = new FlagValuesLoader(parsedArgs);
+    FlagValues flags = loader.load(env);
+    return MemberConfigFactory.create(flags);
   }
 }

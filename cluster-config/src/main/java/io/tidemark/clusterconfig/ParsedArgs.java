@@ -11,14 +11,17 @@ import java.util.Map;
  * Values are not looked at here.
  *
  * @param values flag name as typed to its text
- * @param problems what could not be understood
+ * @param errors what could not be understood
  */
 record ParsedArgs(
-    Map<String, String> values, List<String> problems, boolean helpAsked, boolean versionAsked) {
+    Map<String, String> values,
+    List<String> errors,
+    boolean helpRequested,
+    boolean versionRequested) {
 
   static ParsedArgs parse(String[] args) {
     Map<String, String> values = new LinkedHashMap<>();
-    List<String> problems = new ArrayList<>();
+    List<String> errors = new ArrayList<>();
     boolean help = false;
     boolean version = false;
     int at = 0;
@@ -28,14 +31,14 @@ record ParsedArgs(
         break;
       }
       if (arg.length() < 2 || arg.charAt(0) != '-') {
-        problems.add("'" + arg + "' is not a valid flag");
+        errors.add("'" + arg + "' is not a valid flag");
         continue;
       }
       String body = arg.substring(arg.startsWith("--") ? 2 : 1);
       int equals = body.indexOf('=');
       String name = equals < 0 ? body : body.substring(0, equals);
       if (name.isEmpty() || name.startsWith("-")) {
-        problems.add("bad flag syntax: " + arg);
+        errors.add("bad flag syntax: " + arg);
         continue;
       }
       if (name.equals("help") || name.equals("h")) {
@@ -43,12 +46,12 @@ record ParsedArgs(
         continue;
       }
       if (name.equals("version")) {
-        version = equals < 0 || FlagValues.truth(body.substring(equals + 1)).orElse(true);
+        version = equals < 0 || FlagValues.parseBool(body.substring(equals + 1)).orElse(true);
         continue;
       }
       Flag flag = FlagRegistry.INSTANCE.find(name);
       if (flag == null) {
-        problems.add("flag provided but not defined: -" + name);
+        errors.add("flag provided but not defined: -" + name);
         // What follows without a dash was meant as its value.
         at = equals < 0 && at < args.length && !args[at].startsWith("-") ? at + 1 : at;
       } else if (equals >= 0) {
@@ -58,12 +61,12 @@ record ParsedArgs(
       } else if (at < args.length) {
         values.put(name, args[at++]);
       } else {
-        problems.add("flag needs an argument: -" + name);
+        errors.add("flag needs an argument: -" + name);
       }
     }
     while (at < args.length) {
-      problems.add("'" + args[at++] + "' is not a valid flag");
+      errors.add("'" + args[at++] + "' is not a valid flag");
     }
-    return new ParsedArgs(values, problems, help, version);
+    return new ParsedArgs(values, errors, help, version);
   }
 }

@@ -16,14 +16,14 @@ import org.junit.jupiter.api.io.TempDir;
 class ConfigFileParserTest {
   @TempDir Path directory;
 
-  private String file(String text) throws IOException {
+  private String writeConfigFile(String text) throws IOException {
     return Files.writeString(directory.resolve("member.yml"), text).toString();
   }
 
   @Test
-  void theFileAloneCounts() throws IOException {
+  void configFileOverridesFlagsAndEnvironment() throws IOException {
     String file =
-        file(
+        writeConfigFile(
             """
             name: n1
             data-dir: /var/lib/n1
@@ -50,8 +50,8 @@ class ConfigFileParserTest {
         List.of(URI.create("http://127.0.0.1:1"), URI.create("http://127.0.0.1:2")),
         config.urls().listenClient());
     assertEquals(List.of("n1"), List.copyOf(config.bootstrap().initialCluster().keySet()));
-    assertEquals(200, config.raft().heartbeatMillis());
-    assertEquals(Duration.ofSeconds(5), config.limits().watchProgressInterval());
+    assertEquals(200, config.raft().heartbeatIntervalMillis());
+    assertEquals(Duration.ofSeconds(5), config.limits().watchProgressNotifyInterval());
     assertEquals(Duration.ofSeconds(1), config.keepalive().minTime());
     assertEquals(Duration.ofHours(3), config.compaction().retentionPeriod());
     assertEquals(8_589_934_592L, config.limits().quotaBackendBytes());
@@ -68,8 +68,8 @@ class ConfigFileParserTest {
   }
 
   @Test
-  void theVariableNamesAFileToo() throws IOException {
-    String file = file("name: from-file");
+  void readsConfigFileFromEnvironmentVariable() throws IOException {
+    String file = writeConfigFile("name: from-file");
     assertEquals(
         "from-file",
         ConfigTestUtils.config(Map.of("ETCD_CONFIG_FILE", file, "ETCD_NAME", "x")).name());
@@ -80,7 +80,7 @@ class ConfigFileParserTest {
     MemberConfig config =
         ConfigTestUtils.config(
             "--config-file="
-                + file(
+                + writeConfigFile(
                     """
                     client-transport-security:
                       cert-file: c.pem
@@ -128,21 +128,21 @@ class ConfigFileParserTest {
   }
 
   @Test
-  void problemsNameKeyAndFile() throws IOException {
-    String file = file("heartbeat-interval: soon\nname: {a: b}\n");
+  void errorsNameKeyAndFile() throws IOException {
+    String file = writeConfigFile("heartbeat-interval: soon\nname: {a: b}\n");
     assertEquals(
         List.of(
             "invalid value for name in " + file + ": unexpected mapping",
             "invalid value \"soon\" for heartbeat-interval in " + file + ": parse error"),
-        ConfigTestUtils.problems("--config-file=" + file));
+        ConfigTestUtils.errors("--config-file=" + file));
     assertEquals(
-        List.of("error parsing configuration file " + file("- a") + ": not a mapping"),
-        ConfigTestUtils.problems("--config-file=" + file));
+        List.of("error parsing configuration file " + writeConfigFile("- a") + ": not a mapping"),
+        ConfigTestUtils.errors("--config-file=" + file));
   }
 
   @Test
   void unknownKeysOnlyWarn() throws IOException {
-    String file = file("nmae: x");
+    String file = writeConfigFile("nmae: x");
     assertEquals(
         List.of("unrecognized key in " + file + ": nmae"),
         ConfigTestUtils.warnings(Map.of(), "--config-file=" + file));
@@ -150,9 +150,9 @@ class ConfigFileParserTest {
 
   /** One misspelled key is as likely the cause of the trouble as the value that was refused. */
   @Test
-  void unknownKeysAreListedWithTheProblems() throws IOException {
+  void unknownKeysAreListedWithTheErrors() throws IOException {
     String file =
-        file(
+        writeConfigFile(
             """
             nmae: x
             heartbeat-interval: soon
@@ -163,11 +163,11 @@ class ConfigFileParserTest {
             "invalid value \"soon\" for heartbeat-interval in " + file + ": parse error",
             "unrecognized key in " + file + ": nmae",
             "unrecognized key in " + file + ": client-transport-security.cert-fil"),
-        ConfigTestUtils.problems("--config-file=" + file));
+        ConfigTestUtils.errors("--config-file=" + file));
   }
 
   @Test
-  void aMissingFileIsAProblem() {
+  void rejectsMissingFile() {
     String file = directory.resolve("none.yml").toString();
     assertEquals(
         List.of(
@@ -175,6 +175,6 @@ class ConfigFileParserTest {
                 + file
                 + ": java.nio.file.NoSuchFileException: "
                 + file),
-        ConfigTestUtils.problems("--config-file=" + file));
+        ConfigTestUtils.errors("--config-file=" + file));
   }
 }

@@ -21,7 +21,7 @@ final class ConfigTestUtils {
 
   static ConfigResult.Valid valid(Map<String, String> env, String... args) {
     return MemberConfigReader.read(args, env)
-        .on(
+        .accept(
             new FailingVisitor<ConfigResult.Valid>() {
               @Override
               public ConfigResult.Valid valid(ConfigResult.Valid valid) {
@@ -30,19 +30,19 @@ final class ConfigTestUtils {
             });
   }
 
-  static List<String> problems(Map<String, String> env, String... args) {
+  static List<String> errors(Map<String, String> env, String... args) {
     return MemberConfigReader.read(args, env)
-        .on(
+        .accept(
             new FailingVisitor<List<String>>() {
               @Override
               public List<String> invalid(ConfigResult.Invalid invalid) {
-                return invalid.problems();
+                return invalid.errors();
               }
             });
   }
 
-  static List<String> problems(String... args) {
-    return problems(Map.of(), args);
+  static List<String> errors(String... args) {
+    return errors(Map.of(), args);
   }
 
   /** Fails for every variant that the test does not expect. */

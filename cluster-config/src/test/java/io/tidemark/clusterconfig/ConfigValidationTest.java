@@ -8,7 +8,7 @@ import org.junit.jupiter.api.Test;
 
 class ConfigValidationTest {
   @Test
-  void allProblemsAreReportedAtOnce() {
+  void reportsAllErrorsAtOnce() {
     assertEquals(
         List.of(
             "flag provided but not defined: -nonsense",
@@ -16,7 +16,7 @@ class ConfigValidationTest {
             "flag needs an argument: -name",
             "invalid value \"soon\" for flag -heartbeat-interval: parse error",
             "invalid value \"-1\" for ETCD_MAX_TXN_OPS: value out of range [0, 2147483647]"),
-        ConfigTestUtils.problems(
+        ConfigTestUtils.errors(
             Map.of("ETCD_MAX_TXN_OPS", "-1"),
             "--nonsense=1",
             "stray",
@@ -25,160 +25,159 @@ class ConfigValidationTest {
   }
 
   @Test
-  void badValues() {
+  void rejectsInvalidValues() {
     assertEquals(
         List.of("invalid value \"maybe\" for flag -strict-reconfig-check: parse error"),
-        ConfigTestUtils.problems("--strict-reconfig-check=maybe"));
+        ConfigTestUtils.errors("--strict-reconfig-check=maybe"));
     assertEquals(
         List.of("invalid value \"5\" for flag -grpc-keepalive-min-time: parse error"),
-        ConfigTestUtils.problems("--grpc-keepalive-min-time=5"));
+        ConfigTestUtils.errors("--grpc-keepalive-min-time=5"));
     assertEquals(
         List.of(
             "invalid value \"old\" for flag -initial-cluster-state: must be one of new, existing"),
-        ConfigTestUtils.problems("--initial-cluster-state=old"));
+        ConfigTestUtils.errors("--initial-cluster-state=old"));
     assertEquals(
         List.of(
             "invalid value \"4294967296\" for flag -max-concurrent-streams:"
                 + " value out of range [1, 4294967295]"),
-        ConfigTestUtils.problems("--max-concurrent-streams=4294967296"));
+        ConfigTestUtils.errors("--max-concurrent-streams=4294967296"));
     assertEquals(
         List.of(
             "invalid value \"16777217\" for flag -max-request-bytes:"
                 + " value out of range [1, 16777216]"),
-        ConfigTestUtils.problems("--max-request-bytes=16777217"));
+        ConfigTestUtils.errors("--max-request-bytes=16777217"));
     assertEquals(
         List.of("invalid value \"X\" for flag -feature-gates: missing bool value for X"),
-        ConfigTestUtils.problems("--feature-gates=X"));
+        ConfigTestUtils.errors("--feature-gates=X"));
     assertEquals(
         List.of("invalid value \"X=true\" for flag -feature-gates: unrecognized feature gate: X"),
-        ConfigTestUtils.problems("--feature-gates=X=true"));
+        ConfigTestUtils.errors("--feature-gates=X=true"));
     assertEquals(
         List.of("cannot specify both --feature-gates and --initial-corrupt-check"),
-        ConfigTestUtils.problems(
+        ConfigTestUtils.errors(
             "--feature-gates=InitialCorruptCheck=true", "--initial-corrupt-check"));
   }
 
   @Test
-  void timing() {
+  void rejectsInvalidRaftTimeouts() {
     assertEquals(
         List.of(
             "--election-timeout[400ms] should be at least as 5 times as"
                 + " --heartbeat-interval[100ms]"),
-        ConfigTestUtils.problems("--election-timeout=400"));
+        ConfigTestUtils.errors("--election-timeout=400"));
     assertEquals(
         List.of("--election-timeout[50001ms] is too long, and should be set less than 50000ms"),
-        ConfigTestUtils.problems("--election-timeout=50001"));
+        ConfigTestUtils.errors("--election-timeout=50001"));
     assertEquals(
         List.of("--heartbeat-interval must be >0 (set to 0ms)"),
-        ConfigTestUtils.problems("--heartbeat-interval=0"));
+        ConfigTestUtils.errors("--heartbeat-interval=0"));
     assertEquals(List.of(), ConfigTestUtils.warnings(Map.of(), "--election-timeout=50000"));
   }
 
   @Test
-  void urls() {
+  void rejectsInvalidUrls() {
     assertEquals(
         List.of(
             "invalid value \"ftp://localhost:1\" for flag -listen-peer-urls:"
                 + " URL scheme must be http, https, unix, or unixs: ftp://localhost:1"),
-        ConfigTestUtils.problems("--listen-peer-urls=ftp://localhost:1"));
+        ConfigTestUtils.errors("--listen-peer-urls=ftp://localhost:1"));
     assertEquals(
         List.of(
             "invalid value \"http://localhost\" for flag -listen-peer-urls:"
                 + " URL address does not have the form \"host:port\": http://localhost"),
-        ConfigTestUtils.problems("--listen-peer-urls=http://localhost"));
+        ConfigTestUtils.errors("--listen-peer-urls=http://localhost"));
     assertEquals(
         List.of(
             "invalid value \"http://localhost:1/x\" for flag -listen-peer-urls:"
                 + " URL must not contain a path: http://localhost:1/x"),
-        ConfigTestUtils.problems("--listen-peer-urls=http://localhost:1/x"));
+        ConfigTestUtils.errors("--listen-peer-urls=http://localhost:1/x"));
     assertEquals(
         List.of(
             "invalid value \"http://example.com:1\" for flag -listen-peer-urls:"
                 + " expected IP in URL for binding (http://example.com:1)"),
-        ConfigTestUtils.problems("--listen-peer-urls=http://example.com:1"));
+        ConfigTestUtils.errors("--listen-peer-urls=http://example.com:1"));
     assertEquals(
         List.of(
             "invalid value \"http://:1\" for flag -advertise-client-urls:"
                 + " unexpected empty host (http://:1)"),
-        ConfigTestUtils.problems("--advertise-client-urls=http://:1"));
+        ConfigTestUtils.errors("--advertise-client-urls=http://:1"));
     assertEquals(
         List.of("--listen-peer-urls must not be empty"),
-        ConfigTestUtils.problems("--listen-peer-urls="));
+        ConfigTestUtils.errors("--listen-peer-urls="));
   }
 
   @Test
-  void listeningNeedsAdvertising() {
-    String problem =
+  void listenClientUrlsRequireAdvertiseClientUrls() {
+    String error =
         "--advertise-client-urls is required when --listen-client-urls is set explicitly";
+    assertEquals(List.of(error), ConfigTestUtils.errors("--listen-client-urls=http://127.0.0.1:1"));
     assertEquals(
-        List.of(problem), ConfigTestUtils.problems("--listen-client-urls=http://127.0.0.1:1"));
-    assertEquals(
-        List.of(problem),
-        ConfigTestUtils.problems(Map.of("ETCD_LISTEN_CLIENT_URLS", "http://127.0.0.1:1")));
+        List.of(error),
+        ConfigTestUtils.errors(Map.of("ETCD_LISTEN_CLIENT_URLS", "http://127.0.0.1:1")));
   }
 
   @Test
   void theInitialClusterMustAgreeWithThisMember() {
     assertEquals(
         List.of("couldn't find local name \"x\" in the initial cluster configuration"),
-        ConfigTestUtils.problems("--name=x", "--initial-cluster=y=http://localhost:2380"));
+        ConfigTestUtils.errors("--name=x", "--initial-cluster=y=http://localhost:2380"));
     assertEquals(
         List.of(
             "--initial-cluster has default=http://10.0.0.1:1 but missing from"
                 + " --initial-advertise-peer-urls=http://localhost:2380",
             "--initial-advertise-peer-urls has http://localhost:2380 but missing from"
                 + " --initial-cluster=default=http://10.0.0.1:1"),
-        ConfigTestUtils.problems("--initial-cluster=default=http://10.0.0.1:1"));
+        ConfigTestUtils.errors("--initial-cluster=default=http://10.0.0.1:1"));
     assertEquals(
         List.of(
             "initial cluster default=http://localhost:2380,b=http://localhost:2380"
                 + " has duplicate url http://localhost:2380"),
-        ConfigTestUtils.problems(
+        ConfigTestUtils.errors(
             "--initial-cluster=default=http://localhost:2380,b=http://localhost:2380"));
   }
 
   @Test
-  void onlyOneWayToFindTheFounders() {
+  void rejectsMultipleBootstrapMethods() {
     assertEquals(
         List.of(
             "--discovery-srv is not supported yet",
             "multiple discovery or bootstrap flags are set. Choose one of \"initial-cluster\","
                 + " \"discovery-endpoints\" or \"discovery-srv\""),
-        ConfigTestUtils.problems(
+        ConfigTestUtils.errors(
             "--initial-cluster=default=http://localhost:2380", "--discovery-srv=example.com"));
   }
 
   /** A member that passed over them would found another cluster. */
   @Test
-  void flagsThatAreUnsafeToPassOverAreRefused() {
+  void rejectsFlagsThatAreUnsafeToIgnore() {
     assertEquals(
         List.of(
             "--discovery-srv is not supported yet", "--discovery-srv-name is not supported yet"),
-        ConfigTestUtils.problems("--discovery-srv=example.com", "--discovery-srv-name=n"));
+        ConfigTestUtils.errors("--discovery-srv=example.com", "--discovery-srv-name=n"));
   }
 
   @Test
   void tlsFilesComeInPairs() {
     assertEquals(
         List.of("--cert-file and --key-file must both be present[key: , cert: c.pem]"),
-        ConfigTestUtils.problems("--cert-file=c.pem"));
+        ConfigTestUtils.errors("--cert-file=c.pem"));
     assertEquals(
         List.of("--peer-client-cert-auth is set but --peer-trusted-ca-file is missing"),
-        ConfigTestUtils.problems("--peer-client-cert-auth"));
+        ConfigTestUtils.errors("--peer-client-cert-auth"));
     assertEquals(
         List.of(
             "TLS key/cert (--cert-file, --key-file) must be provided for client url"
                 + " https://localhost:2379 with HTTPS scheme"),
-        ConfigTestUtils.problems(
+        ConfigTestUtils.errors(
             "--listen-client-urls=https://localhost:2379",
             "--advertise-client-urls=https://localhost:2379"));
     assertEquals(
         List.of(
             "client TLS key/cert (--cert-file, --key-file) must be provided for metrics secure url"),
-        ConfigTestUtils.problems("--listen-metrics-urls=https://localhost:2381"));
+        ConfigTestUtils.errors("--listen-metrics-urls=https://localhost:2381"));
     assertEquals(
         List.of("min version (TLS1.3) is greater than max version (TLS1.2)"),
-        ConfigTestUtils.problems("--tls-min-version=TLS1.3", "--tls-max-version=TLS1.2"));
+        ConfigTestUtils.errors("--tls-min-version=TLS1.3", "--tls-max-version=TLS1.2"));
   }
 
   @Test
@@ -187,31 +186,31 @@ class ConfigValidationTest {
         List.of(
             "invalid value \"not-yet\" for flag -v2-deprecation: invalid value \"not-yet\";"
                 + " there is no v2 API, remove the flag"),
-        ConfigTestUtils.problems("--v2-deprecation=not-yet"));
+        ConfigTestUtils.errors("--v2-deprecation=not-yet"));
   }
 
   @Test
-  void logRotation() {
+  void rejectsInvalidLogRotation() {
     String single =
         "--log-outputs requires a single file path when --log-rotate-config-json is defined";
-    assertEquals(List.of(single), ConfigTestUtils.problems("--enable-log-rotation"));
+    assertEquals(List.of(single), ConfigTestUtils.errors("--enable-log-rotation"));
     assertEquals(
         List.of(single),
-        ConfigTestUtils.problems("--enable-log-rotation", "--log-outputs=a.log,b.log"));
-    assertEquals("maxsize must be a number from 0 to 1048576", rotation("{\"maxsize\": -1}"));
-    assertEquals("maxage must be a number from 0 to 100000", rotation("{\"maxage\": \"1\"}"));
-    assertEquals("compress must be true or false", rotation("{\"compress\": 1}"));
-    assertEquals("unknown [maxsise]", rotation("{\"maxsise\": 1}"));
-    assertEquals("[1] is not an object", rotation("[1]"));
-    assertEquals("{ is not JSON", rotation("{"));
+        ConfigTestUtils.errors("--enable-log-rotation", "--log-outputs=a.log,b.log"));
+    assertEquals("maxsize must be a number from 0 to 1048576", rotationError("{\"maxsize\": -1}"));
+    assertEquals("maxage must be a number from 0 to 100000", rotationError("{\"maxage\": \"1\"}"));
+    assertEquals("compress must be true or false", rotationError("{\"compress\": 1}"));
+    assertEquals("unknown [maxsise]", rotationError("{\"maxsise\": 1}"));
+    assertEquals("[1] is not an object", rotationError("[1]"));
+    assertEquals("{ is not JSON", rotationError("{"));
   }
 
-  private static String rotation(String json) {
-    List<String> problems =
-        ConfigTestUtils.problems(
+  private static String rotationError(String json) {
+    List<String> errors =
+        ConfigTestUtils.errors(
             "--enable-log-rotation", "--log-outputs=a.log", "--log-rotation-config-json=" + json);
-    assertEquals(1, problems.size(), problems::toString);
-    String text = problems.get(0);
+    assertEquals(1, errors.size(), errors::toString);
+    String text = errors.get(0);
     String kind = "invalid log rotation config: ";
     assertEquals(kind, text.substring(0, kind.length()));
     return text.substring(kind.length());

@@ -12,28 +12,27 @@ import org.junit.jupiter.api.Test;
  * {@code docs/configuration.md} lists the flags that the parser knows, in the words of the help.
  */
 class ConfigurationDocTest {
-  private static final Path PAGE = Path.of("..", "docs", "configuration.md");
+  private static final Path DOC_FILE = Path.of("..", "docs", "configuration.md");
 
   private static String row(Flag flag) {
     String value = flag.defaultValue().isEmpty() ? "" : "`" + flag.defaultValue() + "`";
     return "| `--%s` | `%s` | %s | %s | %s |"
-        .formatted(
-            flag.name(), flag.environmentName(), value, flag.text(), effect(flag.standing()));
+        .formatted(flag.name(), flag.envVarName(), value, flag.usage(), effect(flag.support()));
   }
 
-  private static String effect(Flag.Support standing) {
-    return switch (standing) {
-      case HONOURED -> "yes";
-      case PENDING -> "not yet; warns";
-      case REFUSED -> "refused";
-      case FOREIGN -> "none; warns";
+  private static String effect(Flag.Support support) {
+    return switch (support) {
+      case SUPPORTED -> "yes";
+      case NOT_IMPLEMENTED -> "not yet; warns";
+      case REJECTED -> "refused";
+      case IGNORED -> "none; warns";
     };
   }
 
   @Test
   void everyFlagHasItsRow() throws Exception {
     List<String> rows =
-        Files.readAllLines(PAGE).stream().filter(line -> line.startsWith("| `--")).toList();
+        Files.readAllLines(DOC_FILE).stream().filter(line -> line.startsWith("| `--")).toList();
     String expected =
         FlagRegistry.INSTANCE.all().stream()
             .map(ConfigurationDocTest::row)

@@ -73,8 +73,8 @@ final class DiscoveryConfigTest {
   @Test
   void incompleteOrConflictingFlagsAreRejected() {
     String both = "both --discovery-token and --discovery-endpoints must be set";
-    assertProblem(both, TOKEN);
-    assertProblem(both, ENDPOINTS);
+    assertError(both, TOKEN);
+    assertError(both, ENDPOINTS);
     Map.of(
             "--discovery-key=k",
             "both --discovery-cert and --discovery-key must be set",
@@ -88,13 +88,13 @@ final class DiscoveryConfigTest {
             "--initial-cluster-state=existing",
             "discovery URL should not be set when joining existing initial cluster; replace the"
                 + " --discovery-* flags with the --initial-cluster that `member add` printed")
-        .forEach((flag, problem) -> assertProblem(problem, TOKEN, ENDPOINTS, flag));
+        .forEach((flag, error) -> assertError(error, TOKEN, ENDPOINTS, flag));
   }
 
   @Test
   void malformedEndpointsAreRejected() {
     for (String endpoint : List.of("", "a", "http://a:1/v3", "unix:///run/a")) {
-      assertProblem(
+      assertError(
           "invalid value \"b:2,%s\" for flag -discovery-endpoints: \"%s\" is not HOST:PORT,"
                   .formatted(endpoint, endpoint)
               + " http://HOST:PORT or https://HOST:PORT",
@@ -103,8 +103,8 @@ final class DiscoveryConfigTest {
     }
   }
 
-  private static void assertProblem(String problem, String... args) {
-    assertEquals(List.of(problem), ConfigTestUtils.problems(args));
+  private static void assertError(String error, String... args) {
+    assertEquals(List.of(error), ConfigTestUtils.errors(args));
   }
 
   private static String endpoints(String... args) {

@@ -27,8 +27,8 @@ final class EtcdFlagCompatibilityTest {
   })
   void isRejectedByName(String flag, String value, String reason) {
     String expected = "invalid value \"" + value + "\" for flag -" + flag + ": " + reason;
-    List<String> problems = ConfigTestUtils.problems("--" + flag + "=" + value);
-    assertTrue(problems.stream().anyMatch(text -> text.startsWith(expected)), problems::toString);
+    List<String> errors = ConfigTestUtils.errors("--" + flag + "=" + value);
+    assertTrue(errors.stream().anyMatch(text -> text.startsWith(expected)), errors::toString);
   }
 
   @Test
@@ -68,7 +68,7 @@ final class EtcdFlagCompatibilityTest {
     String file = file("discovery-config:\n  discovery-token: t\n");
     assertEquals(
         List.of("both --discovery-token and --discovery-endpoints must be set"),
-        ConfigTestUtils.problems("--config-file", file));
+        ConfigTestUtils.errors("--config-file", file));
   }
 
   private String file(String text) throws IOException {

@@ -29,7 +29,7 @@ class MemberConfigReaderTest {
   private static final URI PEER = URI.create("http://localhost:2380");
 
   @Test
-  void defaultsAreTheContracts() {
+  void defaultsAreAsDocumented() {
     MemberConfig config = ConfigTestUtils.config();
     assertEquals("default", config.name());
     assertEquals(Path.of("default.etcd"), config.dataDir());
@@ -85,7 +85,7 @@ class MemberConfigReaderTest {
   }
 
   @Test
-  void flagsComeInGosSpellings() {
+  void acceptsGoFlagSyntax() {
     assertEquals("a", ConfigTestUtils.config("--name=a").name());
     assertEquals("a", ConfigTestUtils.config("-name", "a").name());
     assertEquals("b", ConfigTestUtils.config("--name=a", "--name", "b").name());
@@ -102,26 +102,26 @@ class MemberConfigReaderTest {
   }
 
   @Test
-  void noticesOfProgressHaveALeastPause() {
+  void progressNotifyIntervalHasAMinimum() {
     String flag = "--watch-progress-notify-interval=";
     assertEquals(
         Duration.ofMinutes(10),
-        ConfigTestUtils.config(flag + "0s").limits().watchProgressInterval());
+        ConfigTestUtils.config(flag + "0s").limits().watchProgressNotifyInterval());
     assertEquals(
         Duration.ofMillis(100),
-        ConfigTestUtils.config(flag + "1ms").limits().watchProgressInterval());
+        ConfigTestUtils.config(flag + "1ms").limits().watchProgressNotifyInterval());
     assertEquals(
         List.of("--watch-progress-notify-interval is too short, 100ms is used"),
         ConfigTestUtils.warnings(Map.of(), flag + "99ms"));
   }
 
   @Test
-  void aFlagBeatsItsVariableWhichBeatsTheDefault() {
+  void flagOverridesEnvironmentWhichOverridesDefault() {
     Map<String, String> env = Map.of("ETCD_ELECTION_TIMEOUT", "700", "ETCD_NAME", "");
-    assertEquals(700, ConfigTestUtils.config(env).raft().electionMillis());
+    assertEquals(700, ConfigTestUtils.config(env).raft().electionTimeoutMillis());
     assertEquals("default", ConfigTestUtils.config(env).name());
     assertEquals(
-        800, ConfigTestUtils.config(env, "--election-timeout=800").raft().electionMillis());
+        800, ConfigTestUtils.config(env, "--election-timeout=800").raft().electionTimeoutMillis());
     assertEquals(
         List.of(
             "recognized environment variable ETCD_ELECTION_TIMEOUT, but unused: shadowed by"
@@ -130,7 +130,7 @@ class MemberConfigReaderTest {
   }
 
   @Test
-  void strangersInTheEnvironmentOnlyWarn() {
+  void unknownEnvironmentVariablesOnlyWarn() {
     assertEquals(
         List.of("unrecognized environment variable: ETCD_FOO=bar"),
         ConfigTestUtils.warnings(
@@ -147,7 +147,7 @@ class MemberConfigReaderTest {
   }
 
   @Test
-  void aClusterOfThree() {
+  void parsesThreeMemberInitialCluster() {
     MemberConfig config =
         ConfigTestUtils.config(
             "--name=m1",
@@ -182,7 +182,7 @@ class MemberConfigReaderTest {
   }
 
   @Test
-  void memoryOfTheStoreHasALeastSize() {
+  void storeMemoryHasAMinimum() {
     assertEquals(134_217_728L, ConfigTestUtils.config().limits().storeMemoryBytes());
     assertEquals(
         16_777_216L,
@@ -191,7 +191,7 @@ class MemberConfigReaderTest {
         List.of(
             "invalid value \"16777215\" for flag -store-memory-bytes:"
                 + " value out of range [16777216, 9223372036854775807]"),
-        ConfigTestUtils.problems("--store-memory-bytes=16777215"));
+        ConfigTestUtils.errors("--store-memory-bytes=16777215"));
   }
 
   @Test
@@ -212,7 +212,7 @@ class MemberConfigReaderTest {
   }
 
   @Test
-  void membersAreComparedAsAskedFor() {
+  void parsesCorruptionCheckFlags() {
     assertEquals(
         new CorruptionCheckConfig(true, Duration.ofHours(1), Duration.ofSeconds(5)),
         ConfigTestUtils.config(
@@ -224,7 +224,7 @@ class MemberConfigReaderTest {
         Duration.ZERO,
         ConfigTestUtils.config("--compact-hash-check-enabled=false")
             .corruption()
-            .afterCompaction());
+            .compactHashCheckInterval());
   }
 
   @Test
@@ -249,7 +249,7 @@ class MemberConfigReaderTest {
   }
 
   @Test
-  void flagsOfEtcdsOwnPartsAreTaken() {
+  void acceptsEtcdSpecificFlagsWithAWarning() {
     assertEquals(
         List.of(
             "--discovery-fallback is accepted but has no effect",
@@ -268,14 +268,14 @@ class MemberConfigReaderTest {
   }
 
   @Test
-  void cipherSuitesMayHaveGosFirstNames() throws Exception {
+  void acceptsLegacyGoCipherSuiteNames() throws Exception {
     SecurityConfig security =
         ConfigTestUtils.config(
                 "--cipher-suites=TLS_ECDHE_RSA_WITH_CHACHA20_POLY1305,"
                     + "TLS_ECDHE_ECDSA_WITH_CHACHA20_POLY1305,"
                     + "TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256")
             .security();
-    List<String> enabled = TlsConfig.of(security.client(), security).enabledSuites();
+    List<String> enabled = TlsConfig.of(security.client(), security).enabledCipherSuites();
     assertEquals(
         List.of(
             "TLS_ECDHE_RSA_WITH_CHACHA20_POLY1305_SHA256",
@@ -285,24 +285,24 @@ class MemberConfigReaderTest {
   }
 
   @Test
-  void formerNamesStillWork() {
+  void acceptsExperimentalFlagPrefix() {
     assertEquals(
         Duration.ofSeconds(1),
         ConfigTestUtils.config("--experimental-watch-progress-notify-interval=1s")
             .limits()
-            .watchProgressInterval());
+            .watchProgressNotifyInterval());
     assertEquals(
         Duration.ofSeconds(2),
         ConfigTestUtils.config(Map.of("ETCD_EXPERIMENTAL_WATCH_PROGRESS_NOTIFY_INTERVAL", "2s"))
             .limits()
-            .watchProgressInterval());
+            .watchProgressNotifyInterval());
   }
 
   @Test
   void helpAndVersionWinOverEverything() {
     String help =
         MemberConfigReader.read(new String[] {"--nonsense", "-h"}, Map.of())
-            .on(
+            .accept(
                 new ConfigTestUtils.FailingVisitor<String>() {
                   @Override
                   public String help(ConfigResult.Help help) {
@@ -313,7 +313,7 @@ class MemberConfigReaderTest {
     assertEquals(
         "version",
         MemberConfigReader.read(new String[] {"--version"}, Map.of())
-            .on(
+            .accept(
                 new ConfigTestUtils.FailingVisitor<String>() {
                   @Override
                   public String version() {
@@ -323,19 +323,19 @@ class MemberConfigReaderTest {
   }
 
   @Test
-  void featureGatesStandForFlags() {
+  void featureGatesMapToFlags() {
     CorruptionCheckConfig check =
         ConfigTestUtils.config("--feature-gates=InitialCorruptCheck=true,CompactHashCheck=false")
             .corruption();
-    assertTrue(check.atStart());
-    assertEquals(Duration.ZERO, check.afterCompaction());
+    assertTrue(check.initialCheck());
+    assertEquals(Duration.ZERO, check.compactHashCheckInterval());
     assertEquals(
         List.of("feature gate LeaseCheckpoint is accepted but has no effect"),
         ConfigTestUtils.warnings(Map.of(), "--feature-gates=LeaseCheckpoint=true"));
   }
 
   @Test
-  void logRotation() {
+  void parsesLogRotation() {
     String[] file = {"--log-outputs=stderr,a.log", "--enable-log-rotation"};
     assertEquals(
         new LogRotationConfig(100, 0, 0, false, false),

@@ -70,7 +70,7 @@ public final class Main {
     Thread preloader = new Thread(Main::preload, "tidemark-ahead");
     preloader.setDaemon(true);
     preloader.start();
-    int status = MemberConfigReader.read(args, System.getenv()).on(new Launcher());
+    int status = MemberConfigReader.read(args, System.getenv()).accept(new Launcher());
     System.out.flush();
     System.exit(status);
   }
@@ -147,7 +147,7 @@ public final class Main {
       Optional<String> memoryProblem =
           MemoryValidator.validate(
               maxRequestBytes, Runtime.getRuntime().maxMemory(), TransportServer.maxDirectMemory());
-      if (memoryProblem.isPresent() && maxRequestBytes > MemberLimits.MAX_REQUEST_BYTES_DEFAULT) {
+      if (memoryProblem.isPresent() && maxRequestBytes > MemberLimits.DEFAULT_MAX_REQUEST_BYTES) {
         System.err.println("tidemark: " + memoryProblem.get());
         return EXIT_BAD_CONFIG;
       }
@@ -158,7 +158,7 @@ public final class Main {
 
     @Override
     public Integer invalid(ConfigResult.Invalid invalid) {
-      List<String> problems = invalid.problems();
+      List<String> problems = invalid.errors();
       problems.forEach(problem -> System.err.println("tidemark: " + problem));
       System.err.println("tidemark: see --help");
       return EXIT_BAD_CONFIG;

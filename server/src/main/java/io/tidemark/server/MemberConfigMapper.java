@@ -74,9 +74,9 @@ final class MemberConfigMapper {
         new WalConfig(config.walDir(), !config.raft().unsafeNoFsync()),
         config.urls().listenPeer(),
         peerTls,
-        Duration.ofMillis(config.raft().heartbeatMillis()),
-        Duration.ofMillis(config.raft().electionMillis()),
-        config.limits().warningApply(),
+        Duration.ofMillis(config.raft().heartbeatIntervalMillis()),
+        Duration.ofMillis(config.raft().electionTimeoutMillis()),
+        config.limits().warningApplyDuration(),
         RaftLimits.defaults(config.limits().maxRequestBytes())
             .withSnapshotEntries(config.raft().snapshotCount()),
         MvccLimits.defaults()
@@ -86,12 +86,12 @@ final class MemberConfigMapper {
             .withOpenFiles(FileDescriptorLimits.ofProcess().storeFiles()),
         WatchLimits.defaults()
             .withFragmentBytes(maxMessageBytes(config))
-            .withProgressInterval(config.limits().watchProgressInterval()),
+            .withProgressInterval(config.limits().watchProgressNotifyInterval()),
         new BackgroundTasksConfig(
             config.compaction().retentionPeriod(),
             config.compaction().retentionRevisions(),
-            config.corruption().afterCompaction(),
-            config.corruption().period(),
+            config.corruption().compactHashCheckInterval(),
+            config.corruption().checkInterval(),
             config.bootstrap().autoPromoteLearners()));
   }
 
@@ -134,7 +134,7 @@ final class MemberConfigMapper {
     }
     TlsInfo effective =
         files.autoTls()
-            ? files.showing(
+            ? files.withCertificate(
                 SelfSignedCertificates.certificateFile(selfSignedDir),
                 SelfSignedCertificates.keyFile(selfSignedDir))
             : files;

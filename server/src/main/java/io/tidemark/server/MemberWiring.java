@@ -151,7 +151,7 @@ final class MemberWiring {
   }
 
   private void ensureSelfSignedCertificates() throws IOException {
-    int years = config.security().selfSignedYears();
+    int years = config.security().selfSignedCertValidityYears();
     if (config.security().client().autoTls()) {
       SelfSignedCertificates.generateIfAbsent(
           MemberConfigMapper.clientFixturesDir(config),
@@ -195,7 +195,7 @@ final class MemberWiring {
     closer.add("client port", this::closeTransport);
     RaftMember raft = RaftMember.start(raftConfig, environment, termination, metrics);
     closer.add("replica", () -> raft.stop(SHUTDOWN_TIMEOUT));
-    if (config.corruption().atStart()) {
+    if (config.corruption().initialCheck()) {
       runInitialCorruptCheck(raft);
     }
     Replica replica = new RaftReplica(raft);
@@ -211,7 +211,8 @@ final class MemberWiring {
         new ResponseHeaders(raftConfig.clusterId(), raftConfig.memberId(), raft::term);
     WriteHandler writeHandler = new WriteHandler(replica, authorizer, responseHeaders);
     SlowCallLogger slowCallLogger =
-        new SlowCallLogger(config.limits().warningUnary(), config.limits().warningApply());
+        new SlowCallLogger(
+            config.limits().warningUnaryRequestDuration(), config.limits().warningApplyDuration());
     MethodRegistry methodRegistry =
         createServices(
             replica,
@@ -417,10 +418,10 @@ final class MemberWiring {
   private void addFeatureGates(MetricFamilies metricFamilies) {
     metricFamilies.gauge(
         "etcd_server_feature_enabled{name=\"InitialCorruptCheck\",stage=\"ALPHA\"}",
-        config.corruption().atStart() ? 1 : 0);
+        config.corruption().initialCheck() ? 1 : 0);
     metricFamilies.gauge(
         "etcd_server_feature_enabled{name=\"CompactHashCheck\",stage=\"ALPHA\"}",
-        config.corruption().afterCompaction().isZero() ? 0 : 1);
+        config.corruption().compactHashCheckInterval().isZero() ? 0 : 1);
   }
 
   private static void addRejections(

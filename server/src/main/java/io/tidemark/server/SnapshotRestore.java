@@ -149,7 +149,7 @@ public final class SnapshotRestore {
 
   private static MemberConfig parseConfig(List<String> flags) {
     return MemberConfigReader.read(flags.toArray(String[]::new), Map.of())
-        .on(new ConfigExtractor());
+        .accept(new ConfigExtractor());
   }
 
   private static void requireEmpty(Path dataDir) throws IOException {
@@ -171,7 +171,7 @@ public final class SnapshotRestore {
 
     @Override
     public MemberConfig invalid(ConfigResult.Invalid invalid) {
-      throw new IllegalArgumentException(String.join("\n", invalid.problems()));
+      throw new IllegalArgumentException(String.join("\n", invalid.errors()));
     }
 
     @Override

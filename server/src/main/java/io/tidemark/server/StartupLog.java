@@ -31,8 +31,8 @@ final class StartupLog {
     flags.put("name", config.name());
     flags.put("data-dir", config.dataDir());
     flags.put("force-new-cluster", config.bootstrap().forceNewCluster());
-    flags.put("heartbeat-interval", config.raft().heartbeatMillis() + "ms");
-    flags.put("election-timeout", config.raft().electionMillis() + "ms");
+    flags.put("heartbeat-interval", config.raft().heartbeatIntervalMillis() + "ms");
+    flags.put("election-timeout", config.raft().electionTimeoutMillis() + "ms");
     flags.put("snapshot-count", config.raft().snapshotCount());
     flags.put("snapshot-catchup-entries", config.raft().snapshotCatchupEntries());
     flags.put("initial-advertise-peer-urls", config.urls().advertisePeer());
@@ -50,8 +50,8 @@ final class StartupLog {
     flags.put("max-txn-ops", config.limits().maxTxnOps());
     flags.put("max-concurrent-streams", config.limits().maxConcurrentStreams());
     flags.put("max-learners", config.limits().maxLearners());
-    flags.put("initial-corrupt-check", config.corruption().atStart());
-    flags.put("corrupt-check-time", config.corruption().period().toSeconds() + "s");
+    flags.put("initial-corrupt-check", config.corruption().initialCheck());
+    flags.put("corrupt-check-time", config.corruption().checkInterval().toSeconds() + "s");
     flags.put("auto-compaction-mode", config.compaction().mode().name().toLowerCase(Locale.ROOT));
     flags.put("auto-compaction-retention", retention(config.compaction()));
     return flags;

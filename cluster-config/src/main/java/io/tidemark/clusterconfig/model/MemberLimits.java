@@ -13,9 +13,10 @@ import java.time.Duration;
  * @param maxRequestBytes serialized size of one write request
  * @param maxConcurrentStreams HTTP/2 streams of one client connection, up to 2^32-1
  * @param maxLearners non-voting members at a time
- * @param watchProgressInterval idle time after which a watcher that asked for it hears of progress
- * @param warningApply applying for longer than this is logged
- * @param warningUnary answering for longer than this is logged
+ * @param watchProgressNotifyInterval idle time after which a watcher that asked for it hears of
+ *     progress
+ * @param warningApplyDuration applying for longer than this is logged
+ * @param warningUnaryRequestDuration answering for longer than this is logged
  */
 public record MemberLimits(
     long quotaBackendBytes,
@@ -26,16 +27,16 @@ public record MemberLimits(
     int maxRequestBytes,
     long maxConcurrentStreams,
     int maxLearners,
-    Duration watchProgressInterval,
-    Duration warningApply,
-    Duration warningUnary) {
+    Duration watchProgressNotifyInterval,
+    Duration warningApplyDuration,
+    Duration warningUnaryRequestDuration) {
   /** The default of {@code --max-request-bytes}, as in etcd: 1.5 MiB. */
-  public static final int MAX_REQUEST_BYTES_DEFAULT = 1_572_864;
+  public static final int DEFAULT_MAX_REQUEST_BYTES = 1_572_864;
 
   /**
    * The largest value of {@code --max-request-bytes}. It is part of the peer protocol and of the
    * log format: every member replicates and reads back requests of this size, whatever its own
    * flag.
    */
-  public static final int MAX_REQUEST_BYTES_CEILING = 16 << 20;
+  public static final int MAX_REQUEST_BYTES_LIMIT = 16 << 20;
 }

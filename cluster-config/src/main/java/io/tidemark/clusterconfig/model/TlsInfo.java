@@ -43,7 +43,7 @@ public record TlsInfo(
   }
 
   /** The same with this server certificate and key. */
-  public TlsInfo showing(Path certificate, Path key) {
+  public TlsInfo withCertificate(Path certificate, Path key) {
     return new TlsInfo(
         certificate,
         key,

@@ -34,11 +34,12 @@ public final class CertificateFile {
   }
 
   /** Serial numbers of all certificates that a file's lists revoke. */
-  static Set<BigInteger> revoked(Path file) throws IOException, GeneralSecurityException {
+  static Set<BigInteger> readRevokedSerials(Path file)
+      throws IOException, GeneralSecurityException {
     Set<BigInteger> serials = new HashSet<>();
     try (InputStream in = Files.newInputStream(file)) {
-      for (CRL list : CertificateFactory.getInstance("X.509").generateCRLs(in)) {
-        Set<? extends X509CRLEntry> entries = ((X509CRL) list).getRevokedCertificates();
+      for (CRL crl : CertificateFactory.getInstance("X.509").generateCRLs(in)) {
+        Set<? extends X509CRLEntry> entries = ((X509CRL) crl).getRevokedCertificates();
         if (entries != null) {
           entries.forEach(entry -> serials.add(entry.getSerialNumber()));
         }

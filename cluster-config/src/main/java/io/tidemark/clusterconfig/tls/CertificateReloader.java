@@ -35,134 +35,142 @@ public final class CertificateReloader implements AutoCloseable {
   /** Who wants to know of renewals. Thread: the one that looks. */
   public interface Listener {
     /** What the files hold is in use. */
-    void renewed();
+    void onReloaded();
 
     /** The files can't be used; what was in use stays. */
-    void kept(String why);
+    void onReloadFailed(String reason);
   }
 
-  private static final long LOOK_MILLIS = 2_000;
+  private static final long POLL_INTERVAL_MILLIS = 2_000;
 
   private final TlsInfo files;
   private final Listener listener;
-  private final ReloadingKeyManager shown;
-  private final ReloadingTrustManager trust;
-  private final ScheduledThreadPoolExecutor watcher;
+  private final ReloadingKeyManager keyManager;
+  private final ReloadingTrustManager trustManager;
+  private final ScheduledThreadPoolExecutor scheduler;
 
   /** What was loaded, or tried, last. Thread: watcher. */
-  private List<FileTime> seen;
+  private List<FileTime> lastModifiedTimes;
 
   /**
    * Reads the files; blocks on them.
    *
-   * @param thread name of the thread that looks
+   * @param threadName name of the thread that looks
    * @throws IOException with what is wrong
    */
-  public CertificateReloader(String thread, TlsInfo files, Listener listener) throws IOException {
+  public CertificateReloader(String threadName, TlsInfo files, Listener listener)
+      throws IOException {
     this.files = files;
     this.listener = listener;
     try {
-      this.seen = stamps();
-      ReloadingKeyManager.KeyMaterial serving = serving();
-      this.shown = new ReloadingKeyManager(serving, dialling(serving));
-      this.trust = new ReloadingTrustManager(rules());
+      this.lastModifiedTimes = readModifiedTimes();
+      ReloadingKeyManager.KeyMaterial server = loadServerKeyMaterial();
+      this.keyManager = new ReloadingKeyManager(server, loadClientKeyMaterial(server));
+      this.trustManager = new ReloadingTrustManager(loadTrustPolicy());
     } catch (GeneralSecurityException e) {
       throw new IOException(e.getMessage(), e);
     }
-    this.watcher =
+    this.scheduler =
         new ScheduledThreadPoolExecutor(
             1,
             task -> {
-              Thread looking = new Thread(task, thread);
-              looking.setDaemon(true);
-              return looking;
+              Thread thread = new Thread(task, threadName);
+              thread.setDaemon(true);
+              return thread;
             });
     var unused =
-        watcher.scheduleWithFixedDelay(this::look, LOOK_MILLIS, LOOK_MILLIS, TimeUnit.MILLISECONDS);
+        scheduler.scheduleWithFixedDelay(
+            this::reloadIfChanged,
+            POLL_INTERVAL_MILLIS,
+            POLL_INTERVAL_MILLIS,
+            TimeUnit.MILLISECONDS);
   }
 
   /** What this side shows. */
-  public X509ExtendedKeyManager keys() {
-    return shown;
+  public X509ExtendedKeyManager keyManager() {
+    return keyManager;
   }
 
   /** Whom this side believes. */
-  public X509ExtendedTrustManager trust() {
-    return trust;
+  public X509ExtendedTrustManager trustManager() {
+    return trustManager;
   }
 
   /**
    * Whether whoever connects must show a certificate; as in etcd, an authority is demand enough.
    */
-  public boolean demandsCertificates() {
+  public boolean requiresClientCert() {
     return files.clientCertAuth() || files.trustedCaFile() != null;
   }
 
   @Override
   public void close() {
-    watcher.shutdownNow();
+    scheduler.shutdownNow();
   }
 
   /** Thread: watcher. */
-  void look() {
+  void reloadIfChanged() {
     try {
-      List<FileTime> now = stamps();
-      if (now.equals(seen)) {
+      List<FileTime> now = readModifiedTimes();
+      if (now.equals(lastModifiedTimes)) {
         return;
       }
-      seen = now;
-      ReloadingKeyManager.KeyMaterial serving = serving();
-      ReloadingKeyManager.KeyMaterial dialling = dialling(serving);
-      trust.replace(rules());
-      shown.replace(serving, dialling);
-      listener.renewed();
+      lastModifiedTimes = now;
+      ReloadingKeyManager.KeyMaterial server = loadServerKeyMaterial();
+      ReloadingKeyManager.KeyMaterial client = loadClientKeyMaterial(server);
+      trustManager.update(loadTrustPolicy());
+      keyManager.update(server, client);
+      listener.onReloaded();
     } catch (IOException | GeneralSecurityException | RuntimeException e) {
-      listener.kept(String.valueOf(e.getMessage()));
+      listener.onReloadFailed(String.valueOf(e.getMessage()));
     }
   }
 
-  private ReloadingKeyManager.KeyMaterial serving() throws IOException, GeneralSecurityException {
-    return pair(
+  private ReloadingKeyManager.KeyMaterial loadServerKeyMaterial()
+      throws IOException, GeneralSecurityException {
+    return loadKeyMaterial(
         Objects.requireNonNull(files.certFile(), "certificate"),
         Objects.requireNonNull(files.keyFile(), "key"));
   }
 
-  private ReloadingKeyManager.KeyMaterial dialling(ReloadingKeyManager.KeyMaterial serving)
-      throws IOException, GeneralSecurityException {
+  private ReloadingKeyManager.KeyMaterial loadClientKeyMaterial(
+      ReloadingKeyManager.KeyMaterial server) throws IOException, GeneralSecurityException {
     Path certificate = files.clientCertFile();
     Path key = files.clientKeyFile();
-    return certificate == null || key == null ? serving : pair(certificate, key);
+    return certificate == null || key == null ? server : loadKeyMaterial(certificate, key);
   }
 
-  private static ReloadingKeyManager.KeyMaterial pair(Path certificate, Path key)
+  private static ReloadingKeyManager.KeyMaterial loadKeyMaterial(Path certificate, Path key)
       throws IOException, GeneralSecurityException {
-    PrivateKey own = PrivateKeyFile.read(key);
+    PrivateKey privateKey = PrivateKeyFile.read(key);
     X509Certificate[] chain = CertificateFile.read(certificate);
     // Both files are renewed one after the other, and may be looked at in between.
-    if (!KeyPairValidator.match(own, chain[0].getPublicKey())) {
+    if (!KeyPairValidator.matches(privateKey, chain[0].getPublicKey())) {
       throw new GeneralSecurityException(key + " isn't the key of " + certificate);
     }
-    return new ReloadingKeyManager.KeyMaterial(own, chain);
+    return new ReloadingKeyManager.KeyMaterial(privateKey, chain);
   }
 
-  private ReloadingTrustManager.Policy rules() throws IOException, GeneralSecurityException {
-    Path list = files.crlFile();
-    Set<BigInteger> revoked = list == null ? Set.of() : CertificateFile.revoked(list);
+  private ReloadingTrustManager.Policy loadTrustPolicy()
+      throws IOException, GeneralSecurityException {
+    Path crlFile = files.crlFile();
+    Set<BigInteger> revoked =
+        crlFile == null ? Set.of() : CertificateFile.readRevokedSerials(crlFile);
     return new ReloadingTrustManager.Policy(
         files.autoTls() && files.trustedCaFile() == null
             ? new InsecureTrustManager()
-            : authorities(files.trustedCaFile()),
+            : createTrustManager(files.trustedCaFile()),
         revoked,
         files.allowedCommonNames(),
         files.allowedHostnames());
   }
 
   /** Without a file: the authorities that this machine trusts. */
-  private static X509ExtendedTrustManager authorities(@Nullable Path file)
+  private static X509ExtendedTrustManager createTrustManager(@Nullable Path file)
       throws IOException, GeneralSecurityException {
     TrustManagerFactory factory =
         TrustManagerFactory.getInstance(TrustManagerFactory.getDefaultAlgorithm());
-    factory.init(file == null ? null : storeOf(CertificateFile.read(file)));
+    factory.init(file == null ? null : createTrustStore(CertificateFile.read(file)));
     for (TrustManager manager : factory.getTrustManagers()) {
       if (manager instanceof X509ExtendedTrustManager extended) {
         return extended;
@@ -171,17 +179,17 @@ public final class CertificateReloader implements AutoCloseable {
     throw new GeneralSecurityException("this JDK checks no certificates");
   }
 
-  private static KeyStore storeOf(X509Certificate[] authorities)
+  private static KeyStore createTrustStore(X509Certificate[] trustedCas)
       throws IOException, GeneralSecurityException {
     KeyStore store = KeyStore.getInstance(KeyStore.getDefaultType());
     store.load(null, null);
-    for (int i = 0; i < authorities.length; i++) {
-      store.setCertificateEntry("authority-" + i, authorities[i]);
+    for (int i = 0; i < trustedCas.length; i++) {
+      store.setCertificateEntry("authority-" + i, trustedCas[i]);
     }
     return store;
   }
 
-  private List<FileTime> stamps() throws IOException {
+  private List<FileTime> readModifiedTimes() throws IOException {
     List<Path> paths =
         Stream.of(
                 files.certFile(),
@@ -192,14 +200,14 @@ public final class CertificateReloader implements AutoCloseable {
                 files.crlFile())
             .filter(Objects::nonNull)
             .toList();
-    List<FileTime> stamps = new ArrayList<>();
+    List<FileTime> times = new ArrayList<>();
     for (Path path : paths) {
       try {
-        stamps.add(Files.getLastModifiedTime(path));
+        times.add(Files.getLastModifiedTime(path));
       } catch (NoSuchFileException beingReplaced) {
-        stamps.add(FileTime.fromMillis(0));
+        times.add(FileTime.fromMillis(0));
       }
     }
-    return stamps;
+    return times;
   }
 }

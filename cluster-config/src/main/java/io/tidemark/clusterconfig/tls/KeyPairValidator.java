@@ -8,30 +8,31 @@ import java.security.SignatureException;
 
 /** Whether a private key and a public one, from files of their own, are halves of one pair. */
 public final class KeyPairValidator {
-  private static final byte[] PROOF = {1};
+  private static final byte[] TEST_MESSAGE = {1};
 
   private KeyPairValidator() {}
 
   /** Signs with the one and verifies with the other. */
-  public static boolean match(PrivateKey key, PublicKey shown) throws GeneralSecurityException {
-    if (!key.getAlgorithm().equals(shown.getAlgorithm())) {
+  public static boolean matches(PrivateKey privateKey, PublicKey publicKey)
+      throws GeneralSecurityException {
+    if (!privateKey.getAlgorithm().equals(publicKey.getAlgorithm())) {
       return false;
     }
     Signature signature =
         Signature.getInstance(
-            switch (key.getAlgorithm()) {
+            switch (privateKey.getAlgorithm()) {
               case "RSA" -> "SHA256withRSA";
               case "EC" -> "SHA256withECDSA";
-              default -> key.getAlgorithm();
+              default -> privateKey.getAlgorithm();
             });
-    signature.initSign(key);
-    signature.update(PROOF);
+    signature.initSign(privateKey);
+    signature.update(TEST_MESSAGE);
     byte[] signed = signature.sign();
-    signature.initVerify(shown);
-    signature.update(PROOF);
+    signature.initVerify(publicKey);
+    signature.update(TEST_MESSAGE);
     try {
       return signature.verify(signed);
-    } catch (SignatureException ofAnotherLength) {
+    } catch (SignatureException wrongKeySize) {
       return false;
     }
   }

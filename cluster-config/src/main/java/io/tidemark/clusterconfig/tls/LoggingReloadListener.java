@@ -6,21 +6,21 @@ import org.slf4j.LoggerFactory;
 /**
  * Tells the log what becomes of a port's certificates.
  *
- * @param port whose they are, such as {@code peer port}
+ * @param listenerName whose they are, such as {@code peer port}
  */
-public record LoggingReloadListener(String port) implements CertificateReloader.Listener {
+public record LoggingReloadListener(String listenerName) implements CertificateReloader.Listener {
   private static final Logger LOG = LoggerFactory.getLogger(LoggingReloadListener.class);
 
   @Override
-  public void renewed() {
-    LOG.atInfo().addKeyValue("listener", port).log("reloaded TLS certificates");
+  public void onReloaded() {
+    LOG.atInfo().addKeyValue("listener", listenerName).log("reloaded TLS certificates");
   }
 
   @Override
-  public void kept(String why) {
+  public void onReloadFailed(String reason) {
     LOG.atWarn()
-        .addKeyValue("listener", port)
-        .addKeyValue("error", why)
+        .addKeyValue("listener", listenerName)
+        .addKeyValue("error", reason)
         .log("failed to reload TLS certificates; keeping the previous ones");
   }
 }

@@ -21,7 +21,7 @@ import java.util.regex.Pattern;
  * (RSA) and SEC1 (EC) forms, which etcd's tools still write, are wrapped into it.
  */
 public final class PrivateKeyFile {
-  private static final Pattern BLOCK =
+  private static final Pattern PEM_BLOCK =
       Pattern.compile(
           "-----BEGIN ((?:RSA |EC )?PRIVATE KEY)-----(.*?)-----END \\1-----", Pattern.DOTALL);
   private static final List<String> ALGORITHMS = List.of("RSA", "EC", "EdDSA");
@@ -29,14 +29,16 @@ public final class PrivateKeyFile {
   private static final int INTEGER = 0x02;
   private static final int OCTET_STRING = 0x04;
   private static final int SEQUENCE = 0x30;
-  private static final int CURVE = 0xA0;
+  private static final int CURVE_TAG = 0xA0;
   private static final byte[] VERSION_0 = {INTEGER, 1, 0};
   // rsaEncryption, with its NULL parameter
-  private static final byte[] RSA = {
+  private static final byte[] RSA_ALGORITHM_ID = {
     0x06, 9, 0x2a, (byte) 0x86, 0x48, (byte) 0x86, (byte) 0xf7, 0x0d, 1, 1, 1, 0x05, 0
   };
   // id-ecPublicKey; the curve follows
-  private static final byte[] EC = {0x06, 7, 0x2a, (byte) 0x86, 0x48, (byte) 0xce, 0x3d, 2, 1};
+  private static final byte[] EC_ALGORITHM_ID = {
+    0x06, 7, 0x2a, (byte) 0x86, 0x48, (byte) 0xce, 0x3d, 2, 1
+  };
 
   private PrivateKeyFile() {}
 
@@ -46,7 +48,7 @@ public final class PrivateKeyFile {
   }
 
   static PrivateKey parse(String pem, String source) throws GeneralSecurityException {
-    Matcher block = BLOCK.matcher(pem);
+    Matcher block = PEM_BLOCK.matcher(pem);
     if (!block.find()) {
       throw new InvalidKeySpecException("no unencrypted private key in " + source);
     }
@@ -54,27 +56,28 @@ public final class PrivateKeyFile {
     PKCS8EncodedKeySpec spec =
         new PKCS8EncodedKeySpec(
             switch (block.group(1)) {
-              case "RSA PRIVATE KEY" -> wrap(RSA, der);
-              case "EC PRIVATE KEY" -> wrap(join(EC, curve(der, source)), der);
+              case "RSA PRIVATE KEY" -> toPkcs8(RSA_ALGORITHM_ID, der);
+              case "EC PRIVATE KEY" -> toPkcs8(concat(EC_ALGORITHM_ID, curveOid(der, source)), der);
               default -> der;
             });
     for (String algorithm : ALGORITHMS) {
       try {
         return KeyFactory.getInstance(algorithm).generatePrivate(spec);
-      } catch (InvalidKeySpecException notOfThisKind) {
+      } catch (InvalidKeySpecException wrongAlgorithm) {
         // the next algorithm may fit
       }
     }
     throw new InvalidKeySpecException("private key of an unknown kind in " + source);
   }
 
-  private static byte[] wrap(byte[] algorithm, byte[] key) {
-    return tagged(
-        SEQUENCE, join(VERSION_0, join(tagged(SEQUENCE, algorithm), tagged(OCTET_STRING, key))));
+  private static byte[] toPkcs8(byte[] algorithm, byte[] key) {
+    return derEncode(
+        SEQUENCE,
+        concat(VERSION_0, concat(derEncode(SEQUENCE, algorithm), derEncode(OCTET_STRING, key))));
   }
 
   /** The curve's object identifier out of ECPrivateKey { version, key, [0] curve, [1] public }. */
-  private static byte[] curve(byte[] sec1, String source) throws InvalidKeySpecException {
+  private static byte[] curveOid(byte[] sec1, String source) throws InvalidKeySpecException {
     int at = contentStart(sec1, 0);
     while (at < sec1.length) {
       int content = contentStart(sec1, at);
@@ -82,7 +85,7 @@ public final class PrivateKeyFile {
       if (end > sec1.length) {
         break;
       }
-      if ((sec1[at] & 0xff) == CURVE) {
+      if ((sec1[at] & 0xff) == CURVE_TAG) {
         return Arrays.copyOfRange(sec1, content, end);
       }
       at = end;
@@ -107,7 +110,7 @@ public final class PrivateKeyFile {
     return length;
   }
 
-  private static byte[] tagged(int tag, byte[] content) {
+  private static byte[] derEncode(int tag, byte[] content) {
     ByteArrayOutputStream out = new ByteArrayOutputStream(content.length + 6);
     out.write(tag);
     if (content.length < 0x80) {
@@ -124,7 +127,7 @@ public final class PrivateKeyFile {
     return out.toByteArray();
   }
 
-  private static byte[] join(byte[] a, byte[] b) {
+  private static byte[] concat(byte[] a, byte[] b) {
     byte[] joined = Arrays.copyOf(a, a.length + b.length);
     System.arraycopy(b, 0, joined, a.length, b.length);
     return joined;

@@ -19,38 +19,38 @@ final class ReloadingKeyManager extends X509ExtendedKeyManager {
   /** A private key and the chain that begins with its certificate. */
   record KeyMaterial(PrivateKey key, X509Certificate[] chain) {}
 
-  private record Generation(long number, KeyMaterial serving, KeyMaterial dialling) {}
+  private record Generation(long number, KeyMaterial server, KeyMaterial client) {}
 
-  private static final String SERVING = "serving-";
-  private static final String DIALLING = "dialling-";
+  private static final String SERVER_ALIAS_PREFIX = "serving-";
+  private static final String CLIENT_ALIAS_PREFIX = "dialling-";
 
   private volatile Generation current;
   private volatile Generation previous;
 
-  ReloadingKeyManager(KeyMaterial serving, KeyMaterial dialling) {
-    this.current = new Generation(0, serving, dialling);
+  ReloadingKeyManager(KeyMaterial server, KeyMaterial client) {
+    this.current = new Generation(0, server, client);
     this.previous = current;
   }
 
   /** Thread: one at a time. */
-  void replace(KeyMaterial serving, KeyMaterial dialling) {
+  void update(KeyMaterial server, KeyMaterial client) {
     previous = current;
-    current = new Generation(previous.number() + 1, serving, dialling);
+    current = new Generation(previous.number() + 1, server, client);
   }
 
   @Override
   public @Nullable String chooseEngineServerAlias(
       String keyType, Principal @Nullable [] issuers, SSLEngine engine) {
     Generation now = current;
-    return fits(now.serving(), keyType) ? SERVING + now.number() : null;
+    return matchesKeyType(now.server(), keyType) ? SERVER_ALIAS_PREFIX + now.number() : null;
   }
 
   @Override
   public @Nullable String chooseEngineClientAlias(
       String[] keyTypes, Principal @Nullable [] issuers, SSLEngine engine) {
     Generation now = current;
-    return Arrays.stream(keyTypes).anyMatch(type -> fits(now.dialling(), type))
-        ? DIALLING + now.number()
+    return Arrays.stream(keyTypes).anyMatch(type -> matchesKeyType(now.client(), type))
+        ? CLIENT_ALIAS_PREFIX + now.number()
         : null;
   }
 
@@ -79,23 +79,23 @@ final class ReloadingKeyManager extends X509ExtendedKeyManager {
 
   @Override
   public X509Certificate @Nullable [] getCertificateChain(String alias) {
-    KeyMaterial pair = pair(alias);
-    return pair == null ? null : pair.chain();
+    KeyMaterial material = findByAlias(alias);
+    return material == null ? null : material.chain();
   }
 
   @Override
   public @Nullable PrivateKey getPrivateKey(String alias) {
-    KeyMaterial pair = pair(alias);
-    return pair == null ? null : pair.key();
+    KeyMaterial material = findByAlias(alias);
+    return material == null ? null : material.key();
   }
 
-  private @Nullable KeyMaterial pair(String alias) {
+  private @Nullable KeyMaterial findByAlias(String alias) {
     for (Generation generation : Stream.of(current, previous).toList()) {
-      if (alias.equals(SERVING + generation.number())) {
-        return generation.serving();
+      if (alias.equals(SERVER_ALIAS_PREFIX + generation.number())) {
+        return generation.server();
       }
-      if (alias.equals(DIALLING + generation.number())) {
-        return generation.dialling();
+      if (alias.equals(CLIENT_ALIAS_PREFIX + generation.number())) {
+        return generation.client();
       }
     }
     return null;
@@ -104,9 +104,9 @@ final class ReloadingKeyManager extends X509ExtendedKeyManager {
   /**
    * The JDK asks for RSA, EC, EdDSA, or in older handshakes for EC_RSA: an EC key signed by RSA.
    */
-  private static boolean fits(KeyMaterial pair, String keyType) {
+  private static boolean matchesKeyType(KeyMaterial material, String keyType) {
     int end = keyType.indexOf('_');
     String algorithm = end < 0 ? keyType : keyType.substring(0, end);
-    return pair.chain()[0].getPublicKey().getAlgorithm().equals(algorithm);
+    return material.chain()[0].getPublicKey().getAlgorithm().equals(algorithm);
   }
 }

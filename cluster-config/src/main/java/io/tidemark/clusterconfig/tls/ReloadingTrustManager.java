@@ -18,97 +18,100 @@ final class ReloadingTrustManager extends X509ExtendedTrustManager {
   /**
    * The rules.
    *
-   * @param authorities the check of the signatures
-   * @param revoked serial numbers
-   * @param commonNames one of them must be the subject's; empty = any
-   * @param hostNames one of them must be an alternative name; empty = any
+   * @param delegate the check of the signatures
+   * @param revokedSerials serial numbers
+   * @param allowedCommonNames one of them must be the subject's; empty = any
+   * @param allowedHostnames one of them must be an alternative name; empty = any
    */
   record Policy(
-      X509ExtendedTrustManager authorities,
-      Set<BigInteger> revoked,
-      List<String> commonNames,
-      List<String> hostNames) {}
+      X509ExtendedTrustManager delegate,
+      Set<BigInteger> revokedSerials,
+      List<String> allowedCommonNames,
+      List<String> allowedHostnames) {}
 
-  private volatile Policy rules;
+  private volatile Policy policy;
 
-  ReloadingTrustManager(Policy rules) {
-    this.rules = rules;
+  ReloadingTrustManager(Policy policy) {
+    this.policy = policy;
   }
 
-  void replace(Policy next) {
-    rules = next;
+  void update(Policy next) {
+    policy = next;
   }
 
   @Override
   public void checkClientTrusted(X509Certificate[] chain, String type, SSLEngine engine)
       throws CertificateException {
-    Policy now = rules;
-    now.authorities().checkClientTrusted(chain, type, engine);
-    check(chain, now);
+    Policy current = policy;
+    current.delegate().checkClientTrusted(chain, type, engine);
+    check(chain, current);
   }
 
   @Override
   public void checkClientTrusted(X509Certificate[] chain, String type, Socket socket)
       throws CertificateException {
-    Policy now = rules;
-    now.authorities().checkClientTrusted(chain, type, socket);
-    check(chain, now);
+    Policy current = policy;
+    current.delegate().checkClientTrusted(chain, type, socket);
+    check(chain, current);
   }
 
   @Override
   public void checkClientTrusted(X509Certificate[] chain, String type) throws CertificateException {
-    Policy now = rules;
-    now.authorities().checkClientTrusted(chain, type);
-    check(chain, now);
+    Policy current = policy;
+    current.delegate().checkClientTrusted(chain, type);
+    check(chain, current);
   }
 
   @Override
   public void checkServerTrusted(X509Certificate[] chain, String type, SSLEngine engine)
       throws CertificateException {
-    Policy now = rules;
-    now.authorities().checkServerTrusted(chain, type, engine);
-    check(chain, now);
+    Policy current = policy;
+    current.delegate().checkServerTrusted(chain, type, engine);
+    check(chain, current);
   }
 
   @Override
   public void checkServerTrusted(X509Certificate[] chain, String type, Socket socket)
       throws CertificateException {
-    Policy now = rules;
-    now.authorities().checkServerTrusted(chain, type, socket);
-    check(chain, now);
+    Policy current = policy;
+    current.delegate().checkServerTrusted(chain, type, socket);
+    check(chain, current);
   }
 
   @Override
   public void checkServerTrusted(X509Certificate[] chain, String type) throws CertificateException {
-    Policy now = rules;
-    now.authorities().checkServerTrusted(chain, type);
-    check(chain, now);
+    Policy current = policy;
+    current.delegate().checkServerTrusted(chain, type);
+    check(chain, current);
   }
 
   @Override
   public X509Certificate[] getAcceptedIssuers() {
-    return rules.authorities().getAcceptedIssuers();
+    return policy.delegate().getAcceptedIssuers();
   }
 
-  private static void check(X509Certificate[] chain, Policy rules) throws CertificateException {
+  private static void check(X509Certificate[] chain, Policy policy) throws CertificateException {
     for (X509Certificate certificate : chain) {
-      if (rules.revoked().contains(certificate.getSerialNumber())) {
+      if (policy.revokedSerials().contains(certificate.getSerialNumber())) {
         throw new CertificateException(
             "transport: certificate serial "
                 + certificate.getSerialNumber().toString(16)
                 + " revoked");
       }
     }
-    if (!isNamed(chain[0], rules)) {
+    if (!hasAllowedName(chain[0], policy)) {
       throw new CertificateException("client certificate authentication failed");
     }
   }
 
-  private static boolean isNamed(X509Certificate certificate, Policy rules) {
-    if (!rules.commonNames().isEmpty()) {
-      return SubjectNames.commonName(certificate).filter(rules.commonNames()::contains).isPresent();
+  private static boolean hasAllowedName(X509Certificate certificate, Policy policy) {
+    if (!policy.allowedCommonNames().isEmpty()) {
+      return SubjectNames.commonName(certificate)
+          .filter(policy.allowedCommonNames()::contains)
+          .isPresent();
     }
-    return rules.hostNames().isEmpty()
-        || rules.hostNames().stream().anyMatch(host -> SubjectNames.covers(certificate, host));
+    return policy.allowedHostnames().isEmpty()
+        || policy.allowedHostnames().stream()
+            .anyMatch(host -> SubjectNames.matchesHost(certificate, host));
   }
 }

@@ -16,8 +16,8 @@ import javax.security.auth.x500.X500Principal;
 
 /** Whom a certificate speaks for. */
 public final class SubjectNames {
-  private static final int DNS = 2;
-  private static final int ADDRESS = 7;
+  private static final int SAN_DNS_NAME = 2;
+  private static final int SAN_IP_ADDRESS = 7;
 
   private SubjectNames() {}
 
@@ -52,7 +52,7 @@ public final class SubjectNames {
    * Whether one of its alternative names is this host name or address. As in Go, the common name
    * doesn't count, and a star stands for one whole first label.
    */
-  static boolean covers(X509Certificate certificate, String host) {
+  static boolean matchesHost(X509Certificate certificate, String host) {
     try {
       Collection<List<?>> names = certificate.getSubjectAlternativeNames();
       return names != null && names.stream().anyMatch(name -> matches(name, host));
@@ -63,26 +63,28 @@ public final class SubjectNames {
 
   private static boolean matches(List<?> name, String host) {
     return switch ((Integer) name.get(0)) {
-      case DNS -> matchesDns((String) name.get(1), host);
-      case ADDRESS -> isAddress(host) && sameAddress((String) name.get(1), host);
+      case SAN_DNS_NAME -> matchesDns((String) name.get(1), host);
+      case SAN_IP_ADDRESS -> isIpLiteral(host) && isSameAddress((String) name.get(1), host);
       default -> false;
     };
   }
 
   private static boolean matchesDns(String pattern, String host) {
-    String wanted = pattern.toLowerCase(Locale.ROOT);
-    String given = host.toLowerCase(Locale.ROOT);
-    int dot = given.indexOf('.');
-    return wanted.equals(given)
-        || (wanted.startsWith("*.") && dot > 0 && wanted.substring(1).equals(given.substring(dot)));
+    String lowerPattern = pattern.toLowerCase(Locale.ROOT);
+    String lowerHost = host.toLowerCase(Locale.ROOT);
+    int dot = lowerHost.indexOf('.');
+    return lowerPattern.equals(lowerHost)
+        || (lowerPattern.startsWith("*.")
+            && dot > 0
+            && lowerPattern.substring(1).equals(lowerHost.substring(dot)));
   }
 
   /** Only literals: no name is looked up. */
-  private static boolean isAddress(String host) {
+  private static boolean isIpLiteral(String host) {
     return host.indexOf(':') >= 0 || host.matches("[0-9.]+");
   }
 
-  private static boolean sameAddress(String one, String other) {
+  private static boolean isSameAddress(String one, String other) {
     try {
       return InetAddress.getByName(one).equals(InetAddress.getByName(other));
     } catch (UnknownHostException e) {

@@ -13,17 +13,17 @@ import javax.net.ssl.SSLContext;
  *
  * @param files what it shows, and what it demands of the other side
  * @param protocols accepted versions in Java's spelling, the best first
- * @param suites accepted suites of TLS 1.2 in the spelling of the standards, or of etcd's flag;
- *     empty for the platform's choice. As in Go, those of TLS 1.3 are not chosen
+ * @param cipherSuites accepted suites of TLS 1.2 in the spelling of the standards, or of etcd's
+ *     flag; empty for the platform's choice. As in Go, those of TLS 1.3 are not chosen
  */
-public record TlsConfig(TlsInfo files, List<String> protocols, List<String> suites) {
+public record TlsConfig(TlsInfo files, List<String> protocols, List<String> cipherSuites) {
   private static final List<String> VERSIONS = List.of("TLSv1.3", "TLSv1.2");
-  private static final List<String> SUITES_OF_TLS_1_3 =
+  private static final List<String> TLS_1_3_CIPHER_SUITES =
       List.of("TLS_AES_128_GCM_SHA256", "TLS_AES_256_GCM_SHA384", "TLS_CHACHA20_POLY1305_SHA256");
 
   public TlsConfig {
     protocols = List.copyOf(protocols);
-    suites = List.copyOf(suites);
+    cipherSuites = List.copyOf(cipherSuites);
   }
 
   /** All versions that are still safe, with the platform's suites. */
@@ -39,10 +39,10 @@ public record TlsConfig(TlsInfo files, List<String> protocols, List<String> suit
     List<String> protocols = new ArrayList<>();
     for (String version : VERSIONS) {
       String name = version.replace("TLSv", "TLS");
-      String highest = security.tlsMaxVersion();
-      boolean low = name.compareTo(security.tlsMinVersion()) < 0;
-      boolean high = !highest.isEmpty() && name.compareTo(highest) > 0;
-      if (!low && !high) {
+      String maxVersion = security.tlsMaxVersion();
+      boolean belowMin = name.compareTo(security.tlsMinVersion()) < 0;
+      boolean aboveMax = !maxVersion.isEmpty() && name.compareTo(maxVersion) > 0;
+      if (!belowMin && !aboveMax) {
         protocols.add(version);
       }
     }
@@ -54,28 +54,28 @@ public record TlsConfig(TlsInfo files, List<String> protocols, List<String> suit
    *
    * @throws GeneralSecurityException naming a suite that isn't known
    */
-  public List<String> enabledSuites() throws GeneralSecurityException {
-    if (suites.isEmpty()) {
+  public List<String> enabledCipherSuites() throws GeneralSecurityException {
+    if (cipherSuites.isEmpty()) {
       return List.of();
     }
-    List<String> known = knownSuites();
-    List<String> enabled = new ArrayList<>(SUITES_OF_TLS_1_3);
-    for (String suite : suites) {
-      String standard = standard(suite);
-      if (!known.contains(standard)) {
+    List<String> known = supportedCipherSuites();
+    List<String> enabled = new ArrayList<>(TLS_1_3_CIPHER_SUITES);
+    for (String suite : cipherSuites) {
+      String ianaName = toIanaName(suite);
+      if (!known.contains(ianaName)) {
         throw new GeneralSecurityException("unknown cipher suite " + suite);
       }
-      enabled.add(standard);
+      enabled.add(ianaName);
     }
     return enabled;
   }
 
   /** Go named two suites before the standard did, and without their hash. */
-  private static String standard(String suite) {
+  private static String toIanaName(String suite) {
     return suite.endsWith("_WITH_CHACHA20_POLY1305") ? suite + "_SHA256" : suite;
   }
 
-  private static List<String> knownSuites() throws NoSuchAlgorithmException {
+  private static List<String> supportedCipherSuites() throws NoSuchAlgorithmException {
     return List.of(SSLContext.getDefault().getSupportedSSLParameters().getCipherSuites());
   }
 }

@@ -26,7 +26,7 @@ public final class GoDuration {
   private GoDuration() {}
 
   /** So many nanoseconds in milliseconds, such as {@code 412.031ms}, for the log. */
-  public static String millis(long nanos) {
+  public static String formatMillis(long nanos) {
     return BigDecimal.valueOf(nanos, 6).setScale(3, RoundingMode.HALF_UP).toPlainString() + "ms";
   }
 

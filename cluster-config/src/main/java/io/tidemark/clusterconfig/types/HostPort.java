@@ -21,10 +21,10 @@ public record HostPort(String host, int port) {
     if (host.startsWith("[") && host.endsWith("]")) {
       host = host.substring(1, host.length() - 1);
     }
-    return new HostPort(host, colon < 0 ? -1 : portOf(authority.substring(colon + 1)));
+    return new HostPort(host, colon < 0 ? -1 : parsePort(authority.substring(colon + 1)));
   }
 
-  private static int portOf(String text) {
+  private static int parsePort(String text) {
     if (text.isEmpty() || text.length() > 5 || !text.chars().allMatch(c -> c >= '0' && c <= '9')) {
       return -1;
     }

@@ -12,24 +12,24 @@ public final class PeerUrls {
   private PeerUrls() {}
 
   /** The URLs in their order as texts; empty if there is none, or one isn't a peer URL. */
-  public static Optional<List<URI>> checked(List<String> texts) {
-    List<String> problems = new ArrayList<>();
+  public static Optional<List<URI>> parse(List<String> texts) {
+    List<String> errors = new ArrayList<>();
     List<URI> urls = new ArrayList<>();
     for (String text : texts) {
-      List<URI> one = Urls.parse(text, problems);
-      if (one.size() != 1) {
+      List<URI> parsed = Urls.parse(text, errors);
+      if (parsed.size() != 1) {
         return Optional.empty();
       }
-      urls.addAll(one);
+      urls.addAll(parsed);
     }
     urls.sort(Comparator.comparing(URI::toString));
-    return urls.isEmpty() || !problems.isEmpty() ? Optional.empty() : Optional.of(urls);
+    return urls.isEmpty() || !errors.isEmpty() ? Optional.empty() : Optional.of(urls);
   }
 
   /** Parses the syntax of {@code --initial-cluster}; empty if an entry is malformed. */
-  public static Optional<Map<String, List<URI>>> cluster(String text) {
-    List<String> problems = new ArrayList<>();
-    Map<String, List<URI>> cluster = Urls.parseCluster(text, problems);
-    return problems.isEmpty() ? Optional.of(cluster) : Optional.empty();
+  public static Optional<Map<String, List<URI>>> parseInitialCluster(String text) {
+    List<String> errors = new ArrayList<>();
+    Map<String, List<URI>> cluster = Urls.parseInitialCluster(text, errors);
+    return errors.isEmpty() ? Optional.of(cluster) : Optional.empty();
   }
 }

@@ -19,17 +19,15 @@ public final class Urls {
 
   private Urls() {}
 
-  /**
-   * Comma-separated URLs, duplicates dropped, order kept; what is wrong goes to {@code problems}.
-   */
-  public static List<URI> parse(String text, List<String> problems) {
+  /** Comma-separated URLs, duplicates dropped, order kept; what is wrong goes to {@code errors}. */
+  public static List<URI> parse(String text, List<String> errors) {
     Set<URI> urls = new LinkedHashSet<>();
     for (String item : text.split(",", -1)) {
       String trimmed = item.trim();
       if (trimmed.isEmpty() && text.isBlank()) {
         continue;
       }
-      URI url = parseOne(trimmed, problems);
+      URI url = parseOne(trimmed, errors);
       if (url != null) {
         urls.add(url);
       }
@@ -37,31 +35,31 @@ public final class Urls {
     return List.copyOf(urls);
   }
 
-  private static @Nullable URI parseOne(String text, List<String> problems) {
+  private static @Nullable URI parseOne(String text, List<String> errors) {
     URI url;
     try {
       url = new URI(text);
     } catch (URISyntaxException e) {
-      problems.add("parse \"" + text + "\": " + e.getReason());
+      errors.add("parse \"" + text + "\": " + e.getReason());
       return null;
     }
     String scheme = url.getScheme();
     if (scheme == null || !SCHEMES.contains(scheme)) {
-      problems.add("URL scheme must be http, https, unix, or unixs: " + text);
+      errors.add("URL scheme must be http, https, unix, or unixs: " + text);
       return null;
     }
     if (isUnix(url) && address(url).isEmpty()) {
-      problems.add("URL has no socket path, as in unix:///run/etcd.sock: " + text);
+      errors.add("URL has no socket path, as in unix:///run/etcd.sock: " + text);
       return null;
     }
     if (!isUnix(url)) {
       if (HostPort.of(url).port() < 0) {
-        problems.add("URL address does not have the form \"host:port\": " + text);
+        errors.add("URL address does not have the form \"host:port\": " + text);
         return null;
       }
       String path = url.getRawPath();
       if (path != null && !path.isEmpty()) {
-        problems.add("URL must not contain a path: " + text);
+        errors.add("URL must not contain a path: " + text);
         return null;
       }
     }
@@ -69,7 +67,7 @@ public final class Urls {
   }
 
   /** {@code name=url,name=url}; a name may occur several times. */
-  public static Map<String, List<URI>> parseCluster(String text, List<String> problems) {
+  public static Map<String, List<URI>> parseInitialCluster(String text, List<String> errors) {
     Map<String, List<URI>> cluster = new LinkedHashMap<>();
     for (String item : text.split(",", -1)) {
       String trimmed = item.trim();
@@ -78,10 +76,10 @@ public final class Urls {
       }
       int equals = trimmed.indexOf('=');
       if (equals <= 0 || equals == trimmed.length() - 1) {
-        problems.add("empty URL given for \"" + trimmed.replace("=", "") + "\"");
+        errors.add("empty URL given for \"" + trimmed.replace("=", "") + "\"");
         continue;
       }
-      URI url = parseOne(trimmed.substring(equals + 1).trim(), problems);
+      URI url = parseOne(trimmed.substring(equals + 1).trim(), errors);
       if (url != null) {
         cluster.computeIfAbsent(trimmed.substring(0, equals), n -> new ArrayList<>()).add(url);
       }

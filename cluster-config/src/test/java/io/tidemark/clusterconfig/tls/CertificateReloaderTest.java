@@ -26,104 +26,111 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** Files are stamped by hand, one second after the other, and looked at when the test says so. */
 class CertificateReloaderTest {
-  private static final String REFUSED = "client certificate authentication failed";
+  private static final String AUTH_FAILED_MESSAGE = "client certificate authentication failed";
 
   @TempDir Path directory;
 
-  private final List<String> heard = new ArrayList<>();
-  private long stamp = 1_000;
+  private final List<String> events = new ArrayList<>();
+  private long modifiedMillis = 1_000;
 
   @BeforeEach
-  void layOut() throws IOException {
-    put("node.crt", "shown.crt");
-    put("node.key", "shown.key");
-    put("ca.crt", "ca.crt");
+  void installInitialFiles() throws IOException {
+    install("node.crt", "shown.crt");
+    install("node.key", "shown.key");
+    install("ca.crt", "ca.crt");
   }
 
   @Test
-  void aRenewedCertificateIsShownAndTheOldOneStaysForHandshakesUnderWay() throws Exception {
-    try (CertificateReloader live = open(null, List.of(), List.of())) {
-      String first = alias(live);
-      live.look();
-      assertEquals(first, alias(live));
-      put("renewed.crt", "shown.crt");
-      put("renewed.key", "shown.key");
-      live.look();
-      String second = alias(live);
-      assertEquals(certificate("renewed.crt"), live.keys().getCertificateChain(second)[0]);
-      assertEquals(certificate("node.crt"), live.keys().getCertificateChain(first)[0]);
-      assertNotNull(live.keys().getPrivateKey(first));
-      assertEquals(List.of("renewed"), heard);
+  void servesRenewedCertificateAndKeepsOldOneForInFlightHandshakes() throws Exception {
+    try (CertificateReloader reloader = open(null, List.of(), List.of())) {
+      String first = alias(reloader);
+      reloader.reloadIfChanged();
+      assertEquals(first, alias(reloader));
+      install("renewed.crt", "shown.crt");
+      install("renewed.key", "shown.key");
+      reloader.reloadIfChanged();
+      String second = alias(reloader);
+      assertEquals(
+          certificate("renewed.crt"), reloader.keyManager().getCertificateChain(second)[0]);
+      assertEquals(certificate("node.crt"), reloader.keyManager().getCertificateChain(first)[0]);
+      assertNotNull(reloader.keyManager().getPrivateKey(first));
+      assertEquals(List.of("renewed"), events);
     }
   }
 
   @Test
-  void filesThatCannotBeReadReplaceNothing() throws Exception {
-    try (CertificateReloader live = open(null, List.of(), List.of())) {
+  void keepsCertificatesWhenFilesAreUnreadable() throws Exception {
+    try (CertificateReloader reloader = open(null, List.of(), List.of())) {
       Files.writeString(directory.resolve("shown.crt"), "half written");
-      stamp("shown.crt");
-      live.look();
-      live.look();
+      touch("shown.crt");
+      reloader.reloadIfChanged();
+      reloader.reloadIfChanged();
       assertEquals(
           certificate("node.crt"),
-          live.keys().getCertificateChain(alias(live))[0],
-          heard::toString);
-      assertEquals(1, heard.size(), "told once");
-      put("renewed.crt", "shown.crt");
-      put("renewed.key", "shown.key");
-      live.look();
-      assertEquals(certificate("renewed.crt"), live.keys().getCertificateChain(alias(live))[0]);
+          reloader.keyManager().getCertificateChain(alias(reloader))[0],
+          events::toString);
+      assertEquals(1, events.size(), "told once");
+      install("renewed.crt", "shown.crt");
+      install("renewed.key", "shown.key");
+      reloader.reloadIfChanged();
+      assertEquals(
+          certificate("renewed.crt"),
+          reloader.keyManager().getCertificateChain(alias(reloader))[0]);
     }
   }
 
   @Test
-  void aCertificateIsShownOnceItsKeyIsThere() throws Exception {
-    try (CertificateReloader live = open(null, List.of(), List.of())) {
-      put("renewed.crt", "shown.crt");
-      live.look();
-      assertEquals(certificate("node.crt"), live.keys().getCertificateChain(alias(live))[0]);
-      put("renewed.key", "shown.key");
-      live.look();
-      assertEquals(certificate("renewed.crt"), live.keys().getCertificateChain(alias(live))[0]);
+  void servesNewCertificateOnlyOnceItsKeyMatches() throws Exception {
+    try (CertificateReloader reloader = open(null, List.of(), List.of())) {
+      install("renewed.crt", "shown.crt");
+      reloader.reloadIfChanged();
+      assertEquals(
+          certificate("node.crt"), reloader.keyManager().getCertificateChain(alias(reloader))[0]);
+      install("renewed.key", "shown.key");
+      reloader.reloadIfChanged();
+      assertEquals(
+          certificate("renewed.crt"),
+          reloader.keyManager().getCertificateChain(alias(reloader))[0]);
       String mixed =
           directory.resolve("shown.key") + " isn't the key of " + directory.resolve("shown.crt");
-      assertEquals(List.of("kept: " + mixed, "renewed"), heard);
+      assertEquals(List.of("kept: " + mixed, "renewed"), events);
     }
   }
 
   @Test
-  void onlyTheAuthoritysCertificatesAreBelieved() throws Exception {
-    try (CertificateReloader live = open(null, List.of(), List.of())) {
-      assertDoesNotThrow(() -> asClient(live, "node.crt"));
-      assertThrows(CertificateException.class, () -> asClient(live, "stranger.crt"));
-      assertThrows(CertificateException.class, () -> asServer(live, "stranger.crt"));
+  void trustsOnlyCertificatesSignedByTheCa() throws Exception {
+    try (CertificateReloader reloader = open(null, List.of(), List.of())) {
+      assertDoesNotThrow(() -> checkClient(reloader, "node.crt"));
+      assertThrows(CertificateException.class, () -> checkClient(reloader, "stranger.crt"));
+      assertThrows(CertificateException.class, () -> checkServer(reloader, "stranger.crt"));
     }
   }
 
   @Test
-  void aRevokedCertificateIsRefusedFromTheMomentItIsListed() throws Exception {
-    put("empty.crl", "list.crl");
-    try (CertificateReloader live = open("list.crl", List.of(), List.of())) {
-      asClient(live, "renewed.crt");
-      put("revoked.crl", "list.crl");
-      live.look();
-      asClient(live, "node.crt");
-      CertificateException refused =
-          assertThrows(CertificateException.class, () -> asClient(live, "renewed.crt"));
-      assertEquals("transport: certificate serial 1002 revoked", refused.getMessage());
+  void rejectsRevokedCertificateAfterCrlReload() throws Exception {
+    install("empty.crl", "list.crl");
+    try (CertificateReloader reloader = open("list.crl", List.of(), List.of())) {
+      checkClient(reloader, "renewed.crt");
+      install("revoked.crl", "list.crl");
+      reloader.reloadIfChanged();
+      checkClient(reloader, "node.crt");
+      CertificateException rejected =
+          assertThrows(CertificateException.class, () -> checkClient(reloader, "renewed.crt"));
+      assertEquals("transport: certificate serial 1002 revoked", rejected.getMessage());
     }
   }
 
   @Test
-  void commonNamesAreThoseAllowed() throws Exception {
-    try (CertificateReloader live = open(null, List.of("node-1", "node-9"), List.of())) {
-      asClient(live, "node.crt");
-      asServer(live, "node.crt");
-      for (CertificateException refused :
+  void enforcesAllowedCommonNames() throws Exception {
+    try (CertificateReloader reloader = open(null, List.of("node-1", "node-9"), List.of())) {
+      checkClient(reloader, "node.crt");
+      checkServer(reloader, "node.crt");
+      for (CertificateException rejected :
           List.of(
-              assertThrows(CertificateException.class, () -> asClient(live, "renewed.crt")),
-              assertThrows(CertificateException.class, () -> asServer(live, "renewed.crt")))) {
-        assertEquals(REFUSED, refused.getMessage());
+              assertThrows(CertificateException.class, () -> checkClient(reloader, "renewed.crt")),
+              assertThrows(
+                  CertificateException.class, () -> checkServer(reloader, "renewed.crt")))) {
+        assertEquals(AUTH_FAILED_MESSAGE, rejected.getMessage());
       }
     }
   }
@@ -140,19 +147,20 @@ class CertificateReloaderTest {
     "127.0.0.2, false",
     "node-1, false"
   })
-  void hostNamesAreAlternativeNames(String host, boolean allowed) throws Exception {
-    try (CertificateReloader live = open(null, List.of(), List.of("other.example.com", host))) {
+  void matchesAllowedHostnamesAgainstSans(String host, boolean allowed) throws Exception {
+    try (CertificateReloader reloader = open(null, List.of(), List.of("other.example.com", host))) {
       if (allowed) {
-        asClient(live, "node.crt");
+        checkClient(reloader, "node.crt");
         return;
       }
       assertEquals(
-          REFUSED,
-          assertThrows(CertificateException.class, () -> asClient(live, "node.crt")).getMessage());
+          AUTH_FAILED_MESSAGE,
+          assertThrows(CertificateException.class, () -> checkClient(reloader, "node.crt"))
+              .getMessage());
     }
   }
 
-  private CertificateReloader open(@Nullable String list, List<String> names, List<String> hosts)
+  private CertificateReloader open(@Nullable String crlFile, List<String> names, List<String> hosts)
       throws IOException {
     return new CertificateReloader(
         "certificates-test",
@@ -164,48 +172,50 @@ class CertificateReloaderTest {
             directory.resolve("ca.crt"),
             true,
             false,
-            list == null ? null : directory.resolve(list),
+            crlFile == null ? null : directory.resolve(crlFile),
             names,
             hosts,
             false),
         new CertificateReloader.Listener() {
           @Override
-          public void renewed() {
-            heard.add("renewed");
+          public void onReloaded() {
+            events.add("renewed");
           }
 
           @Override
-          public void kept(String why) {
-            heard.add("kept: " + why);
+          public void onReloadFailed(String reason) {
+            events.add("kept: " + reason);
           }
         });
   }
 
-  private static void asClient(CertificateReloader live, String name) throws Exception {
-    live.trust().checkClientTrusted(new X509Certificate[] {certificate(name)}, "EC");
+  private static void checkClient(CertificateReloader reloader, String name) throws Exception {
+    reloader.trustManager().checkClientTrusted(new X509Certificate[] {certificate(name)}, "EC");
   }
 
-  private static void asServer(CertificateReloader live, String name) throws Exception {
-    live.trust().checkServerTrusted(new X509Certificate[] {certificate(name)}, "ECDHE_ECDSA");
+  private static void checkServer(CertificateReloader reloader, String name) throws Exception {
+    reloader
+        .trustManager()
+        .checkServerTrusted(new X509Certificate[] {certificate(name)}, "ECDHE_ECDSA");
   }
 
-  private static String alias(CertificateReloader live) throws Exception {
+  private static String alias(CertificateReloader reloader) throws Exception {
     SSLEngine engine = SSLContext.getDefault().createSSLEngine();
-    return live.keys().chooseEngineServerAlias("EC", null, engine);
+    return reloader.keyManager().chooseEngineServerAlias("EC", null, engine);
   }
 
   private static X509Certificate certificate(String name) throws Exception {
     return CertificateFile.read(resource(name))[0];
   }
 
-  private void put(String resource, String name) throws IOException {
+  private void install(String resource, String name) throws IOException {
     Files.copy(resource(resource), directory.resolve(name), StandardCopyOption.REPLACE_EXISTING);
-    stamp(name);
+    touch(name);
   }
 
-  private void stamp(String name) throws IOException {
-    stamp += 1_000;
-    Files.setLastModifiedTime(directory.resolve(name), FileTime.fromMillis(stamp));
+  private void touch(String name) throws IOException {
+    modifiedMillis += 1_000;
+    Files.setLastModifiedTime(directory.resolve(name), FileTime.fromMillis(modifiedMillis));
   }
 
   private static Path resource(String name) {

@@ -31,7 +31,7 @@ class GoDurationTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"", "-", "5", "s", "1d", "1h 5m", "1h5", "ms5", "1..5s", "9999999999h"})
-  void refuses(String text) {
+  void rejectsMalformedDurations(String text) {
     assertEquals(Optional.empty(), GoDuration.parse(text));
   }
 

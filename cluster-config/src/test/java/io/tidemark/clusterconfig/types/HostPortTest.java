@@ -17,7 +17,7 @@ class HostPortTest {
     "http://localhost:65536, localhost, -1",
     "http://:2379, '', 2379",
   })
-  void takesTheAuthorityApart(URI url, String host, int port) {
+  void parsesHostAndPort(URI url, String host, int port) {
     assertEquals(new HostPort(host, port), HostPort.of(url));
   }
 }

@@ -14,7 +14,7 @@ class MemberIdsTest {
   }
 
   @Test
-  void aMemberStartedWithoutFlagsHasTheIdsEveryoneKnows() {
+  void defaultMemberHasEtcdsDefaultIds() {
     long member = id("etcd-cluster", OptionalLong.empty(), "http://localhost:2380");
     assertEquals("8e9e05c52164694d", MemberIds.hex(member));
     assertEquals("cdf818194e3a8c32", MemberIds.hex(MemberIds.clusterId(List.of(member))));
@@ -30,7 +30,7 @@ class MemberIdsTest {
   }
 
   @Test
-  void foundersOnLoopback() {
+  void initialMemberIdsMatchEtcd() {
     long m0 = id("tidemark-local", OptionalLong.empty(), "http://127.0.0.1:24801");
     long m1 = id("tidemark-local", OptionalLong.empty(), "http://127.0.0.1:24811");
     long m2 = id("tidemark-local", OptionalLong.empty(), "http://127.0.0.1:24821");
@@ -41,7 +41,7 @@ class MemberIdsTest {
   }
 
   @Test
-  void theTimeOfAnAdditionIsPartOfTheId() {
+  void addedMemberIdIncludesTimestamp() {
     // printf 'http://10.0.0.1:2380etcd-cluster1700000000' | sha1sum
     long added = id("etcd-cluster", OptionalLong.of(1_700_000_000L), "http://10.0.0.1:2380");
     assertEquals("26b9acd81aaeba4b", MemberIds.hex(added));

@@ -43,8 +43,8 @@ public final class ApplyLatencyRecorder {
     metrics.recordSlowApply();
     if (loggingEnabled) {
       LOG.atWarn()
-          .addKeyValue("took", GoDuration.millis(nanos))
-          .addKeyValue("expected-duration", GoDuration.millis(slowThreshold.toNanos()))
+          .addKeyValue("took", GoDuration.formatMillis(nanos))
+          .addKeyValue("expected-duration", GoDuration.formatMillis(slowThreshold.toNanos()))
           .addKeyValue("index", index)
           .addKeyValue("request", EntrySummary.of(entry))
           .log("apply request took too long");

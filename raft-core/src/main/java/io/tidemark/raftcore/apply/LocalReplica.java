@@ -143,7 +143,7 @@ public final class LocalReplica
         .addKeyValue("previous-revision", old.revision())
         .addKeyValue("current-revision", restored.revision())
         .addKeyValue("size-bytes", SnapshotStorage.directorySize(snapshot))
-        .addKeyValue("took", GoDuration.millis(System.nanoTime() - startNanos))
+        .addKeyValue("took", GoDuration.formatMillis(System.nanoTime() - startNanos))
         .log("applied snapshot");
     logAlarmChanges(alarmsBefore);
   }

@@ -35,7 +35,7 @@ public record RaftLimits(
    * plus its envelope. No flag changes it, since an entry that one member cannot receive or read
    * back would stall replication or keep that member from starting.
    */
-  public static final int MAX_ENTRY_BYTES = MemberLimits.MAX_REQUEST_BYTES_CEILING + (1 << 20);
+  public static final int MAX_ENTRY_BYTES = MemberLimits.MAX_REQUEST_BYTES_LIMIT + (1 << 20);
 
   /** The values for a member that accepts requests of up to {@code maxRequestBytes}. */
   public static RaftLimits defaults(int maxRequestBytes) {

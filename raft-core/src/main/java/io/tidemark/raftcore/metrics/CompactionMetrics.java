@@ -46,7 +46,7 @@ public final class CompactionMetrics {
     durationMillis.observe(nanos / 1e6);
     LOG.atInfo()
         .addKeyValue("compact-revision", revision)
-        .addKeyValue("took", GoDuration.millis(nanos))
+        .addKeyValue("took", GoDuration.formatMillis(nanos))
         .addKeyValue("number-of-keys-compacted", removed)
         .addKeyValue("current-db-size-bytes", store.logicalBytes())
         .addKeyValue("current-db-size-in-use-bytes", store.logicalBytesInUse())

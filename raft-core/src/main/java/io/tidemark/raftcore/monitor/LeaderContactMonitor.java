@@ -38,14 +38,14 @@ public final class LeaderContactMonitor {
     if (silent && silentFor.isZero()) {
       LOG.atWarn()
           .addKeyValue("name", member)
-          .addKeyValue("elapsed", GoDuration.millis(age.toNanos()))
+          .addKeyValue("elapsed", GoDuration.formatMillis(age.toNanos()))
           .addKeyValue("revision", revision)
           .addKeyValue("applied-index", index)
           .log("no heartbeat from the leader; serializable reads may be stale");
     } else if (!silent && !silentFor.isZero()) {
       LOG.atInfo()
           .addKeyValue("name", member)
-          .addKeyValue("elapsed", GoDuration.millis(silentFor.toNanos()))
+          .addKeyValue("elapsed", GoDuration.formatMillis(silentFor.toNanos()))
           .addKeyValue("revision", revision)
           .addKeyValue("applied-index", index)
           .log("heartbeats from the leader have resumed");

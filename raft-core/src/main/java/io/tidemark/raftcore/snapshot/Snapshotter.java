@@ -140,7 +140,7 @@ public final class Snapshotter {
       metrics.recordSaved(Duration.ofNanos(System.nanoTime() - startNanos));
       LOG.atInfo()
           .addKeyValue("snapshot-index", position.index())
-          .addKeyValue("took", GoDuration.millis(System.nanoTime() - startNanos))
+          .addKeyValue("took", GoDuration.formatMillis(System.nanoTime() - startNanos))
           .log("saved snapshot to disk");
       Failpoint.BEFORE_PURGE.hit();
       purge.accept(Math.min(purgeIndex, previousTriggerIndex));

@@ -117,7 +117,7 @@ final class DiscoveryClient implements AutoCloseable {
       if (certFile != null && keyFile != null) {
         X509Certificate[] chain = CertificateFile.read(certFile);
         PrivateKey key = PrivateKeyFile.read(keyFile);
-        if (!KeyPairValidator.match(key, chain[0].getPublicKey())) {
+        if (!KeyPairValidator.matches(key, chain[0].getPublicKey())) {
           throw new GeneralSecurityException(keyFile + " is not the key of " + certFile);
         }
         builder.keyManager(key, chain);

@@ -23,7 +23,7 @@ record Registration(String key, String name, List<URI> peerUrls) {
 
   /** Empty unless {@code value} is one member in the syntax of {@code --initial-cluster}. */
   static Optional<Registration> parse(String key, String value) {
-    Map<String, List<URI>> members = PeerUrls.cluster(value).orElse(Map.of());
+    Map<String, List<URI>> members = PeerUrls.parseInitialCluster(value).orElse(Map.of());
     return members.entrySet().stream()
         .filter(member -> members.size() == 1)
         .map(member -> new Registration(key, member.getKey(), member.getValue()))

@@ -103,10 +103,10 @@ final class LogRotationPolicy extends ContextAwareBase implements RollingPolicy 
   private synchronized void cleanUp() {
     try {
       List<RotatedFile> kept = new ArrayList<>();
-      Instant cutoff = clock.instant().minus(Duration.ofDays(rotation.maxDays()));
+      Instant cutoff = clock.instant().minus(Duration.ofDays(rotation.maxAgeDays()));
       for (RotatedFile rotated : listNewestFirst()) {
         boolean tooMany = rotation.maxBackups() > 0 && kept.size() >= rotation.maxBackups();
-        if (tooMany || (rotation.maxDays() > 0 && rotated.timestamp.isBefore(cutoff))) {
+        if (tooMany || (rotation.maxAgeDays() > 0 && rotated.timestamp.isBefore(cutoff))) {
           Files.deleteIfExists(rotated.file);
         } else {
           kept.add(rotated);

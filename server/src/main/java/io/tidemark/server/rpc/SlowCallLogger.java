@@ -71,10 +71,11 @@ public final class SlowCallLogger {
       return;
     }
     warning(request)
-        .addKeyValue("time spent", GoDuration.millis(elapsedNanos))
-        .addKeyValue("expected-duration", GoDuration.millis(callThresholdNanos))
+        .addKeyValue("time spent", GoDuration.formatMillis(elapsedNanos))
+        .addKeyValue("expected-duration", GoDuration.formatMillis(callThresholdNanos))
         .addKeyValue("longest stage", responder.longestStage(now))
-        .addKeyValue("time of that stage", GoDuration.millis(responder.longestStageNanos(now)))
+        .addKeyValue(
+            "time of that stage", GoDuration.formatMillis(responder.longestStageNanos(now)))
         .addKeyValue("remote", responder.attributes().get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR))
         .addKeyValue("response type", "/" + method)
         .addKeyValue("response size", responseBytes)
@@ -90,8 +91,8 @@ public final class SlowCallLogger {
     slowReads.increment();
 
     warning(request)
-        .addKeyValue("took", GoDuration.millis(nanos))
-        .addKeyValue("expected-duration", GoDuration.millis(readThresholdNanos))
+        .addKeyValue("took", GoDuration.formatMillis(nanos))
+        .addKeyValue("expected-duration", GoDuration.formatMillis(readThresholdNanos))
         .addKeyValue("prefix", "read-only range ")
         .addKeyValue("response", "size:" + responseBytes)
         .log("apply request took too long");

@@ -82,7 +82,7 @@ public final class LeadershipTransferManager {
       return;
     }
     LOG.atWarn()
-        .addKeyValue("timeout", GoDuration.millis(timeout.toNanos()))
+        .addKeyValue("timeout", GoDuration.formatMillis(timeout.toNanos()))
         .log("{} stepped down to follower since quorum is not active", leadership.peerId());
     quorumTimer.onQuorumLost(now);
     var unused = submitTransfer(null, STEP_DOWN_TIMEOUT);
@@ -100,7 +100,7 @@ public final class LeadershipTransferManager {
       LOG.atWarn()
           .addKeyValue("local-member-id", leadership.peerId())
           .addKeyValue("flush-index", flushIndex)
-          .addKeyValue("timeout", GoDuration.millis(electionTimeout.toNanos()))
+          .addKeyValue("timeout", GoDuration.formatMillis(electionTimeout.toNanos()))
           .log("writing the Raft log has stalled; transferring leadership; check the disk");
       mostAdvancedVoter().ifPresent(this::transferOrStepDown);
     }
@@ -234,7 +234,7 @@ public final class LeadershipTransferManager {
                     .addKeyValue("local-member-id", self)
                     .addKeyValue("old-leader-member-id", self)
                     .addKeyValue("new-leader-member-id", target)
-                    .addKeyValue("took", GoDuration.millis(System.nanoTime() - startNanos))
+                    .addKeyValue("took", GoDuration.formatMillis(System.nanoTime() - startNanos))
                     .log("leadership transfer finished");
               } else {
                 LOG.atWarn()

@@ -146,9 +146,9 @@ public final class InlineLogAppender extends GrpcLogAppender {
       LOGGER
           .atWarn()
           .addKeyValue("to", getFollowerId())
-          .addKeyValue("heartbeat-interval", GoDuration.millis(intervalNanos))
-          .addKeyValue("expected-duration", GoDuration.millis(2 * intervalNanos))
-          .addKeyValue("exceeded-duration", GoDuration.millis(delayNanos - intervalNanos))
+          .addKeyValue("heartbeat-interval", GoDuration.formatMillis(intervalNanos))
+          .addKeyValue("expected-duration", GoDuration.formatMillis(2 * intervalNanos))
+          .addKeyValue("exceeded-duration", GoDuration.formatMillis(delayNanos - intervalNanos))
           .log(
               "leader failed to send out heartbeat on time; took too long, leader is overloaded"
                   + " likely from slow disk");

@@ -114,7 +114,7 @@ public final class SnapshotMetricsInterceptor implements ServerInterceptor {
       if (success) {
         peerMetrics.snapshotSaveSeconds().observe(nanos / 1e9);
         addFields(LOG.atInfo())
-            .addKeyValue("download-took", GoDuration.millis(nanos))
+            .addKeyValue("download-took", GoDuration.formatMillis(nanos))
             .log("received and saved database snapshot");
       } else {
         addFields(LOG.atWarn()).log("failed to save incoming database snapshot");

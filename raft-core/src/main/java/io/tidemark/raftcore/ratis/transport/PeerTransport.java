@@ -103,11 +103,11 @@ public final class PeerTransport implements AutoCloseable {
             tls.files(),
             new LoggingReloadListener("peer port"));
     try {
-      List<String> suites = tls.enabledSuites();
+      List<String> suites = tls.enabledCipherSuites();
       GrpcTlsConfig.Builder ratisConfig =
           GrpcTlsConfig.newBuilder()
-              .setKeyManager(certificates.keys())
-              .setTrustManager(certificates.trust())
+              .setKeyManager(certificates.keyManager())
+              .setTrustManager(certificates.trustManager())
               .setMutualTls(true) // shown to whoever asks
               .setSslProvider(SslProvider.JDK)
               .setProtocols(tls.protocols());
@@ -129,14 +129,18 @@ public final class PeerTransport implements AutoCloseable {
   private static SslContext newServerContext(
       CertificateReloader certificates, TlsConfig tls, List<String> suites) throws IOException {
     SslContextBuilder builder =
-        GrpcSslContexts.configure(SslContextBuilder.forServer(certificates.keys()), SslProvider.JDK)
+        GrpcSslContexts.configure(
+                SslContextBuilder.forServer(certificates.keyManager()), SslProvider.JDK)
             .protocols(tls.protocols());
     if (!suites.isEmpty()) {
       builder.ciphers(suites);
     }
-    if (certificates.demandsCertificates()) {
+    if (certificates.requiresClientCert()) {
       // A resumed session would not be checked again, whatever was revoked since.
-      builder.trustManager(certificates.trust()).clientAuth(ClientAuth.REQUIRE).sessionTimeout(1);
+      builder
+          .trustManager(certificates.trustManager())
+          .clientAuth(ClientAuth.REQUIRE)
+          .sessionTimeout(1);
     }
     return builder.build();
   }

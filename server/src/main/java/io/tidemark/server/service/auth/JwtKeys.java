@@ -104,7 +104,7 @@ record JwtKeys(@Nullable JWSSigner signer, JWSVerifier verifier) {
       throw new InvalidKeySpecException("the private key is of another kind than the public one");
     }
     // Else whoever signs in would be refused afterwards, and nobody could switch that off.
-    if (privateKey != null && !KeyPairValidator.match(privateKey, publicKey)) {
+    if (privateKey != null && !KeyPairValidator.matches(privateKey, publicKey)) {
       throw new InvalidKeySpecException("the private key doesn't belong to the public one");
     }
     return keys;

@@ -115,7 +115,7 @@ public final class ClusterService {
   }
 
   private void memberAdd(MemberAddRequest request, Responder responder) {
-    Optional<List<URI>> urls = PeerUrls.checked(request.getPeerURLsList());
+    Optional<List<URI>> urls = PeerUrls.parse(request.getPeerURLsList());
     if (urls.isEmpty()) {
       responder.fail(EtcdError.MEMBER_BAD_URLS);
       return;

@@ -207,7 +207,7 @@ public final class MaintenanceService {
     defragSeconds.observe(nanos / 1e9);
     LOG.atInfo()
         .addKeyValue("current-db-size-bytes", replica.dbSize())
-        .addKeyValue("took", GoDuration.millis(nanos))
+        .addKeyValue("took", GoDuration.formatMillis(nanos))
         .log("finished defragment");
   }
 

@@ -68,7 +68,7 @@ final class SnapshotCall {
       responder.sendAndClose(response(UnsafeByteOperations.unsafeWrap(sha256)));
       LOG.atInfo()
           .addKeyValue("total-bytes", backup.sizeBytes())
-          .addKeyValue("took", GoDuration.millis(System.nanoTime() - startNanos))
+          .addKeyValue("took", GoDuration.formatMillis(System.nanoTime() - startNanos))
           .log("successfully sent database snapshot to client");
     } catch (CallEndedException callEndedException) {
       // The client went away, or was told why by whoever ended it.

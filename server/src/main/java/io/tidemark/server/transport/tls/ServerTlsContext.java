@@ -51,7 +51,7 @@ public final class ServerTlsContext implements AutoCloseable {
 
   private SslContext context(TlsConfig config) throws IOException, GeneralSecurityException {
     SslContextBuilder builder =
-        SslContextBuilder.forServer(certificates.keys())
+        SslContextBuilder.forServer(certificates.keyManager())
             .sslProvider(SslProvider.JDK)
             .protocols(config.protocols())
             .applicationProtocolConfig(
@@ -61,13 +61,16 @@ public final class ServerTlsContext implements AutoCloseable {
                     SelectedListenerFailureBehavior.ACCEPT,
                     ApplicationProtocolNames.HTTP_2,
                     ApplicationProtocolNames.HTTP_1_1));
-    List<String> suites = config.enabledSuites();
+    List<String> suites = config.enabledCipherSuites();
     if (!suites.isEmpty()) {
       builder.ciphers(suites);
     }
-    if (certificates.demandsCertificates()) {
+    if (certificates.requiresClientCert()) {
       // A resumed session would not be checked again, whatever was revoked since.
-      builder.trustManager(certificates.trust()).clientAuth(ClientAuth.REQUIRE).sessionTimeout(1);
+      builder
+          .trustManager(certificates.trustManager())
+          .clientAuth(ClientAuth.REQUIRE)
+          .sessionTimeout(1);
     }
     return builder.build();
   }
