@@ -54,7 +54,7 @@ import picocli.CommandLine.Model.OptionSpec;
 
 /** The entry point of {@code tidemarkctl}. */
 public final class CtlMain {
-  private static final Set<String> SWITCHES =
+  private static final Set<String> BOOLEAN_FLAGS =
       Set.of(
           "--prefix",
           "--from-key",
@@ -121,34 +121,35 @@ public final class CtlMain {
     CommandLine root = commandLine(args, env, new CliContext(new GlobalOptions(), in, out, err));
     root.setOut(new PrintWriter(out, true, StandardCharsets.UTF_8));
     root.setErr(new PrintWriter(err, true, StandardCharsets.UTF_8));
-    int exitCode = root.execute(withoutSwitchValues(args));
+    int exitCode = root.execute(normalizeBooleanFlags(args));
     out.flush();
     return exitCode;
   }
 
   private static CommandLine commandLine(
-      String[] args, Map<String, String> env, CliContext session) {
-    CommandLine root = new CommandLine(new RootCommand(session.options()));
-    Map<String, Supplier<Object>> commands = commands(session);
+      String[] args, Map<String, String> env, CliContext context) {
+    CommandLine root = new CommandLine(new RootCommand(context.options()));
+    Map<String, Supplier<Object>> commands = commands(context);
     // Building picocli's model of every command would take half of a short command's time. Only
     // help, abbreviations and aliases need all of them.
-    Supplier<Object> named = commands.get(commandName(root, args));
-    for (Supplier<Object> command : named == null ? commands.values() : List.of(named)) {
+    Supplier<Object> selected = commands.get(commandName(root, args));
+    for (Supplier<Object> command : selected == null ? commands.values() : List.of(selected)) {
       root.addSubcommand(command.get());
     }
     root.setExpandAtFiles(false)
         .setOverwrittenOptionsAllowed(true)
         .setPosixClusteredShortOptionsAllowed(false)
         .setAbbreviatedSubcommandsAllowed(true)
-        .setDefaultValueProvider(argument -> fromEnvironment(env, argument))
+        .setDefaultValueProvider(argument -> defaultFromEnvironment(env, argument))
         .setParameterExceptionHandler(
-            (failure, typed) -> {
+            (failure, rawArgs) -> {
               String name = failure.getCommandLine().getCommandSpec().qualifiedName();
-              session.err().println("Error: " + failure.getMessage());
-              session.err().println("Run '" + name + " --help' for usage.");
+              context.err().println("Error: " + failure.getMessage());
+              context.err().println("Run '" + name + " --help' for usage.");
               return CommandException.BAD_ARGUMENTS;
             })
-        .setExecutionExceptionHandler((failure, command, parsed) -> report(failure, session));
+        .setExecutionExceptionHandler(
+            (failure, command, parsed) -> reportFailure(failure, context));
     return root;
   }
 
@@ -166,87 +167,88 @@ public final class CtlMain {
   }
 
   /** The top-level commands by name, in the order in which the help lists them. */
-  private static Map<String, Supplier<Object>> commands(CliContext session) {
+  private static Map<String, Supplier<Object>> commands(CliContext context) {
     Map<String, Supplier<Object>> commands = new LinkedHashMap<>();
-    commands.put("put", () -> new PutCommand(session));
-    commands.put("get", () -> new GetCommand(session));
-    commands.put("del", () -> new DeleteCommand(session));
-    commands.put("txn", () -> new TxnCommand(session));
-    commands.put("compaction", () -> new CompactionCommand(session));
-    commands.put("watch", () -> new WatchCommand(session));
-    commands.put("lease", () -> lease(session));
+    commands.put("put", () -> new PutCommand(context));
+    commands.put("get", () -> new GetCommand(context));
+    commands.put("del", () -> new DeleteCommand(context));
+    commands.put("txn", () -> new TxnCommand(context));
+    commands.put("compaction", () -> new CompactionCommand(context));
+    commands.put("watch", () -> new WatchCommand(context));
+    commands.put("lease", () -> leaseCommand(context));
     // The arguments after the lock's name belong to the program that it runs.
-    commands.put("lock", () -> new CommandLine(new LockCommand(session)).setStopAtPositional(true));
-    commands.put("elect", () -> new ElectCommand(session));
-    commands.put("member", () -> member(session));
-    commands.put("endpoint", () -> endpoint(session));
-    commands.put("auth", () -> AuthCommand.group(session));
-    commands.put("user", () -> UserCommand.group(session));
-    commands.put("role", () -> RoleCommand.group(session));
-    commands.put("snapshot", () -> snapshot(session));
-    commands.put("import", () -> new ImportCommand(session));
-    commands.put("alarm", () -> alarm(session));
-    commands.put("defrag", () -> new DefragCommand(session));
-    commands.put("move-leader", () -> new MoveLeaderCommand(session));
-    commands.put("downgrade", () -> new DowngradeCommand(session));
-    commands.put("top", () -> new TopCommand(session));
+    commands.put("lock", () -> new CommandLine(new LockCommand(context)).setStopAtPositional(true));
+    commands.put("elect", () -> new ElectCommand(context));
+    commands.put("member", () -> memberCommand(context));
+    commands.put("endpoint", () -> endpointCommand(context));
+    commands.put("auth", () -> AuthCommand.group(context));
+    commands.put("user", () -> UserCommand.group(context));
+    commands.put("role", () -> RoleCommand.group(context));
+    commands.put("snapshot", () -> snapshotCommand(context));
+    commands.put("import", () -> new ImportCommand(context));
+    commands.put("alarm", () -> alarmCommand(context));
+    commands.put("defrag", () -> new DefragCommand(context));
+    commands.put("move-leader", () -> new MoveLeaderCommand(context));
+    commands.put("downgrade", () -> new DowngradeCommand(context));
+    commands.put("top", () -> new TopCommand(context));
     commands.put("bench", BenchCommand::new);
-    commands.put("version", () -> new VersionCommand(session));
+    commands.put("version", () -> new VersionCommand(context));
     return commands;
   }
 
-  private static CommandLine lease(CliContext session) {
+  private static CommandLine leaseCommand(CliContext context) {
     return new CommandLine(LeaseCommand.group())
-        .addSubcommand(new LeaseCommand.GrantCommand(session))
-        .addSubcommand(new LeaseCommand.RevokeCommand(session))
-        .addSubcommand(new LeaseCommand.TimeToLiveCommand(session))
-        .addSubcommand(new LeaseCommand.ListCommand(session))
-        .addSubcommand(new LeaseCommand.KeepAliveCommand(session));
+        .addSubcommand(new LeaseCommand.GrantCommand(context))
+        .addSubcommand(new LeaseCommand.RevokeCommand(context))
+        .addSubcommand(new LeaseCommand.TimeToLiveCommand(context))
+        .addSubcommand(new LeaseCommand.ListCommand(context))
+        .addSubcommand(new LeaseCommand.KeepAliveCommand(context));
   }
 
-  private static CommandLine member(CliContext session) {
+  private static CommandLine memberCommand(CliContext context) {
     return new CommandLine(MemberCommand.group())
-        .addSubcommand(new MemberCommand.ListCommand(session))
-        .addSubcommand(new MemberChangeCommands.AddCommand(session))
-        .addSubcommand(new MemberChangeCommands.RemoveCommand(session))
-        .addSubcommand(new MemberChangeCommands.UpdateCommand(session))
-        .addSubcommand(new MemberChangeCommands.PromoteCommand(session));
+        .addSubcommand(new MemberCommand.ListCommand(context))
+        .addSubcommand(new MemberChangeCommands.AddCommand(context))
+        .addSubcommand(new MemberChangeCommands.RemoveCommand(context))
+        .addSubcommand(new MemberChangeCommands.UpdateCommand(context))
+        .addSubcommand(new MemberChangeCommands.PromoteCommand(context));
   }
 
-  private static CommandLine endpoint(CliContext session) {
+  private static CommandLine endpointCommand(CliContext context) {
     return new CommandLine(EndpointCommand.group())
-        .addSubcommand(new EndpointCommand.StatusCommand(session))
-        .addSubcommand(new EndpointCommand.HealthCommand(session))
-        .addSubcommand(new HashKvCommand(session));
+        .addSubcommand(new EndpointCommand.StatusCommand(context))
+        .addSubcommand(new EndpointCommand.HealthCommand(context))
+        .addSubcommand(new HashKvCommand(context));
   }
 
-  private static CommandLine snapshot(CliContext session) {
+  private static CommandLine snapshotCommand(CliContext context) {
     return new CommandLine(SnapshotCommand.group())
-        .addSubcommand(new SnapshotSaveCommand(session))
-        .addSubcommand(new SnapshotCommand.StatusCommand(session))
-        .addSubcommand(new SnapshotRestoreCommand(session));
+        .addSubcommand(new SnapshotSaveCommand(context))
+        .addSubcommand(new SnapshotCommand.StatusCommand(context))
+        .addSubcommand(new SnapshotRestoreCommand(context));
   }
 
-  private static CommandLine alarm(CliContext session) {
+  private static CommandLine alarmCommand(CliContext context) {
     return new CommandLine(AlarmCommand.group())
-        .addSubcommand(new AlarmCommand.ListCommand(session))
-        .addSubcommand(new AlarmCommand.DisarmCommand(session));
+        .addSubcommand(new AlarmCommand.ListCommand(context))
+        .addSubcommand(new AlarmCommand.DisarmCommand(context));
   }
 
-  private static int report(Exception failure, CliContext session) throws Exception {
-    session.out().flush();
-    if (failure instanceof CommandException known) {
-      session.err().println("Error: " + known.getMessage());
-      return known.exitCode();
+  private static int reportFailure(Exception failure, CliContext context) throws Exception {
+    context.out().flush();
+    if (failure instanceof CommandException commandException) {
+      context.err().println("Error: " + commandException.getMessage());
+      return commandException.exitCode();
     }
     if (failure instanceof StatusRuntimeException status) {
-      session.err().println("Error: " + RpcErrorFormatter.message(status));
+      context.err().println("Error: " + RpcErrorFormatter.message(status));
       return RpcErrorFormatter.exitCode(status);
     }
     throw failure;
   }
 
-  private static @Nullable String fromEnvironment(Map<String, String> env, ArgSpec argument) {
+  private static @Nullable String defaultFromEnvironment(
+      Map<String, String> env, ArgSpec argument) {
     if (!(argument instanceof OptionSpec option) || !isGlobal(option)) {
       return null;
     }
@@ -260,20 +262,20 @@ public final class CtlMain {
   }
 
   /** Go's {@code --switch=true} and {@code --switch=false}, which the parser does not know. */
-  private static String[] withoutSwitchValues(String[] args) {
-    List<String> kept = new ArrayList<>();
-    boolean options = true;
+  private static String[] normalizeBooleanFlags(String[] args) {
+    List<String> normalized = new ArrayList<>();
+    boolean parsingOptions = true;
     for (String arg : args) {
-      options = options && !arg.equals("--");
+      parsingOptions = parsingOptions && !arg.equals("--");
       int equals = arg.indexOf('=');
-      if (!options || equals < 0 || !SWITCHES.contains(arg.substring(0, equals))) {
-        kept.add(arg);
+      if (!parsingOptions || equals < 0 || !BOOLEAN_FLAGS.contains(arg.substring(0, equals))) {
+        normalized.add(arg);
       } else if (arg.endsWith("=true")) {
-        kept.add(arg.substring(0, equals));
+        normalized.add(arg.substring(0, equals));
       } else if (!arg.endsWith("=false")) {
-        kept.add(arg);
+        normalized.add(arg);
       }
     }
-    return kept.toArray(String[]::new);
+    return normalized.toArray(String[]::new);
   }
 }

@@ -35,7 +35,7 @@ class CommandArgumentsTest {
   }
 
   /** Runs a command that fails before it connects; the result is its exit code and message. */
-  private static String failing(Map<String, String> env, String... args) {
+  private static String runFailing(Map<String, String> env, String... args) {
     ByteArrayOutputStream errors = new ByteArrayOutputStream();
     PrintStream err = new PrintStream(errors, true, StandardCharsets.UTF_8);
     PrintStream out = new PrintStream(new ByteArrayOutputStream(), true, StandardCharsets.UTF_8);
@@ -43,12 +43,12 @@ class CommandArgumentsTest {
     return exitCode + " " + errors.toString(StandardCharsets.UTF_8).lines().findFirst().orElse("");
   }
 
-  private static String failing(String... args) {
-    return failing(Map.of(), args);
+  private static String runFailing(String... args) {
+    return runFailing(Map.of(), args);
   }
 
   @Test
-  void spans() {
+  void parsesKeyRanges() {
     assertEquals(
         new KeyRangeArgument(bytes("a"), ByteString.EMPTY),
         KeyRangeArgument.of("a", "", false, false));
@@ -59,25 +59,26 @@ class CommandArgumentsTest {
     assertEquals(new KeyRangeArgument(bytes("a"), ZERO), KeyRangeArgument.of("a", "", false, true));
     assertEquals(new KeyRangeArgument(ZERO, ZERO), KeyRangeArgument.of("", "", true, false));
     ByteString high = ByteString.copyFrom(new byte[] {'a', (byte) 0xff});
-    assertEquals(bytes("b"), KeyRangeArgument.afterPrefix(high));
-    assertEquals(ZERO, KeyRangeArgument.afterPrefix(ByteString.copyFrom(new byte[] {(byte) 0xff})));
+    assertEquals(bytes("b"), KeyRangeArgument.prefixEnd(high));
+    assertEquals(ZERO, KeyRangeArgument.prefixEnd(ByteString.copyFrom(new byte[] {(byte) 0xff})));
   }
 
   @Test
   void theCommandIsFoundAfterOptionsAndByAliasOrAbbreviation() {
     String notANumber = "1 Error: strconv.ParseInt: parsing \"x\": invalid syntax";
-    assertEquals(notANumber, failing("--hex", "-w", "json", "--endpoints=a:1", "compaction", "x"));
-    assertEquals(notANumber, failing("--endpoints", "get", "compaction", "x"));
-    assertEquals(notANumber, failing("compact", "x"));
-    assertEquals(notANumber, failing("comp", "x"));
+    assertEquals(
+        notANumber, runFailing("--hex", "-w", "json", "--endpoints=a:1", "compaction", "x"));
+    assertEquals(notANumber, runFailing("--endpoints", "get", "compaction", "x"));
+    assertEquals(notANumber, runFailing("compact", "x"));
+    assertEquals(notANumber, runFailing("comp", "x"));
   }
 
   @Test
   void helpBeforeACommandListsAllCommands() {
-    assertEquals(printed("--help"), printed("--help", "version"));
+    assertEquals(runSuccessfully("--help"), runSuccessfully("--help", "version"));
   }
 
-  private static String printed(String... args) {
+  private static String runSuccessfully(String... args) {
     ByteArrayOutputStream output = new ByteArrayOutputStream();
     PrintStream out = new PrintStream(output, true, StandardCharsets.UTF_8);
     assertEquals(0, CtlMain.run(args, Map.of(), InputStream.nullInputStream(), out, out));
@@ -85,47 +86,48 @@ class CommandArgumentsTest {
   }
 
   @Test
-  void mistakesHaveEtcdctlsTextAndCode() {
+  void usageErrorsMatchEtcdctlMessagesAndExitCodes() {
     assertEquals(
         "128 Error: get command needs one argument as key and an optional argument as range_end",
-        failing("get"));
+        runFailing("get"));
     assertEquals(
         "128 Error: too many arguments, only accept one argument when `--prefix` or `--from-key`"
             + " is set",
-        failing("get", "a", "b", "--prefix"));
-    assertEquals("4 Error: bad sort order XX", failing("get", "a", "--order", "XX"));
-    assertEquals("4 Error: unsupported output format", failing("get", "a", "-w", "bogus"));
+        runFailing("get", "a", "b", "--prefix"));
+    assertEquals("4 Error: bad sort order XX", runFailing("get", "a", "--order", "XX"));
+    assertEquals("4 Error: unsupported output format", runFailing("get", "a", "-w", "bogus"));
     assertEquals(
         "128 Error: put command needs 1 argument and input from stdin or 2 arguments",
-        failing("put"));
+        runFailing("put"));
     assertEquals(
-        "1 Error: strconv.ParseInt: parsing \"x\": invalid syntax", failing("compaction", "x"));
+        "1 Error: strconv.ParseInt: parsing \"x\": invalid syntax", runFailing("compaction", "x"));
     assertEquals(
         "128 Error: bad lease ID (\"zz\"), expecting ID in Hex",
-        failing("put", "a", "b", "--lease=zz"));
-    assertEquals("128 Error: member name not provided", failing("member", "add"));
-    assertEquals("128 Error: too many arguments", failing("member", "add", "a", "b"));
-    assertEquals("128 Error: member peer urls not provided", failing("member", "add", "a"));
-    assertEquals("128 Error: member peer urls not provided", failing("member", "update", "7"));
-    assertEquals("128 Error: member ID is not provided", failing("member", "remove"));
+        runFailing("put", "a", "b", "--lease=zz"));
+    assertEquals("128 Error: member name not provided", runFailing("member", "add"));
+    assertEquals("128 Error: too many arguments", runFailing("member", "add", "a", "b"));
+    assertEquals("128 Error: member peer urls not provided", runFailing("member", "add", "a"));
+    assertEquals("128 Error: member peer urls not provided", runFailing("member", "update", "7"));
+    assertEquals("128 Error: member ID is not provided", runFailing("member", "remove"));
     assertEquals(
         "128 Error: bad member ID arg (strconv.ParseUint: parsing \"zz\": invalid syntax),"
             + " expecting ID in Hex",
-        failing("member", "promote", "zz"));
-    assertEquals("128 Error: Unknown option: '--bogus'", failing("get", "a", "--bogus"));
+        runFailing("member", "promote", "zz"));
+    assertEquals("128 Error: Unknown option: '--bogus'", runFailing("get", "a", "--bogus"));
     assertEquals(
         "128 Error: endpoint \"nowhere\" is not host:port or a URL",
-        failing("get", "a", "--endpoints=nowhere"));
+        runFailing("get", "a", "--endpoints=nowhere"));
     assertEquals(
         "128 Error: endpoint \"elsewhere\" is not host:port or a URL",
-        failing(Map.of("TIDEMARKCTL_ENDPOINTS", "elsewhere"), "get", "a"));
+        runFailing(Map.of("TIDEMARKCTL_ENDPOINTS", "elsewhere"), "get", "a"));
     assertEquals(
         "128 Error: endpoint \"nowhere\" is not host:port or a URL",
-        failing(Map.of("TIDEMARKCTL_ENDPOINTS", "elsewhere"), "--endpoints", "nowhere", "ge", "a"));
+        runFailing(
+            Map.of("TIDEMARKCTL_ENDPOINTS", "elsewhere"), "--endpoints", "nowhere", "ge", "a"));
   }
 
   @Test
-  void endpoints() {
+  void parsesEndpoints() {
     assertEquals(
         List.of(
             new ClientEndpoint("127.0.0.1:1", "127.0.0.1", 1, false, false),
@@ -135,16 +137,16 @@ class CommandArgumentsTest {
     assertEquals("[::1]:2", ClientEndpoint.parse("https://[::1]:2").authority());
   }
 
-  private static TxnRequest txn(String text) {
-    PrintStream nowhere =
+  private static TxnRequest parseTxn(String text) {
+    PrintStream discarded =
         new PrintStream(new ByteArrayOutputStream(), true, StandardCharsets.UTF_8);
-    CliContext session =
-        new CliContext(new GlobalOptions(), InputStream.nullInputStream(), nowhere, nowhere);
-    return new TxnScriptParser(session).parse(text.lines().toList());
+    CliContext context =
+        new CliContext(new GlobalOptions(), InputStream.nullInputStream(), discarded, discarded);
+    return new TxnScriptParser(context).parse(text.lines().toList());
   }
 
   @Test
-  void transactions() {
+  void parsesTxnScripts() {
     assertEquals(
         TxnRequest.newBuilder()
             .addCompare(
@@ -174,7 +176,7 @@ class CommandArgumentsTest {
                     .setRequestDeleteRange(
                         DeleteRangeRequest.newBuilder().setKey(bytes("k")).setPrevKv(true)))
             .build(),
-        txn(
+        parseTxn(
             """
             mod("key1") > "0"
             value("a\\"b") != "x y"
@@ -185,20 +187,20 @@ class CommandArgumentsTest {
             del k --prev-kv
 
             """));
-    assertEquals(TxnRequest.getDefaultInstance(), txn(""));
+    assertEquals(TxnRequest.getDefaultInstance(), parseTxn(""));
   }
 
   @Test
-  void badTransactions() {
-    CommandException compare = assertThrows(CommandException.class, () -> txn("mod(key) > 0"));
+  void rejectsMalformedTxnScripts() {
+    CommandException compare = assertThrows(CommandException.class, () -> parseTxn("mod(key) > 0"));
     assertEquals("malformed comparison: mod(key) > 0", compare.getMessage());
     assertEquals(3, compare.exitCode());
-    CommandException request = assertThrows(CommandException.class, () -> txn("\nfetch a"));
+    CommandException request = assertThrows(CommandException.class, () -> parseTxn("\nfetch a"));
     assertEquals("invalid txn request: unknown command fetch", request.getMessage());
   }
 
   @Test
-  void lag() throws IOException {
+  void parsesLag() throws IOException {
     assertEquals(
         new EndpointStatus.Lag(12, 11, 100, 5, 40),
         LagClient.parse(

@@ -50,10 +50,10 @@ import picocli.CommandLine.Spec;
       BenchCommand.BackupCommand.class
     })
 public final class BenchCommand implements Runnable {
-  static final String ENDPOINTS = "--endpoints";
+  static final String ENDPOINTS_OPTION = "--endpoints";
 
-  static final String CALLERS = "concurrent callers (default: ${DEFAULT-VALUE})";
-  static final String FILL = "put every key once before (default: ${DEFAULT-VALUE})";
+  static final String CLIENTS_DESCRIPTION = "concurrent callers (default: ${DEFAULT-VALUE})";
+  static final String FILL_DESCRIPTION = "put every key once before (default: ${DEFAULT-VALUE})";
 
   @Spec private CommandSpec spec = CommandSpec.create();
 
@@ -67,9 +67,9 @@ public final class BenchCommand implements Runnable {
     @Mixin private BenchOptions options = new BenchOptions();
     @Spec private CommandSpec spec = CommandSpec.create();
 
-    abstract BenchWorkload load();
+    abstract BenchWorkload workload();
 
-    boolean fill() {
+    boolean shouldFill() {
       return false;
     }
 
@@ -78,7 +78,7 @@ public final class BenchCommand implements Runnable {
     }
 
     List<BenchEndpoint> endpoints() {
-      OptionSpec option = spec.findOption(ENDPOINTS);
+      OptionSpec option = spec.findOption(ENDPOINTS_OPTION);
       return BenchEndpoint.parseList(String.valueOf(option.<Object>getValue()));
     }
 
@@ -88,30 +88,30 @@ public final class BenchCommand implements Runnable {
 
     @Override
     public Integer call() throws InterruptedException {
-      CommandLine line = spec.commandLine();
-      BenchRunner run;
-      BenchWorkload load;
+      CommandLine commandLine = spec.commandLine();
+      BenchRunner runner;
+      BenchWorkload workload;
       try {
-        run = options.open(endpoints());
-        load = load();
+        runner = options.newRunner(endpoints());
+        workload = workload();
       } catch (IllegalArgumentException e) {
-        throw new ParameterException(line, String.valueOf(e.getMessage()), e);
+        throw new ParameterException(commandLine, String.valueOf(e.getMessage()), e);
       }
       BenchReport report;
       try {
-        if (fill()) {
-          run.fill(fillFrom());
+        if (shouldFill()) {
+          runner.fill(fillFrom());
         }
-        report = run.run(load);
+        report = runner.run(workload);
         if (options.html != null) {
-          Files.writeString(options.html, BenchHtmlReport.of(report));
+          Files.writeString(options.html, BenchHtmlReport.render(report));
         }
       } catch (BenchException | IOException e) {
-        line.getErr().println("Error: " + e.getMessage());
+        commandLine.getErr().println("Error: " + e.getMessage());
         return 1;
       }
-      PrintWriter out = line.getOut();
-      out.print(options.json ? ReportJson.of(report.toJson()) + "\n" : report.toText());
+      PrintWriter out = commandLine.getOut();
+      out.print(options.json ? ReportJson.encode(report.toJson()) + "\n" : report.toText());
       out.flush();
       return report.operations() == 0 ? 1 : 0;
     }
@@ -147,7 +147,7 @@ public final class BenchCommand implements Runnable {
       return rate;
     }
 
-    List<BenchEndpoint> watched() {
+    List<BenchEndpoint> watchEndpoints() {
       return watchEndpoints == null ? endpoints() : BenchEndpoint.parseList(watchEndpoints);
     }
   }
@@ -167,8 +167,8 @@ public final class BenchCommand implements Runnable {
     private int writers;
 
     @Override
-    BenchWorkload load() {
-      return new BenchWorkload.Watch("watch", watched(), streams, writers, rate());
+    BenchWorkload workload() {
+      return new BenchWorkload.Watch("watch", watchEndpoints(), streams, writers, rate());
     }
   }
 
@@ -177,8 +177,9 @@ public final class BenchCommand implements Runnable {
       description = "time from a put's call to its event at one watcher")
   static final class WatchLatencyCommand extends WatchWorkloadCommand {
     @Override
-    BenchWorkload load() {
-      return new BenchWorkload.Watch("watch-latency", watched().subList(0, 1), 1, 256, rate());
+    BenchWorkload workload() {
+      return new BenchWorkload.Watch(
+          "watch-latency", watchEndpoints().subList(0, 1), 1, 256, rate());
     }
   }
 
@@ -199,7 +200,7 @@ public final class BenchCommand implements Runnable {
     private int streams;
 
     @Override
-    BenchWorkload load() {
+    BenchWorkload workload() {
       return new BenchWorkload.WatchIdle(watchers, streams, rate());
     }
   }
@@ -223,8 +224,8 @@ public final class BenchCommand implements Runnable {
     private int streams;
 
     @Override
-    BenchWorkload load() {
-      return new BenchWorkload.WatchMove(watched(), watchers, streams, rate());
+    BenchWorkload workload() {
+      return new BenchWorkload.WatchMove(watchEndpoints(), watchers, streams, rate());
     }
   }
 
@@ -241,7 +242,7 @@ public final class BenchCommand implements Runnable {
     private int streams;
 
     @Override
-    BenchWorkload load() {
+    BenchWorkload workload() {
       return new BenchWorkload.WatchStall(streams, rate());
     }
   }
@@ -265,7 +266,7 @@ public final class BenchCommand implements Runnable {
     private int matchingOneIn;
 
     @Override
-    BenchWorkload load() {
+    BenchWorkload workload() {
       return new BenchWorkload.WatchBehind(revisions, matchingOneIn, rate());
     }
   }
@@ -277,16 +278,16 @@ public final class BenchCommand implements Runnable {
         negatable = true,
         defaultValue = "true",
         fallbackValue = "true",
-        description = FILL)
+        description = FILL_DESCRIPTION)
     private boolean fill;
 
     @Override
-    BenchWorkload load() {
+    BenchWorkload workload() {
       return new BenchWorkload.Backup(rate());
     }
 
     @Override
-    boolean fill() {
+    boolean shouldFill() {
       return fill;
     }
   }

@@ -13,8 +13,9 @@ public final class BenchMain {
   }
 
   static CommandLine commandLine() {
-    CommandLine line = new CommandLine(new BenchCommand());
-    line.getCommandSpec()
+    CommandLine commandLine = new CommandLine(new BenchCommand());
+    commandLine
+        .getCommandSpec()
         .addOption(
             OptionSpec.builder("-h", "--help")
                 .type(boolean.class)
@@ -23,12 +24,12 @@ public final class BenchMain {
                 .scopeType(ScopeType.INHERIT)
                 .build())
         .addOption(
-            OptionSpec.builder(BenchCommand.ENDPOINTS)
+            OptionSpec.builder(BenchCommand.ENDPOINTS_OPTION)
                 .type(String.class)
                 .defaultValue("127.0.0.1:2379")
                 .description("comma list of host:port (default: ${DEFAULT-VALUE})")
                 .scopeType(ScopeType.INHERIT)
                 .build());
-    return line;
+    return commandLine;
   }
 }

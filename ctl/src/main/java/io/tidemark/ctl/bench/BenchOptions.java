@@ -75,11 +75,11 @@ final class BenchOptions {
   @Option(names = "--html", description = "file for a page with plots")
   @Nullable Path html;
 
-  BenchRunner open(List<BenchEndpoint> endpoints) {
+  BenchRunner newRunner(List<BenchEndpoint> endpoints) {
     return new BenchRunner(
         new BenchTarget(endpoints, connections, loops),
         new BenchKeySpace(prefix, keySpace, valueBytes, seed, zipf),
         BenchPhases.of(warmup, duration),
-        MeasurementListener.ignored());
+        MeasurementListener.noop());
   }
 }

@@ -10,7 +10,7 @@ final class KvBenchCommands {
 
   /** The flags of all that callers do. */
   abstract static class KvWorkloadCommand extends BenchCommand.WorkloadCommand {
-    @Option(names = "--callers", defaultValue = "1", description = BenchCommand.CALLERS)
+    @Option(names = "--callers", defaultValue = "1", description = BenchCommand.CLIENTS_DESCRIPTION)
     private int callers;
 
     @Option(
@@ -21,7 +21,7 @@ final class KvBenchCommands {
                 + " ended (default: ${DEFAULT-VALUE})")
     private int rate;
 
-    BenchWorkload.Concurrency by() {
+    BenchWorkload.Concurrency concurrency() {
       return new BenchWorkload.Concurrency(callers, rate);
     }
   }
@@ -39,7 +39,7 @@ final class KvBenchCommands {
         negatable = true,
         defaultValue = "true",
         fallbackValue = "true",
-        description = BenchCommand.FILL)
+        description = BenchCommand.FILL_DESCRIPTION)
     private boolean fill;
 
     @Option(
@@ -48,7 +48,7 @@ final class KvBenchCommands {
         description = "number of keys that are there already (default: ${DEFAULT-VALUE})")
     private int fillFrom;
 
-    boolean serializable() {
+    boolean isSerializable() {
       return switch (consistency) {
         case "l" -> false;
         case "s" -> true;
@@ -57,7 +57,7 @@ final class KvBenchCommands {
     }
 
     @Override
-    boolean fill() {
+    boolean shouldFill() {
       return fill;
     }
 
@@ -70,8 +70,8 @@ final class KvBenchCommands {
   @Command(name = "put", description = "puts of random keys")
   static final class PutBenchCommand extends KvWorkloadCommand {
     @Override
-    BenchWorkload load() {
-      return new BenchWorkload.Put(by());
+    BenchWorkload workload() {
+      return new BenchWorkload.Put(concurrency());
     }
   }
 
@@ -84,8 +84,8 @@ final class KvBenchCommands {
     private int limit;
 
     @Override
-    BenchWorkload load() {
-      return new BenchWorkload.Range(by(), serializable(), limit);
+    BenchWorkload workload() {
+      return new BenchWorkload.Range(concurrency(), isSerializable(), limit);
     }
   }
 
@@ -98,16 +98,16 @@ final class KvBenchCommands {
     private int limit;
 
     @Override
-    BenchWorkload load() {
-      return new BenchWorkload.PagedList(by(), serializable(), limit);
+    BenchWorkload workload() {
+      return new BenchWorkload.PagedList(concurrency(), isSerializable(), limit);
     }
   }
 
   @Command(name = "txn", description = "read-modify-write guarded by mod revision")
   static final class TxnBenchCommand extends ReadWorkloadCommand {
     @Override
-    BenchWorkload load() {
-      return new BenchWorkload.Txn(by(), serializable());
+    BenchWorkload workload() {
+      return new BenchWorkload.Txn(concurrency(), isSerializable());
     }
   }
 
@@ -120,8 +120,8 @@ final class KvBenchCommands {
     private int reads;
 
     @Override
-    BenchWorkload load() {
-      return new BenchWorkload.Mixed(by(), serializable(), reads);
+    BenchWorkload workload() {
+      return new BenchWorkload.Mixed(concurrency(), isSerializable(), reads);
     }
   }
 }

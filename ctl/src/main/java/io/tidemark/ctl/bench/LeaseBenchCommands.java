@@ -41,18 +41,18 @@ final class LeaseBenchCommands {
     private Duration interval = Duration.ZERO;
 
     @Override
-    BenchWorkload load() {
+    BenchWorkload workload() {
       return new BenchWorkload.LeaseKeepAlive(leases, streams, ttl, interval);
     }
   }
 
   @Command(name = "lease-churn", description = "grant a lease, put a key under it, revoke it")
   static final class ChurnCommand extends BenchCommand.WorkloadCommand {
-    @Option(names = "--callers", defaultValue = "1", description = BenchCommand.CALLERS)
+    @Option(names = "--callers", defaultValue = "1", description = BenchCommand.CLIENTS_DESCRIPTION)
     private int callers;
 
     @Override
-    BenchWorkload load() {
+    BenchWorkload workload() {
       return new BenchWorkload.LeaseChurn(callers);
     }
   }
@@ -76,7 +76,7 @@ final class LeaseBenchCommands {
     private long ttl;
 
     @Override
-    BenchWorkload load() {
+    BenchWorkload workload() {
       return new BenchWorkload.LeaseExpire(leases, ttl, rate());
     }
   }

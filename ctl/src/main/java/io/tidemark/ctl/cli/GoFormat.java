@@ -23,15 +23,15 @@ public final class GoFormat {
   /** Bytes in double quotes; what is not printable is escaped. */
   public static String quote(ByteString bytes) {
     StringBuilder text = new StringBuilder("\"");
-    int at = 0;
-    while (at < bytes.size()) {
-      int length = utf8Length(bytes, at);
+    int offset = 0;
+    while (offset < bytes.size()) {
+      int length = utf8Length(bytes, offset);
       if (length == 0) {
-        text.append(String.format(Locale.ROOT, "\\x%02x", bytes.byteAt(at) & 0xff));
-        at++;
+        text.append(String.format(Locale.ROOT, "\\x%02x", bytes.byteAt(offset) & 0xff));
+        offset++;
       } else {
-        appendQuoted(text, bytes.substring(at, at + length).toStringUtf8().codePointAt(0));
-        at += length;
+        appendQuoted(text, bytes.substring(offset, offset + length).toStringUtf8().codePointAt(0));
+        offset += length;
       }
     }
     return text.append('"').toString();
@@ -80,15 +80,15 @@ public final class GoFormat {
     };
   }
 
-  /** The length of the valid UTF-8 sequence at {@code at}, or 0 when there is none. */
-  private static int utf8Length(ByteString bytes, int at) {
-    int lead = bytes.byteAt(at) & 0xff;
+  /** The length of the valid UTF-8 sequence at {@code offset}, or 0 when there is none. */
+  private static int utf8Length(ByteString bytes, int offset) {
+    int lead = bytes.byteAt(offset) & 0xff;
     int length = lead < 0x80 ? 1 : lead < 0xc2 ? 0 : lead < 0xe0 ? 2 : lead < 0xf0 ? 3 : 4;
-    if (length == 0 || at + length > bytes.size()) {
+    if (length == 0 || offset + length > bytes.size()) {
       return 0;
     }
     try {
-      ByteBuffer sequence = bytes.substring(at, at + length).asReadOnlyByteBuffer();
+      ByteBuffer sequence = bytes.substring(offset, offset + length).asReadOnlyByteBuffer();
       StandardCharsets.UTF_8.newDecoder().decode(sequence);
       return length;
     } catch (CharacterCodingException e) {
@@ -97,7 +97,7 @@ public final class GoFormat {
   }
 
   /** Bytes as {@code \x61\x62}. */
-  public static String hex(ByteString bytes) {
+  public static String formatHex(ByteString bytes) {
     StringBuilder text = new StringBuilder();
     for (byte b : bytes) {
       text.append(String.format(Locale.ROOT, "\\x%02x", b & 0xff));
@@ -106,24 +106,24 @@ public final class GoFormat {
   }
 
   /** A duration such as {@code 4.852378ms} or {@code 1m0.5s}. */
-  public static String duration(Duration duration) {
+  public static String formatDuration(Duration duration) {
     long nanos = duration.toNanos();
     if (nanos == 0) {
       return "0s";
     }
     if (nanos < 0) {
-      return "-" + duration(duration.negated());
+      return "-" + formatDuration(duration.negated());
     }
     if (nanos < 1_000) {
       return nanos + "ns";
     }
     if (nanos < 1_000_000) {
-      return decimal(nanos, 3) + "µs";
+      return formatDecimal(nanos, 3) + "µs";
     }
     if (nanos < NANOS_PER_SECOND) {
-      return decimal(nanos, 6) + "ms";
+      return formatDecimal(nanos, 6) + "ms";
     }
-    String text = decimal(nanos % (60 * NANOS_PER_SECOND), 9) + "s";
+    String text = formatDecimal(nanos % (60 * NANOS_PER_SECOND), 9) + "s";
     if (duration.toMinutes() > 0) {
       text = duration.toMinutesPart() + "m" + text;
     }
@@ -155,12 +155,12 @@ public final class GoFormat {
     return Duration.ofNanos(nanos.longValue());
   }
 
-  private static String decimal(long value, int scale) {
+  private static String formatDecimal(long value, int scale) {
     return value == 0 ? "0" : BigDecimal.valueOf(value, scale).stripTrailingZeros().toPlainString();
   }
 
   /** A size in powers of 1000 with two digits, such as {@code 25 kB} or {@code 1.6 MB}. */
-  public static String size(long bytes) {
+  public static String formatSize(long bytes) {
     if (bytes < 10) {
       return bytes + " B";
     }

@@ -28,17 +28,17 @@ public record KeyRangeArgument(ByteString key, ByteString end) {
     if (first.isEmpty()) {
       return new KeyRangeArgument(ZERO, ZERO);
     }
-    return new KeyRangeArgument(first, fromKey ? ZERO : afterPrefix(first));
+    return new KeyRangeArgument(first, fromKey ? ZERO : prefixEnd(first));
   }
 
   /** As {@code role get} shows a permission. */
-  public static String permission(ByteString key, ByteString end) {
-    boolean prefix = !key.isEmpty() && afterPrefix(key).equals(end);
-    return words(key, end) + (prefix ? " (prefix " + key.toStringUtf8() + ")" : "");
+  public static String formatPermission(ByteString key, ByteString end) {
+    boolean prefix = !key.isEmpty() && prefixEnd(key).equals(end);
+    return format(key, end) + (prefix ? " (prefix " + key.toStringUtf8() + ")" : "");
   }
 
   /** A single key as it is, a range in brackets. */
-  public static String words(ByteString key, ByteString end) {
+  public static String format(ByteString key, ByteString end) {
     String first = key.toStringUtf8();
     if (end.isEmpty()) {
       return first;
@@ -47,7 +47,7 @@ public record KeyRangeArgument(ByteString key, ByteString end) {
   }
 
   /** The smallest key above all keys with the prefix. */
-  public static ByteString afterPrefix(ByteString prefix) {
+  public static ByteString prefixEnd(ByteString prefix) {
     byte[] bytes = prefix.toByteArray();
     for (int i = bytes.length - 1; i >= 0; i--) {
       if (bytes[i] != (byte) 0xff) {

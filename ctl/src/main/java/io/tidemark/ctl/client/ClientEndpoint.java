@@ -7,18 +7,18 @@ import java.util.List;
 /**
  * One address of the cluster.
  *
- * @param given as the user wrote it
+ * @param text as the user wrote it
  * @param host name or address, without brackets
  * @param port 1 to 65,535
  * @param tls whether the user asked for TLS by {@code https://}
- * @param plain whether the user asked for plain text by {@code http://}
+ * @param plaintext whether the user asked for plain text by {@code http://}
  */
-public record ClientEndpoint(String given, String host, int port, boolean tls, boolean plain) {
+public record ClientEndpoint(String text, String host, int port, boolean tls, boolean plaintext) {
   private static final int MAX_PORT = 65_535;
 
-  public static List<ClientEndpoint> parseAll(String text) {
+  public static List<ClientEndpoint> parseAll(String list) {
     List<ClientEndpoint> endpoints =
-        Arrays.stream(text.split(",", -1))
+        Arrays.stream(list.split(",", -1))
             .map(String::trim)
             .filter(item -> !item.isEmpty())
             .map(ClientEndpoint::parse)
@@ -29,26 +29,26 @@ public record ClientEndpoint(String given, String host, int port, boolean tls, b
     return endpoints;
   }
 
-  public static ClientEndpoint parse(String given) {
-    boolean tls = given.startsWith("https://");
-    boolean plain = given.startsWith("http://");
-    String address = given.substring(tls ? 8 : plain ? 7 : 0);
+  public static ClientEndpoint parse(String text) {
+    boolean tls = text.startsWith("https://");
+    boolean plaintext = text.startsWith("http://");
+    String address = text.substring(tls ? 8 : plaintext ? 7 : 0);
     if (address.endsWith("/")) {
       address = address.substring(0, address.length() - 1);
     }
     int colon = address.lastIndexOf(':');
     if (address.contains("/") || colon <= 0 || !address.substring(colon + 1).matches("\\d{1,5}")) {
-      throw CommandException.badArguments("endpoint \"" + given + "\" is not host:port or a URL");
+      throw CommandException.badArguments("endpoint \"" + text + "\" is not host:port or a URL");
     }
     int port = Integer.parseInt(address.substring(colon + 1));
     if (port == 0 || port > MAX_PORT) {
-      throw CommandException.badArguments("endpoint \"" + given + "\" has no valid port");
+      throw CommandException.badArguments("endpoint \"" + text + "\" has no valid port");
     }
     String host = address.substring(0, colon);
     if (host.startsWith("[") && host.endsWith("]")) {
       host = host.substring(1, host.length() - 1);
     }
-    return new ClientEndpoint(given, host, port, tls, plain);
+    return new ClientEndpoint(text, host, port, tls, plaintext);
   }
 
   /** Host and port as an authority of a URL. */

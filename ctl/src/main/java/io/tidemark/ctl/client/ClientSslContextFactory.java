@@ -16,11 +16,11 @@ import javax.net.ssl.SSLException;
 final class ClientSslContextFactory {
   private ClientSslContextFactory() {}
 
-  static SslContext forCalls(GlobalOptions options) {
+  static SslContext forGrpc(GlobalOptions options) {
     return build(options, GrpcSslContexts.forClient());
   }
 
-  static SSLContext forPages(GlobalOptions options) {
+  static SSLContext forHttp(GlobalOptions options) {
     SslContextBuilder builder = SslContextBuilder.forClient().sslProvider(SslProvider.JDK);
     return ((JdkSslContext) build(options, builder)).context();
   }
@@ -37,17 +37,18 @@ final class ClientSslContextFactory {
       }
       if (!options.cert.isEmpty()) {
         builder.keyManager(
-            PemFileReader.privateKey(options.key), PemFileReader.certificates(options.cert));
+            PemFileReader.readPrivateKey(options.key),
+            PemFileReader.readCertificates(options.cert));
       }
       return builder.build();
     } catch (SSLException | IllegalArgumentException e) {
-      throw CommandException.badArguments("cannot use the TLS files: " + rootMessage(e));
+      throw CommandException.badArguments("cannot use the TLS files: " + rootCauseMessage(e));
     } catch (IOException e) {
       throw CommandException.badArguments("cannot read the TLS files: " + e);
     }
   }
 
-  private static String rootMessage(Throwable failure) {
+  private static String rootCauseMessage(Throwable failure) {
     Throwable root = failure;
     while (root.getCause() != null) {
       root = root.getCause();

@@ -27,26 +27,31 @@ public final class ClusterConnection implements AutoCloseable {
   }
 
   /** Who is refused so soon with a new token isn't refused for its age. */
-  private static final long AT_ONCE_NANOS = TimeUnit.SECONDS.toNanos(1);
+  private static final long IMMEDIATE_REJECTION_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-  private final ManagedChannel managed;
-  private final @Nullable TokenAuthInterceptor login;
+  private final ManagedChannel managedChannel;
+  private final @Nullable TokenAuthInterceptor authInterceptor;
   private final Channel channel;
   private final Duration timeout;
 
   private ClusterConnection(
-      ManagedChannel managed, @Nullable TokenAuthInterceptor login, Duration timeout) {
-    this.managed = managed;
-    this.login = login;
-    this.channel = login == null ? managed : ClientInterceptors.intercept(managed, login);
+      ManagedChannel managedChannel,
+      @Nullable TokenAuthInterceptor authInterceptor,
+      Duration timeout) {
+    this.managedChannel = managedChannel;
+    this.authInterceptor = authInterceptor;
+    this.channel =
+        authInterceptor == null
+            ? managedChannel
+            : ClientInterceptors.intercept(managedChannel, authInterceptor);
     this.timeout = timeout;
   }
 
   /** Opens a channel that uses the first endpoint that answers; connecting itself is lazy. */
   public static ClusterConnection open(GlobalOptions options, List<ClientEndpoint> endpoints) {
-    boolean tls = options.wantsTls(endpoints.get(0));
-    for (ClientEndpoint endpoint : endpoints) {
-      if (options.wantsTls(endpoint) != tls) {
+    boolean tls = options.usesTls(endpoints.get(0));
+    for (ClientEndpoint clientEndpoint : endpoints) {
+      if (options.usesTls(clientEndpoint) != tls) {
         throw CommandException.badArguments("endpoints mix TLS and plain text");
       }
     }
@@ -57,30 +62,31 @@ public final class ClusterConnection implements AutoCloseable {
                 ChannelOption.CONNECT_TIMEOUT_MILLIS,
                 (int) GoFormat.parseDuration("--dial-timeout", options.dialTimeout).toMillis());
     if (tls) {
-      builder.sslContext(ClientSslContextFactory.forCalls(options));
+      builder.sslContext(ClientSslContextFactory.forGrpc(options));
     } else {
       builder.usePlaintext();
     }
-    ManagedChannel managed = builder.build();
+    ManagedChannel managedChannel = builder.build();
     Duration timeout = GoFormat.parseDuration("--command-timeout", options.commandTimeout);
-    return new ClusterConnection(managed, login(managed, options, timeout), timeout);
+    return new ClusterConnection(
+        managedChannel, authenticate(managedChannel, options, timeout), timeout);
   }
 
   /** Without authentication there are no tokens, and none is needed. */
-  private static @Nullable TokenAuthInterceptor login(
-      ManagedChannel managed, GlobalOptions options, Duration timeout) {
+  private static @Nullable TokenAuthInterceptor authenticate(
+      ManagedChannel managedChannel, GlobalOptions options, Duration timeout) {
     String user = options.userName();
     if (user == null) {
       return null;
     }
     try {
-      return new TokenAuthInterceptor(managed, user, options.userPassword(), timeout);
-    } catch (StatusRuntimeException refused) {
-      if (EtcdError.AUTH_NOT_ENABLED.message().equals(refused.getStatus().getDescription())) {
+      return new TokenAuthInterceptor(managedChannel, user, options.userPassword(), timeout);
+    } catch (StatusRuntimeException error) {
+      if (EtcdError.AUTH_NOT_ENABLED.message().equals(error.getStatus().getDescription())) {
         return null;
       }
-      managed.shutdownNow();
-      throw refused;
+      managedChannel.shutdownNow();
+      throw error;
     }
   }
 
@@ -90,7 +96,7 @@ public final class ClusterConnection implements AutoCloseable {
   }
 
   /** The stub with the command's time-out, counted from now. */
-  public <S extends AbstractStub<S>> S limited(S stub) {
+  public <S extends AbstractStub<S>> S withCommandTimeout(S stub) {
     return stub.withDeadlineAfter(timeout.toNanos(), TimeUnit.NANOSECONDS);
   }
 
@@ -98,23 +104,25 @@ public final class ClusterConnection implements AutoCloseable {
    * Makes a call for a command that may outlive its token: again, with a new one, whenever the old
    * one has ended meanwhile.
    */
-  public <T> T lasting(Supplier<T> call) {
-    for (boolean renewed = false; ; renewed = true) {
-      long began = System.nanoTime();
+  public <T> T callWithTokenRefresh(Supplier<T> call) {
+    for (boolean refreshed = false; ; refreshed = true) {
+      long startNanos = System.nanoTime();
       try {
         return call.get();
-      } catch (StatusRuntimeException refused) {
-        boolean atOnce = System.nanoTime() - began < AT_ONCE_NANOS;
-        if (login == null || !TokenAuthInterceptor.hasEnded(refused) || (renewed && atOnce)) {
-          throw refused;
+      } catch (StatusRuntimeException error) {
+        boolean rejectedImmediately = System.nanoTime() - startNanos < IMMEDIATE_REJECTION_NANOS;
+        if (authInterceptor == null
+            || !TokenAuthInterceptor.isTokenRejected(error)
+            || (refreshed && rejectedImmediately)) {
+          throw error;
         }
-        login.renew();
+        authInterceptor.refreshToken();
       }
     }
   }
 
   @Override
   public void close() {
-    managed.shutdownNow();
+    managedChannel.shutdownNow();
   }
 }

@@ -71,11 +71,11 @@ final class EndpointResolverProvider extends NameResolverProvider {
     };
   }
 
-  private static EquivalentAddressGroup addresses(ClientEndpoint endpoint) {
+  private static EquivalentAddressGroup addresses(ClientEndpoint clientEndpoint) {
     return new EquivalentAddressGroup(
-        new InetSocketAddress(endpoint.host(), endpoint.port()),
+        new InetSocketAddress(clientEndpoint.host(), clientEndpoint.port()),
         Attributes.newBuilder()
-            .set(EquivalentAddressGroup.ATTR_AUTHORITY_OVERRIDE, endpoint.authority())
+            .set(EquivalentAddressGroup.ATTR_AUTHORITY_OVERRIDE, clientEndpoint.authority())
             .build());
   }
 }

@@ -92,9 +92,9 @@ public final class GlobalOptions {
       description = "Password, if not part of --user.")
   String password = "";
 
-  boolean wantsTls(ClientEndpoint endpoint) {
-    return endpoint.tls()
-        || (!endpoint.plain() && !(caCert.isEmpty() && cert.isEmpty() && key.isEmpty()));
+  boolean usesTls(ClientEndpoint clientEndpoint) {
+    return clientEndpoint.tls()
+        || (!clientEndpoint.plaintext() && !(caCert.isEmpty() && cert.isEmpty() && key.isEmpty()));
   }
 
   /** The user's name, or null when none was given. */

@@ -15,33 +15,35 @@ public final class LeaseKeepAliveClient {
   private LeaseKeepAliveClient() {}
 
   /** The answer; blocks for the command's time-out at most, unless it has to log in again. */
-  public static LeaseKeepAliveResponse once(ClusterConnection connection, long id) {
-    return connection.lasting(() -> ask(limited(connection), id));
+  public static LeaseKeepAliveResponse keepAliveOnce(ClusterConnection clusterConnection, long id) {
+    return clusterConnection.callWithTokenRefresh(() -> send(newStub(clusterConnection), id));
   }
 
-  /** The same, and no longer than until {@code end}. */
-  public static LeaseKeepAliveResponse before(Deadline end, ClusterConnection connection, long id) {
-    return connection.lasting(
+  /** The same, and no longer than until {@code deadline}. */
+  public static LeaseKeepAliveResponse keepAliveBefore(
+      Deadline deadline, ClusterConnection clusterConnection, long id) {
+    return clusterConnection.callWithTokenRefresh(
         () -> {
-          LeaseBlockingV2Stub stub = limited(connection);
+          LeaseBlockingV2Stub stub = newStub(clusterConnection);
           Deadline timeout = Objects.requireNonNull(stub.getCallOptions().getDeadline());
-          return ask(stub.withDeadline(end.minimum(timeout)), id);
+          return send(stub.withDeadline(deadline.minimum(timeout)), id);
         });
   }
 
-  private static LeaseBlockingV2Stub limited(ClusterConnection connection) {
-    return connection.limited(LeaseGrpc.newBlockingV2Stub(connection.channel()));
+  private static LeaseBlockingV2Stub newStub(ClusterConnection clusterConnection) {
+    return clusterConnection.withCommandTimeout(
+        LeaseGrpc.newBlockingV2Stub(clusterConnection.channel()));
   }
 
-  private static LeaseKeepAliveResponse ask(LeaseBlockingV2Stub stub, long id) {
+  private static LeaseKeepAliveResponse send(LeaseBlockingV2Stub stub, long id) {
     BlockingClientCall<LeaseKeepAliveRequest, LeaseKeepAliveResponse> call = stub.leaseKeepAlive();
     try {
       call.write(LeaseKeepAliveRequest.newBuilder().setID(id).build());
-      LeaseKeepAliveResponse answer = call.read();
-      if (answer == null) {
+      LeaseKeepAliveResponse response = call.read();
+      if (response == null) {
         throw Status.UNAVAILABLE.withDescription("no answer").asRuntimeException();
       }
-      return answer;
+      return response;
     } catch (StatusException e) {
       throw e.getStatus().asRuntimeException();
     } catch (InterruptedException e) {

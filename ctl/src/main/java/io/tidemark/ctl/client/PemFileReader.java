@@ -22,7 +22,7 @@ import java.util.regex.Pattern;
  * KEY}), which the JDK does not take as they are: they are wrapped into PKCS#8 here.
  */
 final class PemFileReader {
-  private static final Pattern KEY =
+  private static final Pattern PRIVATE_KEY_PATTERN =
       Pattern.compile("-----BEGIN ((?:RSA )?PRIVATE KEY)-----([^-]+)-----END \\1-----");
 
   /** Version 0 and the algorithm id of RSA, as PKCS#8 has them in front of the key. */
@@ -49,7 +49,7 @@ final class PemFileReader {
 
   private PemFileReader() {}
 
-  static List<X509Certificate> certificates(String file) throws IOException {
+  static List<X509Certificate> readCertificates(String file) throws IOException {
     try (InputStream in = Files.newInputStream(Path.of(file))) {
       return CertificateFactory.getInstance("X.509").generateCertificates(in).stream()
           .map(X509Certificate.class::cast)
@@ -59,14 +59,15 @@ final class PemFileReader {
     }
   }
 
-  static PrivateKey privateKey(String file) throws IOException {
-    Matcher pem = KEY.matcher(Files.readString(Path.of(file), StandardCharsets.US_ASCII));
+  static PrivateKey readPrivateKey(String file) throws IOException {
+    Matcher pem =
+        PRIVATE_KEY_PATTERN.matcher(Files.readString(Path.of(file), StandardCharsets.US_ASCII));
     if (!pem.find()) {
       throw new IllegalArgumentException(file + " holds no PKCS#8 or RSA private key");
     }
     byte[] der = Base64.getMimeDecoder().decode(pem.group(2));
     PKCS8EncodedKeySpec spec =
-        new PKCS8EncodedKeySpec(pem.group(1).startsWith("RSA") ? wrapped(der) : der);
+        new PKCS8EncodedKeySpec(pem.group(1).startsWith("RSA") ? pkcs1ToPkcs8(der) : der);
     for (String algorithm : List.of("RSA", "EC", "EdDSA")) {
       try {
         return KeyFactory.getInstance(algorithm).generatePrivate(spec);
@@ -77,17 +78,17 @@ final class PemFileReader {
     throw new IllegalArgumentException(file + " holds a key of an unknown kind");
   }
 
-  static byte[] wrapped(byte[] pkcs1) {
+  static byte[] pkcs1ToPkcs8(byte[] pkcs1) {
     ByteArrayOutputStream inner = new ByteArrayOutputStream();
     inner.writeBytes(RSA_HEADER);
-    element(inner, 0x04, pkcs1);
+    writeDerElement(inner, 0x04, pkcs1);
     ByteArrayOutputStream outer = new ByteArrayOutputStream();
-    element(outer, 0x30, inner.toByteArray());
+    writeDerElement(outer, 0x30, inner.toByteArray());
     return outer.toByteArray();
   }
 
   /** Tag, length, content: with lengths up to 64 KiB. */
-  private static void element(ByteArrayOutputStream out, int tag, byte[] content) {
+  private static void writeDerElement(ByteArrayOutputStream out, int tag, byte[] content) {
     out.write(tag);
     if (content.length < 0x80) {
       out.write(content.length);

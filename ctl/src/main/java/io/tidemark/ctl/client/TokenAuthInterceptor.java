@@ -43,14 +43,14 @@ final class TokenAuthInterceptor implements ClientInterceptor {
   }
 
   /** Whether a call was refused for its token, which another one may put right. */
-  static boolean hasEnded(StatusRuntimeException refused) {
-    String text = refused.getStatus().getDescription();
+  static boolean isTokenRejected(StatusRuntimeException error) {
+    String text = error.getStatus().getDescription();
     return EtcdError.INVALID_AUTH_TOKEN.message().equals(text)
         || EtcdError.AUTH_OLD_REVISION.message().equals(text);
   }
 
   /** Gets another token, for the calls that begin from now on. */
-  void renew() {
+  void refreshToken() {
     token = authenticate();
   }
 

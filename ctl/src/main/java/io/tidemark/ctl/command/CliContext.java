@@ -28,8 +28,8 @@ public record CliContext(GlobalOptions options, InputStream in, PrintStream out,
     return ClusterConnection.open(options, endpoints());
   }
 
-  public ClusterConnection connect(ClientEndpoint endpoint) {
-    return ClusterConnection.open(options, List.of(endpoint));
+  public ClusterConnection connect(ClientEndpoint clientEndpoint) {
+    return ClusterConnection.open(options, List.of(clientEndpoint));
   }
 
   public Printer printer() {
@@ -66,14 +66,14 @@ public record CliContext(GlobalOptions options, InputStream in, PrintStream out,
   public void printMessage(Message message, Runnable simple) {
     switch (options.writeOut.toLowerCase(Locale.ROOT)) {
       case "simple" -> simple.run();
-      case "json" -> out.print(GoJsonEncoder.message(message) + "\n");
+      case "json" -> out.print(GoJsonEncoder.encode(message) + "\n");
       default ->
           throw new CommandException(
               CommandException.BAD_FEATURE, options.writeOut + " not supported as output format");
     }
   }
 
-  public boolean isSimple() {
+  public boolean isSimpleFormat() {
     return options.writeOut.equalsIgnoreCase("simple");
   }
 }

@@ -9,15 +9,15 @@ import picocli.CommandLine.Command;
 public final class VersionCommand implements Callable<Integer> {
   private static final String API_VERSION = "3.7";
 
-  private final CliContext session;
+  private final CliContext context;
 
-  public VersionCommand(CliContext session) {
-    this.session = session;
+  public VersionCommand(CliContext context) {
+    this.context = context;
   }
 
   @Override
   public Integer call() {
-    session
+    context
         .out()
         .print(
             "tidemarkctl version: "

@@ -15,16 +15,17 @@ import java.util.function.Function;
  *
  * @param description for the results table; {@code %s} stands for the size of the values
  * @param valueBytes size of the values; 0 for that of {@code --value-bytes}
- * @param warming what members are warmed up by: the load, or a smaller one where it takes minutes
+ * @param warmupWorkload what members are warmed up by: the load, or a smaller one where it takes
+ *     minutes
  */
 record BenchCase(
     String name,
     String description,
-    LoadGeneratorKind client,
+    LoadGeneratorKind generator,
     int valueBytes,
-    Routing through,
-    BiFunction<BenchCluster, Integer, BenchWorkload> load,
-    BiFunction<BenchCluster, Integer, BenchWorkload> warming) {
+    Routing routing,
+    BiFunction<BenchCluster, Integer, BenchWorkload> workload,
+    BiFunction<BenchCluster, Integer, BenchWorkload> warmupWorkload) {
   /** The rows of the README, as {@code --rows} takes them. */
   static final List<String> DEFAULTS =
       List.of(
@@ -40,12 +41,12 @@ record BenchCase(
           // Last, so that the storage work it leaves behind slows no other row.
           "benchmark-put-large-256@spread");
 
-  private static final String GETS = "linearizable gets of %s";
-  private static final String TXNS = "read-modify-write transactions of %s";
-  private static final int MANY = 256;
-  private static final List<Integer> CALLERS = List.of(1, 16, MANY, 1_000);
+  private static final String GET_DESCRIPTION = "linearizable gets of %s";
+  private static final String TXN_DESCRIPTION = "read-modify-write transactions of %s";
+  private static final int HIGH_CONCURRENCY = 256;
+  private static final List<Integer> CLIENT_COUNTS = List.of(1, 16, HIGH_CONCURRENCY, 1_000);
   private static final int LARGE_VALUE_BYTES = 16 * 1024;
-  private static final int PAGE = 500;
+  private static final int PAGE_SIZE = 500;
   private static final int FANOUT_STREAMS = 1_000;
   private static final int FANOUT_WRITERS = 4;
   private static final int QUIET_RATE = 50;
@@ -56,65 +57,69 @@ record BenchCase(
   private static final int FEW_WATCHERS = 1_000;
   private static final int IDLE_WATCHERS = 10_000;
   private static final int IDLE_STREAMS = 100;
-  private static final int CROWD = 100_000;
-  private static final int CROWD_STREAMS = 1_000;
+  private static final int MANY_WATCHERS = 100_000;
+  private static final int MANY_STREAMS = 1_000;
   private static final int REVISIONS_BEHIND = 100_000;
-  private static final int FAR_BEHIND = 1_000_000;
-  private static final int RARE = 100;
+  private static final int REVISIONS_FAR_BEHIND = 1_000_000;
+  private static final int RARE_MATCH_ONE_IN = 100;
   private static final int LEASES = 50_000;
   private static final int KEEP_ALIVE_STREAMS = 16;
-  private static final long LEASE_SECONDS = 60;
+  private static final long LEASE_TTL_SECONDS = 60;
 
   private BenchCase(
-      String name, Routing through, BiFunction<BenchCluster, Integer, BenchWorkload> load) {
-    this(name, name, LoadGeneratorKind.TIDEMARKCTL, 0, through, load, load);
+      String name, Routing routing, BiFunction<BenchCluster, Integer, BenchWorkload> workload) {
+    this(name, name, LoadGeneratorKind.TIDEMARKCTL, 0, routing, workload, workload);
   }
 
   /** The same with the load for warming up. */
-  BenchCase toWarmUp() {
-    return new BenchCase(name, description, client, valueBytes, through, warming, warming);
+  BenchCase forWarmup() {
+    return new BenchCase(
+        name, description, generator, valueBytes, routing, warmupWorkload, warmupWorkload);
   }
 
-  private BenchCase warmedBy(BenchCase smaller) {
-    return new BenchCase(name, description, client, valueBytes, through, load, smaller.load);
+  private BenchCase withWarmup(BenchCase smaller) {
+    return new BenchCase(
+        name, description, generator, valueBytes, routing, workload, smaller.workload);
   }
 
   /** The load when {@code leader} leads the cluster. */
-  BenchWorkload on(BenchCluster cluster, int leader) {
-    return load.apply(cluster, leader);
+  BenchWorkload workloadFor(BenchCluster cluster, int leader) {
+    return workload.apply(cluster, leader);
   }
 
-  BenchCase describedAs(String text) {
-    return new BenchCase(name, text, client, valueBytes, through, load, warming);
+  BenchCase withDescription(String text) {
+    return new BenchCase(name, text, generator, valueBytes, routing, workload, warmupWorkload);
   }
 
-  private BenchCase describedAs(String text, int clients) {
-    return describedAs(text + ", " + clients + (clients == 1 ? " client" : " clients"));
+  private BenchCase withDescription(String text, int clients) {
+    return withDescription(text + ", " + clients + (clients == 1 ? " client" : " clients"));
   }
 
   /** The keys of this row, given those of the command line. */
-  BenchKeySpace keys(BenchKeySpace given) {
-    return valueBytes == 0 ? given : new BenchKeySpace(given.prefix(), given.size(), valueBytes, 1);
+  BenchKeySpace keys(BenchKeySpace defaults) {
+    return valueBytes == 0
+        ? defaults
+        : new BenchKeySpace(defaults.prefix(), defaults.size(), valueBytes, 1);
   }
 
   /** The workload in words: operation, value size, concurrency and the members that are called. */
-  String describe(BenchKeySpace given) {
-    int bytes = keys(given).valueBytes();
+  String describe(BenchKeySpace defaults) {
+    int bytes = keys(defaults).valueBytes();
     String size = bytes > 0 && bytes % 1024 == 0 ? bytes / 1024 + " KiB" : bytes + " B";
-    return description.replace("%s", size) + ", " + through.description();
+    return description.replace("%s", size) + ", " + routing.description();
   }
 
-  BenchCase via(Routing other) {
-    return new BenchCase(name, description, client, valueBytes, other, load, warming);
+  BenchCase withRouting(Routing other) {
+    return new BenchCase(name, description, generator, valueBytes, other, workload, warmupWorkload);
   }
 
   /** As on the command line. */
   String fullName() {
-    return name + "@" + through.name().toLowerCase(Locale.ROOT);
+    return name + "@" + routing.name().toLowerCase(Locale.ROOT);
   }
 
   String title() {
-    return name + " via " + through.name().toLowerCase(Locale.ROOT);
+    return name + " via " + routing.name().toLowerCase(Locale.ROOT);
   }
 
   /**
@@ -122,57 +127,64 @@ record BenchCase(
    *
    * @param rate puts a second where latency of events is measured
    */
-  static List<BenchCase> all(Routing through, int rate) {
-    List<BenchCase> rows = new ArrayList<>();
-    CALLERS.forEach(
+  static List<BenchCase> all(Routing routing, int rate) {
+    List<BenchCase> cases = new ArrayList<>();
+    CLIENT_COUNTS.forEach(
         n ->
-            rows.add(
-                plain("put-" + n, through, new BenchWorkload.Put(n)).describedAs("puts of %s", n)));
-    CALLERS.forEach(
+            cases.add(
+                fixed("put-" + n, routing, new BenchWorkload.Put(n))
+                    .withDescription("puts of %s", n)));
+    CLIENT_COUNTS.forEach(
         n ->
-            rows.add(
-                plain("range-lin-" + n, through, new BenchWorkload.Range(n, false, 0))
-                    .describedAs(GETS, n)));
-    rows.add(plain("range-ser-256", through, new BenchWorkload.Range(MANY, true, 0)));
-    rows.add(
-        plain(
+            cases.add(
+                fixed("range-lin-" + n, routing, new BenchWorkload.Range(n, false, 0))
+                    .withDescription(GET_DESCRIPTION, n)));
+    cases.add(fixed("range-ser-256", routing, new BenchWorkload.Range(HIGH_CONCURRENCY, true, 0)));
+    cases.add(
+        fixed(
             "list-1",
-            through,
-            new BenchWorkload.PagedList(BenchWorkload.Concurrency.closed(1), false, PAGE)));
-    CALLERS.forEach(
+            routing,
+            new BenchWorkload.PagedList(
+                BenchWorkload.Concurrency.closedLoop(1), false, PAGE_SIZE)));
+    CLIENT_COUNTS.forEach(
         n ->
-            rows.add(
-                plain("txn-" + n, through, new BenchWorkload.Txn(n, false)).describedAs(TXNS, n)));
-    rows.addAll(besides(through, rate));
-    rows.addAll(byEtcdBenchmark(through));
-    return rows;
+            cases.add(
+                fixed("txn-" + n, routing, new BenchWorkload.Txn(n, false))
+                    .withDescription(TXN_DESCRIPTION, n)));
+    cases.addAll(featureCases(routing, rate));
+    cases.addAll(byEtcdBenchmark(routing));
+    return cases;
   }
 
   /** Runs for a fixed time, which etcd's benchmark can do only once it knows the rate. */
   static BenchCase cold() {
-    return plain("cold-put-" + MANY, Routing.SPREAD, new BenchWorkload.Put(MANY))
-        .describedAs("**without warm-up** (one pair): puts of %s", MANY);
+    return fixed(
+            "cold-put-" + HIGH_CONCURRENCY, Routing.SPREAD, new BenchWorkload.Put(HIGH_CONCURRENCY))
+        .withDescription("**without warm-up** (one pair): puts of %s", HIGH_CONCURRENCY);
   }
 
-  private static List<BenchCase> byEtcdBenchmark(Routing through) {
-    List<BenchCase> rows = new ArrayList<>();
-    for (int n : CALLERS) {
-      rows.add(plain("put-" + n, through, new BenchWorkload.Put(n)).describedAs("puts of %s", n));
-      rows.add(
-          plain("range-lin-" + n, through, new BenchWorkload.Range(n, false, 0))
-              .describedAs(GETS + " (one key)", n));
-      rows.add(plain("txn-" + n, through, new BenchWorkload.Txn(n, false)).describedAs(TXNS, n));
+  private static List<BenchCase> byEtcdBenchmark(Routing routing) {
+    List<BenchCase> cases = new ArrayList<>();
+    for (int n : CLIENT_COUNTS) {
+      cases.add(
+          fixed("put-" + n, routing, new BenchWorkload.Put(n)).withDescription("puts of %s", n));
+      cases.add(
+          fixed("range-lin-" + n, routing, new BenchWorkload.Range(n, false, 0))
+              .withDescription(GET_DESCRIPTION + " (one key)", n));
+      cases.add(
+          fixed("txn-" + n, routing, new BenchWorkload.Txn(n, false))
+              .withDescription(TXN_DESCRIPTION, n));
     }
     // The tool puts the value "data", and watches through the members that it writes to.
-    rows.add(
-        watch("watch-fanout", through, through, FANOUT_STREAMS, FANOUT_WRITERS, 0)
-            .describedAs("watch events of 4 B to 1,000 streams", FANOUT_WRITERS));
-    rows.replaceAll(row -> row.byEtcdBenchmark(0));
-    rows.add(
-        plain("put-large-" + MANY, through, new BenchWorkload.Put(MANY))
-            .describedAs("puts of %s", MANY)
+    cases.add(
+        watch("watch-fanout", routing, routing, FANOUT_STREAMS, FANOUT_WRITERS, 0)
+            .withDescription("watch events of 4 B to 1,000 streams", FANOUT_WRITERS));
+    cases.replaceAll(benchCase -> benchCase.byEtcdBenchmark(0));
+    cases.add(
+        fixed("put-large-" + HIGH_CONCURRENCY, routing, new BenchWorkload.Put(HIGH_CONCURRENCY))
+            .withDescription("puts of %s", HIGH_CONCURRENCY)
             .byEtcdBenchmark(LARGE_VALUE_BYTES));
-    return rows;
+    return cases;
   }
 
   private BenchCase byEtcdBenchmark(int bytes) {
@@ -181,95 +193,110 @@ record BenchCase(
         description,
         LoadGeneratorKind.BENCHMARK,
         bytes,
-        through,
-        load,
-        warming);
+        routing,
+        workload,
+        warmupWorkload);
   }
 
   /** Watches, leases, backups and what befalls a cluster, most of them beside puts. */
-  private static List<BenchCase> besides(Routing through, int rate) {
+  private static List<BenchCase> featureCases(Routing routing, int rate) {
     BenchCase behind =
-        plain("watch-behind", through, new BenchWorkload.WatchBehind(REVISIONS_BEHIND, 1, rate));
+        fixed("watch-behind", routing, new BenchWorkload.WatchBehind(REVISIONS_BEHIND, 1, rate));
     BenchCase behindRare =
-        plain(
+        fixed(
             "watch-behind-rare",
-            through,
-            new BenchWorkload.WatchBehind(REVISIONS_BEHIND, RARE, rate));
+            routing,
+            new BenchWorkload.WatchBehind(REVISIONS_BEHIND, RARE_MATCH_ONE_IN, rate));
     return List.of(
-        watch("watch-latency-leader", through, Routing.LEADER, 1, MANY, rate),
-        watch("watch-latency-follower", through, Routing.FOLLOWER, 1, MANY, rate),
-        watch("watch-quiet-leader", through, Routing.LEADER, 1, MANY, QUIET_RATE)
-            .describedAs("from a put of %s to its event, " + QUIET_RATE + " puts/s"),
-        watch("watch-quiet-follower", through, Routing.FOLLOWER, 1, MANY, QUIET_RATE),
-        watch("watch-busy-leader", through, Routing.LEADER, 1, MANY, HALF_LOAD_RATE),
-        watch("watch-busy-follower", through, Routing.FOLLOWER, 1, MANY, HALF_LOAD_RATE),
-        watch("watch-fanout", through, Routing.SPREAD, FANOUT_STREAMS, FANOUT_WRITERS, 0)
-            .describedAs("watch events of %s to 1,000 streams", FANOUT_WRITERS),
-        plain(
+        watch("watch-latency-leader", routing, Routing.LEADER, 1, HIGH_CONCURRENCY, rate),
+        watch("watch-latency-follower", routing, Routing.FOLLOWER, 1, HIGH_CONCURRENCY, rate),
+        watch("watch-quiet-leader", routing, Routing.LEADER, 1, HIGH_CONCURRENCY, QUIET_RATE)
+            .withDescription("from a put of %s to its event, " + QUIET_RATE + " puts/s"),
+        watch("watch-quiet-follower", routing, Routing.FOLLOWER, 1, HIGH_CONCURRENCY, QUIET_RATE),
+        watch("watch-busy-leader", routing, Routing.LEADER, 1, HIGH_CONCURRENCY, HALF_LOAD_RATE),
+        watch(
+            "watch-busy-follower", routing, Routing.FOLLOWER, 1, HIGH_CONCURRENCY, HALF_LOAD_RATE),
+        watch("watch-fanout", routing, Routing.SPREAD, FANOUT_STREAMS, FANOUT_WRITERS, 0)
+            .withDescription("watch events of %s to 1,000 streams", FANOUT_WRITERS),
+        fixed(
             "watch-idle-1k",
-            through,
+            routing,
             new BenchWorkload.WatchIdle(FEW_WATCHERS, IDLE_STREAMS, rate)),
-        plain(
+        fixed(
             "watch-idle-10k",
-            through,
+            routing,
             new BenchWorkload.WatchIdle(IDLE_WATCHERS, IDLE_STREAMS, rate)),
-        plain("watch-idle-100k", through, new BenchWorkload.WatchIdle(CROWD, CROWD_STREAMS, rate)),
-        moving("watch-move-100k", through, CROWD, rate)
-            .warmedBy(moving("watch-move-10k", through, IDLE_WATCHERS, rate)),
-        plain("watch-stall", through, new BenchWorkload.WatchStall(FANOUT_STREAMS, rate)),
+        fixed(
+            "watch-idle-100k",
+            routing,
+            new BenchWorkload.WatchIdle(MANY_WATCHERS, MANY_STREAMS, rate)),
+        watchMove("watch-move-100k", routing, MANY_WATCHERS, rate)
+            .withWarmup(watchMove("watch-move-10k", routing, IDLE_WATCHERS, rate)),
+        fixed("watch-stall", routing, new BenchWorkload.WatchStall(FANOUT_STREAMS, rate)),
         behind,
-        plain("watch-behind-1m", through, new BenchWorkload.WatchBehind(FAR_BEHIND, 1, rate))
-            .warmedBy(behind),
+        fixed(
+                "watch-behind-1m",
+                routing,
+                new BenchWorkload.WatchBehind(REVISIONS_FAR_BEHIND, 1, rate))
+            .withWarmup(behind),
         behindRare,
-        plain(
+        fixed(
                 "watch-behind-rare-1m",
-                through,
-                new BenchWorkload.WatchBehind(FAR_BEHIND, RARE, rate))
-            .warmedBy(behindRare),
-        plain("lease-churn-256", through, new BenchWorkload.LeaseChurn(MANY)),
-        plain("lease-keepalive", through, keepAlive(Duration.ZERO)),
-        plain("lease-expire", through, new BenchWorkload.LeaseExpire(LEASES, LEASE_SECONDS, rate)),
-        plain("backup", through, new BenchWorkload.Backup(rate)),
-        eventful("compaction", through, rate, cluster -> cluster::compact),
-        eventful("leader-move", through, rate, cluster -> cluster::moveLeader),
-        eventful("new-member", through, rate, cluster -> cluster::replaceFollower));
+                routing,
+                new BenchWorkload.WatchBehind(REVISIONS_FAR_BEHIND, RARE_MATCH_ONE_IN, rate))
+            .withWarmup(behindRare),
+        fixed("lease-churn-256", routing, new BenchWorkload.LeaseChurn(HIGH_CONCURRENCY)),
+        fixed("lease-keepalive", routing, keepAlive(Duration.ZERO)),
+        fixed(
+            "lease-expire",
+            routing,
+            new BenchWorkload.LeaseExpire(LEASES, LEASE_TTL_SECONDS, rate)),
+        fixed("backup", routing, new BenchWorkload.Backup(rate)),
+        duringEvent("compaction", routing, rate, cluster -> cluster::compact),
+        duringEvent("leader-move", routing, rate, cluster -> cluster::moveLeader),
+        duringEvent("new-member", routing, rate, cluster -> cluster::replaceFollower));
   }
 
-  private static BenchCase moving(String name, Routing through, int watchers, int rate) {
+  private static BenchCase watchMove(String name, Routing routing, int watchers, int rate) {
     return new BenchCase(
         name,
-        through,
+        routing,
         (cluster, leader) ->
             new BenchWorkload.WatchMove(
-                Routing.FOLLOWER.choose(cluster.endpoints(), leader),
+                Routing.FOLLOWER.selectEndpoints(cluster.endpoints(), leader),
                 watchers,
-                CROWD_STREAMS,
+                MANY_STREAMS,
                 rate));
   }
 
   private static BenchWorkload keepAlive(Duration interval) {
-    return new BenchWorkload.LeaseKeepAlive(LEASES, KEEP_ALIVE_STREAMS, LEASE_SECONDS, interval);
+    return new BenchWorkload.LeaseKeepAlive(
+        LEASES, KEEP_ALIVE_STREAMS, LEASE_TTL_SECONDS, interval);
   }
 
-  private static BenchCase plain(String name, Routing through, BenchWorkload load) {
-    return new BenchCase(name, through, (cluster, leader) -> load);
+  private static BenchCase fixed(String name, Routing routing, BenchWorkload workload) {
+    return new BenchCase(name, routing, (cluster, leader) -> workload);
   }
 
-  private static BenchCase eventful(
-      String name, Routing through, int rate, Function<BenchCluster, ClusterEvent> event) {
+  private static BenchCase duringEvent(
+      String name, Routing routing, int rate, Function<BenchCluster, ClusterEvent> event) {
     return new BenchCase(
         name,
-        through,
+        routing,
         (cluster, leader) -> new BenchWorkload.DuringEvent(name, rate, event.apply(cluster)));
   }
 
   private static BenchCase watch(
-      String name, Routing through, Routing watched, int streams, int writers, int rate) {
+      String name, Routing routing, Routing watchRouting, int streams, int writers, int rate) {
     return new BenchCase(
         name,
-        through,
+        routing,
         (cluster, leader) ->
             new BenchWorkload.Watch(
-                name, watched.choose(cluster.endpoints(), leader), streams, writers, rate));
+                name,
+                watchRouting.selectEndpoints(cluster.endpoints(), leader),
+                streams,
+                writers,
+                rate));
   }
 }

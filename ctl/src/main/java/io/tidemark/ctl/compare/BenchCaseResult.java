@@ -10,34 +10,37 @@ import java.util.stream.Stream;
 
 /** All runs of one line: the i-th of each contender make a pair. Either list may be empty. */
 record BenchCaseResult(
-    BenchCase row, String workload, List<BenchRunResult> etcd, List<BenchRunResult> tidemark) {
-  private static final Map<String, ToDoubleFunction<BenchRunResult>> FIGURES = figures();
+    BenchCase benchCase,
+    String description,
+    List<BenchRunResult> etcd,
+    List<BenchRunResult> tidemark) {
+  private static final Map<String, ToDoubleFunction<BenchRunResult>> METRICS = metrics();
 
   BenchCaseResult {
     etcd = List.copyOf(etcd);
     tidemark = List.copyOf(tidemark);
   }
 
-  private static Map<String, ToDoubleFunction<BenchRunResult>> figures() {
-    Map<String, ToDoubleFunction<BenchRunResult>> figures = new LinkedHashMap<>();
-    figures.put("operations_per_second", run -> run.report().operationsPerSecond());
-    figures.put("p50_ms", run -> run.report().latency().p50());
-    figures.put("p99_ms", run -> run.report().latency().p99());
-    figures.put("cpu_seconds_per_million", BenchRunResult::cpuSecondsPerMillion);
-    figures.put("rss_mebibytes", BenchRunResult::rssMebibytes);
-    figures.put("client_cores", BenchRunResult::clientCores);
-    figures.put("idle_cluster_cores", BenchRunResult::idleClusterCores);
-    figures.put("foreign_cores", BenchRunResult::foreignCores);
-    return figures;
+  private static Map<String, ToDoubleFunction<BenchRunResult>> metrics() {
+    Map<String, ToDoubleFunction<BenchRunResult>> metrics = new LinkedHashMap<>();
+    metrics.put("operations_per_second", run -> run.report().operationsPerSecond());
+    metrics.put("p50_ms", run -> run.report().latencySummary().p50());
+    metrics.put("p99_ms", run -> run.report().latencySummary().p99());
+    metrics.put("cpu_seconds_per_million", BenchRunResult::cpuSecondsPerMillion);
+    metrics.put("rss_mebibytes", BenchRunResult::rssMebibytes);
+    metrics.put("client_cores", BenchRunResult::clientCores);
+    metrics.put("idle_cluster_cores", BenchRunResult::idleClusterCores);
+    metrics.put("foreign_cores", BenchRunResult::otherProcessCores);
+    return metrics;
   }
 
   /** The ratio Tidemark to etcd, pair by pair. */
-  MinMedianMax ratio(String figure) {
-    return MinMedianMax.ofRatios(values(tidemark, figure), values(etcd, figure));
+  MinMedianMax ratio(String metric) {
+    return MinMedianMax.ofRatios(values(tidemark, metric), values(etcd, metric));
   }
 
-  private static List<Double> values(List<BenchRunResult> runs, String figure) {
-    ToDoubleFunction<BenchRunResult> value = FIGURES.getOrDefault(figure, run -> 0);
+  private static List<Double> values(List<BenchRunResult> runs, String metric) {
+    ToDoubleFunction<BenchRunResult> value = METRICS.getOrDefault(metric, run -> 0);
     return runs.stream().map(value::applyAsDouble).toList();
   }
 
@@ -51,21 +54,21 @@ record BenchCaseResult(
 
   Map<String, Object> toJson() {
     Map<String, Object> json = new LinkedHashMap<>();
-    json.put("row", row.name());
-    json.put("workload", workload);
-    json.put("through", row.through().name().toLowerCase(Locale.ROOT));
-    for (String figure : FIGURES.keySet()) {
-      Map<String, Object> spreads = new LinkedHashMap<>();
+    json.put("row", benchCase.name());
+    json.put("workload", description);
+    json.put("through", benchCase.routing().name().toLowerCase(Locale.ROOT));
+    for (String metric : METRICS.keySet()) {
+      Map<String, Object> summaries = new LinkedHashMap<>();
       if (!etcd.isEmpty()) {
-        spreads.put("etcd", MinMedianMax.of(values(etcd, figure)).toJson());
+        summaries.put("etcd", MinMedianMax.of(values(etcd, metric)).toJson());
       }
       if (!tidemark.isEmpty()) {
-        spreads.put("tidemark", MinMedianMax.of(values(tidemark, figure)).toJson());
+        summaries.put("tidemark", MinMedianMax.of(values(tidemark, metric)).toJson());
       }
       if (!etcd.isEmpty() && !tidemark.isEmpty()) {
-        spreads.put("ratio", ratio(figure).toJson());
+        summaries.put("ratio", ratio(metric).toJson());
       }
-      json.put(figure, spreads);
+      json.put(metric, summaries);
     }
     json.put("etcd_runs", etcd.stream().map(BenchRunResult::toJson).toList());
     json.put("tidemark_runs", tidemark.stream().map(BenchRunResult::toJson).toList());
@@ -75,24 +78,24 @@ record BenchCaseResult(
   /** One line of the summary table. Errors are named here too, since they distort a rate. */
   String toSummary() {
     return tableRow(
-        workload + (errors(etcd) + errors(tidemark) == 0 ? "" : " (" + errorCounts() + ")"),
-        row.client().toMarkdown(),
-        both("operations_per_second", 0),
-        bothRatio("operations_per_second"),
-        hasLatency() ? both("p50_ms", 1) : "-",
-        both("cpu_seconds_per_million", 1),
-        both("rss_mebibytes", 0));
+        description + (errors(etcd) + errors(tidemark) == 0 ? "" : " (" + errorCounts() + ")"),
+        benchCase.generator().toMarkdown(),
+        formatMedians("operations_per_second", 0),
+        formatRatio("operations_per_second"),
+        hasLatency() ? formatMedians("p50_ms", 1) : "-",
+        formatMedians("cpu_seconds_per_million", 1),
+        formatMedians("rss_mebibytes", 0));
   }
 
   /** One line of the details table. */
   String toDetails() {
     return tableRow(
-        "`" + row.fullName() + "`",
-        hasLatency() ? both("p99_ms", 1) : "-",
-        hasLatency() ? bothRatio("p99_ms") : "-",
-        both("client_cores", 2),
-        both("idle_cluster_cores", 2),
-        both("foreign_cores", 2),
+        "`" + benchCase.fullName() + "`",
+        hasLatency() ? formatMedians("p99_ms", 1) : "-",
+        hasLatency() ? formatRatio("p99_ms") : "-",
+        formatMedians("client_cores", 2),
+        formatMedians("idle_cluster_cores", 2),
+        formatMedians("foreign_cores", 2),
         remarks().strip());
   }
 
@@ -102,32 +105,34 @@ record BenchCaseResult(
 
   private boolean hasLatency() {
     return Stream.concat(etcd.stream(), tidemark.stream())
-        .anyMatch(run -> run.report().latency().max() > 0);
+        .anyMatch(run -> run.report().latencySummary().max() > 0);
   }
 
   private String errorCounts() {
     return "errors " + errors(etcd) + "/" + errors(tidemark);
   }
 
-  private String both(String figure, int fractionDigits) {
-    return median(etcd, figure, fractionDigits) + " / " + median(tidemark, figure, fractionDigits);
+  private String formatMedians(String metric, int fractionDigits) {
+    return formatMedian(etcd, metric, fractionDigits)
+        + " / "
+        + formatMedian(tidemark, metric, fractionDigits);
   }
 
-  private String bothRatio(String figure) {
-    return etcd.isEmpty() || tidemark.isEmpty() ? "-" : ratio(figure).toText();
+  private String formatRatio(String metric) {
+    return etcd.isEmpty() || tidemark.isEmpty() ? "-" : ratio(metric).toText();
   }
 
-  private static String median(List<BenchRunResult> runs, String figure, int fractionDigits) {
+  private static String formatMedian(List<BenchRunResult> runs, String metric, int fractionDigits) {
     return runs.isEmpty()
         ? "-"
         : String.format(
             Locale.ROOT,
             "%,." + fractionDigits + "f",
-            MinMedianMax.of(values(runs, figure)).median());
+            MinMedianMax.of(values(runs, metric)).median());
   }
 
   /** What puts feel of the row's other load; empty where there is none. */
-  private static List<Double> putsSlowed(List<BenchRunResult> runs) {
+  private static List<Double> putP99Ratios(List<BenchRunResult> runs) {
     return runs.stream()
         .map(run -> run.report().notes().get(BenchReport.P99_RATIO))
         .filter(Number.class::isInstance)
@@ -135,12 +140,12 @@ record BenchCaseResult(
         .toList();
   }
 
-  private static String slowed(List<BenchRunResult> runs) {
-    return runs.isEmpty() ? "-" : MinMedianMax.of(putsSlowed(runs)).toText();
+  private static String formatPutP99Ratios(List<BenchRunResult> runs) {
+    return runs.isEmpty() ? "-" : MinMedianMax.of(putP99Ratios(runs)).toText();
   }
 
   /** Runs whose rate is that of a part of the work. */
-  private static long cutShort(List<BenchRunResult> runs) {
+  private static long incompleteRuns(List<BenchRunResult> runs) {
     return runs.stream()
         .filter(run -> run.report().notes().containsKey(BenchReport.REVISIONS_LEFT))
         .count();
@@ -148,15 +153,19 @@ record BenchCaseResult(
 
   private String remarks() {
     StringBuilder remarks = new StringBuilder();
-    if (!putsSlowed(etcd).isEmpty() || !putsSlowed(tidemark).isEmpty()) {
+    if (!putP99Ratios(etcd).isEmpty() || !putP99Ratios(tidemark).isEmpty()) {
       remarks
           .append("  p99 of puts, during / before: ")
-          .append(slowed(etcd))
+          .append(formatPutP99Ratios(etcd))
           .append(" / ")
-          .append(slowed(tidemark));
+          .append(formatPutP99Ratios(tidemark));
     }
-    if (cutShort(etcd) + cutShort(tidemark) > 0) {
-      remarks.append("  cut short ").append(cutShort(etcd)).append('/').append(cutShort(tidemark));
+    if (incompleteRuns(etcd) + incompleteRuns(tidemark) > 0) {
+      remarks
+          .append("  cut short ")
+          .append(incompleteRuns(etcd))
+          .append('/')
+          .append(incompleteRuns(tidemark));
     }
     if (errors(etcd) + errors(tidemark) > 0) {
       remarks.append("  ").append(errorCounts());

@@ -17,45 +17,47 @@ import java.util.stream.Stream;
 /** The members of one contender on this machine. Blocking; one thread at a time. */
 final class BenchCluster implements AutoCloseable {
   private static final String HOST = "127.0.0.1";
-  private static final Duration PROBE_DEADLINE = Duration.ofSeconds(5);
+  private static final Duration PROBE_TIMEOUT = Duration.ofSeconds(5);
   private static final long POLL_MILLIS = 200;
-  private static final long READY_NANOS = 180_000_000_000L;
+  private static final long READY_TIMEOUT_NANOS = 180_000_000_000L;
 
   private static final double IDLE_CORES = 0.2;
-  private static final int IDLE_POLLS_MAX = 5;
+  private static final int MAX_IDLE_POLLS = 5;
 
   private static final BenchCredentials ROOT = new BenchCredentials(true, "root", "compare");
 
-  private final SystemUnderTest contender;
+  private final SystemUnderTest system;
   private final Path directory;
   private final int basePort;
-  private final BenchClusterConfig shape;
+  private final BenchClusterConfig config;
   private final List<BenchEndpoint> endpoints = new ArrayList<>();
   private final List<BenchMemberProcess> members = new ArrayList<>();
 
   /** Processor time of members that were replaced. */
-  private double goneCpuSeconds;
+  private double removedMembersCpuSeconds;
 
   /** One that isn't started. */
-  BenchCluster(SystemUnderTest contender, Path directory, int basePort, BenchClusterConfig shape) {
-    this.contender = contender;
+  BenchCluster(SystemUnderTest system, Path directory, int basePort, BenchClusterConfig config) {
+    this.system = system;
     this.directory = directory;
     this.basePort = basePort;
-    this.shape = shape;
-    for (int i = 0; i < shape.members(); i++) {
+    this.config = config;
+    for (int i = 0; i < config.members(); i++) {
       endpoints.add(
           new BenchEndpoint(
-              HOST, basePort + i, shape.secured() ? ROOT.unsigned() : BenchCredentials.OPEN));
+              HOST,
+              basePort + i,
+              config.secured() ? ROOT.withoutUser() : BenchCredentials.PLAINTEXT));
     }
   }
 
   /** Starts the members: clients on {@code basePort} and the next ones, peers ten above. */
   static BenchCluster start(
-      SystemUnderTest contender, Path directory, int basePort, BenchClusterConfig shape) {
-    BenchCluster cluster = new BenchCluster(contender, directory, basePort, shape);
+      SystemUnderTest system, Path directory, int basePort, BenchClusterConfig config) {
+    BenchCluster cluster = new BenchCluster(system, directory, basePort, config);
     try {
       Files.createDirectories(directory);
-      for (int i = 0; i < shape.members(); i++) {
+      for (int i = 0; i < config.members(); i++) {
         cluster.members.add(cluster.start(i, "new"));
       }
     } catch (IOException e) {
@@ -70,8 +72,8 @@ final class BenchCluster implements AutoCloseable {
 
   private BenchMemberProcess start(int member, String clusterState) {
     return BenchMemberProcess.start(
-        contender.name() + member,
-        command(contender, directory, basePort, member, shape, clusterState),
+        system.name() + member,
+        command(system, directory, basePort, member, config, clusterState),
         directory.resolve("m" + member + ".log"));
   }
 
@@ -81,33 +83,33 @@ final class BenchCluster implements AutoCloseable {
    * @param clusterState new, or existing for who joins
    */
   static List<String> command(
-      SystemUnderTest contender,
+      SystemUnderTest system,
       Path directory,
       int basePort,
       int member,
-      BenchClusterConfig shape,
+      BenchClusterConfig config,
       String clusterState) {
     String clientUrl =
-        (shape.secured() ? "https://" : "http://") + HOST + ":" + (basePort + member);
-    List<String> founders = new ArrayList<>();
-    for (int i = 0; i < shape.members(); i++) {
-      founders.add("m" + i + "=" + url(basePort + 10 + i));
+        (config.secured() ? "https://" : "http://") + HOST + ":" + (basePort + member);
+    List<String> initialCluster = new ArrayList<>();
+    for (int i = 0; i < config.members(); i++) {
+      initialCluster.add("m" + i + "=" + url(basePort + 10 + i));
     }
     List<String> command = new ArrayList<>();
-    command.add(contender.program());
+    command.add(system.program());
     command.addAll(List.of("--name", "m" + member));
     command.addAll(List.of("--data-dir", directory.resolve("m" + member).toString()));
     command.addAll(List.of("--listen-client-urls", clientUrl));
     command.addAll(List.of("--advertise-client-urls", clientUrl));
-    if (shape.secured()) {
+    if (config.secured()) {
       command.add("--auto-tls");
     }
     command.addAll(List.of("--listen-peer-urls", url(basePort + 10 + member)));
     command.addAll(List.of("--initial-advertise-peer-urls", url(basePort + 10 + member)));
-    command.addAll(List.of("--initial-cluster", String.join(",", founders)));
+    command.addAll(List.of("--initial-cluster", String.join(",", initialCluster)));
     command.addAll(List.of("--initial-cluster-state", clusterState));
     command.addAll(List.of("--initial-cluster-token", "compare-" + basePort));
-    command.addAll(shape.flags());
+    command.addAll(config.flags());
     return command;
   }
 
@@ -115,8 +117,8 @@ final class BenchCluster implements AutoCloseable {
     return "http://" + HOST + ":" + port;
   }
 
-  SystemUnderTest contender() {
-    return contender;
+  SystemUnderTest system() {
+    return system;
   }
 
   List<BenchEndpoint> endpoints() {
@@ -124,19 +126,19 @@ final class BenchCluster implements AutoCloseable {
   }
 
   /** Makes root, with a password, and asks everybody to sign in from now on. */
-  void demandPasswords() {
-    ROOT.demand(endpoints.get(0));
-    endpoints.replaceAll(each -> each.by(ROOT));
+  void enableAuth() {
+    ROOT.enableAuth(endpoints.get(0));
+    endpoints.replaceAll(each -> each.withCredentials(ROOT));
   }
 
   /** Waits until all members agree on a leader and answer linearizable reads. */
   void awaitReady() throws InterruptedException {
-    long deadline = System.nanoTime() + READY_NANOS;
+    long deadline = System.nanoTime() + READY_TIMEOUT_NANOS;
     while (true) {
       try {
-        leader();
-        for (BenchEndpoint endpoint : endpoints) {
-          BenchAdminClient.read(endpoint, PROBE_DEADLINE);
+        leaderIndex();
+        for (BenchEndpoint benchEndpoint : endpoints) {
+          BenchAdminClient.read(benchEndpoint, PROBE_TIMEOUT);
         }
         return;
       } catch (BenchException e) {
@@ -151,21 +153,21 @@ final class BenchCluster implements AutoCloseable {
   }
 
   /** The number of the member that all members call leader. Failure: they don't agree. */
-  int leader() {
+  int leaderIndex() {
     int leader = -1;
     long leaderId = 0;
     for (int i = 0; i < endpoints.size(); i++) {
-      BenchMemberStatus view = BenchMemberStatus.of(endpoints.get(i), PROBE_DEADLINE);
-      if (view.leaderId() == 0 || (leaderId != 0 && leaderId != view.leaderId())) {
-        throw new BenchException(contender.name() + ": no leader that all members agree on");
+      BenchMemberStatus status = BenchMemberStatus.fetch(endpoints.get(i), PROBE_TIMEOUT);
+      if (status.leaderId() == 0 || (leaderId != 0 && leaderId != status.leaderId())) {
+        throw new BenchException(system.name() + ": no leader that all members agree on");
       }
-      leaderId = view.leaderId();
-      if (view.isLeader()) {
+      leaderId = status.leaderId();
+      if (status.isLeader()) {
         leader = i;
       }
     }
     if (leader < 0) {
-      throw new BenchException(contender.name() + ": the leader is not one of the members");
+      throw new BenchException(system.name() + ": the leader is not one of the members");
     }
     return leader;
   }
@@ -175,7 +177,7 @@ final class BenchCluster implements AutoCloseable {
    * one cluster is not charged to the next run of the other.
    */
   void awaitIdle() throws InterruptedException {
-    for (int i = 0; i < IDLE_POLLS_MAX; i++) {
+    for (int i = 0; i < MAX_IDLE_POLLS; i++) {
       double before = usage().cpuSeconds();
       members.get(0).requireAlive(POLL_MILLIS);
       if (usage().cpuSeconds() - before < IDLE_CORES * POLL_MILLIS / 1000) {
@@ -188,7 +190,7 @@ final class BenchCluster implements AutoCloseable {
   ProcessUsage usage() {
     return members.stream()
         .map(BenchMemberProcess::usage)
-        .reduce(new ProcessUsage(goneCpuSeconds, 0), ProcessUsage::plus);
+        .reduce(new ProcessUsage(removedMembersCpuSeconds, 0), ProcessUsage::plus);
   }
 
   /** Kills one member, as a crash would. */
@@ -198,44 +200,45 @@ final class BenchCluster implements AutoCloseable {
 
   /** Starts a member that was killed, on the data it has. */
   void restart(int member) {
-    members.set(member, members.get(member).again());
+    members.set(member, members.get(member).restart());
   }
 
   /** Gives up the history and waits until the leader has deleted it. */
   void compact() {
-    BenchAdminClient.compact(endpoints.get(leader()));
+    BenchAdminClient.compact(endpoints.get(leaderIndex()));
   }
 
   /** Has the next member lead, and waits until all agree on it. */
   void moveLeader() throws InterruptedException {
-    int leader = leader();
-    BenchAdminClient.moveLeader(endpoints.get(leader), id(after(leader)));
+    int leader = leaderIndex();
+    BenchAdminClient.moveLeader(endpoints.get(leader), memberId(nextMember(leader)));
     awaitReady();
   }
 
   /** Replaces a follower by a new member without data and waits until that has caught up. */
   void replaceFollower() throws InterruptedException {
-    int leader = leader();
-    int gone = after(leader);
-    goneCpuSeconds += members.get(gone).usage().cpuSeconds(); // it ends once it is removed
-    BenchAdminClient.removeMember(endpoints.get(leader), id(gone));
-    members.get(gone).close();
-    deleteAll(directory.resolve("m" + gone));
-    BenchAdminClient.addMember(endpoints.get(leader), url(basePort + 10 + gone));
-    members.set(gone, start(gone, "existing"));
+    int leader = leaderIndex();
+    int replaced = nextMember(leader);
+    removedMembersCpuSeconds +=
+        members.get(replaced).usage().cpuSeconds(); // it ends once it is removed
+    BenchAdminClient.removeMember(endpoints.get(leader), memberId(replaced));
+    members.get(replaced).close();
+    deleteRecursively(directory.resolve("m" + replaced));
+    BenchAdminClient.addMember(endpoints.get(leader), url(basePort + 10 + replaced));
+    members.set(replaced, start(replaced, "existing"));
     awaitReady();
   }
 
-  private int after(int member) {
+  private int nextMember(int member) {
     return (member + 1) % members.size();
   }
 
-  private long id(int member) {
-    return BenchMemberStatus.of(endpoints.get(member), PROBE_DEADLINE).memberId();
+  private long memberId(int member) {
+    return BenchMemberStatus.fetch(endpoints.get(member), PROBE_TIMEOUT).memberId();
   }
 
   /** Deletes a directory with everything in it. */
-  static void deleteAll(Path directory) {
+  static void deleteRecursively(Path directory) {
     try (Stream<Path> paths = Files.walk(directory)) {
       for (Path path : paths.sorted(Comparator.reverseOrder()).toList()) {
         Files.delete(path);

@@ -7,17 +7,17 @@ import java.util.concurrent.CopyOnWriteArrayList;
 /** The clusters of this process, which end with it, however it ends. */
 final class BenchClusterManager implements AutoCloseable {
   private final List<BenchCluster> running = new CopyOnWriteArrayList<>();
-  private final Thread hook =
+  private final Thread shutdownHook =
       new Thread(() -> running.forEach(BenchCluster::kill), "tidemark-compare-cleanup");
 
   BenchClusterManager() {
-    Runtime.getRuntime().addShutdownHook(hook);
+    Runtime.getRuntime().addShutdownHook(shutdownHook);
   }
 
   BenchCluster start(
-      SystemUnderTest contender, Path directory, int basePort, BenchClusterConfig shape) {
+      SystemUnderTest system, Path directory, int basePort, BenchClusterConfig config) {
     BenchCluster cluster =
-        BenchCluster.start(contender, directory.resolve(contender.name()), basePort, shape);
+        BenchCluster.start(system, directory.resolve(system.name()), basePort, config);
     running.add(cluster);
     return cluster;
   }

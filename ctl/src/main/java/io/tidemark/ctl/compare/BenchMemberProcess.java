@@ -8,7 +8,7 @@ import java.util.concurrent.TimeUnit;
 
 /** One member, a child of this process. Blocking; main thread and shutdown hook only. */
 final class BenchMemberProcess implements AutoCloseable {
-  private static final long STOP_SECONDS = 15;
+  private static final long STOP_TIMEOUT_SECONDS = 15;
 
   private final String name;
   private final List<String> command;
@@ -37,7 +37,7 @@ final class BenchMemberProcess implements AutoCloseable {
   }
 
   /** Waits for its end and starts another with the same command. */
-  BenchMemberProcess again() {
+  BenchMemberProcess restart() {
     close();
     return start(name, command, log);
   }
@@ -72,7 +72,7 @@ final class BenchMemberProcess implements AutoCloseable {
   public void close() {
     process.destroy();
     try {
-      if (!process.waitFor(STOP_SECONDS, TimeUnit.SECONDS)) {
+      if (!process.waitFor(STOP_TIMEOUT_SECONDS, TimeUnit.SECONDS)) {
         process.destroyForcibly();
       }
     } catch (InterruptedException e) {

@@ -10,8 +10,8 @@ import java.util.Map;
  *
  * @param serverCpuSeconds processor time of all members in the window
  * @param serverRssBytes resident memory of all members when the window closed
- * @param otherCpuSeconds processor time of the waiting contender's members in the window
- * @param foreignCpuSeconds processor time of everybody else on the machine in the window: what
+ * @param idleClusterCpuSeconds processor time of the waiting contender's members in the window
+ * @param otherProcessCpuSeconds processor time of everybody else on the machine in the window: what
  *     makes a run doubtful
  * @param leaderChanged somebody else led after the run
  */
@@ -19,8 +19,8 @@ record BenchRunResult(
     BenchReport report,
     double serverCpuSeconds,
     long serverRssBytes,
-    double otherCpuSeconds,
-    double foreignCpuSeconds,
+    double idleClusterCpuSeconds,
+    double otherProcessCpuSeconds,
     boolean leaderChanged) {
 
   double cpuSecondsPerMillion() {
@@ -28,13 +28,13 @@ record BenchRunResult(
   }
 
   /** How many cores everybody else kept busy. */
-  double foreignCores() {
-    return foreignCpuSeconds / report.seconds();
+  double otherProcessCores() {
+    return otherProcessCpuSeconds / report.seconds();
   }
 
   /** How many cores the other cluster kept busy while it waited for its turn. */
   double idleClusterCores() {
-    return otherCpuSeconds / report.seconds();
+    return idleClusterCpuSeconds / report.seconds();
   }
 
   /** How many cores the client kept busy: near one for each of its loops, it is the limit. */
@@ -48,11 +48,11 @@ record BenchRunResult(
 
   Map<String, Object> toJson() {
     Map<String, Object> json = new LinkedHashMap<>(report.toJson());
-    json.put("server_cpu_seconds", ReportJson.rounded(serverCpuSeconds, 2));
-    json.put("server_cpu_seconds_per_million", ReportJson.rounded(cpuSecondsPerMillion(), 2));
+    json.put("server_cpu_seconds", ReportJson.round(serverCpuSeconds, 2));
+    json.put("server_cpu_seconds_per_million", ReportJson.round(cpuSecondsPerMillion(), 2));
     json.put("server_rss_bytes", serverRssBytes);
-    json.put("other_cpu_seconds", ReportJson.rounded(otherCpuSeconds, 2));
-    json.put("foreign_cpu_seconds", ReportJson.rounded(foreignCpuSeconds, 2));
+    json.put("other_cpu_seconds", ReportJson.round(idleClusterCpuSeconds, 2));
+    json.put("foreign_cpu_seconds", ReportJson.round(otherProcessCpuSeconds, 2));
     json.put("leader_changed", leaderChanged);
     return json;
   }

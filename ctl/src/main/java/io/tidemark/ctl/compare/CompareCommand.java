@@ -39,7 +39,7 @@ final class CompareCommand implements Callable<Integer> {
   private static final int TIDEMARK_PORT_OFFSET = 50;
 
   /** Peers listen ten ports above the clients. */
-  private static final int MEMBERS_MAX = 9;
+  private static final int MAX_MEMBERS = 9;
 
   private static final int DEFAULT_FAILOVERS = 3;
   private static final long QUOTA_BYTES = 8L << 30;
@@ -87,7 +87,7 @@ final class CompareCommand implements Callable<Integer> {
       split = ",",
       description =
           "rows to measure (default: those of the README); put-1@follower overrides --through")
-  private List<String> only = List.of();
+  private List<String> caseNames = List.of();
 
   @Option(
       names = "--list",
@@ -179,11 +179,11 @@ final class CompareCommand implements Callable<Integer> {
 
   @Override
   public Integer call() throws IOException, InterruptedException {
-    List<BenchCase> rows = rows();
-    PrintWriter terminal = spec.commandLine().getOut();
+    List<BenchCase> cases = selectCases();
+    PrintWriter stdout = spec.commandLine().getOut();
     if (list) {
-      rows.forEach(row -> terminal.println(row.title()));
-      terminal.flush();
+      cases.forEach(benchCase -> stdout.println(benchCase.title()));
+      stdout.flush();
       return 0;
     }
     Path directory =
@@ -193,43 +193,46 @@ final class CompareCommand implements Callable<Integer> {
     boolean succeeded = false;
     try {
       requireDisk(directory);
-      measure(rows, directory, terminal);
+      measure(cases, directory, stdout);
       succeeded = true;
     } finally {
       if (keep || !succeeded) {
         spec.commandLine().getErr().println("data and logs are in " + directory);
         spec.commandLine().getErr().flush();
       } else {
-        BenchCluster.deleteAll(directory);
+        BenchCluster.deleteRecursively(directory);
       }
     }
     return 0;
   }
 
-  private List<BenchCase> rows() {
-    List<String> names = only;
-    if (only.isEmpty()) {
+  private List<BenchCase> selectCases() {
+    List<String> names = caseNames;
+    if (caseNames.isEmpty()) {
       names =
           list
               ? BenchCase.all(Routing.LEADER, rate).stream().map(BenchCase::name).toList()
               : BenchCase.DEFAULTS;
     }
-    List<BenchCase> rows = new ArrayList<>();
+    List<BenchCase> cases = new ArrayList<>();
     for (String name : names) {
-      List<BenchCase> named =
+      List<BenchCase> matching =
           Arrays.stream(Routing.values())
               .flatMap(each -> BenchCase.all(each, rate).stream())
               .filter(
-                  row ->
-                      row.fullName().equals(name)
-                          || (row.name().equals(name) && through.contains(row.through())))
+                  benchCase ->
+                      benchCase.fullName().equals(name)
+                          || (benchCase.name().equals(name)
+                              && through.contains(benchCase.routing())))
               .toList();
-      if (named.isEmpty()) {
+      if (matching.isEmpty()) {
         throw new ParameterException(spec.commandLine(), "no such row: " + name + "; see --list");
       }
-      rows.addAll(named);
+      cases.addAll(matching);
     }
-    if (secured && rows.stream().anyMatch(row -> row.client() == LoadGeneratorKind.BENCHMARK)) {
+    if (secured
+        && cases.stream()
+            .anyMatch(benchCase -> benchCase.generator() == LoadGeneratorKind.BENCHMARK)) {
       throw new ParameterException(
           spec.commandLine(),
           "etcd's benchmark does not accept the self-signed certificates of --secured; choose other rows with --rows");
@@ -240,17 +243,17 @@ final class CompareCommand implements Callable<Integer> {
     if (etcdOnly && tidemarkOnly) {
       throw new ParameterException(spec.commandLine(), "nothing is left to measure");
     }
-    if (members < 1 || members > MEMBERS_MAX || (failovers() > 0 && members < 3)) {
+    if (members < 1 || members > MAX_MEMBERS || (failoverCount() > 0 && members < 3)) {
       throw new ParameterException(spec.commandLine(), "not with " + members + " members");
     }
-    return rows;
+    return cases;
   }
 
-  private int failovers() {
+  private int failoverCount() {
     if (leaderKills != null) {
       return leaderKills;
     }
-    return only.isEmpty() && members >= 3 ? DEFAULT_FAILOVERS : 0;
+    return caseNames.isEmpty() && members >= 3 ? DEFAULT_FAILOVERS : 0;
   }
 
   private static void requireDisk(Path directory) throws IOException {
@@ -260,59 +263,61 @@ final class CompareCommand implements Callable<Integer> {
     }
   }
 
-  private void measure(List<BenchCase> rows, Path directory, PrintWriter terminal)
+  private void measure(List<BenchCase> cases, Path directory, PrintWriter stdout)
       throws IOException, InterruptedException {
     List<String> flags = new ArrayList<>();
     flags.addAll(List.of("--quota-backend-bytes", Long.toString(QUOTA_BYTES)));
     flags.addAll(memberFlags);
-    BenchClusterConfig shape = new BenchClusterConfig(members, flags, secured);
-    SystemUnderTest first = new SystemUnderTest(SystemUnderTest.ETCD, etcd);
-    SystemUnderTest second = new SystemUnderTest(SystemUnderTest.TIDEMARK, tidemark);
+    BenchClusterConfig config = new BenchClusterConfig(members, flags, secured);
+    SystemUnderTest etcdSystem = new SystemUnderTest(SystemUnderTest.ETCD, etcd);
+    SystemUnderTest tidemarkSystem = new SystemUnderTest(SystemUnderTest.TIDEMARK, tidemark);
     String conditions =
-        conditions(
-            Stream.of(first, second)
-                .filter(each -> each.equals(first) ? !tidemarkOnly : !etcdOnly)
+        describeConditions(
+            Stream.of(etcdSystem, tidemarkSystem)
+                .filter(each -> each.equals(etcdSystem) ? !tidemarkOnly : !etcdOnly)
                 .map(SystemUnderTest::version)
                 .collect(Collectors.joining(" and ")));
-    try (BenchClusterManager clusters = new BenchClusterManager()) {
-      BenchCluster ofEtcd = tidemarkOnly ? null : clusters.start(first, directory, basePort, shape);
-      BenchCluster ofTidemark =
+    try (BenchClusterManager benchClusterManager = new BenchClusterManager()) {
+      BenchCluster etcdCluster =
+          tidemarkOnly ? null : benchClusterManager.start(etcdSystem, directory, basePort, config);
+      BenchCluster tidemarkCluster =
           etcdOnly
               ? null
-              : clusters.start(second, directory, basePort + TIDEMARK_PORT_OFFSET, shape);
-      ComparisonRunner comparison =
+              : benchClusterManager.start(
+                  tidemarkSystem, directory, basePort + TIDEMARK_PORT_OFFSET, config);
+      ComparisonRunner runner =
           new ComparisonRunner(
-              ofEtcd,
-              ofTidemark,
+              etcdCluster,
+              tidemarkCluster,
               new BenchKeySpace("bench/", keySpace, valueBytes, 1),
               BenchPhases.of(warmup, duration),
               new EtcdBenchmarkRunner(benchmark, directory),
               spec.commandLine().getErr());
       if (secured) {
-        comparison.demandPasswords();
+        runner.enableAuth();
       }
-      comparison.fill();
+      runner.fill();
       List<BenchCaseResult> results = new ArrayList<>();
-      BenchCaseResult cold = comparison.cold();
-      comparison.warmUp(rows, jitWarmup);
-      for (BenchCase row : rows) {
-        results.add(comparison.run(row, pairs));
+      BenchCaseResult cold = runner.runCold();
+      runner.warmUp(cases, jitWarmup);
+      for (BenchCase benchCase : cases) {
+        results.add(runner.run(benchCase, pairs));
         // After every row, so that a run that is cut short leaves something.
         save(new ComparisonReport(conditions, results, List.of()));
       }
       results.add(cold);
       save(new ComparisonReport(conditions, results, List.of()));
       // Last, because a restarted member is cold again.
-      List<FailoverTimes> kills =
-          failovers() == 0 ? List.of() : comparison.killLeaders(failovers());
-      ComparisonReport all = new ComparisonReport(conditions, results, kills);
-      save(all);
-      terminal.print(all.summary());
-      terminal.flush();
+      List<FailoverTimes> failovers =
+          failoverCount() == 0 ? List.of() : runner.measureFailovers(failoverCount());
+      ComparisonReport report = new ComparisonReport(conditions, results, failovers);
+      save(report);
+      stdout.print(report.summary());
+      stdout.flush();
     }
   }
 
-  private String conditions(String versions) {
+  private String describeConditions(String versions) {
     return String.format(
         Locale.ROOT,
         "%s (JDK %d), %s: %d members each, with the same flags and scheduling priority. Members and"
@@ -325,13 +330,13 @@ final class CompareCommand implements Callable<Integer> {
         Runtime.getRuntime().availableProcessors(),
         secured ? "; clients use TLS and passwords" : "",
         pairs,
-        seconds(duration),
-        seconds(jitWarmup),
-        seconds(ComparisonRunner.ETCD_WARMUP),
+        formatSeconds(duration),
+        formatSeconds(jitWarmup),
+        formatSeconds(ComparisonRunner.ETCD_WARMUP),
         keySpace);
   }
 
-  private static String seconds(Duration duration) {
+  private static String formatSeconds(Duration duration) {
     return BigDecimal.valueOf(duration.toMillis(), 3).stripTrailingZeros().toPlainString();
   }
 
@@ -344,9 +349,9 @@ final class CompareCommand implements Callable<Integer> {
       json.put("conditions", results.conditions());
       json.put("kernel", System.getProperty("os.version", ""));
       json.put("member_flags", memberFlags);
-      json.put("rows", results.rows().stream().map(BenchCaseResult::toJson).toList());
+      json.put("rows", results.cases().stream().map(BenchCaseResult::toJson).toList());
       json.put("leader_kills", results.failovers().stream().map(FailoverTimes::toJson).toList());
-      write(out, ReportJson.of(json) + "\n");
+      write(out, ReportJson.encode(json) + "\n");
     }
   }
 

@@ -11,7 +11,7 @@ import java.util.stream.Collectors;
  * @param failovers one for each cluster; empty if no leader was killed
  */
 record ComparisonReport(
-    String conditions, List<BenchCaseResult> rows, List<FailoverTimes> failovers) {
+    String conditions, List<BenchCaseResult> cases, List<FailoverTimes> failovers) {
   private static final String LEGEND =
       "Cells with two numbers are etcd / Tidemark, medians. The ratio is Tidemark's throughput"
           + " to etcd's: the median of the pairs, and their range. CPU and resident memory are"
@@ -28,14 +28,14 @@ record ComparisonReport(
       |---|---|---|---|---|---|---|""";
 
   ComparisonReport {
-    rows = List.copyOf(rows);
+    cases = List.copyOf(cases);
     failovers = List.copyOf(failovers);
   }
 
   /** The part that goes into the README. */
   String summary() {
     List<String> lines = new ArrayList<>(List.of(conditions, LEGEND, "", SUMMARY_HEADER));
-    rows.forEach(row -> lines.add(row.toSummary()));
+    cases.forEach(benchCase -> lines.add(benchCase.toSummary()));
     if (!failovers.isEmpty()) {
       lines.add("");
       lines.add(
@@ -53,7 +53,7 @@ record ComparisonReport(
     List<String> lines = new ArrayList<>();
     lines.addAll(List.of("# Tidemark beside etcd", "", "Written by `scripts/compare`.", ""));
     lines.addAll(List.of(summary(), "## Details", "", DETAILS_HEADER));
-    rows.forEach(row -> lines.add(row.toDetails()));
+    cases.forEach(benchCase -> lines.add(benchCase.toDetails()));
     return String.join("\n", lines) + "\n";
   }
 }

@@ -27,7 +27,7 @@ final class ComparisonRunner {
   private final @Nullable BenchCluster etcd;
   private final @Nullable BenchCluster tidemark;
   private final BenchKeySpace keys;
-  private final BenchPhases phases;
+  private final BenchPhases benchPhases;
   private final EtcdBenchmarkRunner benchmark;
   private final PrintWriter progress;
 
@@ -35,22 +35,22 @@ final class ComparisonRunner {
       @Nullable BenchCluster etcd,
       @Nullable BenchCluster tidemark,
       BenchKeySpace keys,
-      BenchPhases phases,
+      BenchPhases benchPhases,
       EtcdBenchmarkRunner benchmark,
       PrintWriter progress) {
     this.etcd = etcd;
     this.tidemark = tidemark;
     this.keys = keys;
-    this.phases = phases;
+    this.benchPhases = benchPhases;
     this.benchmark = benchmark;
     this.progress = progress;
   }
 
   /** Waits for the clusters and asks their clients to sign in from now on. */
-  void demandPasswords() throws InterruptedException {
+  void enableAuth() throws InterruptedException {
     for (BenchCluster cluster : clusters()) {
       cluster.awaitReady();
-      cluster.demandPasswords();
+      cluster.enableAuth();
     }
   }
 
@@ -58,9 +58,9 @@ final class ComparisonRunner {
   void fill() throws InterruptedException {
     for (BenchCluster cluster : clusters()) {
       cluster.awaitReady();
-      say("%s is up", cluster.contender().name());
+      logProgress("%s is up", cluster.system().name());
       new BenchRunner(
-              BenchTarget.of(cluster.endpoints()), keys, phases, MeasurementListener.ignored())
+              BenchTarget.of(cluster.endpoints()), keys, benchPhases, MeasurementListener.noop())
           .fill(0);
     }
   }
@@ -69,106 +69,117 @@ final class ComparisonRunner {
    * Runs every line for a while and forgets the results. From the last to the first: the last ones
    * change the leader and replace a member, and those have to get warm, too.
    */
-  void warmUp(List<BenchCase> rows, Duration perRow) throws InterruptedException {
-    for (int i = rows.size() - 1; i >= 0; i--) {
-      BenchCase row = rows.get(i).toWarmUp();
+  void warmUp(List<BenchCase> cases, Duration perCase) throws InterruptedException {
+    for (int i = cases.size() - 1; i >= 0; i--) {
+      BenchCase benchCase = cases.get(i).forWarmup();
       for (BenchCluster cluster : clusters()) {
-        Duration length = cluster == tidemark ? perRow : ETCD_WARMUP;
-        say("warm-up %s %s", row.title(), cluster.contender().name());
-        warmUp(row, cluster, length);
+        Duration duration = cluster == tidemark ? perCase : ETCD_WARMUP;
+        logProgress("warm-up %s %s", benchCase.title(), cluster.system().name());
+        warmUp(benchCase, cluster, duration);
       }
     }
   }
 
-  private void warmUp(BenchCase row, BenchCluster cluster, Duration length)
+  private void warmUp(BenchCase benchCase, BenchCluster cluster, Duration duration)
       throws InterruptedException {
-    if (row.client() == LoadGeneratorKind.TIDEMARKCTL) {
-      drive(row, cluster, BenchPhases.of(Duration.ZERO, length), MeasurementListener.ignored());
+    if (benchCase.generator() == LoadGeneratorKind.TIDEMARKCTL) {
+      runWorkload(
+          benchCase, cluster, BenchPhases.of(Duration.ZERO, duration), MeasurementListener.noop());
       return;
     }
     // Several runs, each sized by the rate of the one before. No run is longer than a measured
     // one, so a wrong estimate costs little.
-    long end = System.nanoTime() + length.toNanos();
-    for (long left = length.toNanos(); left > 0; left = end - System.nanoTime()) {
+    long end = System.nanoTime() + duration.toNanos();
+    for (long remainingNanos = duration.toNanos();
+        remainingNanos > 0;
+        remainingNanos = end - System.nanoTime()) {
       long nanos =
-          Math.min(Math.max(left, phases.measured().toNanos() / 3), phases.measured().toNanos());
-      drive(
-          row,
+          Math.min(
+              Math.max(remainingNanos, benchPhases.measured().toNanos() / 3),
+              benchPhases.measured().toNanos());
+      runWorkload(
+          benchCase,
           cluster,
           BenchPhases.of(Duration.ZERO, Duration.ofNanos(nanos)),
-          MeasurementListener.ignored());
+          MeasurementListener.noop());
     }
   }
 
   /** One run of puts against each cluster, before Tidemark has had any warm-up. */
-  BenchCaseResult cold() throws InterruptedException {
+  BenchCaseResult runCold() throws InterruptedException {
     if (etcd != null) {
       // Our client is a JVM too, and its compilation must not be charged to the first cluster.
-      warmUp(BenchCase.cold(), etcd, phases.measured());
+      warmUp(BenchCase.cold(), etcd, benchPhases.measured());
     }
-    return run(BenchCase.cold(), 1, BenchPhases.of(Duration.ZERO, phases.measured()));
+    return run(BenchCase.cold(), 1, BenchPhases.of(Duration.ZERO, benchPhases.measured()));
   }
 
   /** Kills each cluster's leader so many times, in turn. */
-  List<FailoverTimes> killLeaders(int times) throws InterruptedException {
+  List<FailoverTimes> measureFailovers(int times) throws InterruptedException {
     return FailoverTimes.measure(clusters(), times, keys);
   }
 
-  BenchCaseResult run(BenchCase row, int pairs) throws InterruptedException {
-    return run(row, pairs, phases);
+  BenchCaseResult run(BenchCase benchCase, int pairs) throws InterruptedException {
+    return run(benchCase, pairs, benchPhases);
   }
 
-  private BenchCaseResult run(BenchCase row, int pairs, BenchPhases length)
+  private BenchCaseResult run(BenchCase benchCase, int pairs, BenchPhases runPhases)
       throws InterruptedException {
-    List<BenchRunResult> ofEtcd = new ArrayList<>();
-    List<BenchRunResult> ofTidemark = new ArrayList<>();
+    List<BenchRunResult> etcdRuns = new ArrayList<>();
+    List<BenchRunResult> tidemarkRuns = new ArrayList<>();
     for (int pair = 0; pair < pairs; pair++) {
       for (BenchCluster cluster : clusters()) {
-        BenchRunResult outcome = measure(row, cluster, length);
-        (cluster == etcd ? ofEtcd : ofTidemark).add(outcome);
-        say(
+        BenchRunResult result = measure(benchCase, cluster, runPhases);
+        (cluster == etcd ? etcdRuns : tidemarkRuns).add(result);
+        logProgress(
             "%s %s %d/%d: %.0f op/s, p50 %.2f ms, p99 %.2f ms, %d errors, others use %.1f cores%s",
-            row.title(),
-            cluster.contender().name(),
+            benchCase.title(),
+            cluster.system().name(),
             pair + 1,
             pairs,
-            outcome.report().operationsPerSecond(),
-            outcome.report().latency().p50(),
-            outcome.report().latency().p99(),
-            outcome.report().errorCount(),
-            outcome.foreignCores(),
-            outcome.leaderChanged() ? ", leader changed" : "");
+            result.report().operationsPerSecond(),
+            result.report().latencySummary().p50(),
+            result.report().latencySummary().p99(),
+            result.report().errorCount(),
+            result.otherProcessCores(),
+            result.leaderChanged() ? ", leader changed" : "");
       }
     }
-    return new BenchCaseResult(row, row.describe(keys), ofEtcd, ofTidemark);
+    return new BenchCaseResult(benchCase, benchCase.describe(keys), etcdRuns, tidemarkRuns);
   }
 
-  private BenchRunResult measure(BenchCase row, BenchCluster cluster, BenchPhases length)
+  private BenchRunResult measure(BenchCase benchCase, BenchCluster cluster, BenchPhases runPhases)
       throws InterruptedException {
     BenchCluster other = cluster == etcd ? tidemark : etcd;
     if (other != null) {
       other.awaitIdle();
     }
     cluster.awaitReady();
-    int leader = cluster.leader();
+    int leader = cluster.leaderIndex();
     UsageRecorder usage = new UsageRecorder(cluster, other);
-    BenchReport report = drive(row, cluster, length, usage);
+    BenchReport report = runWorkload(benchCase, cluster, runPhases, usage);
     cluster.awaitReady();
-    return usage.outcome(report, cluster.leader() != leader);
+    return usage.toResult(report, cluster.leaderIndex() != leader);
   }
 
   @CanIgnoreReturnValue
-  private BenchReport drive(
-      BenchCase row, BenchCluster cluster, BenchPhases length, MeasurementListener window)
+  private BenchReport runWorkload(
+      BenchCase benchCase,
+      BenchCluster cluster,
+      BenchPhases runPhases,
+      MeasurementListener listener)
       throws InterruptedException {
     cluster.awaitReady();
-    int leader = cluster.leader();
-    List<BenchEndpoint> endpoints = row.through().choose(cluster.endpoints(), leader);
-    BenchWorkload load = row.on(cluster, leader);
-    return switch (row.client()) {
-      case BENCHMARK -> benchmark.run(load, endpoints, row.keys(keys), length.measured(), window);
+    int leader = cluster.leaderIndex();
+    List<BenchEndpoint> endpoints =
+        benchCase.routing().selectEndpoints(cluster.endpoints(), leader);
+    BenchWorkload workload = benchCase.workloadFor(cluster, leader);
+    return switch (benchCase.generator()) {
+      case BENCHMARK ->
+          benchmark.run(workload, endpoints, benchCase.keys(keys), runPhases.measured(), listener);
       case TIDEMARKCTL ->
-          new BenchRunner(BenchTarget.of(endpoints), row.keys(keys), length, window).run(load);
+          new BenchRunner(BenchTarget.of(endpoints), benchCase.keys(keys), runPhases, listener)
+              .run(workload);
     };
   }
 
@@ -183,7 +194,7 @@ final class ComparisonRunner {
     return clusters;
   }
 
-  private void say(String format, Object... values) {
+  private void logProgress(String format, Object... values) {
     progress.printf(Locale.ROOT, format + "%n", values);
     progress.flush();
   }
@@ -191,43 +202,43 @@ final class ComparisonRunner {
   /** Reads the members' use of the machine at both ends of the window. */
   private static final class UsageRecorder implements MeasurementListener {
     private final BenchCluster measured;
-    private final @Nullable BenchCluster waiting;
+    private final @Nullable BenchCluster idle;
     private ProcessUsage before = new ProcessUsage(0, 0);
     private ProcessUsage after = before;
-    private double waitingBefore;
-    private double waitingAfter;
-    private double machineBefore;
-    private double machineAfter;
+    private double idleCpuBefore;
+    private double idleCpuAfter;
+    private double machineCpuBefore;
+    private double machineCpuAfter;
 
-    UsageRecorder(BenchCluster measured, @Nullable BenchCluster waiting) {
+    UsageRecorder(BenchCluster measured, @Nullable BenchCluster idle) {
       this.measured = measured;
-      this.waiting = waiting;
+      this.idle = idle;
     }
 
     @Override
-    public void opened() {
+    public void onStart() {
       before = measured.usage();
-      machineBefore = ProcessUsage.machineCpuSeconds();
-      waitingBefore = waiting == null ? 0 : waiting.usage().cpuSeconds();
+      machineCpuBefore = ProcessUsage.machineCpuSeconds();
+      idleCpuBefore = idle == null ? 0 : idle.usage().cpuSeconds();
     }
 
     @Override
-    public void closed() {
+    public void onEnd() {
       after = measured.usage();
-      machineAfter = ProcessUsage.machineCpuSeconds();
-      waitingAfter = waiting == null ? 0 : waiting.usage().cpuSeconds();
+      machineCpuAfter = ProcessUsage.machineCpuSeconds();
+      idleCpuAfter = idle == null ? 0 : idle.usage().cpuSeconds();
     }
 
-    BenchRunResult outcome(BenchReport report, boolean leaderChanged) {
-      double servers = after.cpuSeconds() - before.cpuSeconds();
-      double others = waitingAfter - waitingBefore;
-      double ours = servers + others + report.clientCpuSeconds();
+    BenchRunResult toResult(BenchReport report, boolean leaderChanged) {
+      double serverCpu = after.cpuSeconds() - before.cpuSeconds();
+      double idleClusterCpu = idleCpuAfter - idleCpuBefore;
+      double accountedCpu = serverCpu + idleClusterCpu + report.clientCpuSeconds();
       return new BenchRunResult(
           report,
-          servers,
+          serverCpu,
           after.rssBytes(),
-          others,
-          Math.max(0, machineAfter - machineBefore - ours),
+          idleClusterCpu,
+          Math.max(0, machineCpuAfter - machineCpuBefore - accountedCpu),
           leaderChanged);
     }
   }

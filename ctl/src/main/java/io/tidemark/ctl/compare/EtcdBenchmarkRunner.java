@@ -27,11 +27,11 @@ import java.util.stream.Collectors;
  * of the previous run of the same load against the same members.
  */
 final class EtcdBenchmarkRunner {
-  private static final int CONNECTIONS_MAX = 8;
+  private static final int MAX_CONNECTIONS = 8;
   private static final int KEY_BYTES = 24;
 
   /** The first run's size per client: small enough for a server that has just started. */
-  private static final int FIRST_REQUESTS_PER_CLIENT = 10;
+  private static final int INITIAL_REQUESTS_PER_CLIENT = 10;
 
   /** Added to the expected duration of a run. The tool itself retries without a deadline. */
   private static final Duration TIMEOUT = Duration.ofMinutes(2);
@@ -52,81 +52,82 @@ final class EtcdBenchmarkRunner {
   /**
    * Runs the load for about {@code duration}; the first run of a load is short instead.
    *
-   * @param window opened before the tool starts and closed after it has exited
+   * @param listener opened before the tool starts and closed after it has exited
    * @throws BenchException if the tool fails, hangs or completes no request
    */
   BenchReport run(
-      BenchWorkload load,
+      BenchWorkload workload,
       List<BenchEndpoint> endpoints,
       BenchKeySpace keys,
       Duration duration,
-      MeasurementListener window)
+      MeasurementListener listener)
       throws InterruptedException {
-    List<String> arguments = arguments(load, endpoints, keys);
+    List<String> arguments = arguments(workload, endpoints, keys);
     Double rate = requestsPerSecond.get(arguments);
     long requests =
         rate == null
-            ? (long) FIRST_REQUESTS_PER_CLIENT * clients(load)
-            : Math.max(clients(load), Math.round(rate * duration.toMillis() / 1000));
+            ? (long) INITIAL_REQUESTS_PER_CLIENT * clients(workload)
+            : Math.max(clients(workload), Math.round(rate * duration.toMillis() / 1000));
     List<String> command = new ArrayList<>(List.of(program));
     command.addAll(arguments);
-    command.add((load instanceof BenchWorkload.Watch ? "--put-total=" : "--total=") + requests);
+    command.add((workload instanceof BenchWorkload.Watch ? "--put-total=" : "--total=") + requests);
 
     double cpuBefore = ProcessUsage.childrenCpuSeconds();
-    window.opened();
+    listener.onStart();
     String output = execute(command, TIMEOUT.plus(duration));
-    window.closed();
-    BenchReport report = parse(load.name(), output, ProcessUsage.childrenCpuSeconds() - cpuBefore);
+    listener.onEnd();
+    BenchReport report =
+        parse(workload.name(), output, ProcessUsage.childrenCpuSeconds() - cpuBefore);
     requestsPerSecond.put(arguments, requests / report.seconds());
     return report;
   }
 
   /** The tool's arguments, except for the number of requests. */
   static List<String> arguments(
-      BenchWorkload load, List<BenchEndpoint> endpoints, BenchKeySpace keys) {
-    List<String> arguments = new ArrayList<>(subcommand(load, keys));
+      BenchWorkload workload, List<BenchEndpoint> endpoints, BenchKeySpace keys) {
+    List<String> arguments = new ArrayList<>(subcommand(workload, keys));
     arguments.add("--precise");
-    arguments.add("--clients=" + clients(load));
-    arguments.add("--conns=" + Math.min(clients(load), CONNECTIONS_MAX));
+    arguments.add("--clients=" + clients(workload));
+    arguments.add("--conns=" + Math.min(clients(workload), MAX_CONNECTIONS));
     arguments.add(
         endpoints.stream()
-            .map(endpoint -> endpoint.host() + ":" + endpoint.port())
+            .map(benchEndpoint -> benchEndpoint.host() + ":" + benchEndpoint.port())
             .collect(Collectors.joining(",", "--endpoints=", "")));
     return arguments;
   }
 
-  private static List<String> subcommand(BenchWorkload load, BenchKeySpace keys) {
+  private static List<String> subcommand(BenchWorkload workload, BenchKeySpace keys) {
     String valueSize = "--val-size=" + keys.valueBytes();
-    if (load instanceof BenchWorkload.Put) {
+    if (workload instanceof BenchWorkload.Put) {
       return List.of(
           "put", "--key-size=" + KEY_BYTES, "--key-space-size=" + keys.size(), valueSize);
     }
-    if (load instanceof BenchWorkload.Range range) {
+    if (workload instanceof BenchWorkload.Range range) {
       return List.of(
           "range",
           keys.key(0).toStringUtf8(),
           "--consistency=" + (range.serializable() ? "s" : "l"));
     }
-    if (load instanceof BenchWorkload.Txn) {
+    if (workload instanceof BenchWorkload.Txn) {
       return List.of("stm", "--keys=" + keys.size(), "--txn-wr-percent=100", valueSize);
     }
-    if (load instanceof BenchWorkload.Watch watch) {
+    if (workload instanceof BenchWorkload.Watch watch) {
       return List.of("watch", "--streams=" + watch.streams(), "--watch-per-stream=1");
     }
-    throw new IllegalArgumentException("etcd's benchmark has no load like " + load);
+    throw new IllegalArgumentException("etcd's benchmark has no load like " + workload);
   }
 
-  private static int clients(BenchWorkload load) {
-    if (load instanceof BenchWorkload.Put put) {
-      return put.by().callers();
+  private static int clients(BenchWorkload workload) {
+    if (workload instanceof BenchWorkload.Put put) {
+      return put.concurrency().clients();
     }
-    if (load instanceof BenchWorkload.Range range) {
-      return range.by().callers();
+    if (workload instanceof BenchWorkload.Range range) {
+      return range.concurrency().clients();
     }
-    if (load instanceof BenchWorkload.Txn txn) {
-      return txn.by().callers();
+    if (workload instanceof BenchWorkload.Txn txn) {
+      return txn.concurrency().clients();
     }
-    return ((BenchWorkload.Watch) load).writers();
+    return ((BenchWorkload.Watch) workload).writers();
   }
 
   private String execute(List<String> command, Duration timeout) throws InterruptedException {
@@ -156,34 +157,34 @@ final class EtcdBenchmarkRunner {
   }
 
   /** Reads the tool's summary. Watch events get no latency, since the tool does not measure it. */
-  static BenchReport parse(String load, String output, double clientCpuSeconds) {
+  static BenchReport parse(String workload, String output, double clientCpuSeconds) {
     int events = output.indexOf(WATCH_EVENTS);
     String summary = output.substring(Math.max(0, events));
-    double seconds = number(summary, "Total:\t");
-    double rate = number(summary, "Requests/sec:\t");
+    double seconds = numberAfter(summary, "Total:\t");
+    double rate = numberAfter(summary, "Requests/sec:\t");
     if (rate == 0) {
       throw new BenchException("etcd's benchmark completed no request:\n" + output);
     }
-    LatencySummary latency =
+    LatencySummary latencySummary =
         events >= 0
             ? new LatencySummary(0, 0, 0, 0, 0, 0)
             : new LatencySummary(
-                1000 * number(summary, "Average:\t"),
-                1000 * number(summary, "50% in "),
-                1000 * number(summary, "90% in "),
-                1000 * number(summary, "99% in "),
-                1000 * number(summary, "99.9% in "),
-                1000 * number(summary, "Slowest:\t"));
+                1000 * numberAfter(summary, "Average:\t"),
+                1000 * numberAfter(summary, "50% in "),
+                1000 * numberAfter(summary, "90% in "),
+                1000 * numberAfter(summary, "99% in "),
+                1000 * numberAfter(summary, "99.9% in "),
+                1000 * numberAfter(summary, "Slowest:\t"));
     Map<String, Long> errors =
         ERROR
             .matcher(summary)
             .results()
             .collect(Collectors.toMap(line -> line.group(2), line -> Long.valueOf(line.group(1))));
     return new BenchReport(
-        load,
+        workload,
         seconds,
         Math.round(rate * seconds),
-        latency,
+        latencySummary,
         errors,
         Map.of(),
         clientCpuSeconds,
@@ -191,7 +192,7 @@ final class EtcdBenchmarkRunner {
   }
 
   /** The number after a label; 0 if the label is absent, as high percentiles are in a small run. */
-  private static double number(String summary, String label) {
+  private static double numberAfter(String summary, String label) {
     Matcher number = Pattern.compile("  " + Pattern.quote(label) + "([-+.e\\d]+)").matcher(summary);
     return number.find() ? Double.parseDouble(number.group(1)) : 0;
   }

@@ -16,53 +16,58 @@ import java.util.Map;
  *
  * @param seconds one figure for each death, in order
  */
-record FailoverTimes(SystemUnderTest contender, List<Double> seconds) {
-  private static final Duration LIMIT = Duration.ofMinutes(1);
+record FailoverTimes(SystemUnderTest system, List<Double> seconds) {
+  private static final Duration FAILOVER_TIMEOUT = Duration.ofMinutes(1);
 
   /** Kills the leaders of all clusters in turn, {@code times} each, and starts them again. */
   static List<FailoverTimes> measure(List<BenchCluster> clusters, int times, BenchKeySpace keys)
       throws InterruptedException {
-    List<FailoverTimes> kills =
+    List<FailoverTimes> failovers =
         clusters.stream()
-            .map(cluster -> new FailoverTimes(cluster.contender(), new ArrayList<>()))
+            .map(cluster -> new FailoverTimes(cluster.system(), new ArrayList<>()))
             .toList();
     for (int i = 0; i < times; i++) {
-      for (int of = 0; of < clusters.size(); of++) {
-        kills.get(of).seconds.add(kill(clusters.get(of), keys).toMillis() / 1000.0);
+      for (int index = 0; index < clusters.size(); index++) {
+        failovers
+            .get(index)
+            .seconds
+            .add(measureOnce(clusters.get(index), keys).toMillis() / 1000.0);
       }
     }
-    return kills;
+    return failovers;
   }
 
-  private static Duration kill(BenchCluster cluster, BenchKeySpace keys)
+  private static Duration measureOnce(BenchCluster cluster, BenchKeySpace keys)
       throws InterruptedException {
     cluster.awaitReady();
-    int leader = cluster.leader();
-    List<BenchEndpoint> others = new ArrayList<>(cluster.endpoints());
-    others.remove(leader);
-    Duration without = FailoverProbe.after(() -> cluster.kill(leader), others, keys, LIMIT);
+    int leader = cluster.leaderIndex();
+    List<BenchEndpoint> survivors = new ArrayList<>(cluster.endpoints());
+    survivors.remove(leader);
+    Duration downtime =
+        FailoverProbe.timeToFirstWrite(
+            () -> cluster.kill(leader), survivors, keys, FAILOVER_TIMEOUT);
     cluster.restart(leader);
     cluster.awaitReady();
-    return without;
+    return downtime;
   }
 
   String toText() {
-    MinMedianMax spread = MinMedianMax.of(seconds);
+    MinMedianMax summary = MinMedianMax.of(seconds);
     return String.format(
         Locale.ROOT,
         "%s %.1f s (median of %d, %.1f to %.1f)",
-        contender.product(),
-        spread.median(),
+        system.productName(),
+        summary.median(),
         seconds.size(),
-        spread.least(),
-        spread.greatest());
+        summary.min(),
+        summary.max());
   }
 
   Map<String, Object> toJson() {
     Map<String, Object> json = new LinkedHashMap<>();
-    json.put("contender", contender.name());
+    json.put("contender", system.name());
     json.put("spread", MinMedianMax.of(seconds).toJson());
-    json.put("seconds", seconds.stream().map(each -> ReportJson.rounded(each, 3)).toList());
+    json.put("seconds", seconds.stream().map(each -> ReportJson.round(each, 3)).toList());
     return json;
   }
 }

@@ -8,13 +8,13 @@ import java.util.Locale;
 import java.util.Map;
 
 /** Median, least and greatest of a few figures. All 0 when there is none. */
-record MinMedianMax(double median, double least, double greatest) {
+record MinMedianMax(double median, double min, double max) {
   /** The median of an even number of figures is the mean of the two in the middle. */
-  static MinMedianMax of(List<Double> figures) {
-    if (figures.isEmpty()) {
+  static MinMedianMax of(List<Double> values) {
+    if (values.isEmpty()) {
       return new MinMedianMax(0, 0, 0);
     }
-    List<Double> sorted = figures.stream().sorted().toList();
+    List<Double> sorted = values.stream().sorted().toList();
     int half = sorted.size() / 2;
     double median =
         sorted.size() % 2 == 1 ? sorted.get(half) : (sorted.get(half - 1) + sorted.get(half)) / 2;
@@ -22,14 +22,14 @@ record MinMedianMax(double median, double least, double greatest) {
   }
 
   /**
-   * The spread of {@code ours.get(i) / theirs.get(i)}; a pair with nothing to divide by is left
-   * out, and so is a figure without a partner.
+   * The spread of {@code numerators.get(i) / denominators.get(i)}; a pair with nothing to divide by
+   * is left out, and so is a figure without a partner.
    */
-  static MinMedianMax ofRatios(List<Double> ours, List<Double> theirs) {
+  static MinMedianMax ofRatios(List<Double> numerators, List<Double> denominators) {
     List<Double> ratios = new ArrayList<>();
-    for (int i = 0; i < Math.min(ours.size(), theirs.size()); i++) {
-      if (theirs.get(i) > 0) {
-        ratios.add(ours.get(i) / theirs.get(i));
+    for (int i = 0; i < Math.min(numerators.size(), denominators.size()); i++) {
+      if (denominators.get(i) > 0) {
+        ratios.add(numerators.get(i) / denominators.get(i));
       }
     }
     return of(ratios);
@@ -37,14 +37,14 @@ record MinMedianMax(double median, double least, double greatest) {
 
   Map<String, Object> toJson() {
     Map<String, Object> json = new LinkedHashMap<>();
-    json.put("median", ReportJson.rounded(median, 4));
-    json.put("min", ReportJson.rounded(least, 4));
-    json.put("max", ReportJson.rounded(greatest, 4));
+    json.put("median", ReportJson.round(median, 4));
+    json.put("min", ReportJson.round(min, 4));
+    json.put("max", ReportJson.round(max, 4));
     return json;
   }
 
   /** For the table: median and, in brackets, both ends. */
   String toText() {
-    return String.format(Locale.ROOT, "%.2f (%.2f-%.2f)", median, least, greatest);
+    return String.format(Locale.ROOT, "%.2f (%.2f-%.2f)", median, min, max);
   }
 }

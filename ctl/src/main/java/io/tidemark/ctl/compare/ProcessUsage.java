@@ -24,7 +24,7 @@ record ProcessUsage(double cpuSeconds, long rssBytes) {
   private static final int CHILDREN_SYSTEM_TIME = 17 - 3;
 
   private static final int IDLE = 4;
-  private static final int WAITING = 5;
+  private static final int IOWAIT = 5;
 
   /** Nothing for a process that has ended, also while its files are read. */
   static ProcessUsage of(long pid) {
@@ -43,7 +43,7 @@ record ProcessUsage(double cpuSeconds, long rssBytes) {
   /** CPU time of all children of this process that have exited, in seconds. */
   static double childrenCpuSeconds() {
     try {
-      return seconds(
+      return parseCpuSeconds(
           Files.readString(Path.of("/proc/self/stat")), CHILDREN_USER_TIME, CHILDREN_SYSTEM_TIME);
     } catch (IOException e) {
       throw new UncheckedIOException(e);
@@ -53,23 +53,23 @@ record ProcessUsage(double cpuSeconds, long rssBytes) {
   /** Processor time that anybody on this machine has used since it started, in seconds. */
   static double machineCpuSeconds() {
     try {
-      return parseMachine(Files.readString(Path.of("/proc/stat")));
+      return parseMachineCpuSeconds(Files.readString(Path.of("/proc/stat")));
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
   }
 
   /** Of the first line all but the idle and waiting time and what guests used, counted before. */
-  static double parseMachine(String stat) {
+  static double parseMachineCpuSeconds(String stat) {
     String[] fields = stat.substring(0, stat.indexOf('\n')).trim().split(" +", -1);
     long ticks = 0;
     for (int i = 1; i <= 8; i++) {
-      ticks += i == IDLE || i == WAITING ? 0 : Long.parseLong(fields[i]);
+      ticks += i == IDLE || i == IOWAIT ? 0 : Long.parseLong(fields[i]);
     }
     return ticks / TICKS_PER_SECOND;
   }
 
-  private static double seconds(String stat, int user, int system) {
+  private static double parseCpuSeconds(String stat, int user, int system) {
     // The command in brackets may hold blanks and brackets; the last one ends it.
     String[] fields = stat.substring(stat.lastIndexOf(')') + 2).split(" ", -1);
     return (Long.parseLong(fields[user]) + Long.parseLong(fields[system])) / TICKS_PER_SECOND;
@@ -83,7 +83,7 @@ record ProcessUsage(double cpuSeconds, long rssBytes) {
             .mapToLong(line -> Long.parseLong(line.replaceAll("[^0-9]", "")))
             .findFirst()
             .orElse(0);
-    return new ProcessUsage(seconds(stat, USER_TIME, SYSTEM_TIME), rssKib * 1024);
+    return new ProcessUsage(parseCpuSeconds(stat, USER_TIME, SYSTEM_TIME), rssKib * 1024);
   }
 
   ProcessUsage plus(ProcessUsage other) {

@@ -18,7 +18,7 @@ enum Routing {
   }
 
   /** The endpoints to call when {@code leader} leads; the follower is the next member. */
-  List<BenchEndpoint> choose(List<BenchEndpoint> members, int leader) {
+  List<BenchEndpoint> selectEndpoints(List<BenchEndpoint> members, int leader) {
     return switch (this) {
       case LEADER -> List.of(members.get(leader));
       case FOLLOWER -> List.of(members.get((leader + 1) % members.size()));

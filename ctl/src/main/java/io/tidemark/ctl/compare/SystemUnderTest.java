@@ -14,20 +14,20 @@ record SystemUnderTest(String name, String program) {
   static final String ETCD = "etcd";
   static final String TIDEMARK = "tidemark";
 
-  String product() {
+  String productName() {
     return name.equals(ETCD) ? "etcd" : "Tidemark";
   }
 
   /** The product and its release, such as {@code etcd 3.7.4}, from {@code --version}. */
   String version() {
-    String label = product() + " Version: ";
+    String label = productName() + " Version: ";
     try {
       Process process = new ProcessBuilder(program, "--version").redirectErrorStream(true).start();
       String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
       return output
           .lines()
           .filter(line -> line.startsWith(label))
-          .map(line -> product() + " " + line.substring(label.length()))
+          .map(line -> productName() + " " + line.substring(label.length()))
           .findFirst()
           .orElseThrow(() -> new BenchException(program + " --version printed: " + output));
     } catch (IOException e) {

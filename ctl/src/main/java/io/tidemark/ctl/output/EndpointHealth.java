@@ -10,7 +10,7 @@ import java.time.Duration;
  * @param error what went wrong; empty when healthy
  */
 public record EndpointHealth(String endpoint, Duration took, String error) {
-  public boolean healthy() {
+  public boolean isHealthy() {
     return error.isEmpty();
   }
 }

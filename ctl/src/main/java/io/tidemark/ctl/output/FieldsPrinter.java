@@ -35,184 +35,185 @@ public final class FieldsPrinter implements Printer {
 
   @Override
   public void put(PutResponse response) {
-    header(response.getHeader());
+    printHeader(response.getHeader());
     if (response.hasPrevKv()) {
-      pair("Prev", response.getPrevKv());
+      printKeyValue("Prev", response.getPrevKv());
     }
   }
 
   @Override
   public void range(RangeResponse response) {
-    header(response.getHeader());
-    response.getKvsList().forEach(kv -> pair("", kv));
-    field("More", response.getMore());
-    field("Count", response.getCount());
+    printHeader(response.getHeader());
+    response.getKvsList().forEach(kv -> printKeyValue("", kv));
+    printField("More", response.getMore());
+    printField("Count", response.getCount());
   }
 
   @Override
   public void delete(DeleteRangeResponse response) {
-    header(response.getHeader());
-    field("Deleted", response.getDeleted());
-    response.getPrevKvsList().forEach(kv -> pair("Prev", kv));
+    printHeader(response.getHeader());
+    printField("Deleted", response.getDeleted());
+    response.getPrevKvsList().forEach(kv -> printKeyValue("Prev", kv));
   }
 
   @Override
   public void txn(TxnResponse response) {
-    header(response.getHeader());
-    field("Succeeded", response.getSucceeded());
+    printHeader(response.getHeader());
+    printField("Succeeded", response.getSucceeded());
     for (ResponseOp op : response.getResponsesList()) {
       switch (op.getResponseCase()) {
         case RESPONSE_PUT -> put(op.getResponsePut());
         case RESPONSE_RANGE -> range(op.getResponseRange());
         case RESPONSE_DELETE_RANGE -> delete(op.getResponseDeleteRange());
         case RESPONSE_TXN -> txn(op.getResponseTxn());
-        case RESPONSE_NOT_SET -> field("Unknown", "\"\"");
+        case RESPONSE_NOT_SET -> printField("Unknown", "\"\"");
       }
     }
   }
 
   @Override
   public void compaction(CompactionResponse response, long revision) {
-    header(response.getHeader());
+    printHeader(response.getHeader());
   }
 
   @Override
   public void watch(WatchResponse response) {
-    header(response.getHeader());
+    printHeader(response.getHeader());
     for (Event event : response.getEventsList()) {
-      field("Type", event.getType().name());
+      printField("Type", event.getType().name());
       if (event.hasPrevKv()) {
-        pair("Prev", event.getPrevKv());
+        printKeyValue("Prev", event.getPrevKv());
       }
-      pair("", event.getKv());
+      printKeyValue("", event.getKv());
     }
     out.flush();
   }
 
   @Override
-  public void members(MemberListResponse response) {
-    header(response.getHeader());
+  public void memberList(MemberListResponse response) {
+    printHeader(response.getHeader());
     for (Member member : response.getMembersList()) {
-      field("ID", Long.toUnsignedString(member.getID()));
-      field("Name", GoFormat.quote(member.getName()));
-      member.getPeerURLsList().forEach(url -> field("PeerURL", GoFormat.quote(url)));
-      member.getClientURLsList().forEach(url -> field("ClientURL", GoFormat.quote(url)));
-      field("IsLearner", member.getIsLearner());
+      printField("ID", Long.toUnsignedString(member.getID()));
+      printField("Name", GoFormat.quote(member.getName()));
+      member.getPeerURLsList().forEach(url -> printField("PeerURL", GoFormat.quote(url)));
+      member.getClientURLsList().forEach(url -> printField("ClientURL", GoFormat.quote(url)));
+      printField("IsLearner", member.getIsLearner());
       out.print('\n');
     }
   }
 
   @Override
-  public void membersChanged(Message response, String words) {
+  public void memberChange(Message response, String message) {
     throw new CommandException(
         CommandException.BAD_FEATURE, "fields not supported as output format");
   }
 
   @Override
-  public void status(List<EndpointStatus> endpoints) {
+  public void endpointStatus(List<EndpointStatus> endpoints) {
     for (EndpointStatus endpoint : endpoints) {
       StatusResponse status = endpoint.status();
-      header(status.getHeader());
-      field("Version", GoFormat.quote(status.getVersion()));
-      field("StorageVersion", GoFormat.quote(status.getStorageVersion()));
-      field("DBSize", status.getDbSize());
-      field("DBSizeInUse", status.getDbSizeInUse());
-      field("DBSizeQuota", status.getDbSizeQuota());
-      field("Leader", Long.toUnsignedString(status.getLeader()));
-      field("IsLearner", status.getIsLearner());
-      field("RaftIndex", Long.toUnsignedString(status.getRaftIndex()));
-      field("RaftTerm", Long.toUnsignedString(status.getRaftTerm()));
-      field("RaftAppliedIndex", Long.toUnsignedString(status.getRaftAppliedIndex()));
-      field(
+      printHeader(status.getHeader());
+      printField("Version", GoFormat.quote(status.getVersion()));
+      printField("StorageVersion", GoFormat.quote(status.getStorageVersion()));
+      printField("DBSize", status.getDbSize());
+      printField("DBSizeInUse", status.getDbSizeInUse());
+      printField("DBSizeQuota", status.getDbSizeQuota());
+      printField("Leader", Long.toUnsignedString(status.getLeader()));
+      printField("IsLearner", status.getIsLearner());
+      printField("RaftIndex", Long.toUnsignedString(status.getRaftIndex()));
+      printField("RaftTerm", Long.toUnsignedString(status.getRaftTerm()));
+      printField("RaftAppliedIndex", Long.toUnsignedString(status.getRaftAppliedIndex()));
+      printField(
           "Errors",
           status.getErrorsList().stream()
               .map(GoFormat::quote)
               .collect(Collectors.joining(" ", "[", "]")));
       EndpointStatus.Lag lag = endpoint.lag();
       if (lag != null) {
-        field("AppliedRevision", lag.appliedRevision());
-        field("DispatchedRevision", lag.dispatchedRevision());
-        field("LeaderCommit", lag.leaderCommit());
-        field("Lag", lag.entries());
-        field("LagAgeMillis", lag.ageMillis());
+        printField("AppliedRevision", lag.appliedRevision());
+        printField("DispatchedRevision", lag.dispatchedRevision());
+        printField("LeaderCommit", lag.leaderCommit());
+        printField("Lag", lag.entries());
+        printField("LagAgeMillis", lag.ageMillis());
       }
-      field("Endpoint", GoFormat.quote(endpoint.endpoint()));
-      field("DowngradeTargetVersion", GoFormat.quote(status.getDowngradeInfo().getTargetVersion()));
-      field("DowngradeEnabled", status.getDowngradeInfo().getEnabled());
+      printField("Endpoint", GoFormat.quote(endpoint.endpoint()));
+      printField(
+          "DowngradeTargetVersion", GoFormat.quote(status.getDowngradeInfo().getTargetVersion()));
+      printField("DowngradeEnabled", status.getDowngradeInfo().getEnabled());
       out.print('\n');
     }
   }
 
   @Override
-  public void health(List<EndpointHealth> endpoints) {
+  public void endpointHealth(List<EndpointHealth> endpoints) {
     for (EndpointHealth health : endpoints) {
-      field("Endpoint", GoFormat.quote(health.endpoint()));
-      field("Health", health.healthy());
-      field("Took", GoFormat.duration(health.took()));
-      field("Error", health.error());
+      printField("Endpoint", GoFormat.quote(health.endpoint()));
+      printField("Health", health.isHealthy());
+      printField("Took", GoFormat.formatDuration(health.took()));
+      printField("Error", health.error());
       out.print('\n');
     }
   }
 
   @Override
-  public void changed(Message response, ResponseHeader header, String words) {
-    header(header);
+  public void authChange(Message response, ResponseHeader header, String message) {
+    printHeader(header);
   }
 
   @Override
-  public void role(AuthRoleGetResponse response, String name) {
-    header(response.getHeader());
+  public void roleGet(AuthRoleGetResponse response, String name) {
+    printHeader(response.getHeader());
     for (Permission permission : response.getPermList()) {
-      field("PermType", " " + permission.getPermType());
-      field("Key", GoFormat.quote(permission.getKey()));
-      field("RangeEnd", GoFormat.quote(permission.getRangeEnd()));
+      printField("PermType", " " + permission.getPermType());
+      printField("Key", GoFormat.quote(permission.getKey()));
+      printField("RangeEnd", GoFormat.quote(permission.getRangeEnd()));
     }
   }
 
   @Override
-  public void user(AuthUserGetResponse response, String name) {
-    names(response, response.getHeader(), "Roles", response.getRolesList());
+  public void userGet(AuthUserGetResponse response, String name) {
+    nameList(response, response.getHeader(), "Roles", response.getRolesList());
   }
 
   @Override
-  public void names(Message response, ResponseHeader header, String field, List<String> names) {
-    header(header);
-    names.forEach(name -> field(field, GoFormat.quote(name)));
+  public void nameList(Message response, ResponseHeader header, String field, List<String> names) {
+    printHeader(header);
+    names.forEach(name -> printField(field, GoFormat.quote(name)));
   }
 
   @Override
   public void authStatus(AuthStatusResponse response) {
-    header(response.getHeader());
-    field("Enabled", response.getEnabled());
-    field("AuthRevision", Long.toUnsignedString(response.getAuthRevision()));
+    printHeader(response.getHeader());
+    printField("Enabled", response.getEnabled());
+    printField("AuthRevision", Long.toUnsignedString(response.getAuthRevision()));
   }
 
   @Override
-  public void snapshot(FileStatus status) {
-    field("Hash", status.hash());
-    field("Revision", status.revision());
-    field("Keys", status.totalKeys());
-    field("Size", status.totalSize());
-    field("Version", status.version());
+  public void snapshotStatus(FileStatus status) {
+    printField("Hash", status.hash());
+    printField("Revision", status.revision());
+    printField("Keys", status.totalKeys());
+    printField("Size", status.totalSize());
+    printField("Version", status.version());
   }
 
-  private void header(ResponseHeader header) {
-    field("ClusterID", Long.toUnsignedString(header.getClusterId()));
-    field("MemberID", Long.toUnsignedString(header.getMemberId()));
-    field("Revision", header.getRevision());
-    field("RaftTerm", Long.toUnsignedString(header.getRaftTerm()));
+  private void printHeader(ResponseHeader header) {
+    printField("ClusterID", Long.toUnsignedString(header.getClusterId()));
+    printField("MemberID", Long.toUnsignedString(header.getMemberId()));
+    printField("Revision", header.getRevision());
+    printField("RaftTerm", Long.toUnsignedString(header.getRaftTerm()));
   }
 
-  private void pair(String prefix, KeyValue kv) {
-    field(prefix + "Key", GoFormat.quote(kv.getKey()));
-    field(prefix + "CreateRevision", kv.getCreateRevision());
-    field(prefix + "ModRevision", kv.getModRevision());
-    field(prefix + "Version", kv.getVersion());
-    field(prefix + "Value", GoFormat.quote(kv.getValue()));
-    field(prefix + "Lease", kv.getLease());
+  private void printKeyValue(String prefix, KeyValue kv) {
+    printField(prefix + "Key", GoFormat.quote(kv.getKey()));
+    printField(prefix + "CreateRevision", kv.getCreateRevision());
+    printField(prefix + "ModRevision", kv.getModRevision());
+    printField(prefix + "Version", kv.getVersion());
+    printField(prefix + "Value", GoFormat.quote(kv.getValue()));
+    printField(prefix + "Lease", kv.getLease());
   }
 
-  private void field(String name, Object value) {
+  private void printField(String name, Object value) {
     out.print("\"" + name + "\" : " + value + "\n");
   }
 }

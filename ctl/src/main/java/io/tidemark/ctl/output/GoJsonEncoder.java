@@ -17,7 +17,7 @@ import java.util.Locale;
 public final class GoJsonEncoder {
   private GoJsonEncoder() {}
 
-  public static String message(Message message) {
+  public static String encode(Message message) {
     StringBuilder json = new StringBuilder();
     append(json, message);
     return json.toString();
@@ -31,24 +31,24 @@ public final class GoJsonEncoder {
         continue;
       }
       json.append(separator);
-      name(json, field.getName());
+      appendName(json, field.getName());
       if (field.isRepeated()) {
-        list(json, field, (List<?>) message.getField(field));
+        appendList(json, field, (List<?>) message.getField(field));
       } else {
-        value(json, field, message.getField(field));
+        appendValue(json, field, message.getField(field));
       }
       separator = ",";
     }
     for (OneofDescriptor oneof : message.getDescriptorForType().getOneofs()) {
       FieldDescriptor field = message.getOneofFieldDescriptor(oneof);
       json.append(separator);
-      name(json, camel(oneof.getName()));
+      appendName(json, toCamelCase(oneof.getName()));
       if (field == null) {
         json.append("null");
       } else {
         json.append('{');
-        name(json, camel(field.getName()));
-        value(json, field, message.getField(field));
+        appendName(json, toCamelCase(field.getName()));
+        appendValue(json, field, message.getField(field));
         json.append('}');
       }
       separator = ",";
@@ -56,12 +56,12 @@ public final class GoJsonEncoder {
     json.append('}');
   }
 
-  private static void list(StringBuilder json, FieldDescriptor field, List<?> values) {
+  private static void appendList(StringBuilder json, FieldDescriptor field, List<?> values) {
     json.append('[');
     String separator = "";
     for (Object value : values) {
       json.append(separator);
-      value(json, field, value);
+      appendValue(json, field, value);
       separator = ",";
     }
     json.append(']');
@@ -74,12 +74,12 @@ public final class GoJsonEncoder {
     return !message.hasField(field);
   }
 
-  private static void value(StringBuilder json, FieldDescriptor field, Object value) {
+  private static void appendValue(StringBuilder json, FieldDescriptor field, Object value) {
     switch (field.getType()) {
       case MESSAGE -> append(json, (Message) value);
       case BYTES ->
-          string(json, Base64.getEncoder().encodeToString(((ByteString) value).toByteArray()));
-      case STRING -> string(json, (String) value);
+          quote(json, Base64.getEncoder().encodeToString(((ByteString) value).toByteArray()));
+      case STRING -> quote(json, (String) value);
       case ENUM -> json.append(((EnumValueDescriptor) value).getNumber());
       case UINT64, FIXED64 -> json.append(Long.toUnsignedString((Long) value));
       case UINT32, FIXED32 -> json.append(Integer.toUnsignedString((Integer) value));
@@ -87,13 +87,13 @@ public final class GoJsonEncoder {
     }
   }
 
-  private static void name(StringBuilder json, String name) {
-    string(json, name);
+  private static void appendName(StringBuilder json, String name) {
+    quote(json, name);
     json.append(':');
   }
 
   /** A string in quotes; like Go's encoder it escapes what HTML would take for markup. */
-  static void string(StringBuilder json, String text) {
+  static void quote(StringBuilder json, String text) {
     json.append('"');
     for (int i = 0; i < text.length(); i++) {
       char c = text.charAt(i);
@@ -115,13 +115,13 @@ public final class GoJsonEncoder {
     json.append('"');
   }
 
-  public static String string(String text) {
+  public static String quote(String text) {
     StringBuilder json = new StringBuilder();
-    string(json, text);
+    quote(json, text);
     return json.toString();
   }
 
-  private static String camel(String name) {
+  private static String toCamelCase(String name) {
     StringBuilder camel = new StringBuilder();
     for (String word : name.split("_", -1)) {
       camel.append(word.substring(0, 1).toUpperCase(Locale.ROOT)).append(word.substring(1));

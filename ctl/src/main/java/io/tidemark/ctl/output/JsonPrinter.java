@@ -29,27 +29,27 @@ public final class JsonPrinter implements Printer {
 
   @Override
   public void put(PutResponse response) {
-    line(response);
+    printLine(response);
   }
 
   @Override
   public void range(RangeResponse response) {
-    line(response);
+    printLine(response);
   }
 
   @Override
   public void delete(DeleteRangeResponse response) {
-    line(response);
+    printLine(response);
   }
 
   @Override
   public void txn(TxnResponse response) {
-    line(response);
+    printLine(response);
   }
 
   @Override
   public void compaction(CompactionResponse response, long revision) {
-    line(response);
+    printLine(response);
   }
 
   @Override
@@ -58,11 +58,11 @@ public final class JsonPrinter implements Printer {
         response.getEventsCount() == 0
             ? "null"
             : response.getEventsList().stream()
-                .map(JsonPrinter::event)
+                .map(JsonPrinter::toJson)
                 .collect(Collectors.joining(",", "[", "]"));
-    line(
+    printLine(
         "{\"Header\":"
-            + GoJsonEncoder.message(response.getHeader())
+            + GoJsonEncoder.encode(response.getHeader())
             + ",\"Events\":"
             + events
             + ",\"CompactRevision\":"
@@ -75,31 +75,32 @@ public final class JsonPrinter implements Printer {
     out.flush();
   }
 
-  private static String event(Event event) {
-    return GoJsonEncoder.message(event);
+  private static String toJson(Event event) {
+    return GoJsonEncoder.encode(event);
   }
 
   @Override
-  public void members(MemberListResponse response) {
-    line(response);
+  public void memberList(MemberListResponse response) {
+    printLine(response);
   }
 
   @Override
-  public void membersChanged(Message response, String words) {
-    line(response);
+  public void memberChange(Message response, String message) {
+    printLine(response);
   }
 
   @Override
-  public void status(List<EndpointStatus> endpoints) {
-    line(endpoints.stream().map(JsonPrinter::status).collect(Collectors.joining(",", "[", "]")));
+  public void endpointStatus(List<EndpointStatus> endpoints) {
+    printLine(
+        endpoints.stream().map(JsonPrinter::status).collect(Collectors.joining(",", "[", "]")));
   }
 
   private static String status(EndpointStatus endpoint) {
     EndpointStatus.Lag lag = endpoint.lag();
     return "{\"Endpoint\":"
-        + GoJsonEncoder.string(endpoint.endpoint())
+        + GoJsonEncoder.quote(endpoint.endpoint())
         + ",\"Status\":"
-        + GoJsonEncoder.message(endpoint.status())
+        + GoJsonEncoder.encode(endpoint.status())
         + (lag == null
             ? ""
             : ",\"Lag\":{\"appliedRevision\":"
@@ -117,49 +118,50 @@ public final class JsonPrinter implements Printer {
   }
 
   @Override
-  public void health(List<EndpointHealth> endpoints) {
-    line(endpoints.stream().map(JsonPrinter::health).collect(Collectors.joining(",", "[", "]")));
+  public void endpointHealth(List<EndpointHealth> endpoints) {
+    printLine(
+        endpoints.stream().map(JsonPrinter::health).collect(Collectors.joining(",", "[", "]")));
   }
 
   private static String health(EndpointHealth health) {
     return "{\"endpoint\":"
-        + GoJsonEncoder.string(health.endpoint())
+        + GoJsonEncoder.quote(health.endpoint())
         + ",\"health\":"
-        + health.healthy()
+        + health.isHealthy()
         + ",\"took\":"
-        + GoJsonEncoder.string(GoFormat.duration(health.took()))
-        + (health.healthy() ? "" : ",\"error\":" + GoJsonEncoder.string(health.error()))
+        + GoJsonEncoder.quote(GoFormat.formatDuration(health.took()))
+        + (health.isHealthy() ? "" : ",\"error\":" + GoJsonEncoder.quote(health.error()))
         + "}";
   }
 
   @Override
-  public void changed(Message response, ResponseHeader header, String words) {
-    line(response);
+  public void authChange(Message response, ResponseHeader header, String message) {
+    printLine(response);
   }
 
   @Override
-  public void role(AuthRoleGetResponse response, String name) {
-    line(response);
+  public void roleGet(AuthRoleGetResponse response, String name) {
+    printLine(response);
   }
 
   @Override
-  public void user(AuthUserGetResponse response, String name) {
-    line(response);
+  public void userGet(AuthUserGetResponse response, String name) {
+    printLine(response);
   }
 
   @Override
-  public void names(Message response, ResponseHeader header, String field, List<String> names) {
-    line(response);
+  public void nameList(Message response, ResponseHeader header, String field, List<String> names) {
+    printLine(response);
   }
 
   @Override
   public void authStatus(AuthStatusResponse response) {
-    line(response);
+    printLine(response);
   }
 
   @Override
-  public void snapshot(FileStatus status) {
-    line(
+  public void snapshotStatus(FileStatus status) {
+    printLine(
         "{\"hash\":%d,\"revision\":%d,\"totalKey\":%d,\"totalSize\":%d,\"version\":%s}"
             .formatted(
                 status.hash(),
@@ -169,11 +171,11 @@ public final class JsonPrinter implements Printer {
                 GoFormat.quote(status.version())));
   }
 
-  private void line(Message message) {
-    line(GoJsonEncoder.message(message));
+  private void printLine(Message message) {
+    printLine(GoJsonEncoder.encode(message));
   }
 
-  private void line(String text) {
+  private void printLine(String text) {
     out.print(text);
     out.print('\n');
   }

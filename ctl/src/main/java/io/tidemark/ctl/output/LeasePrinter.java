@@ -15,46 +15,47 @@ import java.util.stream.Collectors;
 
 /** What is printed of leases, in one of the formats. Main thread only. */
 public interface LeasePrinter {
-  void granted(LeaseGrantResponse response);
+  void grant(LeaseGrantResponse response);
 
-  void revoked(long id, LeaseRevokeResponse response);
+  void revoke(long id, LeaseRevokeResponse response);
 
-  void left(LeaseTimeToLiveResponse response, boolean withKeys);
+  void timeToLive(LeaseTimeToLiveResponse response, boolean withKeys);
 
   void leases(LeaseLeasesResponse response);
 
-  void keptAlive(LeaseKeepAliveResponse response);
+  void keepAlive(LeaseKeepAliveResponse response);
 
   /** A lease as people see it. */
-  static String hex(long id) {
+  static String formatId(long id) {
     return String.format(java.util.Locale.ROOT, "%016x", id);
   }
 
   /** Sentences for people. */
   record Simple(PrintStream out) implements LeasePrinter {
     @Override
-    public void granted(LeaseGrantResponse response) {
-      line("lease " + hex(response.getID()) + " granted with TTL(" + response.getTTL() + "s)");
+    public void grant(LeaseGrantResponse response) {
+      printLine(
+          "lease " + formatId(response.getID()) + " granted with TTL(" + response.getTTL() + "s)");
     }
 
     @Override
-    public void revoked(long id, LeaseRevokeResponse response) {
-      line("lease " + hex(id) + " revoked");
+    public void revoke(long id, LeaseRevokeResponse response) {
+      printLine("lease " + formatId(id) + " revoked");
     }
 
     @Override
-    public void left(LeaseTimeToLiveResponse response, boolean withKeys) {
+    public void timeToLive(LeaseTimeToLiveResponse response, boolean withKeys) {
       if (response.getTTL() < 0 && response.getGrantedTTL() == 0) {
-        line("lease " + hex(response.getID()) + " already expired");
+        printLine("lease " + formatId(response.getID()) + " already expired");
         return;
       }
       String keys =
           response.getKeysList().stream()
               .map(ByteString::toStringUtf8)
               .collect(Collectors.joining(" ", ", attached keys([", "])"));
-      line(
+      printLine(
           "lease "
-              + hex(response.getID())
+              + formatId(response.getID())
               + " granted with TTL("
               + response.getGrantedTTL()
               + "s), remaining("
@@ -65,16 +66,21 @@ public interface LeasePrinter {
 
     @Override
     public void leases(LeaseLeasesResponse response) {
-      line("found " + response.getLeasesCount() + " leases");
-      response.getLeasesList().forEach(lease -> line(hex(lease.getID())));
+      printLine("found " + response.getLeasesCount() + " leases");
+      response.getLeasesList().forEach(lease -> printLine(formatId(lease.getID())));
     }
 
     @Override
-    public void keptAlive(LeaseKeepAliveResponse response) {
-      line("lease " + hex(response.getID()) + " keepalived with TTL(" + response.getTTL() + ")");
+    public void keepAlive(LeaseKeepAliveResponse response) {
+      printLine(
+          "lease "
+              + formatId(response.getID())
+              + " keepalived with TTL("
+              + response.getTTL()
+              + ")");
     }
 
-    private void line(String text) {
+    private void printLine(String text) {
       out.print(text + "\n");
       out.flush();
     }
@@ -83,27 +89,27 @@ public interface LeasePrinter {
   /** JSON as etcdctl's users parse it: the header's fields stand beside the others. */
   record Json(PrintStream out) implements LeasePrinter {
     @Override
-    public void granted(LeaseGrantResponse response) {
-      line(
+    public void grant(LeaseGrantResponse response) {
+      printLine(
           response.getHeader(),
           "\"ID\":" + response.getID() + ",\"TTL\":" + response.getTTL() + ",\"Error\":\"\"");
     }
 
     @Override
-    public void revoked(long id, LeaseRevokeResponse response) {
-      out.print(GoJsonEncoder.message(response) + "\n");
+    public void revoke(long id, LeaseRevokeResponse response) {
+      out.print(GoJsonEncoder.encode(response) + "\n");
     }
 
     @Override
-    public void left(LeaseTimeToLiveResponse response, boolean withKeys) {
+    public void timeToLive(LeaseTimeToLiveResponse response, boolean withKeys) {
       String keys =
           response.getKeysCount() == 0
               ? "null"
               : response.getKeysList().stream()
                   .map(key -> Base64.getEncoder().encodeToString(key.toByteArray()))
-                  .map(GoJsonEncoder::string)
+                  .map(GoJsonEncoder::quote)
                   .collect(Collectors.joining(",", "[", "]"));
-      line(
+      printLine(
           response.getHeader(),
           "\"id\":"
               + response.getID()
@@ -117,7 +123,7 @@ public interface LeasePrinter {
 
     @Override
     public void leases(LeaseLeasesResponse response) {
-      line(
+      printLine(
           response.getHeader(),
           response.getLeasesList().stream()
               .map(lease -> "{\"id\":" + lease.getID() + "}")
@@ -125,12 +131,13 @@ public interface LeasePrinter {
     }
 
     @Override
-    public void keptAlive(LeaseKeepAliveResponse response) {
-      line(response.getHeader(), "\"ID\":" + response.getID() + ",\"TTL\":" + response.getTTL());
+    public void keepAlive(LeaseKeepAliveResponse response) {
+      printLine(
+          response.getHeader(), "\"ID\":" + response.getID() + ",\"TTL\":" + response.getTTL());
     }
 
-    private void line(ResponseHeader header, String fields) {
-      String json = GoJsonEncoder.message(header);
+    private void printLine(ResponseHeader header, String fields) {
+      String json = GoJsonEncoder.encode(header);
       out.print(json.substring(0, json.length() - 1) + "," + fields + "}\n");
       out.flush();
     }
@@ -139,49 +146,49 @@ public interface LeasePrinter {
   /** Every field on a line of its own. */
   record Fields(PrintStream out) implements LeasePrinter {
     @Override
-    public void granted(LeaseGrantResponse response) {
-      header(response.getHeader());
-      field("ID", response.getID());
-      field("TTL", response.getTTL());
+    public void grant(LeaseGrantResponse response) {
+      printHeader(response.getHeader());
+      printField("ID", response.getID());
+      printField("TTL", response.getTTL());
     }
 
     @Override
-    public void revoked(long id, LeaseRevokeResponse response) {
-      header(response.getHeader());
+    public void revoke(long id, LeaseRevokeResponse response) {
+      printHeader(response.getHeader());
     }
 
     @Override
-    public void left(LeaseTimeToLiveResponse response, boolean withKeys) {
-      header(response.getHeader());
-      field("ID", response.getID());
-      field("TTL", response.getTTL());
-      field("GrantedTTL", response.getGrantedTTL());
-      response.getKeysList().forEach(key -> field("Key", GoFormat.quote(key)));
+    public void timeToLive(LeaseTimeToLiveResponse response, boolean withKeys) {
+      printHeader(response.getHeader());
+      printField("ID", response.getID());
+      printField("TTL", response.getTTL());
+      printField("GrantedTTL", response.getGrantedTTL());
+      response.getKeysList().forEach(key -> printField("Key", GoFormat.quote(key)));
     }
 
     @Override
     public void leases(LeaseLeasesResponse response) {
-      header(response.getHeader());
+      printHeader(response.getHeader());
       for (LeaseStatus lease : response.getLeasesList()) {
-        field("ID", lease.getID());
+        printField("ID", lease.getID());
       }
     }
 
     @Override
-    public void keptAlive(LeaseKeepAliveResponse response) {
-      header(response.getHeader());
-      field("ID", response.getID());
-      field("TTL", response.getTTL());
+    public void keepAlive(LeaseKeepAliveResponse response) {
+      printHeader(response.getHeader());
+      printField("ID", response.getID());
+      printField("TTL", response.getTTL());
     }
 
-    private void header(ResponseHeader header) {
-      field("ClusterID", Long.toUnsignedString(header.getClusterId()));
-      field("MemberID", Long.toUnsignedString(header.getMemberId()));
-      field("Revision", header.getRevision());
-      field("RaftTerm", Long.toUnsignedString(header.getRaftTerm()));
+    private void printHeader(ResponseHeader header) {
+      printField("ClusterID", Long.toUnsignedString(header.getClusterId()));
+      printField("MemberID", Long.toUnsignedString(header.getMemberId()));
+      printField("Revision", header.getRevision());
+      printField("RaftTerm", Long.toUnsignedString(header.getRaftTerm()));
     }
 
-    private void field(String name, Object value) {
+    private void printField(String name, Object value) {
       out.print("\"" + name + "\" : " + value + "\n");
       out.flush();
     }

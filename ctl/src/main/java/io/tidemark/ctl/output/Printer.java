@@ -30,33 +30,33 @@ public interface Printer {
 
   void watch(WatchResponse response);
 
-  void members(MemberListResponse response);
+  void memberList(MemberListResponse response);
 
   /** The answer to a change of the members, and what it comes to in words. */
-  void membersChanged(Message response, String words);
+  void memberChange(Message response, String message);
 
-  void status(List<EndpointStatus> endpoints);
+  void endpointStatus(List<EndpointStatus> endpoints);
 
-  void health(List<EndpointHealth> endpoints);
+  void endpointHealth(List<EndpointHealth> endpoints);
 
   /**
    * A change of users or roles, which has nothing to tell but that it was made.
    *
-   * @param words what people read
+   * @param message what people read
    */
-  void changed(Message response, ResponseHeader header, String words);
+  void authChange(Message response, ResponseHeader header, String message);
 
   /** What a role allows. */
-  void role(AuthRoleGetResponse response, String name);
+  void roleGet(AuthRoleGetResponse response, String name);
 
   /** The roles of a user. */
-  void user(AuthUserGetResponse response, String name);
+  void userGet(AuthUserGetResponse response, String name);
 
   /** All users, or all roles. */
-  void names(Message response, ResponseHeader header, String field, List<String> names);
+  void nameList(Message response, ResponseHeader header, String field, List<String> names);
 
   /** Whether authentication is on. */
   void authStatus(AuthStatusResponse response);
 
-  void snapshot(FileStatus status);
+  void snapshotStatus(FileStatus status);
 }

@@ -48,151 +48,154 @@ public final class SimplePrinter implements Printer {
 
   @Override
   public void put(PutResponse response) {
-    line("OK");
+    printLine("OK");
     if (response.hasPrevKv()) {
-      pair(response.getPrevKv());
+      printKeyValue(response.getPrevKv());
     }
   }
 
   @Override
   public void range(RangeResponse response) {
     if (content == Content.COUNT) {
-      line(Long.toString(response.getCount()));
+      printLine(Long.toString(response.getCount()));
     }
     for (KeyValue kv : response.getKvsList()) {
       if (content != Content.VALUES) {
-        bytes(kv.getKey());
+        printBytes(kv.getKey());
       }
       // A blank line takes the place of the value when only keys were asked for.
-      bytes(content == Content.KEYS ? ByteString.EMPTY : kv.getValue());
+      printBytes(content == Content.KEYS ? ByteString.EMPTY : kv.getValue());
     }
   }
 
   @Override
   public void delete(DeleteRangeResponse response) {
-    line(Long.toString(response.getDeleted()));
-    response.getPrevKvsList().forEach(this::pair);
+    printLine(Long.toString(response.getDeleted()));
+    response.getPrevKvsList().forEach(this::printKeyValue);
   }
 
   @Override
   public void txn(TxnResponse response) {
-    line(response.getSucceeded() ? "SUCCESS" : "FAILURE");
+    printLine(response.getSucceeded() ? "SUCCESS" : "FAILURE");
     for (ResponseOp op : response.getResponsesList()) {
-      line("");
+      printLine("");
       switch (op.getResponseCase()) {
         case RESPONSE_PUT -> put(op.getResponsePut());
         case RESPONSE_RANGE -> range(op.getResponseRange());
         case RESPONSE_DELETE_RANGE -> delete(op.getResponseDeleteRange());
         case RESPONSE_TXN -> txn(op.getResponseTxn());
-        case RESPONSE_NOT_SET -> line("\"unknown\"");
+        case RESPONSE_NOT_SET -> printLine("\"unknown\"");
       }
     }
   }
 
   @Override
   public void compaction(CompactionResponse response, long revision) {
-    line("compacted revision " + revision);
+    printLine("compacted revision " + revision);
   }
 
   @Override
   public void watch(WatchResponse response) {
     if (response.getEventsCount() == 0 && !response.getCreated() && !response.getCanceled()) {
-      line("progress notify: " + response.getHeader().getRevision());
+      printLine("progress notify: " + response.getHeader().getRevision());
     }
     for (Event event : response.getEventsList()) {
-      line(event.getType().name());
+      printLine(event.getType().name());
       if (event.hasPrevKv()) {
-        pair(event.getPrevKv());
+        printKeyValue(event.getPrevKv());
       }
-      pair(event.getKv());
+      printKeyValue(event.getKv());
     }
     out.flush();
   }
 
   @Override
-  public void members(MemberListResponse response) {
+  public void memberList(MemberListResponse response) {
     for (Member member : response.getMembersList()) {
-      line(String.join(", ", TableColumns.of(member)));
+      printLine(String.join(", ", TableColumns.of(member)));
     }
   }
 
   @Override
-  public void membersChanged(Message response, String words) {
-    line(words);
+  public void memberChange(Message response, String message) {
+    printLine(message);
   }
 
   @Override
-  public void status(List<EndpointStatus> endpoints) {
-    endpoints.forEach(endpoint -> line(String.join(", ", TableColumns.of(endpoint))));
+  public void endpointStatus(List<EndpointStatus> endpoints) {
+    endpoints.forEach(endpoint -> printLine(String.join(", ", TableColumns.of(endpoint))));
   }
 
   @Override
-  public void health(List<EndpointHealth> endpoints) {
+  public void endpointHealth(List<EndpointHealth> endpoints) {
     for (EndpointHealth health : endpoints) {
-      if (health.healthy()) {
-        line(
+      if (health.isHealthy()) {
+        printLine(
             health.endpoint()
                 + " is healthy: successfully committed proposal: took = "
-                + GoFormat.duration(health.took()));
+                + GoFormat.formatDuration(health.took()));
       } else {
-        line(health.endpoint() + " is unhealthy: failed to commit proposal: " + health.error());
+        printLine(
+            health.endpoint() + " is unhealthy: failed to commit proposal: " + health.error());
       }
     }
   }
 
   @Override
-  public void changed(Message response, ResponseHeader header, String words) {
-    line(words);
+  public void authChange(Message response, ResponseHeader header, String message) {
+    printLine(message);
   }
 
   @Override
-  public void role(AuthRoleGetResponse response, String name) {
-    line("Role " + name);
-    line("KV Read:");
-    permissions(response, Permission.Type.READ);
-    line("KV Write:");
-    permissions(response, Permission.Type.WRITE);
+  public void roleGet(AuthRoleGetResponse response, String name) {
+    printLine("Role " + name);
+    printLine("KV Read:");
+    printPermissions(response, Permission.Type.READ);
+    printLine("KV Write:");
+    printPermissions(response, Permission.Type.WRITE);
   }
 
-  private void permissions(AuthRoleGetResponse response, Permission.Type type) {
+  private void printPermissions(AuthRoleGetResponse response, Permission.Type type) {
     for (Permission permission : response.getPermList()) {
       if (permission.getPermType() == type
           || permission.getPermType() == Permission.Type.READWRITE) {
-        line("\t" + KeyRangeArgument.permission(permission.getKey(), permission.getRangeEnd()));
+        printLine(
+            "\t"
+                + KeyRangeArgument.formatPermission(permission.getKey(), permission.getRangeEnd()));
       }
     }
   }
 
   @Override
-  public void user(AuthUserGetResponse response, String name) {
-    line("User: " + name);
-    line("Roles: " + String.join(" ", response.getRolesList()));
+  public void userGet(AuthUserGetResponse response, String name) {
+    printLine("User: " + name);
+    printLine("Roles: " + String.join(" ", response.getRolesList()));
   }
 
   @Override
-  public void names(Message response, ResponseHeader header, String field, List<String> names) {
-    names.forEach(this::line);
+  public void nameList(Message response, ResponseHeader header, String field, List<String> names) {
+    names.forEach(this::printLine);
   }
 
   @Override
   public void authStatus(AuthStatusResponse response) {
-    line("Authentication Status: " + response.getEnabled());
-    line("AuthRevision: " + Long.toUnsignedString(response.getAuthRevision()));
+    printLine("Authentication Status: " + response.getEnabled());
+    printLine("AuthRevision: " + Long.toUnsignedString(response.getAuthRevision()));
   }
 
   @Override
-  public void snapshot(FileStatus status) {
-    line(String.join(", ", TableColumns.of(status)));
+  public void snapshotStatus(FileStatus status) {
+    printLine(String.join(", ", TableColumns.of(status)));
   }
 
-  private void pair(KeyValue kv) {
-    bytes(kv.getKey());
-    bytes(kv.getValue());
+  private void printKeyValue(KeyValue kv) {
+    printBytes(kv.getKey());
+    printBytes(kv.getValue());
   }
 
-  private void bytes(ByteString bytes) {
+  private void printBytes(ByteString bytes) {
     if (hex) {
-      line(GoFormat.hex(bytes));
+      printLine(GoFormat.formatHex(bytes));
       return;
     }
     try {
@@ -203,7 +206,7 @@ public final class SimplePrinter implements Printer {
     out.print('\n');
   }
 
-  private void line(String text) {
+  private void printLine(String text) {
     out.print(text);
     out.print('\n');
   }

@@ -48,7 +48,7 @@ final class TableColumns {
         Long.toHexString(snapshot.hash()),
         Long.toString(snapshot.revision()),
         Long.toString(snapshot.totalKeys()),
-        GoFormat.size(snapshot.totalSize()),
+        GoFormat.formatSize(snapshot.totalSize()),
         snapshot.version());
   }
 
@@ -70,10 +70,10 @@ final class TableColumns {
         Long.toHexString(status.getHeader().getMemberId()),
         status.getVersion(),
         status.getStorageVersion(),
-        GoFormat.size(status.getDbSize()),
-        GoFormat.size(status.getDbSizeInUse()),
+        GoFormat.formatSize(status.getDbSize()),
+        GoFormat.formatSize(status.getDbSizeInUse()),
         endpoint.unusedPercent() + "%",
-        GoFormat.size(status.getDbSizeQuota()),
+        GoFormat.formatSize(status.getDbSizeQuota()),
         Boolean.toString(endpoint.isLeader()),
         Boolean.toString(status.getIsLearner()),
         Long.toUnsignedString(status.getRaftTerm()),
@@ -86,14 +86,14 @@ final class TableColumns {
         lag == null ? "" : Long.toString(lag.dispatchedRevision()),
         lag == null ? "" : Long.toString(lag.leaderCommit()),
         lag == null ? "" : Long.toString(lag.entries()),
-        lag == null ? "" : GoFormat.duration(Duration.ofMillis(lag.ageMillis())));
+        lag == null ? "" : GoFormat.formatDuration(Duration.ofMillis(lag.ageMillis())));
   }
 
   static List<String> of(EndpointHealth health) {
     return List.of(
         health.endpoint(),
-        Boolean.toString(health.healthy()),
-        GoFormat.duration(health.took()),
+        Boolean.toString(health.isHealthy()),
+        GoFormat.formatDuration(health.took()),
         health.error());
   }
 }

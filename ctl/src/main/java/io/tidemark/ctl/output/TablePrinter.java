@@ -56,7 +56,7 @@ public final class TablePrinter implements Printer {
   }
 
   @Override
-  public void members(MemberListResponse response) {
+  public void memberList(MemberListResponse response) {
     out.print(
         TextTable.render(
             TableColumns.MEMBER,
@@ -64,39 +64,39 @@ public final class TablePrinter implements Printer {
   }
 
   @Override
-  public void membersChanged(Message response, String words) {
+  public void memberChange(Message response, String message) {
     throw unsupported();
   }
 
   @Override
-  public void status(List<EndpointStatus> endpoints) {
+  public void endpointStatus(List<EndpointStatus> endpoints) {
     out.print(
         TextTable.render(TableColumns.STATUS, endpoints.stream().map(TableColumns::of).toList()));
   }
 
   @Override
-  public void health(List<EndpointHealth> endpoints) {
+  public void endpointHealth(List<EndpointHealth> endpoints) {
     out.print(
         TextTable.render(TableColumns.HEALTH, endpoints.stream().map(TableColumns::of).toList()));
   }
 
   @Override
-  public void changed(Message response, ResponseHeader header, String words) {
+  public void authChange(Message response, ResponseHeader header, String message) {
     throw unsupported();
   }
 
   @Override
-  public void role(AuthRoleGetResponse response, String name) {
+  public void roleGet(AuthRoleGetResponse response, String name) {
     throw unsupported();
   }
 
   @Override
-  public void user(AuthUserGetResponse response, String name) {
+  public void userGet(AuthUserGetResponse response, String name) {
     throw unsupported();
   }
 
   @Override
-  public void names(Message response, ResponseHeader header, String field, List<String> names) {
+  public void nameList(Message response, ResponseHeader header, String field, List<String> names) {
     throw unsupported();
   }
 
@@ -106,7 +106,7 @@ public final class TablePrinter implements Printer {
   }
 
   @Override
-  public void snapshot(FileStatus status) {
+  public void snapshotStatus(FileStatus status) {
     out.print(TextTable.render(TableColumns.SNAPSHOT, List.of(TableColumns.of(status))));
   }
 

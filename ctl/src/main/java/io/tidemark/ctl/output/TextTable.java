@@ -16,16 +16,16 @@ public final class TextTable {
       }
     }
     StringBuilder text = new StringBuilder();
-    rule(text, widths);
+    appendSeparator(text, widths);
     text.append('|');
     for (int column = 0; column < widths.length; column++) {
       String heading = headings.get(column).toUpperCase(Locale.ROOT);
-      int space = widths[column] - width(heading);
-      text.append(' ').append(" ".repeat(space / 2)).append(heading);
-      text.append(" ".repeat(space - space / 2)).append(" |");
+      int padding = widths[column] - width(heading);
+      text.append(' ').append(" ".repeat(padding / 2)).append(heading);
+      text.append(" ".repeat(padding - padding / 2)).append(" |");
     }
     text.append('\n');
-    rule(text, widths);
+    appendSeparator(text, widths);
     for (List<String> row : rows) {
       text.append('|');
       for (int column = 0; column < widths.length; column++) {
@@ -34,7 +34,7 @@ public final class TextTable {
       }
       text.append('\n');
     }
-    rule(text, widths);
+    appendSeparator(text, widths);
     return text.toString();
   }
 
@@ -42,7 +42,7 @@ public final class TextTable {
     return text.codePointCount(0, text.length());
   }
 
-  private static void rule(StringBuilder text, int[] widths) {
+  private static void appendSeparator(StringBuilder text, int[] widths) {
     text.append('+');
     for (int width : widths) {
       text.append("-".repeat(width + 2)).append('+');

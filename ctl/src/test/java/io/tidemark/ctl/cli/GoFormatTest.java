@@ -13,14 +13,15 @@ class GoFormatTest {
   @Test
   void quotesBytes() {
     assertEquals("\"x\\n\\\"\\x01é<\\\\\"", GoFormat.quote("x\n\"\u0001é<\\"));
-    ByteString broken = ByteString.copyFrom(new byte[] {'a', (byte) 0xff, 0, (byte) 0xc3});
-    assertEquals("\"a\\xff\\x00\\xc3\"", GoFormat.quote(broken));
+    ByteString invalidUtf8 = ByteString.copyFrom(new byte[] {'a', (byte) 0xff, 0, (byte) 0xc3});
+    assertEquals("\"a\\xff\\x00\\xc3\"", GoFormat.quote(invalidUtf8));
     assertEquals("\"\\u200b\"", GoFormat.quote("\u200b"));
   }
 
   @Test
-  void hexOfBytes() {
-    assertEquals("\\x61\\xff", GoFormat.hex(ByteString.copyFrom(new byte[] {'a', (byte) 0xff})));
+  void formatsBytesAsHex() {
+    assertEquals(
+        "\\x61\\xff", GoFormat.formatHex(ByteString.copyFrom(new byte[] {'a', (byte) 0xff})));
   }
 
   @ParameterizedTest
@@ -35,8 +36,8 @@ class GoFormatTest {
     "3600000000000, 1h0m0s",
     "-1500000, -1.5ms",
   })
-  void durations(long nanos, String text) {
-    assertEquals(text, GoFormat.duration(Duration.ofNanos(nanos)));
+  void formatsDurations(long nanos, String text) {
+    assertEquals(text, GoFormat.formatDuration(Duration.ofNanos(nanos)));
   }
 
   @ParameterizedTest
@@ -46,7 +47,7 @@ class GoFormatTest {
   }
 
   @Test
-  void refusesOtherTexts() {
+  void rejectsInvalidDuration() {
     CommandException failure =
         assertThrows(CommandException.class, () -> GoFormat.parseDuration("--x", "5"));
     assertEquals("invalid argument \"5\" for \"--x\": not a duration", failure.getMessage());
@@ -65,7 +66,7 @@ class GoFormatTest {
     "2147483648, 2.1 GB",
     "85899345920, 86 GB",
   })
-  void sizes(long bytes, String text) {
-    assertEquals(text, GoFormat.size(bytes));
+  void formatsSizes(long bytes, String text) {
+    assertEquals(text, GoFormat.formatSize(bytes));
   }
 }

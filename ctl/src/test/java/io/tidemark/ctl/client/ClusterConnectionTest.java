@@ -32,7 +32,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 /** Against a server that gives out tokens 1, 2, ... and takes the one that the test says. */
 class ClusterConnectionTest {
   private final GlobalOptions options = new GlobalOptions();
-  private final FakeAuthService tokens = new FakeAuthService();
+  private final FakeAuthService authService = new FakeAuthService();
   private Server server = NettyServerBuilder.forPort(0).build();
 
   @BeforeEach
@@ -40,8 +40,8 @@ class ClusterConnectionTest {
     server =
         NettyServerBuilder.forAddress(new InetSocketAddress("127.0.0.1", 0))
             .directExecutor()
-            .addService(tokens)
-            .addService(ServerInterceptors.intercept(new FakeLeaseService(), tokens))
+            .addService(authService)
+            .addService(ServerInterceptors.intercept(new FakeLeaseService(), authService))
             .build()
             .start();
     options.user = "root:secret";
@@ -59,27 +59,28 @@ class ClusterConnectionTest {
 
   @ParameterizedTest
   @EnumSource(names = {"INVALID_AUTH_TOKEN", "AUTH_OLD_REVISION"})
-  void aLeaseOutlivesItsToken(EtcdError refusal) {
-    tokens.refusal = refusal;
-    try (ClusterConnection connection = open()) {
-      assertEquals(60, LeaseKeepAliveClient.once(connection, 7).getTTL());
-      tokens.taken = 2;
-      assertEquals(60, LeaseKeepAliveClient.once(connection, 7).getTTL());
-      assertEquals(60, LeaseKeepAliveClient.once(connection, 7).getTTL());
-      assertEquals(2, tokens.given);
+  void keepAliveRefreshesRejectedToken(EtcdError rejection) {
+    authService.rejection = rejection;
+    try (ClusterConnection clusterConnection = open()) {
+      assertEquals(60, LeaseKeepAliveClient.keepAliveOnce(clusterConnection, 7).getTTL());
+      authService.validToken = 2;
+      assertEquals(60, LeaseKeepAliveClient.keepAliveOnce(clusterConnection, 7).getTTL());
+      assertEquals(60, LeaseKeepAliveClient.keepAliveOnce(clusterConnection, 7).getTTL());
+      assertEquals(2, authService.issuedCount);
     }
   }
 
   @Test
-  void whatAnotherTokenWontChangeIsTold() {
-    tokens.refusal = EtcdError.PERMISSION_DENIED;
-    tokens.taken = 2;
-    try (ClusterConnection connection = open()) {
-      StatusRuntimeException refused =
+  void permissionDeniedDoesNotRefreshToken() {
+    authService.rejection = EtcdError.PERMISSION_DENIED;
+    authService.validToken = 2;
+    try (ClusterConnection clusterConnection = open()) {
+      StatusRuntimeException error =
           assertThrows(
-              StatusRuntimeException.class, () -> LeaseKeepAliveClient.once(connection, 7));
-      assertEquals(EtcdError.PERMISSION_DENIED.message(), refused.getStatus().getDescription());
-      assertEquals(1, tokens.given);
+              StatusRuntimeException.class,
+              () -> LeaseKeepAliveClient.keepAliveOnce(clusterConnection, 7));
+      assertEquals(EtcdError.PERMISSION_DENIED.message(), error.getStatus().getDescription());
+      assertEquals(1, authService.issuedCount);
     }
   }
 
@@ -88,16 +89,16 @@ class ClusterConnectionTest {
     private static final Metadata.Key<String> TOKEN =
         Metadata.Key.of("token", Metadata.ASCII_STRING_MARSHALLER);
 
-    private volatile EtcdError refusal = EtcdError.INVALID_AUTH_TOKEN;
-    private volatile int given;
-    private volatile int taken = 1;
+    private volatile EtcdError rejection = EtcdError.INVALID_AUTH_TOKEN;
+    private volatile int issuedCount;
+    private volatile int validToken = 1;
 
     @Override
     public void authenticate(
         AuthenticateRequest request, StreamObserver<AuthenticateResponse> observer) {
       assertEquals(List.of("root", "secret"), List.of(request.getName(), request.getPassword()));
-      int next = given + 1;
-      given = next;
+      int next = issuedCount + 1;
+      issuedCount = next;
       observer.onNext(AuthenticateResponse.newBuilder().setToken("" + next).build());
       observer.onCompleted();
     }
@@ -105,10 +106,10 @@ class ClusterConnectionTest {
     @Override
     public <Q, A> ServerCall.Listener<Q> interceptCall(
         ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
-      if (String.valueOf(taken).equals(headers.get(TOKEN))) {
+      if (String.valueOf(validToken).equals(headers.get(TOKEN))) {
         return next.startCall(call, headers);
       }
-      Status status = Status.fromCodeValue(refusal.code()).withDescription(refusal.message());
+      Status status = Status.fromCodeValue(rejection.code()).withDescription(rejection.message());
       call.close(status, new Metadata());
       return new ServerCall.Listener<>() {};
     }

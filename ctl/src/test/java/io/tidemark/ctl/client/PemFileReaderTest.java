@@ -36,8 +36,8 @@ class PemFileReaderTest {
     byte[] pkcs8 = pair.getPrivate().getEncoded();
     // Header of a 2048-bit key in PKCS#8: 26 bytes in front of the PKCS#1 form.
     byte[] pkcs1 = Arrays.copyOfRange(pkcs8, 26, pkcs8.length);
-    assertEquals(pair.getPrivate(), PemFileReader.privateKey(pem("PRIVATE KEY", pkcs8)));
-    assertEquals(pair.getPrivate(), PemFileReader.privateKey(pem("RSA PRIVATE KEY", pkcs1)));
+    assertEquals(pair.getPrivate(), PemFileReader.readPrivateKey(pem("PRIVATE KEY", pkcs8)));
+    assertEquals(pair.getPrivate(), PemFileReader.readPrivateKey(pem("RSA PRIVATE KEY", pkcs1)));
   }
 
   @Test
@@ -45,6 +45,6 @@ class PemFileReaderTest {
     KeyPair pair = KeyPairGenerator.getInstance("EC").generateKeyPair();
     assertEquals(
         pair.getPrivate(),
-        PemFileReader.privateKey(pem("PRIVATE KEY", pair.getPrivate().getEncoded())));
+        PemFileReader.readPrivateKey(pem("PRIVATE KEY", pair.getPrivate().getEncoded())));
   }
 }

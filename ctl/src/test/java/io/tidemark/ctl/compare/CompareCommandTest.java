@@ -12,44 +12,46 @@ import picocli.CommandLine;
 
 final class CompareCommandTest {
   private final StringWriter out = new StringWriter();
-  private final CommandLine line =
+  private final CommandLine commandLine =
       CompareMain.commandLine()
           .setOut(new PrintWriter(out, true))
           .setErr(new PrintWriter(new StringWriter(), true));
 
   @Test
-  void rowsAreChosenByNameForEveryWayThrough() {
-    assertEquals(0, line.execute("--list", "--rows=put-1,watch-fanout", "--through=leader,spread"));
+  void selectsCasesByNameForEveryRouting() {
+    assertEquals(
+        0, commandLine.execute("--list", "--rows=put-1,watch-fanout", "--through=leader,spread"));
     assertEquals(
         "put-1 via leader\nput-1 via spread\nwatch-fanout via leader\nwatch-fanout via spread\n",
         out.toString());
   }
 
   @Test
-  void aRowMayNameItsOwnWayThrough() {
-    assertEquals(0, line.execute("--list", "--rows=backup,put-1@follower,put-1"));
+  void caseNameMayOverrideRouting() {
+    assertEquals(0, commandLine.execute("--list", "--rows=backup,put-1@follower,put-1"));
     assertEquals("backup via leader\nput-1 via follower\nput-1 via leader\n", out.toString());
   }
 
   @Test
-  void theDefaultRowsExist() {
-    assertEquals(0, line.execute("--list", "--rows=" + String.join(",", BenchCase.DEFAULTS)));
+  void defaultCasesExist() {
+    assertEquals(
+        0, commandLine.execute("--list", "--rows=" + String.join(",", BenchCase.DEFAULTS)));
     assertEquals(BenchCase.DEFAULTS.size(), out.toString().lines().count());
   }
 
   @Test
-  void mistakesAreUsageErrors() {
-    assertEquals(2, line.execute("--list", "--rows=put-1@nobody"));
-    assertEquals(2, line.execute("--list", "--rows=put-2"));
-    assertEquals(2, line.execute("--list", "--rows=benchmark-put-1", "--secured"));
-    assertEquals(2, line.execute("--list", "--etcd-only", "--tidemark-only"));
-    assertEquals(2, line.execute("--through=nobody"));
-    assertEquals(2, line.execute("--list", "--members=10"));
-    assertEquals(2, line.execute("--list", "--members=1", "--leader-kills=1"));
+  void invalidArgumentsAreUsageErrors() {
+    assertEquals(2, commandLine.execute("--list", "--rows=put-1@nobody"));
+    assertEquals(2, commandLine.execute("--list", "--rows=put-2"));
+    assertEquals(2, commandLine.execute("--list", "--rows=benchmark-put-1", "--secured"));
+    assertEquals(2, commandLine.execute("--list", "--etcd-only", "--tidemark-only"));
+    assertEquals(2, commandLine.execute("--through=nobody"));
+    assertEquals(2, commandLine.execute("--list", "--members=10"));
+    assertEquals(2, commandLine.execute("--list", "--members=1", "--leader-kills=1"));
   }
 
   @Test
-  void everybodyGetsTheSameFlags() {
+  void buildsMemberCommandLine() {
     assertEquals(
         List.of(
             "prog",
@@ -82,7 +84,7 @@ final class CompareCommandTest {
   }
 
   @Test
-  void securedMembersTalkTlsToClients() {
+  void securedMembersUseTlsForClients() {
     List<String> command =
         BenchCluster.command(
             new SystemUnderTest("x", "prog"),

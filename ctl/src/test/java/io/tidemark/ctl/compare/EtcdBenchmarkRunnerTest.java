@@ -44,7 +44,7 @@ final class EtcdBenchmarkRunnerTest {
     BenchReport report = EtcdBenchmarkRunner.parse("put", SUMMARY + ERRORS, 1);
     assertEquals(2.5, report.seconds());
     assertEquals(10_000, report.operations());
-    assertEquals(new LatencySummary(31.25, 15.625, 62.5, 125, 250, 500), report.latency());
+    assertEquals(new LatencySummary(31.25, 15.625, 62.5, 125, 250, 500), report.latencySummary());
     assertEquals(Map.of("etcdserver: too many requests", 7L), report.errors());
   }
 
@@ -57,7 +57,7 @@ final class EtcdBenchmarkRunnerTest {
             + SUMMARY.replace("4000", "1.5e+06");
     BenchReport report = EtcdBenchmarkRunner.parse("watch", output, 1);
     assertEquals(3_750_000, report.operations());
-    assertEquals(new LatencySummary(0, 0, 0, 0, 0, 0), report.latency());
+    assertEquals(new LatencySummary(0, 0, 0, 0, 0, 0), report.latencySummary());
   }
 
   @Test
@@ -66,7 +66,7 @@ final class EtcdBenchmarkRunnerTest {
   }
 
   @Test
-  void aLoadBecomesArguments() {
+  void translatesWorkloadToArguments() {
     assertEquals(
         "put --key-size=24 --key-space-size=100 --val-size=256 --precise --clients=256 --conns=8"
             + " --endpoints=a:1,b:2",

@@ -8,17 +8,17 @@ import org.junit.jupiter.api.Test;
 
 final class MinMedianMaxTest {
   @Test
-  void theMiddleOfAnOddNumber() {
+  void medianOfOddCountIsMiddleValue() {
     assertEquals(new MinMedianMax(2, 1, 9), MinMedianMax.of(List.of(9.0, 1.0, 2.0)));
   }
 
   @Test
-  void theMeanOfTheTwoInTheMiddleOfAnEvenNumber() {
+  void medianOfEvenCountIsMeanOfMiddleValues() {
     assertEquals(new MinMedianMax(2.5, 1, 9), MinMedianMax.of(List.of(9.0, 3.0, 2.0, 1.0)));
   }
 
   @Test
-  void oneAndNone() {
+  void handlesSingleValueAndEmptyList() {
     assertEquals(new MinMedianMax(4, 4, 4), MinMedianMax.of(List.of(4.0)));
     assertEquals(new MinMedianMax(0, 0, 0), MinMedianMax.of(List.of()));
   }
@@ -39,9 +39,10 @@ final class MinMedianMaxTest {
   }
 
   @Test
-  void texts() {
-    MinMedianMax spread = new MinMedianMax(1.23456, 1, 2.005);
-    assertEquals("1.23 (1.00-2.01)", spread.toText());
-    assertEquals("{\"median\":1.2346,\"min\":1,\"max\":2.005}", ReportJson.of(spread.toJson()));
+  void formatsAsTextAndJson() {
+    MinMedianMax summary = new MinMedianMax(1.23456, 1, 2.005);
+    assertEquals("1.23 (1.00-2.01)", summary.toText());
+    assertEquals(
+        "{\"median\":1.2346,\"min\":1,\"max\":2.005}", ReportJson.encode(summary.toJson()));
   }
 }

@@ -41,10 +41,10 @@ class AuthPrintersTest {
         .build();
   }
 
-  private static String printed(Function<PrintStream, Printer> format, Consumer<Printer> what) {
+  private static String printed(Function<PrintStream, Printer> format, Consumer<Printer> action) {
     ByteArrayOutputStream bytes = new ByteArrayOutputStream();
     PrintStream out = new PrintStream(bytes, false, StandardCharsets.UTF_8);
-    what.accept(format.apply(out));
+    action.accept(format.apply(out));
     out.flush();
     return bytes.toString(StandardCharsets.UTF_8);
   }
@@ -54,44 +54,46 @@ class AuthPrintersTest {
   }
 
   @Test
-  void role() {
+  void printsRolePermissions() {
     assertEquals(
         "Role r\nKV Read:\n\t[a, c)\n\t[x, <open ended>\nKV Write:\n\t[a, c)\n"
             + "\t[p, q) (prefix p)\n\ty\n",
-        printed(AuthPrintersTest::simple, p -> p.role(ROLE, "r")));
+        printed(AuthPrintersTest::simple, p -> p.roleGet(ROLE, "r")));
     assertEquals(
         HEADER_FIELDS
             + "\"PermType\" :  READWRITE\n\"Key\" : \"a\"\n\"RangeEnd\" : \"c\"\n"
             + "\"PermType\" :  WRITE\n\"Key\" : \"p\"\n\"RangeEnd\" : \"q\"\n"
             + "\"PermType\" :  READ\n\"Key\" : \"x\"\n\"RangeEnd\" : \"\\x00\"\n"
             + "\"PermType\" :  WRITE\n\"Key\" : \"y\"\n\"RangeEnd\" : \"\"\n",
-        printed(FieldsPrinter::new, p -> p.role(ROLE, "r")));
+        printed(FieldsPrinter::new, p -> p.roleGet(ROLE, "r")));
     assertEquals(
         "{\"header\":{\"cluster_id\":1,\"member_id\":2,\"revision\":3},\"perm\":["
             + "{\"permType\":2,\"key\":\"YQ==\",\"range_end\":\"Yw==\"},"
             + "{\"permType\":1,\"key\":\"cA==\",\"range_end\":\"cQ==\"},"
             + "{\"key\":\"eA==\",\"range_end\":\"AA==\"},{\"permType\":1,\"key\":\"eQ==\"}]}\n",
-        printed(JsonPrinter::new, p -> p.role(ROLE, "r")));
+        printed(JsonPrinter::new, p -> p.roleGet(ROLE, "r")));
   }
 
   @Test
-  void usersAndChanges() {
+  void printsUsersAndChanges() {
     AuthUserGetResponse user =
         AuthUserGetResponse.newBuilder().setHeader(HEADER).addRoles("a").addRoles("b").build();
     assertEquals(
-        "User: u\nRoles: a b\n", printed(AuthPrintersTest::simple, p -> p.user(user, "u")));
+        "User: u\nRoles: a b\n", printed(AuthPrintersTest::simple, p -> p.userGet(user, "u")));
     AuthUserListResponse list =
         AuthUserListResponse.newBuilder().setHeader(HEADER).addUsers("u").addUsers("v").build();
     assertEquals(
         "u\nv\n",
         printed(
             AuthPrintersTest::simple,
-            p -> p.names(list, list.getHeader(), "Users", list.getUsersList())));
-    assertEquals(HEADER_FIELDS, printed(FieldsPrinter::new, p -> p.changed(list, HEADER, "done")));
-    assertEquals("done\n", printed(AuthPrintersTest::simple, p -> p.changed(list, HEADER, "done")));
+            p -> p.nameList(list, list.getHeader(), "Users", list.getUsersList())));
+    assertEquals(
+        HEADER_FIELDS, printed(FieldsPrinter::new, p -> p.authChange(list, HEADER, "done")));
+    assertEquals(
+        "done\n", printed(AuthPrintersTest::simple, p -> p.authChange(list, HEADER, "done")));
   }
 
-  private static String failing(String... args) {
+  private static String runFailing(String... args) {
     ByteArrayOutputStream errors = new ByteArrayOutputStream();
     PrintStream err = new PrintStream(errors, true, StandardCharsets.UTF_8);
     PrintStream out = new PrintStream(new ByteArrayOutputStream(), true, StandardCharsets.UTF_8);
@@ -100,23 +102,25 @@ class AuthPrintersTest {
   }
 
   @Test
-  void mistakesHaveEtcdctlsTextAndCode() {
+  void usageErrorsMatchEtcdctlMessagesAndExitCodes() {
     assertEquals(
-        "128 Error: user add command requires user name as its argument", failing("user", "add"));
+        "128 Error: user add command requires user name as its argument",
+        runFailing("user", "add"));
     assertEquals(
-        "128 Error: user list command requires no arguments", failing("user", "list", "x"));
+        "128 Error: user list command requires no arguments", runFailing("user", "list", "x"));
     assertEquals(
         "128 Error: user grant command requires user name and role name as its argument",
-        failing("user", "grant-role", "a"));
+        runFailing("user", "grant-role", "a"));
     assertEquals(
-        "128 Error: role get command requires role name as its argument", failing("role", "get"));
+        "128 Error: role get command requires role name as its argument",
+        runFailing("role", "get"));
     assertEquals(
         "128 Error: role grant command requires role name, permission type, and key [endkey] as"
             + " its argument",
-        failing("role", "grant-permission", "a", "b"));
+        runFailing("role", "grant-permission", "a", "b"));
     assertEquals(
         "128 Error: invalid permission type: bad",
-        failing("role", "grant-permission", "a", "bad", "c"));
-    assertEquals("128 Error: empty password", failing("user", "add", "zed"));
+        runFailing("role", "grant-permission", "a", "bad", "c"));
+    assertEquals("128 Error: empty password", runFailing("user", "add", "zed"));
   }
 }

@@ -37,17 +37,17 @@ class LeasePrinterTest {
       "RaftTerm" : 2
       """;
 
-  private static void prints(
-      String simple, String json, String fields, Consumer<LeasePrinter> what) {
-    assertEquals(simple, printed(LeasePrinter.Simple::new, what));
-    assertEquals(json, printed(LeasePrinter.Json::new, what));
-    assertEquals(fields, printed(LeasePrinter.Fields::new, what));
+  private static void assertPrints(
+      String simple, String json, String fields, Consumer<LeasePrinter> action) {
+    assertEquals(simple, printed(LeasePrinter.Simple::new, action));
+    assertEquals(json, printed(LeasePrinter.Json::new, action));
+    assertEquals(fields, printed(LeasePrinter.Fields::new, action));
   }
 
   private static String printed(
-      Function<PrintStream, LeasePrinter> format, Consumer<LeasePrinter> what) {
+      Function<PrintStream, LeasePrinter> format, Consumer<LeasePrinter> action) {
     ByteArrayOutputStream bytes = new ByteArrayOutputStream();
-    what.accept(format.apply(new PrintStream(bytes, true, StandardCharsets.UTF_8)));
+    action.accept(format.apply(new PrintStream(bytes, true, StandardCharsets.UTF_8)));
     return bytes.toString(StandardCharsets.UTF_8);
   }
 
@@ -55,21 +55,21 @@ class LeasePrinterTest {
   void grant() {
     LeaseGrantResponse response =
         LeaseGrantResponse.newBuilder().setHeader(HEADER).setID(-5).setTTL(30).build();
-    prints(
+    assertPrints(
         "lease fffffffffffffffb granted with TTL(30s)\n",
         JSON + ",\"ID\":-5,\"TTL\":30,\"Error\":\"\"}\n",
         FIELDS + "\"ID\" : -5\n\"TTL\" : 30\n",
-        printer -> printer.granted(response));
+        printer -> printer.grant(response));
   }
 
   @Test
   void revoke() {
     LeaseRevokeResponse response = LeaseRevokeResponse.newBuilder().setHeader(HEADER).build();
-    prints(
+    assertPrints(
         "lease 00000000000003e7 revoked\n",
         "{\"header\":" + JSON + "}}\n",
         FIELDS,
-        printer -> printer.revoked(999, response));
+        printer -> printer.revoke(999, response));
   }
 
   @Test
@@ -83,20 +83,20 @@ class LeasePrinterTest {
             .addKeys(ByteString.copyFromUtf8("fob"))
             .addKeys(ByteString.copyFromUtf8("foo"))
             .build();
-    prints(
+    assertPrints(
         "lease 00000000000003e7 granted with TTL(30s), remaining(29s), attached keys([fob foo])\n",
         JSON + ",\"id\":999,\"ttl\":29,\"granted-ttl\":30,\"keys\":[\"Zm9i\",\"Zm9v\"]}\n",
         FIELDS
             + "\"ID\" : 999\n\"TTL\" : 29\n\"GrantedTTL\" : 30\n"
             + "\"Key\" : \"fob\"\n\"Key\" : \"foo\"\n",
-        printer -> printer.left(response, true));
-    LeaseTimeToLiveResponse gone =
+        printer -> printer.timeToLive(response, true));
+    LeaseTimeToLiveResponse expired =
         LeaseTimeToLiveResponse.newBuilder().setHeader(HEADER).setID(999).setTTL(-1).build();
-    prints(
+    assertPrints(
         "lease 00000000000003e7 already expired\n",
         JSON + ",\"id\":999,\"ttl\":-1,\"granted-ttl\":0,\"keys\":null}\n",
         FIELDS + "\"ID\" : 999\n\"TTL\" : -1\n\"GrantedTTL\" : 0\n",
-        printer -> printer.left(gone, true));
+        printer -> printer.timeToLive(expired, true));
   }
 
   @Test
@@ -107,7 +107,7 @@ class LeasePrinterTest {
             .addLeases(LeaseStatus.newBuilder().setID(1))
             .addLeases(LeaseStatus.newBuilder().setID(2))
             .build();
-    prints(
+    assertPrints(
         "found 2 leases\n0000000000000001\n0000000000000002\n",
         JSON + ",\"leases\":[{\"id\":1},{\"id\":2}]}\n",
         FIELDS + "\"ID\" : 1\n\"ID\" : 2\n",
@@ -118,10 +118,10 @@ class LeasePrinterTest {
   void keepAlive() {
     LeaseKeepAliveResponse response =
         LeaseKeepAliveResponse.newBuilder().setHeader(HEADER).setID(999).setTTL(30).build();
-    prints(
+    assertPrints(
         "lease 00000000000003e7 keepalived with TTL(30)\n",
         JSON + ",\"ID\":999,\"TTL\":30}\n",
         FIELDS + "\"ID\" : 999\n\"TTL\" : 30\n",
-        printer -> printer.keptAlive(response));
+        printer -> printer.keepAlive(response));
   }
 }

@@ -58,10 +58,10 @@ class PrintersTest {
       "{\"key\":\"Yg==\",\"create_revision\":4,\"mod_revision\":5,\"version\":2,"
           + "\"value\":\"Mw==\"}";
 
-  private static String printed(Function<PrintStream, Printer> format, Consumer<Printer> what) {
+  private static String printed(Function<PrintStream, Printer> format, Consumer<Printer> action) {
     ByteArrayOutputStream bytes = new ByteArrayOutputStream();
     PrintStream out = new PrintStream(bytes, false, StandardCharsets.UTF_8);
-    what.accept(format.apply(out));
+    action.accept(format.apply(out));
     out.flush();
     return bytes.toString(StandardCharsets.UTF_8);
   }
@@ -218,7 +218,7 @@ class PrintersTest {
         b1d5bd365670d602, started, m2, http://127.0.0.1:24821, http://127.0.0.1:24820, false
         10, unstarted, , http://a:1, , true
         """,
-        printed(PrintersTest::simple, p -> p.members(response)));
+        printed(PrintersTest::simple, p -> p.memberList(response)));
     assertEquals(
         """
         +------------------+-----------+------+------------------------+------------------------+------------+
@@ -228,7 +228,7 @@ class PrintersTest {
         |               10 | unstarted |      |             http://a:1 |                        |       true |
         +------------------+-----------+------+------------------------+------------------------+------------+
         """,
-        printed(TablePrinter::new, p -> p.members(response)));
+        printed(TablePrinter::new, p -> p.memberList(response)));
     assertEquals(
         "{\"header\":"
             + HEADER_JSON
@@ -236,7 +236,7 @@ class PrintersTest {
             + "\"peerURLs\":[\"http://127.0.0.1:24821\"],"
             + "\"clientURLs\":[\"http://127.0.0.1:24820\"]},"
             + "{\"ID\":16,\"peerURLs\":[\"http://a:1\"],\"isLearner\":true}]}\n",
-        printed(JsonPrinter::new, p -> p.members(response)));
+        printed(JsonPrinter::new, p -> p.memberList(response)));
   }
 
   @Test
@@ -260,7 +260,7 @@ class PrintersTest {
     assertEquals(
         "127.0.0.1:1, 15e2aec43b4ef6df, 3.7.1, 3.7.0, 20 kB, 16 kB, 20%, 2.1 GB, true, false, 19,"
             + " 61, 60, , , false, 31, 30, 61, 1, 40ms\n",
-        printed(PrintersTest::simple, p -> p.status(one)));
+        printed(PrintersTest::simple, p -> p.endpointStatus(one)));
     assertEquals(
         "[{\"Endpoint\":\"127.0.0.1:1\",\"Status\":{\"header\":"
             + HEADER_JSON
@@ -268,7 +268,7 @@ class PrintersTest {
             + "\"raftIndex\":61,\"raftTerm\":19,\"raftAppliedIndex\":60,\"dbSizeInUse\":16384,"
             + "\"storageVersion\":\"3.7.0\",\"dbSizeQuota\":2147483648},"
             + "\"Lag\":{\"appliedRevision\":31,\"dispatchedRevision\":30,\"leaderCommit\":61,\"entries\":1,\"ageMillis\":40}}]\n",
-        printed(JsonPrinter::new, p -> p.status(one)));
+        printed(JsonPrinter::new, p -> p.endpointStatus(one)));
   }
 
   @Test
@@ -282,11 +282,11 @@ class PrintersTest {
         a:1 is healthy: successfully committed proposal: took = 1.855428ms
         b:1 is unhealthy: failed to commit proposal: context deadline exceeded
         """,
-        printed(PrintersTest::simple, p -> p.health(both)));
+        printed(PrintersTest::simple, p -> p.endpointHealth(both)));
     assertEquals(
         "[{\"endpoint\":\"a:1\",\"health\":true,\"took\":\"1.855428ms\"},"
             + "{\"endpoint\":\"b:1\",\"health\":false,\"took\":\"5s\","
             + "\"error\":\"context deadline exceeded\"}]\n",
-        printed(JsonPrinter::new, p -> p.health(both)));
+        printed(JsonPrinter::new, p -> p.endpointHealth(both)));
   }
 }

@@ -27,74 +27,76 @@ import java.util.function.Function;
  */
 public final class BenchAdminClient {
   /** Whether it exists doesn't matter. */
-  private static final ByteString ANY_KEY = ByteString.copyFromUtf8("k");
+  private static final ByteString PROBE_KEY = ByteString.copyFromUtf8("k");
 
-  private static final Duration OF_AN_OPERATOR = Duration.ofMinutes(2);
-  private static final Duration RETRY_PAUSE = Duration.ofMillis(500);
+  private static final Duration ADMIN_TIMEOUT = Duration.ofMinutes(2);
+  private static final Duration RETRY_BACKOFF = Duration.ofMillis(500);
 
   private BenchAdminClient() {}
 
   /** One linearizable read. */
   @CanIgnoreReturnValue
-  public static RangeResponse read(BenchEndpoint endpoint, Duration deadline) {
-    RangeRequest request = RangeRequest.newBuilder().setKey(ANY_KEY).build();
-    return ask(endpoint, deadline, KVGrpc::newBlockingStub, stub -> stub.range(request));
+  public static RangeResponse read(BenchEndpoint benchEndpoint, Duration timeout) {
+    RangeRequest request = RangeRequest.newBuilder().setKey(PROBE_KEY).build();
+    return invoke(benchEndpoint, timeout, KVGrpc::newBlockingStub, stub -> stub.range(request));
   }
 
   /** Gives up all history and waits until the member has deleted it. */
-  public static void compact(BenchEndpoint endpoint) {
-    long revision = read(endpoint, OF_AN_OPERATOR).getHeader().getRevision();
+  public static void compact(BenchEndpoint benchEndpoint) {
+    long revision = read(benchEndpoint, ADMIN_TIMEOUT).getHeader().getRevision();
     CompactionRequest request =
         CompactionRequest.newBuilder().setRevision(revision).setPhysical(true).build();
-    ask(endpoint, OF_AN_OPERATOR, KVGrpc::newBlockingStub, stub -> stub.compact(request));
+    invoke(benchEndpoint, ADMIN_TIMEOUT, KVGrpc::newBlockingStub, stub -> stub.compact(request));
   }
 
   /** Has the leader hand over to another member. */
   public static void moveLeader(BenchEndpoint leader, long memberId) {
     MoveLeaderRequest request = MoveLeaderRequest.newBuilder().setTargetID(memberId).build();
-    ask(leader, OF_AN_OPERATOR, MaintenanceGrpc::newBlockingStub, stub -> stub.moveLeader(request));
+    invoke(
+        leader, ADMIN_TIMEOUT, MaintenanceGrpc::newBlockingStub, stub -> stub.moveLeader(request));
   }
 
-  public static void removeMember(BenchEndpoint endpoint, long memberId) {
+  public static void removeMember(BenchEndpoint benchEndpoint, long memberId) {
     MemberRemoveRequest request = MemberRemoveRequest.newBuilder().setID(memberId).build();
-    reconfigure(endpoint, stub -> stub.memberRemove(request));
+    reconfigure(benchEndpoint, stub -> stub.memberRemove(request));
   }
 
-  public static void addMember(BenchEndpoint endpoint, String peerUrl) {
+  public static void addMember(BenchEndpoint benchEndpoint, String peerUrl) {
     MemberAddRequest request =
         MemberAddRequest.newBuilder().addAllPeerURLs(List.of(peerUrl)).build();
-    reconfigure(endpoint, stub -> stub.memberAdd(request));
+    reconfigure(benchEndpoint, stub -> stub.memberAdd(request));
   }
 
   /** Retries while the cluster is unhealthy, as it is for some seconds after a member's start. */
   private static void reconfigure(
-      BenchEndpoint endpoint, Function<ClusterGrpc.ClusterBlockingStub, ?> call) {
-    long deadline = System.nanoTime() + OF_AN_OPERATOR.toNanos();
+      BenchEndpoint benchEndpoint, Function<ClusterGrpc.ClusterBlockingStub, ?> call) {
+    long deadline = System.nanoTime() + ADMIN_TIMEOUT.toNanos();
     while (true) {
       try {
-        ask(endpoint, OF_AN_OPERATOR, ClusterGrpc::newBlockingStub, call);
+        invoke(benchEndpoint, ADMIN_TIMEOUT, ClusterGrpc::newBlockingStub, call);
         return;
       } catch (BenchException e) {
         String error = Status.fromThrowable(e).getDescription();
         if (!EtcdError.UNHEALTHY.message().equals(error) || System.nanoTime() - deadline > 0) {
           throw e;
         }
-        LockSupport.parkNanos(RETRY_PAUSE.toNanos());
+        LockSupport.parkNanos(RETRY_BACKOFF.toNanos());
       }
     }
   }
 
   @CanIgnoreReturnValue
-  static <S extends AbstractBlockingStub<S>, R> R ask(
-      BenchEndpoint endpoint,
-      Duration deadline,
-      Function<Channel, S> service,
+  static <S extends AbstractBlockingStub<S>, R> R invoke(
+      BenchEndpoint benchEndpoint,
+      Duration timeout,
+      Function<Channel, S> stubFactory,
       Function<S, R> call) {
-    try (BenchChannelPool connections =
-        new BenchChannelPool(new BenchTarget(List.of(endpoint), 1, 1))) {
-      return call.apply(service.apply(connections.channel(0, 0)).withDeadlineAfter(deadline));
+    try (BenchChannelPool benchChannelPool =
+        new BenchChannelPool(new BenchTarget(List.of(benchEndpoint), 1, 1))) {
+      return call.apply(
+          stubFactory.apply(benchChannelPool.channel(0, 0)).withDeadlineAfter(timeout));
     } catch (StatusRuntimeException e) {
-      throw new BenchException(endpoint + ": " + ClientLoops.textOf(e.getStatus()), e);
+      throw new BenchException(benchEndpoint + ": " + ClientLoops.formatStatus(e.getStatus()), e);
     }
   }
 }

@@ -28,9 +28,9 @@ import java.util.concurrent.TimeUnit;
  * <p>Thread: any. {@link #close} cuts every call and waits up to four seconds.
  */
 public final class BenchChannelPool implements AutoCloseable {
-  private static final int INBOUND_BYTES_MAX = 64 << 20;
-  private static final int WINDOW_BYTES = 4 << 20;
-  private static final long CLOSE_SECONDS = 2;
+  private static final int MAX_INBOUND_MESSAGE_BYTES = 64 << 20;
+  private static final int FLOW_CONTROL_WINDOW_BYTES = 4 << 20;
+  private static final long CLOSE_TIMEOUT_SECONDS = 2;
 
   static {
     // Whatever logging back end is on the class path: at its debug level, Netty would log each
@@ -39,28 +39,30 @@ public final class BenchChannelPool implements AutoCloseable {
   }
 
   private final int windowBytes;
-  private final EventLoopGroup loops;
-  private final List<ManagedChannel> opened = new ArrayList<>();
+  private final EventLoopGroup eventLoops;
+  private final List<ManagedChannel> managedChannels = new ArrayList<>();
   private final List<List<Channel>> channels = new ArrayList<>();
 
-  public BenchChannelPool(BenchTarget target) {
-    this(target, WINDOW_BYTES);
+  public BenchChannelPool(BenchTarget benchTarget) {
+    this(benchTarget, FLOW_CONTROL_WINDOW_BYTES);
   }
 
   /**
    * @param windowBytes what a server may send to a call that doesn't read
    */
-  public BenchChannelPool(BenchTarget target, int windowBytes) {
+  public BenchChannelPool(BenchTarget benchTarget, int windowBytes) {
     this.windowBytes = windowBytes;
     boolean epoll = Epoll.isAvailable();
     IoHandlerFactory handlers = epoll ? EpollIoHandler.newFactory() : NioIoHandler.newFactory();
     Class<? extends SocketChannel> type = epoll ? EpollSocketChannel.class : NioSocketChannel.class;
-    loops =
+    eventLoops =
         new MultiThreadIoEventLoopGroup(
-            target.loops(), new DefaultThreadFactory("tidemark-bench-loop", true), handlers);
+            benchTarget.eventLoopThreads(),
+            new DefaultThreadFactory("tidemark-bench-loop", true),
+            handlers);
     try {
-      for (BenchEndpoint endpoint : target.endpoints()) {
-        channels.add(open(endpoint, target.connections(), type));
+      for (BenchEndpoint benchEndpoint : benchTarget.endpoints()) {
+        channels.add(open(benchEndpoint, benchTarget.connections(), type));
       }
     } catch (RuntimeException e) {
       close();
@@ -69,60 +71,64 @@ public final class BenchChannelPool implements AutoCloseable {
   }
 
   private List<Channel> open(
-      BenchEndpoint endpoint, int connections, Class<? extends SocketChannel> type) {
-    List<ManagedChannel> ofEndpoint = new ArrayList<>();
+      BenchEndpoint benchEndpoint, int connections, Class<? extends SocketChannel> type) {
+    List<ManagedChannel> endpointChannels = new ArrayList<>();
     for (int i = 0; i < connections; i++) {
-      ManagedChannel channel = open(endpoint, type);
-      opened.add(channel);
-      ofEndpoint.add(channel);
+      ManagedChannel channel = open(benchEndpoint, type);
+      managedChannels.add(channel);
+      endpointChannels.add(channel);
     }
-    return endpoint.admission().signIn(ofEndpoint);
+    return benchEndpoint.credentials().authenticate(endpointChannels);
   }
 
-  private ManagedChannel open(BenchEndpoint endpoint, Class<? extends SocketChannel> type) {
+  private ManagedChannel open(BenchEndpoint benchEndpoint, Class<? extends SocketChannel> type) {
     // Resolved here and once: no resolver threads in a program that counts its own CPU time.
     NettyChannelBuilder builder =
-        NettyChannelBuilder.forAddress(new InetSocketAddress(endpoint.host(), endpoint.port()))
+        NettyChannelBuilder.forAddress(
+                new InetSocketAddress(benchEndpoint.host(), benchEndpoint.port()))
             .channelType(type)
-            .eventLoopGroup(loops)
+            .eventLoopGroup(eventLoops)
             .directExecutor()
             .disableRetry()
             .flowControlWindow(windowBytes)
-            .maxInboundMessageSize(INBOUND_BYTES_MAX);
-    endpoint.admission().secure(builder);
+            .maxInboundMessageSize(MAX_INBOUND_MESSAGE_BYTES);
+    benchEndpoint.credentials().configureTransport(builder);
     return builder.build();
   }
 
-  /** The channel of the {@code turn}-th call of a caller: endpoints in turn, connections fixed. */
-  public Channel channel(int caller, int turn) {
-    List<Channel> ofEndpoint = channels.get(Math.floorMod(caller + turn, channels.size()));
-    return ofEndpoint.get(caller / channels.size() % ofEndpoint.size());
+  /**
+   * The channel of the {@code callIndex}-th call of a caller: endpoints in turn, connections fixed.
+   */
+  public Channel channel(int client, int callIndex) {
+    List<Channel> endpointChannels =
+        channels.get(Math.floorMod(client + callIndex, channels.size()));
+    return endpointChannels.get(client / channels.size() % endpointChannels.size());
   }
 
   /** Runs delayed work on an event loop. */
-  public ScheduledExecutorService timer() {
-    return loops.next();
+  public ScheduledExecutorService scheduler() {
+    return eventLoops.next();
   }
 
-  /** Runs {@code task} on an event loop after {@code nanos}, unless closed before. */
-  public void later(Runnable task, long nanos) {
-    Future<?> unused = loops.next().schedule(task, nanos, TimeUnit.NANOSECONDS);
+  /** Runs {@code task} on an event loop after {@code delayNanos}, unless closed before. */
+  public void schedule(Runnable task, long delayNanos) {
+    Future<?> unused = eventLoops.next().schedule(task, delayNanos, TimeUnit.NANOSECONDS);
   }
 
   @Override
   public void close() {
-    opened.forEach(ManagedChannel::shutdownNow);
+    managedChannels.forEach(ManagedChannel::shutdownNow);
     // A channel that is still connecting needs its loop until it has noticed.
-    long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(CLOSE_SECONDS);
+    long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(CLOSE_TIMEOUT_SECONDS);
     try {
-      for (ManagedChannel channel : opened) {
+      for (ManagedChannel channel : managedChannels) {
         channel.awaitTermination(deadline - System.nanoTime(), TimeUnit.NANOSECONDS);
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }
-    loops
-        .shutdownGracefully(0, CLOSE_SECONDS, TimeUnit.SECONDS)
-        .awaitUninterruptibly(CLOSE_SECONDS, TimeUnit.SECONDS);
+    eventLoops
+        .shutdownGracefully(0, CLOSE_TIMEOUT_SECONDS, TimeUnit.SECONDS)
+        .awaitUninterruptibly(CLOSE_TIMEOUT_SECONDS, TimeUnit.SECONDS);
   }
 }

@@ -28,16 +28,16 @@ import javax.net.ssl.SSLException;
  */
 public record BenchCredentials(boolean tls, String user, String password) {
   /** In plain text, as nobody. */
-  public static final BenchCredentials OPEN = new BenchCredentials(false, "", "");
+  public static final BenchCredentials PLAINTEXT = new BenchCredentials(false, "", "");
 
   private static final Metadata.Key<String> TOKEN =
       Metadata.Key.of("token", Metadata.ASCII_STRING_MARSHALLER);
 
-  private static final String ALL_RIGHTS = "root";
-  private static final long SIGN_IN_SECONDS = 10;
+  private static final String ROOT_ROLE = "root";
+  private static final long AUTH_TIMEOUT_SECONDS = 10;
 
   /** The same before anybody has signed in. */
-  public BenchCredentials unsigned() {
+  public BenchCredentials withoutUser() {
     return new BenchCredentials(tls, "", "");
   }
 
@@ -45,26 +45,27 @@ public record BenchCredentials(boolean tls, String user, String password) {
    * Makes the user in a cluster that has none, gives it all rights, and switches authentication on;
    * blocks. Failure: {@link BenchException}.
    */
-  public void demand(BenchEndpoint endpoint) {
-    BenchTarget open = new BenchTarget(List.of(endpoint.by(unsigned())), 1, 1);
-    try (BenchChannelPool connections = new BenchChannelPool(open)) {
+  public void enableAuth(BenchEndpoint benchEndpoint) {
+    BenchTarget anonymousTarget =
+        new BenchTarget(List.of(benchEndpoint.withCredentials(withoutUser())), 1, 1);
+    try (BenchChannelPool benchChannelPool = new BenchChannelPool(anonymousTarget)) {
       AuthGrpc.AuthBlockingStub auth =
-          AuthGrpc.newBlockingStub(connections.channel(0, 0))
-              .withDeadlineAfter(SIGN_IN_SECONDS, TimeUnit.SECONDS);
+          AuthGrpc.newBlockingStub(benchChannelPool.channel(0, 0))
+              .withDeadlineAfter(AUTH_TIMEOUT_SECONDS, TimeUnit.SECONDS);
       var unused =
           auth.userAdd(AuthUserAddRequest.newBuilder().setName(user).setPassword(password).build());
-      var role = auth.roleAdd(AuthRoleAddRequest.newBuilder().setName(ALL_RIGHTS).build());
+      var role = auth.roleAdd(AuthRoleAddRequest.newBuilder().setName(ROOT_ROLE).build());
       var grant =
           auth.userGrantRole(
-              AuthUserGrantRoleRequest.newBuilder().setUser(user).setRole(ALL_RIGHTS).build());
+              AuthUserGrantRoleRequest.newBuilder().setUser(user).setRole(ROOT_ROLE).build());
       var enabled = auth.authEnable(AuthEnableRequest.getDefaultInstance());
     } catch (StatusRuntimeException e) {
-      throw new BenchException(endpoint + ": " + ClientLoops.textOf(e.getStatus()), e);
+      throw new BenchException(benchEndpoint + ": " + ClientLoops.formatStatus(e.getStatus()), e);
     }
   }
 
   /** What a channel has to know before it is built. */
-  void secure(NettyChannelBuilder channel) {
+  void configureTransport(NettyChannelBuilder channel) {
     if (!tls) {
       channel.usePlaintext();
       return;
@@ -80,7 +81,7 @@ public record BenchCredentials(boolean tls, String user, String password) {
   /**
    * Signs in through the first of some channels; blocks. All calls through them carry the token.
    */
-  List<Channel> signIn(List<? extends Channel> channels) {
+  List<Channel> authenticate(List<? extends Channel> channels) {
     if (user.isEmpty()) {
       return List.copyOf(channels);
     }
@@ -90,7 +91,7 @@ public record BenchCredentials(boolean tls, String user, String password) {
     headers.put(
         TOKEN,
         AuthGrpc.newBlockingStub(channels.get(0))
-            .withDeadlineAfter(SIGN_IN_SECONDS, TimeUnit.SECONDS)
+            .withDeadlineAfter(AUTH_TIMEOUT_SECONDS, TimeUnit.SECONDS)
             .authenticate(request)
             .getToken());
     ClientInterceptor token = MetadataUtils.newAttachHeadersInterceptor(headers);

@@ -4,7 +4,7 @@ import java.util.Arrays;
 import java.util.List;
 
 /** Where a member takes client calls, and how a load gets in there. */
-public record BenchEndpoint(String host, int port, BenchCredentials admission) {
+public record BenchEndpoint(String host, int port, BenchCredentials credentials) {
   private static final String SCHEME = "http://";
 
   public BenchEndpoint {
@@ -15,24 +15,24 @@ public record BenchEndpoint(String host, int port, BenchCredentials admission) {
 
   /** In plain text, as nobody. */
   public BenchEndpoint(String host, int port) {
-    this(host, port, BenchCredentials.OPEN);
+    this(host, port, BenchCredentials.PLAINTEXT);
   }
 
   /** The same place, entered otherwise. */
-  public BenchEndpoint by(BenchCredentials other) {
-    return new BenchEndpoint(host, port, other);
+  public BenchEndpoint withCredentials(BenchCredentials newCredentials) {
+    return new BenchEndpoint(host, port, newCredentials);
   }
 
   /** Reads {@code host:port} or {@code http://host:port}. */
   public static BenchEndpoint parse(String text) {
-    String rest = text.startsWith(SCHEME) ? text.substring(SCHEME.length()) : text;
-    int colon = rest.lastIndexOf(':');
-    if (rest.contains("/") || colon < 1) {
+    String address = text.startsWith(SCHEME) ? text.substring(SCHEME.length()) : text;
+    int colon = address.lastIndexOf(':');
+    if (address.contains("/") || colon < 1) {
       throw new IllegalArgumentException("not an endpoint (host:port): " + text);
     }
     try {
       return new BenchEndpoint(
-          rest.substring(0, colon), Integer.parseInt(rest.substring(colon + 1)));
+          address.substring(0, colon), Integer.parseInt(address.substring(colon + 1)));
     } catch (NumberFormatException e) {
       throw new IllegalArgumentException("not an endpoint (host:port): " + text, e);
     }

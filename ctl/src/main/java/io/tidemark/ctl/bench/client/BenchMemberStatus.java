@@ -9,16 +9,16 @@ import java.time.Duration;
  * What one member says about itself and its cluster.
  *
  * @param leaderId 0 when it knows no leader
- * @param sizeBytes of its database
+ * @param dbSizeBytes of its database
  */
-public record BenchMemberStatus(long memberId, long leaderId, long term, long sizeBytes) {
+public record BenchMemberStatus(long memberId, long leaderId, long term, long dbSizeBytes) {
 
-  /** Asks a member; blocks up to {@code deadline}. Failure: {@link BenchException}. */
-  public static BenchMemberStatus of(BenchEndpoint endpoint, Duration deadline) {
+  /** Asks a member; blocks up to {@code timeout}. Failure: {@link BenchException}. */
+  public static BenchMemberStatus fetch(BenchEndpoint benchEndpoint, Duration timeout) {
     StatusResponse status =
-        BenchAdminClient.ask(
-            endpoint,
-            deadline,
+        BenchAdminClient.invoke(
+            benchEndpoint,
+            timeout,
             MaintenanceGrpc::newBlockingStub,
             stub -> stub.status(StatusRequest.getDefaultInstance()));
     return new BenchMemberStatus(

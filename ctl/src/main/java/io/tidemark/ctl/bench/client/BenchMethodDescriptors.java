@@ -17,17 +17,17 @@ import java.io.UncheckedIOException;
 
 /** The methods a load calls, with answers left as bytes or not even read. */
 public final class BenchMethodDescriptors {
-  private static final byte[] NOTHING = new byte[0];
+  private static final byte[] EMPTY = new byte[0];
 
   /** The answer is dropped. */
   public static final MethodDescriptor<MessageLite, byte[]> PUT =
       method(KVGrpc.getPutMethod(), new ResponseMarshaller(false));
 
   /** The answer is dropped. */
-  public static final MethodDescriptor<MessageLite, byte[]> RANGE =
+  public static final MethodDescriptor<MessageLite, byte[]> RANGE_DISCARDING =
       method(KVGrpc.getRangeMethod(), new ResponseMarshaller(false));
 
-  public static final MethodDescriptor<MessageLite, byte[]> RANGE_READ =
+  public static final MethodDescriptor<MessageLite, byte[]> RANGE_WITH_RESPONSE =
       method(KVGrpc.getRangeMethod(), new ResponseMarshaller(true));
 
   public static final MethodDescriptor<MessageLite, byte[]> TXN =
@@ -53,10 +53,10 @@ public final class BenchMethodDescriptors {
   private BenchMethodDescriptors() {}
 
   private static MethodDescriptor<MessageLite, byte[]> method(
-      MethodDescriptor<?, ?> like, ResponseMarshaller answer) {
-    MethodType type = like.getType();
-    return MethodDescriptor.newBuilder(new RequestMarshaller(), answer)
-        .setFullMethodName(like.getFullMethodName())
+      MethodDescriptor<?, ?> template, ResponseMarshaller responseMarshaller) {
+    MethodType type = template.getType();
+    return MethodDescriptor.newBuilder(new RequestMarshaller(), responseMarshaller)
+        .setFullMethodName(template.getFullMethodName())
         .setType(type)
         .build();
   }
@@ -74,10 +74,10 @@ public final class BenchMethodDescriptors {
   }
 
   private static final class ResponseMarshaller implements MethodDescriptor.Marshaller<byte[]> {
-    private final boolean kept;
+    private final boolean keepBytes;
 
-    ResponseMarshaller(boolean kept) {
-      this.kept = kept;
+    ResponseMarshaller(boolean keepBytes) {
+      this.keepBytes = keepBytes;
     }
 
     @Override
@@ -87,8 +87,8 @@ public final class BenchMethodDescriptors {
 
     @Override
     public byte[] parse(InputStream stream) {
-      if (!kept) {
-        return NOTHING;
+      if (!keepBytes) {
+        return EMPTY;
       }
       try {
         return stream.readNBytes(stream.available());

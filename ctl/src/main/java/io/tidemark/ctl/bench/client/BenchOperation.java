@@ -23,8 +23,8 @@ public interface BenchOperation {
   }
 
   /** Begins the next operation. */
-  UnaryCall first();
+  UnaryCall firstCall();
 
   /** What follows after an answer; null when the operation is complete. */
-  @Nullable UnaryCall after(byte[] answer);
+  @Nullable UnaryCall nextCall(byte[] response);
 }

@@ -22,18 +22,18 @@ import org.jspecify.annotations.Nullable;
  * the event loops.
  */
 public final class ClientLoops {
-  public static final long PAUSE_AFTER_ERROR_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
+  public static final long ERROR_BACKOFF_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
 
   /** Who waits for its turn looks this often whether all is over. */
-  private static final long LOOK_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
+  private static final long STOP_POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
-  private final BenchChannelPool connections;
-  private final LatencyRecorder tally;
+  private final BenchChannelPool benchChannelPool;
+  private final LatencyRecorder recorder;
 
   /** From one operation of a caller to its next; 0 for as soon as there is an answer. */
   private final double intervalNanos;
 
-  private final List<ClientLoop> callers = new ArrayList<>();
+  private final List<ClientLoop> clients = new ArrayList<>();
   private final CountDownLatch running;
   private volatile boolean stopped;
 
@@ -43,24 +43,24 @@ public final class ClientLoops {
    * @param rate operations a second of all together; 0 for as many as get answers
    */
   public ClientLoops(
-      BenchChannelPool connections,
-      LatencyRecorder tally,
+      BenchChannelPool benchChannelPool,
+      LatencyRecorder recorder,
       List<BenchOperation> operations,
       int rate) {
-    this.connections = connections;
-    this.tally = tally;
+    this.benchChannelPool = benchChannelPool;
+    this.recorder = recorder;
     this.intervalNanos = rate == 0 ? 0 : 1e9 * operations.size() / rate;
     this.running = new CountDownLatch(operations.size());
-    for (BenchOperation operation : operations) {
-      callers.add(new ClientLoop(callers.size(), operation));
+    for (BenchOperation benchOperation : operations) {
+      clients.add(new ClientLoop(clients.size(), benchOperation));
     }
   }
 
   public void start() {
     long now = System.nanoTime();
-    for (ClientLoop caller : callers) {
-      caller.first = now + (long) (intervalNanos * caller.number / callers.size());
-      caller.begin();
+    for (ClientLoop client : clients) {
+      client.firstDueNanos = now + (long) (intervalNanos * client.index / clients.size());
+      client.startNextOperation();
     }
   }
 
@@ -70,7 +70,7 @@ public final class ClientLoops {
     return running.await(graceNanos, TimeUnit.NANOSECONDS) ? 0 : running.getCount();
   }
 
-  public static String textOf(Status status) {
+  public static String formatStatus(Status status) {
     String description = status.getDescription();
     Throwable cause = status.getCause();
     return status.getCode()
@@ -80,66 +80,67 @@ public final class ClientLoops {
 
   /** One closed loop; also the listener of its only call. Fields belong to that call's thread. */
   private final class ClientLoop extends ClientCall.Listener<byte[]> {
-    private final int number;
-    private final BenchOperation operation;
-    private long first;
-    private int turn;
-    private long begun;
-    private byte @Nullable [] answer;
+    private final int index;
+    private final BenchOperation benchOperation;
+    private long firstDueNanos;
+    private int callIndex;
+    private long startNanos;
+    private byte @Nullable [] response;
 
-    ClientLoop(int number, BenchOperation operation) {
-      this.number = number;
-      this.operation = operation;
+    ClientLoop(int index, BenchOperation benchOperation) {
+      this.index = index;
+      this.benchOperation = benchOperation;
     }
 
-    void begin() {
+    void startNextOperation() {
       if (stopped) {
         running.countDown();
         return;
       }
       long now = System.nanoTime();
-      long due = intervalNanos == 0 ? now : first + (long) (intervalNanos * turn);
-      if (due - now > 0) {
-        connections.later(this::begin, Math.min(due - now, LOOK_NANOS));
+      long dueNanos = intervalNanos == 0 ? now : firstDueNanos + (long) (intervalNanos * callIndex);
+      if (dueNanos - now > 0) {
+        benchChannelPool.schedule(
+            this::startNextOperation, Math.min(dueNanos - now, STOP_POLL_NANOS));
         return;
       }
-      begun = due;
-      turn++;
-      send(operation.first());
+      startNanos = dueNanos;
+      callIndex++;
+      send(benchOperation.firstCall());
     }
 
-    private void send(BenchOperation.UnaryCall step) {
-      answer = null;
-      step.send(connections.channel(number, turn), this);
+    private void send(BenchOperation.UnaryCall call) {
+      response = null;
+      call.send(benchChannelPool.channel(index, callIndex), this);
     }
 
     @Override
     public void onMessage(byte[] message) {
-      answer = message;
+      response = message;
     }
 
     @Override
     public void onClose(Status status, Metadata trailers) {
-      if (!status.isOk() || answer == null) {
-        tally.failed(textOf(status));
-        retire();
+      if (!status.isOk() || response == null) {
+        recorder.recordError(formatStatus(status));
+        backOffOrStop();
         return;
       }
-      BenchOperation.UnaryCall next = operation.after(answer);
+      BenchOperation.UnaryCall next = benchOperation.nextCall(response);
       if (next != null) {
         send(next);
         return;
       }
-      tally.done(System.nanoTime() - begun);
-      begin();
+      recorder.recordSuccess(System.nanoTime() - startNanos);
+      startNextOperation();
     }
 
-    private void retire() {
+    private void backOffOrStop() {
       if (stopped) {
         running.countDown();
         return;
       }
-      connections.later(this::begin, PAUSE_AFTER_ERROR_NANOS);
+      benchChannelPool.schedule(this::startNextOperation, ERROR_BACKOFF_NANOS);
     }
   }
 }

@@ -17,16 +17,16 @@ import org.jspecify.annotations.Nullable;
  * <p>Thread: the one that runs the load.
  */
 public final class RequestPipeline {
-  private static final int CALLS_MAX = 256;
-  private static final long CALL_SECONDS = 30;
+  private static final int MAX_IN_FLIGHT = 256;
+  private static final long CALL_TIMEOUT_SECONDS = 30;
 
-  private final BenchChannelPool connections;
-  private final Semaphore room = new Semaphore(CALLS_MAX);
+  private final BenchChannelPool benchChannelPool;
+  private final Semaphore permits = new Semaphore(MAX_IN_FLIGHT);
   private final AtomicReference<@Nullable Status> failure = new AtomicReference<>();
-  private int turn;
+  private int callIndex;
 
-  public RequestPipeline(BenchChannelPool connections) {
-    this.connections = connections;
+  public RequestPipeline(BenchChannelPool benchChannelPool) {
+    this.benchChannelPool = benchChannelPool;
   }
 
   /**
@@ -34,27 +34,27 @@ public final class RequestPipeline {
    *
    * @throws BenchException if one before has failed
    */
-  public void call(MethodDescriptor<MessageLite, byte[]> method, MessageLite request)
+  public void send(MethodDescriptor<MessageLite, byte[]> method, MessageLite request)
       throws InterruptedException {
-    take(1);
+    acquire(1);
     new BenchOperation.UnaryCall(method, request)
-        .send(connections.channel(turn, turn), new CompletionListener());
-    turn++;
+        .send(benchChannelPool.channel(callIndex, callIndex), new CompletionListener());
+    callIndex++;
   }
 
   /** Waits for the calls that are under way. */
-  public void await() throws InterruptedException {
-    take(CALLS_MAX);
-    room.release(CALLS_MAX);
+  public void awaitAll() throws InterruptedException {
+    acquire(MAX_IN_FLIGHT);
+    permits.release(MAX_IN_FLIGHT);
   }
 
-  private void take(int places) throws InterruptedException {
-    boolean free = room.tryAcquire(places, CALL_SECONDS, TimeUnit.SECONDS);
+  private void acquire(int count) throws InterruptedException {
+    boolean acquired = permits.tryAcquire(count, CALL_TIMEOUT_SECONDS, TimeUnit.SECONDS);
     Status failed = failure.get();
     if (failed != null) {
-      throw new BenchException("around the load: " + ClientLoops.textOf(failed));
+      throw new BenchException("around the load: " + ClientLoops.formatStatus(failed));
     }
-    if (!free) {
+    if (!acquired) {
       throw new BenchException("around the load: a call got no answer");
     }
   }
@@ -65,7 +65,7 @@ public final class RequestPipeline {
       if (!status.isOk()) {
         failure.compareAndSet(null, status);
       }
-      room.release();
+      permits.release();
     }
   }
 }

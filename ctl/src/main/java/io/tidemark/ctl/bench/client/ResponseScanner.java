@@ -17,7 +17,7 @@ public final class ResponseScanner {
   /** Told about each event of a watch answer. */
   public interface EventListener {
     /** Stamp: the first eight bytes of the value, big end first; 0 if the value is shorter. */
-    void event(long stamp);
+    void onEvent(long timestamp);
   }
 
   /** What a watch answer says besides events. */
@@ -69,7 +69,8 @@ public final class ResponseScanner {
     return 0;
   }
 
-  public static WatchFlags watch(byte[] watchResponse, EventListener events) throws IOException {
+  public static WatchFlags scanWatchResponse(byte[] watchResponse, EventListener listener)
+      throws IOException {
     CodedInputStream in = CodedInputStream.newInstance(watchResponse);
     boolean created = false;
     boolean canceled = false;
@@ -78,9 +79,9 @@ public final class ResponseScanner {
         case WatchResponse.CREATED_FIELD_NUMBER -> created = in.readBool();
         case WatchResponse.CANCELED_FIELD_NUMBER -> canceled = in.readBool();
         case WatchResponse.EVENTS_FIELD_NUMBER -> {
-          int outer = in.pushLimit(in.readRawVarint32());
-          events.event(stampOfEvent(in, watchResponse));
-          in.popLimit(outer);
+          int oldLimit = in.pushLimit(in.readRawVarint32());
+          listener.onEvent(eventTimestamp(in, watchResponse));
+          in.popLimit(oldLimit);
         }
         default -> in.skipField(tag);
       }
@@ -88,39 +89,39 @@ public final class ResponseScanner {
     return new WatchFlags(created, canceled);
   }
 
-  private static long stampOfEvent(CodedInputStream in, byte[] bytes) throws IOException {
-    long stamp = 0;
+  private static long eventTimestamp(CodedInputStream in, byte[] bytes) throws IOException {
+    long timestamp = 0;
     for (int tag = in.readTag(); tag != 0; tag = in.readTag()) {
       if (WireFormat.getTagFieldNumber(tag) == Event.KV_FIELD_NUMBER) {
-        int outer = in.pushLimit(in.readRawVarint32());
-        stamp = stampOfKeyValue(in, bytes);
-        in.popLimit(outer);
+        int oldLimit = in.pushLimit(in.readRawVarint32());
+        timestamp = keyValueTimestamp(in, bytes);
+        in.popLimit(oldLimit);
       } else {
         in.skipField(tag);
       }
     }
-    return stamp;
+    return timestamp;
   }
 
-  private static long stampOfKeyValue(CodedInputStream in, byte[] bytes) throws IOException {
-    long stamp = 0;
+  private static long keyValueTimestamp(CodedInputStream in, byte[] bytes) throws IOException {
+    long timestamp = 0;
     for (int tag = in.readTag(); tag != 0; tag = in.readTag()) {
       if (WireFormat.getTagFieldNumber(tag) == KeyValue.VALUE_FIELD_NUMBER) {
         int length = in.readRawVarint32();
-        stamp = length < Long.BYTES ? 0 : stampAt(bytes, in.getTotalBytesRead());
+        timestamp = length < Long.BYTES ? 0 : timestampAt(bytes, in.getTotalBytesRead());
         in.skipRawBytes(length);
       } else {
         in.skipField(tag);
       }
     }
-    return stamp;
+    return timestamp;
   }
 
-  private static long stampAt(byte[] bytes, int offset) {
-    long stamp = 0;
+  private static long timestampAt(byte[] bytes, int offset) {
+    long timestamp = 0;
     for (int i = 0; i < Long.BYTES; i++) {
-      stamp = (stamp << 8) | (bytes[offset + i] & 0xff);
+      timestamp = (timestamp << 8) | (bytes[offset + i] & 0xff);
     }
-    return stamp;
+    return timestamp;
   }
 }

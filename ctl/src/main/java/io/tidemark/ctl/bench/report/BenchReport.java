@@ -17,10 +17,10 @@ import java.util.TreeMap;
  * @param clientCpuSeconds processor time this process used in the window
  */
 public record BenchReport(
-    String load,
+    String workload,
     double seconds,
     long operations,
-    LatencySummary latency,
+    LatencySummary latencySummary,
     Map<String, Long> errors,
     Map<String, Object> notes,
     double clientCpuSeconds,
@@ -41,40 +41,41 @@ public record BenchReport(
     series = List.copyOf(series);
   }
 
-  public static BenchReport of(String name, Measurement measurement, LatencyRecorder tally) {
+  public static BenchReport of(String name, Measurement measurement, LatencyRecorder recorder) {
     return new BenchReport(
         name,
         measurement.seconds(),
-        tally.count(),
-        tally.latency(),
-        tally.errors(),
-        new TreeMap<>(tally.notes()),
+        recorder.count(),
+        recorder.latency(),
+        recorder.errors(),
+        new TreeMap<>(recorder.notes()),
         measurement.cpuSeconds(),
-        tally.series());
+        recorder.series());
   }
 
   /** The same with other operations than those whose latency was measured. */
-  public BenchReport withOperations(long others) {
-    return new BenchReport(load, seconds, others, latency, errors, notes, clientCpuSeconds, series);
+  public BenchReport withOperations(long newOperations) {
+    return new BenchReport(
+        workload, seconds, newOperations, latencySummary, errors, notes, clientCpuSeconds, series);
   }
 
-  public BenchReport withLatency(LatencySummary other) {
+  public BenchReport withLatency(LatencySummary newLatency) {
     return new BenchReport(
-        load, seconds, operations, other, errors, notes, clientCpuSeconds, series);
+        workload, seconds, operations, newLatency, errors, notes, clientCpuSeconds, series);
   }
 
   public BenchReport withNote(String name, Object value) {
-    Map<String, Object> more = new TreeMap<>(notes);
-    more.put(name, value);
+    Map<String, Object> merged = new TreeMap<>(notes);
+    merged.put(name, value);
     return new BenchReport(
-        load, seconds, operations, latency, errors, more, clientCpuSeconds, series);
+        workload, seconds, operations, latencySummary, errors, merged, clientCpuSeconds, series);
   }
 
-  public BenchReport withErrors(Map<String, Long> others) {
-    Map<String, Long> more = new TreeMap<>(errors);
-    others.forEach((text, count) -> more.merge(text, count, Long::sum));
+  public BenchReport withErrors(Map<String, Long> additional) {
+    Map<String, Long> merged = new TreeMap<>(errors);
+    additional.forEach((text, count) -> merged.merge(text, count, Long::sum));
     return new BenchReport(
-        load, seconds, operations, latency, more, notes, clientCpuSeconds, series);
+        workload, seconds, operations, latencySummary, merged, notes, clientCpuSeconds, series);
   }
 
   public double operationsPerSecond() {
@@ -88,25 +89,25 @@ public record BenchReport(
   /** The report as nested maps and lists, in a fixed order; see {@link ReportJson}. */
   public Map<String, Object> toJson() {
     Map<String, Object> json = new LinkedHashMap<>();
-    json.put("load", load);
-    json.put("seconds", ReportJson.rounded(seconds, 3));
+    json.put("load", workload);
+    json.put("seconds", ReportJson.round(seconds, 3));
     json.put("operations", operations);
-    json.put("operations_per_second", ReportJson.rounded(operationsPerSecond(), 1));
-    json.put("latency_ms", latency.toJson());
+    json.put("operations_per_second", ReportJson.round(operationsPerSecond(), 1));
+    json.put("latency_ms", latencySummary.toJson());
     json.put("error_count", errorCount());
     json.put("errors", errors);
     json.put("notes", notes);
-    json.put("client_cpu_seconds", ReportJson.rounded(clientCpuSeconds, 3));
+    json.put("client_cpu_seconds", ReportJson.round(clientCpuSeconds, 3));
     json.put("series", series.stream().map(BenchReport::toJson).toList());
     return json;
   }
 
-  private static Map<String, Object> toJson(Interval second) {
+  private static Map<String, Object> toJson(Interval interval) {
     Map<String, Object> json = new LinkedHashMap<>();
-    json.put("seconds", ReportJson.rounded(second.seconds(), 3));
-    json.put("operations", second.operations());
-    json.put("errors", second.errors());
-    json.put("p99_ms", ReportJson.rounded(second.p99Millis(), 3));
+    json.put("seconds", ReportJson.round(interval.seconds(), 3));
+    json.put("operations", interval.operations());
+    json.put("errors", interval.errors());
+    json.put("p99_ms", ReportJson.round(interval.p99Millis(), 3));
     return json;
   }
 
@@ -117,7 +118,7 @@ public record BenchReport(
         String.format(
             Locale.ROOT,
             "%s: %.1f op/s (%d in %.2f s), %d errors%n",
-            load,
+            workload,
             operationsPerSecond(),
             operations,
             seconds,
@@ -126,18 +127,19 @@ public record BenchReport(
         String.format(
             Locale.ROOT,
             "ms: mean %.3f  p50 %.3f  p90 %.3f  p99 %.3f  p99.9 %.3f  max %.3f%n",
-            latency.mean(),
-            latency.p50(),
-            latency.p90(),
-            latency.p99(),
-            latency.p999(),
-            latency.max()));
+            latencySummary.mean(),
+            latencySummary.p50(),
+            latencySummary.p90(),
+            latencySummary.p99(),
+            latencySummary.p999(),
+            latencySummary.max()));
     text.append(String.format(Locale.ROOT, "client: %.2f CPU s%n", clientCpuSeconds));
     errors.forEach(
         (error, count) ->
             text.append("error: ").append(count).append(" x ").append(error).append('\n'));
     notes.forEach(
-        (name, value) -> text.append(name).append(": ").append(ReportJson.of(value)).append('\n'));
+        (name, value) ->
+            text.append(name).append(": ").append(ReportJson.encode(value)).append('\n'));
     return text.toString();
   }
 }

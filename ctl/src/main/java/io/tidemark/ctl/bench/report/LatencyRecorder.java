@@ -12,48 +12,50 @@ import org.HdrHistogram.Recorder;
 /**
  * What completed in the measured window.
  *
- * <p>Thread: {@link #done}, {@link #failed} and {@link #note} from any thread; the rest from the
- * thread that runs the load.
+ * <p>Thread: {@link #recordSuccess}, {@link #recordError} and {@link #incrementNote} from any
+ * thread; the rest from the thread that runs the load.
  */
 public final class LatencyRecorder {
   /** Longer times are recorded as this. */
-  static final long NANOS_MAX = 120_000_000_000L;
+  static final long MAX_LATENCY_NANOS = 120_000_000_000L;
 
-  private static final long NANOS_MIN = 1_000;
-  private static final int DIGITS = 3;
-  private static final int TEXTS_MAX = 64;
+  private static final long MIN_LATENCY_NANOS = 1_000;
+  private static final int SIGNIFICANT_DIGITS = 3;
+  private static final int MAX_COUNTER_KEYS = 64;
 
-  private final Recorder recorder = new Recorder(NANOS_MIN, NANOS_MAX, DIGITS);
-  private final Histogram total = new Histogram(NANOS_MIN, NANOS_MAX, DIGITS);
+  private final Recorder recorder =
+      new Recorder(MIN_LATENCY_NANOS, MAX_LATENCY_NANOS, SIGNIFICANT_DIGITS);
+  private final Histogram total =
+      new Histogram(MIN_LATENCY_NANOS, MAX_LATENCY_NANOS, SIGNIFICANT_DIGITS);
   private final Map<String, LongAdder> errors = new ConcurrentHashMap<>();
   private final Map<String, LongAdder> notes = new ConcurrentHashMap<>();
   private final List<BenchReport.Interval> series = new ArrayList<>();
   private long errorsSampled;
 
-  public void done(long nanos) {
-    recorder.recordValue(Math.min(Math.max(nanos, 0), NANOS_MAX));
+  public void recordSuccess(long nanos) {
+    recorder.recordValue(Math.min(Math.max(nanos, 0), MAX_LATENCY_NANOS));
   }
 
-  public void failed(String text) {
-    add(errors, text);
+  public void recordError(String text) {
+    increment(errors, text);
   }
 
   /** Counts something that is neither a success nor an error. */
-  public void note(String name) {
-    add(notes, name);
+  public void incrementNote(String name) {
+    increment(notes, name);
   }
 
-  private static void add(Map<String, LongAdder> counters, String text) {
+  private static void increment(Map<String, LongAdder> counters, String text) {
     LongAdder counter = counters.get(text);
     if (counter == null) {
-      String bounded = counters.size() < TEXTS_MAX ? text : "other";
+      String bounded = counters.size() < MAX_COUNTER_KEYS ? text : "other";
       counter = counters.computeIfAbsent(bounded, unused -> new LongAdder());
     }
     counter.increment();
   }
 
   /** Forgets everything so far: the end of the warm-up. */
-  void discard() {
+  void reset() {
     recorder.getIntervalHistogram();
     total.reset();
     errors.clear();
@@ -72,7 +74,7 @@ public final class LatencyRecorder {
             seconds,
             interval.getTotalCount(),
             failures - errorsSampled,
-            millis(interval.getValueAtPercentile(99))));
+            toMillis(interval.getValueAtPercentile(99))));
     errorsSampled = failures;
   }
 
@@ -92,11 +94,11 @@ public final class LatencyRecorder {
     }
     return new LatencySummary(
         total.getMean() / 1e6,
-        millis(total.getValueAtPercentile(50)),
-        millis(total.getValueAtPercentile(90)),
-        millis(total.getValueAtPercentile(99)),
-        millis(total.getValueAtPercentile(99.9)),
-        millis(total.getMaxValue()));
+        toMillis(total.getValueAtPercentile(50)),
+        toMillis(total.getValueAtPercentile(90)),
+        toMillis(total.getValueAtPercentile(99)),
+        toMillis(total.getValueAtPercentile(99.9)),
+        toMillis(total.getMaxValue()));
   }
 
   List<BenchReport.Interval> series() {
@@ -111,7 +113,7 @@ public final class LatencyRecorder {
     return copy(notes);
   }
 
-  private static double millis(long nanos) {
+  private static double toMillis(long nanos) {
     return nanos / 1e6;
   }
 

@@ -10,12 +10,12 @@ public record LatencySummary(
   /** In the order and with the names of the JSON report. */
   public Map<String, Object> toJson() {
     Map<String, Object> json = new LinkedHashMap<>();
-    json.put("mean", ReportJson.rounded(mean, 3));
-    json.put("p50", ReportJson.rounded(p50, 3));
-    json.put("p90", ReportJson.rounded(p90, 3));
-    json.put("p99", ReportJson.rounded(p99, 3));
-    json.put("p99_9", ReportJson.rounded(p999, 3));
-    json.put("max", ReportJson.rounded(max, 3));
+    json.put("mean", ReportJson.round(mean, 3));
+    json.put("p50", ReportJson.round(p50, 3));
+    json.put("p90", ReportJson.round(p90, 3));
+    json.put("p99", ReportJson.round(p99, 3));
+    json.put("p99_9", ReportJson.round(p999, 3));
+    json.put("max", ReportJson.round(max, 3));
     return json;
   }
 }

@@ -8,28 +8,28 @@ import java.util.concurrent.TimeUnit;
 
 /** Waits through warm-up and window, samples once a second, and brackets the window. */
 public final class Measurement {
-  private static final long SECOND = TimeUnit.SECONDS.toNanos(1);
+  private static final long SAMPLE_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-  private final BenchPhases phases;
-  private final MeasurementListener window;
-  private final List<LatencyRecorder> tallies;
+  private final BenchPhases benchPhases;
+  private final MeasurementListener listener;
+  private final List<LatencyRecorder> recorders;
 
   /** Counted down by a load that can't go on. */
-  private final CountDownLatch abort = new CountDownLatch(1);
+  private final CountDownLatch abortSignal = new CountDownLatch(1);
 
   private double seconds;
   private double cpuSeconds;
 
   public Measurement(
-      BenchPhases phases, MeasurementListener window, List<LatencyRecorder> tallies) {
-    this.phases = phases;
-    this.window = window;
-    this.tallies = List.copyOf(tallies);
+      BenchPhases benchPhases, MeasurementListener listener, List<LatencyRecorder> recorders) {
+    this.benchPhases = benchPhases;
+    this.listener = listener;
+    this.recorders = List.copyOf(recorders);
   }
 
   /** Ends the window early. Thread: any. */
   public void abort() {
-    abort.countDown();
+    abortSignal.countDown();
   }
 
   public double seconds() {
@@ -41,26 +41,26 @@ public final class Measurement {
   }
 
   public void run() throws InterruptedException {
-    abort.await(phases.warmup().toNanos(), TimeUnit.NANOSECONDS);
-    tallies.forEach(LatencyRecorder::discard);
-    window.opened();
-    long opened = System.nanoTime();
-    long cpuOpened = processCpuNanos();
-    long end = opened + phases.measured().toNanos();
-    long last = opened;
-    boolean going = true;
-    while (going) {
-      long wake = Math.min(last + SECOND, end);
-      boolean aborted = abort.await(wake - System.nanoTime(), TimeUnit.NANOSECONDS);
+    abortSignal.await(benchPhases.warmup().toNanos(), TimeUnit.NANOSECONDS);
+    recorders.forEach(LatencyRecorder::reset);
+    listener.onStart();
+    long startNanos = System.nanoTime();
+    long startCpuNanos = processCpuNanos();
+    long endNanos = startNanos + benchPhases.measured().toNanos();
+    long lastSampleNanos = startNanos;
+    boolean running = true;
+    while (running) {
+      long wakeNanos = Math.min(lastSampleNanos + SAMPLE_INTERVAL_NANOS, endNanos);
+      boolean aborted = abortSignal.await(wakeNanos - System.nanoTime(), TimeUnit.NANOSECONDS);
       long now = System.nanoTime();
-      double interval = (now - last) / 1e9;
-      tallies.forEach(tally -> tally.sample(interval));
-      last = now;
-      going = !aborted && now < end;
+      double interval = (now - lastSampleNanos) / 1e9;
+      recorders.forEach(recorder -> recorder.sample(interval));
+      lastSampleNanos = now;
+      running = !aborted && now < endNanos;
     }
-    seconds = (last - opened) / 1e9;
-    cpuSeconds = (processCpuNanos() - cpuOpened) / 1e9;
-    window.closed();
+    seconds = (lastSampleNanos - startNanos) / 1e9;
+    cpuSeconds = (processCpuNanos() - startCpuNanos) / 1e9;
+    listener.onEnd();
   }
 
   private static long processCpuNanos() {

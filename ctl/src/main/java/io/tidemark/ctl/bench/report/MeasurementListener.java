@@ -2,18 +2,18 @@ package io.tidemark.ctl.bench.report;
 
 /** Told when the measured window opens and closes. Thread: the one that runs the load. */
 public interface MeasurementListener {
-  void opened();
+  void onStart();
 
-  void closed();
+  void onEnd();
 
   /** Nobody listens. */
-  static MeasurementListener ignored() {
+  static MeasurementListener noop() {
     return new MeasurementListener() {
       @Override
-      public void opened() {}
+      public void onStart() {}
 
       @Override
-      public void closed() {}
+      public void onEnd() {}
     };
   }
 }

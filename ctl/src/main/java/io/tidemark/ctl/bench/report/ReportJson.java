@@ -10,14 +10,14 @@ import java.util.Map;
 public final class ReportJson {
   private ReportJson() {}
 
-  public static String of(Object value) {
+  public static String encode(Object value) {
     StringBuilder out = new StringBuilder(1024);
     write(out, value);
     return out.toString();
   }
 
   /** Half up; a whole number is written without a fraction. Not-a-number and infinity become 0. */
-  public static BigDecimal rounded(double value, int fractionDigits) {
+  public static BigDecimal round(double value, int fractionDigits) {
     if (!Double.isFinite(value)) {
       return BigDecimal.ZERO;
     }
@@ -33,8 +33,8 @@ public final class ReportJson {
       writeMap(out, map);
     } else if (value instanceof List<?> list) {
       writeList(out, list);
-    } else if (value instanceof BigDecimal number) {
-      out.append(number.toPlainString());
+    } else if (value instanceof BigDecimal index) {
+      out.append(index.toPlainString());
     } else if (value instanceof Number || value instanceof Boolean) {
       out.append(value);
     } else {

@@ -11,69 +11,69 @@ final class SvgPlot {
   private static final int HEIGHT = 160;
 
   /** Room for the labels around the area of the points. */
-  private static final String VIEW = "-64 -12 728 212";
+  private static final String VIEW_BOX = "-64 -12 728 212";
 
   private SvgPlot() {}
 
   /** With its heading; {@code title} is HTML. */
-  static String of(
+  static String render(
       String title,
       List<BenchReport.Interval> series,
-      ToDoubleFunction<BenchReport.Interval> figure) {
+      ToDoubleFunction<BenchReport.Interval> metric) {
     Axis time = Axis.upTo(series.stream().mapToDouble(BenchReport.Interval::seconds).sum());
-    Axis values = Axis.upTo(series.stream().mapToDouble(figure).max().orElse(0));
+    Axis values = Axis.upTo(series.stream().mapToDouble(metric).max().orElse(0));
     StringBuilder svg = new StringBuilder();
-    svg.append(text("<h2>%s</h2>\n<svg viewBox=\"%s\">\n", title, VIEW));
-    grid(time, values, svg);
+    svg.append(format("<h2>%s</h2>\n<svg viewBox=\"%s\">\n", title, VIEW_BOX));
+    appendGrid(time, values, svg);
     StringBuilder points = new StringBuilder();
     double seconds = 0;
-    for (BenchReport.Interval second : series) {
-      seconds += second.seconds();
-      double x = WIDTH * time.part(seconds);
-      double y = HEIGHT * (1 - values.part(figure.applyAsDouble(second)));
-      points.append(text("%.0f,%.0f ", x, y));
-      svg.append(text("<circle cx=\"%.0f\" cy=\"%.0f\" r=\"2\"/>", x, y));
+    for (BenchReport.Interval interval : series) {
+      seconds += interval.seconds();
+      double x = WIDTH * time.fraction(seconds);
+      double y = HEIGHT * (1 - values.fraction(metric.applyAsDouble(interval)));
+      points.append(format("%.0f,%.0f ", x, y));
+      svg.append(format("<circle cx=\"%.0f\" cy=\"%.0f\" r=\"2\"/>", x, y));
     }
-    return svg.append(text("\n<polyline points=\"%s\"/></svg>\n", points)).toString();
+    return svg.append(format("\n<polyline points=\"%s\"/></svg>\n", points)).toString();
   }
 
-  private static void grid(Axis time, Axis values, StringBuilder svg) {
+  private static void appendGrid(Axis time, Axis values, StringBuilder svg) {
     for (int tick = 0; tick <= values.steps(); tick++) {
       int y = HEIGHT - HEIGHT * tick / values.steps();
-      svg.append(text("<line x1=\"0\" y1=\"%d\" x2=\"%d\" y2=\"%d\"/>", y, WIDTH, y));
+      svg.append(format("<line x1=\"0\" y1=\"%d\" x2=\"%d\" y2=\"%d\"/>", y, WIDTH, y));
       svg.append(label(-8, y + 4, "end", values.label(tick)));
     }
     for (int tick = 0; tick <= time.steps(); tick++) {
       int x = WIDTH * tick / time.steps();
-      svg.append(text("<line x1=\"%d\" y1=\"0\" x2=\"%d\" y2=\"%d\"/>", x, x, HEIGHT));
+      svg.append(format("<line x1=\"%d\" y1=\"0\" x2=\"%d\" y2=\"%d\"/>", x, x, HEIGHT));
       svg.append(label(x, HEIGHT + 18, "middle", time.label(tick)));
     }
     svg.append(label(WIDTH / 2, HEIGHT + 36, "middle", "seconds"));
   }
 
-  private static String label(int x, int y, String anchor, String words) {
-    return text("<text x=\"%d\" y=\"%d\" text-anchor=\"%s\">%s</text>\n", x, y, anchor, words);
+  private static String label(int x, int y, String anchor, String content) {
+    return format("<text x=\"%d\" y=\"%d\" text-anchor=\"%s\">%s</text>\n", x, y, anchor, content);
   }
 
-  private static String text(String format, Object... values) {
+  private static String format(String format, Object... values) {
     return String.format(Locale.ROOT, format, values);
   }
 
   /** From zero on, in steps of 1, 2 or 5 times a power of ten. */
   record Axis(BigDecimal step, int steps) {
-    private static final int STEPS_MAX = 6;
-    private static final int LEAST_POWER = -3;
+    private static final int MAX_STEPS = 6;
+    private static final int MIN_EXPONENT = -3;
 
     /** The finest one that reaches so far. */
-    static Axis upTo(double greatest) {
-      if (!Double.isFinite(greatest)) {
-        throw new IllegalArgumentException("no axis reaches " + greatest);
+    static Axis upTo(double max) {
+      if (!Double.isFinite(max)) {
+        throw new IllegalArgumentException("no axis reaches " + max);
       }
-      for (int power = LEAST_POWER; ; power++) {
+      for (int exponent = MIN_EXPONENT; ; exponent++) {
         for (int digit : List.of(1, 2, 5)) {
-          BigDecimal step = BigDecimal.valueOf(digit).scaleByPowerOfTen(power);
-          double steps = Math.ceil(greatest / step.doubleValue());
-          if (steps <= STEPS_MAX) {
+          BigDecimal step = BigDecimal.valueOf(digit).scaleByPowerOfTen(exponent);
+          double steps = Math.ceil(max / step.doubleValue());
+          if (steps <= MAX_STEPS) {
             return new Axis(step, Math.max(1, (int) steps));
           }
         }
@@ -81,7 +81,7 @@ final class SvgPlot {
     }
 
     /** Where a value lies, from 0 to 1. */
-    double part(double value) {
+    double fraction(double value) {
       return value / (steps * step.doubleValue());
     }
 

@@ -16,56 +16,60 @@ import java.util.List;
  * what they feel of it. Thread: the one that runs the load.
  */
 final class BackgroundPuts {
-  private static final String BEFORE = "put_latency_ms_before";
+  private static final String BASELINE_LATENCY = "put_latency_ms_before";
   private static final int WRITERS = 256;
 
-  private final BenchConfig given;
-  private final LatencyRecorder puts = new LatencyRecorder();
-  private final RateLimitedPuts paced;
-  private final LatencySummary before;
+  private final BenchConfig config;
+  private final LatencyRecorder recorder = new LatencyRecorder();
+  private final RateLimitedPuts putGenerator;
+  private final LatencySummary baselineLatency;
 
-  private BackgroundPuts(BenchChannelPool connections, BenchConfig given, int rate)
+  private BackgroundPuts(BenchChannelPool benchChannelPool, BenchConfig config, int rate)
       throws InterruptedException {
-    this.given = given;
-    this.paced = new RateLimitedPuts(connections, given.keys(), WRITERS, rate, puts);
-    paced.start();
-    new Measurement(given.phases(), MeasurementListener.ignored(), List.of(puts)).run();
-    this.before = puts.latency();
+    this.config = config;
+    this.putGenerator =
+        new RateLimitedPuts(benchChannelPool, config.keys(), WRITERS, rate, recorder);
+    putGenerator.start();
+    new Measurement(config.benchPhases(), MeasurementListener.noop(), List.of(recorder)).run();
+    this.baselineLatency = recorder.latency();
   }
 
   /**
    * Begins to put and measures how long that takes with nothing beside it. The window is told of
    * what is measured later.
    */
-  static BackgroundPuts begun(BenchChannelPool connections, BenchConfig given, int rate)
+  static BackgroundPuts start(BenchChannelPool benchChannelPool, BenchConfig config, int rate)
       throws InterruptedException {
-    return new BackgroundPuts(connections, given, rate);
+    return new BackgroundPuts(benchChannelPool, config, rate);
   }
 
   /** Counts the puts, and failures of what goes on beside them. */
-  LatencyRecorder tally() {
-    return puts;
+  LatencyRecorder recorder() {
+    return recorder;
   }
 
   /** A measurement beside something else that isn't run yet. */
-  Measurement during(Duration warmup, Duration measured) {
+  Measurement newMeasurement(Duration warmup, Duration measured) {
     return new Measurement(
-        new BenchPhases(warmup, measured, given.phases().grace()), given.window(), List.of(puts));
+        new BenchPhases(warmup, measured, config.benchPhases().grace()),
+        config.listener(),
+        List.of(recorder));
   }
 
   /**
    * Puts no more, and tells what that measurement gave. The latency includes the puts that it left
    * waiting: those of a server that holds them up until all is over are its slowest.
    */
-  BenchReport finish(String name, Measurement during) throws InterruptedException {
-    BenchReport window = BenchReport.of(name, during, puts);
-    long unfinished = paced.stop(given.phases().grace().toNanos());
-    LatencySummary all = puts.latencyWithUnsampled();
+  BenchReport finish(String name, Measurement measurement) throws InterruptedException {
+    BenchReport windowReport = BenchReport.of(name, measurement, recorder);
+    long unfinished = putGenerator.stop(config.benchPhases().grace().toNanos());
+    LatencySummary latency = recorder.latencyWithUnsampled();
     BenchReport report =
-        window
-            .withLatency(all)
-            .withNote(BEFORE, before.toJson())
-            .withNote(BenchReport.P99_RATIO, ReportJson.rounded(all.p99() / before.p99(), 2));
+        windowReport
+            .withLatency(latency)
+            .withNote(BASELINE_LATENCY, baselineLatency.toJson())
+            .withNote(
+                BenchReport.P99_RATIO, ReportJson.round(latency.p99() / baselineLatency.p99(), 2));
     return unfinished == 0 ? report : report.withNote(BenchRunner.UNFINISHED, unfinished);
   }
 }

@@ -8,33 +8,34 @@ import io.tidemark.ctl.bench.workload.BenchWorkload;
 
 /** Carries out {@link BenchWorkload.Backup}. Thread: the one that runs the load. */
 final class BackupWorkloadRunner {
-  static final String TAKEN = "backups";
+  static final String BACKUP_COUNT = "backups";
   static final String BYTES_PER_SECOND = "backup_bytes_per_second";
 
-  private final BenchConfig given;
+  private final BenchConfig config;
 
-  BackupWorkloadRunner(BenchConfig given) {
-    this.given = given;
+  BackupWorkloadRunner(BenchConfig config) {
+    this.config = config;
   }
 
   /**
    * An operation is a put during backups, which go on for the warm-up before they are measured;
    * before, the same puts are measured without.
    */
-  BenchReport run(BenchWorkload.Backup load) throws InterruptedException {
-    try (BenchChannelPool connections = new BenchChannelPool(given.target())) {
-      BackgroundPuts puts = BackgroundPuts.begun(connections, given, load.rate());
-      SnapshotDownloadLoop backups = new SnapshotDownloadLoop(connections, puts.tally());
-      long begun = System.nanoTime();
+  BenchReport run(BenchWorkload.Backup workload) throws InterruptedException {
+    try (BenchChannelPool benchChannelPool = new BenchChannelPool(config.benchTarget())) {
+      BackgroundPuts puts = BackgroundPuts.start(benchChannelPool, config, workload.rate());
+      SnapshotDownloadLoop backups = new SnapshotDownloadLoop(benchChannelPool, puts.recorder());
+      long startNanos = System.nanoTime();
       backups.start();
-      Measurement during = puts.during(given.phases().warmup(), given.phases().measured());
-      during.run();
-      double bytesPerSecond = backups.bytes() / ((System.nanoTime() - begun) / 1e9);
-      BenchReport report = puts.finish(load.name(), during);
+      Measurement measurement =
+          puts.newMeasurement(config.benchPhases().warmup(), config.benchPhases().measured());
+      measurement.run();
+      double bytesPerSecond = backups.receivedBytes() / ((System.nanoTime() - startNanos) / 1e9);
+      BenchReport report = puts.finish(workload.name(), measurement);
       backups.stop();
       return report
-          .withNote(TAKEN, backups.taken())
-          .withNote(BYTES_PER_SECOND, ReportJson.rounded(bytesPerSecond, 0));
+          .withNote(BACKUP_COUNT, backups.completedCount())
+          .withNote(BYTES_PER_SECOND, ReportJson.round(bytesPerSecond, 0));
     }
   }
 }

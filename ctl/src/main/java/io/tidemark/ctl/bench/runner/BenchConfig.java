@@ -8,15 +8,18 @@ import io.tidemark.ctl.bench.workload.BenchKeySpace;
 /**
  * What every load runs with.
  *
- * @param window told when the load is measured
+ * @param listener told when the load is measured
  */
 record BenchConfig(
-    BenchTarget target, BenchKeySpace keys, BenchPhases phases, MeasurementListener window) {
-  BenchConfig among(BenchKeySpace others) {
-    return new BenchConfig(target, others, phases, window);
+    BenchTarget benchTarget,
+    BenchKeySpace keys,
+    BenchPhases benchPhases,
+    MeasurementListener listener) {
+  BenchConfig withKeys(BenchKeySpace newKeys) {
+    return new BenchConfig(benchTarget, newKeys, benchPhases, listener);
   }
 
-  BenchConfig telling(MeasurementListener other) {
-    return new BenchConfig(target, keys, phases, other);
+  BenchConfig withListener(MeasurementListener newListener) {
+    return new BenchConfig(benchTarget, keys, benchPhases, newListener);
   }
 }

@@ -20,15 +20,15 @@ import java.util.function.LongSupplier;
  * Thread: the one that runs the load.
  */
 final class BenchLeaseSet {
-  private static final Duration LIST_DEADLINE = Duration.ofSeconds(30);
+  private static final Duration LIST_TIMEOUT = Duration.ofSeconds(30);
 
-  private final BenchChannelPool connections;
+  private final BenchChannelPool benchChannelPool;
   private final BenchKeySpace keys;
   private final long firstId = ThreadLocalRandom.current().nextLong(1L << 20, 1L << 40) << 20;
 
   /** As many as the key space has keys. */
-  BenchLeaseSet(BenchChannelPool connections, BenchKeySpace keys) {
-    this.connections = connections;
+  BenchLeaseSet(BenchChannelPool benchChannelPool, BenchKeySpace keys) {
+    this.benchChannelPool = benchChannelPool;
     this.keys = keys;
   }
 
@@ -36,8 +36,8 @@ final class BenchLeaseSet {
     return keys.size();
   }
 
-  long id(int number) {
-    return firstId + number;
+  long id(int index) {
+    return firstId + index;
   }
 
   /**
@@ -45,43 +45,43 @@ final class BenchLeaseSet {
    *
    * @param ttlSeconds asked when a lease is about to be granted
    */
-  void grant(LongSupplier ttlSeconds) throws InterruptedException {
-    RequestPipeline burst = new RequestPipeline(connections);
+  void grantAll(LongSupplier ttlSeconds) throws InterruptedException {
+    RequestPipeline pipeline = new RequestPipeline(benchChannelPool);
     for (int i = 0; i < size(); i++) {
-      burst.call(
+      pipeline.send(
           BenchMethodDescriptors.LEASE_GRANT,
           LeaseGrantRequest.newBuilder().setID(id(i)).setTTL(ttlSeconds.getAsLong()).build());
     }
-    burst.await();
+    pipeline.awaitAll();
   }
 
   /** Puts a key under each. */
-  void attach() throws InterruptedException {
-    RequestPipeline burst = new RequestPipeline(connections);
+  void attachKeys() throws InterruptedException {
+    RequestPipeline pipeline = new RequestPipeline(benchChannelPool);
     SplittableRandom random = keys.random(-1);
     for (int i = 0; i < size(); i++) {
       ByteString value = keys.randomValue(random);
-      burst.call(
+      pipeline.send(
           BenchMethodDescriptors.PUT,
           PutRequest.newBuilder().setKey(keys.key(i)).setValue(value).setLease(id(i)).build());
     }
-    burst.await();
+    pipeline.awaitAll();
   }
 
-  void revoke() throws InterruptedException {
-    RequestPipeline burst = new RequestPipeline(connections);
+  void revokeAll() throws InterruptedException {
+    RequestPipeline pipeline = new RequestPipeline(benchChannelPool);
     for (int i = 0; i < size(); i++) {
-      burst.call(
+      pipeline.send(
           BenchMethodDescriptors.LEASE_REVOKE,
           LeaseRevokeRequest.newBuilder().setID(id(i)).build());
     }
-    burst.await();
+    pipeline.awaitAll();
   }
 
   /** How many of them a member knows. */
-  long alive() {
-    return LeaseGrpc.newBlockingStub(connections.channel(0, 0))
-        .withDeadlineAfter(LIST_DEADLINE)
+  long countAlive() {
+    return LeaseGrpc.newBlockingStub(benchChannelPool.channel(0, 0))
+        .withDeadlineAfter(LIST_TIMEOUT)
         .leaseLeases(LeaseLeasesRequest.getDefaultInstance())
         .getLeasesList()
         .stream()

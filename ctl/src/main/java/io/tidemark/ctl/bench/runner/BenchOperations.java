@@ -37,7 +37,7 @@ final class BenchOperations {
     }
 
     @Override
-    public UnaryCall first() {
+    public UnaryCall firstCall() {
       PutRequest request =
           PutRequest.newBuilder()
               .setKey(keys.randomKey(random))
@@ -47,7 +47,7 @@ final class BenchOperations {
     }
 
     @Override
-    public @Nullable UnaryCall after(byte[] answer) {
+    public @Nullable UnaryCall nextCall(byte[] response) {
       return null;
     }
   }
@@ -56,30 +56,30 @@ final class BenchOperations {
   static final class Range implements BenchOperation {
     private final BenchKeySpace keys;
     private final SplittableRandom random;
-    private final BenchWorkload.Range load;
+    private final BenchWorkload.Range workload;
     private final ByteString end;
 
-    Range(BenchKeySpace keys, SplittableRandom random, BenchWorkload.Range load) {
+    Range(BenchKeySpace keys, SplittableRandom random, BenchWorkload.Range workload) {
       this.keys = keys;
       this.random = random;
-      this.load = load;
-      this.end = load.limit() == 0 ? ByteString.EMPTY : keys.prefixEnd();
+      this.workload = workload;
+      this.end = workload.limit() == 0 ? ByteString.EMPTY : keys.prefixEnd();
     }
 
     @Override
-    public UnaryCall first() {
+    public UnaryCall firstCall() {
       RangeRequest request =
           RangeRequest.newBuilder()
               .setKey(keys.randomKey(random))
               .setRangeEnd(end)
-              .setLimit(load.limit())
-              .setSerializable(load.serializable())
+              .setLimit(workload.limit())
+              .setSerializable(workload.serializable())
               .build();
-      return new UnaryCall(BenchMethodDescriptors.RANGE, request);
+      return new UnaryCall(BenchMethodDescriptors.RANGE_DISCARDING, request);
     }
 
     @Override
-    public @Nullable UnaryCall after(byte[] answer) {
+    public @Nullable UnaryCall nextCall(byte[] response) {
       return null;
     }
   }
@@ -91,21 +91,24 @@ final class BenchOperations {
     private final BenchOperation read;
     private final BenchOperation put;
 
-    Mixed(BenchKeySpace keys, SplittableRandom random, BenchWorkload.Mixed load) {
+    Mixed(BenchKeySpace keys, SplittableRandom random, BenchWorkload.Mixed workload) {
       this.random = random;
-      this.readPercent = load.readPercent();
+      this.readPercent = workload.readPercent();
       this.read =
-          new Range(keys, random, new BenchWorkload.Range(load.by(), load.serializable(), 0));
+          new Range(
+              keys,
+              random,
+              new BenchWorkload.Range(workload.concurrency(), workload.serializable(), 0));
       this.put = new Put(keys, random);
     }
 
     @Override
-    public UnaryCall first() {
-      return (random.nextInt(100) < readPercent ? read : put).first();
+    public UnaryCall firstCall() {
+      return (random.nextInt(100) < readPercent ? read : put).firstCall();
     }
 
     @Override
-    public @Nullable UnaryCall after(byte[] answer) {
+    public @Nullable UnaryCall nextCall(byte[] response) {
       return null;
     }
   }
@@ -115,36 +118,40 @@ final class BenchOperations {
     private final BenchKeySpace keys;
     private final SplittableRandom random;
     private final boolean serializable;
-    private final LatencyRecorder tally;
+    private final LatencyRecorder recorder;
     private ByteString key = ByteString.EMPTY;
     private boolean reading;
 
-    Txn(BenchKeySpace keys, SplittableRandom random, boolean serializable, LatencyRecorder tally) {
+    Txn(
+        BenchKeySpace keys,
+        SplittableRandom random,
+        boolean serializable,
+        LatencyRecorder recorder) {
       this.keys = keys;
       this.random = random;
       this.serializable = serializable;
-      this.tally = tally;
+      this.recorder = recorder;
     }
 
     @Override
-    public UnaryCall first() {
+    public UnaryCall firstCall() {
       key = keys.randomKey(random);
       reading = true;
       return new UnaryCall(
-          BenchMethodDescriptors.RANGE_READ,
+          BenchMethodDescriptors.RANGE_WITH_RESPONSE,
           RangeRequest.newBuilder().setKey(key).setSerializable(serializable).build());
     }
 
     @Override
-    public @Nullable UnaryCall after(byte[] answer) {
+    public @Nullable UnaryCall nextCall(byte[] response) {
       try {
         if (reading) {
           reading = false;
           return new UnaryCall(
-              BenchMethodDescriptors.TXN, guardedPut(ResponseScanner.firstModRevision(answer)));
+              BenchMethodDescriptors.TXN, guardedPut(ResponseScanner.firstModRevision(response)));
         }
-        if (!ResponseScanner.txnSucceeded(answer)) {
-          tally.note(CONFLICTS);
+        if (!ResponseScanner.txnSucceeded(response)) {
+          recorder.incrementNote(CONFLICTS);
         }
         return null;
       } catch (IOException e) {
@@ -174,7 +181,7 @@ final class BenchOperations {
     private final BenchKeySpace keys;
     private final SplittableRandom random;
     private long lease;
-    private int answers;
+    private int responseCount;
 
     LeaseChurn(BenchKeySpace keys, SplittableRandom random) {
       this.keys = keys;
@@ -182,8 +189,8 @@ final class BenchOperations {
     }
 
     @Override
-    public UnaryCall first() {
-      answers = 0;
+    public UnaryCall firstCall() {
+      responseCount = 0;
       // Not the seed's: a run that was cut short has left some of those.
       lease = ThreadLocalRandom.current().nextLong(1, Long.MAX_VALUE);
       return new UnaryCall(
@@ -192,8 +199,8 @@ final class BenchOperations {
     }
 
     @Override
-    public @Nullable UnaryCall after(byte[] answer) {
-      return switch (answers++) {
+    public @Nullable UnaryCall nextCall(byte[] response) {
+      return switch (responseCount++) {
         case 0 ->
             new UnaryCall(
                 BenchMethodDescriptors.PUT,

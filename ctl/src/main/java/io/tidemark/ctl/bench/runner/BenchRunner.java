@@ -41,141 +41,155 @@ public final class BenchRunner {
   static final String PUT_LATENCY = "put_latency_ms";
   static final String UNDELIVERED = "events_undelivered";
 
-  private static final int FILL_TXN_PUTS = 100;
+  private static final int MAX_FILL_TXN_PUTS = 100;
 
   /** Servers take 1.5 MiB in a request. A single value may be longer if they are set up for it. */
-  private static final int FILL_TXN_BYTES = 1 << 20;
+  private static final int MAX_FILL_TXN_BYTES = 1 << 20;
 
   // The member writes several of them as one entry, and syncs its log once.
-  private static final int FILL_TXNS_UNDER_WAY = 16;
-  private static final Duration FILL_DEADLINE = Duration.ofSeconds(20);
+  private static final int MAX_FILL_TXNS_IN_FLIGHT = 16;
+  private static final Duration FILL_TIMEOUT = Duration.ofSeconds(20);
   private static final long CREATE_TIMEOUT_NANOS = 30_000_000_000L;
 
-  private final BenchConfig given;
+  private final BenchConfig config;
 
   public BenchRunner(
-      BenchTarget target, BenchKeySpace keys, BenchPhases phases, MeasurementListener window) {
-    this.given = new BenchConfig(target, keys, phases, window);
+      BenchTarget benchTarget,
+      BenchKeySpace keys,
+      BenchPhases benchPhases,
+      MeasurementListener listener) {
+    this.config = new BenchConfig(benchTarget, keys, benchPhases, listener);
   }
 
-  public BenchReport run(BenchWorkload load) throws InterruptedException {
-    LatencyRecorder tally = new LatencyRecorder();
-    return load.on(
+  public BenchReport run(BenchWorkload workload) throws InterruptedException {
+    LatencyRecorder recorder = new LatencyRecorder();
+    return workload
+        .accept(
             new BenchWorkload.Visitor<WorkloadTask>() {
               @Override
-              public WorkloadTask put(BenchWorkload.Put put) {
+              public WorkloadTask visitPut(BenchWorkload.Put put) {
                 return () ->
-                    loop(
-                        load,
-                        put.by(),
-                        tally,
-                        i -> new BenchOperations.Put(given.keys(), given.keys().random(i)));
+                    runClientLoops(
+                        workload,
+                        put.concurrency(),
+                        recorder,
+                        i -> new BenchOperations.Put(config.keys(), config.keys().random(i)));
               }
 
               @Override
-              public WorkloadTask range(BenchWorkload.Range range) {
+              public WorkloadTask visitRange(BenchWorkload.Range range) {
                 return () ->
-                    loop(
-                        load,
-                        range.by(),
-                        tally,
+                    runClientLoops(
+                        workload,
+                        range.concurrency(),
+                        recorder,
                         i ->
-                            new BenchOperations.Range(given.keys(), given.keys().random(i), range));
+                            new BenchOperations.Range(
+                                config.keys(), config.keys().random(i), range));
               }
 
               @Override
-              public WorkloadTask txn(BenchWorkload.Txn txn) {
+              public WorkloadTask visitTxn(BenchWorkload.Txn txn) {
                 return () ->
-                    loop(
-                        load,
-                        txn.by(),
-                        tally,
+                    runClientLoops(
+                        workload,
+                        txn.concurrency(),
+                        recorder,
                         i ->
                             new BenchOperations.Txn(
-                                given.keys(), given.keys().random(i), txn.serializable(), tally));
+                                config.keys(),
+                                config.keys().random(i),
+                                txn.serializable(),
+                                recorder));
               }
 
               @Override
-              public WorkloadTask mixed(BenchWorkload.Mixed mixed) {
+              public WorkloadTask visitMixed(BenchWorkload.Mixed mixed) {
                 return () ->
-                    loop(
-                        load,
-                        mixed.by(),
-                        tally,
+                    runClientLoops(
+                        workload,
+                        mixed.concurrency(),
+                        recorder,
                         i ->
-                            new BenchOperations.Mixed(given.keys(), given.keys().random(i), mixed));
+                            new BenchOperations.Mixed(
+                                config.keys(), config.keys().random(i), mixed));
               }
 
               @Override
-              public WorkloadTask list(BenchWorkload.PagedList pages) {
+              public WorkloadTask visitPagedList(BenchWorkload.PagedList pagedList) {
                 return () ->
-                    loop(load, pages.by(), tally, i -> new PagedListOperation(given.keys(), pages));
+                    runClientLoops(
+                        workload,
+                        pagedList.concurrency(),
+                        recorder,
+                        i -> new PagedListOperation(config.keys(), pagedList));
               }
 
               @Override
-              public WorkloadTask watch(BenchWorkload.Watch watch) {
-                return () -> watching(watch, tally);
+              public WorkloadTask visitWatch(BenchWorkload.Watch watch) {
+                return () -> runWatch(watch, recorder);
               }
 
               @Override
-              public WorkloadTask leaseKeepAlive(BenchWorkload.LeaseKeepAlive keepAlive) {
-                return () -> leases().keepAlive(keepAlive);
+              public WorkloadTask visitLeaseKeepAlive(BenchWorkload.LeaseKeepAlive keepAlive) {
+                return () -> leaseRunner().runKeepAlive(keepAlive);
               }
 
               @Override
-              public WorkloadTask leaseChurn(BenchWorkload.LeaseChurn churn) {
+              public WorkloadTask visitLeaseChurn(BenchWorkload.LeaseChurn churn) {
                 return () ->
-                    loop(
-                        load,
-                        BenchWorkload.Concurrency.closed(churn.callers()),
-                        tally,
-                        i -> new BenchOperations.LeaseChurn(given.keys(), given.keys().random(i)));
+                    runClientLoops(
+                        workload,
+                        BenchWorkload.Concurrency.closedLoop(churn.clients()),
+                        recorder,
+                        i ->
+                            new BenchOperations.LeaseChurn(config.keys(), config.keys().random(i)));
               }
 
               @Override
-              public WorkloadTask leaseExpire(BenchWorkload.LeaseExpire expire) {
-                return () -> leases().expire(expire);
+              public WorkloadTask visitLeaseExpire(BenchWorkload.LeaseExpire expire) {
+                return () -> leaseRunner().runExpire(expire);
               }
 
               @Override
-              public WorkloadTask backup(BenchWorkload.Backup backup) {
-                return () -> new BackupWorkloadRunner(given).run(backup);
+              public WorkloadTask visitBackup(BenchWorkload.Backup backup) {
+                return () -> new BackupWorkloadRunner(config).run(backup);
               }
 
               @Override
-              public WorkloadTask eventful(BenchWorkload.DuringEvent eventful) {
-                return () -> new ClusterEventWorkloadRunner(given).run(eventful);
+              public WorkloadTask visitDuringEvent(BenchWorkload.DuringEvent duringEvent) {
+                return () -> new ClusterEventWorkloadRunner(config).run(duringEvent);
               }
 
               @Override
-              public WorkloadTask watchIdle(BenchWorkload.WatchIdle idle) {
-                return () -> watches().idle(idle);
+              public WorkloadTask visitWatchIdle(BenchWorkload.WatchIdle idle) {
+                return () -> watchRunner().runIdle(idle);
               }
 
               @Override
-              public WorkloadTask watchMove(BenchWorkload.WatchMove move) {
-                return () -> watches().move(move);
+              public WorkloadTask visitWatchMove(BenchWorkload.WatchMove move) {
+                return () -> watchRunner().runMove(move);
               }
 
               @Override
-              public WorkloadTask watchStall(BenchWorkload.WatchStall stall) {
-                return () -> watches().stall(stall);
+              public WorkloadTask visitWatchStall(BenchWorkload.WatchStall stall) {
+                return () -> watchRunner().runStall(stall);
               }
 
               @Override
-              public WorkloadTask watchBehind(BenchWorkload.WatchBehind behind) {
-                return () -> watches().behind(behind);
+              public WorkloadTask visitWatchBehind(BenchWorkload.WatchBehind behind) {
+                return () -> watchRunner().runBehind(behind);
               }
             })
         .run();
   }
 
-  private LeaseWorkloadRunner leases() {
-    return new LeaseWorkloadRunner(given);
+  private LeaseWorkloadRunner leaseRunner() {
+    return new LeaseWorkloadRunner(config);
   }
 
-  private WatchWorkloadRunner watches() {
-    return new WatchWorkloadRunner(given);
+  private WatchWorkloadRunner watchRunner() {
+    return new WatchWorkloadRunner(config);
   }
 
   private interface WorkloadTask {
@@ -188,83 +202,88 @@ public final class BenchRunner {
    * @param first leaves out those below this number, which are there already
    */
   public void fill(int first) throws InterruptedException {
-    try (BenchChannelPool connections = new BenchChannelPool(given.target())) {
-      SplittableRandom random = given.keys().random(-1);
-      Queue<Future<?>> underWay = new ArrayDeque<>(FILL_TXNS_UNDER_WAY);
-      int fitting = FILL_TXN_BYTES / Math.max(1, given.keys().valueBytes());
-      int puts = Math.max(1, Math.min(fitting, FILL_TXN_PUTS));
-      for (int from = first; from < given.keys().size(); from += puts) {
+    try (BenchChannelPool benchChannelPool = new BenchChannelPool(config.benchTarget())) {
+      SplittableRandom random = config.keys().random(-1);
+      Queue<Future<?>> inFlight = new ArrayDeque<>(MAX_FILL_TXNS_IN_FLIGHT);
+      int putsThatFit = MAX_FILL_TXN_BYTES / Math.max(1, config.keys().valueBytes());
+      int puts = Math.max(1, Math.min(putsThatFit, MAX_FILL_TXN_PUTS));
+      for (int from = first; from < config.keys().size(); from += puts) {
         TxnRequest.Builder txn = TxnRequest.newBuilder();
-        for (int i = from; i < Math.min(from + puts, given.keys().size()); i++) {
+        for (int i = from; i < Math.min(from + puts, config.keys().size()); i++) {
           txn.addSuccess(
               RequestOp.newBuilder()
                   .setRequestPut(
                       PutRequest.newBuilder()
-                          .setKey(given.keys().key(i))
-                          .setValue(given.keys().randomValue(random))));
+                          .setKey(config.keys().key(i))
+                          .setValue(config.keys().randomValue(random))));
         }
-        if (underWay.size() == FILL_TXNS_UNDER_WAY) {
-          underWay.remove().get();
+        if (inFlight.size() == MAX_FILL_TXNS_IN_FLIGHT) {
+          inFlight.remove().get();
         }
-        underWay.add(
-            KVGrpc.newFutureStub(connections.channel(0, from))
-                .withDeadlineAfter(FILL_DEADLINE)
+        inFlight.add(
+            KVGrpc.newFutureStub(benchChannelPool.channel(0, from))
+                .withDeadlineAfter(FILL_TIMEOUT)
                 .txn(txn.build()));
       }
-      for (Future<?> txn : underWay) {
+      for (Future<?> txn : inFlight) {
         txn.get();
       }
     } catch (ExecutionException e) {
       Status status = Status.fromThrowable(e);
-      throw new BenchException("filling the key space: " + ClientLoops.textOf(status), e);
+      throw new BenchException("filling the key space: " + ClientLoops.formatStatus(status), e);
     }
   }
 
-  private BenchReport loop(
-      BenchWorkload load,
-      BenchWorkload.Concurrency by,
-      LatencyRecorder tally,
-      IntFunction<BenchOperation> operation)
+  private BenchReport runClientLoops(
+      BenchWorkload workload,
+      BenchWorkload.Concurrency concurrency,
+      LatencyRecorder recorder,
+      IntFunction<BenchOperation> operationFactory)
       throws InterruptedException {
-    try (BenchChannelPool connections = new BenchChannelPool(given.target())) {
+    try (BenchChannelPool benchChannelPool = new BenchChannelPool(config.benchTarget())) {
       List<BenchOperation> operations =
-          IntStream.range(0, by.callers()).mapToObj(operation).toList();
-      ClientLoops loop = new ClientLoops(connections, tally, operations, by.rate());
-      Measurement measurement = new Measurement(given.phases(), given.window(), List.of(tally));
-      loop.start();
+          IntStream.range(0, concurrency.clients()).mapToObj(operationFactory).toList();
+      ClientLoops loops =
+          new ClientLoops(benchChannelPool, recorder, operations, concurrency.rate());
+      Measurement measurement =
+          new Measurement(config.benchPhases(), config.listener(), List.of(recorder));
+      loops.start();
       measurement.run();
-      BenchReport report = BenchReport.of(load.name(), measurement, tally);
-      long unfinished = loop.stop(given.phases().grace().toNanos());
+      BenchReport report = BenchReport.of(workload.name(), measurement, recorder);
+      long unfinished = loops.stop(config.benchPhases().grace().toNanos());
       return unfinished == 0 ? report : report.withNote(UNFINISHED, unfinished);
     }
   }
 
-  private BenchReport watching(BenchWorkload.Watch watch, LatencyRecorder events)
+  private BenchReport runWatch(BenchWorkload.Watch watch, LatencyRecorder events)
       throws InterruptedException {
-    BenchTarget watched =
-        new BenchTarget(watch.watched(), given.target().connections(), given.target().loops());
-    try (BenchChannelPool readers = new BenchChannelPool(watched);
-        BenchChannelPool writers = new BenchChannelPool(given.target())) {
+    BenchTarget watchTarget =
+        new BenchTarget(
+            watch.watchEndpoints(),
+            config.benchTarget().connections(),
+            config.benchTarget().eventLoopThreads());
+    try (BenchChannelPool readers = new BenchChannelPool(watchTarget);
+        BenchChannelPool writers = new BenchChannelPool(config.benchTarget())) {
       LatencyRecorder puts = new LatencyRecorder();
       FanOutWatches streams = new FanOutWatches(events, watch.streams());
-      streams.open(readers, given.keys(), watch.streams(), CREATE_TIMEOUT_NANOS);
-      RateLimitedPuts paced =
-          new RateLimitedPuts(writers, given.keys(), watch.writers(), watch.rate(), puts);
+      streams.open(readers, config.keys(), watch.streams(), CREATE_TIMEOUT_NANOS);
+      RateLimitedPuts putGenerator =
+          new RateLimitedPuts(writers, config.keys(), watch.writers(), watch.rate(), puts);
       Measurement measurement =
-          new Measurement(given.phases(), given.window(), List.of(events, puts));
-      paced.start();
+          new Measurement(config.benchPhases(), config.listener(), List.of(events, puts));
+      putGenerator.start();
       measurement.run();
       BenchReport report = BenchReport.of(watch.name(), measurement, events);
       Map<String, Long> putErrors = puts.errors();
       report =
           report
-              .withNote(
-                  PUTS_PER_SECOND, ReportJson.rounded(puts.count() / measurement.seconds(), 1))
+              .withNote(PUTS_PER_SECOND, ReportJson.round(puts.count() / measurement.seconds(), 1))
               .withNote(PUT_LATENCY, puts.latency().toJson());
-      long unfinished = paced.stop(given.phases().grace().toNanos());
+      long unfinished = putGenerator.stop(config.benchPhases().grace().toNanos());
       long missing =
           streams.awaitDelivered(
-              paced.acknowledged() * watch.streams(), given.phases().grace().toNanos());
+              putGenerator.acknowledged() * watch.streams(),
+              config.benchPhases().grace().toNanos());
       return report
           .withErrors(putErrors)
           .withNote(UNFINISHED, unfinished)

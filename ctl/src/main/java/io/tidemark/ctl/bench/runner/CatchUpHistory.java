@@ -19,7 +19,7 @@ import java.util.OptionalLong;
 import java.util.SplittableRandom;
 
 /**
- * The revisions that a watcher is to be behind, the last with {@link CatchUpWatch#MARK}.
+ * The revisions that a watcher is to be behind, the last with {@link CatchUpWatch#END_MARKER}.
  *
  * <p>A million take minutes to write and seconds to replay, so a key tells the next run where they
  * begin. It takes them over while little has come behind them: etcd reads all of that, too, each
@@ -27,64 +27,68 @@ import java.util.SplittableRandom;
  */
 final class CatchUpHistory {
   /** What may have come since, as a part of the history. */
-  private static final int LATER_PART = 20;
+  private static final int STALENESS_DIVISOR = 20;
 
-  private static final Duration CALL_DEADLINE = Duration.ofSeconds(20);
+  private static final Duration CALL_TIMEOUT = Duration.ofSeconds(20);
 
-  private final BenchChannelPool connections;
+  private final BenchChannelPool benchChannelPool;
   private final BenchKeySpace keys;
-  private final BenchWorkload.WatchBehind load;
-  private final ByteString note;
+  private final BenchWorkload.WatchBehind workload;
+  private final ByteString markerKey;
 
-  CatchUpHistory(BenchChannelPool connections, BenchKeySpace keys, BenchWorkload.WatchBehind load) {
-    this.connections = connections;
+  CatchUpHistory(
+      BenchChannelPool benchChannelPool, BenchKeySpace keys, BenchWorkload.WatchBehind workload) {
+    this.benchChannelPool = benchChannelPool;
     this.keys = keys;
-    this.load = load;
-    this.note =
+    this.workload = workload;
+    this.markerKey =
         ByteString.copyFromUtf8(
             "%shistory/%s/%s/%sx%s"
                 .formatted(
                     keys.prefix(),
-                    load.revisions(),
-                    load.matchingOneIn(),
+                    workload.revisions(),
+                    workload.matchingOneIn(),
                     keys.size(),
                     keys.valueBytes()));
   }
 
   /** The keys of the revisions that the watcher wants. */
-  BenchKeySpace watched() {
+  BenchKeySpace matchingKeys() {
     return new BenchKeySpace(keys.prefix() + "hit/", keys.size(), keys.valueBytes(), 1);
   }
 
   /** The keys of all other revisions. */
-  BenchKeySpace others() {
+  BenchKeySpace otherKeys() {
     return new BenchKeySpace(keys.prefix() + "miss/", keys.size(), keys.valueBytes(), 2);
   }
 
   /** Where it begins. Writes it unless it is there. */
-  long firstRevision() throws InterruptedException {
+  long prepare() throws InterruptedException {
     try {
-      RangeResponse now = readNote(0);
-      OptionalLong noted = noted(now);
-      return noted.isPresent() ? noted.getAsLong() : write(now.getHeader().getRevision() + 1);
+      RangeResponse marker = readMarker(0);
+      OptionalLong reusable = reusableFirstRevision(marker);
+      return reusable.isPresent()
+          ? reusable.getAsLong()
+          : write(marker.getHeader().getRevision() + 1);
     } catch (StatusRuntimeException e) {
-      throw new BenchException("asking for the revision: " + ClientLoops.textOf(e.getStatus()), e);
+      throw new BenchException(
+          "asking for the revision: " + ClientLoops.formatStatus(e.getStatus()), e);
     }
   }
 
-  private OptionalLong noted(RangeResponse now) {
-    if (now.getKvsCount() == 0
-        || now.getHeader().getRevision() - now.getKvs(0).getModRevision()
-            > load.revisions() / LATER_PART) {
+  private OptionalLong reusableFirstRevision(RangeResponse marker) {
+    if (marker.getKvsCount() == 0
+        || marker.getHeader().getRevision() - marker.getKvs(0).getModRevision()
+            > workload.revisions() / STALENESS_DIVISOR) {
       return OptionalLong.empty();
     }
-    long first = Long.parseLong(now.getKvs(0).getValue().toStringUtf8());
+    long first = Long.parseLong(marker.getKvs(0).getValue().toStringUtf8());
     return isCompacted(first) ? OptionalLong.empty() : OptionalLong.of(first);
   }
 
   private boolean isCompacted(long revision) {
     try {
-      readNote(revision);
+      readMarker(revision);
       return false;
     } catch (StatusRuntimeException e) {
       if (e.getStatus().getCode() != Status.Code.OUT_OF_RANGE) {
@@ -94,28 +98,30 @@ final class CatchUpHistory {
     }
   }
 
-  private RangeResponse readNote(long revision) {
-    return KVGrpc.newBlockingStub(connections.channel(0, 0))
-        .withDeadlineAfter(CALL_DEADLINE)
-        .range(RangeRequest.newBuilder().setKey(note).setRevision(revision).build());
+  private RangeResponse readMarker(long revision) {
+    return KVGrpc.newBlockingStub(benchChannelPool.channel(0, 0))
+        .withDeadlineAfter(CALL_TIMEOUT)
+        .range(RangeRequest.newBuilder().setKey(markerKey).setRevision(revision).build());
   }
 
   private long write(long first) throws InterruptedException {
-    BenchKeySpace watched = watched();
-    BenchKeySpace others = others();
-    RequestPipeline burst = new RequestPipeline(connections);
+    BenchKeySpace matchingKeys = matchingKeys();
+    BenchKeySpace otherKeys = otherKeys();
+    RequestPipeline pipeline = new RequestPipeline(benchChannelPool);
     SplittableRandom random = keys.random(-1);
-    for (int i = 1; i < load.revisions(); i++) {
-      BenchKeySpace space = i % load.matchingOneIn() == 0 ? watched : others;
-      burst.call(BenchMethodDescriptors.PUT, space.stampedPut(random, i));
+    for (int i = 1; i < workload.revisions(); i++) {
+      BenchKeySpace space = i % workload.matchingOneIn() == 0 ? matchingKeys : otherKeys;
+      pipeline.send(BenchMethodDescriptors.PUT, space.timestampedPut(random, i));
     }
-    burst.await();
-    burst.call(BenchMethodDescriptors.PUT, watched.stampedPut(random, CatchUpWatch.MARK));
-    burst.await();
-    ByteString begin = ByteString.copyFromUtf8(Long.toString(first));
-    burst.call(
-        BenchMethodDescriptors.PUT, PutRequest.newBuilder().setKey(note).setValue(begin).build());
-    burst.await();
+    pipeline.awaitAll();
+    pipeline.send(
+        BenchMethodDescriptors.PUT, matchingKeys.timestampedPut(random, CatchUpWatch.END_MARKER));
+    pipeline.awaitAll();
+    ByteString markerValue = ByteString.copyFromUtf8(Long.toString(first));
+    pipeline.send(
+        BenchMethodDescriptors.PUT,
+        PutRequest.newBuilder().setKey(markerKey).setValue(markerValue).build());
+    pipeline.awaitAll();
     return first;
   }
 }

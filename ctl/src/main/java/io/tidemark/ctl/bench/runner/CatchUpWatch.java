@@ -8,12 +8,12 @@ import java.util.concurrent.atomic.LongAdder;
 /** Reads history up to the put that bears the mark, and counts the events on the way. */
 final class CatchUpWatch extends CountingWatch {
   /** The stamp of the put that ends the history. */
-  static final long MARK = -1;
+  static final long END_MARKER = -1;
 
   private final LongAdder events = new LongAdder();
 
-  CatchUpWatch(LatencyRecorder tally) {
-    super(1, tally);
+  CatchUpWatch(LatencyRecorder recorder) {
+    super(1, recorder);
   }
 
   /** Events that have arrived. */
@@ -22,23 +22,23 @@ final class CatchUpWatch extends CountingWatch {
   }
 
   @Override
-  void answer(byte[] message) throws IOException {
-    EventCounter sights = new EventCounter();
-    ResponseScanner.WatchFlags note = ResponseScanner.watch(message, sights);
-    state(note.created(), note.canceled());
-    events.add(sights.events);
-    saw(sights.marks);
+  void onResponse(byte[] message) throws IOException {
+    EventCounter counter = new EventCounter();
+    ResponseScanner.WatchFlags flags = ResponseScanner.scanWatchResponse(message, counter);
+    recordFlags(flags.created(), flags.canceled());
+    events.add(counter.events);
+    recordMatches(counter.endMarkers);
   }
 
   /** Of one answer. */
   private static final class EventCounter implements ResponseScanner.EventListener {
     private int events;
-    private int marks;
+    private int endMarkers;
 
     @Override
-    public void event(long stamp) {
+    public void onEvent(long timestamp) {
       events++;
-      marks += stamp == MARK ? 1 : 0;
+      endMarkers += timestamp == END_MARKER ? 1 : 0;
     }
   }
 }

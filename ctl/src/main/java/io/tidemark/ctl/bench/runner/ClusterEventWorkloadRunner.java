@@ -21,61 +21,63 @@ import java.util.concurrent.FutureTask;
 final class ClusterEventWorkloadRunner {
   static final String EVENT_SECONDS = "event_seconds";
 
-  private static final Duration LONGEST = Duration.ofMinutes(30);
+  private static final Duration MAX_DURATION = Duration.ofMinutes(30);
 
-  private final BenchConfig given;
-  private final CountDownLatch open = new CountDownLatch(1);
+  private final BenchConfig config;
+  private final CountDownLatch measurementStarted = new CountDownLatch(1);
 
-  ClusterEventWorkloadRunner(BenchConfig given) {
-    this.given = given;
+  ClusterEventWorkloadRunner(BenchConfig config) {
+    this.config = config;
   }
 
-  BenchReport run(BenchWorkload.DuringEvent load) throws InterruptedException {
-    try (BenchChannelPool connections = new BenchChannelPool(given.target())) {
+  BenchReport run(BenchWorkload.DuringEvent workload) throws InterruptedException {
+    try (BenchChannelPool benchChannelPool = new BenchChannelPool(config.benchTarget())) {
       BackgroundPuts puts =
-          BackgroundPuts.begun(connections, given.telling(opening()), load.rate());
-      Measurement during = puts.during(Duration.ZERO, LONGEST);
+          BackgroundPuts.start(
+              benchChannelPool, config.withListener(startSignalingListener()), workload.rate());
+      Measurement measurement = puts.newMeasurement(Duration.ZERO, MAX_DURATION);
       FutureTask<Double> event =
-          new FutureTask<>(() -> secondsOf(load.event(), connections, during));
+          new FutureTask<>(() -> runTimed(workload.event(), benchChannelPool, measurement));
       new Thread(event, "tidemark-bench-event").start();
-      during.run();
-      BenchReport report = puts.finish(load.name(), during);
-      return report.withNote(EVENT_SECONDS, ReportJson.rounded(event.get(), 3));
+      measurement.run();
+      BenchReport report = puts.finish(workload.name(), measurement);
+      return report.withNote(EVENT_SECONDS, ReportJson.round(event.get(), 3));
     } catch (ExecutionException e) {
       Throwable cause = Objects.requireNonNullElse(e.getCause(), e);
-      throw new BenchException(load.name() + ": " + cause.getMessage(), e);
+      throw new BenchException(workload.name() + ": " + cause.getMessage(), e);
     }
   }
 
   /** The window, which lets the event begin. */
-  private MeasurementListener opening() {
+  private MeasurementListener startSignalingListener() {
     return new MeasurementListener() {
       @Override
-      public void opened() {
-        given.window().opened();
-        open.countDown();
+      public void onStart() {
+        config.listener().onStart();
+        measurementStarted.countDown();
       }
 
       @Override
-      public void closed() {
-        given.window().closed();
+      public void onEnd() {
+        config.listener().onEnd();
       }
     };
   }
 
   /** Ends the measurement when the event is over, but not before its time. */
-  private double secondsOf(ClusterEvent event, BenchChannelPool connections, Measurement during)
+  private double runTimed(
+      ClusterEvent event, BenchChannelPool benchChannelPool, Measurement measurement)
       throws InterruptedException {
-    open.await();
-    long begun = System.nanoTime();
-    long left = 0;
+    measurementStarted.await();
+    long startNanos = System.nanoTime();
+    long remainingNanos = 0;
     try {
-      event.happen();
-      long took = System.nanoTime() - begun;
-      left = Math.max(0, given.phases().measured().toNanos() - took);
-      return took / 1e9;
+      event.run();
+      long elapsedNanos = System.nanoTime() - startNanos;
+      remainingNanos = Math.max(0, config.benchPhases().measured().toNanos() - elapsedNanos);
+      return elapsedNanos / 1e9;
     } finally {
-      connections.later(during::abort, left);
+      benchChannelPool.schedule(measurement::abort, remainingNanos);
     }
   }
 }

@@ -24,42 +24,42 @@ import java.util.concurrent.TimeUnit;
  * <p>Thread: opened and awaited by the thread that runs the load; answers arrive on an event loop.
  */
 abstract class CountingWatch extends ClientCall.Listener<byte[]> {
-  private static final long CREATE_SECONDS = 30;
+  private static final long CREATE_TIMEOUT_SECONDS = 30;
 
-  private final int wanted;
-  private final LatencyRecorder tally;
+  private final int expectedCount;
+  private final LatencyRecorder recorder;
   private final CountDownLatch created = new CountDownLatch(1);
-  private final CountDownLatch begun = new CountDownLatch(1);
-  private int seen;
-  private long lastNanos;
-  private Runnable complete = () -> {};
-  private volatile boolean leaving;
+  private final CountDownLatch firstMatch = new CountDownLatch(1);
+  private int matchCount;
+  private long lastMatchNanos;
+  private Runnable onComplete = () -> {};
+  private volatile boolean closing;
 
   /**
    * A watch that isn't open.
    *
-   * @param wanted how many sights make it complete
-   * @param tally counts what goes wrong
+   * @param expectedCount how many sights make it complete
+   * @param recorder counts what goes wrong
    */
-  CountingWatch(int wanted, LatencyRecorder tally) {
-    this.wanted = wanted;
-    this.tally = tally;
+  CountingWatch(int expectedCount, LatencyRecorder recorder) {
+    this.expectedCount = expectedCount;
+    this.recorder = recorder;
   }
 
   /** Looks at an answer. Event loop. */
-  abstract void answer(byte[] message) throws IOException;
+  abstract void onResponse(byte[] message) throws IOException;
 
   /** Opens the watch and reads all that comes; returns its call. */
-  final ClientCall<?, ?> open(BenchChannelPool connections, WatchCreateRequest request)
+  final ClientCall<?, ?> open(BenchChannelPool benchChannelPool, WatchCreateRequest request)
       throws InterruptedException {
-    ClientCall<?, ?> call = openUnread(connections, 0, request);
+    ClientCall<?, ?> call = openPaused(benchChannelPool, 0, request);
     call.request(Integer.MAX_VALUE);
     return call;
   }
 
   /** Ends its call, which is no failure. */
-  final void leave(ClientCall<?, ?> call) {
-    leaving = true;
+  final void cancel(ClientCall<?, ?> call) {
+    closing = true;
     call.cancel("the load is done with this watch", null);
   }
 
@@ -68,78 +68,80 @@ abstract class CountingWatch extends ClientCall.Listener<byte[]> {
    *
    * @return the call, from which more can be requested
    */
-  final ClientCall<?, ?> openUnread(
-      BenchChannelPool connections, int caller, WatchCreateRequest request)
+  final ClientCall<?, ?> openPaused(
+      BenchChannelPool benchChannelPool, int client, WatchCreateRequest request)
       throws InterruptedException {
     ClientCall<MessageLite, byte[]> call =
-        connections.channel(caller, 0).newCall(BenchMethodDescriptors.WATCH, CallOptions.DEFAULT);
+        benchChannelPool
+            .channel(client, 0)
+            .newCall(BenchMethodDescriptors.WATCH, CallOptions.DEFAULT);
     call.start(this, new Metadata());
     call.request(1);
     call.sendMessage(WatchRequest.newBuilder().setCreateRequest(request).build());
-    if (!created.await(CREATE_SECONDS, TimeUnit.SECONDS)) {
-      throw new BenchException("the watch was not confirmed: " + tally.errors());
+    if (!created.await(CREATE_TIMEOUT_SECONDS, TimeUnit.SECONDS)) {
+      throw new BenchException("the watch was not confirmed: " + recorder.errors());
     }
     return call;
   }
 
   /** A request for the events of all keys of a key space. */
-  static WatchCreateRequest.Builder all(BenchKeySpace keys) {
+  static WatchCreateRequest.Builder prefixRequest(BenchKeySpace keys) {
     return WatchCreateRequest.newBuilder().setKey(keys.prefixKey()).setRangeEnd(keys.prefixEnd());
   }
 
-  final boolean hasBegun() {
-    return begun.getCount() == 0;
+  final boolean hasMatch() {
+    return firstMatch.getCount() == 0;
   }
 
   /** Waits for the first sight; false if there is none in time. */
-  final boolean awaitFirst(long nanos) throws InterruptedException {
-    return begun.await(nanos, TimeUnit.NANOSECONDS);
+  final boolean awaitFirstMatch(long timeoutNanos) throws InterruptedException {
+    return firstMatch.await(timeoutNanos, TimeUnit.NANOSECONDS);
   }
 
   /** Runs an action when all have been seen: at once, or on the event loop. */
   final synchronized void whenComplete(Runnable action) {
-    complete = action;
-    if (seen >= wanted) {
+    onComplete = action;
+    if (matchCount >= expectedCount) {
       action.run();
     }
   }
 
-  final synchronized int seen() {
-    return seen;
+  final synchronized int matchCount() {
+    return matchCount;
   }
 
   /** When the newest one arrived. */
-  final synchronized long lastNanos() {
-    return lastNanos;
+  final synchronized long lastMatchNanos() {
+    return lastMatchNanos;
   }
 
   /** What an answer says of the watch itself. */
-  final void state(boolean isCreated, boolean isCanceled) {
+  final void recordFlags(boolean isCreated, boolean isCanceled) {
     if (isCreated) {
       created.countDown();
     }
     if (isCanceled) {
-      tally.failed("watch canceled by the server");
+      recorder.recordError("watch canceled by the server");
     }
   }
 
   /** Some of what was wanted has come. */
-  final synchronized void saw(int count) {
+  final synchronized void recordMatches(int count) {
     if (count == 0) {
       return;
     }
-    seen += count;
-    lastNanos = System.nanoTime();
-    begun.countDown();
-    if (seen >= wanted) {
-      complete.run();
+    matchCount += count;
+    lastMatchNanos = System.nanoTime();
+    firstMatch.countDown();
+    if (matchCount >= expectedCount) {
+      onComplete.run();
     }
   }
 
   @Override
   public final void onMessage(byte[] message) {
     try {
-      answer(message);
+      onResponse(message);
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
@@ -147,8 +149,8 @@ abstract class CountingWatch extends ClientCall.Listener<byte[]> {
 
   @Override
   public final void onClose(Status status, Metadata trailers) {
-    if (!leaving) {
-      tally.failed("watch stream ended: " + ClientLoops.textOf(status));
+    if (!closing) {
+      recorder.recordError("watch stream ended: " + ClientLoops.formatStatus(status));
     }
   }
 }

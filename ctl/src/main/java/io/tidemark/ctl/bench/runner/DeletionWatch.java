@@ -7,18 +7,18 @@ import io.tidemark.ctl.bench.report.LatencyRecorder;
 
 /** Counts deletions. */
 final class DeletionWatch extends CountingWatch {
-  DeletionWatch(int wanted, LatencyRecorder tally) {
-    super(wanted, tally);
+  DeletionWatch(int expectedCount, LatencyRecorder recorder) {
+    super(expectedCount, recorder);
   }
 
   @Override
-  void answer(byte[] message) throws InvalidProtocolBufferException {
+  void onResponse(byte[] message) throws InvalidProtocolBufferException {
     WatchResponse response = WatchResponse.parseFrom(message);
-    state(response.getCreated(), response.getCanceled());
+    recordFlags(response.getCreated(), response.getCanceled());
     int deletions = 0;
     for (Event event : response.getEventsList()) {
       deletions += event.getType() == Event.EventType.DELETE ? 1 : 0;
     }
-    saw(deletions);
+    recordMatches(deletions);
   }
 }

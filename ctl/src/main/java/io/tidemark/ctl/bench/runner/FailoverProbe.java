@@ -23,75 +23,76 @@ import java.util.concurrent.TimeoutException;
  */
 public final class FailoverProbe {
   private static final long INTERVAL_MILLIS = 10;
-  private static final Duration BEFORE = Duration.ofSeconds(30);
+  private static final Duration WARMUP_TIMEOUT = Duration.ofSeconds(30);
 
-  private final BenchChannelPool connections;
-  private final int members;
+  private final BenchChannelPool benchChannelPool;
+  private final int memberCount;
   private final BenchOperation puts;
 
-  private FailoverProbe(BenchChannelPool connections, int members, BenchKeySpace keys) {
-    this.connections = connections;
-    this.members = members;
+  private FailoverProbe(BenchChannelPool benchChannelPool, int memberCount, BenchKeySpace keys) {
+    this.benchChannelPool = benchChannelPool;
+    this.memberCount = memberCount;
     this.puts = new BenchOperations.Put(keys, keys.random(0));
   }
 
   /**
    * The time from {@code event} to the first success of a put that was sent after it. Failure:
-   * {@link BenchException} when none succeeds within {@code limit}.
+   * {@link BenchException} when none succeeds within {@code timeout}.
    *
    * @param endpoints members that outlive the event; each must take writes before it
    */
-  public static Duration after(
-      Runnable event, List<BenchEndpoint> endpoints, BenchKeySpace keys, Duration limit)
+  public static Duration timeToFirstWrite(
+      Runnable event, List<BenchEndpoint> endpoints, BenchKeySpace keys, Duration timeout)
       throws InterruptedException {
-    try (BenchChannelPool connections = new BenchChannelPool(new BenchTarget(endpoints, 1, 1))) {
-      FailoverProbe writes = new FailoverProbe(connections, endpoints.size(), keys);
+    try (BenchChannelPool benchChannelPool =
+        new BenchChannelPool(new BenchTarget(endpoints, 1, 1))) {
+      FailoverProbe probe = new FailoverProbe(benchChannelPool, endpoints.size(), keys);
       for (int member = 0; member < endpoints.size(); member++) {
-        CompletableFuture<Long> warm = new CompletableFuture<>();
-        writes.put(member, warm);
-        await(warm, BEFORE);
+        CompletableFuture<Long> warmup = new CompletableFuture<>();
+        probe.put(member, warmup);
+        await(warmup, WARMUP_TIMEOUT);
       }
-      long begun = System.nanoTime();
+      long startNanos = System.nanoTime();
       event.run();
-      return Duration.ofNanos(writes.untilFirst(limit) - begun);
+      return Duration.ofNanos(probe.awaitFirstSuccess(timeout) - startNanos);
     }
   }
 
-  private long untilFirst(Duration limit) throws InterruptedException {
-    CompletableFuture<Long> first = new CompletableFuture<>();
-    var putting =
-        connections
-            .timer()
+  private long awaitFirstSuccess(Duration timeout) throws InterruptedException {
+    CompletableFuture<Long> firstSuccess = new CompletableFuture<>();
+    var putTask =
+        benchChannelPool
+            .scheduler()
             .scheduleAtFixedRate(
                 () -> {
-                  for (int member = 0; member < members; member++) {
-                    put(member, first);
+                  for (int member = 0; member < memberCount; member++) {
+                    put(member, firstSuccess);
                   }
                 },
                 0,
                 INTERVAL_MILLIS,
                 TimeUnit.MILLISECONDS);
     try {
-      return await(first, limit);
+      return await(firstSuccess, timeout);
     } finally {
-      putting.cancel(false);
+      putTask.cancel(false);
     }
   }
 
-  private static long await(CompletableFuture<Long> success, Duration limit)
+  private static long await(CompletableFuture<Long> success, Duration timeout)
       throws InterruptedException {
     try {
-      return success.get(limit.toMillis(), TimeUnit.MILLISECONDS);
+      return success.get(timeout.toMillis(), TimeUnit.MILLISECONDS);
     } catch (TimeoutException | ExecutionException e) {
-      throw new BenchException("no put succeeded within " + limit.toSeconds() + " s", e);
+      throw new BenchException("no put succeeded within " + timeout.toSeconds() + " s", e);
     }
   }
 
   /** Completes {@code success} with the time of the answer, unless the put fails. */
   private void put(int member, CompletableFuture<Long> success) {
-    puts.first()
+    puts.firstCall()
         .send(
-            connections.channel(member, 0),
+            benchChannelPool.channel(member, 0),
             new ClientCall.Listener<>() {
               @Override
               public void onClose(Status status, Metadata trailers) {

@@ -26,21 +26,21 @@ import java.util.concurrent.atomic.AtomicLong;
  * <p>Thread: opened and awaited by the thread that runs the load; answers arrive on event loops.
  */
 final class FanOutWatches {
-  private static final int ANSWERS_UNLIMITED = Integer.MAX_VALUE;
+  private static final int UNLIMITED_RESPONSES = Integer.MAX_VALUE;
 
-  private final LatencyRecorder tally;
+  private final LatencyRecorder recorder;
   private final CountDownLatch created;
   private final CountDownLatch complete = new CountDownLatch(1);
   private final AtomicLong delivered = new AtomicLong();
   private volatile long expected = Long.MAX_VALUE;
 
-  FanOutWatches(LatencyRecorder tally, int streams) {
-    this.tally = tally;
+  FanOutWatches(LatencyRecorder recorder, int streams) {
+    this.recorder = recorder;
     this.created = new CountDownLatch(streams);
   }
 
   /** Opens the streams and waits until the server has confirmed each. */
-  void open(BenchChannelPool connections, BenchKeySpace keys, int streams, long timeoutNanos)
+  void open(BenchChannelPool benchChannelPool, BenchKeySpace keys, int streams, long timeoutNanos)
       throws InterruptedException {
     WatchRequest request =
         WatchRequest.newBuilder()
@@ -51,14 +51,18 @@ final class FanOutWatches {
             .build();
     for (int i = 0; i < streams; i++) {
       ClientCall<MessageLite, byte[]> call =
-          connections.channel(i, 0).newCall(BenchMethodDescriptors.WATCH, CallOptions.DEFAULT);
+          benchChannelPool.channel(i, 0).newCall(BenchMethodDescriptors.WATCH, CallOptions.DEFAULT);
       call.start(new StreamListener(), new Metadata());
-      call.request(ANSWERS_UNLIMITED);
+      call.request(UNLIMITED_RESPONSES);
       call.sendMessage(request);
     }
     if (!created.await(timeoutNanos, TimeUnit.NANOSECONDS)) {
       throw new BenchException(
-          created.getCount() + " of " + streams + " watches were not confirmed: " + tally.errors());
+          created.getCount()
+              + " of "
+              + streams
+              + " watches were not confirmed: "
+              + recorder.errors());
     }
   }
 
@@ -76,18 +80,18 @@ final class FanOutWatches {
     public void onMessage(byte[] message) {
       long now = System.nanoTime();
       try {
-        ResponseScanner.WatchFlags note =
-            ResponseScanner.watch(
+        ResponseScanner.WatchFlags flags =
+            ResponseScanner.scanWatchResponse(
                 message,
-                stamp -> {
-                  tally.done(now - stamp);
+                timestamp -> {
+                  recorder.recordSuccess(now - timestamp);
                   delivered.incrementAndGet();
                 });
-        if (note.created()) {
+        if (flags.created()) {
           created.countDown();
         }
-        if (note.canceled()) {
-          tally.failed("watch canceled by the server");
+        if (flags.canceled()) {
+          recorder.recordError("watch canceled by the server");
         }
       } catch (IOException e) {
         throw new UncheckedIOException(e);
@@ -99,7 +103,7 @@ final class FanOutWatches {
 
     @Override
     public void onClose(Status status, Metadata trailers) {
-      tally.failed("watch stream ended: " + ClientLoops.textOf(status));
+      recorder.recordError("watch stream ended: " + ClientLoops.formatStatus(status));
     }
   }
 }

@@ -26,71 +26,73 @@ import java.util.concurrent.TimeUnit;
  * <p>Thread: opened by the thread that runs the load; answers arrive on event loops.
  */
 final class IdleWatches extends ClientCall.Listener<byte[]> {
-  private static final long CREATE_SECONDS = 300;
+  private static final long CREATE_TIMEOUT_SECONDS = 300;
 
   /** More than these aren't asked for at once: requests wait in the client's memory. */
-  private static final int UNCONFIRMED_MAX = 20_000;
+  private static final int MAX_PENDING_CREATES = 20_000;
 
   private final CountDownLatch created;
-  private final Semaphore unconfirmed = new Semaphore(UNCONFIRMED_MAX);
-  private final LatencyRecorder tally;
-  private volatile boolean leaving;
+  private final Semaphore createPermits = new Semaphore(MAX_PENDING_CREATES);
+  private final LatencyRecorder recorder;
+  private volatile boolean closing;
 
-  private IdleWatches(int watchers, LatencyRecorder tally) {
+  private IdleWatches(int watchers, LatencyRecorder recorder) {
     this.created = new CountDownLatch(watchers);
-    this.tally = tally;
+    this.recorder = recorder;
   }
 
   /** Opens one watch for each key and waits until the server has confirmed all of them. */
   static IdleWatches open(
-      BenchChannelPool connections, BenchKeySpace keys, int streams, LatencyRecorder tally)
+      BenchChannelPool benchChannelPool, BenchKeySpace keys, int streams, LatencyRecorder recorder)
       throws InterruptedException {
-    IdleWatches watches = new IdleWatches(keys.size(), tally);
+    IdleWatches watches = new IdleWatches(keys.size(), recorder);
     for (int stream = 0; stream < streams; stream++) {
       ClientCall<MessageLite, byte[]> call =
-          connections.channel(stream, 0).newCall(BenchMethodDescriptors.WATCH, CallOptions.DEFAULT);
+          benchChannelPool
+              .channel(stream, 0)
+              .newCall(BenchMethodDescriptors.WATCH, CallOptions.DEFAULT);
       call.start(watches, new Metadata());
       call.request(Integer.MAX_VALUE);
       for (int i = stream; i < keys.size(); i += streams) {
-        watches.admitOne();
+        watches.acquireCreatePermit();
         WatchCreateRequest.Builder create = WatchCreateRequest.newBuilder().setKey(keys.key(i));
         call.sendMessage(WatchRequest.newBuilder().setCreateRequest(create).build());
       }
     }
-    if (!watches.created.await(CREATE_SECONDS, TimeUnit.SECONDS)) {
-      throw watches.notConfirmed();
+    if (!watches.created.await(CREATE_TIMEOUT_SECONDS, TimeUnit.SECONDS)) {
+      throw watches.createTimeoutException();
     }
     return watches;
   }
 
   /** From now on streams may end. */
-  void leave() {
-    leaving = true;
+  void expectClose() {
+    closing = true;
   }
 
-  private void admitOne() throws InterruptedException {
-    if (!unconfirmed.tryAcquire(CREATE_SECONDS, TimeUnit.SECONDS)) {
-      throw notConfirmed();
+  private void acquireCreatePermit() throws InterruptedException {
+    if (!createPermits.tryAcquire(CREATE_TIMEOUT_SECONDS, TimeUnit.SECONDS)) {
+      throw createTimeoutException();
     }
   }
 
-  private BenchException notConfirmed() {
+  private BenchException createTimeoutException() {
     return new BenchException(
-        created.getCount() + " watches were not confirmed: " + tally.errors());
+        created.getCount() + " watches were not confirmed: " + recorder.errors());
   }
 
   @Override
   public void onMessage(byte[] message) {
     try {
-      ResponseScanner.WatchFlags note =
-          ResponseScanner.watch(
-              message, stamp -> tally.failed("an event of a key that nobody wrote"));
-      if (note.canceled()) {
-        tally.failed("watch canceled by the server");
+      ResponseScanner.WatchFlags flags =
+          ResponseScanner.scanWatchResponse(
+              message, timestamp -> recorder.recordError("an event of a key that nobody wrote"));
+      if (flags.canceled()) {
+        recorder.recordError("watch canceled by the server");
       }
-      if (note.created()) {
+      if (flags.created()) {
         created.countDown();
-        unconfirmed.release();
+        createPermits.release();
       }
     } catch (IOException e) {
       throw new UncheckedIOException(e);
@@ -99,8 +101,8 @@ final class IdleWatches extends ClientCall.Listener<byte[]> {
 
   @Override
   public void onClose(Status status, Metadata trailers) {
-    if (!leaving) {
-      tally.failed("watch stream ended: " + ClientLoops.textOf(status));
+    if (!closing) {
+      recorder.recordError("watch stream ended: " + ClientLoops.formatStatus(status));
     }
   }
 }

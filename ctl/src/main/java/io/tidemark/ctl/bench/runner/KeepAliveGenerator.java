@@ -32,23 +32,23 @@ import org.jspecify.annotations.Nullable;
  * on the event loops.
  */
 final class KeepAliveGenerator {
-  static final String GONE = "lease is gone";
+  static final String LEASE_GONE_ERROR = "lease is gone";
 
   private static final long TICK_MICROS = 1_000;
 
   /** Unanswered requests of a stream when there is no pace. */
-  private static final int WINDOW = 64;
+  private static final int MAX_IN_FLIGHT = 64;
 
-  private final BenchChannelPool connections;
+  private final BenchChannelPool benchChannelPool;
   private final BenchLeaseSet leases;
   private final Duration interval;
-  private final LatencyRecorder tally;
+  private final LatencyRecorder recorder;
   private final List<Stream> streams = new ArrayList<>();
   private volatile boolean stopped;
-  private @Nullable ScheduledFuture<?> ticking;
+  private @Nullable ScheduledFuture<?> tickFuture;
 
   /** Ticks only: renewals that were due so far. */
-  private long due;
+  private long dueCount;
 
   /**
    * Streams that aren't open.
@@ -56,15 +56,15 @@ final class KeepAliveGenerator {
    * @param interval between two renewals of a lease; zero for no pace
    */
   KeepAliveGenerator(
-      BenchChannelPool connections,
+      BenchChannelPool benchChannelPool,
       BenchLeaseSet leases,
       int count,
       Duration interval,
-      LatencyRecorder tally) {
-    this.connections = connections;
+      LatencyRecorder recorder) {
+    this.benchChannelPool = benchChannelPool;
     this.leases = leases;
     this.interval = interval;
-    this.tally = tally;
+    this.recorder = recorder;
     for (int i = 0; i < count; i++) {
       streams.add(new Stream(i, count));
     }
@@ -73,65 +73,65 @@ final class KeepAliveGenerator {
   void start() {
     streams.forEach(Stream::open);
     if (interval.isZero()) {
-      streams.forEach(stream -> stream.renew(WINDOW));
+      streams.forEach(stream -> stream.sendKeepAlives(MAX_IN_FLIGHT));
       return;
     }
-    long begun = System.nanoTime();
-    ticking =
-        connections
-            .timer()
-            .scheduleAtFixedRate(() -> tick(begun), 0, TICK_MICROS, TimeUnit.MICROSECONDS);
+    long startNanos = System.nanoTime();
+    tickFuture =
+        benchChannelPool
+            .scheduler()
+            .scheduleAtFixedRate(() -> tick(startNanos), 0, TICK_MICROS, TimeUnit.MICROSECONDS);
   }
 
-  private void tick(long begun) {
-    double share = (double) (System.nanoTime() - begun) / interval.toNanos();
-    long dueNow = (long) (share * leases.size());
-    for (; due < dueNow; due++) {
-      streams.get((int) (due % streams.size())).renew(1);
+  private void tick(long startNanos) {
+    double elapsedIntervals = (double) (System.nanoTime() - startNanos) / interval.toNanos();
+    long targetCount = (long) (elapsedIntervals * leases.size());
+    for (; dueCount < targetCount; dueCount++) {
+      streams.get((int) (dueCount % streams.size())).sendKeepAlives(1);
     }
   }
 
   void stop() {
     stopped = true;
-    if (ticking != null) {
-      ticking.cancel(false);
+    if (tickFuture != null) {
+      tickFuture.cancel(false);
     }
     streams.forEach(Stream::cancel);
   }
 
   /** One call after another. */
   private final class Stream {
-    private final int number;
-    private final int step;
-    private final Deque<Long> sentAt = new ArrayDeque<>();
+    private final int index;
+    private final int stride;
+    private final Deque<Long> sendTimesNanos = new ArrayDeque<>();
     private @Nullable ClientCall<MessageLite, byte[]> call;
-    private int turn;
-    private int lease;
+    private int callIndex;
+    private int nextLease;
 
-    Stream(int number, int step) {
-      this.number = number;
-      this.step = step;
-      this.lease = number;
+    Stream(int index, int stride) {
+      this.index = index;
+      this.stride = stride;
+      this.nextLease = index;
     }
 
     synchronized void open() {
       ClientCall<MessageLite, byte[]> opened =
-          connections
-              .channel(number, turn++)
+          benchChannelPool
+              .channel(index, callIndex++)
               .newCall(BenchMethodDescriptors.KEEP_ALIVE, CallOptions.DEFAULT);
-      sentAt.clear();
+      sendTimesNanos.clear();
       call = opened;
       opened.start(new ResponseListener(), new Metadata());
       opened.request(Integer.MAX_VALUE);
     }
 
     /** Sends renewals for the stream's next leases. */
-    synchronized void renew(int count) {
+    synchronized void sendKeepAlives(int count) {
       ClientCall<MessageLite, byte[]> current = call;
       for (int i = 0; i < count && current != null; i++) {
-        sentAt.add(System.nanoTime());
-        current.sendMessage(LeaseKeepAliveRequest.newBuilder().setID(leases.id(lease)).build());
-        lease = lease + step < leases.size() ? lease + step : number;
+        sendTimesNanos.add(System.nanoTime());
+        current.sendMessage(LeaseKeepAliveRequest.newBuilder().setID(leases.id(nextLease)).build());
+        nextLease = nextLease + stride < leases.size() ? nextLease + stride : index;
       }
     }
 
@@ -142,31 +142,31 @@ final class KeepAliveGenerator {
       }
     }
 
-    private synchronized void answered(long ttl) {
-      Long begun = sentAt.poll();
-      if (begun != null && ttl > 0) {
-        tally.done(System.nanoTime() - begun);
+    private synchronized void onResponse(long ttl) {
+      Long startNanos = sendTimesNanos.poll();
+      if (startNanos != null && ttl > 0) {
+        recorder.recordSuccess(System.nanoTime() - startNanos);
       } else {
-        tally.failed(GONE);
+        recorder.recordError(LEASE_GONE_ERROR);
       }
       if (interval.isZero() && !stopped) {
-        renew(1);
+        sendKeepAlives(1);
       }
     }
 
-    private synchronized void ended(Status status) {
+    private synchronized void onStreamClosed(Status status) {
       call = null;
       if (stopped) {
         return;
       }
-      tally.failed("stream ended: " + ClientLoops.textOf(status));
-      connections.later(this::reopen, ClientLoops.PAUSE_AFTER_ERROR_NANOS);
+      recorder.recordError("stream ended: " + ClientLoops.formatStatus(status));
+      benchChannelPool.schedule(this::reopen, ClientLoops.ERROR_BACKOFF_NANOS);
     }
 
     private synchronized void reopen() {
       if (!stopped) {
         open();
-        renew(interval.isZero() ? WINDOW : 0);
+        sendKeepAlives(interval.isZero() ? MAX_IN_FLIGHT : 0);
       }
     }
 
@@ -174,7 +174,7 @@ final class KeepAliveGenerator {
       @Override
       public void onMessage(byte[] message) {
         try {
-          answered(ResponseScanner.keepAliveTtl(message));
+          onResponse(ResponseScanner.keepAliveTtl(message));
         } catch (IOException e) {
           throw new UncheckedIOException(e);
         }
@@ -182,7 +182,7 @@ final class KeepAliveGenerator {
 
       @Override
       public void onClose(Status status, Metadata trailers) {
-        ended(status);
+        onStreamClosed(status);
       }
     }
   }

@@ -15,39 +15,41 @@ import java.util.concurrent.TimeUnit;
 /** Carries out the loads that need leases. Thread: the one that runs the load. */
 final class LeaseWorkloadRunner {
   static final String ALIVE_AFTERWARDS = "leases_alive_afterwards";
-  static final String LATE = "last_ended_seconds_late";
+  static final String EXPIRY_DELAY_SECONDS = "last_ended_seconds_late";
 
-  private static final long LATE_NANOS_MAX = TimeUnit.MINUTES.toNanos(1);
-  private static final Duration DRAIN_MAX = Duration.ofMinutes(5);
+  private static final long MAX_EXPIRY_DELAY_NANOS = TimeUnit.MINUTES.toNanos(1);
+  private static final Duration MAX_DRAIN_TIME = Duration.ofMinutes(5);
 
-  private final BenchConfig given;
+  private final BenchConfig config;
 
-  LeaseWorkloadRunner(BenchConfig given) {
-    this.given = given;
+  LeaseWorkloadRunner(BenchConfig config) {
+    this.config = config;
   }
 
   private BenchKeySpace leaseKeys(int leases) {
     return new BenchKeySpace(
-        given.keys().prefix() + "lease/", leases, given.keys().valueBytes(), 1);
+        config.keys().prefix() + "lease/", leases, config.keys().valueBytes(), 1);
   }
 
   /** Renewals; an operation is one that was answered in time. */
-  BenchReport keepAlive(BenchWorkload.LeaseKeepAlive load) throws InterruptedException {
-    try (BenchChannelPool connections = new BenchChannelPool(given.target())) {
-      LatencyRecorder tally = new LatencyRecorder();
-      BenchLeaseSet leases = new BenchLeaseSet(connections, leaseKeys(load.leases()));
-      leases.grant(load::ttlSeconds);
+  BenchReport runKeepAlive(BenchWorkload.LeaseKeepAlive workload) throws InterruptedException {
+    try (BenchChannelPool benchChannelPool = new BenchChannelPool(config.benchTarget())) {
+      LatencyRecorder recorder = new LatencyRecorder();
+      BenchLeaseSet leases = new BenchLeaseSet(benchChannelPool, leaseKeys(workload.leases()));
+      leases.grantAll(workload::ttlSeconds);
       KeepAliveGenerator streams =
-          new KeepAliveGenerator(connections, leases, load.streams(), load.interval(), tally);
-      Measurement measurement = new Measurement(given.phases(), given.window(), List.of(tally));
+          new KeepAliveGenerator(
+              benchChannelPool, leases, workload.streams(), workload.interval(), recorder);
+      Measurement measurement =
+          new Measurement(config.benchPhases(), config.listener(), List.of(recorder));
       // The first of many leases may have half its time behind it by now.
       streams.start();
-      leases.attach();
+      leases.attachKeys();
       measurement.run();
-      BenchReport report = BenchReport.of(load.name(), measurement, tally);
+      BenchReport report = BenchReport.of(workload.name(), measurement, recorder);
       streams.stop();
-      report = report.withNote(ALIVE_AFTERWARDS, leases.alive());
-      leases.revoke();
+      report = report.withNote(ALIVE_AFTERWARDS, leases.countAlive());
+      leases.revokeAll();
       return report;
     }
   }
@@ -57,32 +59,34 @@ final class LeaseWorkloadRunner {
    * the last of them. The latency is that of puts meanwhile; before, the same puts are measured
    * without.
    */
-  BenchReport expire(BenchWorkload.LeaseExpire load) throws InterruptedException {
-    try (BenchChannelPool connections = new BenchChannelPool(given.target())) {
-      BenchKeySpace leaseKeys = leaseKeys(load.leases());
-      LatencyRecorder watched = new LatencyRecorder();
-      DeletionWatch deletions = new DeletionWatch(load.leases(), watched);
-      deletions.open(connections, CountingWatch.all(leaseKeys).build());
-      long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(load.ttlSeconds());
+  BenchReport runExpire(BenchWorkload.LeaseExpire workload) throws InterruptedException {
+    try (BenchChannelPool benchChannelPool = new BenchChannelPool(config.benchTarget())) {
+      BenchKeySpace leaseKeys = leaseKeys(workload.leases());
+      LatencyRecorder watchRecorder = new LatencyRecorder();
+      DeletionWatch deletions = new DeletionWatch(workload.leases(), watchRecorder);
+      deletions.open(benchChannelPool, CountingWatch.prefixRequest(leaseKeys).build());
+      long expiryNanos = System.nanoTime() + TimeUnit.SECONDS.toNanos(workload.ttlSeconds());
       // Time to live is told in whole seconds: the earlier granted, the more of them.
-      BenchLeaseSet leases = new BenchLeaseSet(connections, leaseKeys);
-      leases.grant(() -> Math.max(1, Math.round((end - System.nanoTime()) / 1e9)));
-      leases.attach();
-      BackgroundPuts puts = BackgroundPuts.begun(connections, given, load.rate());
-      if (deletions.hasBegun()) {
+      BenchLeaseSet leases = new BenchLeaseSet(benchChannelPool, leaseKeys);
+      leases.grantAll(() -> Math.max(1, Math.round((expiryNanos - System.nanoTime()) / 1e9)));
+      leases.attachKeys();
+      BackgroundPuts puts = BackgroundPuts.start(benchChannelPool, config, workload.rate());
+      if (deletions.hasMatch()) {
         throw new BenchException("leases ended too early; --ttl must be longer");
       }
-      if (!deletions.awaitFirst(end - System.nanoTime() + LATE_NANOS_MAX)) {
-        throw new BenchException("no lease has ended: " + watched.errors());
+      if (!deletions.awaitFirstMatch(expiryNanos - System.nanoTime() + MAX_EXPIRY_DELAY_NANOS)) {
+        throw new BenchException("no lease has ended: " + watchRecorder.errors());
       }
-      Measurement drain = puts.during(Duration.ZERO, DRAIN_MAX);
+      Measurement drain = puts.newMeasurement(Duration.ZERO, MAX_DRAIN_TIME);
       deletions.whenComplete(drain::abort);
       drain.run();
-      BenchReport report = puts.finish(load.name(), drain);
+      BenchReport report = puts.finish(workload.name(), drain);
       return report
-          .withOperations(deletions.seen())
-          .withErrors(watched.errors())
-          .withNote(LATE, ReportJson.rounded((deletions.lastNanos() - end) / 1e9, 1));
+          .withOperations(deletions.matchCount())
+          .withErrors(watchRecorder.errors())
+          .withNote(
+              EXPIRY_DELAY_SECONDS,
+              ReportJson.round((deletions.lastMatchNanos() - expiryNanos) / 1e9, 1));
     }
   }
 }

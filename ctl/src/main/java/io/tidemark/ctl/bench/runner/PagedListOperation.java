@@ -19,56 +19,56 @@ final class PagedListOperation implements BenchOperation {
   private static final ByteString ZERO = ByteString.copyFrom(new byte[1]);
 
   private final BenchKeySpace keys;
-  private final BenchWorkload.PagedList load;
-  private ByteString from;
+  private final BenchWorkload.PagedList workload;
+  private ByteString nextKey;
   private long revision;
-  private boolean asked;
+  private boolean awaitingResponse;
 
-  PagedListOperation(BenchKeySpace keys, BenchWorkload.PagedList load) {
+  PagedListOperation(BenchKeySpace keys, BenchWorkload.PagedList workload) {
     this.keys = keys;
-    this.load = load;
-    this.from = keys.prefixKey();
+    this.workload = workload;
+    this.nextKey = keys.prefixKey();
   }
 
   @Override
-  public UnaryCall first() {
-    if (asked) {
-      begin();
+  public UnaryCall firstCall() {
+    if (awaitingResponse) {
+      restart();
     }
-    asked = true;
+    awaitingResponse = true;
     return new UnaryCall(
-        BenchMethodDescriptors.RANGE_READ,
+        BenchMethodDescriptors.RANGE_WITH_RESPONSE,
         RangeRequest.newBuilder()
-            .setKey(from)
+            .setKey(nextKey)
             .setRangeEnd(keys.prefixEnd())
-            .setLimit(load.limit())
+            .setLimit(workload.limit())
             .setRevision(revision)
-            .setSerializable(load.serializable())
+            .setSerializable(workload.serializable())
             .build());
   }
 
   @Override
-  public @Nullable UnaryCall after(byte[] answer) {
-    asked = false;
+  public @Nullable UnaryCall nextCall(byte[] response) {
+    awaitingResponse = false;
     RangeResponse page;
     try {
-      page = RangeResponse.parseFrom(answer);
+      page = RangeResponse.parseFrom(response);
     } catch (InvalidProtocolBufferException e) {
       throw new UncheckedIOException(e);
     }
     if (!page.getMore()) {
-      begin();
+      restart();
       return null;
     }
     if (revision == 0) {
       revision = page.getHeader().getRevision();
     }
-    from = page.getKvs(page.getKvsCount() - 1).getKey().concat(ZERO);
+    nextKey = page.getKvs(page.getKvsCount() - 1).getKey().concat(ZERO);
     return null;
   }
 
-  private void begin() {
-    from = keys.prefixKey();
+  private void restart() {
+    nextKey = keys.prefixKey();
     revision = 0;
   }
 }

@@ -30,12 +30,12 @@ import org.jspecify.annotations.Nullable;
 final class RateLimitedPuts {
   private static final long TICK_NANOS = TimeUnit.MICROSECONDS.toNanos(500);
 
-  private final BenchChannelPool connections;
+  private final BenchChannelPool benchChannelPool;
   private final BenchKeySpace keys;
   private final int rate;
-  private final LatencyRecorder tally;
-  private final Queue<Writer> idle;
-  private final int writers;
+  private final LatencyRecorder recorder;
+  private final Queue<Writer> idleWriters;
+  private final int writerCount;
   private final AtomicLong acknowledged = new AtomicLong();
   private final CountDownLatch drained = new CountDownLatch(1);
 
@@ -45,57 +45,57 @@ final class RateLimitedPuts {
   /** No put is sent any more. */
   private volatile boolean stopped;
 
-  private @Nullable ScheduledFuture<?> ticking;
+  private @Nullable ScheduledFuture<?> tickFuture;
 
   /** Ticks only: puts that were sent so far. */
-  private long sent;
+  private long sentCount;
 
   RateLimitedPuts(
-      BenchChannelPool connections,
+      BenchChannelPool benchChannelPool,
       BenchKeySpace keys,
-      int writers,
+      int writerCount,
       int rate,
-      LatencyRecorder tally) {
-    this.connections = connections;
+      LatencyRecorder recorder) {
+    this.benchChannelPool = benchChannelPool;
     this.keys = keys;
-    this.writers = writers;
+    this.writerCount = writerCount;
     this.rate = rate;
-    this.tally = tally;
-    this.idle = new ArrayBlockingQueue<>(writers);
-    for (int i = 0; i < writers; i++) {
-      idle.add(new Writer(i));
+    this.recorder = recorder;
+    this.idleWriters = new ArrayBlockingQueue<>(writerCount);
+    for (int i = 0; i < writerCount; i++) {
+      idleWriters.add(new Writer(i));
     }
   }
 
   void start() {
     if (rate == 0) {
-      for (Writer writer = idle.poll(); writer != null; writer = idle.poll()) {
+      for (Writer writer = idleWriters.poll(); writer != null; writer = idleWriters.poll()) {
         writer.put();
       }
       return;
     }
-    long begun = System.nanoTime();
-    ticking =
-        connections
-            .timer()
-            .scheduleAtFixedRate(() -> tick(begun), 0, TICK_NANOS, TimeUnit.NANOSECONDS);
+    long startNanos = System.nanoTime();
+    tickFuture =
+        benchChannelPool
+            .scheduler()
+            .scheduleAtFixedRate(() -> tick(startNanos), 0, TICK_NANOS, TimeUnit.NANOSECONDS);
   }
 
-  private void tick(long begun) {
+  private void tick(long startNanos) {
     long now = System.nanoTime();
     Long end = endNanos;
     while (!stopped) {
-      long due = begun + (long) ((sent + 1) * 1e9 / rate);
-      if (end != null && due - end > 0) {
-        sendNoMore();
+      long dueNanos = startNanos + (long) ((sentCount + 1) * 1e9 / rate);
+      if (end != null && dueNanos - end > 0) {
+        stopSending();
         return;
       }
-      Writer writer = due - now > 0 ? null : idle.poll();
+      Writer writer = dueNanos - now > 0 ? null : idleWriters.poll();
       if (writer == null) {
         return;
       }
-      sent++;
-      writer.put(System.nanoTime() - Math.max(0, now - due - TICK_NANOS));
+      sentCount++;
+      writer.put(System.nanoTime() - Math.max(0, now - dueNanos - TICK_NANOS));
     }
   }
 
@@ -105,19 +105,19 @@ final class RateLimitedPuts {
    */
   long stop(long graceNanos) throws InterruptedException {
     endNanos = System.nanoTime();
-    if (ticking == null) {
-      sendNoMore();
+    if (tickFuture == null) {
+      stopSending();
     }
     try {
-      return drained.await(graceNanos, TimeUnit.NANOSECONDS) ? 0 : writers - idle.size();
+      return drained.await(graceNanos, TimeUnit.NANOSECONDS) ? 0 : writerCount - idleWriters.size();
     } finally {
-      if (ticking != null) {
-        ticking.cancel(false);
+      if (tickFuture != null) {
+        tickFuture.cancel(false);
       }
     }
   }
 
-  private void sendNoMore() {
+  private void stopSending() {
     stopped = true;
     checkDrained();
   }
@@ -128,51 +128,51 @@ final class RateLimitedPuts {
   }
 
   private void checkDrained() {
-    if (stopped && idle.size() == writers) {
+    if (stopped && idleWriters.size() == writerCount) {
       drained.countDown();
     }
   }
 
   /** One put at a time. Fields belong to the call's thread. */
   private final class Writer extends ClientCall.Listener<byte[]> {
-    private final int number;
+    private final int index;
     private final SplittableRandom random;
-    private int turn;
-    private long begun;
+    private int callIndex;
+    private long startNanos;
 
-    Writer(int number) {
-      this.number = number;
-      this.random = keys.random(number);
+    Writer(int index) {
+      this.index = index;
+      this.random = keys.random(index);
     }
 
     void put() {
       put(System.nanoTime());
     }
 
-    void put(long sinceNanos) {
-      begun = sinceNanos;
-      PutRequest request = keys.stampedPut(random, begun);
+    void put(long dueNanos) {
+      startNanos = dueNanos;
+      PutRequest request = keys.timestampedPut(random, startNanos);
       new BenchOperation.UnaryCall(BenchMethodDescriptors.PUT, request)
-          .send(connections.channel(number, ++turn), this);
+          .send(benchChannelPool.channel(index, ++callIndex), this);
     }
 
     @Override
     public void onClose(Status status, Metadata trailers) {
       if (status.isOk()) {
         acknowledged.incrementAndGet();
-        tally.done(System.nanoTime() - begun);
+        recorder.recordSuccess(System.nanoTime() - startNanos);
       } else {
-        tally.failed(ClientLoops.textOf(status));
+        recorder.recordError(ClientLoops.formatStatus(status));
       }
       if (rate == 0 && !stopped && status.isOk()) {
         put();
         return;
       }
       if (rate == 0 && !stopped) {
-        connections.later(this::put, ClientLoops.PAUSE_AFTER_ERROR_NANOS);
+        benchChannelPool.schedule(this::put, ClientLoops.ERROR_BACKOFF_NANOS);
         return;
       }
-      idle.add(this);
+      idleWriters.add(this);
       checkDrained();
     }
   }

@@ -24,27 +24,29 @@ import java.util.concurrent.atomic.LongAdder;
  * loop, which goes on with the next call, under the lock of this object.
  */
 final class SnapshotDownloadLoop extends ClientCall.Listener<byte[]> {
-  private final BenchChannelPool connections;
-  private final LatencyRecorder tally;
-  private final CountDownLatch ended = new CountDownLatch(1);
-  private final LongAdder taken = new LongAdder();
-  private final LongAdder bytes = new LongAdder();
+  private final BenchChannelPool benchChannelPool;
+  private final LatencyRecorder recorder;
+  private final CountDownLatch closed = new CountDownLatch(1);
+  private final LongAdder completedCount = new LongAdder();
+  private final LongAdder receivedBytes = new LongAdder();
   private boolean stopped;
   private volatile ClientCall<MessageLite, byte[]> call;
 
   /**
    * None is taken yet.
    *
-   * @param tally counts backups that break off
+   * @param recorder counts backups that break off
    */
-  SnapshotDownloadLoop(BenchChannelPool connections, LatencyRecorder tally) {
-    this.connections = connections;
-    this.tally = tally;
-    this.call = next();
+  SnapshotDownloadLoop(BenchChannelPool benchChannelPool, LatencyRecorder recorder) {
+    this.benchChannelPool = benchChannelPool;
+    this.recorder = recorder;
+    this.call = newCall();
   }
 
-  private ClientCall<MessageLite, byte[]> next() {
-    return connections.channel(0, 0).newCall(BenchMethodDescriptors.SNAPSHOT, CallOptions.DEFAULT);
+  private ClientCall<MessageLite, byte[]> newCall() {
+    return benchChannelPool
+        .channel(0, 0)
+        .newCall(BenchMethodDescriptors.SNAPSHOT, CallOptions.DEFAULT);
   }
 
   void start() {
@@ -55,13 +57,13 @@ final class SnapshotDownloadLoop extends ClientCall.Listener<byte[]> {
   }
 
   /** Backups that came to their end. */
-  long taken() {
-    return taken.sum();
+  long completedCount() {
+    return completedCount.sum();
   }
 
   /** Of all backups, also of the one under way. */
-  long bytes() {
-    return bytes.sum();
+  long receivedBytes() {
+    return receivedBytes.sum();
   }
 
   /** Gives up the one under way: of a large store it would take minutes. */
@@ -70,13 +72,13 @@ final class SnapshotDownloadLoop extends ClientCall.Listener<byte[]> {
       stopped = true;
       call.cancel("enough", null);
     }
-    ended.await();
+    closed.await();
   }
 
   @Override
   public void onMessage(byte[] message) {
     try {
-      bytes.add(SnapshotResponse.parseFrom(message).getBlob().size());
+      receivedBytes.add(SnapshotResponse.parseFrom(message).getBlob().size());
     } catch (InvalidProtocolBufferException e) {
       throw new UncheckedIOException(e);
     }
@@ -87,16 +89,16 @@ final class SnapshotDownloadLoop extends ClientCall.Listener<byte[]> {
   public void onClose(Status status, Metadata trailers) {
     synchronized (this) {
       if (status.isOk()) {
-        taken.increment();
+        completedCount.increment();
         if (!stopped) {
-          call = next();
+          call = newCall();
           start();
           return;
         }
       } else if (!stopped) {
-        tally.failed("backup: " + ClientLoops.textOf(status));
+        recorder.recordError("backup: " + ClientLoops.formatStatus(status));
       }
     }
-    ended.countDown();
+    closed.countDown();
   }
 }

@@ -31,104 +31,111 @@ final class WatchWorkloadRunner {
   /** HTTP/2's own: what a stream that doesn't read has of the client's memory. */
   private static final int STALLED_WINDOW_BYTES = 64 << 10;
 
-  private static final Duration REPLAY_MAX = Duration.ofMinutes(10);
+  private static final Duration MAX_REPLAY_TIME = Duration.ofMinutes(10);
 
   /** For one watcher. etcd reads all that is left for each thousand events that it sends. */
-  private static final Duration BEHIND_MAX = Duration.ofSeconds(30);
+  private static final Duration CATCH_UP_TIMEOUT = Duration.ofSeconds(30);
 
-  private final BenchConfig given;
-  private final Duration behindMax;
+  private final BenchConfig config;
+  private final Duration catchUpTimeout;
 
-  WatchWorkloadRunner(BenchConfig given) {
-    this(given, BEHIND_MAX);
+  WatchWorkloadRunner(BenchConfig config) {
+    this(config, CATCH_UP_TIMEOUT);
   }
 
   /** For tests, which don't wait that long for a watcher that is behind. */
-  WatchWorkloadRunner(BenchConfig given, Duration behindMax) {
-    this.given = given;
-    this.behindMax = behindMax;
+  WatchWorkloadRunner(BenchConfig config, Duration catchUpTimeout) {
+    this.config = config;
+    this.catchUpTimeout = catchUpTimeout;
   }
 
   /** An operation is a put with the watchers there; before, the same puts are measured without. */
-  BenchReport idle(BenchWorkload.WatchIdle load) throws InterruptedException {
-    try (BenchChannelPool connections = new BenchChannelPool(given.target())) {
-      BackgroundPuts puts = BackgroundPuts.begun(connections, given, load.rate());
-      IdleWatches.open(connections, idle(load.watchers()), load.streams(), puts.tally());
-      Measurement during = puts.during(given.phases().warmup(), given.phases().measured());
-      during.run();
-      BenchReport report = puts.finish(load.name(), during);
-      return report.withNote(WATCHERS, load.watchers());
+  BenchReport runIdle(BenchWorkload.WatchIdle workload) throws InterruptedException {
+    try (BenchChannelPool benchChannelPool = new BenchChannelPool(config.benchTarget())) {
+      BackgroundPuts puts = BackgroundPuts.start(benchChannelPool, config, workload.rate());
+      IdleWatches.open(
+          benchChannelPool, idleKeys(workload.watchers()), workload.streams(), puts.recorder());
+      Measurement measurement =
+          puts.newMeasurement(config.benchPhases().warmup(), config.benchPhases().measured());
+      measurement.run();
+      BenchReport report = puts.finish(workload.name(), measurement);
+      return report.withNote(WATCHERS, workload.watchers());
     }
   }
 
   /** The time is that from the break of the first connections until the last watcher is there. */
-  BenchReport move(BenchWorkload.WatchMove load) throws InterruptedException {
-    BenchTarget other =
-        new BenchTarget(load.to(), given.target().connections(), given.target().loops());
-    BenchKeySpace watched = idle(load.watchers());
-    try (BenchChannelPool connections = new BenchChannelPool(given.target());
-        BenchChannelPool from = new BenchChannelPool(given.target());
-        BenchChannelPool to = new BenchChannelPool(other)) {
-      BackgroundPuts puts = BackgroundPuts.begun(connections, given, load.rate());
-      IdleWatches moving = IdleWatches.open(from, watched, load.streams(), puts.tally());
-      Measurement during = puts.during(Duration.ZERO, REPLAY_MAX);
+  BenchReport runMove(BenchWorkload.WatchMove workload) throws InterruptedException {
+    BenchTarget destination =
+        new BenchTarget(
+            workload.destinations(),
+            config.benchTarget().connections(),
+            config.benchTarget().eventLoopThreads());
+    BenchKeySpace watchedKeys = idleKeys(workload.watchers());
+    try (BenchChannelPool benchChannelPool = new BenchChannelPool(config.benchTarget());
+        BenchChannelPool from = new BenchChannelPool(config.benchTarget());
+        BenchChannelPool to = new BenchChannelPool(destination)) {
+      BackgroundPuts puts = BackgroundPuts.start(benchChannelPool, config, workload.rate());
+      IdleWatches moving = IdleWatches.open(from, watchedKeys, workload.streams(), puts.recorder());
+      Measurement measurement = puts.newMeasurement(Duration.ZERO, MAX_REPLAY_TIME);
       Callable<IdleWatches> move =
           () -> {
-            moving.leave();
+            moving.expectClose();
             from.close();
-            return IdleWatches.open(to, watched, load.streams(), puts.tally());
+            return IdleWatches.open(to, watchedKeys, workload.streams(), puts.recorder());
           };
-      beside(during, "moving the watchers", move).leave();
-      BenchReport report = puts.finish(load.name(), during);
-      return report.withOperations(load.watchers());
+      measureWhile(measurement, "moving the watchers", move).expectClose();
+      BenchReport report = puts.finish(workload.name(), measurement);
+      return report.withOperations(workload.watchers());
     }
   }
 
   /** The streams stall for the measured time; the report is of what follows. */
-  BenchReport stall(BenchWorkload.WatchStall load) throws InterruptedException {
-    try (BenchChannelPool connections = new BenchChannelPool(given.target());
-        BenchChannelPool stalled = new BenchChannelPool(given.target(), STALLED_WINDOW_BYTES)) {
-      BackgroundPuts puts = BackgroundPuts.begun(connections, given, load.rate());
+  BenchReport runStall(BenchWorkload.WatchStall workload) throws InterruptedException {
+    try (BenchChannelPool benchChannelPool = new BenchChannelPool(config.benchTarget());
+        BenchChannelPool stalled =
+            new BenchChannelPool(config.benchTarget(), STALLED_WINDOW_BYTES)) {
+      BackgroundPuts puts = BackgroundPuts.start(benchChannelPool, config, workload.rate());
       List<CatchUpWatch> watches = new ArrayList<>();
       List<ClientCall<?, ?>> calls = new ArrayList<>();
-      for (int stream = 0; stream < load.streams(); stream++) {
-        CatchUpWatch watch = new CatchUpWatch(puts.tally());
-        calls.add(watch.openUnread(stalled, stream, CountingWatch.all(given.keys()).build()));
+      for (int stream = 0; stream < workload.streams(); stream++) {
+        CatchUpWatch watch = new CatchUpWatch(puts.recorder());
+        calls.add(
+            watch.openPaused(stalled, stream, CountingWatch.prefixRequest(config.keys()).build()));
         watches.add(watch);
       }
-      puts.during(Duration.ZERO, given.phases().measured()).run();
-      LatencySummary whileStalled = puts.tally().latency();
-      RequestPipeline end = new RequestPipeline(connections);
-      end.call(
+      puts.newMeasurement(Duration.ZERO, config.benchPhases().measured()).run();
+      LatencySummary whileStalled = puts.recorder().latency();
+      RequestPipeline pipeline = new RequestPipeline(benchChannelPool);
+      pipeline.send(
           BenchMethodDescriptors.PUT,
-          given.keys().stampedPut(given.keys().random(-1), CatchUpWatch.MARK));
-      end.await();
-      Measurement resumed = puts.during(Duration.ZERO, REPLAY_MAX);
-      AtomicInteger behind = new AtomicInteger(load.streams());
+          config.keys().timestampedPut(config.keys().random(-1), CatchUpWatch.END_MARKER));
+      pipeline.awaitAll();
+      Measurement resumed = puts.newMeasurement(Duration.ZERO, MAX_REPLAY_TIME);
+      AtomicInteger lagging = new AtomicInteger(workload.streams());
       for (CatchUpWatch watch : watches) {
-        watch.whenComplete(() -> abortAfterLast(behind, resumed));
+        watch.whenComplete(() -> abortAfterLast(lagging, resumed));
       }
       calls.forEach(call -> call.request(Integer.MAX_VALUE));
       resumed.run();
-      if (behind.get() > 0) {
-        throw new BenchException(behind + " streams never caught up: " + puts.tally().errors());
+      if (lagging.get() > 0) {
+        throw new BenchException(lagging + " streams never caught up: " + puts.recorder().errors());
       }
-      BenchReport report = puts.finish(load.name(), resumed);
+      BenchReport report = puts.finish(workload.name(), resumed);
       return report
           .withOperations(watches.stream().mapToLong(CatchUpWatch::events).sum())
           .withNote(WHILE_STALLED, whileStalled.toJson());
     }
   }
 
-  private static void abortAfterLast(AtomicInteger behind, Measurement measurement) {
-    if (behind.decrementAndGet() == 0) {
+  private static void abortAfterLast(AtomicInteger lagging, Measurement measurement) {
+    if (lagging.decrementAndGet() == 0) {
       measurement.abort();
     }
   }
 
   /** Keys that nobody writes. */
-  private BenchKeySpace idle(int watchers) {
-    return new BenchKeySpace(given.keys().prefix() + "idle/", watchers, 0, 1);
+  private BenchKeySpace idleKeys(int watchers) {
+    return new BenchKeySpace(config.keys().prefix() + "idle/", watchers, 0, 1);
   }
 
   /**
@@ -136,52 +143,60 @@ final class WatchWorkloadRunner {
    * history, until the measured time is over: a single one may be done before there are puts enough
    * for a p99. The latency is that of puts meanwhile; before, the same puts are measured without.
    */
-  BenchReport behind(BenchWorkload.WatchBehind load) throws InterruptedException {
-    try (BenchChannelPool connections = new BenchChannelPool(given.target())) {
-      CatchUpHistory history = new CatchUpHistory(connections, given.keys(), load);
+  BenchReport runBehind(BenchWorkload.WatchBehind workload) throws InterruptedException {
+    try (BenchChannelPool benchChannelPool = new BenchChannelPool(config.benchTarget())) {
+      CatchUpHistory history = new CatchUpHistory(benchChannelPool, config.keys(), workload);
       WatchCreateRequest request =
-          CountingWatch.all(history.watched()).setStartRevision(history.firstRevision()).build();
+          CountingWatch.prefixRequest(history.matchingKeys())
+              .setStartRevision(history.prepare())
+              .build();
       BackgroundPuts puts =
-          BackgroundPuts.begun(connections, given.among(history.others()), load.rate());
-      Measurement during = puts.during(Duration.ZERO, given.phases().measured().plus(REPLAY_MAX));
+          BackgroundPuts.start(
+              benchChannelPool, config.withKeys(history.otherKeys()), workload.rate());
+      Measurement measurement =
+          puts.newMeasurement(Duration.ZERO, config.benchPhases().measured().plus(MAX_REPLAY_TIME));
       List<CatchUpWatch> watches =
-          beside(during, "reading the history", () -> replay(connections, request, puts.tally()));
+          measureWhile(
+              measurement,
+              "reading the history",
+              () -> replay(benchChannelPool, request, puts.recorder()));
       long events = watches.stream().mapToLong(CatchUpWatch::events).sum();
       if (events == 0) {
-        throw new BenchException("the watch showed nothing: " + puts.tally().errors());
+        throw new BenchException("the watch showed nothing: " + puts.recorder().errors());
       }
-      long left = watches.stream().mapToLong(watch -> revisionsLeft(watch, load)).sum();
+      long remaining =
+          watches.stream().mapToLong(watch -> remainingRevisions(watch, workload)).sum();
       BenchReport report =
-          puts.finish(load.name(), during)
-              .withOperations((long) watches.size() * load.revisions() - left)
+          puts.finish(workload.name(), measurement)
+              .withOperations((long) watches.size() * workload.revisions() - remaining)
               .withNote(EVENTS, events);
-      return left == 0 ? report : report.withNote(BenchReport.REVISIONS_LEFT, left);
+      return remaining == 0 ? report : report.withNote(BenchReport.REVISIONS_LEFT, remaining);
     }
   }
 
   /** Returns the watches, all closed; the last one may not have come to the end. */
   private List<CatchUpWatch> replay(
-      BenchChannelPool connections, WatchCreateRequest request, LatencyRecorder tally)
+      BenchChannelPool benchChannelPool, WatchCreateRequest request, LatencyRecorder recorder)
       throws InterruptedException {
-    long endNanos = System.nanoTime() + given.phases().measured().toNanos();
+    long endNanos = System.nanoTime() + config.benchPhases().measured().toNanos();
     List<CatchUpWatch> watches = new ArrayList<>();
     boolean complete;
     do {
-      CatchUpWatch watch = new CatchUpWatch(tally);
+      CatchUpWatch watch = new CatchUpWatch(recorder);
       watches.add(watch);
-      ClientCall<?, ?> call = watch.open(connections, request);
-      complete = watch.awaitFirst(behindMax.toNanos());
-      watch.leave(call);
+      ClientCall<?, ?> call = watch.open(benchChannelPool, request);
+      complete = watch.awaitFirstMatch(catchUpTimeout.toNanos());
+      watch.cancel(call);
     } while (complete && System.nanoTime() - endNanos < 0);
     return watches;
   }
 
-  private static long revisionsLeft(CatchUpWatch watch, BenchWorkload.WatchBehind load) {
-    return watch.hasBegun() ? 0 : load.revisions() - watch.events() * load.matchingOneIn();
+  private static long remainingRevisions(CatchUpWatch watch, BenchWorkload.WatchBehind workload) {
+    return watch.hasMatch() ? 0 : workload.revisions() - watch.events() * workload.matchingOneIn();
   }
 
   /** Measures for as long as the work takes on another thread, and returns what that gave. */
-  private static <T> T beside(Measurement measurement, String what, Callable<T> work)
+  private static <T> T measureWhile(Measurement measurement, String description, Callable<T> work)
       throws InterruptedException {
     FutureTask<T> task =
         new FutureTask<>(work) {
@@ -195,7 +210,7 @@ final class WatchWorkloadRunner {
     try {
       return task.get();
     } catch (ExecutionException e) {
-      throw new BenchException(what + ": " + e.getMessage(), e);
+      throw new BenchException(description + ": " + e.getMessage(), e);
     }
   }
 }

@@ -12,18 +12,18 @@ import java.util.SplittableRandom;
  * from a pool of random bytes so that no server gains by compressing them. Immutable.
  */
 public final class BenchKeySpace {
-  private static final int DIGITS = 9;
+  private static final int KEY_DIGITS = 9;
   private static final int POOL_BYTES = 1 << 20;
 
   /** A prime above any size, so that it has no divisor in common with it. */
-  private static final long SCATTER = 2_147_483_647;
+  private static final long SCATTER_PRIME = 2_147_483_647;
 
   private final String prefix;
   private final byte[] prefixBytes;
   private final int size;
   private final int valueBytes;
   private final long seed;
-  private final byte[] pool;
+  private final byte[] valuePool;
   private final boolean zipf;
 
   /** Keys that are chosen equally often. */
@@ -47,8 +47,8 @@ public final class BenchKeySpace {
     this.valueBytes = valueBytes;
     this.seed = seed;
     this.zipf = zipf;
-    this.pool = new byte[POOL_BYTES + valueBytes];
-    new SplittableRandom(seed).nextBytes(pool);
+    this.valuePool = new byte[POOL_BYTES + valueBytes];
+    new SplittableRandom(seed).nextBytes(valuePool);
   }
 
   public String prefix() {
@@ -64,54 +64,54 @@ public final class BenchKeySpace {
   }
 
   /** A stream of random numbers that belongs to one caller; the same for the same seed. */
-  public SplittableRandom random(int caller) {
-    return new SplittableRandom(seed * 1_000_003L + caller);
+  public SplittableRandom random(int client) {
+    return new SplittableRandom(seed * 1_000_003L + client);
   }
 
   public ByteString key(int index) {
-    byte[] key = new byte[prefixBytes.length + DIGITS];
+    byte[] key = new byte[prefixBytes.length + KEY_DIGITS];
     System.arraycopy(prefixBytes, 0, key, 0, prefixBytes.length);
-    int rest = index;
-    for (int at = key.length - 1; at >= prefixBytes.length; at--) {
-      key[at] = (byte) ('0' + rest % 10);
-      rest /= 10;
+    int remaining = index;
+    for (int position = key.length - 1; position >= prefixBytes.length; position--) {
+      key[position] = (byte) ('0' + remaining % 10);
+      remaining /= 10;
     }
     return UnsafeByteOperations.unsafeWrap(key);
   }
 
   public ByteString randomKey(SplittableRandom random) {
-    return key(zipf ? scattered(rank(random.nextDouble())) : random.nextInt(size));
+    return key(zipf ? scatter(zipfRank(random.nextDouble())) : random.nextInt(size));
   }
 
   /** From 0 for the most wanted; numbers whose logarithms are evenly spread. */
-  private int rank(double even) {
-    return (int) Math.min(Math.pow(size + 1.0, even) - 1, size - 1);
+  private int zipfRank(double uniform) {
+    return (int) Math.min(Math.pow(size + 1.0, uniform) - 1, size - 1);
   }
 
   /** Another key for each rank, so that wanted ones aren't neighbours. */
-  private int scattered(int rank) {
-    return (int) (rank * SCATTER % size);
+  private int scatter(int rank) {
+    return (int) (rank * SCATTER_PRIME % size);
   }
 
   public ByteString randomValue(SplittableRandom random) {
-    return UnsafeByteOperations.unsafeWrap(pool, random.nextInt(POOL_BYTES), valueBytes);
+    return UnsafeByteOperations.unsafeWrap(valuePool, random.nextInt(POOL_BYTES), valueBytes);
   }
 
-  /** A value whose first eight bytes are {@code stamp}, big end first. */
-  public ByteString stampedValue(SplittableRandom random, long stamp) {
+  /** A value whose first eight bytes are {@code timestamp}, big end first. */
+  public ByteString timestampedValue(SplittableRandom random, long timestamp) {
     byte[] value = new byte[Math.max(Long.BYTES, valueBytes)];
-    System.arraycopy(pool, random.nextInt(POOL_BYTES - Long.BYTES), value, 0, value.length);
+    System.arraycopy(valuePool, random.nextInt(POOL_BYTES - Long.BYTES), value, 0, value.length);
     for (int i = 0; i < Long.BYTES; i++) {
-      value[i] = (byte) (stamp >>> (56 - 8 * i));
+      value[i] = (byte) (timestamp >>> (56 - 8 * i));
     }
     return UnsafeByteOperations.unsafeWrap(value);
   }
 
   /** A put of such a value at any key. */
-  public PutRequest stampedPut(SplittableRandom random, long stamp) {
+  public PutRequest timestampedPut(SplittableRandom random, long timestamp) {
     return PutRequest.newBuilder()
         .setKey(randomKey(random))
-        .setValue(stampedValue(random, stamp))
+        .setValue(timestampedValue(random, timestamp))
         .build();
   }
 

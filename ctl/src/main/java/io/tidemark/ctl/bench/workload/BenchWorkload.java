@@ -9,42 +9,42 @@ public sealed interface BenchWorkload {
   /** The name of the subcommand. */
   String name();
 
-  <R> R on(Visitor<R> cases);
+  <R> R accept(Visitor<R> visitor);
 
   /** One method per kind of load. */
   interface Visitor<R> {
-    R put(Put put);
+    R visitPut(Put put);
 
-    R range(Range range);
+    R visitRange(Range range);
 
-    R txn(Txn txn);
+    R visitTxn(Txn txn);
 
-    R mixed(Mixed mixed);
+    R visitMixed(Mixed mixed);
 
-    R list(PagedList pages);
+    R visitPagedList(PagedList pagedList);
 
-    R watch(Watch watch);
+    R visitWatch(Watch watch);
 
-    R leaseKeepAlive(LeaseKeepAlive keepAlive);
+    R visitLeaseKeepAlive(LeaseKeepAlive keepAlive);
 
-    R leaseChurn(LeaseChurn churn);
+    R visitLeaseChurn(LeaseChurn churn);
 
-    R leaseExpire(LeaseExpire expire);
+    R visitLeaseExpire(LeaseExpire expire);
 
-    R backup(Backup backup);
+    R visitBackup(Backup backup);
 
-    R eventful(DuringEvent eventful);
+    R visitDuringEvent(DuringEvent duringEvent);
 
-    R watchIdle(WatchIdle idle);
+    R visitWatchIdle(WatchIdle idle);
 
-    R watchMove(WatchMove move);
+    R visitWatchMove(WatchMove move);
 
-    R watchStall(WatchStall stall);
+    R visitWatchStall(WatchStall stall);
 
-    R watchBehind(WatchBehind behind);
+    R visitWatchBehind(WatchBehind behind);
   }
 
-  private static void requireSome(int count, String what) {
+  private static void requirePositive(int count, String what) {
     if (count < 1) {
       throw new IllegalArgumentException("at least one of: " + what);
     }
@@ -53,27 +53,27 @@ public sealed interface BenchWorkload {
   /**
    * Who calls, and how often.
    *
-   * @param callers most operations at once
+   * @param clients most operations at once
    * @param rate operations a second of all together; 0 for a closed loop per caller
    */
-  record Concurrency(int callers, int rate) {
+  record Concurrency(int clients, int rate) {
     public Concurrency {
-      requireSome(callers, "callers");
+      requirePositive(clients, "callers");
       if (rate < 0) {
         throw new IllegalArgumentException("a rate below zero");
       }
     }
 
     /** A closed loop for each. */
-    public static Concurrency closed(int callers) {
-      return new Concurrency(callers, 0);
+    public static Concurrency closedLoop(int clients) {
+      return new Concurrency(clients, 0);
     }
   }
 
   /** Puts of random keys. */
-  record Put(Concurrency by) implements BenchWorkload {
-    public Put(int callers) {
-      this(Concurrency.closed(callers));
+  record Put(Concurrency concurrency) implements BenchWorkload {
+    public Put(int clients) {
+      this(Concurrency.closedLoop(clients));
     }
 
     @Override
@@ -82,8 +82,8 @@ public sealed interface BenchWorkload {
     }
 
     @Override
-    public <R> R on(Visitor<R> cases) {
-      return cases.put(this);
+    public <R> R accept(Visitor<R> visitor) {
+      return visitor.visitPut(this);
     }
   }
 
@@ -92,9 +92,9 @@ public sealed interface BenchWorkload {
    *
    * @param limit most keys per read; 0 reads the single key
    */
-  record Range(Concurrency by, boolean serializable, int limit) implements BenchWorkload {
-    public Range(int callers, boolean serializable, int limit) {
-      this(Concurrency.closed(callers), serializable, limit);
+  record Range(Concurrency concurrency, boolean serializable, int limit) implements BenchWorkload {
+    public Range(int clients, boolean serializable, int limit) {
+      this(Concurrency.closedLoop(clients), serializable, limit);
     }
 
     @Override
@@ -103,8 +103,8 @@ public sealed interface BenchWorkload {
     }
 
     @Override
-    public <R> R on(Visitor<R> cases) {
-      return cases.range(this);
+    public <R> R accept(Visitor<R> visitor) {
+      return visitor.visitRange(this);
     }
   }
 
@@ -112,9 +112,9 @@ public sealed interface BenchWorkload {
    * Read-modify-write: a read, then a transaction guarded by the revision that was read. Both calls
    * together are one operation; a guard that fails is counted as a conflict.
    */
-  record Txn(Concurrency by, boolean serializable) implements BenchWorkload {
-    public Txn(int callers, boolean serializable) {
-      this(Concurrency.closed(callers), serializable);
+  record Txn(Concurrency concurrency, boolean serializable) implements BenchWorkload {
+    public Txn(int clients, boolean serializable) {
+      this(Concurrency.closedLoop(clients), serializable);
     }
 
     @Override
@@ -123,8 +123,8 @@ public sealed interface BenchWorkload {
     }
 
     @Override
-    public <R> R on(Visitor<R> cases) {
-      return cases.txn(this);
+    public <R> R accept(Visitor<R> visitor) {
+      return visitor.visitTxn(this);
     }
   }
 
@@ -133,7 +133,8 @@ public sealed interface BenchWorkload {
    *
    * @param readPercent how many of a hundred are reads
    */
-  record Mixed(Concurrency by, boolean serializable, int readPercent) implements BenchWorkload {
+  record Mixed(Concurrency concurrency, boolean serializable, int readPercent)
+      implements BenchWorkload {
     public Mixed {
       if (readPercent < 0 || readPercent > 100) {
         throw new IllegalArgumentException("reads are 0 to 100 in a hundred");
@@ -146,8 +147,8 @@ public sealed interface BenchWorkload {
     }
 
     @Override
-    public <R> R on(Visitor<R> cases) {
-      return cases.mixed(this);
+    public <R> R accept(Visitor<R> visitor) {
+      return visitor.visitMixed(this);
     }
   }
 
@@ -157,9 +158,10 @@ public sealed interface BenchWorkload {
    *
    * @param limit most keys per page
    */
-  record PagedList(Concurrency by, boolean serializable, int limit) implements BenchWorkload {
+  record PagedList(Concurrency concurrency, boolean serializable, int limit)
+      implements BenchWorkload {
     public PagedList {
-      requireSome(limit, "keys a page");
+      requirePositive(limit, "keys a page");
     }
 
     @Override
@@ -168,8 +170,8 @@ public sealed interface BenchWorkload {
     }
 
     @Override
-    public <R> R on(Visitor<R> cases) {
-      return cases.list(this);
+    public <R> R accept(Visitor<R> visitor) {
+      return visitor.visitPagedList(this);
     }
   }
 
@@ -178,21 +180,21 @@ public sealed interface BenchWorkload {
    * delivered to one stream; its latency runs from the put's call to the event's arrival.
    *
    * @param name name of the report
-   * @param watched endpoints that the streams are opened on, in turn
+   * @param watchEndpoints endpoints that the streams are opened on, in turn
    * @param writers most puts under way at once
    * @param rate puts a second in all; 0 for a closed loop per writer
    */
-  record Watch(String name, List<BenchEndpoint> watched, int streams, int writers, int rate)
+  record Watch(String name, List<BenchEndpoint> watchEndpoints, int streams, int writers, int rate)
       implements BenchWorkload {
     public Watch {
-      requireSome(streams, "streams");
-      requireSome(writers, "writers");
-      watched = List.copyOf(watched);
+      requirePositive(streams, "streams");
+      requirePositive(writers, "writers");
+      watchEndpoints = List.copyOf(watchEndpoints);
     }
 
     @Override
-    public <R> R on(Visitor<R> cases) {
-      return cases.watch(this);
+    public <R> R accept(Visitor<R> visitor) {
+      return visitor.visitWatch(this);
     }
   }
 
@@ -205,7 +207,7 @@ public sealed interface BenchWorkload {
   record LeaseKeepAlive(int leases, int streams, long ttlSeconds, Duration interval)
       implements BenchWorkload {
     public LeaseKeepAlive {
-      requireSome(streams, "streams");
+      requirePositive(streams, "streams");
       if (leases < streams) {
         throw new IllegalArgumentException("every stream needs a lease");
       }
@@ -217,17 +219,17 @@ public sealed interface BenchWorkload {
     }
 
     @Override
-    public <R> R on(Visitor<R> cases) {
-      return cases.leaseKeepAlive(this);
+    public <R> R accept(Visitor<R> visitor) {
+      return visitor.visitLeaseKeepAlive(this);
     }
   }
 
   /**
    * A lease granted, a key put under it, the lease revoked: one operation, a closed loop a caller.
    */
-  record LeaseChurn(int callers) implements BenchWorkload {
+  record LeaseChurn(int clients) implements BenchWorkload {
     public LeaseChurn {
-      requireSome(callers, "callers");
+      requirePositive(clients, "callers");
     }
 
     @Override
@@ -236,8 +238,8 @@ public sealed interface BenchWorkload {
     }
 
     @Override
-    public <R> R on(Visitor<R> cases) {
-      return cases.leaseChurn(this);
+    public <R> R accept(Visitor<R> visitor) {
+      return visitor.visitLeaseChurn(this);
     }
   }
 
@@ -249,8 +251,8 @@ public sealed interface BenchWorkload {
    */
   record LeaseExpire(int leases, long ttlSeconds, int rate) implements BenchWorkload {
     public LeaseExpire {
-      requireSome(leases, "leases");
-      requireSome(rate, "puts a second");
+      requirePositive(leases, "leases");
+      requirePositive(rate, "puts a second");
     }
 
     @Override
@@ -259,8 +261,8 @@ public sealed interface BenchWorkload {
     }
 
     @Override
-    public <R> R on(Visitor<R> cases) {
-      return cases.leaseExpire(this);
+    public <R> R accept(Visitor<R> visitor) {
+      return visitor.visitLeaseExpire(this);
     }
   }
 
@@ -272,7 +274,7 @@ public sealed interface BenchWorkload {
    */
   record Backup(int rate) implements BenchWorkload {
     public Backup {
-      requireSome(rate, "puts a second");
+      requirePositive(rate, "puts a second");
     }
 
     @Override
@@ -281,8 +283,8 @@ public sealed interface BenchWorkload {
     }
 
     @Override
-    public <R> R on(Visitor<R> cases) {
-      return cases.backup(this);
+    public <R> R accept(Visitor<R> visitor) {
+      return visitor.visitBackup(this);
     }
   }
 
@@ -295,12 +297,12 @@ public sealed interface BenchWorkload {
    */
   record DuringEvent(String name, int rate, ClusterEvent event) implements BenchWorkload {
     public DuringEvent {
-      requireSome(rate, "puts a second");
+      requirePositive(rate, "puts a second");
     }
 
     @Override
-    public <R> R on(Visitor<R> cases) {
-      return cases.eventful(this);
+    public <R> R accept(Visitor<R> visitor) {
+      return visitor.visitDuringEvent(this);
     }
   }
 
@@ -312,9 +314,9 @@ public sealed interface BenchWorkload {
    */
   record WatchIdle(int watchers, int streams, int rate) implements BenchWorkload {
     public WatchIdle {
-      requireSome(watchers, "watchers");
-      requireSome(streams, "streams");
-      requireSome(rate, "puts a second");
+      requirePositive(watchers, "watchers");
+      requirePositive(streams, "streams");
+      requirePositive(rate, "puts a second");
     }
 
     @Override
@@ -323,8 +325,8 @@ public sealed interface BenchWorkload {
     }
 
     @Override
-    public <R> R on(Visitor<R> cases) {
-      return cases.watchIdle(this);
+    public <R> R accept(Visitor<R> visitor) {
+      return visitor.visitWatchIdle(this);
     }
   }
 
@@ -333,17 +335,17 @@ public sealed interface BenchWorkload {
    * again on other members, beside puts. An operation is a watcher that is there again; the
    * latencies are those of the puts meanwhile.
    *
-   * @param to where they are opened again
+   * @param destinations where they are opened again
    * @param rate puts a second
    */
-  record WatchMove(List<BenchEndpoint> to, int watchers, int streams, int rate)
+  record WatchMove(List<BenchEndpoint> destinations, int watchers, int streams, int rate)
       implements BenchWorkload {
     public WatchMove {
-      requireSome(to.size(), "endpoints to move to");
-      requireSome(watchers, "watchers");
-      requireSome(streams, "streams");
-      requireSome(rate, "puts a second");
-      to = List.copyOf(to);
+      requirePositive(destinations.size(), "endpoints to move to");
+      requirePositive(watchers, "watchers");
+      requirePositive(streams, "streams");
+      requirePositive(rate, "puts a second");
+      destinations = List.copyOf(destinations);
     }
 
     @Override
@@ -352,8 +354,8 @@ public sealed interface BenchWorkload {
     }
 
     @Override
-    public <R> R on(Visitor<R> cases) {
-      return cases.watchMove(this);
+    public <R> R accept(Visitor<R> visitor) {
+      return visitor.visitWatchMove(this);
     }
   }
 
@@ -365,8 +367,8 @@ public sealed interface BenchWorkload {
    */
   record WatchStall(int streams, int rate) implements BenchWorkload {
     public WatchStall {
-      requireSome(streams, "streams");
-      requireSome(rate, "puts a second");
+      requirePositive(streams, "streams");
+      requirePositive(rate, "puts a second");
     }
 
     @Override
@@ -375,8 +377,8 @@ public sealed interface BenchWorkload {
     }
 
     @Override
-    public <R> R on(Visitor<R> cases) {
-      return cases.watchStall(this);
+    public <R> R accept(Visitor<R> visitor) {
+      return visitor.visitWatchStall(this);
     }
   }
 
@@ -390,9 +392,9 @@ public sealed interface BenchWorkload {
    */
   record WatchBehind(int revisions, int matchingOneIn, int rate) implements BenchWorkload {
     public WatchBehind {
-      requireSome(revisions, "revisions");
-      requireSome(matchingOneIn, "revisions from match to match");
-      requireSome(rate, "puts a second");
+      requirePositive(revisions, "revisions");
+      requirePositive(matchingOneIn, "revisions from match to match");
+      requirePositive(rate, "puts a second");
     }
 
     @Override
@@ -401,8 +403,8 @@ public sealed interface BenchWorkload {
     }
 
     @Override
-    public <R> R on(Visitor<R> cases) {
-      return cases.watchBehind(this);
+    public <R> R accept(Visitor<R> visitor) {
+      return visitor.visitWatchBehind(this);
     }
   }
 }

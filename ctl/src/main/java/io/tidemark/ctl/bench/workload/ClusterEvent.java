@@ -6,5 +6,5 @@ import io.tidemark.ctl.bench.client.BenchException;
 @FunctionalInterface
 public interface ClusterEvent {
   /** Brings it about and blocks until it is over. Failure: {@link BenchException}. */
-  void happen() throws InterruptedException;
+  void run() throws InterruptedException;
 }

@@ -12,52 +12,53 @@ import picocli.CommandLine.Parameters;
 
 /** A command that makes one call of the Auth service, after its words were counted. */
 abstract class AbstractAuthCommand implements Callable<Integer> {
-  final CliContext session;
-  private final int least;
-  private final int most;
-  private final String complaint;
+  final CliContext context;
+  private final int minArgs;
+  private final int maxArgs;
+  private final String usageError;
 
   @Parameters(arity = "0..*")
-  List<String> words = List.of();
+  List<String> args = List.of();
 
   /**
-   * @param least words that are needed
-   * @param most words that are taken
-   * @param complaint what to say otherwise
+   * @param minArgs words that are needed
+   * @param maxArgs words that are taken
+   * @param usageError what to say otherwise
    */
-  AbstractAuthCommand(CliContext session, int least, int most, String complaint) {
-    this.session = session;
-    this.least = least;
-    this.most = most;
-    this.complaint = complaint;
+  AbstractAuthCommand(CliContext context, int minArgs, int maxArgs, String usageError) {
+    this.context = context;
+    this.minArgs = minArgs;
+    this.maxArgs = maxArgs;
+    this.usageError = usageError;
   }
 
   @Override
   public final Integer call() {
-    if (words.size() < least || words.size() > most) {
-      throw CommandException.badArguments(complaint);
+    if (args.size() < minArgs || args.size() > maxArgs) {
+      throw CommandException.badArguments(usageError);
     }
-    check();
-    Printer printer = session.printer();
-    try (ClusterConnection connection = session.connect()) {
-      run(new StubFactory(connection), printer);
+    validateArgs();
+    Printer printer = context.printer();
+    try (ClusterConnection clusterConnection = context.connect()) {
+      run(new StubFactory(clusterConnection), printer);
     }
     return 0;
   }
 
-  String word(int index) {
-    return index < words.size() ? words.get(index) : "";
+  String arg(int index) {
+    return index < args.size() ? args.get(index) : "";
   }
 
   /** Looks at the words and options before anything is opened. */
-  void check() {}
+  void validateArgs() {}
 
-  abstract void run(StubFactory stubs, Printer printer);
+  abstract void run(StubFactory stubFactory, Printer printer);
 
   /** Each call has the whole time-out for itself. */
-  record StubFactory(ClusterConnection connection) {
+  record StubFactory(ClusterConnection clusterConnection) {
     AuthBlockingStub auth() {
-      return connection.limited(AuthGrpc.newBlockingStub(connection.channel()));
+      return clusterConnection.withCommandTimeout(
+          AuthGrpc.newBlockingStub(clusterConnection.channel()));
     }
   }
 }

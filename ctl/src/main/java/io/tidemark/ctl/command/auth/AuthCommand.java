@@ -19,80 +19,81 @@ public final class AuthCommand {
 
   private AuthCommand() {}
 
-  public static CommandLine group(CliContext session) {
+  public static CommandLine group(CliContext context) {
     return new CommandLine(new AuthCommand())
-        .addSubcommand(new EnableCommand(session))
-        .addSubcommand(new DisableCommand(session))
-        .addSubcommand(new StatusCommand(session));
+        .addSubcommand(new EnableCommand(context))
+        .addSubcommand(new DisableCommand(context))
+        .addSubcommand(new StatusCommand(context));
   }
 
   @Command(name = "enable", description = "From now on everybody needs rights.")
   static final class EnableCommand extends AbstractAuthCommand {
-    EnableCommand(CliContext session) {
-      super(session, 0, 0, "auth enable command does not accept any arguments");
+    EnableCommand(CliContext context) {
+      super(context, 0, 0, "auth enable command does not accept any arguments");
     }
 
     /** As etcdctl: a root user without the root role gets it. */
     @Override
-    void run(StubFactory stubs, Printer printer) {
+    void run(StubFactory stubFactory, Printer printer) {
       try {
-        enable(stubs);
-      } catch (StatusRuntimeException refused) {
-        if (!is(EtcdError.ROOT_ROLE_NOT_EXIST, refused)) {
-          throw refused;
+        enable(stubFactory);
+      } catch (StatusRuntimeException failure) {
+        if (!hasError(EtcdError.ROOT_ROLE_NOT_EXIST, failure)) {
+          throw failure;
         }
-        addRootRole(stubs);
+        addRootRole(stubFactory);
         var granted =
-            stubs
+            stubFactory
                 .auth()
                 .userGrantRole(
                     AuthUserGrantRoleRequest.newBuilder().setUser(ROOT).setRole(ROOT).build());
-        enable(stubs);
+        enable(stubFactory);
       }
-      session.out().print("Authentication Enabled\n");
+      context.out().print("Authentication Enabled\n");
     }
 
-    private static void enable(StubFactory stubs) {
-      var enabled = stubs.auth().authEnable(AuthEnableRequest.getDefaultInstance());
+    private static void enable(StubFactory stubFactory) {
+      var enabled = stubFactory.auth().authEnable(AuthEnableRequest.getDefaultInstance());
     }
 
-    private static void addRootRole(StubFactory stubs) {
+    private static void addRootRole(StubFactory stubFactory) {
       try {
-        var added = stubs.auth().roleAdd(AuthRoleAddRequest.newBuilder().setName(ROOT).build());
-      } catch (StatusRuntimeException refused) {
-        if (!is(EtcdError.ROLE_ALREADY_EXIST, refused)) {
-          throw refused;
+        var added =
+            stubFactory.auth().roleAdd(AuthRoleAddRequest.newBuilder().setName(ROOT).build());
+      } catch (StatusRuntimeException failure) {
+        if (!hasError(EtcdError.ROLE_ALREADY_EXIST, failure)) {
+          throw failure;
         }
       }
     }
 
-    private static boolean is(EtcdError error, StatusRuntimeException refused) {
-      return error.message().equals(refused.getStatus().getDescription());
+    private static boolean hasError(EtcdError error, StatusRuntimeException failure) {
+      return error.message().equals(failure.getStatus().getDescription());
     }
   }
 
   @Command(name = "disable", description = "From now on everybody may do everything.")
   static final class DisableCommand extends AbstractAuthCommand {
-    DisableCommand(CliContext session) {
-      super(session, 0, 0, "auth disable command does not accept any arguments");
+    DisableCommand(CliContext context) {
+      super(context, 0, 0, "auth disable command does not accept any arguments");
     }
 
     @Override
-    void run(StubFactory stubs, Printer printer) {
-      var disabled = stubs.auth().authDisable(AuthDisableRequest.getDefaultInstance());
-      session.out().print("Authentication Disabled\n");
+    void run(StubFactory stubFactory, Printer printer) {
+      var disabled = stubFactory.auth().authDisable(AuthDisableRequest.getDefaultInstance());
+      context.out().print("Authentication Disabled\n");
     }
   }
 
   @Command(name = "status", description = "Whether authentication is on.")
   static final class StatusCommand extends AbstractAuthCommand {
-    StatusCommand(CliContext session) {
-      super(session, 0, 0, "auth status command does not accept any arguments");
+    StatusCommand(CliContext context) {
+      super(context, 0, 0, "auth status command does not accept any arguments");
     }
 
     @Override
-    void run(StubFactory stubs, Printer printer) {
-      printer.authStatus(stubs.auth().authStatus(AuthStatusRequest.getDefaultInstance()));
+    void run(StubFactory stubFactory, Printer printer) {
+      printer.authStatus(stubFactory.auth().authStatus(AuthStatusRequest.getDefaultInstance()));
     }
   }
 }

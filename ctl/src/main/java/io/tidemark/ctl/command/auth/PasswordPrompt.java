@@ -13,30 +13,30 @@ import java.nio.charset.StandardCharsets;
 final class PasswordPrompt {
   private PasswordPrompt() {}
 
-  static String read(CliContext session, String user, boolean interactive) {
+  static String read(CliContext context, String user, boolean interactive) {
     Console console = interactive ? System.console() : null;
     if (console == null) {
-      return line(session);
+      return readLine(context);
     }
-    String first = typed(console, "Password of " + user + ": ");
+    String first = prompt(console, "Password of " + user + ": ");
     if (first.isEmpty()) {
       throw CommandException.badArguments("empty password");
     }
-    if (!first.equals(typed(console, "Type password of " + user + " again for confirmation: "))) {
+    if (!first.equals(prompt(console, "Type password of " + user + " again for confirmation: "))) {
       throw CommandException.badArguments("given passwords are different.");
     }
     return first;
   }
 
-  private static String typed(Console console, String question) {
-    char[] typed = console.readPassword("%s", question);
-    return typed == null ? "" : new String(typed);
+  private static String prompt(Console console, String prompt) {
+    char[] password = console.readPassword("%s", prompt);
+    return password == null ? "" : new String(password);
   }
 
-  private static String line(CliContext session) {
+  private static String readLine(CliContext context) {
     try {
       String line =
-          new BufferedReader(new InputStreamReader(session.in(), StandardCharsets.UTF_8))
+          new BufferedReader(new InputStreamReader(context.in(), StandardCharsets.UTF_8))
               .readLine();
       if (line == null || line.isEmpty()) {
         throw CommandException.badArguments("empty password");

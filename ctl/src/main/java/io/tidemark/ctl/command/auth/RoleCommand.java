@@ -26,68 +26,69 @@ import picocli.CommandLine.Option;
 public final class RoleCommand {
   private RoleCommand() {}
 
-  public static CommandLine group(CliContext session) {
+  public static CommandLine group(CliContext context) {
     return new CommandLine(new RoleCommand())
-        .addSubcommand(new RoleAddCommand(session))
-        .addSubcommand(new RoleDeleteCommand(session))
-        .addSubcommand(new RoleGetCommand(session))
-        .addSubcommand(new RoleListCommand(session))
-        .addSubcommand(new RoleGrantPermissionCommand(session))
-        .addSubcommand(new RoleRevokePermissionCommand(session));
+        .addSubcommand(new RoleAddCommand(context))
+        .addSubcommand(new RoleDeleteCommand(context))
+        .addSubcommand(new RoleGetCommand(context))
+        .addSubcommand(new RoleListCommand(context))
+        .addSubcommand(new RoleGrantPermissionCommand(context))
+        .addSubcommand(new RoleRevokePermissionCommand(context));
   }
 
   @Command(name = "add", description = "Add a role.")
   static final class RoleAddCommand extends AbstractAuthCommand {
-    RoleAddCommand(CliContext session) {
-      super(session, 1, 1, "role add command requires role name as its argument");
+    RoleAddCommand(CliContext context) {
+      super(context, 1, 1, "role add command requires role name as its argument");
     }
 
     @Override
-    void run(StubFactory stubs, Printer printer) {
+    void run(StubFactory stubFactory, Printer printer) {
       AuthRoleAddResponse response =
-          stubs.auth().roleAdd(AuthRoleAddRequest.newBuilder().setName(word(0)).build());
-      printer.changed(response, response.getHeader(), "Role " + word(0) + " created");
+          stubFactory.auth().roleAdd(AuthRoleAddRequest.newBuilder().setName(arg(0)).build());
+      printer.authChange(response, response.getHeader(), "Role " + arg(0) + " created");
     }
   }
 
   @Command(name = "delete", description = "Delete a role.")
   static final class RoleDeleteCommand extends AbstractAuthCommand {
-    RoleDeleteCommand(CliContext session) {
-      super(session, 1, 1, "role delete command requires role name as its argument");
+    RoleDeleteCommand(CliContext context) {
+      super(context, 1, 1, "role delete command requires role name as its argument");
     }
 
     @Override
-    void run(StubFactory stubs, Printer printer) {
+    void run(StubFactory stubFactory, Printer printer) {
       AuthRoleDeleteResponse response =
-          stubs.auth().roleDelete(AuthRoleDeleteRequest.newBuilder().setRole(word(0)).build());
-      printer.changed(response, response.getHeader(), "Role " + word(0) + " deleted");
+          stubFactory.auth().roleDelete(AuthRoleDeleteRequest.newBuilder().setRole(arg(0)).build());
+      printer.authChange(response, response.getHeader(), "Role " + arg(0) + " deleted");
     }
   }
 
   @Command(name = "get", description = "Show what a role allows.")
   static final class RoleGetCommand extends AbstractAuthCommand {
-    RoleGetCommand(CliContext session) {
-      super(session, 1, 1, "role get command requires role name as its argument");
+    RoleGetCommand(CliContext context) {
+      super(context, 1, 1, "role get command requires role name as its argument");
     }
 
     @Override
-    void run(StubFactory stubs, Printer printer) {
-      printer.role(
-          stubs.auth().roleGet(AuthRoleGetRequest.newBuilder().setRole(word(0)).build()), word(0));
+    void run(StubFactory stubFactory, Printer printer) {
+      printer.roleGet(
+          stubFactory.auth().roleGet(AuthRoleGetRequest.newBuilder().setRole(arg(0)).build()),
+          arg(0));
     }
   }
 
   @Command(name = "list", description = "List the roles.")
   static final class RoleListCommand extends AbstractAuthCommand {
-    RoleListCommand(CliContext session) {
-      super(session, 0, 0, "role list command requires no arguments");
+    RoleListCommand(CliContext context) {
+      super(context, 0, 0, "role list command requires no arguments");
     }
 
     @Override
-    void run(StubFactory stubs, Printer printer) {
+    void run(StubFactory stubFactory, Printer printer) {
       AuthRoleListResponse response =
-          stubs.auth().roleList(AuthRoleListRequest.getDefaultInstance());
-      printer.names(response, response.getHeader(), "Roles", response.getRolesList());
+          stubFactory.auth().roleList(AuthRoleListRequest.getDefaultInstance());
+      printer.nameList(response, response.getHeader(), "Roles", response.getRolesList());
     }
   }
 
@@ -101,9 +102,9 @@ public final class RoleCommand {
     @Option(names = "--from-key", description = "All keys from KEY on.")
     boolean fromKey;
 
-    RoleGrantPermissionCommand(CliContext session) {
+    RoleGrantPermissionCommand(CliContext context) {
       super(
-          session,
+          context,
           3,
           4,
           "role grant command requires role name, permission type, and key [endkey] as its"
@@ -111,40 +112,40 @@ public final class RoleCommand {
     }
 
     @Override
-    void check() {
-      var type = type(word(1));
-      var span = span();
+    void validateArgs() {
+      var type = parsePermissionType(arg(1));
+      var range = range();
     }
 
-    private KeyRangeArgument span() {
-      return KeyRangeArgument.of(word(2), word(3), prefix, fromKey);
+    private KeyRangeArgument range() {
+      return KeyRangeArgument.of(arg(2), arg(3), prefix, fromKey);
     }
 
-    private static Permission.Type type(String word) {
-      return switch (word.toLowerCase(Locale.ROOT)) {
+    private static Permission.Type parsePermissionType(String arg) {
+      return switch (arg.toLowerCase(Locale.ROOT)) {
         case "read" -> Permission.Type.READ;
         case "write" -> Permission.Type.WRITE;
         case "readwrite" -> Permission.Type.READWRITE;
-        default -> throw CommandException.badArguments("invalid permission type: " + word);
+        default -> throw CommandException.badArguments("invalid permission type: " + arg);
       };
     }
 
     @Override
-    void run(StubFactory stubs, Printer printer) {
-      KeyRangeArgument span = span();
+    void run(StubFactory stubFactory, Printer printer) {
+      KeyRangeArgument range = range();
       AuthRoleGrantPermissionResponse response =
-          stubs
+          stubFactory
               .auth()
               .roleGrantPermission(
                   AuthRoleGrantPermissionRequest.newBuilder()
-                      .setName(word(0))
+                      .setName(arg(0))
                       .setPerm(
                           Permission.newBuilder()
-                              .setPermType(type(word(1)))
-                              .setKey(span.key())
-                              .setRangeEnd(span.end()))
+                              .setPermType(parsePermissionType(arg(1)))
+                              .setKey(range.key())
+                              .setRangeEnd(range.end()))
                       .build());
-      printer.changed(response, response.getHeader(), "Role " + word(0) + " updated");
+      printer.authChange(response, response.getHeader(), "Role " + arg(0) + " updated");
     }
   }
 
@@ -156,44 +157,44 @@ public final class RoleCommand {
     @Option(names = "--from-key", description = "All keys from KEY on.")
     boolean fromKey;
 
-    RoleRevokePermissionCommand(CliContext session) {
+    RoleRevokePermissionCommand(CliContext context) {
       super(
-          session,
+          context,
           2,
           3,
           "role revoke-permission command requires role name and key [endkey] as its argument");
     }
 
     @Override
-    void check() {
-      var span = span();
+    void validateArgs() {
+      var range = range();
     }
 
-    private KeyRangeArgument span() {
-      return KeyRangeArgument.of(word(1), word(2), prefix, fromKey);
+    private KeyRangeArgument range() {
+      return KeyRangeArgument.of(arg(1), arg(2), prefix, fromKey);
     }
 
     @Override
-    void run(StubFactory stubs, Printer printer) {
-      KeyRangeArgument span = span();
+    void run(StubFactory stubFactory, Printer printer) {
+      KeyRangeArgument range = range();
       AuthRoleRevokePermissionResponse response =
-          stubs
+          stubFactory
               .auth()
               .roleRevokePermission(
                   AuthRoleRevokePermissionRequest.newBuilder()
-                      .setRole(word(0))
-                      .setKey(span.key())
-                      .setRangeEnd(span.end())
+                      .setRole(arg(0))
+                      .setKey(range.key())
+                      .setRangeEnd(range.end())
                       .build());
-      String what = span.end().isEmpty() ? "key " : "range ";
-      printer.changed(
+      String kind = range.end().isEmpty() ? "key " : "range ";
+      printer.authChange(
           response,
           response.getHeader(),
           "Permission of "
-              + what
-              + KeyRangeArgument.words(span.key(), span.end())
+              + kind
+              + KeyRangeArgument.format(range.key(), range.end())
               + " is revoked from role "
-              + word(0));
+              + arg(0));
     }
   }
 }

@@ -28,15 +28,15 @@ import picocli.CommandLine.Option;
 public final class UserCommand {
   private UserCommand() {}
 
-  public static CommandLine group(CliContext session) {
+  public static CommandLine group(CliContext context) {
     return new CommandLine(new UserCommand())
-        .addSubcommand(new UserAddCommand(session))
-        .addSubcommand(new UserDeleteCommand(session))
-        .addSubcommand(new UserGetCommand(session))
-        .addSubcommand(new UserListCommand(session))
-        .addSubcommand(new UserChangePasswordCommand(session))
-        .addSubcommand(new UserGrantRoleCommand(session))
-        .addSubcommand(new UserRevokeRoleCommand(session));
+        .addSubcommand(new UserAddCommand(context))
+        .addSubcommand(new UserDeleteCommand(context))
+        .addSubcommand(new UserGetCommand(context))
+        .addSubcommand(new UserListCommand(context))
+        .addSubcommand(new UserChangePasswordCommand(context))
+        .addSubcommand(new UserGrantRoleCommand(context))
+        .addSubcommand(new UserRevokeRoleCommand(context));
   }
 
   @Command(name = "add", description = "Add a user: NAME or NAME:PASSWORD.")
@@ -50,50 +50,50 @@ public final class UserCommand {
     @Option(names = "--no-password", description = "Known by his certificate only.")
     boolean noPassword;
 
-    UserAddCommand(CliContext session) {
-      super(session, 1, 1, "user add command requires user name as its argument");
+    UserAddCommand(CliContext context) {
+      super(context, 1, 1, "user add command requires user name as its argument");
     }
 
     @Override
-    void run(StubFactory stubs, Printer printer) {
-      String name = word(0);
-      String secret = password;
+    void run(StubFactory stubFactory, Printer printer) {
+      String name = arg(0);
+      String effectivePassword = password;
       int colon = name.indexOf(':');
-      if (!noPassword && secret.isEmpty()) {
+      if (!noPassword && effectivePassword.isEmpty()) {
         if (colon >= 0) {
-          secret = name.substring(colon + 1);
+          effectivePassword = name.substring(colon + 1);
           name = name.substring(0, colon);
         } else {
-          secret = PasswordPrompt.read(session, name, interactive);
+          effectivePassword = PasswordPrompt.read(context, name, interactive);
         }
         if (name.isEmpty()) {
           throw CommandException.badArguments("empty user name is not allowed");
         }
       }
       AuthUserAddResponse response =
-          stubs
+          stubFactory
               .auth()
               .userAdd(
                   AuthUserAddRequest.newBuilder()
                       .setName(name)
-                      .setPassword(secret)
+                      .setPassword(effectivePassword)
                       .setOptions(UserAddOptions.newBuilder().setNoPassword(noPassword))
                       .build());
-      printer.changed(response, response.getHeader(), "User " + name + " created");
+      printer.authChange(response, response.getHeader(), "User " + name + " created");
     }
   }
 
   @Command(name = "delete", description = "Delete a user.")
   static final class UserDeleteCommand extends AbstractAuthCommand {
-    UserDeleteCommand(CliContext session) {
-      super(session, 1, 1, "user delete command requires user name as its argument");
+    UserDeleteCommand(CliContext context) {
+      super(context, 1, 1, "user delete command requires user name as its argument");
     }
 
     @Override
-    void run(StubFactory stubs, Printer printer) {
+    void run(StubFactory stubFactory, Printer printer) {
       AuthUserDeleteResponse response =
-          stubs.auth().userDelete(AuthUserDeleteRequest.newBuilder().setName(word(0)).build());
-      printer.changed(response, response.getHeader(), "User " + word(0) + " deleted");
+          stubFactory.auth().userDelete(AuthUserDeleteRequest.newBuilder().setName(arg(0)).build());
+      printer.authChange(response, response.getHeader(), "User " + arg(0) + " deleted");
     }
   }
 
@@ -102,38 +102,39 @@ public final class UserCommand {
     @Option(names = "--detail", description = "Show what they allow.")
     boolean detail;
 
-    UserGetCommand(CliContext session) {
-      super(session, 1, 1, "user get command requires user name as its argument");
+    UserGetCommand(CliContext context) {
+      super(context, 1, 1, "user get command requires user name as its argument");
     }
 
     @Override
-    void run(StubFactory stubs, Printer printer) {
+    void run(StubFactory stubFactory, Printer printer) {
       AuthUserGetResponse response =
-          stubs.auth().userGet(AuthUserGetRequest.newBuilder().setName(word(0)).build());
+          stubFactory.auth().userGet(AuthUserGetRequest.newBuilder().setName(arg(0)).build());
       if (!detail) {
-        printer.user(response, word(0));
+        printer.userGet(response, arg(0));
         return;
       }
-      session.out().print("User: " + word(0) + "\n");
+      context.out().print("User: " + arg(0) + "\n");
       for (String role : response.getRolesList()) {
-        session.out().print("\n");
-        printer.role(
-            stubs.auth().roleGet(AuthRoleGetRequest.newBuilder().setRole(role).build()), role);
+        context.out().print("\n");
+        printer.roleGet(
+            stubFactory.auth().roleGet(AuthRoleGetRequest.newBuilder().setRole(role).build()),
+            role);
       }
     }
   }
 
   @Command(name = "list", description = "List the users.")
   static final class UserListCommand extends AbstractAuthCommand {
-    UserListCommand(CliContext session) {
-      super(session, 0, 0, "user list command requires no arguments");
+    UserListCommand(CliContext context) {
+      super(context, 0, 0, "user list command requires no arguments");
     }
 
     @Override
-    void run(StubFactory stubs, Printer printer) {
+    void run(StubFactory stubFactory, Printer printer) {
       AuthUserListResponse response =
-          stubs.auth().userList(AuthUserListRequest.getDefaultInstance());
-      printer.names(response, response.getHeader(), "Users", response.getUsersList());
+          stubFactory.auth().userList(AuthUserListRequest.getDefaultInstance());
+      printer.nameList(response, response.getHeader(), "Users", response.getUsersList());
     }
   }
 
@@ -142,57 +143,57 @@ public final class UserCommand {
     @Option(names = "--interactive", arity = "1", description = "false: read from stdin.")
     boolean interactive = true;
 
-    UserChangePasswordCommand(CliContext session) {
-      super(session, 1, 1, "user passwd command requires user name as its argument");
+    UserChangePasswordCommand(CliContext context) {
+      super(context, 1, 1, "user passwd command requires user name as its argument");
     }
 
     @Override
-    void run(StubFactory stubs, Printer printer) {
+    void run(StubFactory stubFactory, Printer printer) {
       AuthUserChangePasswordResponse response =
-          stubs
+          stubFactory
               .auth()
               .userChangePassword(
                   AuthUserChangePasswordRequest.newBuilder()
-                      .setName(word(0))
-                      .setPassword(PasswordPrompt.read(session, word(0), interactive))
+                      .setName(arg(0))
+                      .setPassword(PasswordPrompt.read(context, arg(0), interactive))
                       .build());
-      printer.changed(response, response.getHeader(), "Password updated");
+      printer.authChange(response, response.getHeader(), "Password updated");
     }
   }
 
   @Command(name = "grant-role", description = "Grant a role: USER ROLE.")
   static final class UserGrantRoleCommand extends AbstractAuthCommand {
-    UserGrantRoleCommand(CliContext session) {
-      super(session, 2, 2, "user grant command requires user name and role name as its argument");
+    UserGrantRoleCommand(CliContext context) {
+      super(context, 2, 2, "user grant command requires user name and role name as its argument");
     }
 
     @Override
-    void run(StubFactory stubs, Printer printer) {
+    void run(StubFactory stubFactory, Printer printer) {
       AuthUserGrantRoleResponse response =
-          stubs
+          stubFactory
               .auth()
               .userGrantRole(
-                  AuthUserGrantRoleRequest.newBuilder().setUser(word(0)).setRole(word(1)).build());
-      printer.changed(
-          response, response.getHeader(), "Role " + word(1) + " is granted to user " + word(0));
+                  AuthUserGrantRoleRequest.newBuilder().setUser(arg(0)).setRole(arg(1)).build());
+      printer.authChange(
+          response, response.getHeader(), "Role " + arg(1) + " is granted to user " + arg(0));
     }
   }
 
   @Command(name = "revoke-role", description = "Revoke a role: USER ROLE.")
   static final class UserRevokeRoleCommand extends AbstractAuthCommand {
-    UserRevokeRoleCommand(CliContext session) {
-      super(session, 2, 2, "user revoke-role requires user name and role name as its argument");
+    UserRevokeRoleCommand(CliContext context) {
+      super(context, 2, 2, "user revoke-role requires user name and role name as its argument");
     }
 
     @Override
-    void run(StubFactory stubs, Printer printer) {
+    void run(StubFactory stubFactory, Printer printer) {
       AuthUserRevokeRoleResponse response =
-          stubs
+          stubFactory
               .auth()
               .userRevokeRole(
-                  AuthUserRevokeRoleRequest.newBuilder().setName(word(0)).setRole(word(1)).build());
-      printer.changed(
-          response, response.getHeader(), "Role " + word(1) + " is revoked from user " + word(0));
+                  AuthUserRevokeRoleRequest.newBuilder().setName(arg(0)).setRole(arg(1)).build());
+      printer.authChange(
+          response, response.getHeader(), "Role " + arg(1) + " is revoked from user " + arg(0));
     }
   }
 }

@@ -27,29 +27,30 @@ import picocli.CommandLine.Parameters;
 public final class MemberChangeCommands {
   private MemberChangeCommands() {}
 
-  private static ClusterGrpc.ClusterBlockingStub cluster(ClusterConnection connection) {
-    return connection.limited(ClusterGrpc.newBlockingStub(connection.channel()));
+  private static ClusterGrpc.ClusterBlockingStub clusterStub(ClusterConnection clusterConnection) {
+    return clusterConnection.withCommandTimeout(
+        ClusterGrpc.newBlockingStub(clusterConnection.channel()));
   }
 
-  private static String words(long member, String what, ResponseHeader header) {
-    return String.format("Member %16x %s cluster %16x", member, what, header.getClusterId());
+  private static String formatResult(long member, String action, ResponseHeader header) {
+    return String.format("Member %16x %s cluster %16x", member, action, header.getClusterId());
   }
 
-  private static long id(List<String> words) {
-    if (words.size() != 1) {
+  private static long parseMemberId(List<String> args) {
+    if (args.size() != 1) {
       throw CommandException.badArguments("member ID is not provided");
     }
     try {
-      return Long.parseUnsignedLong(words.get(0), 16);
+      return Long.parseUnsignedLong(args.get(0), 16);
     } catch (NumberFormatException e) {
       throw CommandException.badArguments(
           "bad member ID arg (strconv.ParseUint: parsing "
-              + GoFormat.quote(words.get(0))
+              + GoFormat.quote(args.get(0))
               + ": invalid syntax), expecting ID in Hex");
     }
   }
 
-  private static List<String> urls(String text) {
+  private static List<String> parsePeerUrls(String text) {
     if (text.isEmpty()) {
       throw CommandException.badArguments("member peer urls not provided");
     }
@@ -59,10 +60,10 @@ public final class MemberChangeCommands {
   /** Adds a member, and prints what it is to be started with. */
   @Command(name = "add", description = "Add a member, which is then started with what this prints.")
   public static final class AddCommand implements Callable<Integer> {
-    private final CliContext session;
+    private final CliContext context;
 
     @Parameters(arity = "0..*", paramLabel = "NAME")
-    List<String> words = List.of();
+    List<String> args = List.of();
 
     @Option(names = "--peer-urls", paramLabel = "URLS", description = "Its peer URLs.")
     String peerUrls = "";
@@ -70,44 +71,44 @@ public final class MemberChangeCommands {
     @Option(names = "--learner", description = "Without a vote at first.")
     boolean learner;
 
-    public AddCommand(CliContext session) {
-      this.session = session;
+    public AddCommand(CliContext context) {
+      this.context = context;
     }
 
     @Override
     public Integer call() {
-      if (words.isEmpty()) {
+      if (args.isEmpty()) {
         throw CommandException.badArguments("member name not provided");
       }
-      if (words.size() > 1) {
+      if (args.size() > 1) {
         throw CommandException.badArguments("too many arguments");
       }
       MemberAddRequest request =
           MemberAddRequest.newBuilder()
-              .addAllPeerURLs(urls(peerUrls))
+              .addAllPeerURLs(parsePeerUrls(peerUrls))
               .setIsLearner(learner)
               .build();
-      Printer printer = session.printer();
-      try (ClusterConnection connection = session.connect()) {
-        MemberAddResponse response = cluster(connection).memberAdd(request);
+      Printer printer = context.printer();
+      try (ClusterConnection clusterConnection = context.connect()) {
+        MemberAddResponse response = clusterStub(clusterConnection).memberAdd(request);
         long id = response.getMember().getID();
-        String first = words(id, "added to", response.getHeader());
-        printer.membersChanged(response, first + settings(response));
+        String summary = formatResult(id, "added to", response.getHeader());
+        printer.memberChange(response, summary + formatStartupEnv(response));
       }
       return 0;
     }
 
-    private String settings(MemberAddResponse response) {
-      List<String> initial = new ArrayList<>();
+    private String formatStartupEnv(MemberAddResponse response) {
+      List<String> initialCluster = new ArrayList<>();
       for (Member member : response.getMembersList()) {
-        boolean fresh = member.getID() == response.getMember().getID();
-        String name = fresh ? words.get(0) : member.getName();
-        member.getPeerURLsList().forEach(url -> initial.add(name + "=" + url));
+        boolean isNewMember = member.getID() == response.getMember().getID();
+        String name = isNewMember ? args.get(0) : member.getName();
+        member.getPeerURLsList().forEach(url -> initialCluster.add(name + "=" + url));
       }
       return "\n\nETCD_NAME="
-          + GoFormat.quote(words.get(0))
+          + GoFormat.quote(args.get(0))
           + "\nETCD_INITIAL_CLUSTER="
-          + GoFormat.quote(String.join(",", initial))
+          + GoFormat.quote(String.join(",", initialCluster))
           + "\nETCD_INITIAL_ADVERTISE_PEER_URLS="
           + GoFormat.quote(peerUrls)
           + "\nETCD_INITIAL_CLUSTER_STATE=\"existing\"";
@@ -117,23 +118,24 @@ public final class MemberChangeCommands {
   /** Removes a member for ever. */
   @Command(name = "remove", description = "Remove a member; its id never comes back.")
   public static final class RemoveCommand implements Callable<Integer> {
-    private final CliContext session;
+    private final CliContext context;
 
     @Parameters(arity = "0..*", paramLabel = "ID")
-    List<String> words = List.of();
+    List<String> args = List.of();
 
-    public RemoveCommand(CliContext session) {
-      this.session = session;
+    public RemoveCommand(CliContext context) {
+      this.context = context;
     }
 
     @Override
     public Integer call() {
-      long id = id(words);
-      Printer printer = session.printer();
-      try (ClusterConnection connection = session.connect()) {
+      long id = parseMemberId(args);
+      Printer printer = context.printer();
+      try (ClusterConnection clusterConnection = context.connect()) {
         MemberRemoveResponse response =
-            cluster(connection).memberRemove(MemberRemoveRequest.newBuilder().setID(id).build());
-        printer.membersChanged(response, words(id, "removed from", response.getHeader()));
+            clusterStub(clusterConnection)
+                .memberRemove(MemberRemoveRequest.newBuilder().setID(id).build());
+        printer.memberChange(response, formatResult(id, "removed from", response.getHeader()));
       }
       return 0;
     }
@@ -142,27 +144,30 @@ public final class MemberChangeCommands {
   /** Tells where a member listens for others now. */
   @Command(name = "update", description = "Replace a member's peer URLs.")
   public static final class UpdateCommand implements Callable<Integer> {
-    private final CliContext session;
+    private final CliContext context;
 
     @Parameters(arity = "0..*", paramLabel = "ID")
-    List<String> words = List.of();
+    List<String> args = List.of();
 
     @Option(names = "--peer-urls", paramLabel = "URLS", description = "All its peer URLs.")
     String peerUrls = "";
 
-    public UpdateCommand(CliContext session) {
-      this.session = session;
+    public UpdateCommand(CliContext context) {
+      this.context = context;
     }
 
     @Override
     public Integer call() {
-      long id = id(words);
+      long id = parseMemberId(args);
       MemberUpdateRequest request =
-          MemberUpdateRequest.newBuilder().setID(id).addAllPeerURLs(urls(peerUrls)).build();
-      Printer printer = session.printer();
-      try (ClusterConnection connection = session.connect()) {
-        MemberUpdateResponse response = cluster(connection).memberUpdate(request);
-        printer.membersChanged(response, words(id, "updated in", response.getHeader()));
+          MemberUpdateRequest.newBuilder()
+              .setID(id)
+              .addAllPeerURLs(parsePeerUrls(peerUrls))
+              .build();
+      Printer printer = context.printer();
+      try (ClusterConnection clusterConnection = context.connect()) {
+        MemberUpdateResponse response = clusterStub(clusterConnection).memberUpdate(request);
+        printer.memberChange(response, formatResult(id, "updated in", response.getHeader()));
       }
       return 0;
     }
@@ -171,23 +176,24 @@ public final class MemberChangeCommands {
   /** Gives a learner its vote. */
   @Command(name = "promote", description = "Give a learner a vote, once it is in sync.")
   public static final class PromoteCommand implements Callable<Integer> {
-    private final CliContext session;
+    private final CliContext context;
 
     @Parameters(arity = "0..*", paramLabel = "ID")
-    List<String> words = List.of();
+    List<String> args = List.of();
 
-    public PromoteCommand(CliContext session) {
-      this.session = session;
+    public PromoteCommand(CliContext context) {
+      this.context = context;
     }
 
     @Override
     public Integer call() {
-      long id = id(words);
-      Printer printer = session.printer();
-      try (ClusterConnection connection = session.connect()) {
+      long id = parseMemberId(args);
+      Printer printer = context.printer();
+      try (ClusterConnection clusterConnection = context.connect()) {
         MemberPromoteResponse response =
-            cluster(connection).memberPromote(MemberPromoteRequest.newBuilder().setID(id).build());
-        printer.membersChanged(response, words(id, "promoted in", response.getHeader()));
+            clusterStub(clusterConnection)
+                .memberPromote(MemberPromoteRequest.newBuilder().setID(id).build());
+        printer.memberChange(response, formatResult(id, "promoted in", response.getHeader()));
       }
       return 0;
     }

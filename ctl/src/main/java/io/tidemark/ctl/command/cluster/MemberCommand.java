@@ -17,22 +17,22 @@ public final class MemberCommand {
   /** Prints the members. */
   @Command(name = "list", description = "List the members.")
   public static final class ListCommand implements Callable<Integer> {
-    private final CliContext session;
+    private final CliContext context;
 
     @Option(names = "--consistency", defaultValue = "l", description = "l or s.")
     String consistency = "l";
 
-    public ListCommand(CliContext session) {
-      this.session = session;
+    public ListCommand(CliContext context) {
+      this.context = context;
     }
 
     @Override
     public Integer call() {
-      Printer printer = session.printer();
-      try (ClusterConnection connection = session.connect()) {
-        printer.members(
-            connection
-                .limited(ClusterGrpc.newBlockingStub(connection.channel()))
+      Printer printer = context.printer();
+      try (ClusterConnection clusterConnection = context.connect()) {
+        printer.memberList(
+            clusterConnection
+                .withCommandTimeout(ClusterGrpc.newBlockingStub(clusterConnection.channel()))
                 .memberList(
                     MemberListRequest.newBuilder()
                         .setLinearizable(!consistency.equals("s"))

@@ -18,35 +18,37 @@ import picocli.CommandLine.Parameters;
 /** {@code move-leader MEMBER}: asks the leader, who must be among the endpoints. */
 @Command(name = "move-leader", description = "Make another member lead.")
 public final class MoveLeaderCommand implements Callable<Integer> {
-  private final CliContext session;
+  private final CliContext context;
 
   @Parameters(arity = "0..*", paramLabel = "MEMBER")
-  List<String> words = List.of();
+  List<String> args = List.of();
 
-  public MoveLeaderCommand(CliContext session) {
-    this.session = session;
+  public MoveLeaderCommand(CliContext context) {
+    this.context = context;
   }
 
   @Override
   public Integer call() {
-    if (words.size() != 1) {
+    if (args.size() != 1) {
       throw CommandException.badArguments("move-leader command needs 1 argument");
     }
     long target;
     try {
-      target = Long.parseUnsignedLong(words.get(0), 16);
+      target = Long.parseUnsignedLong(args.get(0), 16);
     } catch (NumberFormatException e) {
       throw CommandException.badArguments(
-          "strconv.ParseUint: parsing " + GoFormat.quote(words.get(0)) + ": invalid syntax");
+          "strconv.ParseUint: parsing " + GoFormat.quote(args.get(0)) + ": invalid syntax");
     }
-    for (ClientEndpoint endpoint : session.endpoints()) {
-      try (ClusterConnection connection = session.connect(endpoint)) {
-        var stub = connection.limited(MaintenanceGrpc.newBlockingStub(connection.channel()));
+    for (ClientEndpoint clientEndpoint : context.endpoints()) {
+      try (ClusterConnection clusterConnection = context.connect(clientEndpoint)) {
+        var stub =
+            clusterConnection.withCommandTimeout(
+                MaintenanceGrpc.newBlockingStub(clusterConnection.channel()));
         StatusResponse status = stub.status(StatusRequest.getDefaultInstance());
         long leader = status.getHeader().getMemberId();
         if (status.getLeader() == leader) {
           var unused = stub.moveLeader(MoveLeaderRequest.newBuilder().setTargetID(target).build());
-          session
+          context
               .out()
               .print(
                   "Leadership transferred from "
@@ -60,8 +62,8 @@ public final class MoveLeaderCommand implements Callable<Integer> {
     }
     throw CommandException.badArguments(
         "no leader endpoint given at "
-            + session.endpoints().stream()
-                .map(ClientEndpoint::given)
+            + context.endpoints().stream()
+                .map(ClientEndpoint::text)
                 .collect(Collectors.joining(" ", "[", "]")));
   }
 }

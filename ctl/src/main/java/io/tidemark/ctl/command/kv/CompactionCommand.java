@@ -20,36 +20,36 @@ import picocli.CommandLine.Parameters;
     aliases = "compact",
     description = "Drop the history before a revision.")
 public final class CompactionCommand implements Callable<Integer> {
-  private final CliContext session;
+  private final CliContext context;
 
   @Parameters(arity = "0..*", paramLabel = "REVISION")
-  List<String> words = List.of();
+  List<String> args = List.of();
 
   @Option(names = "--physical", description = "Wait until the space is free.")
   boolean physical;
 
-  public CompactionCommand(CliContext session) {
-    this.session = session;
+  public CompactionCommand(CliContext context) {
+    this.context = context;
   }
 
   @Override
   public Integer call() {
-    if (words.size() != 1) {
+    if (args.size() != 1) {
       throw CommandException.badArguments("compaction command needs 1 argument");
     }
     long revision;
     try {
-      revision = Long.parseLong(words.get(0));
+      revision = Long.parseLong(args.get(0));
     } catch (NumberFormatException e) {
       throw new CommandException(
           CommandException.ERROR,
-          "strconv.ParseInt: parsing " + GoFormat.quote(words.get(0)) + ": invalid syntax");
+          "strconv.ParseInt: parsing " + GoFormat.quote(args.get(0)) + ": invalid syntax");
     }
-    Printer printer = session.printer();
-    try (ClusterConnection connection = session.connect()) {
+    Printer printer = context.printer();
+    try (ClusterConnection clusterConnection = context.connect()) {
       CompactionResponse response =
-          connection
-              .limited(KVGrpc.newBlockingStub(connection.channel()))
+          clusterConnection
+              .withCommandTimeout(KVGrpc.newBlockingStub(clusterConnection.channel()))
               .compact(
                   CompactionRequest.newBuilder()
                       .setRevision(revision)

@@ -16,10 +16,10 @@ import picocli.CommandLine.Parameters;
 /** {@code del KEY [RANGE_END]}. */
 @Command(name = "del", description = "Delete a key or a range of keys.")
 public final class DeleteCommand implements Callable<Integer> {
-  private final CliContext session;
+  private final CliContext context;
 
   @Parameters(arity = "0..*", paramLabel = "KEY [RANGE_END]")
-  List<String> words = List.of();
+  List<String> args = List.of();
 
   @Option(names = "--prefix", description = "All keys with this prefix.")
   boolean prefix;
@@ -33,31 +33,33 @@ public final class DeleteCommand implements Callable<Integer> {
   @Option(names = "--prev-kv", description = "Print the pairs that were deleted.")
   boolean prevKv;
 
-  public DeleteCommand(CliContext session) {
-    this.session = session;
+  public DeleteCommand(CliContext context) {
+    this.context = context;
   }
 
   @Override
   public Integer call() {
-    DeleteRangeRequest request = request();
-    Printer printer = session.printer();
-    try (ClusterConnection connection = session.connect()) {
+    DeleteRangeRequest request = buildRequest();
+    Printer printer = context.printer();
+    try (ClusterConnection clusterConnection = context.connect()) {
       printer.delete(
-          connection.limited(KVGrpc.newBlockingStub(connection.channel())).deleteRange(request));
+          clusterConnection
+              .withCommandTimeout(KVGrpc.newBlockingStub(clusterConnection.channel()))
+              .deleteRange(request));
     }
     return 0;
   }
 
-  DeleteRangeRequest request() {
-    if (words.isEmpty() || words.size() > 2) {
+  DeleteRangeRequest buildRequest() {
+    if (args.isEmpty() || args.size() > 2) {
       throw CommandException.badArguments(
           "del command needs one argument as key and an optional argument as range_end");
     }
-    String end = words.size() > 1 ? words.get(1) : "";
-    KeyRangeArgument span = KeyRangeArgument.of(words.get(0), end, prefix, fromKey);
+    String end = args.size() > 1 ? args.get(1) : "";
+    KeyRangeArgument range = KeyRangeArgument.of(args.get(0), end, prefix, fromKey);
     return DeleteRangeRequest.newBuilder()
-        .setKey(span.key())
-        .setRangeEnd(span.end())
+        .setKey(range.key())
+        .setRangeEnd(range.end())
         .setPrevKv(prevKv)
         .build();
   }

@@ -20,10 +20,10 @@ import picocli.CommandLine.Parameters;
 /** {@code get KEY [RANGE_END]}. */
 @Command(name = "get", description = "Get a key or a range of keys.")
 public final class GetCommand implements Callable<Integer> {
-  private final CliContext session;
+  private final CliContext context;
 
   @Parameters(arity = "0..*", paramLabel = "KEY [RANGE_END]")
-  List<String> words = List.of();
+  List<String> args = List.of();
 
   @Option(names = "--prefix", description = "All keys with this prefix.")
   boolean prefix;
@@ -73,23 +73,25 @@ public final class GetCommand implements Callable<Integer> {
   @Option(names = "--max-create-rev", defaultValue = "0", description = "Created at or before.")
   long maxCreateRevision;
 
-  public GetCommand(CliContext session) {
-    this.session = session;
+  public GetCommand(CliContext context) {
+    this.context = context;
   }
 
   @Override
   public Integer call() {
-    RangeRequest request = request();
-    if (valuesOnly && !session.isSimple()) {
+    RangeRequest request = buildRequest();
+    if (valuesOnly && !context.isSimpleFormat()) {
       throw CommandException.badArguments(
           "print-value-only is only for `--write-out=simple`, not `--write-out="
-              + session.options().writeOut
+              + context.options().writeOut
               + "`");
     }
-    Printer printer = session.printer(content());
-    try (ClusterConnection connection = session.connect()) {
+    Printer printer = context.printer(content());
+    try (ClusterConnection clusterConnection = context.connect()) {
       printer.range(
-          connection.limited(KVGrpc.newBlockingStub(connection.channel())).range(request));
+          clusterConnection
+              .withCommandTimeout(KVGrpc.newBlockingStub(clusterConnection.channel()))
+              .range(request));
     }
     return 0;
   }
@@ -104,8 +106,8 @@ public final class GetCommand implements Callable<Integer> {
     return valuesOnly ? SimplePrinter.Content.VALUES : SimplePrinter.Content.ALL;
   }
 
-  RangeRequest request() {
-    if (words.isEmpty() || words.size() > 2) {
+  RangeRequest buildRequest() {
+    if (args.isEmpty() || args.size() > 2) {
       throw CommandException.badArguments(
           "get command needs one argument as key and an optional argument as range_end");
     }
@@ -113,16 +115,16 @@ public final class GetCommand implements Callable<Integer> {
       throw CommandException.badArguments(
           "`--keys-only` and `--count-only` cannot be set at the same time, choose one");
     }
-    String end = words.size() > 1 ? words.get(1) : "";
-    KeyRangeArgument span = KeyRangeArgument.of(words.get(0), end, prefix, fromKey);
+    String end = args.size() > 1 ? args.get(1) : "";
+    KeyRangeArgument range = KeyRangeArgument.of(args.get(0), end, prefix, fromKey);
     return RangeRequest.newBuilder()
-        .setKey(span.key())
-        .setRangeEnd(span.end())
+        .setKey(range.key())
+        .setRangeEnd(range.end())
         .setLimit(limit)
         .setRevision(revision)
         .setSortOrder(sortOrder())
         .setSortTarget(sortTarget())
-        .setSerializable(serializable())
+        .setSerializable(isSerializable())
         .setKeysOnly(keysOnly)
         .setCountOnly(countOnly)
         .setMinModRevision(minModRevision)
@@ -132,7 +134,7 @@ public final class GetCommand implements Callable<Integer> {
         .build();
   }
 
-  private boolean serializable() {
+  private boolean isSerializable() {
     return switch (consistency) {
       case "s" -> true;
       case "l" -> false;

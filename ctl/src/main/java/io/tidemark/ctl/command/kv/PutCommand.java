@@ -17,10 +17,10 @@ import picocli.CommandLine.Parameters;
 /** {@code put KEY [VALUE]}; without a value it is read from standard input. */
 @Command(name = "put", description = "Put a key; without VALUE, the value is standard input.")
 public final class PutCommand implements Callable<Integer> {
-  private final CliContext session;
+  private final CliContext context;
 
   @Parameters(arity = "0..*", paramLabel = "KEY [VALUE]")
-  List<String> words = List.of();
+  List<String> args = List.of();
 
   @Option(names = "--lease", defaultValue = "0", description = "Lease id in hex.")
   String lease = "0";
@@ -34,43 +34,47 @@ public final class PutCommand implements Callable<Integer> {
   @Option(names = "--ignore-lease", description = "Keep the lease the key has.")
   boolean ignoreLease;
 
-  public PutCommand(CliContext session) {
-    this.session = session;
+  public PutCommand(CliContext context) {
+    this.context = context;
   }
 
   @Override
   public Integer call() throws IOException {
-    PutRequest request = request(words.size() < 2 && !ignoreValue ? readAll() : ByteString.EMPTY);
-    Printer printer = session.printer();
-    try (ClusterConnection connection = session.connect()) {
-      printer.put(connection.limited(KVGrpc.newBlockingStub(connection.channel())).put(request));
+    PutRequest request =
+        buildRequest(args.size() < 2 && !ignoreValue ? readValueFromStdin() : ByteString.EMPTY);
+    Printer printer = context.printer();
+    try (ClusterConnection clusterConnection = context.connect()) {
+      printer.put(
+          clusterConnection
+              .withCommandTimeout(KVGrpc.newBlockingStub(clusterConnection.channel()))
+              .put(request));
     }
     return 0;
   }
 
-  private ByteString readAll() throws IOException {
+  private ByteString readValueFromStdin() throws IOException {
     requireKey();
-    return ByteString.readFrom(session.in());
+    return ByteString.readFrom(context.in());
   }
 
   private void requireKey() {
-    if (words.isEmpty() || words.size() > 2) {
+    if (args.isEmpty() || args.size() > 2) {
       throw CommandException.badArguments(
           "put command needs 1 argument and input from stdin or 2 arguments");
     }
   }
 
   /** The request; {@code input} is the value when none was given as an argument. */
-  PutRequest request(ByteString input) {
+  PutRequest buildRequest(ByteString input) {
     requireKey();
-    if (ignoreValue && words.size() > 1) {
+    if (ignoreValue && args.size() > 1) {
       throw CommandException.badArguments(
           "put command needs only 1 argument when 'ignore-value' is set");
     }
     PutRequest.Builder request =
         PutRequest.newBuilder()
-            .setKey(ByteString.copyFromUtf8(words.get(0)))
-            .setValue(words.size() > 1 ? ByteString.copyFromUtf8(words.get(1)) : input)
+            .setKey(ByteString.copyFromUtf8(args.get(0)))
+            .setValue(args.size() > 1 ? ByteString.copyFromUtf8(args.get(1)) : input)
             .setPrevKv(prevKv)
             .setIgnoreValue(ignoreValue)
             .setIgnoreLease(ignoreLease);

@@ -19,22 +19,25 @@ import picocli.CommandLine.Command;
         "Run a transaction from standard input: comparisons, requests on success, requests on"
             + " failure; a blank line ends each group.")
 public final class TxnCommand implements Callable<Integer> {
-  private final CliContext session;
+  private final CliContext context;
 
-  public TxnCommand(CliContext session) {
-    this.session = session;
+  public TxnCommand(CliContext context) {
+    this.context = context;
   }
 
   @Override
   public Integer call() throws IOException {
     TxnRequest request;
     try (BufferedReader reader =
-        new BufferedReader(new InputStreamReader(session.in(), StandardCharsets.UTF_8))) {
-      request = new TxnScriptParser(session).parse(reader.lines().toList());
+        new BufferedReader(new InputStreamReader(context.in(), StandardCharsets.UTF_8))) {
+      request = new TxnScriptParser(context).parse(reader.lines().toList());
     }
-    Printer printer = session.printer();
-    try (ClusterConnection connection = session.connect()) {
-      printer.txn(connection.limited(KVGrpc.newBlockingStub(connection.channel())).txn(request));
+    Printer printer = context.printer();
+    try (ClusterConnection clusterConnection = context.connect()) {
+      printer.txn(
+          clusterConnection
+              .withCommandTimeout(KVGrpc.newBlockingStub(clusterConnection.channel()))
+              .txn(request));
     }
     return 0;
   }

@@ -21,37 +21,37 @@ public final class TxnScriptParser {
   private static final Pattern COMPARE =
       Pattern.compile(
           "(\\w+)\\((\"(?:[^\"\\\\]|\\\\.)*\")\\)\\s*([<=>!]+)\\s*(\"(?:[^\"\\\\]|\\\\.)*\")");
-  private static final Pattern WORD =
+  private static final Pattern TOKEN =
       Pattern.compile("\"((?:[^\"\\\\]|\\\\.)*)\"|'([^']*)'|(\\S+)");
 
-  private final CliContext session;
+  private final CliContext context;
 
-  public TxnScriptParser(CliContext session) {
-    this.session = session;
+  public TxnScriptParser(CliContext context) {
+    this.context = context;
   }
 
   public TxnRequest parse(List<String> lines) {
     TxnRequest.Builder txn = TxnRequest.newBuilder();
-    int group = 0;
+    int section = 0;
     for (String line : lines) {
       String text = line.strip();
       if (text.indexOf('\uFFFD') >= 0) {
         throw invalid("invalid txn request: not valid UTF-8: " + text);
       }
       if (text.isEmpty()) {
-        group++;
-      } else if (group == 0) {
-        txn.addCompare(compare(text));
-      } else if (group == 1) {
-        txn.addSuccess(request(text));
-      } else if (group == 2) {
-        txn.addFailure(request(text));
+        section++;
+      } else if (section == 0) {
+        txn.addCompare(parseCompare(text));
+      } else if (section == 1) {
+        txn.addSuccess(parseRequest(text));
+      } else if (section == 2) {
+        txn.addFailure(parseRequest(text));
       }
     }
     return txn.build();
   }
 
-  private static Compare compare(String text) {
+  private static Compare parseCompare(String text) {
     Matcher parts = COMPARE.matcher(text);
     if (!parts.matches()) {
       throw invalid("malformed comparison: " + text);
@@ -68,14 +68,15 @@ public final class TxnScriptParser {
     String value = unquote(parts.group(4));
     switch (parts.group(1)) {
       case "ver", "version" ->
-          compare.setTarget(Compare.CompareTarget.VERSION).setVersion(number(value, 10));
+          compare.setTarget(Compare.CompareTarget.VERSION).setVersion(parseNumber(value, 10));
       case "c", "create" ->
-          compare.setTarget(Compare.CompareTarget.CREATE).setCreateRevision(number(value, 10));
+          compare.setTarget(Compare.CompareTarget.CREATE).setCreateRevision(parseNumber(value, 10));
       case "m", "mod" ->
-          compare.setTarget(Compare.CompareTarget.MOD).setModRevision(number(value, 10));
+          compare.setTarget(Compare.CompareTarget.MOD).setModRevision(parseNumber(value, 10));
       case "val", "value" ->
           compare.setTarget(Compare.CompareTarget.VALUE).setValue(ByteString.copyFromUtf8(value));
-      case "lease" -> compare.setTarget(Compare.CompareTarget.LEASE).setLease(number(value, 16));
+      case "lease" ->
+          compare.setTarget(Compare.CompareTarget.LEASE).setLease(parseNumber(value, 16));
       default ->
           throw invalid(
               "malformed comparison: " + text + " (unknown target " + parts.group(1) + ")");
@@ -83,7 +84,7 @@ public final class TxnScriptParser {
     return compare.build();
   }
 
-  private static long number(String text, int radix) {
+  private static long parseNumber(String text, int radix) {
     try {
       return Long.parseLong(text, radix);
     } catch (NumberFormatException e) {
@@ -91,27 +92,27 @@ public final class TxnScriptParser {
     }
   }
 
-  private RequestOp request(String line) {
-    List<String> words = words(line);
-    String[] rest = words.subList(1, words.size()).toArray(String[]::new);
-    switch (words.get(0)) {
+  private RequestOp parseRequest(String line) {
+    List<String> tokens = tokenize(line);
+    String[] args = tokens.subList(1, tokens.size()).toArray(String[]::new);
+    switch (tokens.get(0)) {
       case "put" -> {
-        PutCommand put = parsed(new PutCommand(session), rest);
-        return RequestOp.newBuilder().setRequestPut(put.request(ByteString.EMPTY)).build();
+        PutCommand put = parseArgs(new PutCommand(context), args);
+        return RequestOp.newBuilder().setRequestPut(put.buildRequest(ByteString.EMPTY)).build();
       }
       case "get" -> {
-        GetCommand get = parsed(new GetCommand(session), rest);
-        return RequestOp.newBuilder().setRequestRange(get.request()).build();
+        GetCommand get = parseArgs(new GetCommand(context), args);
+        return RequestOp.newBuilder().setRequestRange(get.buildRequest()).build();
       }
       case "del" -> {
-        DeleteCommand delete = parsed(new DeleteCommand(session), rest);
-        return RequestOp.newBuilder().setRequestDeleteRange(delete.request()).build();
+        DeleteCommand delete = parseArgs(new DeleteCommand(context), args);
+        return RequestOp.newBuilder().setRequestDeleteRange(delete.buildRequest()).build();
       }
-      default -> throw invalid("invalid txn request: unknown command " + words.get(0));
+      default -> throw invalid("invalid txn request: unknown command " + tokens.get(0));
     }
   }
 
-  private static <C> C parsed(C command, String[] args) {
+  private static <C> C parseArgs(C command, String[] args) {
     try {
       new CommandLine(command).setExpandAtFiles(false).parseArgs(args);
       return command;
@@ -120,17 +121,17 @@ public final class TxnScriptParser {
     }
   }
 
-  private static List<String> words(String line) {
-    List<String> words = new ArrayList<>();
-    Matcher word = WORD.matcher(line);
-    while (word.find()) {
-      if (word.group(1) != null) {
-        words.add(unquote("\"" + word.group(1) + "\""));
+  private static List<String> tokenize(String line) {
+    List<String> tokens = new ArrayList<>();
+    Matcher token = TOKEN.matcher(line);
+    while (token.find()) {
+      if (token.group(1) != null) {
+        tokens.add(unquote("\"" + token.group(1) + "\""));
       } else {
-        words.add(word.group(2) != null ? word.group(2) : word.group(3));
+        tokens.add(token.group(2) != null ? token.group(2) : token.group(3));
       }
     }
-    return words;
+    return tokens;
   }
 
   /** The text of a literal in double quotes. */

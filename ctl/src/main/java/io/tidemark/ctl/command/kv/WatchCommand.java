@@ -24,12 +24,12 @@ import picocli.CommandLine.Parameters;
 /** {@code watch KEY [RANGE_END]}: prints events until interrupted. */
 @Command(name = "watch", description = "Watch a key or a range of keys.")
 public final class WatchCommand implements Callable<Integer> {
-  private static final long RETRY_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
+  private static final long RETRY_BACKOFF_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
 
-  private final CliContext session;
+  private final CliContext context;
 
   @Parameters(arity = "0..*", paramLabel = "KEY [RANGE_END]")
-  List<String> words = List.of();
+  List<String> args = List.of();
 
   @Option(names = "--prefix", description = "All keys with this prefix.")
   boolean prefix;
@@ -46,81 +46,86 @@ public final class WatchCommand implements Callable<Integer> {
   @Option(names = "--progress-notify", description = "Ask for progress notices when idle.")
   boolean progressNotify;
 
-  public WatchCommand(CliContext session) {
-    this.session = session;
+  public WatchCommand(CliContext context) {
+    this.context = context;
   }
 
   @Override
   public Integer call() throws InterruptedException {
-    WatchCreateRequest create = request();
-    Printer printer = session.printer();
+    WatchCreateRequest create = buildRequest();
+    Printer printer = context.printer();
     if (printer instanceof TablePrinter) {
       throw new CommandException(
           CommandException.BAD_FEATURE, "table not supported as output format");
     }
-    try (ClusterConnection connection = session.connect()) {
-      long next = revision;
+    try (ClusterConnection clusterConnection = context.connect()) {
+      long nextRevision = revision;
       while (true) {
-        next = follow(connection, create.toBuilder().setStartRevision(next).build(), printer);
+        nextRevision =
+            watchUntilDisconnected(
+                clusterConnection,
+                create.toBuilder().setStartRevision(nextRevision).build(),
+                printer);
         // The member went away: go on with the next one, from where this one ended.
-        LockSupport.parkNanos(RETRY_PAUSE_NANOS);
+        LockSupport.parkNanos(RETRY_BACKOFF_NANOS);
       }
     }
   }
 
   /** Prints until the connection breaks; the result is the revision to go on from. */
-  private long follow(ClusterConnection connection, WatchCreateRequest create, Printer printer)
+  private long watchUntilDisconnected(
+      ClusterConnection clusterConnection, WatchCreateRequest create, Printer printer)
       throws InterruptedException {
-    long next = create.getStartRevision();
+    long nextRevision = create.getStartRevision();
     boolean created = false;
     BlockingClientCall<WatchRequest, WatchResponse> call =
-        WatchGrpc.newBlockingV2Stub(connection.channel()).watch();
+        WatchGrpc.newBlockingV2Stub(clusterConnection.channel()).watch();
     try {
       call.write(WatchRequest.newBuilder().setCreateRequest(create).build());
       while (true) {
         WatchResponse response = call.read();
         if (response == null) {
-          return next;
+          return nextRevision;
         }
         if (response.getCanceled()) {
-          throw canceled(response);
+          throw reportCanceled(response);
         }
         if (response.getCreated()) {
           created = true;
-          next = next > 0 ? next : response.getHeader().getRevision() + 1;
+          nextRevision = nextRevision > 0 ? nextRevision : response.getHeader().getRevision() + 1;
           continue;
         }
         printer.watch(response);
-        next = Math.max(next, response.getHeader().getRevision() + 1);
+        nextRevision = Math.max(nextRevision, response.getHeader().getRevision() + 1);
       }
     } catch (StatusException e) {
-      boolean lost = e.getStatus().getCode() == Status.Code.UNAVAILABLE;
-      if (lost && (created || next > revision)) {
-        return next;
+      boolean disconnected = e.getStatus().getCode() == Status.Code.UNAVAILABLE;
+      if (disconnected && (created || nextRevision > revision)) {
+        return nextRevision;
       }
       throw e.getStatus().asRuntimeException();
     }
   }
 
-  private CommandException canceled(WatchResponse response) {
+  private CommandException reportCanceled(WatchResponse response) {
     String reason = response.getCancelReason();
     if (response.getCompactRevision() != 0) {
       reason = "etcdserver: mvcc: required revision has been compacted";
     }
-    session.out().flush();
-    session.err().println("watch was canceled (" + reason + ")");
+    context.out().flush();
+    context.err().println("watch was canceled (" + reason + ")");
     return new CommandException(CommandException.INTERRUPTED, "watch is canceled by the server");
   }
 
-  private WatchCreateRequest request() {
-    if (words.isEmpty() || words.size() > 2) {
+  private WatchCreateRequest buildRequest() {
+    if (args.isEmpty() || args.size() > 2) {
       throw CommandException.badArguments("bad number of arguments");
     }
-    String end = words.size() > 1 ? words.get(1) : "";
-    KeyRangeArgument span = KeyRangeArgument.of(words.get(0), end, prefix, fromKey);
+    String end = args.size() > 1 ? args.get(1) : "";
+    KeyRangeArgument range = KeyRangeArgument.of(args.get(0), end, prefix, fromKey);
     return WatchCreateRequest.newBuilder()
-        .setKey(span.key())
-        .setRangeEnd(span.end())
+        .setKey(range.key())
+        .setRangeEnd(range.end())
         .setPrevKv(prevKv)
         .setProgressNotify(progressNotify)
         .build();

@@ -25,81 +25,82 @@ import picocli.CommandLine.Parameters;
 public final class ElectCommand implements Callable<Integer> {
   private static final long TTL_SECONDS = 60;
 
-  private final CliContext session;
+  private final CliContext context;
 
   @Parameters(arity = "0..*", paramLabel = "NAME [PROPOSAL]")
-  List<String> words = List.of();
+  List<String> args = List.of();
 
   @Option(
       names = {"-l", "--listen"},
       description = "Print who leads, and go on doing so.")
   boolean listen;
 
-  public ElectCommand(CliContext session) {
-    this.session = session;
+  public ElectCommand(CliContext context) {
+    this.context = context;
   }
 
   @Override
   public Integer call() throws InterruptedException {
-    if (words.isEmpty() || words.size() > 2) {
+    if (args.isEmpty() || args.size() > 2) {
       throw CommandException.badArguments(
           "elect takes one election name argument and an optional proposal argument");
     }
-    if (listen && words.size() == 2) {
+    if (listen && args.size() == 2) {
       throw CommandException.badArguments("proposal given but -l is set");
     }
-    if (!listen && words.size() == 1) {
+    if (!listen && args.size() == 1) {
       throw CommandException.badArguments("no proposal argument but -l not set");
     }
-    Printer printer = session.printer();
-    try (ClusterConnection connection = session.connect()) {
+    Printer printer = context.printer();
+    try (ClusterConnection clusterConnection = context.connect()) {
       if (listen) {
-        observe(connection, printer);
+        observe(clusterConnection, printer);
       } else {
-        campaign(connection, printer);
+        campaign(clusterConnection, printer);
       }
     }
     return 0;
   }
 
-  private void observe(ClusterConnection connection, Printer printer) {
+  private void observe(ClusterConnection clusterConnection, Printer printer) {
     Iterator<LeaderResponse> leaders =
-        ElectionGrpc.newBlockingStub(connection.channel())
+        ElectionGrpc.newBlockingStub(clusterConnection.channel())
             .observe(LeaderRequest.newBuilder().setName(name()).build());
     while (leaders.hasNext()) {
       LeaderResponse leader = leaders.next();
       printer.range(
           RangeResponse.newBuilder().setHeader(leader.getHeader()).addKvs(leader.getKv()).build());
-      session.out().flush();
+      context.out().flush();
     }
   }
 
-  private void campaign(ClusterConnection connection, Printer printer) throws InterruptedException {
-    try (LeaseSession lease = LeaseSession.grant(connection, TTL_SECONDS)) {
+  private void campaign(ClusterConnection clusterConnection, Printer printer)
+      throws InterruptedException {
+    try (LeaseSession lease = LeaseSession.grant(clusterConnection, TTL_SECONDS)) {
       CampaignResponse elected =
-          connection.lasting(
+          clusterConnection.callWithTokenRefresh(
               () ->
-                  ElectionGrpc.newBlockingStub(connection.channel())
+                  ElectionGrpc.newBlockingStub(clusterConnection.channel())
                       .campaign(
                           CampaignRequest.newBuilder()
                               .setName(name())
                               .setLease(lease.id())
-                              .setValue(ByteString.copyFromUtf8(words.get(1)))
+                              .setValue(ByteString.copyFromUtf8(args.get(1)))
                               .build()));
       printer.range(
-          connection.lasting(
+          clusterConnection.callWithTokenRefresh(
               () ->
-                  connection
-                      .limited(KVGrpc.newBlockingStub(connection.channel()))
+                  clusterConnection
+                      .withCommandTimeout(KVGrpc.newBlockingStub(clusterConnection.channel()))
                       .range(
                           RangeRequest.newBuilder().setKey(elected.getLeader().getKey()).build())));
-      session.out().flush();
+      context.out().flush();
       lease.awaitLoss();
       throw new CommandException(CommandException.ERROR, "session expired");
     }
   }
 
   private ByteString name() {
-    return ByteString.copyFromUtf8(words.get(0));
+    return ByteString.copyFromUtf8(args.get(0));
   }
 }

@@ -33,51 +33,51 @@ public final class LeaseCommand {
     return new LeaseCommand();
   }
 
-  private static long id(String word) {
+  private static long parseLeaseId(String arg) {
     try {
-      return Long.parseLong(word, 16);
+      return Long.parseLong(arg, 16);
     } catch (NumberFormatException e) {
       throw CommandException.badArguments(
           "bad lease ID arg (strconv.ParseInt: parsing "
-              + GoFormat.quote(word)
+              + GoFormat.quote(arg)
               + ": invalid syntax), expecting ID in Hex");
     }
   }
 
-  private static String only(List<String> words, String complaint) {
-    if (words.size() != 1) {
-      throw CommandException.badArguments(complaint);
+  private static String requireSingleArg(List<String> args, String usageError) {
+    if (args.size() != 1) {
+      throw CommandException.badArguments(usageError);
     }
-    return words.get(0);
+    return args.get(0);
   }
 
   /** Makes a lease. */
   @Command(name = "grant", description = "Make a lease.")
   public static final class GrantCommand implements Callable<Integer> {
-    private final CliContext session;
+    private final CliContext context;
 
     @Parameters(arity = "0..*", paramLabel = "TTL")
-    List<String> words = List.of();
+    List<String> args = List.of();
 
-    public GrantCommand(CliContext session) {
-      this.session = session;
+    public GrantCommand(CliContext context) {
+      this.context = context;
     }
 
     @Override
     public Integer call() {
-      String word = only(words, "lease grant command needs TTL argument");
+      String arg = requireSingleArg(args, "lease grant command needs TTL argument");
       long ttl;
       try {
-        ttl = Long.parseLong(word);
+        ttl = Long.parseLong(arg);
       } catch (NumberFormatException e) {
         throw CommandException.badArguments(
-            "bad TTL (strconv.ParseInt: parsing " + GoFormat.quote(word) + ": invalid syntax)");
+            "bad TTL (strconv.ParseInt: parsing " + GoFormat.quote(arg) + ": invalid syntax)");
       }
-      LeasePrinter printer = session.leasePrinter();
-      try (ClusterConnection connection = session.connect()) {
-        printer.granted(
-            connection
-                .limited(LeaseGrpc.newBlockingStub(connection.channel()))
+      LeasePrinter printer = context.leasePrinter();
+      try (ClusterConnection clusterConnection = context.connect()) {
+        printer.grant(
+            clusterConnection
+                .withCommandTimeout(LeaseGrpc.newBlockingStub(clusterConnection.channel()))
                 .leaseGrant(LeaseGrantRequest.newBuilder().setTTL(ttl).build()));
       } catch (StatusRuntimeException e) {
         throw new CommandException(
@@ -91,24 +91,24 @@ public final class LeaseCommand {
   /** Ends a lease. */
   @Command(name = "revoke", description = "End a lease and delete its keys.")
   public static final class RevokeCommand implements Callable<Integer> {
-    private final CliContext session;
+    private final CliContext context;
 
     @Parameters(arity = "0..*", paramLabel = "LEASE")
-    List<String> words = List.of();
+    List<String> args = List.of();
 
-    public RevokeCommand(CliContext session) {
-      this.session = session;
+    public RevokeCommand(CliContext context) {
+      this.context = context;
     }
 
     @Override
     public Integer call() {
-      long id = id(only(words, "lease revoke command needs 1 argument"));
-      LeasePrinter printer = session.leasePrinter();
-      try (ClusterConnection connection = session.connect()) {
-        printer.revoked(
+      long id = parseLeaseId(requireSingleArg(args, "lease revoke command needs 1 argument"));
+      LeasePrinter printer = context.leasePrinter();
+      try (ClusterConnection clusterConnection = context.connect()) {
+        printer.revoke(
             id,
-            connection
-                .limited(LeaseGrpc.newBlockingStub(connection.channel()))
+            clusterConnection
+                .withCommandTimeout(LeaseGrpc.newBlockingStub(clusterConnection.channel()))
                 .leaseRevoke(LeaseRevokeRequest.newBuilder().setID(id).build()));
       } catch (StatusRuntimeException e) {
         throw new CommandException(
@@ -122,26 +122,28 @@ public final class LeaseCommand {
   /** Tells what is left of a lease. */
   @Command(name = "timetolive", description = "Tell what is left of a lease.")
   public static final class TimeToLiveCommand implements Callable<Integer> {
-    private final CliContext session;
+    private final CliContext context;
 
     @Parameters(arity = "0..*", paramLabel = "LEASE")
-    List<String> words = List.of();
+    List<String> args = List.of();
 
     @Option(names = "--keys", description = "Print its keys too.")
     boolean keys;
 
-    public TimeToLiveCommand(CliContext session) {
-      this.session = session;
+    public TimeToLiveCommand(CliContext context) {
+      this.context = context;
     }
 
     @Override
     public Integer call() {
-      long id = id(only(words, "lease timetolive command needs lease ID as argument"));
-      LeasePrinter printer = session.leasePrinter();
-      try (ClusterConnection connection = session.connect()) {
-        printer.left(
-            connection
-                .limited(LeaseGrpc.newBlockingStub(connection.channel()))
+      long id =
+          parseLeaseId(
+              requireSingleArg(args, "lease timetolive command needs lease ID as argument"));
+      LeasePrinter printer = context.leasePrinter();
+      try (ClusterConnection clusterConnection = context.connect()) {
+        printer.timeToLive(
+            clusterConnection
+                .withCommandTimeout(LeaseGrpc.newBlockingStub(clusterConnection.channel()))
                 .leaseTimeToLive(
                     LeaseTimeToLiveRequest.newBuilder().setID(id).setKeys(keys).build()),
             keys);
@@ -153,19 +155,19 @@ public final class LeaseCommand {
   /** Lists all leases. */
   @Command(name = "list", description = "List all leases.")
   public static final class ListCommand implements Callable<Integer> {
-    private final CliContext session;
+    private final CliContext context;
 
-    public ListCommand(CliContext session) {
-      this.session = session;
+    public ListCommand(CliContext context) {
+      this.context = context;
     }
 
     @Override
     public Integer call() {
-      LeasePrinter printer = session.leasePrinter();
-      try (ClusterConnection connection = session.connect()) {
+      LeasePrinter printer = context.leasePrinter();
+      try (ClusterConnection clusterConnection = context.connect()) {
         printer.leases(
-            connection
-                .limited(LeaseGrpc.newBlockingStub(connection.channel()))
+            clusterConnection
+                .withCommandTimeout(LeaseGrpc.newBlockingStub(clusterConnection.channel()))
                 .leaseLeases(LeaseLeasesRequest.getDefaultInstance()));
       }
       return 0;
@@ -175,37 +177,40 @@ public final class LeaseCommand {
   /** Renews a lease, once or until it is over. */
   @Command(name = "keep-alive", description = "Renew a lease until interrupted.")
   public static final class KeepAliveCommand implements Callable<Integer> {
-    private final CliContext session;
+    private final CliContext context;
 
     @Parameters(arity = "0..*", paramLabel = "LEASE")
-    List<String> words = List.of();
+    List<String> args = List.of();
 
     @Option(names = "--once", description = "Only once.")
     boolean once;
 
-    public KeepAliveCommand(CliContext session) {
-      this.session = session;
+    public KeepAliveCommand(CliContext context) {
+      this.context = context;
     }
 
     @Override
     public Integer call() {
-      long id = id(only(words, "lease keep-alive command needs lease ID as argument"));
-      LeasePrinter printer = session.leasePrinter();
-      try (ClusterConnection connection = session.connect()) {
+      long id =
+          parseLeaseId(
+              requireSingleArg(args, "lease keep-alive command needs lease ID as argument"));
+      LeasePrinter printer = context.leasePrinter();
+      try (ClusterConnection clusterConnection = context.connect()) {
         while (true) {
-          LeaseKeepAliveResponse answer = LeaseKeepAliveClient.once(connection, id);
-          if (answer.getTTL() <= 0) {
+          LeaseKeepAliveResponse response =
+              LeaseKeepAliveClient.keepAliveOnce(clusterConnection, id);
+          if (response.getTTL() <= 0) {
             if (once) {
               throw new CommandException(CommandException.BAD_CONNECTION, NOT_FOUND);
             }
-            session.out().print("lease " + LeasePrinter.hex(id) + " expired or revoked.\n");
+            context.out().print("lease " + LeasePrinter.formatId(id) + " expired or revoked.\n");
             return 0;
           }
-          printer.keptAlive(answer);
+          printer.keepAlive(response);
           if (once) {
             return 0;
           }
-          LockSupport.parkNanos(TimeUnit.SECONDS.toNanos(answer.getTTL()) / 3);
+          LockSupport.parkNanos(TimeUnit.SECONDS.toNanos(response.getTTL()) / 3);
         }
       }
     }

@@ -22,35 +22,35 @@ import org.jspecify.annotations.Nullable;
 final class LeaseSession implements AutoCloseable {
   private static final long RETRY_MILLIS = 200;
 
-  private final ClusterConnection connection;
+  private final ClusterConnection clusterConnection;
   private final long id;
   private final CountDownLatch lost = new CountDownLatch(1);
   private final CountDownLatch revoked = new CountDownLatch(1);
-  private final Thread renewing;
-  private final Thread atExit;
+  private final Thread keepAliveThread;
+  private final Thread shutdownHook;
 
   /** Guarded by this. */
-  private @Nullable Process program;
+  private @Nullable Process childProcess;
 
   /** Guarded by this. The process was told to end. */
-  private boolean ending;
+  private boolean shuttingDown;
 
-  private LeaseSession(ClusterConnection connection, long id, long ttlSeconds) {
-    this.connection = connection;
+  private LeaseSession(ClusterConnection clusterConnection, long id, long ttlSeconds) {
+    this.clusterConnection = clusterConnection;
     this.id = id;
-    this.renewing = new Thread(() -> renew(ttlSeconds), "lease");
-    this.atExit = new Thread(this::end, "revoke");
-    renewing.setDaemon(true);
+    this.keepAliveThread = new Thread(() -> keepAliveLoop(ttlSeconds), "lease");
+    this.shutdownHook = new Thread(this::onShutdown, "revoke");
+    keepAliveThread.setDaemon(true);
   }
 
-  static LeaseSession grant(ClusterConnection connection, long ttlSeconds) {
+  static LeaseSession grant(ClusterConnection clusterConnection, long ttlSeconds) {
     LeaseGrantResponse granted =
-        connection
-            .limited(LeaseGrpc.newBlockingStub(connection.channel()))
+        clusterConnection
+            .withCommandTimeout(LeaseGrpc.newBlockingStub(clusterConnection.channel()))
             .leaseGrant(LeaseGrantRequest.newBuilder().setTTL(ttlSeconds).build());
-    LeaseSession lease = new LeaseSession(connection, granted.getID(), granted.getTTL());
-    Runtime.getRuntime().addShutdownHook(lease.atExit);
-    lease.renewing.start();
+    LeaseSession lease = new LeaseSession(clusterConnection, granted.getID(), granted.getTTL());
+    Runtime.getRuntime().addShutdownHook(lease.shutdownHook);
+    lease.keepAliveThread.start();
     return lease;
   }
 
@@ -59,12 +59,12 @@ final class LeaseSession implements AutoCloseable {
   }
 
   /** Starts the program that needs the lease until it ends. At most one. */
-  synchronized Process start(ProcessBuilder builder) throws IOException {
-    if (ending) {
+  synchronized Process startProcess(ProcessBuilder builder) throws IOException {
+    if (shuttingDown) {
       throw new CommandException(CommandException.ERROR, "interrupted");
     }
     Process started = builder.start();
-    program = started;
+    childProcess = started;
     return started;
   }
 
@@ -78,39 +78,41 @@ final class LeaseSession implements AutoCloseable {
   public void close() {
     revoke();
     try {
-      Runtime.getRuntime().removeShutdownHook(atExit);
-    } catch (IllegalStateException alreadyEnding) {
-      awaitEnd();
+      Runtime.getRuntime().removeShutdownHook(shutdownHook);
+    } catch (IllegalStateException alreadyShuttingDown) {
+      awaitShutdownHook();
     }
   }
 
   /** The hook needs the connection, which is closed next. */
-  private void awaitEnd() {
+  private void awaitShutdownHook() {
     try {
-      atExit.join();
+      shutdownHook.join();
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }
   }
 
   /** Neither a pause nor a try lasts beyond the lease, so that its loss is told in time. */
-  private void renew(long ttlSeconds) {
-    Deadline end = Deadline.after(ttlSeconds, TimeUnit.SECONDS);
-    long usualPause = TimeUnit.SECONDS.toMillis(ttlSeconds) / 3;
-    long pause = usualPause;
-    while (!end.isExpired()) {
+  private void keepAliveLoop(long ttlSeconds) {
+    Deadline expiry = Deadline.after(ttlSeconds, TimeUnit.SECONDS);
+    long intervalMillis = TimeUnit.SECONDS.toMillis(ttlSeconds) / 3;
+    long delayMillis = intervalMillis;
+    while (!expiry.isExpired()) {
       try {
-        long left = end.timeRemaining(TimeUnit.MILLISECONDS);
-        if (revoked.await(Math.min(pause, left), TimeUnit.MILLISECONDS)) {
+        long remainingMillis = expiry.timeRemaining(TimeUnit.MILLISECONDS);
+        if (revoked.await(Math.min(delayMillis, remainingMillis), TimeUnit.MILLISECONDS)) {
           return;
         }
         Deadline sent = Deadline.after(0, TimeUnit.SECONDS);
-        end =
+        expiry =
             sent.offset(
-                LeaseKeepAliveClient.before(end, connection, id).getTTL(), TimeUnit.SECONDS);
-        pause = sent.offset(usualPause, TimeUnit.MILLISECONDS).timeRemaining(TimeUnit.MILLISECONDS);
-      } catch (StatusRuntimeException tryAgain) {
-        pause = RETRY_MILLIS;
+                LeaseKeepAliveClient.keepAliveBefore(expiry, clusterConnection, id).getTTL(),
+                TimeUnit.SECONDS);
+        delayMillis =
+            sent.offset(intervalMillis, TimeUnit.MILLISECONDS).timeRemaining(TimeUnit.MILLISECONDS);
+      } catch (StatusRuntimeException retryable) {
+        delayMillis = RETRY_MILLIS;
       } catch (InterruptedException e) {
         return;
       }
@@ -119,11 +121,11 @@ final class LeaseSession implements AutoCloseable {
   }
 
   /** Thread: the JVM's end. */
-  private void end() {
+  private void onShutdown() {
     Process running;
     synchronized (this) {
-      ending = true;
-      running = program;
+      shuttingDown = true;
+      running = childProcess;
     }
     if (running != null) {
       running.onExit().join();
@@ -138,12 +140,12 @@ final class LeaseSession implements AutoCloseable {
     }
     try {
       var unused =
-          connection.lasting(
+          clusterConnection.callWithTokenRefresh(
               () ->
-                  connection
-                      .limited(LeaseGrpc.newBlockingStub(connection.channel()))
+                  clusterConnection
+                      .withCommandTimeout(LeaseGrpc.newBlockingStub(clusterConnection.channel()))
                       .leaseRevoke(LeaseRevokeRequest.newBuilder().setID(id).build()));
-    } catch (StatusRuntimeException goneOrGoing) {
+    } catch (StatusRuntimeException ignored) {
       // It ends by itself when nobody renews it.
     }
   }

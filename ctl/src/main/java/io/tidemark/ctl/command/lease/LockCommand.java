@@ -24,65 +24,65 @@ import picocli.CommandLine.Parameters;
  */
 @Command(name = "lock", description = "Hold a lock, until interrupted or while a command runs.")
 public final class LockCommand implements Callable<Integer> {
-  private final CliContext session;
+  private final CliContext context;
 
   @Parameters(arity = "0..*", paramLabel = "NAME [COMMAND]")
-  List<String> words = List.of();
+  List<String> args = List.of();
 
   @Option(names = "--ttl", defaultValue = "10", description = "Seconds a dead holder keeps it.")
   long ttl = 10;
 
-  public LockCommand(CliContext session) {
-    this.session = session;
+  public LockCommand(CliContext context) {
+    this.context = context;
   }
 
   @Override
   public Integer call() throws IOException, InterruptedException {
-    if (words.isEmpty()) {
+    if (args.isEmpty()) {
       throw CommandException.badArguments(
           "lock takes one lock name argument and an optional command to execute");
     }
-    Printer printer = session.printer();
-    try (ClusterConnection connection = session.connect();
-        LeaseSession lease = LeaseSession.grant(connection, ttl)) {
-      LockResponse mine =
-          connection.lasting(
+    Printer printer = context.printer();
+    try (ClusterConnection clusterConnection = context.connect();
+        LeaseSession lease = LeaseSession.grant(clusterConnection, ttl)) {
+      LockResponse lockResponse =
+          clusterConnection.callWithTokenRefresh(
               () ->
-                  LockGrpc.newBlockingStub(connection.channel())
+                  LockGrpc.newBlockingStub(clusterConnection.channel())
                       .lock(
                           LockRequest.newBuilder()
-                              .setName(ByteString.copyFromUtf8(words.get(0)))
+                              .setName(ByteString.copyFromUtf8(args.get(0)))
                               .setLease(lease.id())
                               .build()));
       RangeResponse key =
-          connection.lasting(
+          clusterConnection.callWithTokenRefresh(
               () ->
-                  connection
-                      .limited(KVGrpc.newBlockingStub(connection.channel()))
-                      .range(RangeRequest.newBuilder().setKey(mine.getKey()).build()));
+                  clusterConnection
+                      .withCommandTimeout(KVGrpc.newBlockingStub(clusterConnection.channel()))
+                      .range(RangeRequest.newBuilder().setKey(lockResponse.getKey()).build()));
       if (key.getKvsCount() == 0) {
         throw new CommandException(CommandException.ERROR, "lock lost on init");
       }
-      if (words.size() > 1) {
-        return run(lease, mine, key.getKvs(0).getCreateRevision());
+      if (args.size() > 1) {
+        return runProgram(lease, lockResponse, key.getKvs(0).getCreateRevision());
       }
       printer.range(key);
-      session.out().flush();
+      context.out().flush();
       lease.awaitLoss();
       throw new CommandException(CommandException.ERROR, "session expired");
     }
   }
 
-  private int run(LeaseSession lease, LockResponse mine, long revision)
+  private int runProgram(LeaseSession lease, LockResponse lockResponse, long revision)
       throws IOException, InterruptedException {
-    ProcessBuilder builder = new ProcessBuilder(words.subList(1, words.size())).inheritIO();
-    builder.environment().put("ETCD_LOCK_KEY", mine.getKey().toStringUtf8());
+    ProcessBuilder builder = new ProcessBuilder(args.subList(1, args.size())).inheritIO();
+    builder.environment().put("ETCD_LOCK_KEY", lockResponse.getKey().toStringUtf8());
     builder.environment().put("ETCD_LOCK_REV", Long.toString(revision));
     // The launcher overrides LC_ALL for this JVM only.
     String locale = System.getProperty("tidemark.caller.lc.all");
     if (locale != null) {
-      builder.environment().compute("LC_ALL", (name, ours) -> locale.isEmpty() ? null : locale);
+      builder.environment().compute("LC_ALL", (name, current) -> locale.isEmpty() ? null : locale);
     }
-    return lease.start(builder).waitFor();
+    return lease.startProcess(builder).waitFor();
   }
 }

@@ -19,19 +19,22 @@ public final class AlarmCommand {
     return new AlarmCommand();
   }
 
-  private static AlarmResponse ask(ClusterConnection connection, AlarmRequest request) {
-    return connection.limited(MaintenanceGrpc.newBlockingStub(connection.channel())).alarm(request);
+  private static AlarmResponse sendAlarmRequest(
+      ClusterConnection clusterConnection, AlarmRequest request) {
+    return clusterConnection
+        .withCommandTimeout(MaintenanceGrpc.newBlockingStub(clusterConnection.channel()))
+        .alarm(request);
   }
 
-  private static void print(CliContext session, AlarmResponse response) {
-    session.printMessage(
+  private static void print(CliContext context, AlarmResponse response) {
+    context.printMessage(
         response,
         () ->
             response
                 .getAlarmsList()
                 .forEach(
                     alarm ->
-                        session
+                        context
                             .out()
                             .print(
                                 "memberID:"
@@ -44,16 +47,16 @@ public final class AlarmCommand {
   /** Which alarms are raised. */
   @Command(name = "list", description = "The alarms that are raised.")
   public static final class ListCommand implements Callable<Integer> {
-    private final CliContext session;
+    private final CliContext context;
 
-    public ListCommand(CliContext session) {
-      this.session = session;
+    public ListCommand(CliContext context) {
+      this.context = context;
     }
 
     @Override
     public Integer call() {
-      try (ClusterConnection connection = session.connect()) {
-        print(session, ask(connection, AlarmRequest.getDefaultInstance()));
+      try (ClusterConnection clusterConnection = context.connect()) {
+        print(context, sendAlarmRequest(clusterConnection, AlarmRequest.getDefaultInstance()));
       }
       return 0;
     }
@@ -62,29 +65,30 @@ public final class AlarmCommand {
   /** Takes all alarms back. */
   @Command(name = "disarm", description = "Take all alarms back.")
   public static final class DisarmCommand implements Callable<Integer> {
-    private final CliContext session;
+    private final CliContext context;
 
-    public DisarmCommand(CliContext session) {
-      this.session = session;
+    public DisarmCommand(CliContext context) {
+      this.context = context;
     }
 
     @Override
     public Integer call() {
-      try (ClusterConnection connection = session.connect()) {
-        AlarmResponse raised = ask(connection, AlarmRequest.getDefaultInstance());
+      try (ClusterConnection clusterConnection = context.connect()) {
+        AlarmResponse active =
+            sendAlarmRequest(clusterConnection, AlarmRequest.getDefaultInstance());
         AlarmResponse.Builder disarmed = AlarmResponse.newBuilder();
-        for (AlarmMember alarm : raised.getAlarmsList()) {
-          AlarmResponse one =
-              ask(
-                  connection,
+        for (AlarmMember alarm : active.getAlarmsList()) {
+          AlarmResponse response =
+              sendAlarmRequest(
+                  clusterConnection,
                   AlarmRequest.newBuilder()
                       .setAction(AlarmAction.DEACTIVATE)
                       .setMemberID(alarm.getMemberID())
                       .setAlarm(alarm.getAlarm())
                       .build());
-          disarmed.setHeader(one.getHeader()).addAllAlarms(one.getAlarmsList());
+          disarmed.setHeader(response.getHeader()).addAllAlarms(response.getAlarmsList());
         }
-        print(session, disarmed.build());
+        print(context, disarmed.build());
       }
       return 0;
     }

@@ -17,40 +17,40 @@ import picocli.CommandLine.Option;
 /** {@code defrag}: waits on each endpoint until what compaction has left behind is gone. */
 @Command(name = "defrag", description = "Wait until each endpoint has freed compacted space.")
 public final class DefragCommand implements Callable<Integer> {
-  private final CliContext session;
+  private final CliContext context;
 
   @Option(names = "--cluster", description = "All endpoints of the member list.")
   boolean cluster;
 
-  public DefragCommand(CliContext session) {
-    this.session = session;
+  public DefragCommand(CliContext context) {
+    this.context = context;
   }
 
   @Override
   public Integer call() {
     int exitCode = 0;
-    for (ClientEndpoint endpoint : EndpointCommand.endpoints(session, cluster)) {
-      try (ClusterConnection connection = session.connect(endpoint)) {
+    for (ClientEndpoint clientEndpoint : EndpointCommand.resolveEndpoints(context, cluster)) {
+      try (ClusterConnection clusterConnection = context.connect(clientEndpoint)) {
         long start = System.nanoTime();
         var unused =
-            connection
-                .limited(MaintenanceGrpc.newBlockingStub(connection.channel()))
+            clusterConnection
+                .withCommandTimeout(MaintenanceGrpc.newBlockingStub(clusterConnection.channel()))
                 .defragment(DefragmentRequest.getDefaultInstance());
-        String took = GoFormat.duration(Duration.ofNanos(System.nanoTime() - start));
-        session
+        String elapsed = GoFormat.formatDuration(Duration.ofNanos(System.nanoTime() - start));
+        context
             .out()
             .print(
                 "Finished defragmenting etcd member["
-                    + endpoint.given()
+                    + clientEndpoint.text()
                     + "]. took "
-                    + took
+                    + elapsed
                     + "\n");
       } catch (StatusRuntimeException e) {
-        session
+        context
             .err()
             .println(
                 "Failed to defragment etcd member["
-                    + endpoint.given()
+                    + clientEndpoint.text()
                     + "] ("
                     + RpcErrorFormatter.message(e)
                     + ")");

@@ -16,43 +16,43 @@ import picocli.CommandLine.Parameters;
 /** {@code downgrade validate|enable VERSION} and {@code downgrade cancel}. */
 @Command(name = "downgrade", description = "Going back to an older version.")
 public final class DowngradeCommand implements Callable<Integer> {
-  private final CliContext session;
+  private final CliContext context;
 
   @Parameters(arity = "0..*", paramLabel = "validate|enable|cancel [VERSION]")
-  List<String> words = List.of();
+  List<String> args = List.of();
 
-  public DowngradeCommand(CliContext session) {
-    this.session = session;
+  public DowngradeCommand(CliContext context) {
+    this.context = context;
   }
 
   @Override
   public Integer call() {
-    String verb = words.isEmpty() ? "" : words.get(0);
+    String subcommand = args.isEmpty() ? "" : args.get(0);
     DowngradeAction action =
-        switch (verb) {
+        switch (subcommand) {
           case "validate" -> DowngradeAction.VALIDATE;
           case "enable" -> DowngradeAction.ENABLE;
           case "cancel" -> DowngradeAction.CANCEL;
           default -> throw CommandException.badArguments("downgrade validate, enable or cancel?");
         };
-    String version = words.size() > 1 ? words.get(1) : "";
+    String version = args.size() > 1 ? args.get(1) : "";
     if (action != DowngradeAction.CANCEL && version.isEmpty()) {
       throw CommandException.badArguments("TARGET_VERSION not provided");
     }
-    try (ClusterConnection connection = session.connect()) {
+    try (ClusterConnection clusterConnection = context.connect()) {
       DowngradeResponse response =
-          connection
-              .limited(MaintenanceGrpc.newBlockingStub(connection.channel()))
+          clusterConnection
+              .withCommandTimeout(MaintenanceGrpc.newBlockingStub(clusterConnection.channel()))
               .downgrade(
                   DowngradeRequest.newBuilder().setAction(action).setVersion(version).build());
-      session.printMessage(
+      context.printMessage(
           response,
           () ->
-              session
+              context
                   .out()
                   .print(
                       "Downgrade "
-                          + verb.toLowerCase(Locale.ROOT)
+                          + subcommand.toLowerCase(Locale.ROOT)
                           + " success, cluster version "
                           + response.getVersion()
                           + "\n"));

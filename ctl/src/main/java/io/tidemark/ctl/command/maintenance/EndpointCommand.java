@@ -40,13 +40,13 @@ public final class EndpointCommand {
   }
 
   /** The endpoints given, or all of the cluster that they belong to. */
-  public static List<ClientEndpoint> endpoints(CliContext session, boolean cluster) {
+  public static List<ClientEndpoint> resolveEndpoints(CliContext context, boolean cluster) {
     if (!cluster) {
-      return session.endpoints();
+      return context.endpoints();
     }
-    try (ClusterConnection connection = session.connect()) {
-      return connection
-          .limited(ClusterGrpc.newBlockingStub(connection.channel()))
+    try (ClusterConnection clusterConnection = context.connect()) {
+      return clusterConnection
+          .withCommandTimeout(ClusterGrpc.newBlockingStub(clusterConnection.channel()))
           .memberList(MemberListRequest.newBuilder().setLinearizable(true).build())
           .getMembersList()
           .stream()
@@ -60,41 +60,41 @@ public final class EndpointCommand {
   /** Version, sizes, leadership, log positions and lag. */
   @Command(name = "status", description = "State of each endpoint, with its lag.")
   public static final class StatusCommand implements Callable<Integer> {
-    private final CliContext session;
+    private final CliContext context;
 
     @Option(names = "--cluster", description = "All endpoints of the member list.")
     boolean cluster;
 
-    public StatusCommand(CliContext session) {
-      this.session = session;
+    public StatusCommand(CliContext context) {
+      this.context = context;
     }
 
     @Override
     public Integer call() {
-      Printer printer = session.printer();
-      List<EndpointStatus> answers = new ArrayList<>();
+      Printer printer = context.printer();
+      List<EndpointStatus> results = new ArrayList<>();
       int exitCode = 0;
-      for (ClientEndpoint endpoint : endpoints(session, cluster)) {
-        try (ClusterConnection connection = session.connect(endpoint)) {
+      for (ClientEndpoint clientEndpoint : resolveEndpoints(context, cluster)) {
+        try (ClusterConnection clusterConnection = context.connect(clientEndpoint)) {
           StatusResponse status =
-              connection
-                  .limited(MaintenanceGrpc.newBlockingStub(connection.channel()))
+              clusterConnection
+                  .withCommandTimeout(MaintenanceGrpc.newBlockingStub(clusterConnection.channel()))
                   .status(StatusRequest.getDefaultInstance());
-          EndpointStatus.Lag lag = new LagClient(session.options()).ask(endpoint);
-          answers.add(new EndpointStatus(endpoint.given(), status, lag));
+          EndpointStatus.Lag lag = new LagClient(context.options()).fetchLag(clientEndpoint);
+          results.add(new EndpointStatus(clientEndpoint.text(), status, lag));
         } catch (StatusRuntimeException e) {
-          session
+          context
               .err()
               .println(
                   "Failed to get the status of endpoint "
-                      + endpoint.given()
+                      + clientEndpoint.text()
                       + " ("
                       + RpcErrorFormatter.message(e)
                       + ")");
           exitCode = CommandException.ERROR;
         }
       }
-      printer.status(answers);
+      printer.endpointStatus(results);
       return exitCode;
     }
   }
@@ -102,54 +102,55 @@ public final class EndpointCommand {
   /** Whether a linearizable read through each endpoint succeeds. */
   @Command(name = "health", description = "Whether each endpoint can answer.")
   public static final class HealthCommand implements Callable<Integer> {
-    private final CliContext session;
+    private final CliContext context;
 
     @Option(names = "--cluster", description = "All endpoints of the member list.")
     boolean cluster;
 
-    public HealthCommand(CliContext session) {
-      this.session = session;
+    public HealthCommand(CliContext context) {
+      this.context = context;
     }
 
     @Override
     public Integer call() {
-      Printer printer = session.printer();
-      List<EndpointHealth> answers = endpoints(session, cluster).stream().map(this::probe).toList();
-      printer.health(answers);
-      if (!answers.stream().allMatch(EndpointHealth::healthy)) {
-        session.out().flush();
+      Printer printer = context.printer();
+      List<EndpointHealth> results =
+          resolveEndpoints(context, cluster).stream().map(this::probe).toList();
+      printer.endpointHealth(results);
+      if (!results.stream().allMatch(EndpointHealth::isHealthy)) {
+        context.out().flush();
         throw new CommandException(CommandException.ERROR, "unhealthy cluster");
       }
       return 0;
     }
 
-    private EndpointHealth probe(ClientEndpoint endpoint) {
-      long began = System.nanoTime();
+    private EndpointHealth probe(ClientEndpoint clientEndpoint) {
+      long startNanos = System.nanoTime();
       String error = "";
-      try (ClusterConnection connection = session.connect(endpoint)) {
-        connection
-            .limited(KVGrpc.newBlockingStub(connection.channel()))
+      try (ClusterConnection clusterConnection = context.connect(clientEndpoint)) {
+        clusterConnection
+            .withCommandTimeout(KVGrpc.newBlockingStub(clusterConnection.channel()))
             .range(RangeRequest.newBuilder().setKey(ByteString.copyFromUtf8("health")).build());
-        long took = System.nanoTime() - began;
+        long elapsed = System.nanoTime() - startNanos;
         AlarmResponse alarms =
-            connection
-                .limited(MaintenanceGrpc.newBlockingStub(connection.channel()))
+            clusterConnection
+                .withCommandTimeout(MaintenanceGrpc.newBlockingStub(clusterConnection.channel()))
                 .alarm(AlarmRequest.getDefaultInstance());
-        error = described(alarms.getAlarmsList());
-        return new EndpointHealth(endpoint.given(), Duration.ofNanos(took), error);
+        error = formatAlarms(alarms.getAlarmsList());
+        return new EndpointHealth(clientEndpoint.text(), Duration.ofNanos(elapsed), error);
       } catch (StatusRuntimeException e) {
         // Whoever may not read the key has still been answered by a healthy member. A member that
         // does not know the alarm service has answered the read.
-        boolean answered =
+        boolean responded =
             e.getStatus().getCode() == Status.Code.PERMISSION_DENIED
                 || e.getStatus().getCode() == Status.Code.UNIMPLEMENTED;
-        error = answered ? "" : RpcErrorFormatter.message(e);
+        error = responded ? "" : RpcErrorFormatter.message(e);
         return new EndpointHealth(
-            endpoint.given(), Duration.ofNanos(System.nanoTime() - began), error);
+            clientEndpoint.text(), Duration.ofNanos(System.nanoTime() - startNanos), error);
       }
     }
 
-    private static String described(List<AlarmMember> alarms) {
+    private static String formatAlarms(List<AlarmMember> alarms) {
       return alarms.isEmpty()
           ? ""
           : alarms.stream()

@@ -13,7 +13,7 @@ import picocli.CommandLine.Option;
 /** {@code endpoint hashkv}. */
 @Command(name = "hashkv", description = "Hash of the keys at a revision on each endpoint.")
 public final class HashKvCommand implements Callable<Integer> {
-  private final CliContext session;
+  private final CliContext context;
 
   @Option(names = "--cluster", description = "All endpoints of the member list.")
   boolean cluster;
@@ -21,25 +21,25 @@ public final class HashKvCommand implements Callable<Integer> {
   @Option(names = "--rev", description = "Newest revision to hash; 0 = all (default: 0).")
   long revision;
 
-  public HashKvCommand(CliContext session) {
-    this.session = session;
+  public HashKvCommand(CliContext context) {
+    this.context = context;
   }
 
   @Override
   public Integer call() {
-    for (ClientEndpoint endpoint : EndpointCommand.endpoints(session, cluster)) {
-      try (ClusterConnection connection = session.connect(endpoint)) {
+    for (ClientEndpoint clientEndpoint : EndpointCommand.resolveEndpoints(context, cluster)) {
+      try (ClusterConnection clusterConnection = context.connect(clientEndpoint)) {
         HashKVResponse response =
-            connection
-                .limited(MaintenanceGrpc.newBlockingStub(connection.channel()))
+            clusterConnection
+                .withCommandTimeout(MaintenanceGrpc.newBlockingStub(clusterConnection.channel()))
                 .hashKV(HashKVRequest.newBuilder().setRevision(revision).build());
-        session.printMessage(
+        context.printMessage(
             response,
             () ->
-                session
+                context
                     .out()
                     .print(
-                        endpoint.given()
+                        clientEndpoint.text()
                             + ", "
                             + Integer.toUnsignedString(response.getHash())
                             + ", "

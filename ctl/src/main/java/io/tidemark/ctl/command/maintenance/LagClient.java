@@ -23,36 +23,40 @@ public final class LagClient {
     this.options = options;
   }
 
-  EndpointStatus.@Nullable Lag ask(ClientEndpoint endpoint) {
-    Duration limit = GoFormat.parseDuration("--command-timeout", options.commandTimeout);
-    String page = new EndpointHttpClient(options).get(endpoint, "/tidemark/status", limit);
+  EndpointStatus.@Nullable Lag fetchLag(ClientEndpoint clientEndpoint) {
+    Duration timeout = GoFormat.parseDuration("--command-timeout", options.commandTimeout);
+    String body = new EndpointHttpClient(options).get(clientEndpoint, "/tidemark/status", timeout);
     try {
-      return page == null ? null : parse(page);
-    } catch (IOException notOurs) {
+      return body == null ? null : parse(body);
+    } catch (IOException malformed) {
       return null;
     }
   }
 
   public static EndpointStatus.@Nullable Lag parse(String json) throws IOException {
-    Struct.Builder answer = Struct.newBuilder();
-    JsonFormat.parser().merge(json, answer);
-    Long heard = number(answer, "leaderCommitHeard");
-    Long applied = number(answer, "appliedIndex");
-    Long age = number(answer, "leaderCommitAgeMillis");
-    Long appliedRevision = number(answer, "appliedRevision");
-    Long dispatchedRevision = number(answer, "dispatchedRevision");
-    return heard == null
+    Struct.Builder response = Struct.newBuilder();
+    JsonFormat.parser().merge(json, response);
+    Long leaderCommit = longField(response, "leaderCommitHeard");
+    Long applied = longField(response, "appliedIndex");
+    Long age = longField(response, "leaderCommitAgeMillis");
+    Long appliedRevision = longField(response, "appliedRevision");
+    Long dispatchedRevision = longField(response, "dispatchedRevision");
+    return leaderCommit == null
             || applied == null
             || age == null
             || appliedRevision == null
             || dispatchedRevision == null
         ? null
         : new EndpointStatus.Lag(
-            appliedRevision, dispatchedRevision, heard, Math.max(0, heard - applied), age);
+            appliedRevision,
+            dispatchedRevision,
+            leaderCommit,
+            Math.max(0, leaderCommit - applied),
+            age);
   }
 
-  private static @Nullable Long number(Struct.Builder answer, String name) {
-    Value value = answer.getFieldsOrDefault(name, Value.getDefaultInstance());
+  private static @Nullable Long longField(Struct.Builder response, String name) {
+    Value value = response.getFieldsOrDefault(name, Value.getDefaultInstance());
     return switch (value.getKindCase()) {
       case NUMBER_VALUE -> Long.valueOf((long) value.getNumberValue());
       case STRING_VALUE ->

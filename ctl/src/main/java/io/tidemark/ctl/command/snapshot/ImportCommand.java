@@ -18,26 +18,27 @@ import picocli.CommandLine.Parameters;
     name = "import",
     description = "Make a new cluster's data directory out of a stopped etcd member's.")
 public final class ImportCommand implements Callable<Integer> {
-  private static final Path IN_DATA_DIR = Path.of("member", "snap", "db");
+  private static final Path DB_RELATIVE_PATH = Path.of("member", "snap", "db");
 
-  private final CliContext session;
+  private final CliContext context;
 
-  @Mixin InitialClusterOptions founder = new InitialClusterOptions();
+  @Mixin InitialClusterOptions initialCluster = new InitialClusterOptions();
 
   @Parameters(arity = "0..*", paramLabel = "PATH", description = "Its data directory or db file.")
-  List<String> words = List.of();
+  List<String> args = List.of();
 
-  public ImportCommand(CliContext session) {
-    this.session = session;
+  public ImportCommand(CliContext context) {
+    this.context = context;
   }
 
   @Override
   public Integer call() {
-    if (words.size() != 1) {
+    if (args.size() != 1) {
       throw CommandException.badArguments("import requires exactly one argument");
     }
-    Path path = Path.of(words.get(0));
-    founder.restore(session, Files.isDirectory(path) ? path.resolve(IN_DATA_DIR) : path, false);
+    Path path = Path.of(args.get(0));
+    initialCluster.restore(
+        context, Files.isDirectory(path) ? path.resolve(DB_RELATIVE_PATH) : path, false);
     return 0;
   }
 }

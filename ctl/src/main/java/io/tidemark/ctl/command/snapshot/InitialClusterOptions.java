@@ -53,7 +53,7 @@ final class InitialClusterOptions {
   boolean markCompacted;
 
   /** Restores, and tells what came of it. */
-  void restore(CliContext session, Path file, boolean checkDigest) {
+  void restore(CliContext context, Path file, boolean verifyHash) {
     if (markCompacted != (bumpRevision != 0)) {
       throw CommandException.badArguments(
           "if any flags in the group [bump-revision mark-compacted] are set they must all be set;"
@@ -64,27 +64,29 @@ final class InitialClusterOptions {
     if (bumpRevision < 0) {
       throw CommandException.badArguments("--bump-revision must not be negative");
     }
-    SnapshotRestore.RestoreResult done;
+    SnapshotRestore.RestoreResult result;
     try {
-      done =
+      result =
           SnapshotRestore.restore(
               new SnapshotRestore.RestoreOptions(
-                  file, memberFlags(), checkDigest, bumpRevision, markCompacted));
+                  file, memberFlags(), verifyHash, bumpRevision, markCompacted));
     } catch (IllegalArgumentException e) {
       throw CommandException.badArguments(String.valueOf(e.getMessage()));
     } catch (IOException e) {
-      throw SnapshotCommand.failure(e);
+      throw SnapshotCommand.toCommandException(e);
     }
-    session
+    context
         .out()
         .printf(
             "Restored %s into %s: revision %d%s, member %x of cluster %x%n",
             file,
-            done.dataDirectory(),
-            done.revision(),
-            done.compactRevision() < 0 ? "" : " (compacted up to " + done.compactRevision() + ")",
-            done.memberId(),
-            done.clusterId());
+            result.dataDirectory(),
+            result.revision(),
+            result.compactRevision() < 0
+                ? ""
+                : " (compacted up to " + result.compactRevision() + ")",
+            result.memberId(),
+            result.clusterId());
   }
 
   private List<String> memberFlags() {

@@ -14,7 +14,7 @@ final class ProgressBar {
 
   private final PrintStream out;
   private final boolean visible;
-  private long done;
+  private long transferredBytes;
   private int shownPercent = -1;
 
   ProgressBar(PrintStream out, boolean visible) {
@@ -22,7 +22,7 @@ final class ProgressBar {
     this.visible = visible;
   }
 
-  static ProgressBar on(PrintStream out) {
+  static ProgressBar create(PrintStream out) {
     return new ProgressBar(out, isTerminal());
   }
 
@@ -37,9 +37,9 @@ final class ProgressBar {
 
   /** So many bytes more have come, and so many are still to come. */
   void advance(long bytes, long remaining) {
-    done += bytes;
-    long total = done + remaining;
-    int percent = total == 0 ? 100 : (int) (done * 100.0 / total);
+    transferredBytes += bytes;
+    long total = transferredBytes + remaining;
+    int percent = total == 0 ? 100 : (int) (transferredBytes * 100.0 / total);
     if (!visible || percent == shownPercent) {
       return;
     }
@@ -50,13 +50,13 @@ final class ProgressBar {
         "#".repeat(filled),
         "-".repeat(WIDTH - filled),
         percent,
-        GoFormat.size(done),
-        GoFormat.size(total));
+        GoFormat.formatSize(transferredBytes),
+        GoFormat.formatSize(total));
     out.flush();
   }
 
   /** Leaves the line. */
-  void end() {
+  void finish() {
     if (visible) {
       out.println();
     }

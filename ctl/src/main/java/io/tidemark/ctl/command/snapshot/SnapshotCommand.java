@@ -22,7 +22,7 @@ public final class SnapshotCommand {
   }
 
   /** A file cannot be used: its own message, or the class when the message is a bare path. */
-  static CommandException failure(IOException e) {
+  static CommandException toCommandException(IOException e) {
     String message = e.getMessage();
     return new CommandException(
         CommandException.ERROR,
@@ -34,25 +34,25 @@ public final class SnapshotCommand {
       name = "status",
       description = "Hash, revision, number of keys, size and storage version of a snapshot file.")
   public static final class StatusCommand implements Callable<Integer> {
-    private final CliContext session;
+    private final CliContext context;
 
     @Parameters(arity = "0..*", paramLabel = "FILE")
-    List<String> words = List.of();
+    List<String> args = List.of();
 
-    public StatusCommand(CliContext session) {
-      this.session = session;
+    public StatusCommand(CliContext context) {
+      this.context = context;
     }
 
     @Override
     public Integer call() {
-      if (words.size() != 1) {
+      if (args.size() != 1) {
         throw CommandException.badArguments("snapshot status requires exactly one argument");
       }
-      Printer printer = session.printer();
+      Printer printer = context.printer();
       try {
-        printer.snapshot(SnapshotRestore.status(Path.of(words.get(0))));
+        printer.snapshotStatus(SnapshotRestore.status(Path.of(args.get(0))));
       } catch (IOException e) {
-        throw failure(e);
+        throw toCommandException(e);
       }
       return 0;
     }

@@ -15,9 +15,9 @@ import picocli.CommandLine.Parameters;
     name = "restore",
     description = "Make a new cluster's data directory out of a snapshot, of ours or of etcd's.")
 public final class SnapshotRestoreCommand implements Callable<Integer> {
-  private final CliContext session;
+  private final CliContext context;
 
-  @Mixin InitialClusterOptions founder = new InitialClusterOptions();
+  @Mixin InitialClusterOptions initialCluster = new InitialClusterOptions();
 
   @Option(
       names = "--skip-hash-check",
@@ -25,18 +25,18 @@ public final class SnapshotRestoreCommand implements Callable<Integer> {
   boolean skipHashCheck;
 
   @Parameters(arity = "0..*", paramLabel = "FILE")
-  List<String> words = List.of();
+  List<String> args = List.of();
 
-  public SnapshotRestoreCommand(CliContext session) {
-    this.session = session;
+  public SnapshotRestoreCommand(CliContext context) {
+    this.context = context;
   }
 
   @Override
   public Integer call() {
-    if (words.size() != 1) {
+    if (args.size() != 1) {
       throw CommandException.badArguments("snapshot restore requires exactly one argument");
     }
-    founder.restore(session, Path.of(words.get(0)), !skipHashCheck);
+    initialCluster.restore(context, Path.of(args.get(0)), !skipHashCheck);
     return 0;
   }
 }

@@ -33,7 +33,7 @@ import picocli.CommandLine.Parameters;
  */
 @Command(name = "save", description = "Save a backup of one member to a file.")
 public final class SnapshotSaveCommand implements Callable<Integer> {
-  private final CliContext session;
+  private final CliContext context;
 
   @Option(
       names = "--data-dir",
@@ -42,40 +42,41 @@ public final class SnapshotSaveCommand implements Callable<Integer> {
   @Nullable Path dataDir;
 
   @Parameters(arity = "0..*", paramLabel = "FILE")
-  List<String> words = List.of();
+  List<String> args = List.of();
 
-  public SnapshotSaveCommand(CliContext session) {
-    this.session = session;
+  public SnapshotSaveCommand(CliContext context) {
+    this.context = context;
   }
 
   @Override
   public Integer call() {
-    if (words.size() != 1) {
+    if (args.size() != 1) {
       throw CommandException.badArguments("snapshot save expects one argument");
     }
-    List<ClientEndpoint> endpoints = dataDir == null ? session.endpoints() : List.of();
+    List<ClientEndpoint> endpoints = dataDir == null ? context.endpoints() : List.of();
     if (endpoints.size() > 1) {
       throw CommandException.badArguments(
           "snapshot must be requested to one selected node, not multiple " + endpoints);
     }
-    Path file = Path.of(words.get(0)).toAbsolutePath();
-    Path part = file.resolveSibling(file.getFileName() + ".part");
+    Path file = Path.of(args.get(0)).toAbsolutePath();
+    Path partFile = file.resolveSibling(file.getFileName() + ".part");
     try {
-      write(part);
-      SnapshotRestore.verify(part);
-      Files.move(part, file, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
+      write(partFile);
+      SnapshotRestore.verify(partFile);
+      Files.move(
+          partFile, file, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
     } catch (IOException e) {
-      throw SnapshotCommand.failure(e);
+      throw SnapshotCommand.toCommandException(e);
     }
-    session.out().print("Snapshot saved at " + words.get(0) + "\n");
+    context.out().print("Snapshot saved at " + args.get(0) + "\n");
     return 0;
   }
 
-  private void write(Path part) throws IOException {
-    Files.deleteIfExists(part);
+  private void write(Path partFile) throws IOException {
+    Files.deleteIfExists(partFile);
     try (FileChannel out =
         FileChannel.open(
-            part,
+            partFile,
             Set.of(StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE),
             PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------")))) {
       if (dataDir == null) {
@@ -83,32 +84,34 @@ public final class SnapshotSaveCommand implements Callable<Integer> {
       } else {
         String position =
             SnapshotRestore.save(
-                dataDir, Objects.requireNonNull(part.getParent()), Channels.newOutputStream(out));
-        session.out().print("Read " + dataDir + ": " + position + "\n");
+                dataDir,
+                Objects.requireNonNull(partFile.getParent()),
+                Channels.newOutputStream(out));
+        context.out().print("Read " + dataDir + ": " + position + "\n");
       }
       out.force(true);
     } catch (IOException | RuntimeException e) {
-      Files.deleteIfExists(part);
+      Files.deleteIfExists(partFile);
       throw e;
     }
   }
 
   /** Without a time-out: a backup takes as long as it takes. */
   private void receive(FileChannel out) throws IOException {
-    try (ClusterConnection connection = session.connect()) {
-      ProgressBar bar = ProgressBar.on(session.err());
-      Iterator<SnapshotResponse> pieces =
-          MaintenanceGrpc.newBlockingStub(connection.channel())
+    try (ClusterConnection clusterConnection = context.connect()) {
+      ProgressBar bar = ProgressBar.create(context.err());
+      Iterator<SnapshotResponse> chunks =
+          MaintenanceGrpc.newBlockingStub(clusterConnection.channel())
               .snapshot(SnapshotRequest.getDefaultInstance());
-      while (pieces.hasNext()) {
-        SnapshotResponse piece = pieces.next();
-        ByteBuffer blob = piece.getBlob().asReadOnlyByteBuffer();
-        bar.advance(blob.remaining(), piece.getRemainingBytes());
+      while (chunks.hasNext()) {
+        SnapshotResponse chunk = chunks.next();
+        ByteBuffer blob = chunk.getBlob().asReadOnlyByteBuffer();
+        bar.advance(blob.remaining(), chunk.getRemainingBytes());
         while (blob.hasRemaining()) {
           out.write(blob);
         }
       }
-      bar.end();
+      bar.finish();
     }
   }
 }

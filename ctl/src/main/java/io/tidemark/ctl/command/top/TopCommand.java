@@ -27,9 +27,9 @@ import picocli.CommandLine.Option;
  */
 @Command(name = "top", description = "A live view: members, rates, lag, watchers by state.")
 public final class TopCommand implements Callable<Integer> {
-  private static final String CLEAR = "\u001b[H\u001b[2J";
+  private static final String CLEAR_SCREEN = "\u001b[H\u001b[2J";
 
-  private final CliContext session;
+  private final CliContext context;
 
   @Option(
       names = "--interval",
@@ -43,69 +43,72 @@ public final class TopCommand implements Callable<Integer> {
   @Option(names = "--cluster", description = "All endpoints of the member list.")
   boolean cluster;
 
-  public TopCommand(CliContext session) {
-    this.session = session;
+  public TopCommand(CliContext context) {
+    this.context = context;
   }
 
   @Override
   public Integer call() throws InterruptedException {
-    Duration pause = GoFormat.parseDuration("--interval", interval);
-    if (pause.toMillis() < 1) {
+    Duration delay = GoFormat.parseDuration("--interval", interval);
+    if (delay.toMillis() < 1) {
       throw CommandException.badArguments("--interval must be a millisecond or more");
     }
-    requireFormat();
-    List<ClientEndpoint> endpoints = EndpointCommand.endpoints(session, cluster);
-    EndpointHttpClient pages = new EndpointHttpClient(session.options());
-    List<TopSampler> members =
-        endpoints.stream().map(endpoint -> new TopSampler(session, endpoint, pages)).toList();
-    ScheduledExecutorService looks = Executors.newScheduledThreadPool(endpoints.size());
+    validateFormat();
+    List<ClientEndpoint> endpoints = EndpointCommand.resolveEndpoints(context, cluster);
+    EndpointHttpClient httpClient = new EndpointHttpClient(context.options());
+    List<TopSampler> samplers =
+        endpoints.stream()
+            .map(clientEndpoint -> new TopSampler(context, clientEndpoint, httpClient))
+            .toList();
+    ScheduledExecutorService executor = Executors.newScheduledThreadPool(endpoints.size());
     try {
-      List<TopSample> before = List.of();
+      List<TopSample> previous = List.of();
       while (true) {
-        List<TopSample> now = look(looks, members, before.isEmpty() ? Duration.ZERO : pause);
-        if (!once || !before.isEmpty()) {
-          draw(before, now);
+        List<TopSample> current =
+            sampleAll(executor, samplers, previous.isEmpty() ? Duration.ZERO : delay);
+        if (!once || !previous.isEmpty()) {
+          draw(previous, current);
         }
-        if ((once && !before.isEmpty()) || session.out().checkError()) {
-          return now.stream().allMatch(sample -> sample.status() == null)
+        if ((once && !previous.isEmpty()) || context.out().checkError()) {
+          return current.stream().allMatch(sample -> sample.status() == null)
               ? CommandException.ERROR
               : 0;
         }
-        before = now;
+        previous = current;
       }
     } finally {
-      looks.shutdownNow();
-      members.forEach(TopSampler::close);
+      executor.shutdownNow();
+      samplers.forEach(TopSampler::close);
     }
   }
 
-  private void requireFormat() {
+  private void validateFormat() {
     if (!List.of("simple", "table", "json").contains(format())) {
       throw new CommandException(
           CommandException.BAD_FEATURE,
-          session.options().writeOut + " not supported as output format");
+          context.options().writeOut + " not supported as output format");
     }
   }
 
   private String format() {
-    return session.options().writeOut.toLowerCase(Locale.ROOT);
+    return context.options().writeOut.toLowerCase(Locale.ROOT);
   }
 
   /** All members at the same time, after a pause. */
-  private static List<TopSample> look(
-      ScheduledExecutorService looks, List<TopSampler> members, Duration pause)
+  private static List<TopSample> sampleAll(
+      ScheduledExecutorService executor, List<TopSampler> samplers, Duration delay)
       throws InterruptedException {
-    List<Future<TopSample>> asked = new ArrayList<>();
-    for (TopSampler member : members) {
-      asked.add(looks.schedule(member::look, pause.toNanos(), TimeUnit.NANOSECONDS));
+    List<Future<TopSample>> futures = new ArrayList<>();
+    for (TopSampler sampler : samplers) {
+      futures.add(executor.schedule(sampler::sample, delay.toNanos(), TimeUnit.NANOSECONDS));
     }
     List<TopSample> samples = new ArrayList<>();
-    for (Future<TopSample> answer : asked) {
+    for (Future<TopSample> future : futures) {
       try {
-        samples.add(answer.get());
+        samples.add(future.get());
       } catch (ExecutionException e) {
-        if (e.getCause() instanceof CommandException wrongOption) {
-          throw wrongOption;
+        if (e.getCause() instanceof CommandException invalidOption) {
+          throw invalidOption;
         }
         throw new IllegalStateException(e.getCause());
       }
@@ -127,19 +130,19 @@ public final class TopCommand implements Callable<Integer> {
     }
   }
 
-  private void draw(List<TopSample> before, List<TopSample> now) {
+  private void draw(List<TopSample> previous, List<TopSample> current) {
     List<TopRow> rows = new ArrayList<>();
-    for (int i = 0; i < now.size(); i++) {
-      rows.add(TopRow.of(before.isEmpty() ? null : before.get(i), now.get(i)));
+    for (int i = 0; i < current.size(); i++) {
+      rows.add(TopRow.of(previous.isEmpty() ? null : previous.get(i), current.get(i)));
     }
-    boolean drawnOver = !once && isTerminal(System.console());
+    boolean clearScreen = !once && isTerminal(System.console());
     String text =
         switch (format()) {
-          case "json" -> TopFormatter.json(rows) + "\n";
-          case "table" -> (drawnOver ? CLEAR : "") + TopFormatter.table(rows);
-          default -> (drawnOver ? CLEAR : "") + TopFormatter.plain(rows);
+          case "json" -> TopFormatter.toJson(rows) + "\n";
+          case "table" -> (clearScreen ? CLEAR_SCREEN : "") + TopFormatter.toTable(rows);
+          default -> (clearScreen ? CLEAR_SCREEN : "") + TopFormatter.toPlainText(rows);
         };
-    session.out().print(text);
-    session.out().flush();
+    context.out().print(text);
+    context.out().flush();
   }
 }

@@ -40,37 +40,39 @@ final class TopFormatter {
     return List.of(
         row.endpoint(),
         row.role(),
-        text(row.term()),
-        text(row.revision()),
-        text(row.lag()),
-        row.lagMillis() == null ? UNKNOWN : GoFormat.duration(Duration.ofMillis(row.lagMillis())),
-        row.dbSize() == null ? UNKNOWN : GoFormat.size(row.dbSize()),
-        rate(row.writes()),
-        rate(row.reads()),
-        rate(row.events()),
-        millis(row.fsyncMillis()),
-        millis(row.commitMillis()),
-        text(row.pending()),
-        text(row.synced()),
-        text(row.unsynced()),
-        text(row.victims()),
+        formatLong(row.term()),
+        formatLong(row.revision()),
+        formatLong(row.lag()),
+        row.lagMillis() == null
+            ? UNKNOWN
+            : GoFormat.formatDuration(Duration.ofMillis(row.lagMillis())),
+        row.dbSize() == null ? UNKNOWN : GoFormat.formatSize(row.dbSize()),
+        formatRate(row.writesPerSecond()),
+        formatRate(row.readsPerSecond()),
+        formatRate(row.eventsPerSecond()),
+        formatMillis(row.fsyncMillis()),
+        formatMillis(row.commitMillis()),
+        formatLong(row.pendingProposals()),
+        formatLong(row.synced()),
+        formatLong(row.unsynced()),
+        formatLong(row.victims()),
         String.join(", ", row.errors()));
   }
 
-  private static String text(@Nullable Long value) {
+  private static String formatLong(@Nullable Long value) {
     return value == null ? UNKNOWN : value.toString();
   }
 
-  private static String rate(@Nullable Double value) {
+  private static String formatRate(@Nullable Double value) {
     return value == null ? UNKNOWN : String.format(Locale.ROOT, "%.0f", value);
   }
 
-  private static String millis(@Nullable Double value) {
+  private static String formatMillis(@Nullable Double value) {
     return value == null ? UNKNOWN : String.format(Locale.ROOT, "%.1fms", value);
   }
 
   /** Columns with two blanks between them; nothing behind the last one. */
-  static String plain(List<TopRow> rows) {
+  static String toPlainText(List<TopRow> rows) {
     List<List<String>> lines = new ArrayList<>();
     lines.add(HEADINGS.stream().map(name -> name.toUpperCase(Locale.ROOT)).toList());
     rows.forEach(row -> lines.add(cells(row)));
@@ -92,12 +94,12 @@ final class TopFormatter {
     return text.toString();
   }
 
-  static String table(List<TopRow> rows) {
+  static String toTable(List<TopRow> rows) {
     return TextTable.render(HEADINGS, rows.stream().map(TopFormatter::cells).toList());
   }
 
   /** One object; null for what isn't known. */
-  static String json(List<TopRow> rows) {
+  static String toJson(List<TopRow> rows) {
     StringBuilder json = new StringBuilder("{\"members\":[");
     String separator = "";
     for (TopRow row : rows) {
@@ -109,26 +111,26 @@ final class TopFormatter {
   }
 
   private static void append(StringBuilder json, TopRow row) {
-    json.append("{\"endpoint\":").append(GoJsonEncoder.string(row.endpoint()));
-    json.append(",\"id\":").append(GoJsonEncoder.string(row.id()));
-    json.append(",\"role\":").append(GoJsonEncoder.string(row.role()));
+    json.append("{\"endpoint\":").append(GoJsonEncoder.quote(row.endpoint()));
+    json.append(",\"id\":").append(GoJsonEncoder.quote(row.id()));
+    json.append(",\"role\":").append(GoJsonEncoder.quote(row.role()));
     json.append(",\"term\":").append(row.term());
     json.append(",\"revision\":").append(row.revision());
     json.append(",\"lag_entries\":").append(row.lag());
     json.append(",\"lag_age_millis\":").append(row.lagMillis());
     json.append(",\"db_size\":").append(row.dbSize());
-    json.append(",\"writes_per_second\":").append(row.writes());
-    json.append(",\"reads_per_second\":").append(row.reads());
-    json.append(",\"events_per_second\":").append(row.events());
+    json.append(",\"writes_per_second\":").append(row.writesPerSecond());
+    json.append(",\"reads_per_second\":").append(row.readsPerSecond());
+    json.append(",\"events_per_second\":").append(row.eventsPerSecond());
     json.append(",\"fsync_millis\":").append(row.fsyncMillis());
     json.append(",\"commit_millis\":").append(row.commitMillis());
-    json.append(",\"pending\":").append(row.pending());
-    json.append(",\"watchers\":{\"streams\":").append(row.streams());
+    json.append(",\"pending\":").append(row.pendingProposals());
+    json.append(",\"watchers\":{\"streams\":").append(row.watchStreams());
     json.append(",\"synced\":").append(row.synced());
     json.append(",\"unsynced\":").append(row.unsynced());
     json.append(",\"victims\":").append(row.victims());
     json.append("},\"errors\":[");
-    json.append(String.join(",", row.errors().stream().map(GoJsonEncoder::string).toList()));
+    json.append(String.join(",", row.errors().stream().map(GoJsonEncoder::quote).toList()));
     json.append("]}");
   }
 }

@@ -11,12 +11,12 @@ import org.jspecify.annotations.Nullable;
  * @param role leader, follower, learner or down
  * @param lag entries that the leader has committed and this member hasn't applied
  * @param lagMillis how old that news is
- * @param writes commands that it took, per second
- * @param reads reads of its store, per second
- * @param events handed to its watchers, per second
+ * @param writesPerSecond commands that it took, per second
+ * @param readsPerSecond reads of its store, per second
+ * @param eventsPerSecond handed to its watchers, per second
  * @param fsyncMillis mean of its log's flushes in between
  * @param commitMillis mean of its entries' ways from here through a majority and back in between
- * @param pending commands that it took and that aren't over
+ * @param pendingProposals commands that it took and that aren't over
  * @param synced watchers that are fed live
  * @param unsynced watchers that are behind
  * @param victims watchers whose clients don't read
@@ -31,19 +31,19 @@ record TopRow(
     @Nullable Long lag,
     @Nullable Long lagMillis,
     @Nullable Long dbSize,
-    @Nullable Double writes,
-    @Nullable Double reads,
-    @Nullable Double events,
+    @Nullable Double writesPerSecond,
+    @Nullable Double readsPerSecond,
+    @Nullable Double eventsPerSecond,
     @Nullable Double fsyncMillis,
     @Nullable Double commitMillis,
-    @Nullable Long pending,
-    @Nullable Long streams,
+    @Nullable Long pendingProposals,
+    @Nullable Long watchStreams,
     @Nullable Long synced,
     @Nullable Long unsynced,
     @Nullable Long victims,
     List<String> errors) {
-  private static final double NANOS = 1e9;
-  private static final double MILLIS = 1e3;
+  private static final double NANOS_PER_SECOND = 1e9;
+  private static final double MILLIS_PER_SECOND = 1e3;
 
   TopRow {
     errors = List.copyOf(errors);
@@ -52,31 +52,31 @@ record TopRow(
   /**
    * A row.
    *
-   * @param before the look before, null for none
+   * @param previous the look before, null for none
    */
-  static TopRow of(@Nullable TopSample before, TopSample now) {
-    StatusResponse status = now.status();
-    SampleDelta change = new SampleDelta(before, now);
+  static TopRow of(@Nullable TopSample previous, TopSample current) {
+    StatusResponse status = current.status();
+    SampleDelta delta = new SampleDelta(previous, current);
     return new TopRow(
-        now.endpoint(),
+        current.endpoint(),
         status == null ? "" : Long.toHexString(status.getHeader().getMemberId()),
         role(status),
         status == null ? null : Long.valueOf(status.getRaftTerm()),
         status == null ? null : Long.valueOf(status.getHeader().getRevision()),
-        lag(now),
-        whole(now, "tidemark_leader_commit_age_milliseconds"),
+        lag(current),
+        longValue(current, "tidemark_leader_commit_age_milliseconds"),
         status == null ? null : Long.valueOf(status.getDbSize()),
-        change.perSecond("tidemark_write_entry_commands_sum"),
-        change.perSecond("etcd_server_range_duration_seconds_count"),
-        change.perSecond("etcd_debugging_mvcc_events_total"),
-        change.meanMillis("etcd_disk_wal_fsync_duration_seconds"),
-        change.meanMillis("tidemark_write_commit_seconds"),
-        whole(now, "etcd_server_proposals_pending"),
-        whole(now, "etcd_debugging_mvcc_watch_stream_total"),
-        whole(now, "tidemark_watch_synced_watchers"),
-        whole(now, "tidemark_watch_unsynced_watchers"),
-        whole(now, "tidemark_watch_victims"),
-        status == null ? List.of(now.failure()) : status.getErrorsList());
+        delta.perSecond("tidemark_write_entry_commands_sum"),
+        delta.perSecond("etcd_server_range_duration_seconds_count"),
+        delta.perSecond("etcd_debugging_mvcc_events_total"),
+        delta.meanMillis("etcd_disk_wal_fsync_duration_seconds"),
+        delta.meanMillis("tidemark_write_commit_seconds"),
+        longValue(current, "etcd_server_proposals_pending"),
+        longValue(current, "etcd_debugging_mvcc_watch_stream_total"),
+        longValue(current, "tidemark_watch_synced_watchers"),
+        longValue(current, "tidemark_watch_unsynced_watchers"),
+        longValue(current, "tidemark_watch_victims"),
+        status == null ? List.of(current.error()) : status.getErrorsList());
   }
 
   private static String role(@Nullable StatusResponse status) {
@@ -89,40 +89,44 @@ record TopRow(
     return status.getLeader() == status.getHeader().getMemberId() ? "leader" : "follower";
   }
 
-  private static @Nullable Long lag(TopSample now) {
-    Double heard = now.value("tidemark_leader_commit_index");
-    Double applied = now.value("etcd_server_proposals_applied_total");
-    return heard == null || applied == null ? null : Math.max(0, (long) (heard - applied));
+  private static @Nullable Long lag(TopSample current) {
+    Double leaderCommit = current.value("tidemark_leader_commit_index");
+    Double applied = current.value("etcd_server_proposals_applied_total");
+    return leaderCommit == null || applied == null
+        ? null
+        : Math.max(0, (long) (leaderCommit - applied));
   }
 
-  private static @Nullable Long whole(TopSample sample, String name) {
+  private static @Nullable Long longValue(TopSample sample, String name) {
     Double value = sample.value(name);
     return value == null ? null : value.longValue();
   }
 
   /** From one look to the next. A member that has started anew in between counts from 0. */
-  private record SampleDelta(@Nullable TopSample before, TopSample now) {
-    @Nullable Double grown(String name) {
-      Double then = before == null ? null : before.value(name);
-      Double value = now.value(name);
-      if (then == null || value == null) {
+  private record SampleDelta(@Nullable TopSample previous, TopSample current) {
+    @Nullable Double increase(String name) {
+      Double previousValue = previous == null ? null : previous.value(name);
+      Double value = current.value(name);
+      if (previousValue == null || value == null) {
         return null;
       }
-      return value < then ? value : value - then;
+      return value < previousValue ? value : value - previousValue;
     }
 
     @Nullable Double perSecond(String name) {
-      Double grown = grown(name);
-      return grown == null || before == null
+      Double increase = increase(name);
+      return increase == null || previous == null
           ? null
-          : grown * NANOS / Math.max(1, now.atNanos() - before.atNanos());
+          : increase
+              * NANOS_PER_SECOND
+              / Math.max(1, current.timestampNanos() - previous.timestampNanos());
     }
 
     /** Null too when nothing was measured. */
     @Nullable Double meanMillis(String histogram) {
-      Double sum = grown(histogram + "_sum");
-      Double count = grown(histogram + "_count");
-      return sum == null || count == null || count == 0 ? null : sum * MILLIS / count;
+      Double sum = increase(histogram + "_sum");
+      Double count = increase(histogram + "_count");
+      return sum == null || count == null || count == 0 ? null : sum * MILLIS_PER_SECOND / count;
     }
   }
 }

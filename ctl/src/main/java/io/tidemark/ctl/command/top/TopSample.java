@@ -10,24 +10,24 @@ import org.jspecify.annotations.Nullable;
  *
  * @param endpoint as the user wrote it
  * @param status null when it didn't answer
- * @param failure why it didn't; empty when it did
- * @param samples its metrics by name, those with labels added up; empty when there is no page
- * @param atNanos when, on the clock of {@link System#nanoTime}
+ * @param error why it didn't; empty when it did
+ * @param metrics its metrics by name, those with labels added up; empty when there is no page
+ * @param timestampNanos when, on the clock of {@link System#nanoTime}
  */
 record TopSample(
     String endpoint,
     @Nullable StatusResponse status,
-    String failure,
-    Map<String, Double> samples,
-    long atNanos) {
+    String error,
+    Map<String, Double> metrics,
+    long timestampNanos) {
   TopSample {
-    samples = Map.copyOf(samples);
+    metrics = Map.copyOf(metrics);
   }
 
   /** Reads a page in Prometheus's text format. */
-  static Map<String, Double> samples(String page) {
-    Map<String, Double> samples = new HashMap<>();
-    page.lines()
+  static Map<String, Double> parseMetrics(String text) {
+    Map<String, Double> metrics = new HashMap<>();
+    text.lines()
         .filter(line -> !line.startsWith("#"))
         .forEach(
             line -> {
@@ -35,23 +35,23 @@ record TopSample(
               int labels = line.indexOf('{');
               int end = labels < 0 ? value : labels;
               if (end > 0) {
-                samples.merge(
-                    line.substring(0, end), number(line.substring(value + 1)), Double::sum);
+                metrics.merge(
+                    line.substring(0, end), parseNumber(line.substring(value + 1)), Double::sum);
               }
             });
-    return samples;
+    return metrics;
   }
 
-  private static double number(String text) {
+  private static double parseNumber(String text) {
     try {
       return Double.parseDouble(text);
-    } catch (NumberFormatException notOurs) {
+    } catch (NumberFormatException malformed) {
       return 0;
     }
   }
 
   /** The value of a metric; null when the member doesn't show it. */
   @Nullable Double value(String name) {
-    return samples.get(name);
+    return metrics.get(name);
   }
 }

@@ -20,49 +20,52 @@ import org.jspecify.annotations.Nullable;
  * by one thread at a time.
  */
 final class TopSampler implements AutoCloseable {
-  private final CliContext session;
-  private final ClientEndpoint endpoint;
-  private final EndpointHttpClient pages;
-  private @Nullable ClusterConnection connection;
+  private final CliContext context;
+  private final ClientEndpoint clientEndpoint;
+  private final EndpointHttpClient httpClient;
+  private @Nullable ClusterConnection clusterConnection;
 
-  TopSampler(CliContext session, ClientEndpoint endpoint, EndpointHttpClient pages) {
-    this.session = session;
-    this.endpoint = endpoint;
-    this.pages = pages;
+  TopSampler(CliContext context, ClientEndpoint clientEndpoint, EndpointHttpClient httpClient) {
+    this.context = context;
+    this.clientEndpoint = clientEndpoint;
+    this.httpClient = httpClient;
   }
 
   /** A failure of the member is part of what was seen; one of the options is thrown. */
-  TopSample look() {
+  TopSample sample() {
     StatusResponse status;
     try {
-      status = status();
+      status = fetchStatus();
     } catch (StatusRuntimeException e) {
       close();
       return new TopSample(
-          endpoint.given(), null, RpcErrorFormatter.message(e), Map.of(), System.nanoTime());
+          clientEndpoint.text(), null, RpcErrorFormatter.message(e), Map.of(), System.nanoTime());
     }
-    Duration limit = GoFormat.parseDuration("--command-timeout", session.options().commandTimeout);
-    String page = pages.get(endpoint, "/metrics", limit);
+    Duration timeout =
+        GoFormat.parseDuration("--command-timeout", context.options().commandTimeout);
+    String metricsText = httpClient.get(clientEndpoint, "/metrics", timeout);
     return new TopSample(
-        endpoint.given(),
+        clientEndpoint.text(),
         status,
         "",
-        page == null ? Map.of() : TopSample.samples(page),
+        metricsText == null ? Map.of() : TopSample.parseMetrics(metricsText),
         System.nanoTime());
   }
 
-  private StatusResponse status() {
-    ClusterConnection open = connection == null ? session.connect(endpoint) : connection;
-    connection = open;
-    return open.limited(MaintenanceGrpc.newBlockingStub(open.channel()))
+  private StatusResponse fetchStatus() {
+    ClusterConnection current =
+        clusterConnection == null ? context.connect(clientEndpoint) : clusterConnection;
+    clusterConnection = current;
+    return current
+        .withCommandTimeout(MaintenanceGrpc.newBlockingStub(current.channel()))
         .status(StatusRequest.getDefaultInstance());
   }
 
   @Override
   public void close() {
-    if (connection != null) {
-      connection.close();
-      connection = null;
+    if (clusterConnection != null) {
+      clusterConnection.close();
+      clusterConnection = null;
     }
   }
 }

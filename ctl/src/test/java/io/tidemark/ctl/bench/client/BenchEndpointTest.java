@@ -19,7 +19,7 @@ final class BenchEndpointTest {
   @ParameterizedTest
   @ValueSource(
       strings = {"", "host", ":1", "host:", "host:x", "host:0", "host:70000", "a:1/b", "a:1,"})
-  void refusesWhatIsNone(String text) {
+  void rejectsInvalidEndpoints(String text) {
     assertThrows(IllegalArgumentException.class, () -> BenchEndpoint.parseList(text));
   }
 }

@@ -39,14 +39,14 @@ final class ResponseScannerTest {
 
   @Test
   void findsTheFirstModRevision() throws IOException {
-    RangeResponse answer =
+    RangeResponse response =
         RangeResponse.newBuilder()
             .setHeader(HEADER)
             .addKvs(event(ByteString.EMPTY).getKv())
             .addKvs(KeyValue.newBuilder().setModRevision(77))
             .setCount(2)
             .build();
-    assertEquals(41, ResponseScanner.firstModRevision(answer.toByteArray()));
+    assertEquals(41, ResponseScanner.firstModRevision(response.toByteArray()));
     assertEquals(
         0,
         ResponseScanner.firstModRevision(
@@ -54,38 +54,40 @@ final class ResponseScannerTest {
   }
 
   @Test
-  void tellsWhetherATransactionSucceeded() throws IOException {
-    TxnResponse answer = TxnResponse.newBuilder().setHeader(HEADER).setSucceeded(true).build();
-    assertTrue(ResponseScanner.txnSucceeded(answer.toByteArray()));
+  void readsTxnSucceededFlag() throws IOException {
+    TxnResponse response = TxnResponse.newBuilder().setHeader(HEADER).setSucceeded(true).build();
+    assertTrue(ResponseScanner.txnSucceeded(response.toByteArray()));
     assertFalse(
-        ResponseScanner.txnSucceeded(answer.toBuilder().clearSucceeded().build().toByteArray()));
+        ResponseScanner.txnSucceeded(response.toBuilder().clearSucceeded().build().toByteArray()));
   }
 
   @Test
-  void readsTheStampOfEveryEvent() throws IOException {
+  void readsTimestampOfEveryEvent() throws IOException {
     SplittableRandom random = keys.random(0);
-    WatchResponse answer =
+    WatchResponse response =
         WatchResponse.newBuilder()
             .setHeader(HEADER)
             .setWatchId(3)
-            .addEvents(event(keys.stampedValue(random, 123_456_789_012L)))
+            .addEvents(event(keys.timestampedValue(random, 123_456_789_012L)))
             .addEvents(event(ByteString.copyFromUtf8("short")))
-            .addEvents(event(keys.stampedValue(random, -2)))
+            .addEvents(event(keys.timestampedValue(random, -2)))
             .build();
-    List<Long> stamps = new ArrayList<>();
-    ResponseScanner.WatchFlags note = ResponseScanner.watch(answer.toByteArray(), stamps::add);
-    assertEquals(List.of(123_456_789_012L, 0L, -2L), stamps);
-    assertEquals(new ResponseScanner.WatchFlags(false, false), note);
+    List<Long> timestamps = new ArrayList<>();
+    ResponseScanner.WatchFlags flags =
+        ResponseScanner.scanWatchResponse(response.toByteArray(), timestamps::add);
+    assertEquals(List.of(123_456_789_012L, 0L, -2L), timestamps);
+    assertEquals(new ResponseScanner.WatchFlags(false, false), flags);
   }
 
   @Test
-  void noticesCreationAndCancellation() throws IOException {
-    WatchResponse answer = WatchResponse.newBuilder().setHeader(HEADER).setCreated(true).build();
+  void readsCreatedAndCanceledFlags() throws IOException {
+    WatchResponse response = WatchResponse.newBuilder().setHeader(HEADER).setCreated(true).build();
     assertEquals(
         new ResponseScanner.WatchFlags(true, false),
-        ResponseScanner.watch(answer.toByteArray(), s -> {}));
+        ResponseScanner.scanWatchResponse(response.toByteArray(), s -> {}));
     assertEquals(
         new ResponseScanner.WatchFlags(true, true),
-        ResponseScanner.watch(answer.toBuilder().setCanceled(true).build().toByteArray(), s -> {}));
+        ResponseScanner.scanWatchResponse(
+            response.toBuilder().setCanceled(true).build().toByteArray(), s -> {}));
   }
 }

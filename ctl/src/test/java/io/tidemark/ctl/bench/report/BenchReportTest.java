@@ -30,11 +30,11 @@ final class BenchReportTest {
             + "\"notes\":{\"conflicts\":3},\"client_cpu_seconds\":0.75,\"series\":["
             + "{\"seconds\":1,\"operations\":600,\"errors\":3,\"p99_ms\":2.9},"
             + "{\"seconds\":1.5,\"operations\":401,\"errors\":0,\"p99_ms\":3}]}",
-        ReportJson.of(report.toJson()));
+        ReportJson.encode(report.toJson()));
   }
 
   @Test
-  void textNamesErrorsAndNotes() {
+  void textListsErrorsAndNotes() {
     assertEquals(
         """
         put: 400.4 op/s (1001 in 2.50 s), 3 errors
@@ -48,12 +48,12 @@ final class BenchReportTest {
   }
 
   @Test
-  void thePageHasAPointForEachSecondAndEscapesTexts() {
-    String page = BenchHtmlReport.of(report.withErrors(Map.of("<b> & more", 1L)));
-    assertTrue(page.contains("400.4 operations a second: 1001 in 2.50 s, 4 errors."), page);
-    assertTrue(page.contains("<polyline points=\"213,0 533,89 \"/>"), page);
-    assertTrue(page.contains("<polyline points=\"213,5 533,0 \"/>"), page);
-    assertTrue(page.contains("<tr><th>&lt;b&gt; &amp; more</th><td>1</td></tr>"), page);
+  void htmlPlotsEachIntervalAndEscapesText() {
+    String html = BenchHtmlReport.render(report.withErrors(Map.of("<b> & more", 1L)));
+    assertTrue(html.contains("400.4 operations a second: 1001 in 2.50 s, 4 errors."), html);
+    assertTrue(html.contains("<polyline points=\"213,0 533,89 \"/>"), html);
+    assertTrue(html.contains("<polyline points=\"213,5 533,0 \"/>"), html);
+    assertTrue(html.contains("<tr><th>&lt;b&gt; &amp; more</th><td>1</td></tr>"), html);
   }
 
   @Test

@@ -7,76 +7,76 @@ import java.util.Map;
 import org.junit.jupiter.api.Test;
 
 final class LatencyRecorderTest {
-  private final LatencyRecorder tally = new LatencyRecorder();
+  private final LatencyRecorder recorder = new LatencyRecorder();
 
   @Test
-  void percentilesOfAHundredKnownTimes() {
+  void computesPercentiles() {
     for (int millis = 1; millis <= 100; millis++) {
-      tally.done(millis * 1_000_000L);
+      recorder.recordSuccess(millis * 1_000_000L);
     }
-    tally.sample(1);
+    recorder.sample(1);
     // The upper ends of the histogram's steps, which are at most a thousandth wide.
     assertEquals(
         "{\"mean\":50.499,\"p50\":50.004,\"p90\":90.046,\"p99\":99.025,"
             + "\"p99_9\":100.008,\"max\":100.008}",
-        ReportJson.of(tally.latency().toJson()));
+        ReportJson.encode(recorder.latency().toJson()));
   }
 
   @Test
-  void nothingCompletedIsAllZero() {
-    tally.sample(1);
-    assertEquals(new LatencySummary(0, 0, 0, 0, 0, 0), tally.latency());
-    assertEquals(0, tally.count());
+  void emptyRecorderReportsZeros() {
+    recorder.sample(1);
+    assertEquals(new LatencySummary(0, 0, 0, 0, 0, 0), recorder.latency());
+    assertEquals(0, recorder.count());
   }
 
   @Test
-  void warmUpLeavesNoTrace() {
-    tally.done(1_000_000);
-    tally.failed("UNAVAILABLE");
-    tally.note("conflicts");
-    tally.sample(1);
-    tally.discard();
-    tally.done(2_000_000);
-    tally.sample(1);
-    assertEquals(1, tally.count());
-    assertEquals(Map.of(), tally.errors());
-    assertEquals(Map.of(), tally.notes());
-    assertEquals(1, tally.series().size());
+  void resetDiscardsWarmup() {
+    recorder.recordSuccess(1_000_000);
+    recorder.recordError("UNAVAILABLE");
+    recorder.incrementNote("conflicts");
+    recorder.sample(1);
+    recorder.reset();
+    recorder.recordSuccess(2_000_000);
+    recorder.sample(1);
+    assertEquals(1, recorder.count());
+    assertEquals(Map.of(), recorder.errors());
+    assertEquals(Map.of(), recorder.notes());
+    assertEquals(1, recorder.series().size());
   }
 
   @Test
   void eachIntervalHasItsOwnCounts() {
-    tally.done(500_000);
-    tally.done(500_000);
-    tally.failed("a");
-    tally.sample(1.5);
-    tally.done(500_000);
-    tally.failed("a");
-    tally.failed("b");
-    tally.sample(0.5);
+    recorder.recordSuccess(500_000);
+    recorder.recordSuccess(500_000);
+    recorder.recordError("a");
+    recorder.sample(1.5);
+    recorder.recordSuccess(500_000);
+    recorder.recordError("a");
+    recorder.recordError("b");
+    recorder.sample(0.5);
     assertEquals(
         List.of(
             new BenchReport.Interval(1.5, 2, 1, 0.500223),
             new BenchReport.Interval(0.5, 1, 2, 0.500223)),
-        tally.series());
-    assertEquals(3, tally.count());
-    assertEquals(Map.of("a", 2L, "b", 1L), tally.errors());
+        recorder.series());
+    assertEquals(3, recorder.count());
+    assertEquals(Map.of("a", 2L, "b", 1L), recorder.errors());
   }
 
   @Test
-  void timesBeyondTheScaleCountAsTheLongest() {
-    tally.done(Long.MAX_VALUE);
-    tally.done(-1);
-    tally.sample(1);
-    assertEquals(2, tally.count());
+  void clampsOutOfRangeLatencies() {
+    recorder.recordSuccess(Long.MAX_VALUE);
+    recorder.recordSuccess(-1);
+    recorder.sample(1);
+    assertEquals(2, recorder.count());
   }
 
   @Test
-  void distinctTextsAreBounded() {
+  void boundsDistinctErrorMessages() {
     for (int i = 0; i < 100; i++) {
-      tally.failed("text " + i);
+      recorder.recordError("text " + i);
     }
-    assertEquals(36L, tally.errors().get("other"));
-    assertEquals(65, tally.errors().size());
+    assertEquals(36L, recorder.errors().get("other"));
+    assertEquals(65, recorder.errors().size());
   }
 }

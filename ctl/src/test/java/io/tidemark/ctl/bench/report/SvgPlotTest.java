@@ -17,23 +17,23 @@ final class SvgPlotTest {
     assertEquals(List.of("0", "500000", "1000000", "1500000"), labels(1_250_000));
   }
 
-  private static List<String> labels(double greatest) {
-    SvgPlot.Axis axis = SvgPlot.Axis.upTo(greatest);
+  private static List<String> labels(double max) {
+    SvgPlot.Axis axis = SvgPlot.Axis.upTo(max);
     return IntStream.rangeClosed(0, axis.steps()).mapToObj(axis::label).toList();
   }
 
   @Test
-  void aRunOfOneSecondIsAPointBetweenLabelledAxes() {
+  void plotsSingleIntervalWithLabeledAxes() {
     String svg =
-        SvgPlot.of(
+        SvgPlot.render(
             "p99", List.of(new BenchReport.Interval(1, 1, 0, 15)), BenchReport.Interval::p99Millis);
     assertEquals(
         List.of("0", "5", "10", "15", "0", "0.2", "0.4", "0.6", "0.8", "1", "seconds"),
-        found(">([^<]*)</text>", svg));
-    assertEquals(List.of("cx=\"640\" cy=\"0\""), found("<circle (.*?) r=", svg));
+        findAll(">([^<]*)</text>", svg));
+    assertEquals(List.of("cx=\"640\" cy=\"0\""), findAll("<circle (.*?) r=", svg));
   }
 
-  private static List<String> found(String pattern, String svg) {
+  private static List<String> findAll(String pattern, String svg) {
     return Pattern.compile(pattern).matcher(svg).results().map(each -> each.group(1)).toList();
   }
 }

@@ -26,7 +26,7 @@ import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;
 
 final class BenchOperationsTest {
-  private static final byte[] ANSWER = new byte[0];
+  private static final byte[] EMPTY_RESPONSE = new byte[0];
 
   private final BenchKeySpace keys = new BenchKeySpace("p/", 1000, 16, 42);
 
@@ -39,14 +39,14 @@ final class BenchOperationsTest {
 
   /** A thousand keys: the first is wanted once in 10, the second once in 17, as ln(1001) is 6.9. */
   @Test
-  void zipfWantsFewKeysOftenAndReachesAll() {
+  void zipfIsSkewedAndCoversAllKeys() {
     BenchKeySpace skewed = new BenchKeySpace("p/", 1000, 0, 7, true);
     SplittableRandom random = skewed.random(0);
-    Map<ByteString, Integer> asked = new HashMap<>();
+    Map<ByteString, Integer> frequencies = new HashMap<>();
     for (int i = 0; i < 200_000; i++) {
-      asked.merge(skewed.randomKey(random), 1, Integer::sum);
+      frequencies.merge(skewed.randomKey(random), 1, Integer::sum);
     }
-    List<Integer> counts = asked.values().stream().sorted(Comparator.reverseOrder()).toList();
+    List<Integer> counts = frequencies.values().stream().sorted(Comparator.reverseOrder()).toList();
     assertEquals(1000, counts.size());
     assertEquals(20_060, counts.get(0), 600);
     assertEquals(11_740, counts.get(1), 500);
@@ -54,22 +54,22 @@ final class BenchOperationsTest {
 
   @Test
   void mixedIsReadsAndPuts() {
-    BenchWorkload.Mixed load =
-        new BenchWorkload.Mixed(BenchWorkload.Concurrency.closed(1), true, 75);
-    BenchOperation mixed = new BenchOperations.Mixed(keys, keys.random(3), load);
+    BenchWorkload.Mixed workload =
+        new BenchWorkload.Mixed(BenchWorkload.Concurrency.closedLoop(1), true, 75);
+    BenchOperation mixed = new BenchOperations.Mixed(keys, keys.random(3), workload);
     int reads = 0;
     for (int i = 0; i < 10_000; i++) {
-      reads += mixed.first().method() == BenchMethodDescriptors.RANGE ? 1 : 0;
-      assertNull(mixed.after(ANSWER));
+      reads += mixed.firstCall().method() == BenchMethodDescriptors.RANGE_DISCARDING ? 1 : 0;
+      assertNull(mixed.nextCall(EMPTY_RESPONSE));
     }
     assertEquals(7_500, reads, 200);
   }
 
   @Test
   void pagesFollowEachOtherAtTheRevisionOfTheFirst() {
-    BenchOperation walk =
+    BenchOperation list =
         new PagedListOperation(
-            keys, new BenchWorkload.PagedList(BenchWorkload.Concurrency.closed(1), false, 2));
+            keys, new BenchWorkload.PagedList(BenchWorkload.Concurrency.closedLoop(1), false, 2));
     RangeRequest.Builder page =
         RangeRequest.newBuilder()
             .setKey(ByteString.copyFromUtf8("p/"))
@@ -77,18 +77,18 @@ final class BenchOperationsTest {
             .setLimit(2);
     RangeRequest first = page.build();
     RangeRequest second = page.setKey(ByteString.copyFromUtf8("p/b\0")).setRevision(9).build();
-    assertEquals(first, walk.first().request());
-    assertNull(walk.after(answer(9, true, "p/a", "p/b")));
-    assertEquals(second, walk.first().request());
-    assertNull(walk.after(answer(12, false, "p/c")));
-    assertEquals(first, walk.first().request());
-    assertNull(walk.after(answer(12, true, "p/a", "p/b")));
-    assertEquals(second.toBuilder().setRevision(12).build(), walk.first().request());
+    assertEquals(first, list.firstCall().request());
+    assertNull(list.nextCall(rangeResponse(9, true, "p/a", "p/b")));
+    assertEquals(second, list.firstCall().request());
+    assertNull(list.nextCall(rangeResponse(12, false, "p/c")));
+    assertEquals(first, list.firstCall().request());
+    assertNull(list.nextCall(rangeResponse(12, true, "p/a", "p/b")));
+    assertEquals(second.toBuilder().setRevision(12).build(), list.firstCall().request());
     // No answer: that revision may be compacted.
-    assertEquals(first, walk.first().request());
+    assertEquals(first, list.firstCall().request());
   }
 
-  private static byte[] answer(long revision, boolean more, String... found) {
+  private static byte[] rangeResponse(long revision, boolean more, String... found) {
     RangeResponse.Builder page = RangeResponse.newBuilder().setMore(more);
     page.getHeaderBuilder().setRevision(revision);
     for (String key : found) {
@@ -104,28 +104,28 @@ final class BenchOperationsTest {
         new BenchOperations.Put(
             new BenchKeySpace("p/", 1000, 16, 42), new BenchKeySpace("p/", 1, 0, 42).random(5));
     for (int i = 0; i < 100; i++) {
-      BenchOperation.UnaryCall step = one.first();
-      assertSame(BenchMethodDescriptors.PUT, step.method());
-      PutRequest put = (PutRequest) step.request();
+      BenchOperation.UnaryCall unaryCall = one.firstCall();
+      assertSame(BenchMethodDescriptors.PUT, unaryCall.method());
+      PutRequest put = (PutRequest) unaryCall.request();
       assertEquals(16, put.getValue().size());
-      assertEquals(put, other.first().request());
-      assertNull(one.after(ANSWER));
+      assertEquals(put, other.firstCall().request());
+      assertNull(one.nextCall(EMPTY_RESPONSE));
     }
   }
 
   @Test
-  void aReadIsOfOneKeyOrOfUpToTheLimit() {
+  void rangeReadsSingleKeyOrUpToLimit() {
     RangeRequest single =
         (RangeRequest)
             new BenchOperations.Range(keys, keys.random(0), new BenchWorkload.Range(1, true, 0))
-                .first()
+                .firstCall()
                 .request();
     assertEquals(
         RangeRequest.newBuilder().setKey(single.getKey()).setSerializable(true).build(), single);
     RangeRequest many =
         (RangeRequest)
             new BenchOperations.Range(keys, keys.random(0), new BenchWorkload.Range(1, false, 50))
-                .first()
+                .firstCall()
                 .request();
     assertEquals(
         RangeRequest.newBuilder()
@@ -137,17 +137,17 @@ final class BenchOperationsTest {
   }
 
   @Test
-  void aTransactionIsGuardedByWhatWasRead() {
-    LatencyRecorder tally = new LatencyRecorder();
-    BenchOperation operation = new BenchOperations.Txn(keys, keys.random(1), false, tally);
-    BenchOperation.UnaryCall read = operation.first();
-    assertSame(BenchMethodDescriptors.RANGE_READ, read.method());
+  void txnComparesModRevisionThatWasRead() {
+    LatencyRecorder recorder = new LatencyRecorder();
+    BenchOperation benchOperation = new BenchOperations.Txn(keys, keys.random(1), false, recorder);
+    BenchOperation.UnaryCall read = benchOperation.firstCall();
+    assertSame(BenchMethodDescriptors.RANGE_WITH_RESPONSE, read.method());
     ByteString key = ((RangeRequest) read.request()).getKey();
     RangeResponse found =
         RangeResponse.newBuilder()
             .addKvs(KeyValue.newBuilder().setKey(key).setModRevision(71))
             .build();
-    BenchOperation.UnaryCall write = operation.after(found.toByteArray());
+    BenchOperation.UnaryCall write = benchOperation.nextCall(found.toByteArray());
     assertNotNull(write);
     assertSame(BenchMethodDescriptors.TXN, write.method());
     TxnRequest txn = (TxnRequest) write.request();
@@ -159,12 +159,13 @@ final class BenchOperationsTest {
             .build(),
         txn.getCompare(0));
     assertEquals(key, txn.getSuccess(0).getRequestPut().getKey());
-    assertNull(operation.after(TxnResponse.newBuilder().setSucceeded(true).build().toByteArray()));
-    assertEquals(Map.of(), tally.notes());
+    assertNull(
+        benchOperation.nextCall(TxnResponse.newBuilder().setSucceeded(true).build().toByteArray()));
+    assertEquals(Map.of(), recorder.notes());
 
-    operation.first();
-    operation.after(found.toByteArray());
-    assertNull(operation.after(TxnResponse.getDefaultInstance().toByteArray()));
-    assertEquals(Map.of("conflicts", 1L), tally.notes());
+    benchOperation.firstCall();
+    benchOperation.nextCall(found.toByteArray());
+    assertNull(benchOperation.nextCall(TxnResponse.getDefaultInstance().toByteArray()));
+    assertEquals(Map.of("conflicts", 1L), recorder.notes());
   }
 }

@@ -36,14 +36,14 @@ import org.junit.jupiter.api.Test;
 final class ClientLoopsTest {
   private static final long GRACE_NANOS = TimeUnit.SECONDS.toNanos(20);
 
-  private final FakeKvService puts = new FakeKvService();
+  private final FakeKvService kvService = new FakeKvService();
   private final BenchKeySpace keys = new BenchKeySpace("p/", 100, 16, 1);
-  private final LatencyRecorder tally = new LatencyRecorder();
+  private final LatencyRecorder recorder = new LatencyRecorder();
   private Server server = NettyServerBuilder.forPort(0).build();
 
   @BeforeEach
   void start() throws IOException {
-    server = LoopbackServer.start(puts);
+    server = LoopbackServer.start(kvService);
   }
 
   @AfterEach
@@ -57,32 +57,35 @@ final class ClientLoopsTest {
 
   @Test
   void everyAttemptIsCountedOnceAndNoneIsRepeated() throws InterruptedException {
-    try (BenchChannelPool connections = new BenchChannelPool(target())) {
+    try (BenchChannelPool benchChannelPool = new BenchChannelPool(target())) {
       ClientLoops loop =
           new ClientLoops(
-              connections,
-              tally,
+              benchChannelPool,
+              recorder,
               List.of(
                   new BenchOperations.Put(keys, keys.random(0)),
                   new BenchOperations.Put(keys, keys.random(1))),
               0);
       loop.start();
-      assertTrue(puts.hundred.await(20, TimeUnit.SECONDS));
+      assertTrue(kvService.hundredPuts.await(20, TimeUnit.SECONDS));
       assertEquals(0, loop.stop(GRACE_NANOS));
     }
-    tally.sample(1);
-    int attempts = puts.attempts.get();
-    assertEquals(Map.of("UNAVAILABLE: every tenth", attempts / 10L), tally.errors());
-    assertEquals(attempts - attempts / 10, tally.count());
+    recorder.sample(1);
+    int attempts = kvService.attempts.get();
+    assertEquals(Map.of("UNAVAILABLE: every tenth", attempts / 10L), recorder.errors());
+    assertEquals(attempts - attempts / 10, recorder.count());
   }
 
   @Test
-  void callsWithoutAnAnswerAreReported() throws InterruptedException {
-    puts.silent = true;
-    try (BenchChannelPool connections = new BenchChannelPool(target())) {
+  void stopReportsCallsStillInFlight() throws InterruptedException {
+    kvService.unresponsive = true;
+    try (BenchChannelPool benchChannelPool = new BenchChannelPool(target())) {
       ClientLoops loop =
           new ClientLoops(
-              connections, tally, List.of(new BenchOperations.Put(keys, keys.random(0))), 0);
+              benchChannelPool,
+              recorder,
+              List.of(new BenchOperations.Put(keys, keys.random(0))),
+              0);
       loop.start();
       assertEquals(1, loop.stop(1));
     }
@@ -90,77 +93,84 @@ final class ClientLoopsTest {
 
   /** One caller, a put each 10 ms, the first of which takes 300: thirty more were due by then. */
   @Test
-  void atARateTimeCountsFromWhenAnOperationWasDue() throws InterruptedException {
-    puts.firstTakesMillis = 300;
-    try (BenchChannelPool connections = new BenchChannelPool(target())) {
+  void fixedRateLatencyCountsFromScheduledTime() throws InterruptedException {
+    kvService.firstDelayMillis = 300;
+    try (BenchChannelPool benchChannelPool = new BenchChannelPool(target())) {
       ClientLoops loop =
           new ClientLoops(
-              connections, tally, List.of(new BenchOperations.Put(keys, keys.random(0))), 100);
+              benchChannelPool,
+              recorder,
+              List.of(new BenchOperations.Put(keys, keys.random(0))),
+              100);
       loop.start();
-      assertTrue(puts.hundred.await(20, TimeUnit.SECONDS));
+      assertTrue(kvService.hundredPuts.await(20, TimeUnit.SECONDS));
       assertEquals(0, loop.stop(GRACE_NANOS));
     }
-    tally.sample(1);
-    assertTrue(tally.latency().p90() >= 150, () -> "p90 " + tally.latency().p90());
+    recorder.sample(1);
+    assertTrue(recorder.latency().p90() >= 150, () -> "p90 " + recorder.latency().p90());
   }
 
   /** The same of the puts that go on beside other loads. */
   @Test
-  void pacedPutsThatFindNoWriterAreSentLateAndCountAsLate() throws InterruptedException {
-    puts.firstTakesMillis = 300;
-    try (BenchChannelPool connections = new BenchChannelPool(target())) {
-      RateLimitedPuts paced = new RateLimitedPuts(connections, keys, 1, 100, tally);
-      paced.start();
-      assertTrue(puts.hundred.await(20, TimeUnit.SECONDS));
-      assertEquals(0, paced.stop(GRACE_NANOS));
+  void rateLimitedPutLatencyIncludesWaitForWriter() throws InterruptedException {
+    kvService.firstDelayMillis = 300;
+    try (BenchChannelPool benchChannelPool = new BenchChannelPool(target())) {
+      RateLimitedPuts putGenerator = new RateLimitedPuts(benchChannelPool, keys, 1, 100, recorder);
+      putGenerator.start();
+      assertTrue(kvService.hundredPuts.await(20, TimeUnit.SECONDS));
+      assertEquals(0, putGenerator.stop(GRACE_NANOS));
     }
-    tally.sample(1);
-    assertTrue(tally.latency().p90() >= 150, () -> "p90 " + tally.latency().p90());
+    recorder.sample(1);
+    assertTrue(recorder.latency().p90() >= 150, () -> "p90 " + recorder.latency().p90());
   }
 
   @Test
-  void putsThatTheEndOfAWindowLeavesWaitingCount() throws InterruptedException {
-    BenchPhases phases =
+  void latencyIncludesPutsInFlightAtWindowEnd() throws InterruptedException {
+    BenchPhases benchPhases =
         new BenchPhases(Duration.ZERO, Duration.ofMillis(100), Duration.ofNanos(GRACE_NANOS));
-    try (BenchChannelPool connections = new BenchChannelPool(target())) {
-      BackgroundPuts beside =
-          BackgroundPuts.begun(
-              connections,
-              new BenchConfig(target(), keys, phases, MeasurementListener.ignored()),
+    try (BenchChannelPool benchChannelPool = new BenchChannelPool(target())) {
+      BackgroundPuts backgroundPuts =
+          BackgroundPuts.start(
+              benchChannelPool,
+              new BenchConfig(target(), keys, benchPhases, MeasurementListener.noop()),
               1_000);
-      puts.eachTakesMillis = 400;
-      Measurement during = beside.during(Duration.ZERO, phases.measured());
-      during.run();
-      BenchReport report = beside.finish("held up", during);
-      assertTrue(report.latency().max() >= 399, report::toText);
+      kvService.delayMillis = 400;
+      Measurement measurement =
+          backgroundPuts.newMeasurement(Duration.ZERO, benchPhases.measured());
+      measurement.run();
+      BenchReport report = backgroundPuts.finish("held up", measurement);
+      assertTrue(report.latencySummary().max() >= 399, report::toText);
       assertFalse(report.notes().containsKey(BenchRunner.UNFINISHED), report::toText);
     }
   }
 
   @Test
-  void theWindowIsMeasured() throws InterruptedException {
-    StringBuilder seen = new StringBuilder();
-    MeasurementListener window =
+  void reportsMeasurementWindowAndNotifiesListener() throws InterruptedException {
+    StringBuilder calls = new StringBuilder();
+    MeasurementListener listener =
         new MeasurementListener() {
           @Override
-          public void opened() {
+          public void onStart() {
             try {
-              seen.append("warm: ").append(puts.hundred.await(20, TimeUnit.SECONDS)).append(';');
+              calls
+                  .append("warm: ")
+                  .append(kvService.hundredPuts.await(20, TimeUnit.SECONDS))
+                  .append(';');
             } catch (InterruptedException e) {
               throw new IllegalStateException(e);
             }
           }
 
           @Override
-          public void closed() {
-            seen.append("closed");
+          public void onEnd() {
+            calls.append("closed");
           }
         };
-    BenchPhases phases = BenchPhases.of(Duration.ofMillis(1), Duration.ofMillis(300));
+    BenchPhases benchPhases = BenchPhases.of(Duration.ofMillis(1), Duration.ofMillis(300));
     BenchReport report =
-        new BenchRunner(target(), keys, phases, window).run(new BenchWorkload.Put(4));
-    assertEquals("warm: true;closed", seen.toString());
-    assertEquals("put", report.load());
+        new BenchRunner(target(), keys, benchPhases, listener).run(new BenchWorkload.Put(4));
+    assertEquals("warm: true;closed", calls.toString());
+    assertEquals("put", report.workload());
     assertEquals(1, report.series().size());
     assertEquals(report.operations(), report.series().get(0).operations());
     assertTrue(report.seconds() >= 0.3);
@@ -169,32 +179,32 @@ final class ClientLoopsTest {
   /** Refuses every tenth put. */
   private static final class FakeKvService extends KVGrpc.KVImplBase {
     private final AtomicInteger attempts = new AtomicInteger();
-    private final CountDownLatch hundred = new CountDownLatch(100);
-    private volatile boolean silent;
-    private volatile long firstTakesMillis;
-    private volatile long eachTakesMillis;
+    private final CountDownLatch hundredPuts = new CountDownLatch(100);
+    private volatile boolean unresponsive;
+    private volatile long firstDelayMillis;
+    private volatile long delayMillis;
 
     @Override
     public void put(PutRequest request, StreamObserver<PutResponse> observer) {
-      if (silent) {
+      if (unresponsive) {
         return;
       }
-      hundred.countDown();
+      hundredPuts.countDown();
       int attempt = attempts.incrementAndGet();
-      long millis = Math.max(attempt == 1 ? firstTakesMillis : 0, eachTakesMillis);
+      long millis = Math.max(attempt == 1 ? firstDelayMillis : 0, delayMillis);
       if (millis > 0) {
         CompletableFuture.delayedExecutor(millis, TimeUnit.MILLISECONDS)
-            .execute(() -> answer(observer));
+            .execute(() -> respond(observer));
         return;
       }
       if (attempt % 10 == 0) {
         observer.onError(Status.UNAVAILABLE.withDescription("every tenth").asRuntimeException());
         return;
       }
-      answer(observer);
+      respond(observer);
     }
 
-    private static void answer(StreamObserver<PutResponse> observer) {
+    private static void respond(StreamObserver<PutResponse> observer) {
       observer.onNext(PutResponse.getDefaultInstance());
       observer.onCompleted();
     }

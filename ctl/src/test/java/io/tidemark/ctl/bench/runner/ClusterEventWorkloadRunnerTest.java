@@ -27,12 +27,12 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 final class ClusterEventWorkloadRunnerTest {
-  private final FakeKvService puts = new FakeKvService();
+  private final FakeKvService kvService = new FakeKvService();
   private Server server = NettyServerBuilder.forPort(0).build();
 
   @BeforeEach
   void start() throws IOException {
-    server = LoopbackServer.start(puts);
+    server = LoopbackServer.start(kvService);
   }
 
   @AfterEach
@@ -41,10 +41,10 @@ final class ClusterEventWorkloadRunnerTest {
   }
 
   private BenchReport run(Duration measured, ClusterEvent event) throws InterruptedException {
-    BenchTarget target = LoopbackServer.target(server);
+    BenchTarget benchTarget = LoopbackServer.target(server);
     BenchKeySpace keys = new BenchKeySpace("p/", 10, 16, 1);
     return new BenchRunner(
-            target, keys, BenchPhases.of(Duration.ZERO, measured), MeasurementListener.ignored())
+            benchTarget, keys, BenchPhases.of(Duration.ZERO, measured), MeasurementListener.noop())
         .run(new BenchWorkload.DuringEvent("flood", 500, event));
   }
 
@@ -54,10 +54,10 @@ final class ClusterEventWorkloadRunnerTest {
         run(
             Duration.ofMillis(10),
             () -> {
-              puts.arrived.drainPermits();
-              puts.arrived.acquire(100);
+              kvService.arrived.drainPermits();
+              kvService.arrived.acquire(100);
             });
-    assertEquals("flood", report.load());
+    assertEquals("flood", report.workload());
     assertEquals(Map.of(), report.errors());
     double event =
         Double.parseDouble(
@@ -67,13 +67,13 @@ final class ClusterEventWorkloadRunnerTest {
   }
 
   @Test
-  void aShortEventIsMeasuredForTheTimeAskedFor() throws InterruptedException {
+  void shortEventIsMeasuredForRequestedDuration() throws InterruptedException {
     BenchReport report = run(Duration.ofMillis(300), () -> {});
     assertTrue(report.seconds() > 0.29, report::toText);
   }
 
   @Test
-  void anEventThatFailsFailsTheLoad() {
+  void failingEventFailsWorkload() {
     ClusterEvent failing =
         () -> {
           throw new BenchException("nobody leads");

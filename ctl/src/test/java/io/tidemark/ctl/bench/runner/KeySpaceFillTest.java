@@ -22,17 +22,17 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 final class KeySpaceFillTest {
-  private final ConcurrentLinkedQueue<TxnRequest> taken = new ConcurrentLinkedQueue<>();
+  private final ConcurrentLinkedQueue<TxnRequest> received = new ConcurrentLinkedQueue<>();
 
   private void fill(BenchKeySpace keys, int first) throws IOException, InterruptedException {
     Server server = LoopbackServer.start(new FakeKvService());
     try {
-      BenchTarget target = LoopbackServer.target(server);
+      BenchTarget benchTarget = LoopbackServer.target(server);
       new BenchRunner(
-              target,
+              benchTarget,
               keys,
               BenchPhases.of(Duration.ZERO, Duration.ofSeconds(1)),
-              MeasurementListener.ignored())
+              MeasurementListener.noop())
           .fill(first);
     } finally {
       server.shutdownNow();
@@ -42,20 +42,21 @@ final class KeySpaceFillTest {
   /** Values as long as a server may take come one by one, short ones a hundred at a time. */
   @ParameterizedTest
   @CsvSource({"0, 100", "16, 100", "16384, 64", "131072, 8", "700000, 1", "1500000, 1"})
-  void asManyPutsGoTogetherAsAServerTakes(int valueBytes, int together)
+  void batchesPutsWithinRequestSizeLimit(int valueBytes, int putsPerTxn)
       throws IOException, InterruptedException {
-    fill(new BenchKeySpace("f/", together + 1, valueBytes, 1), 0);
+    fill(new BenchKeySpace("f/", putsPerTxn + 1, valueBytes, 1), 0);
     assertEquals(
-        List.of(1, together), taken.stream().map(TxnRequest::getSuccessCount).sorted().toList());
+        List.of(1, putsPerTxn),
+        received.stream().map(TxnRequest::getSuccessCount).sorted().toList());
   }
 
   @Test
-  void eachKeyThatIsMissingIsPutOnce() throws IOException, InterruptedException {
+  void putsEachMissingKeyOnce() throws IOException, InterruptedException {
     BenchKeySpace keys = new BenchKeySpace("f/", 250, 16, 1);
     fill(keys, 120);
     assertEquals(
         IntStream.range(120, 250).mapToObj(keys::key).toList(),
-        taken.stream()
+        received.stream()
             .flatMap(txn -> txn.getSuccessList().stream())
             .map(op -> op.getRequestPut().getKey())
             .sorted(ByteString.unsignedLexicographicalComparator())
@@ -65,7 +66,7 @@ final class KeySpaceFillTest {
   private final class FakeKvService extends KVGrpc.KVImplBase {
     @Override
     public void txn(TxnRequest request, StreamObserver<TxnResponse> observer) {
-      taken.add(request);
+      received.add(request);
       observer.onNext(TxnResponse.getDefaultInstance());
       observer.onCompleted();
     }

@@ -41,13 +41,13 @@ import org.junit.jupiter.api.Test;
 final class LeaseWorkloadRunnerTest {
   private static final BenchKeySpace KEYS = new BenchKeySpace("p/", 10, 16, 1);
 
-  private final FakeLeaseService leases = new FakeLeaseService();
-  private final FakeKvService puts = new FakeKvService();
+  private final FakeLeaseService fakeLeaseService = new FakeLeaseService();
+  private final FakeKvService kvService = new FakeKvService();
   private Server server = NettyServerBuilder.forPort(0).build();
 
   @BeforeEach
   void start() throws IOException {
-    server = LoopbackServer.start(leases, puts);
+    server = LoopbackServer.start(fakeLeaseService, kvService);
   }
 
   @AfterEach
@@ -55,45 +55,46 @@ final class LeaseWorkloadRunnerTest {
     server.shutdownNow();
   }
 
-  private BenchReport run(BenchWorkload load) throws InterruptedException {
-    BenchTarget target = LoopbackServer.target(server);
-    BenchPhases phases = BenchPhases.of(Duration.ZERO, Duration.ofMillis(400));
-    return new BenchRunner(target, KEYS, phases, MeasurementListener.ignored()).run(load);
+  private BenchReport run(BenchWorkload workload) throws InterruptedException {
+    BenchTarget benchTarget = LoopbackServer.target(server);
+    BenchPhases benchPhases = BenchPhases.of(Duration.ZERO, Duration.ofMillis(400));
+    return new BenchRunner(benchTarget, KEYS, benchPhases, MeasurementListener.noop())
+        .run(workload);
   }
 
   @Test
-  void everyLeaseHasAKeyIsRenewedAndRevokedInTheEnd() throws InterruptedException {
+  void everyLeaseGetsKeyIsRenewedAndRevoked() throws InterruptedException {
     BenchReport report = run(new BenchWorkload.LeaseKeepAlive(20, 4, 60, Duration.ZERO));
     assertEquals(Map.of(), report.errors());
     assertTrue(report.operations() > 0);
     assertEquals(20L, report.notes().get(LeaseWorkloadRunner.ALIVE_AFTERWARDS));
-    assertEquals(20, leases.granted.size());
-    assertEquals(leases.granted, new TreeSet<>(puts.leases.values()));
-    assertEquals(20, puts.leases.size());
-    assertEquals(leases.granted, leases.renewed);
-    assertEquals(Set.of(), leases.alive);
+    assertEquals(20, fakeLeaseService.granted.size());
+    assertEquals(fakeLeaseService.granted, new TreeSet<>(kvService.leases.values()));
+    assertEquals(20, kvService.leases.size());
+    assertEquals(fakeLeaseService.granted, fakeLeaseService.renewed);
+    assertEquals(Set.of(), fakeLeaseService.alive);
   }
 
   @Test
-  void aPaceIsKept() throws InterruptedException {
-    long began = System.nanoTime();
+  void keepAlivesRespectInterval() throws InterruptedException {
+    long startNanos = System.nanoTime();
     BenchReport report = run(new BenchWorkload.LeaseKeepAlive(10, 2, 60, Duration.ofMillis(100)));
-    long intervals = Duration.ofNanos(System.nanoTime() - began).toMillis() / 100;
+    long intervals = Duration.ofNanos(System.nanoTime() - startNanos).toMillis() / 100;
     assertEquals(Map.of(), report.errors());
     assertTrue(report.operations() > 0, report::toText);
-    assertTrue(leases.renewals.get() <= 10 * (intervals + 1), report::toText);
+    assertTrue(fakeLeaseService.renewals.get() <= 10 * (intervals + 1), report::toText);
   }
 
   @Test
-  void aLeaseThatIsGoneIsAnError() throws InterruptedException {
-    leases.forgetful = true;
+  void expiredLeaseCountsAsError() throws InterruptedException {
+    fakeLeaseService.reportExpired = true;
     BenchReport report = run(new BenchWorkload.LeaseKeepAlive(4, 2, 60, Duration.ofMillis(50)));
     assertEquals(0, report.operations());
-    assertEquals(Set.of(KeepAliveGenerator.GONE), report.errors().keySet());
+    assertEquals(Set.of(KeepAliveGenerator.LEASE_GONE_ERROR), report.errors().keySet());
   }
 
   @Test
-  void streamsWithoutLeasesAreAMistake() {
+  void rejectsMoreStreamsThanLeases() {
     assertThrows(
         IllegalArgumentException.class,
         () -> new BenchWorkload.LeaseKeepAlive(3, 4, 60, Duration.ofSeconds(1)));
@@ -116,7 +117,7 @@ final class LeaseWorkloadRunnerTest {
     private final Set<Long> alive = ConcurrentHashMap.newKeySet();
     private final Set<Long> renewed = ConcurrentHashMap.newKeySet();
     private final AtomicInteger renewals = new AtomicInteger();
-    private volatile boolean forgetful;
+    private volatile boolean reportExpired;
 
     @Override
     public void leaseGrant(LeaseGrantRequest request, StreamObserver<LeaseGrantResponse> observer) {
@@ -155,7 +156,7 @@ final class LeaseWorkloadRunnerTest {
           observer.onNext(
               LeaseKeepAliveResponse.newBuilder()
                   .setID(request.getID())
-                  .setTTL(forgetful ? 0 : 60)
+                  .setTTL(reportExpired ? 0 : 60)
                   .build());
         }
 

@@ -18,40 +18,40 @@ import org.junit.jupiter.api.Timeout;
 
 @Timeout(20)
 final class SnapshotDownloadLoopTest {
-  private final LatencyRecorder tally = new LatencyRecorder();
+  private final LatencyRecorder recorder = new LatencyRecorder();
 
-  /** How many were taken when {@code begun} had begun, and the stream was stopped. */
-  private long taken(boolean endless, int begun) throws Exception {
-    FakeMaintenanceService backups = new FakeMaintenanceService(endless);
-    Server server = LoopbackServer.start(backups);
-    try (BenchChannelPool connections = new BenchChannelPool(LoopbackServer.target(server))) {
-      SnapshotDownloadLoop stream = new SnapshotDownloadLoop(connections, tally);
+  /** How many were taken when {@code started} had begun, and the stream was stopped. */
+  private long downloadUntilStarted(boolean endless, int started) throws Exception {
+    FakeMaintenanceService service = new FakeMaintenanceService(endless);
+    Server server = LoopbackServer.start(service);
+    try (BenchChannelPool benchChannelPool = new BenchChannelPool(LoopbackServer.target(server))) {
+      SnapshotDownloadLoop stream = new SnapshotDownloadLoop(benchChannelPool, recorder);
       stream.start();
-      backups.begun.acquire(begun);
+      service.started.acquire(started);
       stream.stop();
-      return stream.taken();
+      return stream.completedCount();
     } finally {
       server.shutdownNow();
     }
   }
 
   @Test
-  void oneBackupIsTakenAfterTheOther() throws Exception {
-    long taken = taken(false, 10);
-    assertTrue(taken >= 9, () -> taken + " taken");
-    assertEquals(Map.of(), tally.errors());
+  void downloadsSnapshotsBackToBack() throws Exception {
+    long completed = downloadUntilStarted(false, 10);
+    assertTrue(completed >= 9, () -> completed + " taken");
+    assertEquals(Map.of(), recorder.errors());
   }
 
   /** That of a large store takes minutes. */
   @Test
-  void nobodyWaitsForTheLastOne() throws Exception {
-    assertEquals(0, taken(true, 1));
-    assertEquals(Map.of(), tally.errors());
+  void stopCancelsInFlightDownload() throws Exception {
+    assertEquals(0, downloadUntilStarted(true, 1));
+    assertEquals(Map.of(), recorder.errors());
   }
 
   private static final class FakeMaintenanceService extends MaintenanceGrpc.MaintenanceImplBase {
     private final boolean endless;
-    private final Semaphore begun = new Semaphore(0);
+    private final Semaphore started = new Semaphore(0);
 
     FakeMaintenanceService(boolean endless) {
       this.endless = endless;
@@ -59,7 +59,7 @@ final class SnapshotDownloadLoopTest {
 
     @Override
     public void snapshot(SnapshotRequest request, StreamObserver<SnapshotResponse> observer) {
-      begun.release();
+      started.release();
       observer.onNext(SnapshotResponse.newBuilder().setBlob(ByteString.copyFromUtf8("x")).build());
       if (!endless) {
         observer.onCompleted();

@@ -46,12 +46,12 @@ final class WatchWorkloadRunnerTest {
   private static final BenchKeySpace KEYS = new BenchKeySpace("p/", 10, 16, 1);
   private static final BenchPhases PHASES = BenchPhases.of(Duration.ZERO, Duration.ofMillis(400));
 
-  private final FakeStore history = new FakeStore();
+  private final FakeStore store = new FakeStore();
   private Server server = NettyServerBuilder.forPort(0).build();
 
   @BeforeEach
   void start() throws IOException {
-    server = LoopbackServer.start(history.new FakeKvService(), history.new FakeWatchService());
+    server = LoopbackServer.start(store.new FakeKvService(), store.new FakeWatchService());
   }
 
   @AfterEach
@@ -59,9 +59,9 @@ final class WatchWorkloadRunnerTest {
     server.shutdownNow();
   }
 
-  private BenchReport run(BenchWorkload load) throws InterruptedException {
-    BenchTarget target = LoopbackServer.target(server);
-    return new BenchRunner(target, KEYS, PHASES, MeasurementListener.ignored()).run(load);
+  private BenchReport run(BenchWorkload workload) throws InterruptedException {
+    BenchTarget benchTarget = LoopbackServer.target(server);
+    return new BenchRunner(benchTarget, KEYS, PHASES, MeasurementListener.noop()).run(workload);
   }
 
   @Test
@@ -71,16 +71,16 @@ final class WatchWorkloadRunnerTest {
     assertTrue(report.operations() > 0, report::toText);
     assertEquals(25, report.notes().get(WatchWorkloadRunner.WATCHERS));
     assertTrue(report.notes().containsKey(BenchReport.P99_RATIO), report::toText);
-    assertEquals(idleKeys(), watchedKeys(history.created()));
+    assertEquals(idleKeys(), watchedKeys(store.created()));
   }
 
   @Test
-  void whoMovesOpensTheSameWatchesAgain() throws InterruptedException {
-    BenchEndpoint there = new BenchEndpoint("127.0.0.1", server.getPort());
-    BenchReport report = run(new BenchWorkload.WatchMove(List.of(there), 25, 4, 100));
+  void moveReopensSameWatches() throws InterruptedException {
+    BenchEndpoint destination = new BenchEndpoint("127.0.0.1", server.getPort());
+    BenchReport report = run(new BenchWorkload.WatchMove(List.of(destination), 25, 4, 100));
     assertEquals(Map.of(), report.errors());
     assertEquals(25, report.operations());
-    List<WatchCreateRequest> created = history.created();
+    List<WatchCreateRequest> created = store.created();
     assertEquals(50, created.size());
     assertEquals(idleKeys(), watchedKeys(created.subList(0, 25)));
     assertEquals(idleKeys(), watchedKeys(created.subList(25, 50)));
@@ -99,7 +99,7 @@ final class WatchWorkloadRunnerTest {
   }
 
   @Test
-  void whoStalledGetsWhatItMissed() throws InterruptedException {
+  void stalledStreamsReceiveMissedEvents() throws InterruptedException {
     BenchReport report = run(new BenchWorkload.WatchStall(3, 200));
     assertEquals(Map.of(), report.errors());
     // To each stream at least the put that ends the stall; how many came before depends on the
@@ -109,62 +109,63 @@ final class WatchWorkloadRunnerTest {
   }
 
   @Test
-  void aWatcherBehindGetsEveryEventOfItsHistory() throws InterruptedException {
+  void laggingWatcherReceivesEveryHistoricalEvent() throws InterruptedException {
     BenchReport report = run(new BenchWorkload.WatchBehind(300, 1, 100));
     assertEquals(Map.of(), report.errors());
-    long watchers = history.created().size();
+    long watchers = store.created().size();
     assertEquals(300 * watchers, report.operations());
     assertEquals(300 * watchers, report.notes().get(WatchWorkloadRunner.EVENTS));
-    history.created().forEach(watch -> assertEquals(1, watch.getStartRevision()));
+    store.created().forEach(watch -> assertEquals(1, watch.getStartRevision()));
   }
 
   @Test
-  void whatDoesNotMatchIsPassedOver() throws InterruptedException {
+  void nonMatchingRevisionsCountAsOperationsButNotEvents() throws InterruptedException {
     BenchReport report = run(new BenchWorkload.WatchBehind(300, 100, 100));
     assertEquals(Map.of(), report.errors());
-    long watchers = history.created().size();
+    long watchers = store.created().size();
     assertEquals(300 * watchers, report.operations());
     // Revisions 100, 200 and the last.
     assertEquals(3 * watchers, report.notes().get(WatchWorkloadRunner.EVENTS));
   }
 
   @Test
-  void whoTakesTooLongIsMeasuredByHowFarItCame() throws InterruptedException {
-    history.endReplaysAfter(7);
-    BenchConfig given =
-        new BenchConfig(LoopbackServer.target(server), KEYS, PHASES, MeasurementListener.ignored());
+  void timedOutCatchUpReportsPartialProgress() throws InterruptedException {
+    store.limitReplayedEvents(7);
+    BenchConfig config =
+        new BenchConfig(LoopbackServer.target(server), KEYS, PHASES, MeasurementListener.noop());
     BenchReport report =
-        new WatchWorkloadRunner(given, Duration.ofSeconds(3))
-            .behind(new BenchWorkload.WatchBehind(300, 10, 100));
+        new WatchWorkloadRunner(config, Duration.ofSeconds(3))
+            .runBehind(new BenchWorkload.WatchBehind(300, 10, 100));
     assertEquals(Map.of(), report.errors());
-    assertEquals(1, history.created().size());
+    assertEquals(1, store.created().size());
     assertEquals(70, report.operations());
     assertEquals(230L, report.notes().get(BenchReport.REVISIONS_LEFT));
   }
 
   @Test
-  void aHistoryServesAgainUntilMuchHasComeBehindIt() throws InterruptedException {
+  void reusesHistoryUntilStale() throws InterruptedException {
     assertEquals(1, firstRevision(100));
-    assertEquals(101, history.revision());
-    history.grow(5);
+    assertEquals(101, store.revision());
+    store.addRevisions(5);
     assertEquals(1, firstRevision(100));
-    assertEquals(106, history.revision());
-    history.grow(1);
+    assertEquals(106, store.revision());
+    store.addRevisions(1);
     assertEquals(108, firstRevision(100));
   }
 
   @Test
-  void aHistoryOfAnotherLengthOrACompactedOneDoesNotServe() throws InterruptedException {
+  void rewritesHistoryIfCompactedOrOfDifferentLength() throws InterruptedException {
     assertEquals(1, firstRevision(100));
     assertEquals(102, firstRevision(200));
-    history.compact(103);
+    store.compact(103);
     assertEquals(303, firstRevision(200));
   }
 
   private long firstRevision(int revisions) throws InterruptedException {
-    try (BenchChannelPool connections = new BenchChannelPool(LoopbackServer.target(server))) {
-      return new CatchUpHistory(connections, KEYS, new BenchWorkload.WatchBehind(revisions, 10, 1))
-          .firstRevision();
+    try (BenchChannelPool benchChannelPool = new BenchChannelPool(LoopbackServer.target(server))) {
+      return new CatchUpHistory(
+              benchChannelPool, KEYS, new BenchWorkload.WatchBehind(revisions, 10, 1))
+          .prepare();
     }
   }
 
@@ -180,23 +181,24 @@ final class WatchWorkloadRunnerTest {
     private final List<WatchCreateRequest> created = new ArrayList<>();
 
     @GuardedBy("this")
-    private final Map<StreamObserver<WatchResponse>, WatchCreateRequest> live = new HashMap<>();
+    private final Map<StreamObserver<WatchResponse>, WatchCreateRequest> syncedWatches =
+        new HashMap<>();
 
     @GuardedBy("this")
     private long compacted;
 
     @GuardedBy("this")
-    private long replayedMax = Long.MAX_VALUE;
+    private long maxReplayedEvents = Long.MAX_VALUE;
 
-    synchronized void endReplaysAfter(int events) {
-      replayedMax = events;
+    synchronized void limitReplayedEvents(int events) {
+      maxReplayedEvents = events;
     }
 
     synchronized void compact(long revision) {
       compacted = revision;
     }
 
-    synchronized void grow(int revisions) {
+    synchronized void addRevisions(int revisions) {
       IntStream.range(0, revisions).forEach(i -> add(PutRequest.getDefaultInstance()));
     }
 
@@ -206,13 +208,13 @@ final class WatchWorkloadRunnerTest {
         observer.onError(Status.OUT_OF_RANGE.asRuntimeException());
         return;
       }
-      RangeResponse.Builder answer =
+      RangeResponse.Builder response =
           RangeResponse.newBuilder().setHeader(ResponseHeader.newBuilder().setRevision(revision()));
       puts.stream()
           .filter(put -> put.getKey().equals(request.getKey()))
           .reduce((older, newer) -> newer)
-          .ifPresent(answer::addKvs);
-      observer.onNext(answer.build());
+          .ifPresent(response::addKvs);
+      observer.onNext(response.build());
       observer.onCompleted();
     }
 
@@ -221,39 +223,39 @@ final class WatchWorkloadRunnerTest {
     }
 
     private synchronized void add(PutRequest put) {
-      KeyValue pair =
+      KeyValue kv =
           KeyValue.newBuilder()
               .setKey(put.getKey())
               .setValue(put.getValue())
               .setModRevision(revision() + 1)
               .build();
-      puts.add(pair);
-      live.forEach(
+      puts.add(kv);
+      syncedWatches.forEach(
           (observer, watch) -> {
-            if (isWithin(pair.getKey(), watch)) {
-              observer.onNext(events(List.of(pair)));
+            if (isWithin(kv.getKey(), watch)) {
+              observer.onNext(events(List.of(kv)));
             }
           });
     }
 
     private synchronized void open(WatchCreateRequest watch, StreamObserver<WatchResponse> stream) {
-      List<KeyValue> past = from(watch);
+      List<KeyValue> past = registerAndReplay(watch);
       stream.onNext(WatchResponse.newBuilder().setCreated(true).build());
       if (!past.isEmpty()) {
         stream.onNext(events(past));
       }
       if (watch.getStartRevision() == 0) {
-        live.put(stream, watch);
+        syncedWatches.put(stream, watch);
       }
     }
 
-    private synchronized void leave(StreamObserver<WatchResponse> stream) {
-      live.remove(stream);
+    private synchronized void removeWatch(StreamObserver<WatchResponse> stream) {
+      syncedWatches.remove(stream);
     }
 
-    private static WatchResponse events(List<KeyValue> pairs) {
+    private static WatchResponse events(List<KeyValue> kvs) {
       WatchResponse.Builder events = WatchResponse.newBuilder();
-      pairs.forEach(put -> events.addEvents(Event.newBuilder().setKv(put)));
+      kvs.forEach(put -> events.addEvents(Event.newBuilder().setKv(put)));
       return events.build();
     }
 
@@ -261,14 +263,14 @@ final class WatchWorkloadRunnerTest {
       return puts.size();
     }
 
-    private synchronized List<KeyValue> from(WatchCreateRequest watch) {
+    private synchronized List<KeyValue> registerAndReplay(WatchCreateRequest watch) {
       created.add(watch);
       if (watch.getStartRevision() == 0) {
         return List.of();
       }
       return puts.subList((int) watch.getStartRevision() - 1, puts.size()).stream()
           .filter(put -> isWithin(put.getKey(), watch))
-          .limit(replayedMax)
+          .limit(maxReplayedEvents)
           .toList();
     }
 
@@ -302,7 +304,7 @@ final class WatchWorkloadRunnerTest {
 
           @Override
           public void onError(Throwable failure) {
-            leave(observer); // the load has ended
+            removeWatch(observer); // the load has ended
           }
 
           @Override

@@ -9,45 +9,45 @@ import java.util.Locale;
 import org.junit.jupiter.api.Test;
 
 class ProgressBarTest {
-  private final ByteArrayOutputStream shown = new ByteArrayOutputStream();
+  private final ByteArrayOutputStream output = new ByteArrayOutputStream();
 
   private ProgressBar bar(boolean visible) {
-    return new ProgressBar(new PrintStream(shown, true, StandardCharsets.UTF_8), visible);
+    return new ProgressBar(new PrintStream(output, true, StandardCharsets.UTF_8), visible);
   }
 
-  private String shown() {
-    return shown.toString(StandardCharsets.UTF_8);
+  private String output() {
+    return output.toString(StandardCharsets.UTF_8);
   }
 
   @Test
-  void itIsDrawnAnewWithEachPercentAndEndsItsLine() {
+  void redrawsOnEachPercentAndEndsWithNewline() {
     ProgressBar bar = bar(true);
     bar.advance(1_000_000, 3_000_000);
     bar.advance(1_000, 2_999_000); // still a quarter
     bar.advance(2_999_000, 0);
-    bar.end();
+    bar.finish();
     assertEquals(
         String.join(
             "",
             "\r[#######-----------------------]  25 %  1.0 MB of 4.0 MB ",
             "\r[##############################] 100 %  4.0 MB of 4.0 MB ",
             String.format(Locale.ROOT, "%n")),
-        shown());
+        output());
   }
 
   @Test
-  void ofNothingAllIsThere() {
+  void emptyTransferShowsComplete() {
     ProgressBar bar = bar(true);
     bar.advance(0, 0);
-    assertEquals("\r[##############################] 100 %  0 B of 0 B ", shown());
+    assertEquals("\r[##############################] 100 %  0 B of 0 B ", output());
   }
 
   @Test
-  void aFileOrPipeGetsNothing() {
+  void printsNothingWithoutTerminal() {
     ProgressBar bar = bar(false);
     bar.advance(1_000_000, 3_000_000);
     bar.advance(3_000_000, 0);
-    bar.end();
-    assertEquals("", shown());
+    bar.finish();
+    assertEquals("", output());
   }
 }

@@ -19,27 +19,28 @@ class TopTest {
           .addErrors("memberID:171 alarm:NOSPACE ")
           .build();
 
-  private static TopSample at(long seconds, String page) {
-    return new TopSample("a:1", STATUS, "", TopSample.samples(page), seconds * 1_000_000_000);
+  private static TopSample sampleAt(long seconds, String metricsText) {
+    return new TopSample(
+        "a:1", STATUS, "", TopSample.parseMetrics(metricsText), seconds * 1_000_000_000);
   }
 
   @Test
-  void samplesWithLabelsAreAddedUp() {
+  void sumsMetricsAcrossLabels() {
     assertEquals(
         Map.of("a", 3.5, "b_total", 7.0, "odd", 0.0),
-        TopSample.samples(
+        TopSample.parseMetrics(
             "# TYPE a gauge\na 3.5\nb_total{x=\"1 2\"} 3\nb_total{x=\"2\"} 4\nodd ?\n"));
   }
 
   @Test
-  void ratesAreDifferences() {
+  void computesRatesFromCounterDeltas() {
     TopSample before =
-        at(
+        sampleAt(
             10,
             "tidemark_write_entry_commands_sum 100\ntidemark_write_commit_seconds_sum 1\n"
                 + "tidemark_write_commit_seconds_count 10\n");
     TopSample now =
-        at(
+        sampleAt(
             12,
             "tidemark_write_entry_commands_sum 300\ntidemark_write_commit_seconds_sum 1.5\n"
                 + "tidemark_write_commit_seconds_count 110\ntidemark_leader_commit_index 50\n"
@@ -48,11 +49,11 @@ class TopTest {
     TopRow row = TopRow.of(before, now);
     assertEquals("leader", row.role());
     assertEquals("ab", row.id());
-    assertEquals(100.0, row.writes());
+    assertEquals(100.0, row.writesPerSecond());
     assertEquals(5.0, row.commitMillis());
     assertEquals(2, row.lag());
     assertEquals(2, row.victims());
-    assertNull(row.reads());
+    assertNull(row.readsPerSecond());
     assertEquals(
         List.of(
             "a:1",
@@ -77,16 +78,16 @@ class TopTest {
 
   /** Counters of a member that has started anew begin with 0. */
   @Test
-  void aRestartIsNoNegativeRate() {
+  void counterResetDoesNotYieldNegativeRate() {
     TopRow row =
         TopRow.of(
-            at(1, "tidemark_write_entry_commands_sum 100\n"),
-            at(2, "tidemark_write_entry_commands_sum 30\n"));
-    assertEquals(30.0, row.writes());
+            sampleAt(1, "tidemark_write_entry_commands_sum 100\n"),
+            sampleAt(2, "tidemark_write_entry_commands_sum 30\n"));
+    assertEquals(30.0, row.writesPerSecond());
   }
 
   @Test
-  void whatIsNotKnownIsSaid() {
+  void showsPlaceholdersForUnknownValues() {
     TopSample down = new TopSample("a:1", null, "gone", Map.of(), 0);
     TopRow row = TopRow.of(null, down);
     assertEquals(
@@ -96,8 +97,8 @@ class TopTest {
             + "\"fsync_millis\":null,\"commit_millis\":null,\"pending\":null,"
             + "\"watchers\":{\"streams\":null,\"synced\":null,\"unsynced\":null,"
             + "\"victims\":null},\"errors\":[\"gone\"]}]}",
-        TopFormatter.json(List.of(row)));
-    String[] lines = TopFormatter.plain(List.of(row)).split("\n", -1);
+        TopFormatter.toJson(List.of(row)));
+    String[] lines = TopFormatter.toPlainText(List.of(row)).split("\n", -1);
     assertEquals(3, lines.length);
     assertEquals("a:1       down  -     -", lines[1].substring(0, 23));
   }
