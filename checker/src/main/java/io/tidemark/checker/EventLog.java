@@ -19,21 +19,21 @@ import java.util.TreeMap;
  * revision 1, with previous pairs. Immutable.
  */
 public final class EventLog {
-  private static final long FIRST_CHANGE = 2;
+  private static final long FIRST_WRITE_REVISION = 2;
 
   private final List<Event> events;
   private final NavigableMap<Long, List<Event>> byRevision = new TreeMap<>();
-  private final NavigableMap<ByteString, NavigableMap<Long, Optional<KeyValue>>> states =
+  private final NavigableMap<ByteString, NavigableMap<Long, Optional<KeyValue>>> versionsByKey =
       new TreeMap<>(ByteString.unsignedLexicographicalComparator());
-  private final List<Violation> faults = new ArrayList<>();
+  private final List<Violation> violations = new ArrayList<>();
 
   public EventLog(List<Event> events) {
     this.events = List.copyOf(events);
-    long last = FIRST_CHANGE - 1;
+    long last = FIRST_WRITE_REVISION - 1;
     for (Event event : events) {
       long revision = event.getKv().getModRevision();
       if (revision != last && revision != last + 1) {
-        fault(REVISION_GAP, "revision " + revision + " follows " + last);
+        addViolation(REVISION_GAP, "revision " + revision + " follows " + last);
       }
       last = Math.max(last, revision);
       byRevision.computeIfAbsent(revision, r -> new ArrayList<>()).add(event);
@@ -45,39 +45,39 @@ public final class EventLog {
     KeyValue kv = event.getKv();
     Optional<KeyValue> before = latest(kv.getKey());
     NavigableMap<Long, Optional<KeyValue>> history =
-        states.computeIfAbsent(kv.getKey(), key -> new TreeMap<>());
+        versionsByKey.computeIfAbsent(kv.getKey(), key -> new TreeMap<>());
     if (event.getType() == Event.EventType.DELETE) {
-      KeyValue bare =
+      KeyValue tombstone =
           KeyValue.newBuilder().setKey(kv.getKey()).setModRevision(kv.getModRevision()).build();
-      if (before.isEmpty() || !kv.equals(bare)) {
-        fault(WRONG_FIELDS, "delete after " + before + ": " + event);
+      if (before.isEmpty() || !kv.equals(tombstone)) {
+        addViolation(WRONG_FIELDS, "delete after " + before + ": " + event);
       }
       history.put(kv.getModRevision(), Optional.empty());
     } else {
       long create = before.map(KeyValue::getCreateRevision).orElse(kv.getModRevision());
       long version = before.map(KeyValue::getVersion).orElse(0L) + 1;
       if (kv.getCreateRevision() != create || kv.getVersion() != version) {
-        fault(WRONG_FIELDS, "put after " + before + ": " + event);
+        addViolation(WRONG_FIELDS, "put after " + before + ": " + event);
       }
       history.put(kv.getModRevision(), Optional.of(kv));
     }
     if (event.hasPrevKv() && !Optional.of(event.getPrevKv()).equals(before)) {
-      fault(WRONG_FIELDS, "previous pair should be " + before + ": " + event);
+      addViolation(WRONG_FIELDS, "previous pair should be " + before + ": " + event);
     }
   }
 
   private Optional<KeyValue> latest(ByteString key) {
-    NavigableMap<Long, Optional<KeyValue>> history = states.get(key);
+    NavigableMap<Long, Optional<KeyValue>> history = versionsByKey.get(key);
     return history == null ? Optional.empty() : history.lastEntry().getValue();
   }
 
-  private void fault(Violation.Kind kind, String detail) {
-    faults.add(new Violation(kind, detail));
+  private void addViolation(Violation.Kind kind, String detail) {
+    violations.add(new Violation(kind, detail));
   }
 
   /** What is wrong with the log by itself. */
-  public List<Violation> faults() {
-    return List.copyOf(faults);
+  public List<Violation> violations() {
+    return List.copyOf(violations);
   }
 
   /** All events in order. */
@@ -86,18 +86,19 @@ public final class EventLog {
   }
 
   /** The events of one revision, in order; none when nothing was changed then. */
-  public List<Event> at(long revision) {
+  public List<Event> eventsAt(long revision) {
     return byRevision.getOrDefault(revision, List.of());
   }
 
   /** The newest revision; 1 when nothing ever happened. */
   public long lastRevision() {
-    return byRevision.isEmpty() ? FIRST_CHANGE - 1 : byRevision.lastKey();
+    return byRevision.isEmpty() ? FIRST_WRITE_REVISION - 1 : byRevision.lastKey();
   }
 
   /** A key's pair as of a revision. */
   public Optional<KeyValue> stateAt(String key, long revision) {
-    NavigableMap<Long, Optional<KeyValue>> history = states.get(ByteString.copyFromUtf8(key));
+    NavigableMap<Long, Optional<KeyValue>> history =
+        versionsByKey.get(ByteString.copyFromUtf8(key));
     Map.Entry<Long, Optional<KeyValue>> entry =
         history == null ? null : history.floorEntry(revision);
     return entry == null ? Optional.empty() : entry.getValue();
@@ -112,7 +113,7 @@ public final class EventLog {
     if (end.isEmpty()) {
       return stateAt(key, revision).stream().toList();
     }
-    return states
+    return versionsByKey
         .subMap(ByteString.copyFromUtf8(key), ByteString.copyFromUtf8(end))
         .keySet()
         .stream()
@@ -123,7 +124,7 @@ public final class EventLog {
   /** All pairs as of the newest revision, by key. */
   public Map<ByteString, KeyValue> finalState() {
     Map<ByteString, KeyValue> all = new HashMap<>();
-    states.forEach(
+    versionsByKey.forEach(
         (key, history) -> history.lastEntry().getValue().ifPresent(kv -> all.put(key, kv)));
     return all;
   }

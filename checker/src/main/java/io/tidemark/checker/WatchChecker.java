@@ -28,13 +28,13 @@ import java.util.Set;
  */
 public final class WatchChecker {
   /** A watch id that stands for all active watches of the stream. */
-  private static final long BROADCAST = -1;
+  private static final long ALL_WATCHERS_ID = -1;
 
   private final EventLog log;
   private final WatchCreateRequest request;
   private final List<Violation> violations = new ArrayList<>();
   private final List<Event> delivered = new ArrayList<>();
-  private final Set<String> identities = new HashSet<>();
+  private final Set<String> seenEventIds = new HashSet<>();
   private long start;
   private long lastRevision;
   private long bookmark;
@@ -64,7 +64,7 @@ public final class WatchChecker {
     for (WatchResponse response : responses) {
       boolean active = checker.created && !checker.canceled;
       if (response.getWatchId() == watchId
-          || (response.getWatchId() == BROADCAST && !response.getCreated() && active)) {
+          || (response.getWatchId() == ALL_WATCHERS_ID && !response.getCreated() && active)) {
         checker.accept(response);
       }
     }
@@ -74,7 +74,7 @@ public final class WatchChecker {
 
   private void accept(WatchResponse response) {
     if (canceled) {
-      fault(AFTER_CANCEL, response);
+      addViolation(AFTER_CANCEL, response);
       return;
     }
     if (response.getCreated()) {
@@ -84,14 +84,14 @@ public final class WatchChecker {
       return;
     }
     if (!created) {
-      fault(BEFORE_CREATED, response);
+      addViolation(BEFORE_CREATED, response);
       return;
     }
     if (response.getCanceled()) {
       canceled = true;
       long next = Math.max(start, Math.max(lastRevision, bookmark) + 1);
       if (response.getCompactRevision() > 0 && response.getCompactRevision() <= next) {
-        fault(CANCELLED_IN_VAIN, response);
+        addViolation(CANCELLED_IN_VAIN, response);
       }
     } else if (response.getEventsCount() == 0) {
       acceptBookmark(response);
@@ -103,35 +103,35 @@ public final class WatchChecker {
   private void acceptBookmark(WatchResponse response) {
     long revision = response.getHeader().getRevision();
     if (revision < bookmark) {
-      fault(BOOKMARK_BACKWARDS, response);
+      addViolation(BOOKMARK_BACKWARDS, response);
     }
     if (revision < request.getStartRevision()) {
-      fault(BEFORE_START, response);
+      addViolation(BEFORE_START, response);
     }
     bookmark = Math.max(bookmark, revision);
   }
 
   private void acceptEvents(WatchResponse response) {
     if (response.getEvents(0).getKv().getModRevision() == lastRevision) {
-      fault(SPLIT_REVISION, response);
+      addViolation(SPLIT_REVISION, response);
     }
     for (Event event : response.getEventsList()) {
       acceptEvent(event);
     }
     if (response.getHeader().getRevision() < lastRevision) {
-      fault(HEADER_BELOW_EVENT, response);
+      addViolation(HEADER_BELOW_EVENT, response);
     }
   }
 
   private void acceptEvent(Event event) {
     long revision = event.getKv().getModRevision();
-    String identity = revision + " " + event.getType() + " ";
-    if (!identities.add(identity + event.getKv().getKey().toStringUtf8())) {
-      violations.add(about(DUPLICATE_EVENT, event));
+    String eventId = revision + " " + event.getType() + " ";
+    if (!seenEventIds.add(eventId + event.getKv().getKey().toStringUtf8())) {
+      violations.add(violationFor(DUPLICATE_EVENT, event));
       return;
     }
     if (revision < start) {
-      violations.add(about(BEFORE_START, event));
+      violations.add(violationFor(BEFORE_START, event));
     }
     if (revision < lastRevision) {
       violations.add(new Violation(EVENT_ORDER, revision + " after " + lastRevision));
@@ -158,18 +158,18 @@ public final class WatchChecker {
     Set<Event> known = new HashSet<>(expected);
     for (Event event : delivered) {
       if (!known.contains(event)) {
-        violations.add(about(UNEXPECTED_EVENT, event));
+        violations.add(violationFor(UNEXPECTED_EVENT, event));
       }
     }
-    Set<Event> got = new HashSet<>(delivered);
+    Set<Event> received = new HashSet<>(delivered);
     for (Event event : expected) {
       long revision = event.getKv().getModRevision();
       boolean due = revision <= Math.max(bookmark, Math.max(lastRevision, canceled ? 0 : until));
-      if (due && !got.contains(event)) {
-        violations.add(about(MISSING_EVENT, event));
+      if (due && !received.contains(event)) {
+        violations.add(violationFor(MISSING_EVENT, event));
       }
     }
-    List<Event> inOrder = expected.stream().filter(got::contains).toList();
+    List<Event> inOrder = expected.stream().filter(received::contains).toList();
     if (violations.isEmpty() && !inOrder.equals(delivered)) {
       violations.add(new Violation(EVENT_ORDER, "order within a revision: " + delivered));
     }
@@ -196,7 +196,7 @@ public final class WatchChecker {
         : WatchCreateRequest.FilterType.NOPUT;
   }
 
-  private static Violation about(Violation.Kind kind, Event event) {
+  private static Violation violationFor(Violation.Kind kind, Event event) {
     return new Violation(
         kind,
         event.toString(),
@@ -204,7 +204,7 @@ public final class WatchChecker {
         event.getKv().getModRevision());
   }
 
-  private void fault(Violation.Kind kind, WatchResponse response) {
+  private void addViolation(Violation.Kind kind, WatchResponse response) {
     violations.add(new Violation(kind, response.toString()));
   }
 }

@@ -27,7 +27,7 @@ import java.util.concurrent.TimeUnit;
  * done once in plaintext and once with TLS for clients and peers.
  */
 public final class TrainingRun {
-  private static final long READY_SECONDS = 120;
+  private static final long READY_TIMEOUT_SECONDS = 120;
 
   /** Client and peer URL of member 0, then those of member 1. */
   private final List<String> urls;
@@ -83,7 +83,7 @@ public final class TrainingRun {
 
   private static void awaitReady(Member... members) throws Exception {
     for (Member member : members) {
-      member.ready().get(READY_SECONDS, TimeUnit.SECONDS);
+      member.ready().get(READY_TIMEOUT_SECONDS, TimeUnit.SECONDS);
     }
   }
 

@@ -16,7 +16,7 @@ public final class DynamicConfig implements AutoCloseable {
 
   /** The settings below a prefix, which is read when this returns. */
   public DynamicConfig(Client client, String prefix) {
-    this.cache = new ListWatchCache(client, prefix, this::changed);
+    this.cache = new ListWatchCache(client, prefix, this::notifyListeners);
   }
 
   /** All settings, keys with their prefix. */
@@ -25,12 +25,12 @@ public final class DynamicConfig implements AutoCloseable {
   }
 
   /** Tells of the present settings, and of all later ones. */
-  public void listen(Consumer<Map<String, String>> listener) {
+  public void addListener(Consumer<Map<String, String>> listener) {
     listeners.add(listener);
     listener.accept(all());
   }
 
-  private void changed() {
+  private void notifyListeners() {
     if (!listeners.isEmpty()) {
       Map<String, String> now = all();
       listeners.forEach(listener -> listener.accept(now));

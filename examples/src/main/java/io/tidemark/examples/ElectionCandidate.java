@@ -1,10 +1,10 @@
 package io.tidemark.examples;
 
-import static io.tidemark.examples.JetcdSupport.answer;
-import static io.tidemark.examples.JetcdSupport.answerInTheEnd;
+import static io.tidemark.examples.JetcdSupport.await;
+import static io.tidemark.examples.JetcdSupport.awaitWithRetry;
 import static io.tidemark.examples.JetcdSupport.bytes;
-import static io.tidemark.examples.JetcdSupport.end;
-import static io.tidemark.examples.JetcdSupport.leaseIsGone;
+import static io.tidemark.examples.JetcdSupport.isLeaseNotFound;
+import static io.tidemark.examples.JetcdSupport.revokeQuietly;
 import static io.tidemark.examples.JetcdSupport.text;
 
 import io.etcd.jetcd.Client;
@@ -19,39 +19,40 @@ import java.util.concurrent.TimeUnit;
  * not heard of for its time to live. Thread-safe.
  */
 public final class ElectionCandidate implements AutoCloseable {
-  private static final Executor SOON =
+  private static final Executor RETRY_EXECUTOR =
       CompletableFuture.delayedExecutor(100, TimeUnit.MILLISECONDS);
 
   private final Client client;
-  private final String office;
-  private final long lease;
-  private final CloseableClient renewals;
+  private final String electionName;
+  private final long leaseId;
+  private final CloseableClient keepAlive;
   private final String name;
   private final CompletableFuture<Void> elected;
   private volatile boolean closed;
 
   /** Stands for an office; {@link #elected} completes when it is won. */
-  public ElectionCandidate(Client client, String office, String name, long ttlSeconds) {
+  public ElectionCandidate(Client client, String electionName, String name, long ttlSeconds) {
     this.client = client;
-    this.office = office;
-    this.lease = answer(client.getLeaseClient().grant(ttlSeconds)).getID();
-    this.renewals = client.getLeaseClient().keepAlive(lease, Observers.observer(renewed -> {}));
+    this.electionName = electionName;
+    this.leaseId = await(client.getLeaseClient().grant(ttlSeconds)).getID();
+    this.keepAlive = client.getLeaseClient().keepAlive(leaseId, Observers.observer(renewed -> {}));
     this.name = name;
-    this.elected = stand();
+    this.elected = campaign();
   }
 
-  private CompletableFuture<Void> stand() {
+  private CompletableFuture<Void> campaign() {
     return client
         .getElectionClient()
-        .campaign(bytes(office), lease, bytes(name))
+        .campaign(bytes(electionName), leaseId, bytes(name))
         .handle(
-            (won, failure) -> {
+            (response, failure) -> {
               if (failure == null) {
                 return CompletableFuture.<Void>completedFuture(null);
               }
-              return closed || leaseIsGone(failure)
+              return closed || isLeaseNotFound(failure)
                   ? CompletableFuture.<Void>failedFuture(failure)
-                  : CompletableFuture.supplyAsync(this::stand, SOON).thenCompose(again -> again);
+                  : CompletableFuture.supplyAsync(this::campaign, RETRY_EXECUTOR)
+                      .thenCompose(retry -> retry);
             })
         .thenCompose(result -> result);
   }
@@ -62,21 +63,23 @@ public final class ElectionCandidate implements AutoCloseable {
   }
 
   /** The name of whoever holds the office. Fails when nobody does. */
-  public static String holder(Client client, String office) {
+  public static String leader(Client client, String electionName) {
     return text(
-        answerInTheEnd(() -> client.getElectionClient().leader(bytes(office))).getKv().getValue());
+        awaitWithRetry(() -> client.getElectionClient().leader(bytes(electionName)))
+            .getKv()
+            .getValue());
   }
 
   /** Gives the office, or the place in the queue, to the next one at once. */
   @Override
   public void close() {
     closed = true;
-    renewals.close();
-    end(client, lease);
+    keepAlive.close();
+    revokeQuietly(client, leaseId);
   }
 
   @Override
   public String toString() {
-    return "candidate for " + office;
+    return "candidate for " + electionName;
   }
 }

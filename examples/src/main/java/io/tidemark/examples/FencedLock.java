@@ -1,9 +1,9 @@
 package io.tidemark.examples;
 
-import static io.tidemark.examples.JetcdSupport.answer;
+import static io.tidemark.examples.JetcdSupport.await;
 import static io.tidemark.examples.JetcdSupport.bytes;
-import static io.tidemark.examples.JetcdSupport.end;
-import static io.tidemark.examples.JetcdSupport.leaseIsGone;
+import static io.tidemark.examples.JetcdSupport.isLeaseNotFound;
+import static io.tidemark.examples.JetcdSupport.revokeQuietly;
 
 import io.etcd.jetcd.ByteSequence;
 import io.etcd.jetcd.Client;
@@ -38,25 +38,25 @@ public final class FencedLock {
    * @param ttlSeconds after which a dead holder loses it
    */
   public Handle lock(long ttlSeconds) throws Exception {
-    long lease = answer(client.getLeaseClient().grant(ttlSeconds)).getID();
-    CloseableClient renewals =
-        client.getLeaseClient().keepAlive(lease, Observers.observer(renewed -> {}));
+    long leaseId = await(client.getLeaseClient().grant(ttlSeconds)).getID();
+    CloseableClient keepAlive =
+        client.getLeaseClient().keepAlive(leaseId, Observers.observer(renewed -> {}));
     try {
-      return new Handle(client, queue(lease), lease, renewals);
-    } catch (Exception failed) {
-      renewals.close();
-      client.getLeaseClient().revoke(lease);
-      throw failed;
+      return new Handle(client, acquire(leaseId), leaseId, keepAlive);
+    } catch (Exception failure) {
+      keepAlive.close();
+      client.getLeaseClient().revoke(leaseId);
+      throw failure;
     }
   }
 
-  private ByteSequence queue(long lease) throws Exception {
+  private ByteSequence acquire(long leaseId) throws Exception {
     while (true) {
       try {
-        return client.getLockClient().lock(bytes(name), lease).get().getKey();
-      } catch (ExecutionException failed) {
-        if (leaseIsGone(failed)) {
-          throw failed;
+        return client.getLockClient().lock(bytes(name), leaseId).get().getKey();
+      } catch (ExecutionException failure) {
+        if (isLeaseNotFound(failure)) {
+          throw failure;
         }
         LockSupport.parkNanos(100_000_000);
       }
@@ -67,33 +67,33 @@ public final class FencedLock {
   public static final class Handle implements AutoCloseable {
     private final Client client;
     private final ByteSequence key;
-    private final long lease;
-    private final CloseableClient renewals;
+    private final long leaseId;
+    private final CloseableClient keepAlive;
 
-    Handle(Client client, ByteSequence key, long lease, CloseableClient renewals) {
+    Handle(Client client, ByteSequence key, long leaseId, CloseableClient keepAlive) {
       this.client = client;
       this.key = key;
-      this.lease = lease;
-      this.renewals = renewals;
+      this.leaseId = leaseId;
+      this.keepAlive = keepAlive;
     }
 
     /** Writes, if the lock is still held; false if it isn't any more, and nothing was written. */
-    public boolean put(String guarded, String value) {
+    public boolean put(String guardedKey, String value) {
       Cmp stillHeld = new Cmp(key, Cmp.Op.GREATER, CmpTarget.createRevision(0));
-      Op write = Op.put(bytes(guarded), bytes(value), PutOption.DEFAULT);
-      return answer(client.getKVClient().txn().If(stillHeld).Then(write).commit()).isSucceeded();
+      Op write = Op.put(bytes(guardedKey), bytes(value), PutOption.DEFAULT);
+      return await(client.getKVClient().txn().If(stillHeld).Then(write).commit()).isSucceeded();
     }
 
     /** As if the holder slept: it renews no more, and doesn't know. */
-    void fallAsleep() {
-      renewals.close();
+    void stopKeepAlive() {
+      keepAlive.close();
     }
 
     /** Gives the lock to whoever waits. */
     @Override
     public void close() {
-      renewals.close();
-      end(client, lease);
+      keepAlive.close();
+      revokeQuietly(client, leaseId);
     }
   }
 }

@@ -12,7 +12,7 @@ import java.util.function.Supplier;
 
 /** Texts as bytes, and answers within ten seconds. */
 final class JetcdSupport {
-  private static final long PATIENCE_SECONDS = 10;
+  private static final long TIMEOUT_SECONDS = 10;
 
   private JetcdSupport() {}
 
@@ -25,10 +25,10 @@ final class JetcdSupport {
   }
 
   /** Ends a lease; one that has run out already is as good. */
-  static void end(Client client, long lease) {
+  static void revokeQuietly(Client client, long leaseId) {
     try {
-      answer(client.getLeaseClient().revoke(lease));
-    } catch (IllegalStateException gone) {
+      await(client.getLeaseClient().revoke(leaseId));
+    } catch (IllegalStateException ignored) {
       // Or it will be: nobody renews it.
     }
   }
@@ -37,7 +37,7 @@ final class JetcdSupport {
    * Whether a call that waits failed for good. Any other failure is one of the member that it
    * waited at: waiting again under the same lease keeps the place in the queue.
    */
-  static boolean leaseIsGone(Throwable failure) {
+  static boolean isLeaseNotFound(Throwable failure) {
     return failure.toString().contains("requested lease not found");
   }
 
@@ -45,14 +45,14 @@ final class JetcdSupport {
    * The answer to a call that may be made again: a member that has just lost its leader says so,
    * and the next attempt goes to another one.
    */
-  static <T> T answerInTheEnd(Supplier<CompletableFuture<T>> call) {
-    long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(PATIENCE_SECONDS);
+  static <T> T awaitWithRetry(Supplier<CompletableFuture<T>> call) {
+    long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(TIMEOUT_SECONDS);
     while (true) {
       try {
-        return answer(call.get());
-      } catch (IllegalStateException failed) {
+        return await(call.get());
+      } catch (IllegalStateException failure) {
         if (System.nanoTime() - deadline > 0 || Thread.currentThread().isInterrupted()) {
-          throw failed;
+          throw failure;
         }
         LockSupport.parkNanos(50_000_000);
       }
@@ -60,13 +60,13 @@ final class JetcdSupport {
   }
 
   /** The answer to a call. */
-  static <T> T answer(CompletableFuture<T> call) {
+  static <T> T await(CompletableFuture<T> call) {
     try {
-      return call.get(PATIENCE_SECONDS, TimeUnit.SECONDS);
+      return call.get(TIMEOUT_SECONDS, TimeUnit.SECONDS);
     } catch (ExecutionException e) {
       throw new IllegalStateException("the call failed", e.getCause());
     } catch (TimeoutException e) {
-      throw new IllegalStateException("no answer within " + PATIENCE_SECONDS + " s", e);
+      throw new IllegalStateException("no answer within " + TIMEOUT_SECONDS + " s", e);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       throw new IllegalStateException("interrupted", e);

@@ -1,6 +1,6 @@
 package io.tidemark.examples;
 
-import static io.tidemark.examples.JetcdSupport.answer;
+import static io.tidemark.examples.JetcdSupport.await;
 import static io.tidemark.examples.JetcdSupport.bytes;
 import static io.tidemark.examples.JetcdSupport.text;
 
@@ -46,7 +46,7 @@ public final class ListWatchCache implements AutoCloseable {
 
   private synchronized void list() {
     GetResponse all =
-        answer(client.getKVClient().get(bytes(prefix), GetOption.builder().isPrefix(true).build()));
+        await(client.getKVClient().get(bytes(prefix), GetOption.builder().isPrefix(true).build()));
     Map<String, String> fresh = new HashMap<>();
     for (KeyValue kv : all.getKvs()) {
       fresh.put(text(kv.getKey()), text(kv.getValue()));
@@ -57,8 +57,8 @@ public final class ListWatchCache implements AutoCloseable {
   }
 
   private void watch() {
-    int mine = ++generation;
-    WatchOption from =
+    int watchGeneration = ++generation;
+    WatchOption option =
         WatchOption.builder()
             .isPrefix(true)
             .withRevision(revision + 1)
@@ -69,13 +69,15 @@ public final class ListWatchCache implements AutoCloseable {
             .getWatchClient()
             .watch(
                 bytes(prefix),
-                from,
-                Watch.listener(response -> heard(mine, response), cause -> lost(mine)));
+                option,
+                Watch.listener(
+                    response -> onWatchResponse(watchGeneration, response),
+                    cause -> onWatchError(watchGeneration)));
   }
 
-  private void heard(int listing, WatchResponse response) {
+  private void onWatchResponse(int watchGeneration, WatchResponse response) {
     synchronized (this) {
-      if (listing != generation) {
+      if (watchGeneration != generation) {
         return; // what was listed since then is newer
       }
       for (WatchEvent event : response.getEvents()) {
@@ -97,20 +99,20 @@ public final class ListWatchCache implements AutoCloseable {
   }
 
   /** The client mends lost connections by itself; this is for what it can't, as a compaction. */
-  private void lost(int listing) {
-    Thread again = new Thread(() -> listAgain(listing), "list-again");
-    again.setDaemon(true);
-    again.start();
+  private void onWatchError(int watchGeneration) {
+    Thread relistThread = new Thread(() -> relist(watchGeneration), "list-again");
+    relistThread.setDaemon(true);
+    relistThread.start();
   }
 
-  private void listAgain(int listing) {
+  private void relist(int watchGeneration) {
     synchronized (this) {
-      while (!closed && listing == generation) {
+      while (!closed && watchGeneration == generation) {
         try {
           watcher.close();
           list();
-        } catch (IllegalStateException failed) {
-          rest();
+        } catch (IllegalStateException failure) {
+          backOff();
         }
       }
       if (closed) {
@@ -120,7 +122,7 @@ public final class ListWatchCache implements AutoCloseable {
     onChange.run();
   }
 
-  private synchronized void rest() {
+  private synchronized void backOff() {
     try {
       wait(1_000);
     } catch (InterruptedException e) {

@@ -1,6 +1,6 @@
 package io.tidemark.examples;
 
-import static io.tidemark.examples.JetcdSupport.answer;
+import static io.tidemark.examples.JetcdSupport.await;
 import static io.tidemark.examples.JetcdSupport.bytes;
 
 import io.etcd.jetcd.Client;
@@ -17,25 +17,25 @@ import java.util.concurrent.TimeUnit;
  * changes nothing. A round that fails is tried again; there is one now and then without an event.
  */
 public final class Reconciler implements AutoCloseable {
-  private static final long AGAIN_SECONDS = 1;
+  private static final long RESYNC_PERIOD_SECONDS = 1;
 
   private final Client client;
   private final Semaphore changed = new Semaphore(1);
-  private final ListWatchCache wanted;
+  private final ListWatchCache desired;
   private final ListWatchCache actual;
   private final Thread loop;
 
   public Reconciler(Client client) {
     this.client = client;
-    this.wanted = new ListWatchCache(client, "wanted/", this::wake);
-    this.actual = new ListWatchCache(client, "actual/", this::wake);
+    this.desired = new ListWatchCache(client, "wanted/", this::requestReconcile);
+    this.actual = new ListWatchCache(client, "actual/", this::requestReconcile);
     this.loop = new Thread(this::run, "reconciler");
     loop.setDaemon(true);
     loop.start();
   }
 
   /** Many changes make one round. */
-  private void wake() {
+  private void requestReconcile() {
     if (changed.availablePermits() == 0) {
       changed.release();
     }
@@ -44,31 +44,31 @@ public final class Reconciler implements AutoCloseable {
   private void run() {
     while (!Thread.currentThread().isInterrupted()) {
       try {
-        if (changed.tryAcquire(AGAIN_SECONDS, TimeUnit.SECONDS)) {
+        if (changed.tryAcquire(RESYNC_PERIOD_SECONDS, TimeUnit.SECONDS)) {
           changed.drainPermits();
         }
         reconcile();
       } catch (InterruptedException closed) {
         return;
-      } catch (IllegalStateException failed) {
+      } catch (IllegalStateException failure) {
         // The next round does what this one didn't.
       }
     }
   }
 
   private void reconcile() {
-    Map<String, String> want = wanted.contents();
-    Map<String, String> have = actual.contents();
-    want.forEach(
+    Map<String, String> desiredState = desired.contents();
+    Map<String, String> actualState = actual.contents();
+    desiredState.forEach(
         (key, value) -> {
           String target = "actual/" + key.substring("wanted/".length());
-          if (!value.equals(have.get(target))) {
-            answer(client.getKVClient().put(bytes(target), bytes(value)));
+          if (!value.equals(actualState.get(target))) {
+            await(client.getKVClient().put(bytes(target), bytes(value)));
           }
         });
-    for (String key : have.keySet()) {
-      if (!want.containsKey("wanted/" + key.substring("actual/".length()))) {
-        answer(client.getKVClient().delete(bytes(key)));
+    for (String key : actualState.keySet()) {
+      if (!desiredState.containsKey("wanted/" + key.substring("actual/".length()))) {
+        await(client.getKVClient().delete(bytes(key)));
       }
     }
   }
@@ -76,7 +76,7 @@ public final class Reconciler implements AutoCloseable {
   @Override
   public void close() {
     loop.interrupt();
-    wanted.close();
+    desired.close();
     actual.close();
   }
 }

@@ -1,8 +1,8 @@
 package io.tidemark.examples;
 
-import static io.tidemark.examples.JetcdSupport.answer;
+import static io.tidemark.examples.JetcdSupport.await;
 import static io.tidemark.examples.JetcdSupport.bytes;
-import static io.tidemark.examples.JetcdSupport.end;
+import static io.tidemark.examples.JetcdSupport.revokeQuietly;
 
 import io.etcd.jetcd.Client;
 import io.etcd.jetcd.lease.LeaseKeepAliveResponse;
@@ -37,17 +37,17 @@ public final class ServiceRegistry implements AutoCloseable {
    *
    * @param ttlSeconds how long others believe in an instance that isn't heard of
    */
-  public Registration offer(String instance, String address, long ttlSeconds) {
-    long lease = answer(client.getLeaseClient().grant(ttlSeconds)).getID();
-    answer(
+  public Registration register(String instance, String address, long ttlSeconds) {
+    long leaseId = await(client.getLeaseClient().grant(ttlSeconds)).getID();
+    await(
         client
             .getKVClient()
             .put(
                 bytes(prefix + instance),
                 bytes(address),
-                PutOption.builder().withLeaseId(lease).build()));
+                PutOption.builder().withLeaseId(leaseId).build()));
     return new Registration(
-        client, lease, client.getLeaseClient().keepAlive(lease, new NoOpObserver()));
+        client, leaseId, client.getLeaseClient().keepAlive(leaseId, new NoOpObserver()));
   }
 
   @Override
@@ -56,23 +56,23 @@ public final class ServiceRegistry implements AutoCloseable {
   }
 
   /** An instance that others can see. */
-  public record Registration(Client client, long lease, CloseableClient renewals)
+  public record Registration(Client client, long leaseId, CloseableClient keepAlive)
       implements AutoCloseable {
     /** Withdraws it at once. */
     @Override
     public void close() {
-      renewals.close();
-      end(client, lease);
+      keepAlive.close();
+      revokeQuietly(client, leaseId);
     }
   }
 
   /** The client renews by itself; there is nothing to do about an answer. */
   private static final class NoOpObserver implements StreamObserver<LeaseKeepAliveResponse> {
     @Override
-    public void onNext(LeaseKeepAliveResponse answer) {}
+    public void onNext(LeaseKeepAliveResponse response) {}
 
     @Override
-    public void onError(Throwable lost) {}
+    public void onError(Throwable error) {}
 
     @Override
     public void onCompleted() {}

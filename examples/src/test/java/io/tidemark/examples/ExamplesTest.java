@@ -1,6 +1,6 @@
 package io.tidemark.examples;
 
-import static io.tidemark.examples.JetcdSupport.answer;
+import static io.tidemark.examples.JetcdSupport.await;
 import static io.tidemark.examples.JetcdSupport.bytes;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -59,24 +59,24 @@ class ExamplesTest {
   }
 
   private void put(String key, String value) {
-    answer(client.getKVClient().put(bytes(key), bytes(value)));
+    await(client.getKVClient().put(bytes(key), bytes(value)));
   }
 
   @Test
   void servicesAreFoundUntilTheyLeaveOrDie() throws Exception {
-    try (ServiceRegistry directory = new ServiceRegistry(client, "mail");
-        ServiceRegistry.Registration one = directory.offer("one", "10.0.0.1:25", 60)) {
-      ServiceRegistry.Registration two = directory.offer("two", "10.0.0.2:25", 60);
-      Eventually.until("both", () -> directory.addresses().size() == 2);
+    try (ServiceRegistry registry = new ServiceRegistry(client, "mail");
+        ServiceRegistry.Registration one = registry.register("one", "10.0.0.1:25", 60)) {
+      ServiceRegistry.Registration two = registry.register("two", "10.0.0.2:25", 60);
+      Eventually.until("both", () -> registry.addresses().size() == 2);
       killTheLeader();
-      ServiceRegistry.Registration three = directory.offer("three", "10.0.0.3:25", 60);
+      ServiceRegistry.Registration three = registry.register("three", "10.0.0.3:25", 60);
       two.close();
       Eventually.until(
           "two has left",
-          () -> List.of("10.0.0.1:25", "10.0.0.3:25").equals(sorted(directory.addresses())));
-      three.renewals().close(); // it dies
-      one.renewals().close();
-      letLeasesRunOutUntil("nobody", () -> directory.addresses().isEmpty());
+          () -> List.of("10.0.0.1:25", "10.0.0.3:25").equals(sorted(registry.addresses())));
+      three.keepAlive().close(); // it dies
+      one.keepAlive().close();
+      expireLeasesUntil("nobody", () -> registry.addresses().isEmpty());
     }
   }
 
@@ -84,13 +84,13 @@ class ExamplesTest {
    * Lets the minute pass that leases have here, and another one every few seconds: a renewal that
    * was on its way when its sender stopped may come after the time has jumped, and counts.
    */
-  private void letLeasesRunOutUntil(String what, Callable<Boolean> condition) throws Exception {
-    AtomicInteger looks = new AtomicInteger();
+  private void expireLeasesUntil(String what, Callable<Boolean> condition) throws Exception {
+    AtomicInteger polls = new AtomicInteger();
     Eventually.until(
         what,
         () -> {
-          if (looks.getAndIncrement() % 500 == 0) {
-            cluster.leaseTime().advance(Duration.ofSeconds(65));
+          if (polls.getAndIncrement() % 500 == 0) {
+            cluster.leaseClock().advance(Duration.ofSeconds(65));
           }
           return condition.call();
         });
@@ -101,17 +101,17 @@ class ExamplesTest {
   }
 
   @Test
-  void settingsAreSeenWholeAndInOrder() throws Exception {
+  void configUpdatesAreAtomicAndOrdered() throws Exception {
     put("settings/a", "0");
     put("settings/b", "0");
     List<Map<String, String>> seen = new CopyOnWriteArrayList<>();
     try (DynamicConfig settings = new DynamicConfig(client, "settings/")) {
-      settings.listen(seen::add);
+      settings.addListener(seen::add);
       for (int i = 1; i <= 20; i++) {
         if (i == 10) {
           killTheLeader();
         }
-        answer(
+        await(
             client
                 .getKVClient()
                 .txn()
@@ -134,38 +134,39 @@ class ExamplesTest {
   }
 
   @Test
-  void oneCandidateHoldsTheOfficeAtATime() throws Exception {
+  void electsOneLeaderAtATime() throws Exception {
     ElectionCandidate first = new ElectionCandidate(client, "office", "first", 60);
     first.elected().get(30, TimeUnit.SECONDS);
     try (ElectionCandidate second = new ElectionCandidate(client, "office", "second", 60)) {
-      assertEquals("first", ElectionCandidate.holder(client, "office"));
+      assertEquals("first", ElectionCandidate.leader(client, "office"));
       killTheLeader();
-      assertEquals("first", ElectionCandidate.holder(client, "office"));
+      assertEquals("first", ElectionCandidate.leader(client, "office"));
       assertFalse(second.elected().isDone());
       first.close();
       second.elected().get(30, TimeUnit.SECONDS);
-      assertEquals("second", ElectionCandidate.holder(client, "office"));
+      assertEquals("second", ElectionCandidate.leader(client, "office"));
     }
   }
 
   @Test
-  void theLockLetsOneInAndRefusesASleeper() throws Exception {
+  void lockIsExclusiveAndFencesStaleHolder() throws Exception {
     FencedLock lock = new FencedLock(client, "locks/door");
-    FencedLock.Handle sleeper = lock.lock(60);
-    assertTrue(sleeper.put("guarded", "by the first"));
-    CompletableFuture<FencedLock.Handle> waiting = CompletableFuture.supplyAsync(() -> hold(lock));
+    FencedLock.Handle staleHolder = lock.lock(60);
+    assertTrue(staleHolder.put("guarded", "by the first"));
+    CompletableFuture<FencedLock.Handle> waiting =
+        CompletableFuture.supplyAsync(() -> acquire(lock));
     killTheLeader();
-    assertTrue(sleeper.put("guarded", "by the first, again"));
+    assertTrue(staleHolder.put("guarded", "by the first, again"));
     assertFalse(waiting.isDone());
-    sleeper.fallAsleep();
-    letLeasesRunOutUntil("the next", waiting::isDone);
+    staleHolder.stopKeepAlive();
+    expireLeasesUntil("the next", waiting::isDone);
     try (FencedLock.Handle next = waiting.get(30, TimeUnit.SECONDS)) {
-      assertFalse(sleeper.put("guarded", "by a sleeper"));
+      assertFalse(staleHolder.put("guarded", "by a sleeper"));
       assertTrue(next.put("guarded", "by the next"));
     }
   }
 
-  private static FencedLock.Handle hold(FencedLock lock) {
+  private static FencedLock.Handle acquire(FencedLock lock) {
     try {
       return lock.lock(600);
     } catch (Exception e) {
@@ -174,10 +175,10 @@ class ExamplesTest {
   }
 
   @Test
-  void whatIsFollowsWhatIsWanted() throws Exception {
+  void actualStateConvergesToDesiredState() throws Exception {
     put("actual/stray", "x");
     try (Reconciler reconciler = new Reconciler(client);
-        Reconciler twin = new Reconciler(client);
+        Reconciler secondReconciler = new Reconciler(client);
         ListWatchCache actual = new ListWatchCache(client, "actual/", () -> {})) {
       for (int i = 0; i < 20; i++) {
         if (i == 10) {
@@ -185,7 +186,7 @@ class ExamplesTest {
         }
         put("wanted/" + i, "v" + i);
       }
-      answer(client.getKVClient().delete(bytes("wanted/3")));
+      await(client.getKVClient().delete(bytes("wanted/3")));
       List<String> expected = new ArrayList<>();
       IntStream.range(0, 20).filter(i -> i != 3).forEach(i -> expected.add("actual/" + i));
       Eventually.until(

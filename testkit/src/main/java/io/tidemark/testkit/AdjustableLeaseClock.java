@@ -13,48 +13,48 @@ import java.util.function.LongSupplier;
  * when its sender stopped may be among them, and renews its lease.
  */
 public final class AdjustableLeaseClock {
-  private final LongSupplier real;
+  private final LongSupplier systemClock;
 
   @GuardedBy("this")
-  private long aheadNanos;
+  private long offsetNanos;
 
   @GuardedBy("this")
-  private long stoppedAt;
+  private long pausedAtNanos;
 
   @GuardedBy("this")
-  private boolean stopped;
+  private boolean paused;
 
-  AdjustableLeaseClock(LongSupplier real) {
-    this.real = real;
+  AdjustableLeaseClock(LongSupplier systemClock) {
+    this.systemClock = systemClock;
   }
 
   /** Nanoseconds from an arbitrary origin; never goes back. */
   synchronized long nanos() {
-    return stopped ? stoppedAt : real.getAsLong() + aheadNanos;
+    return paused ? pausedAtNanos : systemClock.getAsLong() + offsetNanos;
   }
 
   /** Moves the time forward. While it is stopped, leases notice once it goes on. */
-  public synchronized void advance(Duration by) {
-    if (by.isNegative()) {
-      throw new IllegalArgumentException("time doesn't go back: " + by);
+  public synchronized void advance(Duration duration) {
+    if (duration.isNegative()) {
+      throw new IllegalArgumentException("time doesn't go back: " + duration);
     }
-    aheadNanos += by.toNanos();
-    stoppedAt += by.toNanos();
+    offsetNanos += duration.toNanos();
+    pausedAtNanos += duration.toNanos();
   }
 
-  /** Lets no lease run out until {@link #go}. */
-  public synchronized void stop() {
-    if (!stopped) {
-      stoppedAt = real.getAsLong() + aheadNanos;
-      stopped = true;
+  /** Lets no lease run out until {@link #resume}. */
+  public synchronized void pause() {
+    if (!paused) {
+      pausedAtNanos = systemClock.getAsLong() + offsetNanos;
+      paused = true;
     }
   }
 
   /** Goes on from where it was stopped. */
-  public synchronized void go() {
-    if (stopped) {
-      aheadNanos = stoppedAt - real.getAsLong();
-      stopped = false;
+  public synchronized void resume() {
+    if (paused) {
+      offsetNanos = pausedAtNanos - systemClock.getAsLong();
+      paused = false;
     }
   }
 }

@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
 
 /** What a cluster will be like. Belongs to one thread; may be used again. */
 public final class ClusterBuilder {
-  private static final int MEMBERS_MAX = 7;
+  private static final int MAX_MEMBERS = 7;
 
   private int nodes = 1;
   private String prefix = "tidemark";
@@ -22,16 +22,16 @@ public final class ClusterBuilder {
 
   /** Number of members, 1 to 7; 1 unless told. */
   public ClusterBuilder withNodes(int count) {
-    if (count < 1 || count > MEMBERS_MAX) {
-      throw new IllegalArgumentException("1 to " + MEMBERS_MAX + " nodes, not " + count);
+    if (count < 1 || count > MAX_MEMBERS) {
+      throw new IllegalArgumentException("1 to " + MAX_MEMBERS + " nodes, not " + count);
     }
     this.nodes = count;
     return this;
   }
 
   /** How the names of the members, of their threads and of the directory begin. */
-  public ClusterBuilder withPrefix(String text) {
-    this.prefix = text;
+  public ClusterBuilder withPrefix(String namePrefix) {
+    this.prefix = namePrefix;
     return this;
   }
 
@@ -39,8 +39,8 @@ public final class ClusterBuilder {
    * TLS towards clients, by certificates made for this cluster. With the further argument {@code
    * --client-cert-auth} clients need one, too.
    */
-  public ClusterBuilder withSsl(boolean wanted) {
-    this.ssl = wanted;
+  public ClusterBuilder withSsl(boolean enabled) {
+    this.ssl = enabled;
     return this;
   }
 
@@ -56,14 +56,14 @@ public final class ClusterBuilder {
   }
 
   /** Keeps the data there, instead of in a temporary directory that goes with the cluster. */
-  public ClusterBuilder withDataDirectory(Path kept) {
-    this.directory = kept;
+  public ClusterBuilder withDataDirectory(Path dataDirectory) {
+    this.directory = dataDirectory;
     return this;
   }
 
   /** How long a start may take until all members serve; a minute unless told. */
-  public ClusterBuilder withStartTimeout(Duration atMost) {
-    this.startTimeout = atMost;
+  public ClusterBuilder withStartTimeout(Duration timeout) {
+    this.startTimeout = timeout;
     return this;
   }
 

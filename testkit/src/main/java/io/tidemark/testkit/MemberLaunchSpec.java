@@ -28,7 +28,7 @@ record MemberLaunchSpec(String name, String scheme, Path directory, List<String>
       ClusterBuilder builder,
       int index,
       Path directory,
-      RelayNetwork network,
+      RelayNetwork relayNetwork,
       @Nullable TestCertificates certificates) {
     String name = name(builder, index);
     String scheme = certificates == null ? "http" : "https";
@@ -41,19 +41,19 @@ record MemberLaunchSpec(String name, String scheme, Path directory, List<String>
         "--advertise-client-urls="
             + scheme
             + "://"
-            + TidemarkMember.text(network.clientAddress(index)));
+            + TidemarkMember.formatAddress(relayNetwork.clientAddress(index)));
     flags.add("--listen-peer-urls=http://" + ANY_PORT);
-    flags.add("--initial-advertise-peer-urls=" + peer(network, index));
+    flags.add("--initial-advertise-peer-urls=" + peerUrl(relayNetwork, index));
     flags.add(
         "--initial-cluster="
             + IntStream.range(0, builder.nodes())
-                .mapToObj(i -> name(builder, i) + "=" + peer(network, i))
+                .mapToObj(i -> name(builder, i) + "=" + peerUrl(relayNetwork, i))
                 .collect(Collectors.joining(",")));
     flags.add("--initial-cluster-token=" + builder.prefix());
     if (certificates != null) {
       flags.add("--cert-file=" + certificates.serverCertFile());
       flags.add("--key-file=" + certificates.serverKeyFile());
-      if (asksForCertificates(builder.additionalArgs())) {
+      if (requiresClientCertAuth(builder.additionalArgs())) {
         flags.add("--trusted-ca-file=" + certificates.caFile());
       }
     }
@@ -62,7 +62,7 @@ record MemberLaunchSpec(String name, String scheme, Path directory, List<String>
   }
 
   /** An authority for clients alone would make every client need a certificate, as in etcd. */
-  private static boolean asksForCertificates(List<String> args) {
+  private static boolean requiresClientCertAuth(List<String> args) {
     return args.contains("--client-cert-auth") || args.contains("--client-cert-auth=true");
   }
 
@@ -70,7 +70,7 @@ record MemberLaunchSpec(String name, String scheme, Path directory, List<String>
     return builder.prefix() + "-" + index;
   }
 
-  private static String peer(RelayNetwork network, int index) {
-    return "http://" + TidemarkMember.text(network.peerAddresses().get(index));
+  private static String peerUrl(RelayNetwork relayNetwork, int index) {
+    return "http://" + TidemarkMember.formatAddress(relayNetwork.peerAddresses().get(index));
   }
 }

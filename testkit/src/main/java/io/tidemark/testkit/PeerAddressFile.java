@@ -36,12 +36,12 @@ final class PeerAddressFile {
   }
 
   /** Nothing happens if they are there already. */
-  static void keep(Path file, List<HostPort> peers) {
+  static void writeIfAbsent(Path file, List<HostPort> peers) {
     if (Files.exists(file)) {
       return;
     }
     try {
-      Files.write(file, peers.stream().map(TidemarkMember::text).toList());
+      Files.write(file, peers.stream().map(TidemarkMember::formatAddress).toList());
     } catch (IOException e) {
       throw new UncheckedIOException("can't write " + file, e);
     }

@@ -20,9 +20,9 @@ import java.nio.file.Path;
 public record TestCertificates(
     Path caFile, Path serverCertFile, Path serverKeyFile, Path clientCertFile, Path clientKeyFile) {
   /** Makes them in a directory that exists. Takes some milliseconds. */
-  static TestCertificates in(Path directory) {
+  static TestCertificates generate(Path directory) {
     try {
-      X509Bundle authority =
+      X509Bundle ca =
           new CertificateBuilder()
               .ecp256()
               .subject("CN=Tidemark testkit")
@@ -37,21 +37,21 @@ public record TestCertificates(
               .addSanIpAddress("::1")
               .addExtendedKeyUsageServerAuth()
               .addExtendedKeyUsageClientAuth()
-              .buildIssuedBy(authority);
+              .buildIssuedBy(ca);
       X509Bundle client =
           new CertificateBuilder()
               .ecp256()
               .subject("CN=root")
               .addExtendedKeyUsageClientAuth()
-              .buildIssuedBy(authority);
+              .buildIssuedBy(ca);
       return new TestCertificates(
-          write(directory, "ca.pem", authority.getCertificatePEM()),
+          write(directory, "ca.pem", ca.getCertificatePEM()),
           write(directory, "server.pem", server.getCertificatePathPEM()),
           write(directory, "server-key.pem", server.getPrivateKeyPEM()),
           write(directory, "client.pem", client.getCertificatePathPEM()),
           write(directory, "client-key.pem", client.getPrivateKeyPEM()));
-    } catch (Exception failed) { // the builder's signature says no more
-      throw new IllegalStateException("can't make certificates in " + directory, failed);
+    } catch (Exception failure) { // the builder's signature says no more
+      throw new IllegalStateException("can't make certificates in " + directory, failure);
     }
   }
 

@@ -37,14 +37,14 @@ import org.jspecify.annotations.Nullable;
  * runs and deletes the data, unless {@link ClusterBuilder#withDataDirectory} named a place for it.
  */
 public final class TidemarkCluster implements AutoCloseable {
-  private static final Duration LEADER = Duration.ofSeconds(30);
-  private static final long LOOK_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
+  private static final Duration LEADER_TIMEOUT = Duration.ofSeconds(30);
+  private static final long POLL_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
 
   private final Duration startTimeout;
   private final Path directory;
   private final boolean temporary;
-  private final RelayNetwork network;
-  private final AdjustableLeaseClock leaseTime = new AdjustableLeaseClock(System::nanoTime);
+  private final RelayNetwork relayNetwork;
+  private final AdjustableLeaseClock leaseClock = new AdjustableLeaseClock(System::nanoTime);
   private final @Nullable TestCertificates certificates;
   private final List<TidemarkMember> members;
 
@@ -52,39 +52,40 @@ public final class TidemarkCluster implements AutoCloseable {
     this.startTimeout = builder.startTimeout();
     this.directory = directory;
     this.temporary = builder.directory() == null;
-    this.certificates = builder.ssl() ? TestCertificates.in(directory) : null;
-    this.network = temporary ? network(builder, List.of()) : keptNetwork(builder, directory);
+    this.certificates = builder.ssl() ? TestCertificates.generate(directory) : null;
+    this.relayNetwork =
+        temporary ? network(builder, List.of()) : persistentNetwork(builder, directory);
     this.members =
         IntStream.range(0, builder.nodes())
             .mapToObj(
                 i ->
                     new TidemarkMember(
                         i,
-                        MemberLaunchSpec.of(builder, i, directory, network, certificates),
-                        network,
-                        leaseTime))
+                        MemberLaunchSpec.of(builder, i, directory, relayNetwork, certificates),
+                        relayNetwork,
+                        leaseClock))
             .toList();
   }
 
   /** One that isn't started. A temporary directory goes again if this fails. */
   static TidemarkCluster of(ClusterBuilder builder) {
-    Path kept = builder.directory();
+    Path dataDirectory = builder.directory();
     Path directory;
     try {
       directory =
-          kept == null
+          dataDirectory == null
               ? Files.createTempDirectory(builder.prefix() + "-")
-              : Files.createDirectories(kept);
+              : Files.createDirectories(dataDirectory);
     } catch (IOException e) {
       throw new UncheckedIOException("no directory for a cluster", e);
     }
     try {
       return new TidemarkCluster(builder, directory);
-    } catch (RuntimeException | Error failed) { // an error: with the wrong Netty, say
-      if (kept == null) {
+    } catch (RuntimeException | Error failure) { // an error: with the wrong Netty, say
+      if (dataDirectory == null) {
         delete(directory);
       }
-      throw failed;
+      throw failure;
     }
   }
 
@@ -92,14 +93,14 @@ public final class TidemarkCluster implements AutoCloseable {
     return new RelayNetwork(builder.prefix(), builder.nodes(), peers);
   }
 
-  private static RelayNetwork keptNetwork(ClusterBuilder builder, Path directory) {
+  private static RelayNetwork persistentNetwork(ClusterBuilder builder, Path directory) {
     Path file = directory.resolve(builder.prefix() + ".peers");
-    RelayNetwork network = network(builder, PeerAddressFile.read(file, builder.nodes()));
+    RelayNetwork relayNetwork = network(builder, PeerAddressFile.read(file, builder.nodes()));
     try {
-      PeerAddressFile.keep(file, network.peerAddresses());
-      return network;
+      PeerAddressFile.writeIfAbsent(file, relayNetwork.peerAddresses());
+      return relayNetwork;
     } catch (UncheckedIOException e) {
-      network.close();
+      relayNetwork.close();
       throw e;
     }
   }
@@ -114,9 +115,9 @@ public final class TidemarkCluster implements AutoCloseable {
     try {
       members.forEach(TidemarkMember::launch);
       members.forEach(member -> member.awaitReady(startTimeout));
-    } catch (RuntimeException | Error failed) {
+    } catch (RuntimeException | Error failure) {
       close();
-      throw failed;
+      throw failure;
     }
   }
 
@@ -128,7 +129,7 @@ public final class TidemarkCluster implements AutoCloseable {
 
   /** Stops all members in order. The data stays. */
   public void stop() {
-    network.heal();
+    relayNetwork.heal();
     members.forEach(TidemarkMember::stop);
   }
 
@@ -163,8 +164,8 @@ public final class TidemarkCluster implements AutoCloseable {
   }
 
   /** The time by which leases run out here. */
-  public AdjustableLeaseClock leaseTime() {
-    return leaseTime;
+  public AdjustableLeaseClock leaseClock() {
+    return leaseClock;
   }
 
   /**
@@ -175,15 +176,17 @@ public final class TidemarkCluster implements AutoCloseable {
     return awaitLeaderAmong(new HashSet<>(members));
   }
 
-  /** The leader among the others, once there is one: after {@code former} was cut off, say. */
-  public TidemarkMember awaitLeaderOtherThan(TidemarkMember former) {
+  /**
+   * The leader among the others, once there is one: after {@code formerLeader} was cut off, say.
+   */
+  public TidemarkMember awaitLeaderOtherThan(TidemarkMember formerLeader) {
     Set<TidemarkMember> others = new HashSet<>(members);
-    others.remove(former);
+    others.remove(formerLeader);
     return awaitLeaderAmong(others);
   }
 
   private TidemarkMember awaitLeaderAmong(Set<TidemarkMember> candidates) {
-    long deadline = System.nanoTime() + LEADER.toNanos();
+    long deadline = System.nanoTime() + LEADER_TIMEOUT.toNanos();
     while (System.nanoTime() - deadline < 0) {
       Optional<TidemarkMember> leader =
           candidates.stream()
@@ -192,13 +195,13 @@ public final class TidemarkCluster implements AutoCloseable {
       if (leader.isPresent()) {
         return leader.get();
       }
-      LockSupport.parkNanos(LOOK_NANOS);
+      LockSupport.parkNanos(POLL_INTERVAL_NANOS);
       if (Thread.interrupted()) {
         Thread.currentThread().interrupt();
         throw new IllegalStateException("interrupted while waiting for a leader");
       }
     }
-    throw new IllegalStateException("no leader among " + candidates + " within " + LEADER);
+    throw new IllegalStateException("no leader among " + candidates + " within " + LEADER_TIMEOUT);
   }
 
   /**
@@ -207,11 +210,11 @@ public final class TidemarkCluster implements AutoCloseable {
    */
   @SafeVarargs
   public final void partition(Set<TidemarkMember>... groups) {
-    List<Set<Integer>> numbers = new ArrayList<>();
+    List<Set<Integer>> indexGroups = new ArrayList<>();
     for (Set<TidemarkMember> group : groups) {
-      numbers.add(group.stream().map(TidemarkMember::index).collect(Collectors.toSet()));
+      indexGroups.add(group.stream().map(TidemarkMember::index).collect(Collectors.toSet()));
     }
-    network.partition(numbers);
+    relayNetwork.partition(indexGroups);
   }
 
   /** Cuts a member off from all others; clients still reach it. */
@@ -223,25 +226,25 @@ public final class TidemarkCluster implements AutoCloseable {
 
   /** Nothing that {@code from} sends reaches {@code to}; the other way stays as it is. */
   public void cutOneWay(TidemarkMember from, TidemarkMember to) {
-    network.cutOneWay(from.index(), to.index());
+    relayNetwork.cutOneWay(from.index(), to.index());
   }
 
   /** All members hear each other again; what was held back arrives. */
   public void heal() {
-    network.heal();
+    relayNetwork.heal();
   }
 
   @Override
   public void close() {
-    everyone(temporary ? TidemarkMember::kill : TidemarkMember::stop);
-    network.close();
+    forEachMemberInParallel(temporary ? TidemarkMember::kill : TidemarkMember::stop);
+    relayNetwork.close();
     if (temporary) {
       delete(directory);
     }
   }
 
   /** At once, each on a thread of its own: each waits for threads to end. */
-  private void everyone(Consumer<TidemarkMember> action) {
+  private void forEachMemberInParallel(Consumer<TidemarkMember> action) {
     List<Thread> threads =
         members.stream().map(m -> new Thread(() -> action.accept(m), m + "-close")).toList();
     threads.forEach(Thread::start);

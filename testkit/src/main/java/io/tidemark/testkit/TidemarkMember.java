@@ -30,21 +30,24 @@ public final class TidemarkMember {
   private final String scheme;
   private final Path directory;
   private final List<String> flags;
-  private final RelayNetwork network;
-  private final AdjustableLeaseClock time;
+  private final RelayNetwork relayNetwork;
+  private final AdjustableLeaseClock leaseClock;
 
   @GuardedBy("this")
   private @Nullable Member running;
 
   TidemarkMember(
-      int index, MemberLaunchSpec plan, RelayNetwork network, AdjustableLeaseClock time) {
+      int index,
+      MemberLaunchSpec spec,
+      RelayNetwork relayNetwork,
+      AdjustableLeaseClock leaseClock) {
     this.index = index;
-    this.name = plan.name();
-    this.scheme = plan.scheme();
-    this.directory = plan.directory();
-    this.flags = plan.flags();
-    this.network = network;
-    this.time = time;
+    this.name = spec.name();
+    this.scheme = spec.scheme();
+    this.directory = spec.directory();
+    this.flags = spec.flags();
+    this.relayNetwork = relayNetwork;
+    this.leaseClock = leaseClock;
   }
 
   /** Number in the cluster, from 0. */
@@ -59,15 +62,15 @@ public final class TidemarkMember {
 
   /** Where clients reach it. */
   public URI clientEndpoint() {
-    return URI.create(scheme + "://" + text(network.clientAddress(index)));
+    return URI.create(scheme + "://" + formatAddress(relayNetwork.clientAddress(index)));
   }
 
   /** Its peer URL. */
   public URI peerEndpoint() {
-    return URI.create("http://" + text(network.peerAddresses().get(index)));
+    return URI.create("http://" + formatAddress(relayNetwork.peerAddresses().get(index)));
   }
 
-  static String text(io.tidemark.clusterconfig.types.HostPort address) {
+  static String formatAddress(io.tidemark.clusterconfig.types.HostPort address) {
     return address.host() + ":" + address.port();
   }
 
@@ -93,15 +96,15 @@ public final class TidemarkMember {
 
   /** Its id, as member lists and response headers show it. It has to run. */
   public synchronized long id() {
-    return present().id();
+    return requireRunning().id();
   }
 
   /** The member itself, for what isn't offered here. It has to run. */
   public synchronized Member server() {
-    return present();
+    return requireRunning();
   }
 
-  private synchronized Member present() {
+  private synchronized Member requireRunning() {
     if (running == null) {
       throw new IllegalStateException(name + " is down");
     }
@@ -113,14 +116,14 @@ public final class TidemarkMember {
     if (running != null) {
       return;
     }
-    EmbeddingOptions embedding =
+    EmbeddingOptions embeddingOptions =
         EmbeddingOptions.defaults()
-            .withLeaseClock(time::nanos)
-            .withPeerRoutes(asked -> network.route(index, asked));
+            .withLeaseClock(leaseClock::nanos)
+            .withPeerRoutes(address -> relayNetwork.route(index, address));
     try {
-      Member member = Member.start(config(), embedding);
+      Member member = Member.start(config(), embeddingOptions);
       running = member;
-      network.attach(index, member.clientPorts().get(0), member.peerPort());
+      relayNetwork.attach(index, member.clientPorts().get(0), member.peerPort());
     } catch (IOException e) {
       throw new UncheckedIOException(name + " can't start", e);
     }
@@ -135,10 +138,10 @@ public final class TidemarkMember {
   }
 
   /** Waits until it serves. */
-  void awaitReady(Duration atMost) {
-    Member member = present();
+  void awaitReady(Duration timeout) {
+    Member member = requireRunning();
     try {
-      member.ready().get(atMost.toNanos(), TimeUnit.NANOSECONDS);
+      member.ready().get(timeout.toNanos(), TimeUnit.NANOSECONDS);
     } catch (TimeoutException | ExecutionException | CancellationException e) {
       throw new IllegalStateException(name + " doesn't serve", e);
     } catch (InterruptedException e) {
@@ -155,11 +158,11 @@ public final class TidemarkMember {
 
   /** Stops it in order: it hands its leadership over and closes its store. */
   public void stop() {
-    Member member = takeDown();
+    Member member = getAndClearRunning();
     if (member != null) {
-      network.resume(index);
+      relayNetwork.resume(index);
       member.close();
-      network.detach(index);
+      relayNetwork.detach(index);
     }
   }
 
@@ -170,15 +173,15 @@ public final class TidemarkMember {
    * that had reached its log's queue by then may still be written, though nobody was told of them.
    */
   public void kill() {
-    Member member = takeDown();
+    Member member = getAndClearRunning();
     if (member != null) {
-      network.detach(index);
+      relayNetwork.detach(index);
       member.abort();
-      network.resume(index);
+      relayNetwork.resume(index);
     }
   }
 
-  private synchronized @Nullable Member takeDown() {
+  private synchronized @Nullable Member getAndClearRunning() {
     Member member = running;
     running = null;
     return member;
@@ -196,12 +199,12 @@ public final class TidemarkMember {
    * how much time passes.
    */
   public void pause() {
-    network.pause(index);
+    relayNetwork.pause(index);
   }
 
   /** Ends {@link #pause}; what was held back arrives. */
   public void resume() {
-    network.resume(index);
+    relayNetwork.resume(index);
   }
 
   @Override

@@ -8,31 +8,31 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
 
 class AdjustableLeaseClockTest {
-  private final AtomicLong real = new AtomicLong(1_000);
-  private final AdjustableLeaseClock time = new AdjustableLeaseClock(real::get);
+  private final AtomicLong systemClock = new AtomicLong(1_000);
+  private final AdjustableLeaseClock clock = new AdjustableLeaseClock(systemClock::get);
 
   @Test
-  void goesWithRealTimeAndCanBeMovedOn() {
-    assertEquals(1_000, time.nanos());
-    real.addAndGet(5);
-    assertEquals(1_005, time.nanos());
-    time.advance(Duration.ofNanos(100));
-    assertEquals(1_105, time.nanos());
-    assertThrows(IllegalArgumentException.class, () -> time.advance(Duration.ofNanos(-1)));
+  void followsSystemClockAndCanBeAdvanced() {
+    assertEquals(1_000, clock.nanos());
+    systemClock.addAndGet(5);
+    assertEquals(1_005, clock.nanos());
+    clock.advance(Duration.ofNanos(100));
+    assertEquals(1_105, clock.nanos());
+    assertThrows(IllegalArgumentException.class, () -> clock.advance(Duration.ofNanos(-1)));
   }
 
   @Test
-  void standsStillAndGoesOnFromThere() {
-    time.stop();
-    real.addAndGet(50);
-    time.stop();
-    assertEquals(1_000, time.nanos());
-    time.advance(Duration.ofNanos(7));
-    assertEquals(1_007, time.nanos());
-    time.go();
-    assertEquals(1_007, time.nanos());
-    real.addAndGet(3);
-    time.go();
-    assertEquals(1_010, time.nanos());
+  void pausesAndResumesFromSameTime() {
+    clock.pause();
+    systemClock.addAndGet(50);
+    clock.pause();
+    assertEquals(1_000, clock.nanos());
+    clock.advance(Duration.ofNanos(7));
+    assertEquals(1_007, clock.nanos());
+    clock.resume();
+    assertEquals(1_007, clock.nanos());
+    systemClock.addAndGet(3);
+    clock.resume();
+    assertEquals(1_010, clock.nanos());
   }
 }

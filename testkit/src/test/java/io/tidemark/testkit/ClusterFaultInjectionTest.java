@@ -24,24 +24,24 @@ class ClusterFaultInjectionTest {
   private final TidemarkCluster cluster = extension.cluster();
 
   @AfterEach
-  void everybodyIsWell() {
+  void restoreCluster() {
     cluster.heal();
     cluster.members().forEach(TidemarkMember::resume);
     cluster.start();
   }
 
   @Test
-  void writesGoOnWithoutAKilledLeaderAndItComesBack() throws Exception {
-    try (StringKvClient keys = StringKvClient.at(cluster)) {
-      keys.put("killed", "before");
+  void writesContinueAfterLeaderIsKilledAndItRejoins() throws Exception {
+    try (StringKvClient stringKvClient = StringKvClient.connect(cluster)) {
+      stringKvClient.put("killed", "before");
       TidemarkMember leader = cluster.awaitLeader();
       URI endpoint = leader.clientEndpoint();
       leader.kill();
       assertFalse(leader.isRunning());
-      keys.put("killed", "meanwhile");
+      stringKvClient.put("killed", "meanwhile");
       leader.start();
       assertEquals(endpoint, leader.clientEndpoint());
-      try (StringKvClient back = StringKvClient.at(leader)) {
+      try (StringKvClient back = StringKvClient.connect(leader)) {
         assertEquals(List.of("meanwhile"), back.get("killed"));
       }
     }
@@ -50,69 +50,69 @@ class ClusterFaultInjectionTest {
   @Test
   void restartKeepsDataAndEndpoints() throws Exception {
     List<URI> endpoints = cluster.clientEndpoints();
-    try (StringKvClient keys = StringKvClient.at(cluster)) {
-      keys.put("restarted", "kept");
+    try (StringKvClient stringKvClient = StringKvClient.connect(cluster)) {
+      stringKvClient.put("restarted", "kept");
       cluster.restart();
       assertEquals(endpoints, cluster.clientEndpoints());
-      assertEquals(List.of("kept"), keys.get("restarted"));
+      assertEquals(List.of("kept"), stringKvClient.get("restarted"));
     }
   }
 
   @Test
-  void allKilledAtOnceKeepWhatWasAnswered() throws Exception {
-    try (StringKvClient keys = StringKvClient.at(cluster)) {
-      keys.put("all-killed", "kept");
+  void acknowledgedWritesSurviveKillingAllMembers() throws Exception {
+    try (StringKvClient stringKvClient = StringKvClient.connect(cluster)) {
+      stringKvClient.put("all-killed", "kept");
       cluster.members().forEach(TidemarkMember::kill);
       cluster.start();
-      assertEquals(List.of("kept"), keys.get("all-killed"));
+      assertEquals(List.of("kept"), stringKvClient.get("all-killed"));
     }
   }
 
   @Test
-  void aPausedMemberIsSilentUntilItGoesOn() throws Exception {
+  void pausedMemberDoesNotRespondUntilResumed() throws Exception {
     TidemarkMember leader = cluster.awaitLeader();
     TidemarkMember paused = cluster.member(leader.index() == 0 ? 1 : 0);
-    try (StringKvClient one = StringKvClient.at(paused);
-        StringKvClient others = StringKvClient.at(leader)) {
+    try (StringKvClient one = StringKvClient.connect(paused);
+        StringKvClient others = StringKvClient.connect(leader)) {
       one.put("paused", "before");
       paused.pause();
-      CompletableFuture<List<String>> asked = one.ask("paused", true);
-      assertThrows(TimeoutException.class, () -> asked.get(300, TimeUnit.MILLISECONDS));
+      CompletableFuture<List<String>> pendingGet = one.getAsync("paused", true);
+      assertThrows(TimeoutException.class, () -> pendingGet.get(300, TimeUnit.MILLISECONDS));
       others.put("paused", "meanwhile");
       paused.resume();
-      assertEquals(1, asked.get(30, TimeUnit.SECONDS).size());
+      assertEquals(1, pendingGet.get(30, TimeUnit.SECONDS).size());
       assertEquals(List.of("meanwhile"), one.get("paused"));
     }
   }
 
   @Test
-  void aLeaderThatIsCutOffIsReplacedAndLearnsOfIt() throws Exception {
+  void isolatedLeaderIsReplacedAndCatchesUp() throws Exception {
     TidemarkMember former = cluster.awaitLeader();
-    try (StringKvClient alone = StringKvClient.at(former)) {
+    try (StringKvClient alone = StringKvClient.connect(former)) {
       alone.put("cut", "before");
       cluster.isolate(former);
       TidemarkMember next = cluster.awaitLeaderOtherThan(former);
       assertNotEquals(former, next);
-      try (StringKvClient majority = StringKvClient.at(next)) {
+      try (StringKvClient majority = StringKvClient.connect(next)) {
         majority.put("cut", "meanwhile");
       }
-      assertEquals(List.of("before"), alone.local("cut"));
+      assertEquals(List.of("before"), alone.getSerializable("cut"));
       cluster.heal();
       assertEquals(List.of("meanwhile"), alone.get("cut"));
     }
   }
 
   @Test
-  void oneDirectionCanBeCutAlone() throws Exception {
+  void supportsOneWayPartition() throws Exception {
     TidemarkMember leader = cluster.awaitLeader();
-    TidemarkMember deaf = cluster.member(leader.index() == 0 ? 1 : 0);
-    try (StringKvClient keys = StringKvClient.at(leader);
-        StringKvClient behind = StringKvClient.at(deaf)) {
-      keys.put("deaf", "before");
+    TidemarkMember follower = cluster.member(leader.index() == 0 ? 1 : 0);
+    try (StringKvClient stringKvClient = StringKvClient.connect(leader);
+        StringKvClient behind = StringKvClient.connect(follower)) {
+      stringKvClient.put("deaf", "before");
       assertEquals(List.of("before"), behind.get("deaf"));
-      cluster.cutOneWay(leader, deaf);
-      keys.put("deaf", "meanwhile");
-      assertEquals(List.of("before"), behind.local("deaf"));
+      cluster.cutOneWay(leader, follower);
+      stringKvClient.put("deaf", "meanwhile");
+      assertEquals(List.of("before"), behind.getSerializable("deaf"));
       cluster.heal();
       assertEquals(List.of("meanwhile"), behind.get("deaf"));
     }

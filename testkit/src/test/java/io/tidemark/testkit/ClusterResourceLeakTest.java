@@ -21,11 +21,11 @@ class ClusterResourceLeakTest {
 
   /** Classes, native libraries and what libraries set up once for all come first. */
   @BeforeAll
-  static void warm() throws IOException {
-    comeAndGo(3);
+  static void warmUp() throws IOException {
+    startAndCloseCluster(3);
   }
 
-  private static List<URI> comeAndGo(int nodes) throws IOException {
+  private static List<URI> startAndCloseCluster(int nodes) throws IOException {
     try (TidemarkCluster cluster =
         TidemarkCluster.builder().withNodes(nodes).withPrefix("brief").start()) {
       assertTrue(
@@ -36,14 +36,14 @@ class ClusterResourceLeakTest {
     }
   }
 
-  private static void assertNothingIsLeft(JvmResourceSnapshot before, int files) {
+  private static void assertNoLeaks(JvmResourceSnapshot before, int files) {
     JvmResourceSnapshot.await(
         "threads left: " + JvmResourceSnapshot.threadsSince(before),
         () -> JvmResourceSnapshot.threadsSince(before).isEmpty());
     JvmResourceSnapshot.await(
         "files left: " + JvmResourceSnapshot.openFiles() + " after " + files,
         () -> JvmResourceSnapshot.openFiles() <= files);
-    JvmResourceSnapshot after = JvmResourceSnapshot.now();
+    JvmResourceSnapshot after = JvmResourceSnapshot.capture();
     assertEquals(before.hooks(), after.hooks());
     assertEquals(before.properties(), after.properties());
     assertEquals(Set.of(), after.beans());
@@ -51,14 +51,14 @@ class ClusterResourceLeakTest {
 
   @Test
   @Timeout(120)
-  void tenClustersLeaveNoThreadNoPortAndNoHandle() throws IOException {
-    JvmResourceSnapshot before = JvmResourceSnapshot.now();
+  void tenClustersLeakNoThreadsPortsOrFileDescriptors() throws IOException {
+    JvmResourceSnapshot before = JvmResourceSnapshot.capture();
     List<URI> ports = new ArrayList<>();
     for (int i = 0; i < 9; i++) {
-      ports.addAll(comeAndGo(1));
+      ports.addAll(startAndCloseCluster(1));
     }
-    ports.addAll(comeAndGo(3));
-    assertNothingIsLeft(before, before.files());
+    ports.addAll(startAndCloseCluster(3));
+    assertNoLeaks(before, before.files());
     for (URI port : ports) {
       assertThrows(
           IOException.class,
@@ -70,16 +70,16 @@ class ClusterResourceLeakTest {
   @Test
   @Tag("long")
   @Timeout(900)
-  void aHundredClustersLeaveMemoryThreadsAndFilesAsTheyWere() throws IOException {
+  void hundredClustersLeakNoMemoryThreadsOrFiles() throws IOException {
     for (int i = 0; i < 20; i++) {
-      comeAndGo(3);
+      startAndCloseCluster(3);
     }
-    JvmResourceSnapshot before = JvmResourceSnapshot.now();
+    JvmResourceSnapshot before = JvmResourceSnapshot.capture();
     long heap = JvmResourceSnapshot.heapMib();
     long direct = JvmResourceSnapshot.directMib();
     long resident = JvmResourceSnapshot.residentMib();
     for (int i = 0; i < 100; i++) {
-      comeAndGo(i % 10 == 0 ? 3 : 1);
+      startAndCloseCluster(i % 10 == 0 ? 3 : 1);
       if (i % 10 == 9) {
         System.out.printf(
             "after %d clusters: heap %d MiB, direct %d MiB, resident %d MiB, %d threads, %d files%n",
@@ -91,7 +91,7 @@ class ClusterResourceLeakTest {
             JvmResourceSnapshot.openFiles());
       }
     }
-    assertNothingIsLeft(before, before.files());
+    assertNoLeaks(before, before.files());
     assertTrue(
         JvmResourceSnapshot.heapMib() <= heap + 8,
         "heap " + heap + " then " + JvmResourceSnapshot.heapMib());

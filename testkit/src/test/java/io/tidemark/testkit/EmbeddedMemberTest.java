@@ -34,11 +34,11 @@ class EmbeddedMemberTest {
     throw new IllegalArgumentException(read.toString());
   }
 
-  private MemberConfig anywhere() {
-    return in(directory);
+  private MemberConfig defaultConfig() {
+    return configFor(directory);
   }
 
-  private static MemberConfig in(Path directory) {
+  private static MemberConfig configFor(Path directory) {
     return config(
         "--data-dir=" + directory,
         "--listen-client-urls=http://127.0.0.1:0",
@@ -48,13 +48,13 @@ class EmbeddedMemberTest {
   }
 
   @Test
-  void aMemberInAnyJvm() throws Exception {
-    try (Member member = Member.start(anywhere())) {
+  void startsEmbeddedMember() throws Exception {
+    try (Member member = Member.start(defaultConfig())) {
       member.ready().get(30, TimeUnit.SECONDS);
       URI endpoint = URI.create("http://127.0.0.1:" + member.clientPorts().get(0));
-      try (StringKvClient keys = StringKvClient.at(List.of(endpoint))) {
-        keys.put("greeting", "hello");
-        assertEquals(List.of("hello"), keys.get("greeting"));
+      try (StringKvClient stringKvClient = StringKvClient.connect(List.of(endpoint))) {
+        stringKvClient.put("greeting", "hello");
+        assertEquals(List.of("hello"), stringKvClient.get("greeting"));
       }
       assertTrue(member.isLeader());
       assertTrue(member.peerPort() > 0);
@@ -63,51 +63,53 @@ class EmbeddedMemberTest {
   }
 
   @Test
-  void closeIsToldAndTheDataIsThereAgain() throws Exception {
-    Member member = Member.start(anywhere());
+  void closeIsSignaledAndDataSurvivesRestart() throws Exception {
+    Member member = Member.start(defaultConfig());
     member.ready().get(30, TimeUnit.SECONDS);
     long id = member.id();
-    try (StringKvClient keys =
-        StringKvClient.at(List.of(URI.create("http://127.0.0.1:" + member.clientPorts().get(0))))) {
-      keys.put("kept", "1");
+    try (StringKvClient stringKvClient =
+        StringKvClient.connect(
+            List.of(URI.create("http://127.0.0.1:" + member.clientPorts().get(0))))) {
+      stringKvClient.put("kept", "1");
     }
     member.close();
     member.close();
     assertTrue(member.terminated().isDone());
     assertFalse(member.terminated().isCompletedExceptionally());
-    try (Member again = Member.start(anywhere())) {
+    try (Member again = Member.start(defaultConfig())) {
       again.ready().get(30, TimeUnit.SECONDS);
       assertEquals(id, again.id());
-      try (StringKvClient keys =
-          StringKvClient.at(
+      try (StringKvClient stringKvClient =
+          StringKvClient.connect(
               List.of(URI.create("http://127.0.0.1:" + again.clientPorts().get(0))))) {
-        assertEquals(List.of("1"), keys.get("kept"));
+        assertEquals(List.of("1"), stringKvClient.get("kept"));
       }
     }
   }
 
   /** Their ids are the same, as they follow from the flags; nothing else is. */
   @Test
-  void closingAMemberLeavesItsTwinAlone() throws Exception {
-    try (Member twin = Member.start(in(directory.resolve("one")))) {
+  void closingMemberDoesNotAffectAnotherWithSameId() throws Exception {
+    try (Member twin = Member.start(configFor(directory.resolve("one")))) {
       twin.ready().get(30, TimeUnit.SECONDS);
-      Member member = Member.start(in(directory.resolve("other")));
+      Member member = Member.start(configFor(directory.resolve("other")));
       member.ready().get(30, TimeUnit.SECONDS);
       assertEquals(twin.id(), member.id());
       member.close();
-      try (StringKvClient keys =
-          StringKvClient.at(List.of(URI.create("http://127.0.0.1:" + twin.clientPorts().get(0))))) {
-        keys.put("greeting", "hello");
-        assertEquals(List.of("hello"), keys.get("greeting"));
+      try (StringKvClient stringKvClient =
+          StringKvClient.connect(
+              List.of(URI.create("http://127.0.0.1:" + twin.clientPorts().get(0))))) {
+        stringKvClient.put("greeting", "hello");
+        assertEquals(List.of("hello"), stringKvClient.get("greeting"));
       }
     }
   }
 
   /** The store and the log are open by then; all of it must be closed again. */
   @Test
-  void aStartThatFailsLeavesNothingOpen() throws Exception {
-    Member.start(anywhere()).close();
-    JvmResourceSnapshot before = JvmResourceSnapshot.now();
+  void failedStartReleasesResources() throws Exception {
+    Member.start(defaultConfig()).close();
+    JvmResourceSnapshot before = JvmResourceSnapshot.capture();
     try (ServerSocket taken = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
       MemberConfig config =
           config(
@@ -116,14 +118,15 @@ class EmbeddedMemberTest {
               "--advertise-client-urls=http://127.0.0.1:2379",
               "--listen-peer-urls=http://127.0.0.1:0",
               "--initial-cluster-token=my-program");
-      IOException refused = assertThrows(IOException.class, () -> Member.start(config));
+      IOException rejection = assertThrows(IOException.class, () -> Member.start(config));
       assertTrue(
-          String.valueOf(refused.getMessage()).startsWith("cannot listen on"), refused::toString);
+          String.valueOf(rejection.getMessage()).startsWith("cannot listen on"),
+          rejection::toString);
     }
     JvmResourceSnapshot.await(
         "threads left: " + JvmResourceSnapshot.threadsSince(before),
         () -> JvmResourceSnapshot.threadsSince(before).isEmpty());
-    try (Member member = Member.start(anywhere())) {
+    try (Member member = Member.start(defaultConfig())) {
       member.ready().get(30, TimeUnit.SECONDS);
     }
   }

@@ -22,7 +22,7 @@ class EmbeddingDocSnippetsTest {
     for (String tree : List.of("src/test/java", "../examples/src")) {
       try (Stream<Path> files = Files.walk(Path.of(tree))) {
         for (Path file : files.filter(f -> f.toString().endsWith(".java")).toList()) {
-          sources.add(words(Files.readString(file)));
+          sources.add(stripWhitespace(Files.readString(file)));
         }
       }
     }
@@ -30,9 +30,9 @@ class EmbeddingDocSnippetsTest {
     int count = 0;
     while (snippets.find()) {
       for (String part : snippets.group(1).split("\n\\s*// \\.\\.\\.\n", -1)) {
-        String wanted = words(part);
+        String expected = stripWhitespace(part);
         assertTrue(
-            sources.stream().anyMatch(source -> source.contains(wanted)),
+            sources.stream().anyMatch(source -> source.contains(expected)),
             () -> "untested: " + part);
         count++;
       }
@@ -41,7 +41,7 @@ class EmbeddingDocSnippetsTest {
   }
 
   /** Layout is of no account. */
-  private static String words(String text) {
+  private static String stripWhitespace(String text) {
     return text.replaceAll("\\s+", "");
   }
 }

@@ -31,9 +31,9 @@ import javax.management.ObjectName;
  */
 record JvmResourceSnapshot(
     Set<String> threads, int files, Set<String> hooks, Properties properties, Set<String> beans) {
-  private static final long PATIENCE_NANOS = TimeUnit.SECONDS.toNanos(30);
+  private static final long TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(30);
 
-  static JvmResourceSnapshot now() {
+  static JvmResourceSnapshot capture() {
     return new JvmResourceSnapshot(
         threadNames(), openFiles(), hookNames(), systemProperties(), beanNames());
   }
@@ -90,7 +90,7 @@ record JvmResourceSnapshot(
   }
 
   static void await(String what, BooleanSupplier condition) {
-    long deadline = System.nanoTime() + PATIENCE_NANOS;
+    long deadline = System.nanoTime() + TIMEOUT_NANOS;
     while (!condition.getAsBoolean()) {
       if (System.nanoTime() - deadline > 0) {
         throw new AssertionError(what);

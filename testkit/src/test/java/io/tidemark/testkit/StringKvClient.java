@@ -18,16 +18,16 @@ final class StringKvClient implements AutoCloseable {
     this.client = client;
   }
 
-  static StringKvClient at(List<URI> endpoints) {
+  static StringKvClient connect(List<URI> endpoints) {
     return new StringKvClient(Client.builder().endpoints(endpoints).build());
   }
 
-  static StringKvClient at(TidemarkMember member) {
-    return at(List.of(member.clientEndpoint()));
+  static StringKvClient connect(TidemarkMember member) {
+    return connect(List.of(member.clientEndpoint()));
   }
 
-  static StringKvClient at(TidemarkCluster cluster) {
-    return at(cluster.clientEndpoints());
+  static StringKvClient connect(TidemarkCluster cluster) {
+    return connect(cluster.clientEndpoints());
   }
 
   static ByteSequence bytes(String text) {
@@ -38,20 +38,20 @@ final class StringKvClient implements AutoCloseable {
     client.getKVClient().put(bytes(key), bytes(value)).get(30, TimeUnit.SECONDS);
   }
 
-  CompletableFuture<List<String>> ask(String key, boolean serializable) {
+  CompletableFuture<List<String>> getAsync(String key, boolean serializable) {
     return client
         .getKVClient()
         .get(bytes(key), GetOption.builder().withSerializable(serializable).build())
-        .thenApply(answer -> answer.getKvs().stream().map(KeyValue::getValue).toList())
+        .thenApply(response -> response.getKvs().stream().map(KeyValue::getValue).toList())
         .thenApply(values -> values.stream().map(v -> v.toString(StandardCharsets.UTF_8)).toList());
   }
 
   List<String> get(String key) throws Exception {
-    return ask(key, false).get(30, TimeUnit.SECONDS);
+    return getAsync(key, false).get(30, TimeUnit.SECONDS);
   }
 
-  List<String> local(String key) throws Exception {
-    return ask(key, true).get(30, TimeUnit.SECONDS);
+  List<String> getSerializable(String key) throws Exception {
+    return getAsync(key, true).get(30, TimeUnit.SECONDS);
   }
 
   @Override

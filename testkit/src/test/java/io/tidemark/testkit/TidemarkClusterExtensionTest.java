@@ -23,17 +23,17 @@ class TidemarkClusterExtensionTest {
   private static TidemarkCluster outermost;
 
   @BeforeAll
-  static void remember() {
+  static void captureCluster() {
     outermost = extension.cluster();
   }
 
   @Nested
   class FirstNestedClass {
     @Test
-    void theClusterIsThatOfTheOuterClass() throws Exception {
+    void sharesClusterOfOuterClass() throws Exception {
       assertSame(outermost, extension.cluster());
-      try (StringKvClient keys = StringKvClient.at(extension.cluster())) {
-        assertEquals(List.of(), keys.get("a"));
+      try (StringKvClient stringKvClient = StringKvClient.connect(extension.cluster())) {
+        assertEquals(List.of(), stringKvClient.get("a"));
       }
     }
   }
@@ -42,7 +42,7 @@ class TidemarkClusterExtensionTest {
   class SecondNestedClass extends FirstNestedClass {}
 
   @Test
-  void classesSideBySideKeepItUntilTheLastHasEnded() {
+  void concurrentClassesShareClusterUntilLastOneFinishes() {
     TidemarkClusterExtension inherited =
         new TidemarkClusterExtension(TidemarkCluster.builder().withPrefix("inherited"));
     inherited.beforeAll(context("one"));

@@ -29,26 +29,28 @@ class TidemarkClusterTest {
           + "grpc_service=\"etcdserverpb.KV\",grpc_type=\"unary\"}";
 
   @Test
-  void onePartitionedClusterLeavesAnotherAlone() throws Exception {
-    try (TidemarkCluster sick = TidemarkCluster.builder().withNodes(3).withPrefix("sick").start();
-        TidemarkCluster well = TidemarkCluster.builder().withNodes(3).withPrefix("well").start()) {
-      TidemarkMember leader = well.awaitLeader();
+  void partitionOfOneClusterDoesNotAffectAnother() throws Exception {
+    try (TidemarkCluster partitioned =
+            TidemarkCluster.builder().withNodes(3).withPrefix("sick").start();
+        TidemarkCluster healthy =
+            TidemarkCluster.builder().withNodes(3).withPrefix("well").start()) {
+      TidemarkMember leader = healthy.awaitLeader();
       long term = leader.term();
-      TidemarkMember cut = sick.awaitLeader();
-      sick.partition(); // everybody alone
-      try (StringKvClient keys = StringKvClient.at(leader)) {
+      TidemarkMember isolated = partitioned.awaitLeader();
+      partitioned.partition(); // everybody alone
+      try (StringKvClient stringKvClient = StringKvClient.connect(leader)) {
         for (int i = 0; i < 5; i++) {
-          keys.put("well", String.valueOf(i));
+          stringKvClient.put("well", String.valueOf(i));
         }
       }
-      sick.heal();
-      sick.isolate(cut);
-      TidemarkMember next = sick.awaitLeaderOtherThan(cut);
-      try (StringKvClient keys = StringKvClient.at(next)) {
-        keys.put("sick", "1");
-        keys.put("sick", "2");
+      partitioned.heal();
+      partitioned.isolate(isolated);
+      TidemarkMember next = partitioned.awaitLeaderOtherThan(isolated);
+      try (StringKvClient stringKvClient = StringKvClient.connect(next)) {
+        stringKvClient.put("sick", "1");
+        stringKvClient.put("sick", "2");
       }
-      for (TidemarkMember member : sick.members()) {
+      for (TidemarkMember member : partitioned.members()) {
         assertTrue(
             MemberHttpClient.metric(member, "etcd_disk_wal_fsync_duration_seconds_count") > 0);
       }
@@ -57,12 +59,12 @@ class TidemarkClusterTest {
       assertTrue(next.term() > 1);
       assertEquals(5, MemberHttpClient.metric(leader, PUTS));
       assertEquals(2, MemberHttpClient.metric(next, PUTS));
-      assertEquals(0, MemberHttpClient.metric(cut, PUTS));
+      assertEquals(0, MemberHttpClient.metric(isolated, PUTS));
     }
   }
 
   @Test
-  void tlsByCertificatesOfItsOwn() throws Exception {
+  void generatesTlsCertificatesPerCluster() throws Exception {
     try (TidemarkCluster cluster =
         TidemarkCluster.builder().withPrefix("tls").withSsl(true).start()) {
       assertEquals("https", cluster.clientEndpoints().get(0).getScheme());
@@ -84,7 +86,7 @@ class TidemarkClusterTest {
   }
 
   @Test
-  void clientsCanBeAskedForCertificates() throws Exception {
+  void supportsClientCertAuth() throws Exception {
     try (TidemarkCluster cluster =
         TidemarkCluster.builder()
             .withPrefix("mutual")
@@ -111,75 +113,79 @@ class TidemarkClusterTest {
   }
 
   @Test
-  void leasesRunOutWhenTheirTimeIsMovedOn() throws Exception {
+  void leasesExpireWhenClockIsAdvanced() throws Exception {
     try (TidemarkCluster cluster = TidemarkCluster.builder().withPrefix("lease").start();
-        StringKvClient keys = StringKvClient.at(cluster)) {
-      long lease = keys.client.getLeaseClient().grant(3600).get(30, TimeUnit.SECONDS).getID();
-      CompletableFuture<WatchEvent> gone = new CompletableFuture<>();
-      keys.client
+        StringKvClient stringKvClient = StringKvClient.connect(cluster)) {
+      long lease =
+          stringKvClient.client.getLeaseClient().grant(3600).get(30, TimeUnit.SECONDS).getID();
+      CompletableFuture<WatchEvent> deleted = new CompletableFuture<>();
+      stringKvClient
+          .client
           .getWatchClient()
           .watch(
               StringKvClient.bytes("leased"),
               WatchOption.builder().withRevision(1).withNoPut(true).build(),
-              events -> gone.complete(events.getEvents().get(0)));
+              events -> deleted.complete(events.getEvents().get(0)));
       PutOption leased = PutOption.builder().withLeaseId(lease).build();
-      keys.client
+      stringKvClient
+          .client
           .getKVClient()
           .put(StringKvClient.bytes("leased"), StringKvClient.bytes("v"), leased)
           .get(30, TimeUnit.SECONDS);
-      cluster.leaseTime().advance(Duration.ofMinutes(59));
-      assertEquals(List.of("v"), keys.get("leased"));
-      cluster.leaseTime().advance(Duration.ofMinutes(2));
-      assertEquals(WatchEvent.EventType.DELETE, gone.get(30, TimeUnit.SECONDS).getEventType());
-      assertEquals(List.of(), keys.get("leased"));
+      cluster.leaseClock().advance(Duration.ofMinutes(59));
+      assertEquals(List.of("v"), stringKvClient.get("leased"));
+      cluster.leaseClock().advance(Duration.ofMinutes(2));
+      assertEquals(WatchEvent.EventType.DELETE, deleted.get(30, TimeUnit.SECONDS).getEventType());
+      assertEquals(List.of(), stringKvClient.get("leased"));
     }
   }
 
   @Test
-  void furtherFlagsReachTheMembersAndWrongOnesAreTold() throws Exception {
-    ClusterBuilder wrong = TidemarkCluster.builder().withAdditionalArgs("--max-txn-ops=many");
-    IllegalArgumentException refused = assertThrows(IllegalArgumentException.class, wrong::start);
-    assertTrue(String.valueOf(refused.getMessage()).contains("max-txn-ops"), refused::toString);
+  void appliesAdditionalArgsAndRejectsInvalidOnes() throws Exception {
+    ClusterBuilder invalid = TidemarkCluster.builder().withAdditionalArgs("--max-txn-ops=many");
+    IllegalArgumentException rejection =
+        assertThrows(IllegalArgumentException.class, invalid::start);
+    assertTrue(String.valueOf(rejection.getMessage()).contains("max-txn-ops"), rejection::toString);
     try (TidemarkCluster cluster =
         TidemarkCluster.builder().withAdditionalArgs("--enable-grpc-gateway=false").start()) {
-      String answer =
+      String response =
           MemberHttpClient.post(cluster.member(0), "/v3/kv/range", "{\"key\":\"YQ==\"}");
-      assertTrue(answer.startsWith("HTTP/1.1 404"), answer);
+      assertTrue(response.startsWith("HTTP/1.1 404"), response);
     }
   }
 
   @ParameterizedTest
   @ValueSource(ints = {1, 3})
-  void keptDataIsOpenedByTheNextCluster(int nodes, @TempDir Path data) throws Exception {
+  void nextClusterReopensDataDirectory(int nodes, @TempDir Path data) throws Exception {
     ClusterBuilder builder = TidemarkCluster.builder().withNodes(nodes).withDataDirectory(data);
     List<URI> peers;
     try (TidemarkCluster first = builder.start();
-        StringKvClient keys = StringKvClient.at(first)) {
-      keys.put("a", "1");
+        StringKvClient stringKvClient = StringKvClient.connect(first)) {
+      stringKvClient.put("a", "1");
       peers = first.peerEndpoints();
     }
     try (TidemarkCluster second = builder.start();
-        StringKvClient keys = StringKvClient.at(second)) {
+        StringKvClient stringKvClient = StringKvClient.connect(second)) {
       assertEquals(peers, second.peerEndpoints());
-      assertEquals(List.of("1"), keys.get("a"));
+      assertEquals(List.of("1"), stringKvClient.get("a"));
     }
     assertThrows(IllegalArgumentException.class, builder.withNodes(nodes + 1)::build);
   }
 
   @Test
-  void dataStaysInADirectoryThatWasNamed(@TempDir Path directory) throws Exception {
+  void keepsExplicitDataDirectoryAndDeletesTemporaryOne(@TempDir Path directory) throws Exception {
     Path data = directory.resolve("kept");
-    Path gone;
+    Path memberDirectory;
     try (TidemarkCluster cluster = TidemarkCluster.builder().withDataDirectory(data).start();
-        StringKvClient keys = StringKvClient.at(cluster)) {
-      keys.put("a", "1");
-      gone = cluster.member(0).dataDirectory();
+        StringKvClient stringKvClient = StringKvClient.connect(cluster)) {
+      stringKvClient.put("a", "1");
+      memberDirectory = cluster.member(0).dataDirectory();
     }
-    assertTrue(Files.isDirectory(gone));
+    assertTrue(Files.isDirectory(memberDirectory));
     try (TidemarkCluster temporary = TidemarkCluster.builder().start()) {
-      gone = temporary.member(0).dataDirectory();
-      assertTrue(Files.isDirectory(gone));
+      memberDirectory = temporary.member(0).dataDirectory();
+      assertTrue(Files.isDirectory(memberDirectory));
     }
-    assertFalse(Files.exists(gone));
+    assertFalse(Files.exists(memberDirectory));
   }
 }

@@ -11,12 +11,12 @@ import org.junit.jupiter.api.Test;
 
 final class EtcdErrorTest {
   @Test
-  void holdsEveryRowOfTheContract() {
+  void definesEveryEtcdError() {
     assertEquals(63, EtcdError.values().length);
   }
 
   @Test
-  void idsAreUniqueSmallAndLeadBack() {
+  void idsAreUniqueFitInAByteAndRoundTrip() {
     assertEquals(
         EtcdError.values().length,
         Arrays.stream(EtcdError.values()).map(EtcdError::id).collect(Collectors.toSet()).size());
@@ -27,7 +27,7 @@ final class EtcdErrorTest {
   }
 
   @Test
-  void idsStandInLogsAndNeverMove() {
+  void persistedIdsAreStable() {
     assertEquals(1, EtcdError.EMPTY_KEY.id());
     assertEquals(9, EtcdError.COMPACTED.id());
     assertEquals(37, EtcdError.PERMISSION_DENIED.id());
@@ -35,7 +35,7 @@ final class EtcdErrorTest {
   }
 
   @Test
-  void unknownIdsAreRefused() {
+  void rejectsUnknownIds() {
     assertThrows(IllegalArgumentException.class, () -> EtcdError.byId(0));
     assertThrows(IllegalArgumentException.class, () -> EtcdError.byId(-1));
     assertThrows(
@@ -56,29 +56,31 @@ final class EtcdErrorTest {
   }
 
   @Test
-  void textsAndCodesAreTheContracts() {
-    assertSent(EtcdError.EMPTY_KEY, 3, "etcdserver: key is not provided");
-    assertSent(EtcdError.COMPACTED, 11, "etcdserver: mvcc: required revision has been compacted");
-    assertSent(
+  void messagesAndCodesMatchEtcd() {
+    assertCodeAndMessage(EtcdError.EMPTY_KEY, 3, "etcdserver: key is not provided");
+    assertCodeAndMessage(
+        EtcdError.COMPACTED, 11, "etcdserver: mvcc: required revision has been compacted");
+    assertCodeAndMessage(
         EtcdError.FUTURE_REV, 11, "etcdserver: mvcc: required revision is a future revision");
-    assertSent(EtcdError.NO_SPACE, 8, "etcdserver: mvcc: database space exceeded");
-    assertSent(EtcdError.LEASE_NOT_FOUND, 5, "etcdserver: requested lease not found");
-    assertSent(EtcdError.PEER_URL_EXIST, 9, "etcdserver: Peer URLs already exists");
-    assertSent(EtcdError.TOO_MANY_REQUESTS, 2, "etcdserver: too many requests");
-    assertSent(
+    assertCodeAndMessage(EtcdError.NO_SPACE, 8, "etcdserver: mvcc: database space exceeded");
+    assertCodeAndMessage(EtcdError.LEASE_NOT_FOUND, 5, "etcdserver: requested lease not found");
+    assertCodeAndMessage(EtcdError.PEER_URL_EXIST, 9, "etcdserver: Peer URLs already exists");
+    assertCodeAndMessage(EtcdError.TOO_MANY_REQUESTS, 2, "etcdserver: too many requests");
+    assertCodeAndMessage(
         EtcdError.MEMBER_NOT_ENOUGH_STARTED,
         2,
         "etcdserver: re-configuration failed due to not enough started members");
-    assertSent(EtcdError.PERMISSION_DENIED, 7, "etcdserver: permission denied");
-    assertSent(EtcdError.INVALID_AUTH_TOKEN, 16, "etcdserver: invalid auth token");
-    assertSent(EtcdError.NO_LEADER, 14, "etcdserver: no leader");
-    assertSent(EtcdError.NOT_LEADER, 9, "etcdserver: not leader");
-    assertSent(EtcdError.TIMEOUT, 14, "etcdserver: request timed out");
-    assertSent(EtcdError.CORRUPT, 15, "etcdserver: corrupt cluster");
-    assertSent(EtcdError.NOT_SUPPORTED_FOR_LEARNER, 9, "etcdserver: rpc not supported for learner");
+    assertCodeAndMessage(EtcdError.PERMISSION_DENIED, 7, "etcdserver: permission denied");
+    assertCodeAndMessage(EtcdError.INVALID_AUTH_TOKEN, 16, "etcdserver: invalid auth token");
+    assertCodeAndMessage(EtcdError.NO_LEADER, 14, "etcdserver: no leader");
+    assertCodeAndMessage(EtcdError.NOT_LEADER, 9, "etcdserver: not leader");
+    assertCodeAndMessage(EtcdError.TIMEOUT, 14, "etcdserver: request timed out");
+    assertCodeAndMessage(EtcdError.CORRUPT, 15, "etcdserver: corrupt cluster");
+    assertCodeAndMessage(
+        EtcdError.NOT_SUPPORTED_FOR_LEARNER, 9, "etcdserver: rpc not supported for learner");
   }
 
-  private static void assertSent(EtcdError error, int code, String message) {
+  private static void assertCodeAndMessage(EtcdError error, int code, String message) {
     assertEquals(code, error.code());
     assertEquals(message, error.message());
   }

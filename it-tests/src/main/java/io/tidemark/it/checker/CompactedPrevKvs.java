@@ -63,7 +63,7 @@ final class CompactedPrevKvs {
     WatchResponse.Builder completed = response.toBuilder().clearEvents();
     for (Event told : response.getEventsList()) {
       completed.addEvents(
-          log.at(told.getKv().getModRevision()).stream()
+          log.eventsAt(told.getKv().getModRevision()).stream()
               .filter(whole -> excuses(whole, told))
               .findFirst()
               .orElse(told));

@@ -102,7 +102,7 @@ public final class HistoryChecker {
       String scope,
       List<CompactionRecord> compactions) {
     HistoryChecker checker = new HistoryChecker(log, operations, scope, compactions);
-    checker.violations.addAll(log.faults());
+    checker.violations.addAll(log.violations());
     checker.explainPuts();
     checker.explainDeletes();
     for (KvOperation operation : checker.operations) {
@@ -226,7 +226,7 @@ public final class HistoryChecker {
     }
     Collections.sort(expected);
     List<String> written =
-        log.at(revision).stream()
+        log.eventsAt(revision).stream()
             .map(e -> write(e.getType(), key(e.getKv()), e.getKv().getValue().toStringUtf8()))
             .sorted()
             .toList();
@@ -288,7 +288,11 @@ public final class HistoryChecker {
       return;
     }
     if (done.changed() && !operation.equals(writer)) {
-      fault(LOST_WRITE, operation + "; the log has " + log.at(done.revision()), operation, done);
+      fault(
+          LOST_WRITE,
+          operation + "; the log has " + log.eventsAt(done.revision()),
+          operation,
+          done);
       return;
     }
     long known = floor.before(operation.beganNanos());

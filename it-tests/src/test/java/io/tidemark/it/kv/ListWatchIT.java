@@ -102,7 +102,7 @@ class ListWatchIT {
     long end = finish(cluster.client(0));
     witness.awaitRevision(0, end);
     EventLog log = new EventLog(witness.events(0));
-    assertEquals(List.of(), log.faults());
+    assertEquals(List.of(), log.violations());
     assertGuardsHeld(log, changes);
     for (ListWatchReflector cache : caches) {
       judge(cache, log, end);
@@ -198,7 +198,7 @@ class ListWatchIT {
   private static void assertGuardsHeld(EventLog log, List<CompareAndSwapWriters.Change> changes) {
     assertTrue(changes.size() > 100, () -> "only " + changes.size() + " changes");
     for (CompareAndSwapWriters.Change change : changes) {
-      List<Event> events = log.at(change.revision());
+      List<Event> events = log.eventsAt(change.revision());
       assertEquals(1, events.size());
       assertEquals(change.key(), events.get(0).getKv().getKey());
       String key = change.key().toStringUtf8();

@@ -223,13 +223,13 @@ class MirroredTreeIT {
   }
 
   private static void assertNothingLost(EventLog log, List<FileTreeUploader.Change> acknowledged) {
-    assertEquals(List.of(), log.faults());
+    assertEquals(List.of(), log.violations());
     for (FileTreeUploader.Change change : acknowledged) {
       Optional<ByteString> held =
           log.stateAt(change.key(), change.revision()).map(KeyValue::getValue);
       assertEquals(change.content(), held, change::key);
       assertTrue(
-          log.at(change.revision()).stream()
+          log.eventsAt(change.revision()).stream()
               .anyMatch(event -> event.getKv().getKey().toStringUtf8().equals(change.key())),
           change::key);
     }

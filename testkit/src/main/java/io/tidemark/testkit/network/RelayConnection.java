@@ -11,76 +11,76 @@ import org.jspecify.annotations.Nullable;
 
 /** One connection through a relay. All state belongs to the event loop. */
 final class RelayConnection {
-  private static final int CONNECT_MILLIS = 2_000;
+  private static final int CONNECT_TIMEOUT_MILLIS = 2_000;
 
-  private final Channel dialer;
-  private final RelayHandler fromDialer;
-  private final RelayHandler fromTarget;
+  private final Channel clientChannel;
+  private final RelayHandler clientHandler;
+  private final RelayHandler targetHandler;
   private @Nullable Channel target;
 
   /** A connection whose dialer isn't connected on yet. */
-  RelayConnection(Channel dialer, boolean forwardOpen, boolean backwardOpen) {
-    this.dialer = dialer;
-    this.fromDialer = new RelayHandler(forwardOpen);
-    this.fromTarget = new RelayHandler(backwardOpen);
+  RelayConnection(Channel clientChannel, boolean forwardOpen, boolean backwardOpen) {
+    this.clientChannel = clientChannel;
+    this.clientHandler = new RelayHandler(forwardOpen);
+    this.targetHandler = new RelayHandler(backwardOpen);
   }
 
   /** Thread: the loop. */
   void connect(EventLoopGroup loop, int port) {
-    dialer.pipeline().addLast(fromDialer);
+    clientChannel.pipeline().addLast(clientHandler);
     new Bootstrap()
         .group(loop)
         .channel(NioSocketChannel.class)
         .option(ChannelOption.AUTO_READ, false)
         .option(ChannelOption.TCP_NODELAY, true)
-        .option(ChannelOption.CONNECT_TIMEOUT_MILLIS, CONNECT_MILLIS)
-        .handler(fromTarget)
+        .option(ChannelOption.CONNECT_TIMEOUT_MILLIS, CONNECT_TIMEOUT_MILLIS)
+        .handler(targetHandler)
         .connect(InetAddress.getLoopbackAddress(), port)
         .addListener(
             (ChannelFutureListener)
                 connected -> {
                   if (connected.isSuccess()) {
-                    join(connected.channel());
+                    onConnected(connected.channel());
                   } else {
-                    RelayHandler.breakOff(dialer);
+                    RelayHandler.reset(clientChannel);
                   }
                 });
   }
 
-  private void join(Channel connected) {
+  private void onConnected(Channel connected) {
     target = connected;
-    connected.closeFuture().addListener(closed -> dropIfOver());
-    dialer.closeFuture().addListener(closed -> dropIfOver());
-    fromDialer.join(dialer, connected);
-    fromTarget.join(connected, dialer);
+    connected.closeFuture().addListener(closed -> releaseIfClosed());
+    clientChannel.closeFuture().addListener(closed -> releaseIfClosed());
+    clientHandler.start(clientChannel, connected);
+    targetHandler.start(connected, clientChannel);
   }
 
-  private void dropIfOver() {
-    if (!dialer.isOpen() && (target == null || !target.isOpen())) {
-      fromDialer.drop();
-      fromTarget.drop();
+  private void releaseIfClosed() {
+    if (!clientChannel.isOpen() && (target == null || !target.isOpen())) {
+      clientHandler.releaseBuffered();
+      targetHandler.releaseBuffered();
     }
   }
 
   /** Thread: any. */
-  void gates(boolean forward, boolean backward) {
-    dialer
+  void setForwarding(boolean forward, boolean backward) {
+    clientChannel
         .eventLoop()
         .execute(
             () -> {
-              fromDialer.gate(forward);
-              fromTarget.gate(backward);
+              clientHandler.setForwarding(forward);
+              targetHandler.setForwarding(backward);
             });
   }
 
   /** Breaks both ends. Thread: any. */
-  void breakUp() {
-    dialer
+  void reset() {
+    clientChannel
         .eventLoop()
         .execute(
             () -> {
-              RelayHandler.breakOff(dialer);
-              RelayHandler.breakOff(target);
+              RelayHandler.reset(clientChannel);
+              RelayHandler.reset(target);
             });
   }
 }

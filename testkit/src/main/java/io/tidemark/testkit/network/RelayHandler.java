@@ -17,74 +17,74 @@ import org.jspecify.annotations.Nullable;
  * gate is closed, which is one buffer. Thread: the event loop, for everything.
  */
 final class RelayHandler extends ChannelInboundHandlerAdapter {
-  private final Queue<Object> held = new ArrayDeque<>();
-  private boolean open;
-  private boolean ended;
+  private final Queue<Object> buffered = new ArrayDeque<>();
+  private boolean forwarding;
+  private boolean inputClosed;
   private @Nullable Channel channel;
-  private @Nullable Channel other;
+  private @Nullable Channel peerChannel;
 
-  RelayHandler(boolean open) {
-    this.open = open;
+  RelayHandler(boolean forwarding) {
+    this.forwarding = forwarding;
   }
 
   /** Begins to read. */
-  void join(Channel self, Channel target) {
+  void start(Channel self, Channel target) {
     channel = self;
-    other = target;
+    peerChannel = target;
     if (!self.isActive() || !target.isActive()) {
-      breakOff(self);
-      breakOff(target);
+      reset(self);
+      reset(target);
     } else {
-      gate(open);
+      setForwarding(forwarding);
     }
   }
 
-  void gate(boolean nowOpen) {
-    open = nowOpen;
+  void setForwarding(boolean enabled) {
+    forwarding = enabled;
     Channel self = channel;
-    if (!open || self == null) {
+    if (!forwarding || self == null) {
       return;
     }
-    for (Object bytes = held.poll(); bytes != null; bytes = held.poll()) {
-      pass(bytes);
+    for (Object bytes = buffered.poll(); bytes != null; bytes = buffered.poll()) {
+      forward(bytes);
     }
-    if (ended) {
-      passEnd();
+    if (inputClosed) {
+      forwardClose();
     } else {
       self.read();
     }
   }
 
   /** Forgets what is held: nobody is left to take it. */
-  void drop() {
-    held.forEach(ReferenceCountUtil::release);
-    held.clear();
+  void releaseBuffered() {
+    buffered.forEach(ReferenceCountUtil::release);
+    buffered.clear();
   }
 
   @Override
   public void channelRead(ChannelHandlerContext context, Object bytes) {
-    if (open) {
-      pass(bytes);
+    if (forwarding) {
+      forward(bytes);
     } else {
-      held.add(bytes);
+      buffered.add(bytes);
     }
   }
 
   @Override
   public void channelInactive(ChannelHandlerContext context) {
-    ended = true;
-    if (open) {
-      passEnd();
+    inputClosed = true;
+    if (forwarding) {
+      forwardClose();
     }
   }
 
   @Override
   public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
-    breakOff(context.channel()); // its owner has reset it
+    reset(context.channel()); // its owner has reset it
   }
 
-  private void pass(Object bytes) {
-    Channel target = other;
+  private void forward(Object bytes) {
+    Channel target = peerChannel;
     if (target == null) {
       ReferenceCountUtil.release(bytes);
       return;
@@ -98,21 +98,21 @@ final class RelayHandler extends ChannelInboundHandlerAdapter {
       return;
     }
     if (!success) {
-      breakOff(self);
-    } else if (open) {
+      reset(self);
+    } else if (forwarding) {
       self.read();
     }
   }
 
-  private void passEnd() {
-    Channel target = other;
+  private void forwardClose() {
+    Channel target = peerChannel;
     if (target != null && target.isActive()) {
       target.writeAndFlush(Unpooled.EMPTY_BUFFER).addListener(ChannelFutureListener.CLOSE);
     }
   }
 
   /** Ends a connection by a reset, as a killed process does: nobody takes it for an orderly end. */
-  static void breakOff(@Nullable Channel channel) {
+  static void reset(@Nullable Channel channel) {
     if (channel != null && channel.isOpen()) {
       channel.config().setOption(ChannelOption.SO_LINGER, 0);
       channel.close();

@@ -20,19 +20,19 @@ import java.util.stream.Stream;
  */
 public final class RelayNetwork implements AutoCloseable {
   private static final String HOST = InetAddress.getLoopbackAddress().getHostAddress();
-  private static final long STOP_SECONDS = 5;
+  private static final long SHUTDOWN_TIMEOUT_SECONDS = 5;
 
   private record Direction(int from, int to) {}
 
   private final int size;
   private final EventLoopGroup loop;
-  private final TcpRelay[] clientDoors;
-  private final TcpRelay[] peerDoors;
+  private final TcpRelay[] clientRelays;
+  private final TcpRelay[] peerRelays;
   private final TcpRelay[][] links;
   private final List<HostPort> peerAddresses;
 
   @GuardedBy("this")
-  private final Set<Direction> cut = new HashSet<>();
+  private final Set<Direction> blocked = new HashSet<>();
 
   @GuardedBy("this")
   private final Set<Integer> paused = new HashSet<>();
@@ -51,12 +51,12 @@ public final class RelayNetwork implements AutoCloseable {
             1,
             new DefaultThreadFactory("tidemark-" + name + "-network", true),
             NioIoHandler.newFactory());
-    this.clientDoors = new TcpRelay[size];
-    this.peerDoors = new TcpRelay[size];
+    this.clientRelays = new TcpRelay[size];
+    this.peerRelays = new TcpRelay[size];
     this.links = new TcpRelay[size][size];
     for (int i = 0; i < size; i++) {
-      clientDoors[i] = new TcpRelay(loop);
-      peerDoors[i] = new TcpRelay(loop);
+      clientRelays[i] = new TcpRelay(loop);
+      peerRelays[i] = new TcpRelay(loop);
       for (int j = 0; j < size; j++) {
         if (i != j) {
           links[i][j] = new TcpRelay(loop);
@@ -65,17 +65,17 @@ public final class RelayNetwork implements AutoCloseable {
     }
     this.peerAddresses =
         advertised.isEmpty()
-            ? Stream.of(peerDoors).map(RelayNetwork::address).toList()
+            ? Stream.of(peerRelays).map(RelayNetwork::address).toList()
             : List.copyOf(advertised);
   }
 
-  private static HostPort address(TcpRelay relay) {
-    return new HostPort(HOST, relay.port());
+  private static HostPort address(TcpRelay tcpRelay) {
+    return new HostPort(HOST, tcpRelay.port());
   }
 
   /** Where clients reach a member. */
   public HostPort clientAddress(int member) {
-    return address(clientDoors[member]);
+    return address(clientRelays[member]);
   }
 
   /** What the members' peer URLs say, in order. */
@@ -83,58 +83,58 @@ public final class RelayNetwork implements AutoCloseable {
     return peerAddresses;
   }
 
-  /** Where member {@code dialer} dials when a peer URL has the address {@code asked}. */
-  public HostPort route(int dialer, HostPort asked) {
-    int member = peerAddresses.indexOf(asked);
+  /** Where member {@code from} dials when a peer URL has the address {@code advertisedAddress}. */
+  public HostPort route(int from, HostPort advertisedAddress) {
+    int member = peerAddresses.indexOf(advertisedAddress);
     if (member < 0) {
-      return asked;
+      return advertisedAddress;
     }
-    return address(member == dialer ? peerDoors[member] : links[dialer][member]);
+    return address(member == from ? peerRelays[member] : links[from][member]);
   }
 
   /** A member runs and listens on these ports. */
   public void attach(int member, int clientPort, int peerPort) {
-    clientDoors[member].target(clientPort);
-    peerDoors[member].target(peerPort);
+    clientRelays[member].setTargetPort(clientPort);
+    peerRelays[member].setTargetPort(peerPort);
     for (int other = 0; other < size; other++) {
       if (other != member) {
-        links[other][member].target(peerPort);
+        links[other][member].setTargetPort(peerPort);
       }
     }
   }
 
   /** A member is down from this moment on: all its connections break, and no new ones are made. */
   public void detach(int member) {
-    clientDoors[member].detach();
-    peerDoors[member].detach();
+    clientRelays[member].detach();
+    peerRelays[member].detach();
     for (int other = 0; other < size; other++) {
       if (other != member) {
         links[other][member].detach();
-        links[member][other].breakAll();
+        links[member][other].resetConnections();
       }
     }
   }
 
   /** Nothing that {@code from} sends reaches {@code to}; the other way stays as it is. */
   public synchronized void cutOneWay(int from, int to) {
-    cut.add(new Direction(from, to));
-    setGates();
+    blocked.add(new Direction(from, to));
+    updateForwarding();
   }
 
   /** No byte passes between members of different groups; whoever is in none is alone. */
   public synchronized void partition(Iterable<Set<Integer>> groups) {
-    cut.clear();
+    blocked.clear();
     for (int from = 0; from < size; from++) {
       for (int to = 0; to < size; to++) {
-        if (from != to && !together(groups, from, to)) {
-          cut.add(new Direction(from, to));
+        if (from != to && !inSameGroup(groups, from, to)) {
+          blocked.add(new Direction(from, to));
         }
       }
     }
-    setGates();
+    updateForwarding();
   }
 
-  private static boolean together(Iterable<Set<Integer>> groups, int one, int other) {
+  private static boolean inSameGroup(Iterable<Set<Integer>> groups, int one, int other) {
     for (Set<Integer> group : groups) {
       if (group.contains(one) && group.contains(other)) {
         return true;
@@ -145,20 +145,20 @@ public final class RelayNetwork implements AutoCloseable {
 
   /** All members hear each other again, but for those that are paused. */
   public synchronized void heal() {
-    cut.clear();
-    setGates();
+    blocked.clear();
+    updateForwarding();
   }
 
   /** Nothing passes from or to a member, whoever is at the other end. */
   public synchronized void pause(int member) {
     paused.add(member);
-    setGates();
+    updateForwarding();
   }
 
   /** Ends {@link #pause}; what was held back arrives. */
   public synchronized void resume(int member) {
     paused.remove(member);
-    setGates();
+    updateForwarding();
   }
 
   public synchronized boolean isPaused(int member) {
@@ -166,37 +166,39 @@ public final class RelayNetwork implements AutoCloseable {
   }
 
   @GuardedBy("this")
-  private void setGates() {
+  private void updateForwarding() {
     for (int i = 0; i < size; i++) {
-      boolean runs = !paused.contains(i);
-      clientDoors[i].gates(runs, runs);
-      peerDoors[i].gates(runs, runs);
+      boolean running = !paused.contains(i);
+      clientRelays[i].setForwarding(running, running);
+      peerRelays[i].setForwarding(running, running);
       for (int j = 0; j < size; j++) {
         if (i != j) {
-          links[i][j].gates(passes(i, j), passes(j, i));
+          links[i][j].setForwarding(isReachable(i, j), isReachable(j, i));
         }
       }
     }
   }
 
   @GuardedBy("this")
-  private boolean passes(int from, int to) {
-    return !paused.contains(from) && !paused.contains(to) && !cut.contains(new Direction(from, to));
+  private boolean isReachable(int from, int to) {
+    return !paused.contains(from)
+        && !paused.contains(to)
+        && !blocked.contains(new Direction(from, to));
   }
 
   /** Breaks every connection, frees every port and ends the thread. */
   @Override
   public void close() {
     for (int i = 0; i < size; i++) {
-      clientDoors[i].close();
-      peerDoors[i].close();
+      clientRelays[i].close();
+      peerRelays[i].close();
       for (int j = 0; j < size; j++) {
         if (i != j) {
           links[i][j].close();
         }
       }
     }
-    loop.shutdownGracefully(0, STOP_SECONDS, TimeUnit.SECONDS)
-        .awaitUninterruptibly(STOP_SECONDS, TimeUnit.SECONDS);
+    loop.shutdownGracefully(0, SHUTDOWN_TIMEOUT_SECONDS, TimeUnit.SECONDS)
+        .awaitUninterruptibly(SHUTDOWN_TIMEOUT_SECONDS, TimeUnit.SECONDS);
   }
 }

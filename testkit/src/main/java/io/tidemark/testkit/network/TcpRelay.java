@@ -19,16 +19,16 @@ import java.util.Set;
  * once it opens; meanwhile the sender feels back pressure. Thread-safe.
  */
 final class TcpRelay {
-  private static final int NOWHERE = 0;
+  private static final int NO_TARGET = 0;
 
   private final EventLoopGroup loop;
   private final Channel listener;
 
   @GuardedBy("this")
-  private final Set<RelayConnection> pipes = new HashSet<>();
+  private final Set<RelayConnection> connections = new HashSet<>();
 
   @GuardedBy("this")
-  private int targetPort = NOWHERE;
+  private int targetPort = NO_TARGET;
 
   @GuardedBy("this")
   private boolean forwardOpen = true;
@@ -47,8 +47,8 @@ final class TcpRelay {
             .childHandler(
                 new ChannelInitializer<Channel>() {
                   @Override
-                  protected void initChannel(Channel dialer) {
-                    accept(dialer);
+                  protected void initChannel(Channel clientChannel) {
+                    accept(clientChannel);
                   }
                 })
             .bind(InetAddress.getLoopbackAddress(), 0)
@@ -61,26 +61,26 @@ final class TcpRelay {
   }
 
   /** From now on connections lead to that port; those that are open stay as they are. */
-  synchronized void target(int port) {
+  synchronized void setTargetPort(int port) {
     targetPort = port;
   }
 
   /** From now on there is nobody at the other end; what is open breaks. */
   synchronized void detach() {
-    targetPort = NOWHERE;
-    breakAll();
+    targetPort = NO_TARGET;
+    resetConnections();
   }
 
   /** Breaks what is open; new connections may be made. */
-  synchronized void breakAll() {
-    pipes.forEach(RelayConnection::breakUp);
+  synchronized void resetConnections() {
+    connections.forEach(RelayConnection::reset);
   }
 
   /** Sets the gates; {@code forward} is the way of what a dialer sends. */
-  synchronized void gates(boolean forward, boolean backward) {
+  synchronized void setForwarding(boolean forward, boolean backward) {
     forwardOpen = forward;
     backwardOpen = backward;
-    pipes.forEach(pipe -> pipe.gates(forward, backward));
+    connections.forEach(connection -> connection.setForwarding(forward, backward));
   }
 
   void close() {
@@ -88,18 +88,18 @@ final class TcpRelay {
     detach();
   }
 
-  private synchronized void accept(Channel dialer) {
-    if (targetPort == NOWHERE) {
-      RelayHandler.breakOff(dialer);
+  private synchronized void accept(Channel clientChannel) {
+    if (targetPort == NO_TARGET) {
+      RelayHandler.reset(clientChannel);
       return;
     }
-    RelayConnection pipe = new RelayConnection(dialer, forwardOpen, backwardOpen);
-    pipes.add(pipe);
-    dialer.closeFuture().addListener(closed -> forget(pipe));
-    pipe.connect(loop, targetPort);
+    RelayConnection connection = new RelayConnection(clientChannel, forwardOpen, backwardOpen);
+    connections.add(connection);
+    clientChannel.closeFuture().addListener(closed -> removeConnection(connection));
+    connection.connect(loop, targetPort);
   }
 
-  private synchronized void forget(RelayConnection pipe) {
-    pipes.remove(pipe);
+  private synchronized void removeConnection(RelayConnection connection) {
+    connections.remove(connection);
   }
 }
