@@ -22,8 +22,8 @@ import org.jspecify.annotations.Nullable;
 
 /** A headless Chromium with a profile of its own. Closing kills it. */
 public final class Browser implements AutoCloseable {
-  private static final Duration START = Duration.ofSeconds(60);
-  private static final List<String> NAMES =
+  private static final Duration START_TIMEOUT = Duration.ofSeconds(60);
+  private static final List<String> EXECUTABLE_NAMES =
       List.of("chromium", "chromium-browser", "google-chrome");
 
   private final Running running;
@@ -36,7 +36,7 @@ public final class Browser implements AutoCloseable {
 
   /** Whether there is one on this machine. */
   public static boolean isInstalled() {
-    return program().isPresent();
+    return findExecutable().isPresent();
   }
 
   /**
@@ -47,8 +47,8 @@ public final class Browser implements AutoCloseable {
   public static Browser start(Path directory) {
     Path profile = directory.resolve("profile");
     Running running =
-        ExternalCommand.of(program().orElseThrow())
-            .with(
+        ExternalCommand.of(findExecutable().orElseThrow())
+            .withArgs(
                 "--headless=new",
                 // It visits pages of this test only; and root can't have the sandbox.
                 "--no-sandbox",
@@ -64,26 +64,26 @@ public final class Browser implements AutoCloseable {
                 "--user-data-dir=" + profile,
                 "about:blank")
             .start(directory.resolve("browser.log"));
-    Path told = profile.resolve("DevToolsActivePort");
-    int port = Await.value("the browser's port", START, () -> firstLine(told));
+    Path portFile = profile.resolve("DevToolsActivePort");
+    int port = Await.value("the browser's port", START_TIMEOUT, () -> readPort(portFile));
     return new Browser(running, port);
   }
 
   /** A new page of this size; nothing is loaded yet. */
-  public BrowserPage open(int width, int height) {
+  public BrowserPage openPage(int width, int height) {
     try {
-      HttpResponse<String> made =
+      HttpResponse<String> response =
           HttpClient.newHttpClient()
               .send(
                   HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + port + "/json/list"))
                       .build(),
                   HttpResponse.BodyHandlers.ofString());
-      return new BrowserPage(new DevToolsClient(firstPage(made.body())), width, height);
-    } catch (IOException failed) {
-      throw new UncheckedIOException(failed);
-    } catch (InterruptedException interrupted) {
+      return new BrowserPage(new DevToolsClient(firstPage(response.body())), width, height);
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
-      throw new AssertionError("interrupted while opening a page", interrupted);
+      throw new AssertionError("interrupted while opening a page", e);
     }
   }
 
@@ -97,18 +97,18 @@ public final class Browser implements AutoCloseable {
     throw new AssertionError("no page in " + list);
   }
 
-  private static @Nullable Integer firstLine(Path file) {
+  private static @Nullable Integer readPort(Path file) {
     try {
       return Files.exists(file)
           ? Files.readAllLines(file).stream().findFirst().map(Integer::valueOf).orElse(null)
           : null;
-    } catch (IOException busy) {
+    } catch (IOException e) {
       return null;
     }
   }
 
-  private static Optional<String> program() {
-    for (String name : NAMES) {
+  private static Optional<String> findExecutable() {
+    for (String name : EXECUTABLE_NAMES) {
       for (String folder : Objects.requireNonNullElse(System.getenv("PATH"), "").split(":", -1)) {
         if (Files.isExecutable(Path.of(folder, name))) {
           return Optional.of(Path.of(folder, name).toString());

@@ -17,14 +17,14 @@ import java.util.stream.Stream;
 
 /** One page, as somebody at the keyboard sees it. */
 public final class BrowserPage implements AutoCloseable {
-  private static final Duration SOON = Duration.ofSeconds(30);
+  private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
-  private final DevToolsClient tools;
+  private final DevToolsClient devTools;
 
-  BrowserPage(DevToolsClient tools, int width, int height) {
-    this.tools = tools;
+  BrowserPage(DevToolsClient devTools, int width, int height) {
+    this.devTools = devTools;
     for (String domain : List.of("Page", "Runtime", "Log")) {
-      tools.call(domain + ".enable", new JsonObject());
+      devTools.call(domain + ".enable", new JsonObject());
     }
     resize(width, height, 1);
   }
@@ -36,11 +36,11 @@ public final class BrowserPage implements AutoCloseable {
     metrics.addProperty("height", height);
     metrics.addProperty("deviceScaleFactor", scale);
     metrics.addProperty("mobile", false);
-    tools.call("Emulation.setDeviceMetricsOverride", metrics);
+    devTools.call("Emulation.setDeviceMetricsOverride", metrics);
   }
 
   /** What the system says about colours. */
-  public void prefer(String scheme) {
+  public void setColorScheme(String scheme) {
     JsonObject feature = new JsonObject();
     feature.addProperty("name", "prefers-color-scheme");
     feature.addProperty("value", scheme);
@@ -48,36 +48,36 @@ public final class BrowserPage implements AutoCloseable {
     features.add(feature);
     JsonObject media = new JsonObject();
     media.add("features", features);
-    tools.call("Emulation.setEmulatedMedia", media);
+    devTools.call("Emulation.setEmulatedMedia", media);
   }
 
-  public void load(String address) {
-    JsonObject where = new JsonObject();
-    where.addProperty("url", address);
-    JsonObject loaded = tools.call("Page.navigate", where);
+  public void navigate(String address) {
+    JsonObject params = new JsonObject();
+    params.addProperty("url", address);
+    JsonObject loaded = devTools.call("Page.navigate", params);
     if (loaded.has("errorText")) {
       throw new AssertionError(address + ": " + loaded.get("errorText"));
     }
   }
 
   /** The value of an expression; promises are waited for. */
-  public JsonElement value(String expression) {
+  public JsonElement evaluate(String expression) {
     JsonObject request = new JsonObject();
     request.addProperty("expression", expression);
     request.addProperty("awaitPromise", true);
     request.addProperty("returnByValue", true);
-    JsonObject answer = tools.call("Runtime.evaluate", request);
-    if (answer.has("exceptionDetails")) {
-      throw new AssertionError(expression + ": " + answer.get("exceptionDetails"));
+    JsonObject response = devTools.call("Runtime.evaluate", request);
+    if (response.has("exceptionDetails")) {
+      throw new AssertionError(expression + ": " + response.get("exceptionDetails"));
     }
-    JsonElement value = answer.getAsJsonObject("result").get("value");
+    JsonElement value = response.getAsJsonObject("result").get("value");
     return value == null ? new JsonPrimitive("undefined") : value;
   }
 
   /** The visible text of every element that a selector finds, without blanks around its lines. */
   public List<String> texts(String selector) {
     List<String> texts = new ArrayList<>();
-    value(
+    evaluate(
             "[...document.querySelectorAll("
                 + new JsonPrimitive(selector)
                 + ")].filter(e => e.checkVisibility()).map(e => e.innerText.trim().replace(/\\s*\\n"
@@ -89,24 +89,25 @@ public final class BrowserPage implements AutoCloseable {
   }
 
   /** Waits until an expression is true. */
-  public void await(String what, String expression) {
+  public void await(String description, String expression) {
     try {
-      Await.until(what, SOON, () -> value("Boolean(" + expression + ")").getAsBoolean());
-    } catch (AssertionError late) {
-      late.addSuppressed(
+      Await.until(
+          description, TIMEOUT, () -> evaluate("Boolean(" + expression + ")").getAsBoolean());
+    } catch (AssertionError e) {
+      e.addSuppressed(
           new AssertionError(
-              "the page says:\n" + value("document.body.innerText") + "\n" + complaints()));
-      throw late;
+              "the page says:\n" + evaluate("document.body.innerText") + "\n" + consoleErrors()));
+      throw e;
     }
   }
 
   /** Waits until the texts of what a selector finds are these. */
-  public void awaitTexts(String selector, String... wanted) {
+  public void awaitTexts(String selector, String... expected) {
     try {
-      Await.until(selector, SOON, () -> texts(selector).equals(List.of(wanted)));
-    } catch (AssertionError late) {
+      Await.until(selector, TIMEOUT, () -> texts(selector).equals(List.of(expected)));
+    } catch (AssertionError e) {
       throw new AssertionError(
-          selector + " says " + texts(selector) + " and not " + List.of(wanted), late);
+          selector + " says " + texts(selector) + " and not " + List.of(expected), e);
     }
   }
 
@@ -115,10 +116,10 @@ public final class BrowserPage implements AutoCloseable {
     try {
       Await.until(
           selector + " with " + part,
-          SOON,
+          TIMEOUT,
           () -> texts(selector).stream().anyMatch(text -> text.contains(part)));
-    } catch (AssertionError late) {
-      throw new AssertionError(selector + " says " + texts(selector) + ", without " + part, late);
+    } catch (AssertionError e) {
+      throw new AssertionError(selector + " says " + texts(selector) + ", without " + part, e);
     }
   }
 
@@ -126,7 +127,7 @@ public final class BrowserPage implements AutoCloseable {
   public void click(String selector) {
     String quoted = new JsonPrimitive(selector).toString();
     await(selector, "document.querySelector(" + quoted + ")");
-    var unused = value("document.querySelector(" + quoted + ").click()");
+    var unused = evaluate("document.querySelector(" + quoted + ").click()");
   }
 
   /** Presses a key of the keyboard and lets it go. */
@@ -145,7 +146,7 @@ public final class BrowserPage implements AutoCloseable {
         event.addProperty("text", "\r");
         event.addProperty("windowsVirtualKeyCode", 13);
       }
-      tools.call("Input.dispatchKeyEvent", event);
+      devTools.call("Input.dispatchKeyEvent", event);
     }
   }
 
@@ -153,7 +154,7 @@ public final class BrowserPage implements AutoCloseable {
   public void type(String text) {
     JsonObject inserted = new JsonObject();
     inserted.addProperty("text", text);
-    tools.call("Input.insertText", inserted);
+    devTools.call("Input.insertText", inserted);
   }
 
   /**
@@ -162,8 +163,8 @@ public final class BrowserPage implements AutoCloseable {
    * @param action a statement
    * @param condition an expression, looked at every few milliseconds
    */
-  public double millis(String action, String condition) {
-    return value(
+  public double measureMillis(String action, String condition) {
+    return evaluate(
             "new Promise(done => { const began = performance.now(); "
                 + action
                 + "; const look = () => ("
@@ -172,24 +173,24 @@ public final class BrowserPage implements AutoCloseable {
         .getAsDouble();
   }
 
-  public void picture(Path file) {
+  public void screenshot(Path file) {
     JsonObject format = new JsonObject();
     format.addProperty("format", "png");
-    String data = tools.call("Page.captureScreenshot", format).get("data").getAsString();
+    String data = devTools.call("Page.captureScreenshot", format).get("data").getAsString();
     try {
       Files.createDirectories(file.toAbsolutePath().getParent());
       Files.write(file, Base64.getDecoder().decode(data));
-    } catch (IOException failed) {
-      throw new UncheckedIOException(failed);
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
     }
   }
 
   /** What the page threw, and what the browser had to say: refusals by the policy, for example. */
-  public List<String> complaints() {
+  public List<String> consoleErrors() {
     return Stream.concat(
-            tools.events("Runtime.exceptionThrown").stream()
+            devTools.events("Runtime.exceptionThrown").stream()
                 .map(event -> event.get("exceptionDetails").toString()),
-            tools.events("Log.entryAdded").stream()
+            devTools.events("Log.entryAdded").stream()
                 .map(event -> event.getAsJsonObject("entry"))
                 .filter(entry -> !entry.get("source").getAsString().equals("network"))
                 .map(JsonElement::toString))
@@ -198,6 +199,6 @@ public final class BrowserPage implements AutoCloseable {
 
   @Override
   public void close() {
-    tools.close();
+    devTools.close();
   }
 }

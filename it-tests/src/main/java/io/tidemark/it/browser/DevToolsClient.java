@@ -23,9 +23,10 @@ import java.util.concurrent.atomic.AtomicInteger;
  * Requests come from one thread; answers arrive on the socket's.
  */
 final class DevToolsClient implements AutoCloseable {
-  private static final Duration LIMIT = Duration.ofSeconds(30);
+  private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
-  private final Map<Integer, CompletableFuture<JsonObject>> open = new ConcurrentHashMap<>();
+  private final Map<Integer, CompletableFuture<JsonObject>> pendingRequests =
+      new ConcurrentHashMap<>();
   private final List<JsonObject> events = new CopyOnWriteArrayList<>();
   private final AtomicInteger ids = new AtomicInteger();
   private final WebSocket socket;
@@ -41,14 +42,14 @@ final class DevToolsClient implements AutoCloseable {
   /** Sends a request and waits for what it gives. */
   JsonObject call(String method, JsonObject parameters) {
     int id = ids.incrementAndGet();
-    CompletableFuture<JsonObject> answer = new CompletableFuture<>();
-    open.put(id, answer);
+    CompletableFuture<JsonObject> response = new CompletableFuture<>();
+    pendingRequests.put(id, response);
     JsonObject request = new JsonObject();
     request.addProperty("id", id);
     request.addProperty("method", method);
     request.add("params", parameters);
     socket.sendText(request.toString(), true).join();
-    JsonObject message = await(method, answer);
+    JsonObject message = await(method, response);
     if (message.has("error")) {
       throw new AssertionError(method + ": " + message.get("error"));
     }
@@ -63,14 +64,14 @@ final class DevToolsClient implements AutoCloseable {
         .toList();
   }
 
-  private static JsonObject await(String what, CompletableFuture<JsonObject> answer) {
+  private static JsonObject await(String method, CompletableFuture<JsonObject> response) {
     try {
-      return answer.get(TimeoutScale.stretch(LIMIT).toNanos(), TimeUnit.NANOSECONDS);
-    } catch (TimeoutException | ExecutionException failed) {
-      throw new AssertionError("the browser did not answer " + what, failed);
-    } catch (InterruptedException interrupted) {
+      return response.get(TimeoutScale.scale(TIMEOUT).toNanos(), TimeUnit.NANOSECONDS);
+    } catch (TimeoutException | ExecutionException e) {
+      throw new AssertionError("the browser did not answer " + method, e);
+    } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
-      throw new AssertionError("interrupted while waiting for " + what, interrupted);
+      throw new AssertionError("interrupted while waiting for " + method, e);
     }
   }
 
@@ -79,29 +80,29 @@ final class DevToolsClient implements AutoCloseable {
     socket.abort();
   }
 
-  private void take(String text) {
+  private void onMessage(String text) {
     JsonObject message = JsonParser.parseString(text).getAsJsonObject();
     if (!message.has("id")) {
       events.add(message);
       return;
     }
-    CompletableFuture<JsonObject> waiting = open.remove(message.get("id").getAsInt());
-    if (waiting != null) {
-      waiting.complete(message);
+    CompletableFuture<JsonObject> pending = pendingRequests.remove(message.get("id").getAsInt());
+    if (pending != null) {
+      pending.complete(message);
     }
   }
 
   /** Messages come in pieces. */
   private final class MessageListener implements WebSocket.Listener {
-    private final StringBuilder pieces = new StringBuilder();
+    private final StringBuilder buffer = new StringBuilder();
 
     @Override
-    public CompletionStage<?> onText(WebSocket from, CharSequence piece, boolean last) {
-      pieces.append(piece);
+    public CompletionStage<?> onText(WebSocket from, CharSequence fragment, boolean last) {
+      buffer.append(fragment);
       if (last) {
-        String text = pieces.toString();
-        pieces.setLength(0);
-        take(text);
+        String text = buffer.toString();
+        buffer.setLength(0);
+        onMessage(text);
       }
       from.request(1);
       return CompletableFuture.completedFuture(null);

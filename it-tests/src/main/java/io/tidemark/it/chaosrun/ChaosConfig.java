@@ -8,26 +8,26 @@ import java.util.List;
 /**
  * What a run is to be.
  *
- * @param time for faults; load and judgement take a little longer
+ * @param duration for faults; load and judgement take a little longer
  * @param seed of the schedule and all clients
  * @param members 3 or 5
  * @param kinds the faults to choose from
- * @param faultsMax ends the run early after so many
- * @param writesBetween acknowledged changes before each fault
+ * @param maxFaults ends the run early after so many
+ * @param writesBetweenFaults acknowledged changes before each fault
  * @param thinkTime the mean pause of a key-value client between two requests
  * @param directory for members' files and results; made if missing
  */
 public record ChaosConfig(
-    Duration time,
+    Duration duration,
     long seed,
     int members,
     List<FaultKind> kinds,
-    int faultsMax,
-    int writesBetween,
+    int maxFaults,
+    int writesBetweenFaults,
     Duration thinkTime,
     Path directory) {
   /** The think time of a run that has the machine to itself. */
-  public static final Duration FULL_LOAD = Duration.ofMillis(8);
+  public static final Duration FULL_LOAD_THINK_TIME = Duration.ofMillis(8);
 
   public ChaosConfig {
     kinds = List.copyOf(kinds);

@@ -41,14 +41,14 @@ record ChaosFlags(ChaosConfig plan, @Nullable Path recheck, boolean soak, boolea
       """
           .formatted(
               Arrays.stream(FaultKind.values())
-                  .map(FaultKind::text)
+                  .map(FaultKind::flagName)
                   .collect(Collectors.joining(" ")));
 
   static ChaosFlags parse(String[] arguments) {
     double minutes = 2;
     long seed = System.nanoTime() & 0xffff_ffffL;
     int members = 3;
-    List<FaultKind> kinds = FaultKind.available();
+    List<FaultKind> kinds = FaultKind.availableKinds();
     @Nullable Path out = null;
     @Nullable Path recheck = null;
     boolean soak = false;
@@ -78,20 +78,29 @@ record ChaosFlags(ChaosConfig plan, @Nullable Path recheck, boolean soak, boolea
       }
     }
     if (soak) {
-      kinds = kinds.stream().filter(FaultKind::sparesProcesses).toList();
+      kinds = kinds.stream().filter(FaultKind::keepsProcessesAlive).toList();
     }
     Path directory = out != null ? out : defaultDirectory(recheck, seed);
-    Duration time = Duration.ofMillis((long) (minutes * 60_000));
+    Duration duration = Duration.ofMillis((long) (minutes * 60_000));
     return new ChaosFlags(
         new ChaosConfig(
-            time, seed, members, kinds, Integer.MAX_VALUE, 1_000, ChaosConfig.FULL_LOAD, directory),
+            duration,
+            seed,
+            members,
+            kinds,
+            Integer.MAX_VALUE,
+            1_000,
+            ChaosConfig.FULL_LOAD_THINK_TIME,
+            directory),
         recheck,
         soak,
         help);
   }
 
   private static Path defaultDirectory(@Nullable Path recheck, long seed) {
-    Path beside = recheck == null ? null : recheck.getParent();
-    return beside != null ? beside : Product.checkout().resolve("target/chaos/seed-" + seed);
+    Path recordingDir = recheck == null ? null : recheck.getParent();
+    return recordingDir != null
+        ? recordingDir
+        : Product.repositoryRoot().resolve("target/chaos/seed-" + seed);
   }
 }

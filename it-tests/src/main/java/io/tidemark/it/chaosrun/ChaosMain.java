@@ -18,7 +18,7 @@ import java.util.function.Consumer;
 
 /** {@code scripts/chaos}. Exit codes: 0 nothing is wrong, 1 something is, 2 wrong flags. */
 public final class ChaosMain {
-  private static final int SHOWN = 10;
+  private static final int MAX_PRINTED_VIOLATIONS = 10;
 
   private ChaosMain() {}
 
@@ -31,8 +31,8 @@ public final class ChaosMain {
     ChaosFlags flags;
     try {
       flags = ChaosFlags.parse(arguments);
-    } catch (IllegalArgumentException wrong) {
-      System.err.println("chaos: " + wrong.getMessage() + " (see scripts/chaos --help)");
+    } catch (IllegalArgumentException e) {
+      System.err.println("chaos: " + e.getMessage() + " (see scripts/chaos --help)");
       return 2;
     }
     if (flags.help()) {
@@ -40,8 +40,8 @@ public final class ChaosMain {
       return 0;
     }
     if (flags.recheck() != null) {
-      RunRecording recording = RecordingFile.read(flags.recheck());
-      return judge(recording, flags.plan().directory()) ? 0 : 1;
+      RunRecording runRecording = RecordingFile.read(flags.recheck());
+      return checkAndReport(runRecording, flags.plan().directory()) ? 0 : 1;
     }
     ChaosConfig plan = flags.plan();
     Files.createDirectories(plan.directory());
@@ -49,58 +49,60 @@ public final class ChaosMain {
         "seed %d, %d members, %d s, faults %s%n",
         plan.seed(),
         plan.members(),
-        plan.time().toSeconds(),
-        plan.kinds().stream().map(FaultKind::text).toList());
+        plan.duration().toSeconds(),
+        plan.kinds().stream().map(FaultKind::flagName).toList());
     List<String> unavailable =
         Arrays.stream(FaultKind.values())
             .filter(kind -> !kind.isAvailable())
-            .map(FaultKind::text)
+            .map(FaultKind::flagName)
             .toList();
     if (!unavailable.isEmpty()) {
       System.out.println("unavailable on this machine: " + unavailable);
     }
-    ResourceLeakChecker footprints = new ResourceLeakChecker();
-    RunRecording recording;
+    ResourceLeakChecker leakDetector = new ResourceLeakChecker();
+    RunRecording runRecording;
     try {
-      Consumer<ProcessCluster> healed = flags.soak() ? footprints::look : cluster -> {};
-      recording = new ChaosRunner(plan, System.out::println, healed).run();
-    } catch (AssertionError | RuntimeException broken) {
-      broken.printStackTrace(System.out);
-      System.out.println("FAILED: seed " + plan.seed() + ": the run broke off: " + first(broken));
+      Consumer<ProcessCluster> onHealed = flags.soak() ? leakDetector::sample : cluster -> {};
+      runRecording = new ChaosRunner(plan, System.out::println, onHealed).run();
+    } catch (AssertionError | RuntimeException failure) {
+      failure.printStackTrace(System.out);
+      System.out.println(
+          "FAILED: seed " + plan.seed() + ": the run broke off: " + firstMessageLine(failure));
       return 1;
     }
     Path history = plan.directory().resolve("history.jsonl.gz");
-    RecordingFile.write(history, recording);
+    RecordingFile.write(history, runRecording);
     System.out.println("history: " + history);
-    boolean flat = !flags.soak() || isFlat(footprints);
-    return judge(recording, plan.directory()) && flat ? 0 : 1;
+    boolean noLeaks = !flags.soak() || reportLeaks(leakDetector);
+    return checkAndReport(runRecording, plan.directory()) && noLeaks ? 0 : 1;
   }
 
-  private static boolean isFlat(ResourceLeakChecker footprints) {
+  private static boolean reportLeaks(ResourceLeakChecker leakDetector) {
     List<String> lines = new ArrayList<>();
-    boolean flat = footprints.judge(lines);
+    boolean noLeaks = leakDetector.check(lines);
     System.out.println("held, in the three thirds of the run:");
     lines.forEach(System.out::println);
-    System.out.println(flat ? "nothing grew" : "FAILED: see what grew");
-    return flat;
+    System.out.println(noLeaks ? "nothing grew" : "FAILED: see what grew");
+    return noLeaks;
   }
 
-  private static String first(Throwable broken) {
-    return String.valueOf(broken.getMessage()).lines().findFirst().orElse("");
+  private static String firstMessageLine(Throwable failure) {
+    return String.valueOf(failure.getMessage()).lines().findFirst().orElse("");
   }
 
-  private static boolean judge(RunRecording recording, Path directory) throws IOException {
-    List<Violation> violations = RecordingChecker.check(recording);
-    violations.stream().limit(SHOWN).forEach(System.out::println);
-    ChaosResult verdict = ChaosResult.of(recording, violations);
+  private static boolean checkAndReport(RunRecording runRecording, Path directory)
+      throws IOException {
+    List<Violation> violations = RecordingChecker.check(runRecording);
+    violations.stream().limit(MAX_PRINTED_VIOLATIONS).forEach(System.out::println);
+    ChaosResult result = ChaosResult.of(runRecording, violations);
     Files.createDirectories(directory);
-    Path page = directory.resolve("report.html");
-    Files.writeString(page, HtmlReport.of(recording, violations, verdict.line()));
+    Path reportFile = directory.resolve("report.html");
+    Files.writeString(reportFile, HtmlReport.of(runRecording, violations, result.summary()));
     Files.writeString(
         directory.resolve("result.json"),
-        JsonReport.of(recording, violations, verdict.passed(), verdict));
-    System.out.println("report: " + page);
-    System.out.println(verdict.line());
-    return verdict.passed();
+        JsonReport.of(runRecording, violations, result.passed(), result));
+    System.out.println("report: " + reportFile);
+    System.out.println(result.summary());
+    return result.passed();
   }
 }

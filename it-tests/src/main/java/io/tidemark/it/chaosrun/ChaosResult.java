@@ -52,37 +52,42 @@ public record ChaosResult(
     long revisions,
     int violations) {
   /** Counts. */
-  public static ChaosResult of(RunRecording recording, List<Violation> violations) {
-    List<FaultRecord> faults = recording.faults();
+  public static ChaosResult of(RunRecording runRecording, List<Violation> violations) {
+    List<FaultRecord> faults = runRecording.faults();
     List<KvResult.Success> comparisons =
-        recording.operations().stream()
-            .filter(o -> o.action() instanceof KvRequest.Txn txn && !txn.expectedMods().isEmpty())
-            .flatMap(o -> o.outcome().done().stream())
+        runRecording.operations().stream()
+            .filter(
+                o ->
+                    o.request() instanceof KvRequest.Txn txn
+                        && !txn.expectedModRevisions().isEmpty())
+            .flatMap(o -> o.result().success().stream())
             .toList();
     return new ChaosResult(
-        recording.seed(),
-        (int) faults.stream().filter(FaultRecord::effective).count(),
-        (int) faults.stream().filter(fault -> !fault.effective()).count(),
+        runRecording.seed(),
+        (int) faults.stream().filter(FaultRecord::isEffective).count(),
+        (int) faults.stream().filter(fault -> !fault.isEffective()).count(),
         (int) faults.stream().filter(fault -> fault.readyNanos() == 0).count(),
-        recording.operations().size(),
-        recording.operations().stream()
-            .filter(o -> o.outcome().done().filter(KvResult.Success::changed).isPresent())
+        runRecording.operations().size(),
+        runRecording.operations().stream()
+            .filter(o -> o.result().success().filter(KvResult.Success::changed).isPresent())
             .count(),
-        recording.operations().stream()
-            .filter(o -> o.outcome().done().isEmpty() && !o.outcome().isRejected())
+        runRecording.operations().stream()
+            .filter(o -> o.result().success().isEmpty() && !o.result().isRejected())
             .count(),
         comparisons.size(),
         comparisons.stream().filter(KvResult.Success::changed).count(),
-        recording.tapes().stream()
+        runRecording.watchRecordings().stream()
             .filter(t -> t.purpose() == WatchRecording.Purpose.CLIENT)
             .count(),
-        recording.holds().size(),
-        recording.leases().size(),
-        recording.changes().stream().filter(MemberChangeRecord::changed).count(),
-        recording.changes().stream().filter(change -> !change.done()).count(),
-        recording.backups().stream().filter(BackupRecord::whole).count(),
-        recording.backups().stream().filter(backup -> !backup.whole()).count(),
-        recording.states().stream().mapToLong(state -> state.revision()).max().orElse(0),
+        runRecording.lockHolds().size(),
+        runRecording.leases().size(),
+        runRecording.memberChanges().stream()
+            .filter(MemberChangeRecord::isAcknowledgedChange)
+            .count(),
+        runRecording.memberChanges().stream().filter(change -> !change.isSuccess()).count(),
+        runRecording.backups().stream().filter(BackupRecord::isComplete).count(),
+        runRecording.backups().stream().filter(backup -> !backup.isComplete()).count(),
+        runRecording.finalStates().stream().mapToLong(state -> state.revision()).max().orElse(0),
         violations.size());
   }
 
@@ -92,7 +97,7 @@ public record ChaosResult(
   }
 
   /** One line that says it all. */
-  public String line() {
+  public String summary() {
     return String.format(
         "%s: seed %d: %d faults took effect, %d did nothing, %d not recovered in time; %d operations"
             + " (%d acknowledged changes, %d unknown), %d compare-and-swaps (%d succeeded),"

@@ -18,11 +18,11 @@ import java.util.function.Consumer;
 
 /** Starts a cluster, loads it, breaks it by schedule, and records what happened. Blocks. */
 public final class ChaosRunner {
-  private static final Duration FLOWS = Duration.ofMinutes(2);
+  private static final Duration WRITE_PROGRESS_TIMEOUT = Duration.ofMinutes(2);
 
   private final ChaosConfig plan;
   private final Consumer<String> progress;
-  private final Consumer<ProcessCluster> healed;
+  private final Consumer<ProcessCluster> onHealed;
 
   /**
    * A run to be.
@@ -36,12 +36,12 @@ public final class ChaosRunner {
   /**
    * The same with somebody who looks at the cluster each time that it is well again.
    *
-   * @param healed may block
+   * @param onHealed may block
    */
-  ChaosRunner(ChaosConfig plan, Consumer<String> progress, Consumer<ProcessCluster> healed) {
+  ChaosRunner(ChaosConfig plan, Consumer<String> progress, Consumer<ProcessCluster> onHealed) {
     this.plan = plan;
     this.progress = progress;
-    this.healed = healed;
+    this.onHealed = onHealed;
   }
 
   /**
@@ -50,50 +50,55 @@ public final class ChaosRunner {
    * @throws AssertionError when the cluster is so broken that nothing can be recorded
    */
   public RunRecording run() {
-    ClusterSpec clusterPlan =
-        ClusterSpec.of(plan.members()).onLinks().flags(plan.memberFlags().toArray(new String[0]));
+    ClusterSpec clusterSpec =
+        ClusterSpec.of(plan.members())
+            .withPeerProxies()
+            .flags(plan.memberFlags().toArray(new String[0]));
     if (plan.kinds().contains(FaultKind.DISK_FULL)) {
-      clusterPlan = clusterPlan.smallDisks(Set.of(Nemesis.SMALL_DISK));
+      clusterSpec = clusterSpec.smallDisks(Set.of(Nemesis.SMALL_DISK_MEMBER));
     }
     if (plan.kinds().contains(FaultKind.CLOCK_JUMP)) {
-      clusterPlan = clusterPlan.ownClocks();
+      clusterSpec = clusterSpec.withFakeClocks();
     }
     if (plan.kinds().contains(FaultKind.POWER_LOSS)
         || plan.kinds().contains(FaultKind.POWER_OUTAGE)) {
-      clusterPlan = clusterPlan.powerSwitches();
+      clusterSpec = clusterSpec.withPowerLoss();
     }
-    try (ProcessCluster cluster = clusterPlan.start();
-        ChaosWorkload load = new ChaosWorkload(cluster, plan.seed(), plan.thinkTime())) {
+    try (ProcessCluster cluster = clusterSpec.start();
+        ChaosWorkload chaosWorkload = new ChaosWorkload(cluster, plan.seed(), plan.thinkTime())) {
       try {
-        return record(cluster, load);
+        return record(cluster, chaosWorkload);
       } finally {
-        cluster.keepLogs(plan.directory());
+        cluster.copyLogsTo(plan.directory());
       }
     }
   }
 
-  private RunRecording record(ProcessCluster cluster, ChaosWorkload load) {
-    FaultSchedule schedule = new FaultSchedule(plan.kinds(), plan.seed());
+  private RunRecording record(ProcessCluster cluster, ChaosWorkload chaosWorkload) {
+    FaultSchedule faultSchedule = new FaultSchedule(plan.kinds(), plan.seed());
     Nemesis nemesis = new Nemesis(cluster);
     List<FaultRecord> faults = new ArrayList<>();
-    long began = System.nanoTime();
-    while (faults.size() < plan.faultsMax() && System.nanoTime() - began < plan.time().toNanos()) {
-      load.keys().awaitChanges(plan.writesBetween(), FLOWS);
-      ScheduledFault step = schedule.next();
+    long startNanos = System.nanoTime();
+    while (faults.size() < plan.maxFaults()
+        && System.nanoTime() - startNanos < plan.duration().toNanos()) {
+      chaosWorkload.kvWorkload().awaitChanges(plan.writesBetweenFaults(), WRITE_PROGRESS_TIMEOUT);
+      ScheduledFault scheduledFault = faultSchedule.next();
       // One that joins must name all members, and those stay.
       FaultRecord fault =
-          step.kind() == FaultKind.REPLACE
-              ? load.membership().meanwhile(() -> nemesis.strike(step))
-              : nemesis.strike(step);
+          scheduledFault.kind() == FaultKind.REPLACE
+              ? chaosWorkload
+                  .membership()
+                  .runWithStableMembership(() -> nemesis.execute(scheduledFault))
+              : nemesis.execute(scheduledFault);
       faults.add(fault);
-      progress.accept(line(fault));
+      progress.accept(describe(fault));
       if (fault.readyNanos() == 0) {
         break;
       }
-      healed.accept(cluster);
+      onHealed.accept(cluster);
     }
-    load.keys().awaitChanges(plan.writesBetween(), FLOWS);
-    ChaosWorkload.Result result = load.stop();
+    chaosWorkload.kvWorkload().awaitChanges(plan.writesBetweenFaults(), WRITE_PROGRESS_TIMEOUT);
+    ChaosWorkload.Result result = chaosWorkload.stop();
     List<MemberState> states = new ArrayList<>();
     List<MemberLeaseState> leaseStates = new ArrayList<>();
     for (int member = 0; member < cluster.size(); member++) {
@@ -103,11 +108,11 @@ public final class ChaosRunner {
     return new RunRecording(
         plan.seed(),
         plan.members(),
-        began,
+        startNanos,
         System.nanoTime(),
         result.operations(),
-        result.tapes(),
-        result.holds(),
+        result.watchRecordings(),
+        result.lockHolds(),
         result.leases(),
         result.compactions(),
         result.changes(),
@@ -118,14 +123,14 @@ public final class ChaosRunner {
         leaseStates);
   }
 
-  private static String line(FaultRecord fault) {
+  private static String describe(FaultRecord fault) {
     String detected =
-        fault.detectMillis() < 0 ? "" : ", new leader after " + fault.detectMillis() + " ms";
+        fault.failoverMillis() < 0 ? "" : ", new leader after " + fault.failoverMillis() + " ms";
     String ready =
         fault.readyNanos() == 0
             ? "NOT READY in time"
-            : "ready " + fault.recoverMillis() + " ms after healing";
-    String proof = fault.effective() ? fault.proof() : "DID NOTHING";
-    return fault.step() + "  " + fault.members() + ": " + proof + detected + ", " + ready;
+            : "ready " + fault.recoveryMillis() + " ms after healing";
+    String evidence = fault.isEffective() ? fault.evidence() : "DID NOTHING";
+    return fault.scheduled() + "  " + fault.members() + ": " + evidence + detected + ", " + ready;
   }
 }

@@ -29,22 +29,22 @@ import java.util.concurrent.locks.LockSupport;
 
 /** All clients of a run, on all members. One thread starts and stops it. */
 final class ChaosWorkload implements AutoCloseable {
-  private static final Duration ONE_ANSWER = Duration.ofSeconds(2);
+  private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(2);
   private static final int KEY_CLIENTS = 12;
   private static final int KEYS = 24;
   private static final int WATCHERS = 4;
-  private static final int CONTENDERS = 4;
-  private static final int HOLDERS = 6;
-  private static final Duration LEASES_END = Duration.ofSeconds(15);
-  private static final Duration TOLD = Duration.ofSeconds(30);
+  private static final int LOCK_CLIENTS = 4;
+  private static final int LEASE_CLIENTS = 6;
+  private static final Duration LEASE_EXPIRY_TIMEOUT = Duration.ofSeconds(15);
+  private static final Duration EVENT_DELIVERY_TIMEOUT = Duration.ofSeconds(30);
 
   private final ProcessCluster cluster;
-  private final List<EventLogRecorder> accounts = new ArrayList<>();
-  private final KvWorkload keys;
-  private final WatchWorkload watchers;
-  private final LockWorkload contenders;
-  private final LeaseWorkload holders;
-  private final CompactionWorkload compactions;
+  private final List<EventLogRecorder> eventRecorders = new ArrayList<>();
+  private final KvWorkload kvWorkload;
+  private final WatchWorkload watchWorkload;
+  private final LockWorkload lockWorkload;
+  private final LeaseWorkload leaseWorkload;
+  private final CompactionWorkload compactionWorkload;
   private final MembershipWorkload membership;
   private final BackupWorkload backups;
   private final LeaderPoller leaders;
@@ -52,8 +52,8 @@ final class ChaosWorkload implements AutoCloseable {
   /** What came of it. */
   record Result(
       List<KvOperation> operations,
-      List<WatchRecording> tapes,
-      List<LockHoldRecord> holds,
+      List<WatchRecording> watchRecordings,
+      List<LockHoldRecord> lockHolds,
       List<LeaseLifetimeRecord> leases,
       List<CompactionRecord> compactions,
       List<MemberChangeRecord> changes,
@@ -64,39 +64,43 @@ final class ChaosWorkload implements AutoCloseable {
   ChaosWorkload(ProcessCluster cluster, long seed, Duration thinkTime) {
     this.cluster = cluster;
     List<MemberClient> members = cluster.clients();
-    List<MemberClient> brief = members.stream().map(client -> client.patient(ONE_ANSWER)).toList();
+    List<MemberClient> shortTimeoutClients =
+        members.stream().map(client -> client.withTimeout(REQUEST_TIMEOUT)).toList();
     for (int member = 0; member < cluster.size(); member++) {
       int number = member;
-      accounts.add(EventLogRecorder.start(number, () -> cluster.client(number)));
+      eventRecorders.add(EventLogRecorder.start(number, () -> cluster.client(number)));
     }
-    this.keys = KvWorkload.start("c", brief, KEY_CLIENTS, KEYS, seed).think(thinkTime);
-    this.watchers = new WatchWorkload(members, WATCHERS, KEYS, this::newest, seed);
-    this.contenders = new LockWorkload(members, CONTENDERS, seed);
-    this.holders = new LeaseWorkload(members, HOLDERS, seed);
-    this.compactions = new CompactionWorkload(members, this::told, seed);
-    URI nobody = URI.create("http://127.0.0.1:" + PortAllocator.free());
-    this.membership = new MembershipWorkload(members, nobody, seed);
+    this.kvWorkload =
+        KvWorkload.start("c", shortTimeoutClients, KEY_CLIENTS, KEYS, seed)
+            .withThinkTime(thinkTime);
+    this.watchWorkload =
+        new WatchWorkload(members, WATCHERS, KEYS, this::maxObservedRevision, seed);
+    this.lockWorkload = new LockWorkload(members, LOCK_CLIENTS, seed);
+    this.leaseWorkload = new LeaseWorkload(members, LEASE_CLIENTS, seed);
+    this.compactionWorkload = new CompactionWorkload(members, this::majorityObservedRevision, seed);
+    URI unusedPeerUrl = URI.create("http://127.0.0.1:" + PortAllocator.allocate());
+    this.membership = new MembershipWorkload(members, unusedPeerUrl, seed);
     this.backups = new BackupWorkload(members, cluster.directory().resolve("backup.db"), seed);
     this.leaders = new LeaderPoller(members);
   }
 
   /** The newest revision that anybody has told of. */
-  private long newest() {
-    return accounts.stream().mapToLong(EventLogRecorder::seen).max().orElse(0);
+  private long maxObservedRevision() {
+    return eventRecorders.stream().mapToLong(EventLogRecorder::lastRevision).max().orElse(0);
   }
 
   /** The newest revision that a majority has told of. */
-  private long told() {
-    return accounts.stream()
-        .mapToLong(EventLogRecorder::seen)
+  private long majorityObservedRevision() {
+    return eventRecorders.stream()
+        .mapToLong(EventLogRecorder::lastRevision)
         .sorted()
-        .skip((accounts.size() - 1) / 2)
+        .skip((eventRecorders.size() - 1) / 2)
         .findFirst()
         .orElse(0);
   }
 
-  KvWorkload keys() {
-    return keys;
+  KvWorkload kvWorkload() {
+    return kvWorkload;
   }
 
   MembershipWorkload membership() {
@@ -105,25 +109,33 @@ final class ChaosWorkload implements AutoCloseable {
 
   /** Stops all clients, waits until short leases are over and all accounts are complete. */
   Result stop() {
-    List<KvOperation> operations = keys.stop();
+    List<KvOperation> operations = kvWorkload.stop();
     // Early, so that the short leases expire while the other clients stop.
-    List<LeaseLifetimeRecord> leases = holders.stop();
-    List<CompactionRecord> compacted = compactions.stop();
+    List<LeaseLifetimeRecord> leases = leaseWorkload.stop();
+    List<CompactionRecord> compacted = compactionWorkload.stop();
     List<MemberChangeRecord> changes = membership.stop();
-    List<BackupRecord> taken = backups.stop();
-    List<WatchRecording> tapes = new ArrayList<>(watchers.stop());
-    List<LockHoldRecord> holds = contenders.stop();
-    awaitLeasesEnd();
-    long last = cluster.client(0).get("health").answer().getHeader().getRevision();
-    accounts.forEach(account -> account.awaitRevision(last, TOLD));
-    accounts.forEach(account -> tapes.addAll(account.stop()));
+    List<BackupRecord> backupRecords = backups.stop();
+    List<WatchRecording> watchRecordings = new ArrayList<>(watchWorkload.stop());
+    List<LockHoldRecord> lockHolds = lockWorkload.stop();
+    awaitShortLeasesExpired();
+    long last = cluster.client(0).get("health").orThrow().getHeader().getRevision();
+    eventRecorders.forEach(recorder -> recorder.awaitRevision(last, EVENT_DELIVERY_TIMEOUT));
+    eventRecorders.forEach(recorder -> watchRecordings.addAll(recorder.stop()));
     return new Result(
-        operations, tapes, holds, leases, compacted, changes, taken, leaders.stop(), last);
+        operations,
+        watchRecordings,
+        lockHolds,
+        leases,
+        compacted,
+        changes,
+        backupRecords,
+        leaders.stop(),
+        last);
   }
 
   /** Those that don't end in time are found by their judge. */
-  private void awaitLeasesEnd() {
-    long deadline = System.nanoTime() + TimeoutScale.stretch(LEASES_END).toNanos();
+  private void awaitShortLeasesExpired() {
+    long deadline = System.nanoTime() + TimeoutScale.scale(LEASE_EXPIRY_TIMEOUT).toNanos();
     while (System.nanoTime() < deadline) {
       if (MemberLeaseState.ids(cluster.client(0)).stream().noneMatch(LeaseWorkload::isShort)) {
         return;
@@ -134,14 +146,14 @@ final class ChaosWorkload implements AutoCloseable {
 
   @Override
   public void close() {
-    keys.close();
-    watchers.close();
-    contenders.close();
-    holders.close();
-    compactions.close();
+    kvWorkload.close();
+    watchWorkload.close();
+    lockWorkload.close();
+    leaseWorkload.close();
+    compactionWorkload.close();
     membership.close();
     backups.close();
     leaders.close();
-    accounts.forEach(EventLogRecorder::close);
+    eventRecorders.forEach(EventLogRecorder::close);
   }
 }

@@ -20,7 +20,7 @@ import java.util.Map;
  * last third of the run needs no more than the second; the first is for getting warm. One thread.
  */
 final class ResourceLeakChecker {
-  private static final Duration COLLECTION = Duration.ofSeconds(30);
+  private static final Duration GC_TIMEOUT = Duration.ofSeconds(30);
 
   /** What may grow without being a leak: a hundredth of it, and this much. */
   private enum Resource {
@@ -40,26 +40,26 @@ final class ResourceLeakChecker {
     }
   }
 
-  private final List<List<Map<Resource, Long>>> byMember = new ArrayList<>();
+  private final List<List<Map<Resource, Long>>> samplesByMember = new ArrayList<>();
 
   /** Looks at every member; each collects its garbage first. Blocks for some seconds. */
-  void look(ProcessCluster cluster) {
+  void sample(ProcessCluster cluster) {
     for (int member = 0; member < cluster.size(); member++) {
-      if (byMember.size() <= member) {
-        byMember.add(new ArrayList<>());
+      if (samplesByMember.size() <= member) {
+        samplesByMember.add(new ArrayList<>());
       }
       collectGarbage(cluster.member(member));
       MemberMetrics metrics = cluster.metrics(member);
-      Map<Resource, Long> now = new EnumMap<>(Resource.class);
+      Map<Resource, Long> usage = new EnumMap<>(Resource.class);
       // Both have a bound of their own, which half an hour may not reach.
       long ring = metrics.get("tidemark_watch_ring_bytes");
       long store = metrics.get("tidemark_store_memory_bytes");
-      now.put(Resource.HEAP, metrics.get("jvm_memory_used_bytes{area=\"heap\"}") - ring);
-      now.put(Resource.RESIDENT, metrics.get("process_resident_memory_bytes") - ring - store);
-      now.put(Resource.THREADS, metrics.get("jvm_threads_current"));
-      now.put(Resource.FILES, metrics.get("process_open_fds"));
-      now.put(Resource.DISK, DataDirInspector.of(cluster, member).bytes());
-      byMember.get(member).add(now);
+      usage.put(Resource.HEAP, metrics.get("jvm_memory_used_bytes{area=\"heap\"}") - ring);
+      usage.put(Resource.RESIDENT, metrics.get("process_resident_memory_bytes") - ring - store);
+      usage.put(Resource.THREADS, metrics.get("jvm_threads_current"));
+      usage.put(Resource.FILES, metrics.get("process_open_fds"));
+      usage.put(Resource.DISK, DataDirInspector.of(cluster, member).sizeBytes());
+      samplesByMember.get(member).add(usage);
     }
   }
 
@@ -67,45 +67,45 @@ final class ResourceLeakChecker {
     try {
       Path java = Path.of("/proc/" + member.pid() + "/exe").toRealPath();
       String jcmd = java.resolveSibling("jcmd").toString();
-      ExternalCommand.of(jcmd, Long.toString(member.pid()), "GC.run").run(COLLECTION);
+      ExternalCommand.of(jcmd, Long.toString(member.pid()), "GC.run").run(GC_TIMEOUT);
     } catch (IOException e) {
       throw new UncheckedIOException("no JDK to be found for " + member.spec().name(), e);
     }
   }
 
   /** A line for each member and thing held, with what grew marked; tells whether nothing did. */
-  boolean judge(List<String> lines) {
-    boolean flat = true;
-    for (int member = 0; member < byMember.size(); member++) {
-      List<Map<Resource, Long>> looks = byMember.get(member);
-      int third = looks.size() / 3;
+  boolean check(List<String> lines) {
+    boolean noLeaks = true;
+    for (int member = 0; member < samplesByMember.size(); member++) {
+      List<Map<Resource, Long>> samples = samplesByMember.get(member);
+      int third = samples.size() / 3;
       if (third == 0) {
         lines.add("too short to tell what grows");
         return false;
       }
-      for (Resource held : Resource.values()) {
-        long first = median(looks.subList(0, third), held);
-        long before = median(looks.subList(third, 2 * third), held);
-        long after = median(looks.subList(2 * third, looks.size()), held);
-        boolean grew = after > before + before / 100 + held.slack;
-        flat &= !grew;
+      for (Resource resource : Resource.values()) {
+        long first = median(samples.subList(0, third), resource);
+        long before = median(samples.subList(third, 2 * third), resource);
+        long after = median(samples.subList(2 * third, samples.size()), resource);
+        boolean grew = after > before + before / 100 + resource.slack;
+        noLeaks &= !grew;
         lines.add(
             String.format(
                 Locale.ROOT,
                 "m%d %-8s %,14d %,14d %,14d%s",
                 member,
-                held.name().toLowerCase(Locale.ROOT),
+                resource.name().toLowerCase(Locale.ROOT),
                 first,
                 before,
                 after,
                 grew ? "  GREW" : ""));
       }
     }
-    return flat;
+    return noLeaks;
   }
 
-  private static long median(List<Map<Resource, Long>> looks, Resource held) {
-    long[] sorted = looks.stream().mapToLong(look -> look.get(held)).sorted().toArray();
+  private static long median(List<Map<Resource, Long>> samples, Resource resource) {
+    long[] sorted = samples.stream().mapToLong(sample -> sample.get(resource)).sorted().toArray();
     return sorted[sorted.length / 2];
   }
 }

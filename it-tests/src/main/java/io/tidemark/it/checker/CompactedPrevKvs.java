@@ -16,28 +16,29 @@ import java.util.stream.Collectors;
  * pair. Anywhere else a previous pair that is missing is wrong.
  */
 final class CompactedPrevKvs {
-  private final Set<Long> compactions;
+  private final Set<Long> compactRevisions;
 
-  CompactedPrevKvs(List<CompactionRecord> compactions) {
-    this.compactions =
-        compactions.stream().map(CompactionRecord::revision).collect(Collectors.toSet());
+  CompactedPrevKvs(List<CompactionRecord> compactRevisions) {
+    this.compactRevisions =
+        compactRevisions.stream().map(CompactionRecord::revision).collect(Collectors.toSet());
   }
 
   /** Whether the second may stand for the first, for want of its past. */
-  boolean excuses(Event whole, Event told) {
-    return compactions.contains(told.getKv().getModRevision())
-        && whole.hasPrevKv()
-        && !told.hasPrevKv()
-        && whole.toBuilder().clearPrevKv().build().equals(told);
+  boolean matchesWithoutPrevKv(Event full, Event received) {
+    return compactRevisions.contains(received.getKv().getModRevision())
+        && full.hasPrevKv()
+        && !received.hasPrevKv()
+        && full.toBuilder().clearPrevKv().build().equals(received);
   }
 
   /** As above, event by event. */
-  boolean excuses(List<Event> whole, List<Event> told) {
-    if (whole.size() != told.size()) {
+  boolean matchesWithoutPrevKv(List<Event> full, List<Event> received) {
+    if (full.size() != received.size()) {
       return false;
     }
-    for (int i = 0; i < told.size(); i++) {
-      if (!whole.get(i).equals(told.get(i)) && !excuses(whole.get(i), told.get(i))) {
+    for (int i = 0; i < received.size(); i++) {
+      if (!full.get(i).equals(received.get(i))
+          && !matchesWithoutPrevKv(full.get(i), received.get(i))) {
         return false;
       }
     }
@@ -45,29 +46,29 @@ final class CompactedPrevKvs {
   }
 
   /** The answers of one watch, with the pairs that couldn't be told any more. */
-  List<WatchResponse> completed(EventLog log, WatchRecording tape, boolean wantsPrevious) {
-    if (!wantsPrevious) {
-      return tape.responses();
+  List<WatchResponse> restorePrevKvs(EventLog log, WatchRecording watchRecording, boolean prevKv) {
+    if (!prevKv) {
+      return watchRecording.responses();
     }
-    List<WatchResponse> completed = new ArrayList<>();
-    for (WatchResponse response : tape.responses()) {
+    List<WatchResponse> restored = new ArrayList<>();
+    for (WatchResponse response : watchRecording.responses()) {
       boolean any =
           response.getEventsList().stream()
-              .anyMatch(event -> compactions.contains(event.getKv().getModRevision()));
-      completed.add(any ? completed(log, response) : response);
+              .anyMatch(event -> compactRevisions.contains(event.getKv().getModRevision()));
+      restored.add(any ? restorePrevKvs(log, response) : response);
     }
-    return completed;
+    return restored;
   }
 
-  private WatchResponse completed(EventLog log, WatchResponse response) {
-    WatchResponse.Builder completed = response.toBuilder().clearEvents();
-    for (Event told : response.getEventsList()) {
-      completed.addEvents(
-          log.eventsAt(told.getKv().getModRevision()).stream()
-              .filter(whole -> excuses(whole, told))
+  private WatchResponse restorePrevKvs(EventLog log, WatchResponse response) {
+    WatchResponse.Builder restored = response.toBuilder().clearEvents();
+    for (Event received : response.getEventsList()) {
+      restored.addEvents(
+          log.eventsAt(received.getKv().getModRevision()).stream()
+              .filter(full -> matchesWithoutPrevKv(full, received))
               .findFirst()
-              .orElse(told));
+              .orElse(received));
     }
-    return completed.build();
+    return restored.build();
   }
 }

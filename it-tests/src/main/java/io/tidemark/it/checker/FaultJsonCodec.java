@@ -10,24 +10,24 @@ import java.time.Duration;
 final class FaultJsonCodec {
   private FaultJsonCodec() {}
 
-  static JsonObject of(FaultRecord fault) {
+  static JsonObject encode(FaultRecord fault) {
     JsonObject json = new JsonObject();
-    json.addProperty("number", fault.step().number());
-    json.addProperty("kind", fault.step().kind().text());
-    json.addProperty("role", fault.step().role().name());
-    json.addProperty("holdMillis", fault.step().hold().toMillis());
-    json.addProperty("seed", fault.step().seed());
+    json.addProperty("number", fault.scheduled().number());
+    json.addProperty("kind", fault.scheduled().kind().flagName());
+    json.addProperty("role", fault.scheduled().role().name());
+    json.addProperty("holdMillis", fault.scheduled().duration().toMillis());
+    json.addProperty("seed", fault.scheduled().seed());
     json.addProperty("members", fault.members());
-    json.addProperty("began", fault.beganNanos());
+    json.addProperty("began", fault.startNanos());
     json.addProperty("healed", fault.healedNanos());
     json.addProperty("ready", fault.readyNanos());
-    json.addProperty("detectMillis", fault.detectMillis());
-    json.addProperty("proof", fault.proof());
+    json.addProperty("detectMillis", fault.failoverMillis());
+    json.addProperty("proof", fault.evidence());
     return json;
   }
 
-  static FaultRecord read(JsonObject json) {
-    ScheduledFault step =
+  static FaultRecord decode(JsonObject json) {
+    ScheduledFault scheduledFault =
         new ScheduledFault(
             json.get("number").getAsInt(),
             FaultKind.of(json.get("kind").getAsString()),
@@ -35,7 +35,7 @@ final class FaultJsonCodec {
             Duration.ofMillis(json.get("holdMillis").getAsLong()),
             json.get("seed").getAsLong());
     return new FaultRecord(
-        step,
+        scheduledFault,
         json.get("members").getAsString(),
         json.get("began").getAsLong(),
         json.get("healed").getAsLong(),

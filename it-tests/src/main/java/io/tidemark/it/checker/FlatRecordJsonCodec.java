@@ -9,34 +9,35 @@ import java.util.Arrays;
 final class FlatRecordJsonCodec {
   private FlatRecordJsonCodec() {}
 
-  static JsonObject of(Object record) {
+  static JsonObject encode(Object record) {
     JsonObject json = new JsonObject();
     try {
-      for (RecordComponent part : record.getClass().getRecordComponents()) {
-        Object value = part.getAccessor().invoke(record);
+      for (RecordComponent component : record.getClass().getRecordComponents()) {
+        Object value = component.getAccessor().invoke(record);
         if (value instanceof Number number) {
-          json.addProperty(part.getName(), number);
+          json.addProperty(component.getName(), number);
         } else {
-          json.addProperty(part.getName(), String.valueOf(value));
+          json.addProperty(component.getName(), String.valueOf(value));
         }
       }
-    } catch (ReflectiveOperationException impossible) {
-      throw new IllegalArgumentException(impossible);
+    } catch (ReflectiveOperationException e) {
+      throw new IllegalArgumentException(e);
     }
     return json;
   }
 
-  static <T extends Record> T read(JsonObject json, Class<T> type) {
-    RecordComponent[] parts = type.getRecordComponents();
-    Object[] values = new Object[parts.length];
-    for (int i = 0; i < parts.length; i++) {
-      values[i] = value(json.get(parts[i].getName()), parts[i].getType());
+  static <T extends Record> T decode(JsonObject json, Class<T> type) {
+    RecordComponent[] components = type.getRecordComponents();
+    Object[] values = new Object[components.length];
+    for (int i = 0; i < components.length; i++) {
+      values[i] = value(json.get(components[i].getName()), components[i].getType());
     }
-    Class<?>[] types = Arrays.stream(parts).map(RecordComponent::getType).toArray(Class<?>[]::new);
+    Class<?>[] types =
+        Arrays.stream(components).map(RecordComponent::getType).toArray(Class<?>[]::new);
     try {
       return type.getDeclaredConstructor(types).newInstance(values);
-    } catch (ReflectiveOperationException impossible) {
-      throw new IllegalArgumentException(impossible);
+    } catch (ReflectiveOperationException e) {
+      throw new IllegalArgumentException(e);
     }
   }
 

@@ -20,24 +20,28 @@ import java.util.Map;
  */
 public final class LeaseChecker {
   /** The clock's interval in the log, an election, and two seconds. */
-  private static final Duration LATE_MAX = TimeoutScale.stretch(Duration.ofSeconds(1 + 3 + 2));
+  private static final Duration MAX_EXPIRY_DELAY =
+      TimeoutScale.scale(Duration.ofSeconds(1 + 3 + 2));
 
-  private final Map<String, Long> goneAt = new HashMap<>();
-  private final List<FaultRecord> excuses;
+  private final Map<String, Long> deletedAtNanos = new HashMap<>();
+  private final List<FaultRecord> delayingFaults;
   private final long endedNanos;
-  private final Duration lateMax;
+  private final Duration maxExpiryDelay;
 
   private LeaseChecker(
-      MergedEventLog account, List<FaultRecord> faults, long endedNanos, Duration lateMax) {
-    this.lateMax = lateMax;
-    this.excuses =
-        faults.stream().filter(fault -> fault.step().kind() != FaultKind.CLOCK_JUMP).toList();
+      MergedEventLog mergedLog,
+      List<FaultRecord> faults,
+      long endedNanos,
+      Duration maxExpiryDelay) {
+    this.maxExpiryDelay = maxExpiryDelay;
+    this.delayingFaults =
+        faults.stream().filter(fault -> fault.scheduled().kind() != FaultKind.CLOCK_JUMP).toList();
     this.endedNanos = endedNanos;
-    for (Event event : account.log().events()) {
+    for (Event event : mergedLog.log().events()) {
       if (event.getType() == Event.EventType.DELETE) {
-        Long told = account.firstTold().get(event.getKv().getModRevision());
-        if (told != null) {
-          goneAt.putIfAbsent(event.getKv().getKey().toStringUtf8(), told);
+        Long seenNanos = mergedLog.firstSeenNanos().get(event.getKv().getModRevision());
+        if (seenNanos != null) {
+          deletedAtNanos.putIfAbsent(event.getKv().getKey().toStringUtf8(), seenNanos);
         }
       }
     }
@@ -45,62 +49,63 @@ public final class LeaseChecker {
 
   /** Everything that is wrong. Keys of leases are used once. */
   public static List<Violation> check(
-      MergedEventLog account,
+      MergedEventLog mergedLog,
       List<LeaseLifetimeRecord> leases,
       List<FaultRecord> faults,
       long endedNanos) {
-    return check(account, leases, faults, endedNanos, LATE_MAX);
+    return check(mergedLog, leases, faults, endedNanos, MAX_EXPIRY_DELAY);
   }
 
   /** The same with another bound for being late. */
   static List<Violation> check(
-      MergedEventLog account,
+      MergedEventLog mergedLog,
       List<LeaseLifetimeRecord> leases,
       List<FaultRecord> faults,
       long endedNanos,
-      Duration lateMax) {
-    LeaseChecker checker = new LeaseChecker(account, faults, endedNanos, lateMax);
+      Duration maxExpiryDelay) {
+    LeaseChecker checker = new LeaseChecker(mergedLog, faults, endedNanos, maxExpiryDelay);
     List<Violation> violations = new ArrayList<>();
-    leases.forEach(lease -> checker.judge(lease, violations));
+    leases.forEach(lease -> checker.checkLease(lease, violations));
     return violations;
   }
 
-  private void judge(LeaseLifetimeRecord lease, List<Violation> violations) {
+  private void checkLease(LeaseLifetimeRecord lease, List<Violation> violations) {
     long ttl = Duration.ofSeconds(lease.ttlSeconds()).toNanos();
-    long gone = goneAt.getOrDefault(lease.key(), endedNanos);
-    boolean ended = goneAt.containsKey(lease.key());
-    if (ended && gone - lease.answeredSentNanos() < ttl) {
+    long deletedNanos = deletedAtNanos.getOrDefault(lease.key(), endedNanos);
+    boolean expired = deletedAtNanos.containsKey(lease.key());
+    if (expired && deletedNanos - lease.lastRenewalSentNanos() < ttl) {
       violations.add(
           new Violation(
               Violation.Kind.LEASE_EARLY,
               lease
                   + " ended "
-                  + Duration.ofNanos(gone - lease.answeredSentNanos())
+                  + Duration.ofNanos(deletedNanos - lease.lastRenewalSentNanos())
                   + " after its last answered renewal was sent"));
     }
-    if (lease.deniedNanos() != 0 && lease.deniedNanos() - lease.answeredSentNanos() < ttl) {
+    if (lease.deniedNanos() != 0 && lease.deniedNanos() - lease.lastRenewalSentNanos() < ttl) {
       violations.add(
           new Violation(
               Violation.Kind.LEASE_EARLY,
               lease
                   + " was denied "
-                  + Duration.ofNanos(lease.deniedNanos() - lease.answeredSentNanos())
+                  + Duration.ofNanos(lease.deniedNanos() - lease.lastRenewalSentNanos())
                   + " after its last answered renewal was sent"));
     }
-    long due = lease.lastTryNanos() + ttl;
-    for (FaultRecord fault : excuses) {
+    long dueNanos = lease.lastTryNanos() + ttl;
+    for (FaultRecord fault : delayingFaults) {
       long ready = fault.readyNanos() == 0 ? Long.MAX_VALUE / 2 : fault.readyNanos();
-      if (fault.beganNanos() <= due + lateMax.toNanos() && ready >= lease.lastTryNanos()) {
-        due = Math.max(due, ready + ttl);
+      if (fault.startNanos() <= dueNanos + maxExpiryDelay.toNanos()
+          && ready >= lease.lastTryNanos()) {
+        dueNanos = Math.max(dueNanos, ready + ttl);
       }
     }
-    if (gone - due > lateMax.toNanos()) {
+    if (deletedNanos - dueNanos > maxExpiryDelay.toNanos()) {
       violations.add(
           new Violation(
               Violation.Kind.LEASE_LATE,
               lease
-                  + (ended ? " ended " : " was there still ")
-                  + Duration.ofNanos(gone - due)
+                  + (expired ? " ended " : " was there still ")
+                  + Duration.ofNanos(deletedNanos - dueNanos)
                   + " after it was due"));
     }
   }

@@ -15,7 +15,7 @@ import java.util.TreeMap;
  */
 final class LeaseStateChecker {
   /** A follower's lease clock lags the leader's by the time that an entry takes to be applied. */
-  private static final Duration CLOCK_LAG_MAX = TimeoutScale.stretch(Duration.ofSeconds(2));
+  private static final Duration MAX_CLOCK_LAG = TimeoutScale.scale(Duration.ofSeconds(2));
 
   private final List<MemberState> members;
   private final List<Violation> violations = new ArrayList<>();
@@ -31,9 +31,9 @@ final class LeaseStateChecker {
     LeaseStateChecker checker = new LeaseStateChecker(members);
     byId.values().forEach(checker::compare);
     for (MemberState member : members) {
-      for (KeyValue pair : member.pairs()) {
-        if (pair.getLease() != 0 && !byId.containsKey(pair.getLease())) {
-          checker.report("m" + member.member() + " has a key without its lease: " + pair);
+      for (KeyValue kv : member.kvs()) {
+        if (kv.getLease() != 0 && !byId.containsKey(kv.getLease())) {
+          checker.report("m" + member.member() + " has a key without its lease: " + kv);
         }
       }
     }
@@ -53,9 +53,9 @@ final class LeaseStateChecker {
     }
     for (MemberLeaseState copy : copies) {
       String attached =
-          MemberLeaseState.joined(
-              members.get(copy.member()).pairs().stream()
-                  .filter(pair -> pair.getLease() == copy.id())
+          MemberLeaseState.joinKeys(
+              members.get(copy.member()).kvs().stream()
+                  .filter(kv -> kv.getLease() == copy.id())
                   .map(KeyValue::getKey));
       if (!attached.equals(copy.keys())) {
         report(copy + " should have the keys [" + attached + "]");
@@ -68,7 +68,7 @@ final class LeaseStateChecker {
     Duration earliest = Duration.ofNanos(one.beganNanos()).plusSeconds(one.remainingTtlSeconds());
     Duration latest =
         Duration.ofNanos(other.endedNanos()).plusSeconds(other.remainingTtlSeconds() + 1);
-    return earliest.minus(latest).compareTo(CLOCK_LAG_MAX) > 0;
+    return earliest.minus(latest).compareTo(MAX_CLOCK_LAG) > 0;
   }
 
   private void report(String detail) {

@@ -25,7 +25,7 @@ public final class LockChecker {
   private final Map<String, NavigableMap<Long, KeyLifetime>> byKey = new HashMap<>();
 
   /** By when everything that was created up to a revision had been deleted. */
-  private final NavigableMap<Long, Long> goneBy = new TreeMap<>();
+  private final NavigableMap<Long, Long> deletedByRevision = new TreeMap<>();
 
   private LockChecker(EventLog log, String prefix) {
     Map<String, Long> open = new HashMap<>();
@@ -37,59 +37,62 @@ public final class LockChecker {
           open.putIfAbsent(key, revision);
         } else {
           Long created = open.remove(key);
-          stay(key, created == null ? 0 : created, revision);
+          addLifetime(key, created == null ? 0 : created, revision);
         }
       }
     }
-    open.forEach((key, created) -> stay(key, created, Long.MAX_VALUE));
-    long gone = 0;
-    for (Map.Entry<Long, Long> entry : goneBy.entrySet()) {
-      gone = Math.max(gone, entry.getValue());
-      entry.setValue(gone);
+    open.forEach((key, created) -> addLifetime(key, created, Long.MAX_VALUE));
+    long maxDeleted = 0;
+    for (Map.Entry<Long, Long> entry : deletedByRevision.entrySet()) {
+      maxDeleted = Math.max(maxDeleted, entry.getValue());
+      entry.setValue(maxDeleted);
     }
   }
 
-  private void stay(String key, long created, long deleted) {
+  private void addLifetime(String key, long created, long deleted) {
     byKey
         .computeIfAbsent(key, k -> new TreeMap<>())
         .put(created, new KeyLifetime(created, deleted));
-    goneBy.merge(created, deleted, Math::max);
+    deletedByRevision.merge(created, deleted, Math::max);
   }
 
   /** Everything that is wrong; the lock's keys begin with {@code prefix}. */
   public static List<Violation> check(
-      MergedEventLog account, String prefix, List<LockHoldRecord> holds) {
-    LockChecker checker = new LockChecker(account.log(), prefix);
+      MergedEventLog mergedLog, String prefix, List<LockHoldRecord> holds) {
+    LockChecker checker = new LockChecker(mergedLog.log(), prefix);
     List<Violation> violations = new ArrayList<>();
-    long free = 0;
-    for (LockHoldRecord hold :
+    long releasedRevision = 0;
+    for (LockHoldRecord lockHoldRecord :
         holds.stream().sorted(Comparator.comparingLong(LockHoldRecord::fromRevision)).toList()) {
-      Optional<KeyLifetime> mine = checker.stayOf(hold);
-      if (mine.isEmpty()) {
-        violations.add(violation(hold + " wasn't in the queue at its turn"));
+      Optional<KeyLifetime> lifetime = checker.lifetimeOf(lockHoldRecord);
+      if (lifetime.isEmpty()) {
+        violations.add(violation(lockHoldRecord + " wasn't in the queue at its turn"));
         continue;
       }
-      Map.Entry<Long, Long> before = checker.goneBy.lowerEntry(mine.get().created());
-      if (before != null && before.getValue() > hold.fromRevision()) {
-        violations.add(violation(hold + " before those were gone that had come first"));
+      Map.Entry<Long, Long> before = checker.deletedByRevision.lowerEntry(lifetime.get().created());
+      if (before != null && before.getValue() > lockHoldRecord.fromRevision()) {
+        violations.add(violation(lockHoldRecord + " before those were gone that had come first"));
       }
-      if (hold.fromRevision() < free) {
-        violations.add(violation(hold + " while another held it until " + free));
+      if (lockHoldRecord.fromRevision() < releasedRevision) {
+        violations.add(
+            violation(lockHoldRecord + " while another held it until " + releasedRevision));
       }
-      Long gone = account.firstTold().get(mine.get().deleted());
-      if (gone != null && gone - hold.endedNanos() < 0) {
-        violations.add(violation(hold + " lost its key at " + mine.get().deleted() + " meanwhile"));
+      Long deletionSeenNanos = mergedLog.firstSeenNanos().get(lifetime.get().deleted());
+      if (deletionSeenNanos != null && deletionSeenNanos - lockHoldRecord.endedNanos() < 0) {
+        violations.add(
+            violation(
+                lockHoldRecord + " lost its key at " + lifetime.get().deleted() + " meanwhile"));
       }
-      free = Math.max(free, mine.get().deleted());
+      releasedRevision = Math.max(releasedRevision, lifetime.get().deleted());
     }
     return violations;
   }
 
-  private Optional<KeyLifetime> stayOf(LockHoldRecord hold) {
-    NavigableMap<Long, KeyLifetime> stays = byKey.get(hold.key());
+  private Optional<KeyLifetime> lifetimeOf(LockHoldRecord lockHoldRecord) {
+    NavigableMap<Long, KeyLifetime> lifetimes = byKey.get(lockHoldRecord.key());
     Map.Entry<Long, KeyLifetime> entry =
-        stays == null ? null : stays.floorEntry(hold.fromRevision());
-    return entry == null || entry.getValue().deleted() <= hold.fromRevision()
+        lifetimes == null ? null : lifetimes.floorEntry(lockHoldRecord.fromRevision());
+    return entry == null || entry.getValue().deleted() <= lockHoldRecord.fromRevision()
         ? Optional.empty()
         : Optional.of(entry.getValue());
   }

@@ -40,7 +40,9 @@ public record MemberLeaseState(
   public static List<Long> ids(MemberClient client) {
     // LeaseLeases is serializable: a linearizable read first makes the member catch up.
     Await.until(
-        "a linearizable read", MemberClient.PATIENCE, () -> client.get("health").answered());
+        "a linearizable read",
+        MemberClient.DEFAULT_TIMEOUT,
+        () -> client.get("health").isSuccess());
     return stub(client)
         .leaseLeases(LeaseLeasesRequest.getDefaultInstance())
         .getLeasesList()
@@ -50,28 +52,28 @@ public record MemberLeaseState(
   }
 
   private static MemberLeaseState of(int member, MemberClient client, long id) {
-    long began = System.nanoTime();
+    long startNanos = System.nanoTime();
     var lease =
         stub(client)
             .leaseTimeToLive(LeaseTimeToLiveRequest.newBuilder().setID(id).setKeys(true).build());
-    long ended = System.nanoTime();
+    long endNanos = System.nanoTime();
     return new MemberLeaseState(
         member,
         id,
         lease.getGrantedTTL(),
         lease.getTTL(),
-        joined(lease.getKeysList().stream()),
-        began,
-        ended);
+        joinKeys(lease.getKeysList().stream()),
+        startNanos,
+        endNanos);
   }
 
   /** Keys in the form of {@link #keys}. */
-  static String joined(Stream<ByteString> keys) {
+  static String joinKeys(Stream<ByteString> keys) {
     return keys.map(ByteString::toStringUtf8).sorted().collect(Collectors.joining(" "));
   }
 
   private static LeaseGrpc.LeaseBlockingStub stub(MemberClient client) {
     return LeaseGrpc.newBlockingStub(client.channel())
-        .withDeadlineAfter(TimeoutScale.stretch(MemberClient.PATIENCE));
+        .withDeadlineAfter(TimeoutScale.scale(MemberClient.DEFAULT_TIMEOUT));
   }
 }

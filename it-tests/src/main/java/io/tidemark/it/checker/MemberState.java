@@ -18,48 +18,48 @@ import java.util.stream.Collectors;
  * @param revision as of which
  * @param compactRevision up to which its history was compacted
  * @param hash over its keys and history
- * @param table of the cluster's members, a line for each
- * @param pairs all of them
+ * @param memberList of the cluster's members, a line for each
+ * @param kvs all of them
  */
 public record MemberState(
     int member,
     long revision,
     long compactRevision,
     String hash,
-    String table,
-    List<KeyValue> pairs) {
-  private static final ByteString EVERYTHING = ByteString.copyFrom(new byte[] {0});
-  private static final Duration CATCH_UP = Duration.ofSeconds(30);
+    String memberList,
+    List<KeyValue> kvs) {
+  private static final ByteString ALL_KEYS = ByteString.copyFrom(new byte[] {0});
+  private static final Duration CATCH_UP_TIMEOUT = Duration.ofSeconds(30);
 
   public MemberState {
-    pairs = List.copyOf(pairs);
+    kvs = List.copyOf(kvs);
   }
 
   /** Asks a member of a cluster that is quiet. Blocks. */
   public static MemberState of(int member, MemberClient client, long revision) {
     Await.until(
         "revision " + revision + " on member " + member,
-        CATCH_UP,
+        CATCH_UP_TIMEOUT,
         () -> ReplicaStates.localRevision(client) >= revision);
-    var pairs =
+    var kvs =
         client.range(
             RangeRequest.newBuilder()
-                .setKey(EVERYTHING)
-                .setRangeEnd(EVERYTHING)
+                .setKey(ALL_KEYS)
+                .setRangeEnd(ALL_KEYS)
                 .setRevision(revision)
                 .setSerializable(true)
                 .build());
-    var hash = client.hashKv(revision).answer();
+    var hash = client.hashKv(revision).orThrow();
     return new MemberState(
         member,
         revision,
         hash.getCompactRevision(),
         Integer.toUnsignedString(hash.getHash()),
-        table(client.memberList().answer()),
-        pairs.answer().getKvsList());
+        memberList(client.memberList().orThrow()),
+        kvs.orThrow().getKvsList());
   }
 
-  private static String table(MemberListResponse list) {
+  private static String memberList(MemberListResponse list) {
     return list.getMembersList().stream()
         .map(
             member ->

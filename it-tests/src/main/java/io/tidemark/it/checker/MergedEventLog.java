@@ -16,28 +16,31 @@ import java.util.TreeMap;
  * revision counts, and every other must be the same.
  *
  * @param log all events
- * @param firstTold when somebody first heard of each revision
+ * @param firstSeenNanos when somebody first heard of each revision
  * @param violations where members told different things
  */
-public record MergedEventLog(EventLog log, Map<Long, Long> firstTold, List<Violation> violations) {
+public record MergedEventLog(
+    EventLog log, Map<Long, Long> firstSeenNanos, List<Violation> violations) {
   /** Puts it together. */
-  public static MergedEventLog of(List<WatchRecording> tapes) {
-    return of(tapes, new CompactedPrevKvs(List.of()));
+  public static MergedEventLog of(List<WatchRecording> watchRecordings) {
+    return of(watchRecordings, new CompactedPrevKvs(List.of()));
   }
 
-  static MergedEventLog of(List<WatchRecording> tapes, CompactedPrevKvs past) {
+  static MergedEventLog of(
+      List<WatchRecording> watchRecordings, CompactedPrevKvs compactedPrevKvs) {
     NavigableMap<Long, List<Event>> events = new TreeMap<>();
-    Map<Long, Long> firstTold = new HashMap<>();
+    Map<Long, Long> firstSeenNanos = new HashMap<>();
     List<Violation> violations = new ArrayList<>();
-    for (WatchRecording tape : tapes) {
-      if (tape.purpose() == WatchRecording.Purpose.ACCOUNT) {
-        byRevision(tape, firstTold)
+    for (WatchRecording watchRecording : watchRecordings) {
+      if (watchRecording.purpose() == WatchRecording.Purpose.ACCOUNT) {
+        byRevision(watchRecording, firstSeenNanos)
             .forEach(
-                (revision, told) -> {
-                  List<Event> before = events.putIfAbsent(revision, told);
-                  if (before != null && past.excuses(told, before)) {
-                    events.put(revision, told); // the one that knows more
-                  } else if (before != null && !past.excuses(before, told)) {
+                (revision, received) -> {
+                  List<Event> before = events.putIfAbsent(revision, received);
+                  if (before != null && compactedPrevKvs.matchesWithoutPrevKv(received, before)) {
+                    events.put(revision, received); // the one that knows more
+                  } else if (before != null
+                      && !compactedPrevKvs.matchesWithoutPrevKv(before, received)) {
                     violations.add(
                         new Violation(
                             Violation.Kind.MEMBERS_DIFFER,
@@ -46,24 +49,25 @@ public record MergedEventLog(EventLog log, Map<Long, Long> firstTold, List<Viola
                                 + " is "
                                 + before
                                 + "; on m"
-                                + tape.member()
+                                + watchRecording.member()
                                 + " it is "
-                                + told));
+                                + received));
                   }
                 });
       }
     }
     List<Event> all = events.values().stream().flatMap(List::stream).toList();
-    return new MergedEventLog(new EventLog(all), firstTold, violations);
+    return new MergedEventLog(new EventLog(all), firstSeenNanos, violations);
   }
 
-  private static Map<Long, List<Event>> byRevision(WatchRecording tape, Map<Long, Long> firstTold) {
+  private static Map<Long, List<Event>> byRevision(
+      WatchRecording watchRecording, Map<Long, Long> firstSeenNanos) {
     Map<Long, List<Event>> events = new TreeMap<>();
-    for (WatchRecording.TimedResponse arrival : tape.arrivals()) {
-      for (Event event : arrival.response().getEventsList()) {
+    for (WatchRecording.TimedResponse timedResponse : watchRecording.timedResponses()) {
+      for (Event event : timedResponse.response().getEventsList()) {
         long revision = event.getKv().getModRevision();
         events.computeIfAbsent(revision, r -> new ArrayList<>()).add(event);
-        firstTold.merge(revision, arrival.nanos(), Math::min);
+        firstSeenNanos.merge(revision, timedResponse.nanos(), Math::min);
       }
     }
     return events;

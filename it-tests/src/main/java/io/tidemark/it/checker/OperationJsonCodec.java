@@ -17,14 +17,14 @@ import java.util.Map;
 final class OperationJsonCodec {
   private OperationJsonCodec() {}
 
-  static JsonObject of(KvOperation operation) {
+  static JsonObject encode(KvOperation kvOperation) {
     JsonObject json = new JsonObject();
-    json.addProperty("client", operation.client());
-    json.addProperty("began", operation.beganNanos());
-    json.addProperty("ended", operation.endedNanos());
-    json.addProperty("key", operation.action().key());
-    operation.action().on(new ActionWriter(json));
-    operation.outcome().on(new OutcomeWriter(json));
+    json.addProperty("client", kvOperation.client());
+    json.addProperty("began", kvOperation.startNanos());
+    json.addProperty("ended", kvOperation.endNanos());
+    json.addProperty("key", kvOperation.request().key());
+    kvOperation.request().accept(new ActionWriter(json));
+    kvOperation.result().accept(new OutcomeWriter(json));
     return json;
   }
 
@@ -32,37 +32,37 @@ final class OperationJsonCodec {
     @Override
     public String put(KvRequest.Put put) {
       json.addProperty("value", put.value());
-      return named("put");
+      return setActionName("put");
     }
 
     @Override
     public String delete(KvRequest.Delete delete) {
-      return named("delete");
+      return setActionName("delete");
     }
 
     @Override
     public String txn(KvRequest.Txn txn) {
       JsonObject expected = new JsonObject();
-      txn.expectedMods().forEach(expected::addProperty);
+      txn.expectedModRevisions().forEach(expected::addProperty);
       json.add("expected", expected);
       JsonObject puts = new JsonObject();
       txn.puts().forEach(puts::addProperty);
       json.add("puts", puts);
       JsonArray deletes = new JsonArray();
-      txn.deletes().forEach(range -> deletes.add(FlatRecordJsonCodec.of(range)));
+      txn.deletes().forEach(range -> deletes.add(FlatRecordJsonCodec.encode(range)));
       json.add("deletes", deletes);
-      return named("txn");
+      return setActionName("txn");
     }
 
     @Override
-    public String read(KvRequest.Read read) {
+    public String decode(KvRequest.Read read) {
       json.addProperty("end", read.range().end());
       json.addProperty("limit", read.limit());
       json.addProperty("at", read.revision());
-      return named(read.local() ? "local-read" : "read");
+      return setActionName(read.serializable() ? "local-read" : "read");
     }
 
-    private String named(String name) {
+    private String setActionName(String name) {
       json.addProperty("action", name);
       return name;
     }
@@ -70,14 +70,14 @@ final class OperationJsonCodec {
 
   private record OutcomeWriter(JsonObject json) implements KvResult.Visitor<String> {
     @Override
-    public String done(KvResult.Success done) {
-      json.addProperty("member", done.member());
-      json.addProperty("revision", done.revision());
-      json.addProperty("changed", done.changed());
-      JsonArray found = new JsonArray();
-      done.found().forEach(pair -> found.add(pairJson(pair)));
-      json.add("found", found);
-      json.addProperty("count", done.count());
+    public String success(KvResult.Success success) {
+      json.addProperty("member", success.memberId());
+      json.addProperty("revision", success.revision());
+      json.addProperty("changed", success.changed());
+      JsonArray kvs = new JsonArray();
+      success.kvs().forEach(kv -> kvs.add(encodeKeyValue(kv)));
+      json.add("found", kvs);
+      json.addProperty("count", success.count());
       return "done";
     }
 
@@ -94,27 +94,27 @@ final class OperationJsonCodec {
     }
   }
 
-  private static JsonObject pairJson(KeyValue pair) {
+  private static JsonObject encodeKeyValue(KeyValue kv) {
     JsonObject json = new JsonObject();
-    json.addProperty("key", pair.getKey().toStringUtf8());
-    json.addProperty("value", pair.getValue().toStringUtf8());
-    json.addProperty("create", pair.getCreateRevision());
-    json.addProperty("mod", pair.getModRevision());
-    json.addProperty("version", pair.getVersion());
-    json.addProperty("lease", pair.getLease());
+    json.addProperty("key", kv.getKey().toStringUtf8());
+    json.addProperty("value", kv.getValue().toStringUtf8());
+    json.addProperty("create", kv.getCreateRevision());
+    json.addProperty("mod", kv.getModRevision());
+    json.addProperty("version", kv.getVersion());
+    json.addProperty("lease", kv.getLease());
     return json;
   }
 
-  static KvOperation read(JsonObject json) {
+  static KvOperation decode(JsonObject json) {
     return new KvOperation(
         json.get("client").getAsString(),
-        action(json),
+        decodeRequest(json),
         json.get("began").getAsLong(),
         json.get("ended").getAsLong(),
-        outcome(json));
+        decodeResult(json));
   }
 
-  private static KvRequest action(JsonObject json) {
+  private static KvRequest decodeRequest(JsonObject json) {
     String key = json.get("key").getAsString();
     String name = json.get("action").getAsString();
     return switch (name) {
@@ -123,7 +123,7 @@ final class OperationJsonCodec {
       case "txn" -> txn(json);
       case "read", "local-read" ->
           new KvRequest.Read(
-              FlatRecordJsonCodec.read(json, StringKeyRange.class),
+              FlatRecordJsonCodec.decode(json, StringKeyRange.class),
               json.get("limit").getAsInt(),
               json.get("at").getAsLong(),
               name.equals("local-read"));
@@ -145,28 +145,28 @@ final class OperationJsonCodec {
         .forEach(
             range ->
                 deletes.add(
-                    FlatRecordJsonCodec.read(range.getAsJsonObject(), StringKeyRange.class)));
+                    FlatRecordJsonCodec.decode(range.getAsJsonObject(), StringKeyRange.class)));
     return new KvRequest.Txn(expected, puts, deletes);
   }
 
-  private static KvResult outcome(JsonObject json) {
+  private static KvResult decodeResult(JsonObject json) {
     if (json.has("rejected")) {
       return new KvResult.Rejected(json.get("rejected").getAsString());
     }
     if (json.has("unknown")) {
       return new KvResult.Unknown(json.get("unknown").getAsString());
     }
-    List<KeyValue> found = new ArrayList<>();
-    json.getAsJsonArray("found").forEach(pair -> found.add(pair(pair.getAsJsonObject())));
+    List<KeyValue> kvs = new ArrayList<>();
+    json.getAsJsonArray("found").forEach(kv -> kvs.add(decodeKeyValue(kv.getAsJsonObject())));
     return new KvResult.Success(
         json.get("member").getAsLong(),
         json.get("revision").getAsLong(),
         json.get("changed").getAsBoolean(),
-        found,
+        kvs,
         json.get("count").getAsLong());
   }
 
-  private static KeyValue pair(JsonObject json) {
+  private static KeyValue decodeKeyValue(JsonObject json) {
     return KeyValue.newBuilder()
         .setKey(ByteString.copyFromUtf8(json.get("key").getAsString()))
         .setValue(ByteString.copyFromUtf8(json.get("value").getAsString()))

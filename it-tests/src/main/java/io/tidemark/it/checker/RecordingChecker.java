@@ -19,36 +19,43 @@ import java.util.Map;
 /** All judges of a recording. */
 public final class RecordingChecker {
   /** All keys that operations touch begin with this. */
-  public static final String KEYS = "key";
+  public static final String KEY_PREFIX = "key";
 
   private RecordingChecker() {}
 
   /** Everything that is wrong with a recording; empty means that nothing is. */
-  public static List<Violation> check(RunRecording recording) {
-    CompactedPrevKvs past = new CompactedPrevKvs(recording.compactions());
-    MergedEventLog account = MergedEventLog.of(recording.tapes(), past);
-    EventLog log = account.log();
-    List<Violation> violations = new ArrayList<>(account.violations());
+  public static List<Violation> check(RunRecording runRecording) {
+    CompactedPrevKvs compactedPrevKvs = new CompactedPrevKvs(runRecording.compactions());
+    MergedEventLog mergedLog = MergedEventLog.of(runRecording.watchRecordings(), compactedPrevKvs);
+    EventLog log = mergedLog.log();
+    List<Violation> violations = new ArrayList<>(mergedLog.violations());
     violations.addAll(
-        HistoryChecker.check(log, recording.operations(), KEYS, recording.compactions()));
-    recording.tapes().forEach(tape -> violations.addAll(watches(log, tape, past)));
-    violations.addAll(LockChecker.check(account, LockWorkload.NAME, recording.holds()));
+        HistoryChecker.check(
+            log, runRecording.operations(), KEY_PREFIX, runRecording.compactions()));
+    runRecording
+        .watchRecordings()
+        .forEach(
+            watchRecording ->
+                violations.addAll(checkWatches(log, watchRecording, compactedPrevKvs)));
+    violations.addAll(LockChecker.check(mergedLog, LockWorkload.NAME, runRecording.lockHolds()));
     violations.addAll(
         LeaseChecker.check(
-            account, recording.leases(), recording.faults(), recording.endedNanos()));
-    violations.addAll(backups(recording.backups()));
-    violations.addAll(changes(recording.changes()));
-    violations.addAll(states(log, recording.states()));
-    violations.addAll(tables(recording.states()));
-    violations.addAll(LeaseStateChecker.check(recording.states(), recording.leaseStates()));
+            mergedLog, runRecording.leases(), runRecording.faults(), runRecording.endNanos()));
+    violations.addAll(checkBackups(runRecording.backups()));
+    violations.addAll(checkMemberChanges(runRecording.memberChanges()));
+    violations.addAll(checkFinalStates(log, runRecording.finalStates()));
+    violations.addAll(checkMemberLists(runRecording.finalStates()));
+    violations.addAll(
+        LeaseStateChecker.check(runRecording.finalStates(), runRecording.leaseStates()));
     return violations;
   }
 
-  private static List<Violation> watches(EventLog log, WatchRecording tape, CompactedPrevKvs past) {
+  private static List<Violation> checkWatches(
+      EventLog log, WatchRecording watchRecording, CompactedPrevKvs compactedPrevKvs) {
     List<Violation> violations = new ArrayList<>();
-    for (WatchCreateRequest request : tape.requests()) {
+    for (WatchCreateRequest request : watchRecording.requests()) {
       boolean created =
-          tape.arrivals().stream()
+          watchRecording.timedResponses().stream()
               .anyMatch(
                   a ->
                       a.response().getCreated()
@@ -59,16 +66,16 @@ public final class RecordingChecker {
                 log,
                 request,
                 request.getWatchId(),
-                past.completed(log, tape, request.getPrevKv()),
+                compactedPrevKvs.restorePrevKvs(log, watchRecording, request.getPrevKv()),
                 0));
       }
     }
-    for (WatchCreateRequest request : tape.pendingWatches()) {
+    for (WatchCreateRequest request : watchRecording.pendingWatches()) {
       String detail =
           "m"
-              + tape.member()
+              + watchRecording.member()
               + " had applied revision "
-              + tape.dueRevision()
+              + watchRecording.expectedRevision()
               + ", but sent neither its events nor progress for "
               + request;
       violations.add(new Violation(Violation.Kind.SILENT_WATCH, detail));
@@ -77,11 +84,11 @@ public final class RecordingChecker {
   }
 
   /** A backup is of what its member had applied at some moment while it was taken. */
-  private static List<Violation> backups(List<BackupRecord> backups) {
+  private static List<Violation> checkBackups(List<BackupRecord> backups) {
     return backups.stream()
         .filter(
             backup ->
-                backup.whole()
+                backup.isComplete()
                     ? backup.revision() < backup.floor()
                         || (backup.ceiling() > 0 && backup.revision() > backup.ceiling())
                     : backup.outcome().startsWith(BackupRecord.DAMAGED))
@@ -89,31 +96,33 @@ public final class RecordingChecker {
         .toList();
   }
 
-  private static List<Violation> changes(List<MemberChangeRecord> changes) {
+  private static List<Violation> checkMemberChanges(List<MemberChangeRecord> changes) {
     return changes.stream()
-        .filter(MemberChangeRecord::wrong)
+        .filter(MemberChangeRecord::isInconsistent)
         .map(change -> new Violation(Violation.Kind.WRONG_MEMBERS, change.toString()))
         .toList();
   }
 
   /** In the end every member has the same table: as many rows as there are members. */
-  private static List<Violation> tables(List<MemberState> states) {
+  private static List<Violation> checkMemberLists(List<MemberState> states) {
     return states.stream()
         .filter(
             state ->
-                !state.table().equals(states.get(0).table())
-                    || state.table().lines().count() != states.size())
-        .map(state -> differs("m" + state.member() + " has the members\n" + state.table()))
+                !state.memberList().equals(states.get(0).memberList())
+                    || state.memberList().lines().count() != states.size())
+        .map(
+            state ->
+                membersDiffer("m" + state.member() + " has the members\n" + state.memberList()))
         .toList();
   }
 
-  private static List<Violation> states(EventLog log, List<MemberState> states) {
+  private static List<Violation> checkFinalStates(EventLog log, List<MemberState> states) {
     List<Violation> violations = new ArrayList<>();
     for (MemberState state : states) {
       MemberState first = states.get(0);
       if (state.revision() != log.lastRevision()) {
         violations.add(
-            differs(
+            membersDiffer(
                 "m"
                     + state.member()
                     + " is at "
@@ -124,7 +133,7 @@ public final class RecordingChecker {
       if (state.compactRevision() == first.compactRevision()
           && !state.hash().equals(first.hash())) {
         violations.add(
-            differs(
+            membersDiffer(
                 "hash of m"
                     + state.member()
                     + " is "
@@ -134,15 +143,15 @@ public final class RecordingChecker {
                     + " "
                     + first.hash()));
       }
-      Map<ByteString, KeyValue> held = new HashMap<>();
-      state.pairs().forEach(pair -> held.put(pair.getKey(), pair));
-      if (!held.equals(log.finalState())) {
+      Map<ByteString, KeyValue> actual = new HashMap<>();
+      state.kvs().forEach(kv -> actual.put(kv.getKey(), kv));
+      if (!actual.equals(log.finalState())) {
         violations.add(
-            differs(
+            membersDiffer(
                 "m"
                     + state.member()
                     + " holds "
-                    + held.size()
+                    + actual.size()
                     + " pairs, not the "
                     + log.finalState().size()
                     + " that its events give"));
@@ -151,7 +160,7 @@ public final class RecordingChecker {
     return violations;
   }
 
-  private static Violation differs(String detail) {
+  private static Violation membersDiffer(String detail) {
     return new Violation(Violation.Kind.MEMBERS_DIFFER, detail);
   }
 }

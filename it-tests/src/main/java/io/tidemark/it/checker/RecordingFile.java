@@ -42,8 +42,8 @@ public final class RecordingFile {
   private static final Gson GSON = new Gson();
 
   private final List<KvOperation> operations = new ArrayList<>();
-  private final List<WatchRecording> tapes = new ArrayList<>();
-  private final List<LockHoldRecord> holds = new ArrayList<>();
+  private final List<WatchRecording> watchRecordings = new ArrayList<>();
+  private final List<LockHoldRecord> lockHolds = new ArrayList<>();
   private final List<LeaseLifetimeRecord> leases = new ArrayList<>();
   private final List<CompactionRecord> compactions = new ArrayList<>();
   private final List<MemberChangeRecord> changes = new ArrayList<>();
@@ -57,82 +57,83 @@ public final class RecordingFile {
   private RecordingFile() {}
 
   /** Writes a recording; replaces the file. */
-  public static void write(Path file, RunRecording recording) throws IOException {
+  public static void write(Path file, RunRecording runRecording) throws IOException {
     try (Writer out =
         new BufferedWriter(
             new OutputStreamWriter(
                 new GZIPOutputStream(Files.newOutputStream(file)), StandardCharsets.UTF_8))) {
-      JsonObject run = typed("run", new JsonObject());
+      JsonObject run = withType("run", new JsonObject());
       run.addProperty("version", VERSION);
-      run.addProperty("seed", recording.seed());
-      run.addProperty("members", recording.members());
-      run.addProperty("began", recording.beganNanos());
-      run.addProperty("ended", recording.endedNanos());
-      line(out, run);
-      for (KvOperation operation : recording.operations()) {
-        line(out, typed("operation", OperationJsonCodec.of(operation)));
+      run.addProperty("seed", runRecording.seed());
+      run.addProperty("members", runRecording.members());
+      run.addProperty("began", runRecording.startNanos());
+      run.addProperty("ended", runRecording.endNanos());
+      writeLine(out, run);
+      for (KvOperation kvOperation : runRecording.operations()) {
+        writeLine(out, withType("operation", OperationJsonCodec.encode(kvOperation)));
       }
-      for (WatchRecording tape : recording.tapes()) {
-        line(out, typed("tape", json(tape)));
+      for (WatchRecording watchRecording : runRecording.watchRecordings()) {
+        writeLine(out, withType("tape", encode(watchRecording)));
       }
-      plain(out, "hold", recording.holds());
-      plain(out, "lease", recording.leases());
-      plain(out, "compaction", recording.compactions());
-      plain(out, "change", recording.changes());
-      plain(out, "backup", recording.backups());
-      plain(out, "leader", recording.leaders());
-      for (FaultRecord fault : recording.faults()) {
-        line(out, typed("fault", FaultJsonCodec.of(fault)));
+      writeFlatRecords(out, "hold", runRecording.lockHolds());
+      writeFlatRecords(out, "lease", runRecording.leases());
+      writeFlatRecords(out, "compaction", runRecording.compactions());
+      writeFlatRecords(out, "change", runRecording.memberChanges());
+      writeFlatRecords(out, "backup", runRecording.backups());
+      writeFlatRecords(out, "leader", runRecording.leaderSamples());
+      for (FaultRecord fault : runRecording.faults()) {
+        writeLine(out, withType("fault", FaultJsonCodec.encode(fault)));
       }
-      for (MemberState state : recording.states()) {
-        line(out, typed("state", json(state)));
+      for (MemberState state : runRecording.finalStates()) {
+        writeLine(out, withType("state", encode(state)));
       }
-      plain(out, "lease-state", recording.leaseStates());
+      writeFlatRecords(out, "lease-state", runRecording.leaseStates());
     }
   }
 
-  private static void plain(Writer out, String type, List<?> records) throws IOException {
+  private static void writeFlatRecords(Writer out, String type, List<?> records)
+      throws IOException {
     for (Object record : records) {
-      line(out, typed(type, FlatRecordJsonCodec.of(record)));
+      writeLine(out, withType(type, FlatRecordJsonCodec.encode(record)));
     }
   }
 
-  private static JsonObject typed(String type, JsonObject json) {
+  private static JsonObject withType(String type, JsonObject json) {
     json.addProperty("type", type);
     return json;
   }
 
-  private static void line(Writer out, JsonObject json) throws IOException {
+  private static void writeLine(Writer out, JsonObject json) throws IOException {
     out.write(GSON.toJson(json));
     out.write('\n');
   }
 
-  private static JsonObject json(WatchRecording tape) {
+  private static JsonObject encode(WatchRecording watchRecording) {
     JsonObject json = new JsonObject();
-    json.addProperty("member", tape.member());
-    json.addProperty("purpose", tape.purpose().name());
-    json.addProperty("end", tape.end());
-    json.addProperty("dueRevision", tape.dueRevision());
-    json.add("requests", messages(tape.requests()));
+    json.addProperty("member", watchRecording.member());
+    json.addProperty("purpose", watchRecording.purpose().name());
+    json.addProperty("end", watchRecording.endStatus());
+    json.addProperty("dueRevision", watchRecording.expectedRevision());
+    json.add("requests", encodeMessages(watchRecording.requests()));
     JsonArray nanos = new JsonArray();
-    tape.arrivals().forEach(arrival -> nanos.add(arrival.nanos()));
+    watchRecording.timedResponses().forEach(timedResponse -> nanos.add(timedResponse.nanos()));
     json.add("nanos", nanos);
-    json.add("responses", messages(tape.responses()));
+    json.add("responses", encodeMessages(watchRecording.responses()));
     return json;
   }
 
-  private static JsonObject json(MemberState state) {
+  private static JsonObject encode(MemberState state) {
     JsonObject json = new JsonObject();
     json.addProperty("member", state.member());
     json.addProperty("revision", state.revision());
     json.addProperty("compactRevision", state.compactRevision());
     json.addProperty("hash", state.hash());
-    json.addProperty("table", state.table());
-    json.add("pairs", messages(state.pairs()));
+    json.addProperty("table", state.memberList());
+    json.add("pairs", encodeMessages(state.kvs()));
     return json;
   }
 
-  private static JsonArray messages(List<? extends MessageLite> messages) {
+  private static JsonArray encodeMessages(List<? extends MessageLite> messages) {
     JsonArray array = new JsonArray();
     messages.forEach(
         message -> array.add(Base64.getEncoder().encodeToString(message.toByteArray())));
@@ -151,34 +152,36 @@ public final class RecordingFile {
             new InputStreamReader(
                 new GZIPInputStream(Files.newInputStream(file)), StandardCharsets.UTF_8))) {
       for (String line = in.readLine(); line != null; line = in.readLine()) {
-        recording.take(GSON.fromJson(line, JsonObject.class));
+        recording.readRecord(GSON.fromJson(line, JsonObject.class));
       }
     } catch (RuntimeException malformed) {
       throw new IOException(file + " is no recording: " + malformed.getMessage(), malformed);
     }
-    return recording.whole();
+    return recording.toRecording();
   }
 
-  private void take(JsonObject json) throws IOException {
+  private void readRecord(JsonObject json) throws IOException {
     String type = json.get("type").getAsString();
     switch (type) {
       case "run" -> run = json;
-      case "operation" -> operations.add(OperationJsonCodec.read(json));
-      case "tape" -> tapes.add(tape(json));
-      case "hold" -> holds.add(FlatRecordJsonCodec.read(json, LockHoldRecord.class));
-      case "lease" -> leases.add(FlatRecordJsonCodec.read(json, LeaseLifetimeRecord.class));
-      case "compaction" -> compactions.add(FlatRecordJsonCodec.read(json, CompactionRecord.class));
-      case "change" -> changes.add(FlatRecordJsonCodec.read(json, MemberChangeRecord.class));
-      case "backup" -> backups.add(FlatRecordJsonCodec.read(json, BackupRecord.class));
-      case "leader" -> leaders.add(FlatRecordJsonCodec.read(json, LeaderPoller.Sample.class));
-      case "fault" -> faults.add(FaultJsonCodec.read(json));
-      case "state" -> states.add(state(json));
-      case "lease-state" -> leaseStates.add(FlatRecordJsonCodec.read(json, MemberLeaseState.class));
+      case "operation" -> operations.add(OperationJsonCodec.decode(json));
+      case "tape" -> watchRecordings.add(decodeWatchRecording(json));
+      case "hold" -> lockHolds.add(FlatRecordJsonCodec.decode(json, LockHoldRecord.class));
+      case "lease" -> leases.add(FlatRecordJsonCodec.decode(json, LeaseLifetimeRecord.class));
+      case "compaction" ->
+          compactions.add(FlatRecordJsonCodec.decode(json, CompactionRecord.class));
+      case "change" -> changes.add(FlatRecordJsonCodec.decode(json, MemberChangeRecord.class));
+      case "backup" -> backups.add(FlatRecordJsonCodec.decode(json, BackupRecord.class));
+      case "leader" -> leaders.add(FlatRecordJsonCodec.decode(json, LeaderPoller.Sample.class));
+      case "fault" -> faults.add(FaultJsonCodec.decode(json));
+      case "state" -> states.add(decodeMemberState(json));
+      case "lease-state" ->
+          leaseStates.add(FlatRecordJsonCodec.decode(json, MemberLeaseState.class));
       default -> throw new IOException("a line of type " + type);
     }
   }
 
-  private RunRecording whole() throws IOException {
+  private RunRecording toRecording() throws IOException {
     if (!run.has("version") || run.get("version").getAsInt() != VERSION) {
       throw new IOException("not a recording of version " + VERSION);
     }
@@ -188,8 +191,8 @@ public final class RecordingFile {
         run.get("began").getAsLong(),
         run.get("ended").getAsLong(),
         operations,
-        tapes,
-        holds,
+        watchRecordings,
+        lockHolds,
         leases,
         compactions,
         changes,
@@ -200,15 +203,16 @@ public final class RecordingFile {
         leaseStates);
   }
 
-  private static WatchRecording tape(JsonObject json) throws InvalidProtocolBufferException {
+  private static WatchRecording decodeWatchRecording(JsonObject json)
+      throws InvalidProtocolBufferException {
     List<WatchCreateRequest> requests = new ArrayList<>();
-    for (ByteString bytes : bytes(json.getAsJsonArray("requests"))) {
+    for (ByteString bytes : decodeBase64(json.getAsJsonArray("requests"))) {
       requests.add(WatchCreateRequest.parseFrom(bytes));
     }
-    List<WatchRecording.TimedResponse> arrivals = new ArrayList<>();
-    List<ByteString> responses = bytes(json.getAsJsonArray("responses"));
+    List<WatchRecording.TimedResponse> timedResponses = new ArrayList<>();
+    List<ByteString> responses = decodeBase64(json.getAsJsonArray("responses"));
     for (int i = 0; i < responses.size(); i++) {
-      arrivals.add(
+      timedResponses.add(
           new WatchRecording.TimedResponse(
               json.getAsJsonArray("nanos").get(i).getAsLong(),
               WatchResponse.parseFrom(responses.get(i))));
@@ -217,15 +221,16 @@ public final class RecordingFile {
         json.get("member").getAsInt(),
         WatchRecording.Purpose.valueOf(json.get("purpose").getAsString()),
         requests,
-        arrivals,
+        timedResponses,
         json.get("end").getAsString(),
         json.get("dueRevision").getAsLong());
   }
 
-  private static MemberState state(JsonObject json) throws InvalidProtocolBufferException {
-    List<KeyValue> pairs = new ArrayList<>();
-    for (ByteString bytes : bytes(json.getAsJsonArray("pairs"))) {
-      pairs.add(KeyValue.parseFrom(bytes));
+  private static MemberState decodeMemberState(JsonObject json)
+      throws InvalidProtocolBufferException {
+    List<KeyValue> kvs = new ArrayList<>();
+    for (ByteString bytes : decodeBase64(json.getAsJsonArray("pairs"))) {
+      kvs.add(KeyValue.parseFrom(bytes));
     }
     return new MemberState(
         json.get("member").getAsInt(),
@@ -233,10 +238,10 @@ public final class RecordingFile {
         json.get("compactRevision").getAsLong(),
         json.get("hash").getAsString(),
         json.get("table").getAsString(),
-        pairs);
+        kvs);
   }
 
-  private static List<ByteString> bytes(JsonArray array) {
+  private static List<ByteString> decodeBase64(JsonArray array) {
     List<ByteString> all = new ArrayList<>();
     array.forEach(
         text -> all.add(ByteString.copyFrom(Base64.getDecoder().decode(text.getAsString()))));

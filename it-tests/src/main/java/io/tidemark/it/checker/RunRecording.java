@@ -16,47 +16,47 @@ import java.util.List;
  *
  * @param seed of the schedule and of all clients
  * @param members how many there were
- * @param beganNanos when the load began
- * @param endedNanos when it had ended
+ * @param startNanos when the load began
+ * @param endNanos when it had ended
  * @param operations attempts on keys
- * @param tapes watch streams
- * @param holds who held the lock
+ * @param watchRecordings watch streams
+ * @param lockHolds who held the lock
  * @param leases short leases
  * @param compactions all that were requested
- * @param changes attempts to change the members
+ * @param memberChanges attempts to change the members
  * @param backups attempts to take one
- * @param leaders whom members took for the leader
+ * @param leaderSamples whom members took for the leader
  * @param faults what was done to the cluster
- * @param states what the members held in the end
+ * @param finalStates what the members held in the end
  * @param leaseStates the leases of each member in the end
  */
 public record RunRecording(
     long seed,
     int members,
-    long beganNanos,
-    long endedNanos,
+    long startNanos,
+    long endNanos,
     List<KvOperation> operations,
-    List<WatchRecording> tapes,
-    List<LockHoldRecord> holds,
+    List<WatchRecording> watchRecordings,
+    List<LockHoldRecord> lockHolds,
     List<LeaseLifetimeRecord> leases,
     List<CompactionRecord> compactions,
-    List<MemberChangeRecord> changes,
+    List<MemberChangeRecord> memberChanges,
     List<BackupRecord> backups,
-    List<LeaderPoller.Sample> leaders,
+    List<LeaderPoller.Sample> leaderSamples,
     List<FaultRecord> faults,
-    List<MemberState> states,
+    List<MemberState> finalStates,
     List<MemberLeaseState> leaseStates) {
   public RunRecording {
     operations = List.copyOf(operations);
-    tapes = List.copyOf(tapes);
-    holds = List.copyOf(holds);
+    watchRecordings = List.copyOf(watchRecordings);
+    lockHolds = List.copyOf(lockHolds);
     leases = List.copyOf(leases);
     compactions = List.copyOf(compactions);
-    changes = List.copyOf(changes);
+    memberChanges = List.copyOf(memberChanges);
     backups = List.copyOf(backups);
-    leaders = List.copyOf(leaders);
+    leaderSamples = List.copyOf(leaderSamples);
     faults = List.copyOf(faults);
-    states = List.copyOf(states);
+    finalStates = List.copyOf(finalStates);
     leaseStates = List.copyOf(leaseStates);
   }
 }

@@ -7,71 +7,71 @@ public sealed interface CallResult<T> {
   /** The answer. */
   record Success<T>(T response) implements CallResult<T> {
     @Override
-    public <R> R on(Visitor<T, R> cases) {
-      return cases.answered(response);
+    public <R> R accept(Visitor<T, R> visitor) {
+      return visitor.onSuccess(response);
     }
   }
 
   /** The status instead of an answer. */
   record Failure<T>(Status status) implements CallResult<T> {
     @Override
-    public <R> R on(Visitor<T, R> cases) {
-      return cases.refused(status);
+    public <R> R accept(Visitor<T, R> visitor) {
+      return visitor.onFailure(status);
     }
   }
 
-  <R> R on(Visitor<T, R> cases);
+  <R> R accept(Visitor<T, R> visitor);
 
   /** One method per kind of end. */
   interface Visitor<T, R> {
-    R answered(T response);
+    R onSuccess(T response);
 
-    R refused(Status status);
+    R onFailure(Status status);
   }
 
   /** The answer, or an assertion error that shows the status. */
-  default T answer() {
-    return on(
+  default T orThrow() {
+    return accept(
         new Visitor<>() {
           @Override
-          public T answered(T response) {
+          public T onSuccess(T response) {
             return response;
           }
 
           @Override
-          public T refused(Status status) {
+          public T onFailure(Status status) {
             throw new AssertionError("refused: " + status);
           }
         });
   }
 
   /** Whether there was an answer. */
-  default boolean answered() {
-    return on(
+  default boolean isSuccess() {
+    return accept(
         new Visitor<>() {
           @Override
-          public Boolean answered(T response) {
+          public Boolean onSuccess(T response) {
             return true;
           }
 
           @Override
-          public Boolean refused(Status status) {
+          public Boolean onFailure(Status status) {
             return false;
           }
         });
   }
 
   /** {@code CODE text} of the status, or {@code OK} and the answer. */
-  default String outcome() {
-    return on(
+  default String describe() {
+    return accept(
         new Visitor<>() {
           @Override
-          public String answered(T response) {
+          public String onSuccess(T response) {
             return "OK " + response;
           }
 
           @Override
-          public String refused(Status status) {
+          public String onFailure(Status status) {
             return status.getCode() + " " + status.getDescription();
           }
         });

@@ -50,19 +50,19 @@ import java.util.function.Supplier;
  * passes. Any thread; calls run side by side.
  */
 public final class MemberClient implements AutoCloseable {
-  private static final int MESSAGE_BYTES_MAX = 256 << 20;
+  private static final int MAX_MESSAGE_BYTES = 256 << 20;
 
   /** Longer than the server's own limit of 7 s, so that the server's answer is the one seen. */
-  public static final Duration PATIENCE = Duration.ofSeconds(15);
+  public static final Duration DEFAULT_TIMEOUT = Duration.ofSeconds(15);
 
   private final ManagedChannel channel;
-  private final Channel calls;
-  private final Duration patience;
+  private final Channel interceptedChannel;
+  private final Duration timeout;
 
-  private MemberClient(ManagedChannel channel, Channel calls, Duration patience) {
+  private MemberClient(ManagedChannel channel, Channel interceptedChannel, Duration timeout) {
     this.channel = channel;
-    this.calls = calls;
-    this.patience = patience;
+    this.interceptedChannel = interceptedChannel;
+    this.timeout = timeout;
   }
 
   /** A client of the member at this loopback port. Connects when first used. */
@@ -71,14 +71,14 @@ public final class MemberClient implements AutoCloseable {
         NettyChannelBuilder.forAddress("127.0.0.1", port)
             .usePlaintext()
             .disableRetry()
-            .maxInboundMessageSize(MESSAGE_BYTES_MAX)
+            .maxInboundMessageSize(MAX_MESSAGE_BYTES)
             .build();
-    return new MemberClient(channel, channel, PATIENCE);
+    return new MemberClient(channel, channel, DEFAULT_TIMEOUT);
   }
 
   /** The same channel with another deadline; closing either closes both. */
-  public MemberClient patient(Duration limit) {
-    return new MemberClient(channel, calls, limit);
+  public MemberClient withTimeout(Duration newTimeout) {
+    return new MemberClient(channel, interceptedChannel, newTimeout);
   }
 
   /** The same channel with a token on every call; closing either closes both. */
@@ -87,7 +87,7 @@ public final class MemberClient implements AutoCloseable {
   }
 
   /** The same channel, whose calls fail when the member knows no leader. */
-  public MemberClient wantingLeader() {
+  public MemberClient requireLeader() {
     return withHeader("hasleader", "true");
   }
 
@@ -97,13 +97,13 @@ public final class MemberClient implements AutoCloseable {
     return new MemberClient(
         channel,
         ClientInterceptors.intercept(channel, MetadataUtils.newAttachHeadersInterceptor(headers)),
-        patience);
+        timeout);
   }
 
   /** Users and roles. */
   public AuthGrpc.AuthBlockingStub auth() {
-    return AuthGrpc.newBlockingStub(calls)
-        .withDeadlineAfter(patience.toNanos(), TimeUnit.NANOSECONDS);
+    return AuthGrpc.newBlockingStub(interceptedChannel)
+        .withDeadlineAfter(timeout.toNanos(), TimeUnit.NANOSECONDS);
   }
 
   /** Logs in and gives the same client with the token. */
@@ -116,12 +116,12 @@ public final class MemberClient implements AutoCloseable {
   }
 
   /** Dials now if a broken connection is waiting for its next try. */
-  public void redial() {
+  public void resetConnectBackoff() {
     channel.resetConnectBackoff();
   }
 
   public CallResult<PutResponse> put(PutRequest request) {
-    return attempt(() -> kv().put(request));
+    return callOnce(() -> kv().put(request));
   }
 
   public CallResult<PutResponse> put(String key, String value) {
@@ -133,7 +133,7 @@ public final class MemberClient implements AutoCloseable {
   }
 
   public CallResult<RangeResponse> range(RangeRequest request) {
-    return attempt(() -> kv().range(request));
+    return callOnce(() -> kv().range(request));
   }
 
   /** One key, linearizable. */
@@ -142,7 +142,7 @@ public final class MemberClient implements AutoCloseable {
   }
 
   /** One key from the member's own state. */
-  public CallResult<RangeResponse> getLocal(String key) {
+  public CallResult<RangeResponse> getSerializable(String key) {
     return range(
         RangeRequest.newBuilder()
             .setKey(ByteString.copyFromUtf8(key))
@@ -151,7 +151,7 @@ public final class MemberClient implements AutoCloseable {
   }
 
   public CallResult<DeleteRangeResponse> delete(DeleteRangeRequest request) {
-    return attempt(() -> kv().deleteRange(request));
+    return callOnce(() -> kv().deleteRange(request));
   }
 
   public CallResult<DeleteRangeResponse> delete(String key) {
@@ -159,58 +159,58 @@ public final class MemberClient implements AutoCloseable {
   }
 
   public CallResult<TxnResponse> txn(TxnRequest request) {
-    return attempt(() -> kv().txn(request));
+    return callOnce(() -> kv().txn(request));
   }
 
   public CallResult<CompactionResponse> compact(long revision) {
-    return attempt(
+    return callOnce(
         () -> kv().compact(CompactionRequest.newBuilder().setRevision(revision).build()));
   }
 
   public CallResult<StatusResponse> status() {
-    return attempt(() -> maintenance().status(StatusRequest.getDefaultInstance()));
+    return callOnce(() -> maintenance().status(StatusRequest.getDefaultInstance()));
   }
 
   public CallResult<AlarmResponse> alarm(AlarmRequest request) {
-    return attempt(() -> maintenance().alarm(request));
+    return callOnce(() -> maintenance().alarm(request));
   }
 
   public CallResult<HashKVResponse> hashKv(long revision) {
-    return attempt(
+    return callOnce(
         () -> maintenance().hashKV(HashKVRequest.newBuilder().setRevision(revision).build()));
   }
 
   public CallResult<MemberAddResponse> memberAdd(URI peerUrl, boolean learner) {
     MemberAddRequest request =
         MemberAddRequest.newBuilder().addPeerURLs(peerUrl.toString()).setIsLearner(learner).build();
-    return attempt(() -> cluster().memberAdd(request));
+    return callOnce(() -> cluster().memberAdd(request));
   }
 
   public CallResult<MemberRemoveResponse> memberRemove(long id) {
     MemberRemoveRequest request = MemberRemoveRequest.newBuilder().setID(id).build();
-    return attempt(() -> cluster().memberRemove(request));
+    return callOnce(() -> cluster().memberRemove(request));
   }
 
   public CallResult<MemberUpdateResponse> memberUpdate(long id, URI peerUrl) {
     MemberUpdateRequest request =
         MemberUpdateRequest.newBuilder().setID(id).addPeerURLs(peerUrl.toString()).build();
-    return attempt(() -> cluster().memberUpdate(request));
+    return callOnce(() -> cluster().memberUpdate(request));
   }
 
   public CallResult<MemberPromoteResponse> memberPromote(long id) {
     MemberPromoteRequest request = MemberPromoteRequest.newBuilder().setID(id).build();
-    return attempt(() -> cluster().memberPromote(request));
+    return callOnce(() -> cluster().memberPromote(request));
   }
 
   public CallResult<MemberListResponse> memberList() {
-    return attempt(
+    return callOnce(
         () -> cluster().memberList(MemberListRequest.newBuilder().setLinearizable(true).build()));
   }
 
   /** Opens one watch stream. */
   public WatchProbe watch() {
     WatchProbe probe = new WatchProbe();
-    probe.attach(WatchGrpc.newStub(calls).watch(probe));
+    probe.attach(WatchGrpc.newStub(interceptedChannel).watch(probe));
     return probe;
   }
 
@@ -225,25 +225,25 @@ public final class MemberClient implements AutoCloseable {
   }
 
   private KVGrpc.KVBlockingStub kv() {
-    return KVGrpc.newBlockingStub(calls)
-        .withDeadlineAfter(patience.toNanos(), TimeUnit.NANOSECONDS);
+    return KVGrpc.newBlockingStub(interceptedChannel)
+        .withDeadlineAfter(timeout.toNanos(), TimeUnit.NANOSECONDS);
   }
 
   private ClusterGrpc.ClusterBlockingStub cluster() {
-    return ClusterGrpc.newBlockingStub(calls)
-        .withDeadlineAfter(patience.toNanos(), TimeUnit.NANOSECONDS);
+    return ClusterGrpc.newBlockingStub(interceptedChannel)
+        .withDeadlineAfter(timeout.toNanos(), TimeUnit.NANOSECONDS);
   }
 
   private MaintenanceGrpc.MaintenanceBlockingStub maintenance() {
-    return MaintenanceGrpc.newBlockingStub(calls)
-        .withDeadlineAfter(patience.toNanos(), TimeUnit.NANOSECONDS);
+    return MaintenanceGrpc.newBlockingStub(interceptedChannel)
+        .withDeadlineAfter(timeout.toNanos(), TimeUnit.NANOSECONDS);
   }
 
-  private static <T> CallResult<T> attempt(Supplier<T> call) {
+  private static <T> CallResult<T> callOnce(Supplier<T> call) {
     try {
       return new CallResult.Success<>(call.get());
-    } catch (StatusRuntimeException refused) {
-      return new CallResult.Failure<>(refused.getStatus());
+    } catch (StatusRuntimeException e) {
+      return new CallResult.Failure<>(e.getStatus());
     }
   }
 }

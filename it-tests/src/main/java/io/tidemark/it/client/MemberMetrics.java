@@ -40,8 +40,8 @@ public final class MemberMetrics {
   }
 
   private static void add(Map<String, Double> samples, String line) {
-    int blank = line.lastIndexOf(' ');
-    samples.put(line.substring(0, blank), Double.valueOf(line.substring(blank + 1)));
+    int separator = line.lastIndexOf(' ');
+    samples.put(line.substring(0, separator), Double.valueOf(line.substring(separator + 1)));
   }
 
   /** The sample of that name, with labels if it has any. */

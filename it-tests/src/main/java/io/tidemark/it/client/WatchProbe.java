@@ -29,13 +29,13 @@ import org.jspecify.annotations.Nullable;
 public final class WatchProbe
     implements ClientResponseObserver<WatchRequest, WatchResponse>, AutoCloseable {
   /** How long an answer of a healthy member may take on a loaded machine. */
-  public static final Duration PATIENCE = Duration.ofSeconds(30);
+  public static final Duration DEFAULT_TIMEOUT = Duration.ofSeconds(30);
 
   @GuardedBy("this")
   private final List<WatchResponse> responses = new ArrayList<>();
 
   @GuardedBy("this")
-  private @Nullable Status end;
+  private @Nullable Status endStatus;
 
   private volatile @Nullable StreamObserver<WatchRequest> requests;
   private volatile @Nullable ClientCallStreamObserver<WatchRequest> call;
@@ -56,15 +56,16 @@ public final class WatchProbe
   }
 
   /** A watch on a key or range; end empty = single key. */
-  public WatchProbe create(String key, String end, long startRevision) {
-    return create(request(key, end, startRevision).build());
+  public WatchProbe create(String key, String rangeEnd, long startRevision) {
+    return create(request(key, rangeEnd, startRevision).build());
   }
 
   /** A create request to add flags to. */
-  public static WatchCreateRequest.Builder request(String key, String end, long startRevision) {
+  public static WatchCreateRequest.Builder request(
+      String key, String rangeEnd, long startRevision) {
     return WatchCreateRequest.newBuilder()
         .setKey(ByteString.copyFromUtf8(key))
-        .setRangeEnd(ByteString.copyFromUtf8(end))
+        .setRangeEnd(ByteString.copyFromUtf8(rangeEnd))
         .setStartRevision(startRevision);
   }
 
@@ -109,13 +110,13 @@ public final class WatchProbe
 
   @Override
   public synchronized void onError(Throwable failure) {
-    end = Status.fromThrowable(failure);
+    endStatus = Status.fromThrowable(failure);
     notifyAll();
   }
 
   @Override
   public synchronized void onCompleted() {
-    end = Status.OK;
+    endStatus = Status.OK;
     notifyAll();
   }
 
@@ -125,8 +126,8 @@ public final class WatchProbe
   }
 
   /** Whether the stream has ended. */
-  public synchronized boolean ended() {
-    return end != null;
+  public synchronized boolean hasEnded() {
+    return endStatus != null;
   }
 
   /** Events of one watch so far. */
@@ -138,8 +139,11 @@ public final class WatchProbe
   }
 
   /** The first response, old or new, that is wanted. */
-  public WatchResponse await(String what, Predicate<WatchResponse> wanted) {
-    return awaitState(what, all -> all.stream().filter(wanted).findFirst().orElse(null), PATIENCE);
+  public WatchResponse await(String description, Predicate<WatchResponse> predicate) {
+    return awaitState(
+        description,
+        all -> all.stream().filter(predicate).findFirst().orElse(null),
+        DEFAULT_TIMEOUT);
   }
 
   /** The {@code n}-th created answer, from 0. */
@@ -147,7 +151,7 @@ public final class WatchProbe
     return awaitState(
         "created answer " + n,
         all -> all.stream().filter(WatchResponse::getCreated).skip(n).findFirst().orElse(null),
-        PATIENCE);
+        DEFAULT_TIMEOUT);
   }
 
   /** Exactly the first {@code count} events of a watch. */
@@ -162,7 +166,7 @@ public final class WatchProbe
                     >= count
                 ? Boolean.TRUE
                 : null,
-        PATIENCE);
+        DEFAULT_TIMEOUT);
     return events(watchId).subList(0, count);
   }
 
@@ -177,41 +181,41 @@ public final class WatchProbe
   }
 
   /** The status that the stream ends with. */
-  public synchronized Status awaitEnd(Duration limit) {
-    long deadline = System.nanoTime() + TimeoutScale.stretch(limit).toNanos();
-    while (end == null) {
+  public synchronized Status awaitEnd(Duration timeout) {
+    long deadline = System.nanoTime() + TimeoutScale.scale(timeout).toNanos();
+    while (endStatus == null) {
       waitUntil(deadline, "end of the stream");
     }
-    return end;
+    return endStatus;
   }
 
   /** What {@code query} finds in all responses, as soon as it finds something. */
   public synchronized <T> T awaitState(
-      String what, Function<List<WatchResponse>, @Nullable T> query, Duration limit) {
-    long deadline = System.nanoTime() + TimeoutScale.stretch(limit).toNanos();
+      String description, Function<List<WatchResponse>, @Nullable T> query, Duration timeout) {
+    long deadline = System.nanoTime() + TimeoutScale.scale(timeout).toNanos();
     while (true) {
       T found = query.apply(Collections.unmodifiableList(responses));
       if (found != null) {
         return found;
       }
-      if (end != null) {
-        throw new AssertionError("stream ended with " + end + " before: " + what);
+      if (endStatus != null) {
+        throw new AssertionError("stream ended with " + endStatus + " before: " + description);
       }
-      waitUntil(deadline, what);
+      waitUntil(deadline, description);
     }
   }
 
   @GuardedBy("this")
-  private void waitUntil(long deadline, String what) {
-    long left = deadline - System.nanoTime();
-    if (left <= 0) {
-      throw new AssertionError("did not come: " + what + "; got " + summary());
+  private void waitUntil(long deadline, String description) {
+    long remainingNanos = deadline - System.nanoTime();
+    if (remainingNanos <= 0) {
+      throw new AssertionError("did not come: " + description + "; got " + summary());
     }
     try {
-      TimeUnit.NANOSECONDS.timedWait(this, left);
-    } catch (InterruptedException interrupted) {
+      TimeUnit.NANOSECONDS.timedWait(this, remainingNanos);
+    } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
-      throw new AssertionError("interrupted while waiting for " + what, interrupted);
+      throw new AssertionError("interrupted while waiting for " + description, e);
     }
   }
 

@@ -17,24 +17,24 @@ import java.util.function.UnaryOperator;
  * @param members how many
  * @param product what they run
  * @param flags further flags of every member
- * @param linked whether proxies stand between members (ours only: etcd has no hook for it)
+ * @param proxied whether proxies stand between members (ours only: etcd has no hook for it)
  * @param peerScheme of the URLs between members
  * @param jdks members that run on a JDK of their own
  * @param smallDisks members whose data directory is a small file system of its own
- * @param clocked whether each member has a clock that can be set
- * @param powered whether each member has a switch that takes its power
+ * @param fakeClocks whether each member has a clock that can be set
+ * @param powerLoss whether each member has a switch that takes its power
  * @param snapshot file that every member is restored from before its first start
  */
 public record ClusterSpec(
     int members,
     Product product,
     List<String> flags,
-    boolean linked,
+    boolean proxied,
     String peerScheme,
     Map<Integer, Path> jdks,
     Set<Integer> smallDisks,
-    boolean clocked,
-    boolean powered,
+    boolean fakeClocks,
+    boolean powerLoss,
     Optional<Path> snapshot) {
   public ClusterSpec {
     flags = List.copyOf(flags);
@@ -66,45 +66,90 @@ public record ClusterSpec(
     List<String> all = new ArrayList<>(flags);
     all.addAll(List.of(more));
     return new ClusterSpec(
-        members, product, all, linked, peerScheme, jdks, smallDisks, clocked, powered, snapshot);
+        members,
+        product,
+        all,
+        proxied,
+        peerScheme,
+        jdks,
+        smallDisks,
+        fakeClocks,
+        powerLoss,
+        snapshot);
   }
 
   /** The same with a proxy on every link. */
-  public ClusterSpec onLinks() {
+  public ClusterSpec withPeerProxies() {
     return new ClusterSpec(
-        members, product, flags, true, peerScheme, jdks, smallDisks, clocked, powered, snapshot);
+        members,
+        product,
+        flags,
+        true,
+        peerScheme,
+        jdks,
+        smallDisks,
+        fakeClocks,
+        powerLoss,
+        snapshot);
   }
 
   /** The same with members that talk under TLS; the flags say with which certificates. */
-  public ClusterSpec overTls() {
+  public ClusterSpec withPeerTls() {
     return new ClusterSpec(
-        members, product, flags, linked, "https", jdks, smallDisks, clocked, powered, snapshot);
+        members,
+        product,
+        flags,
+        proxied,
+        "https",
+        jdks,
+        smallDisks,
+        fakeClocks,
+        powerLoss,
+        snapshot);
   }
 
   /** The same with one member on another JDK. */
-  public ClusterSpec jdk(int member, Path home) {
+  public ClusterSpec withJdk(int member, Path home) {
     Map<Integer, Path> all = new HashMap<>(jdks);
     all.put(member, home);
     return new ClusterSpec(
-        members, product, flags, linked, peerScheme, all, smallDisks, clocked, powered, snapshot);
+        members,
+        product,
+        flags,
+        proxied,
+        peerScheme,
+        all,
+        smallDisks,
+        fakeClocks,
+        powerLoss,
+        snapshot);
   }
 
   /** The same with a small disk for some members; needs the right to mount. */
-  public ClusterSpec smallDisks(Set<Integer> on) {
+  public ClusterSpec smallDisks(Set<Integer> memberIndexes) {
     return new ClusterSpec(
-        members, product, flags, linked, peerScheme, jdks, on, clocked, powered, snapshot);
+        members,
+        product,
+        flags,
+        proxied,
+        peerScheme,
+        jdks,
+        memberIndexes,
+        fakeClocks,
+        powerLoss,
+        snapshot);
   }
 
-  /** The same with a clock of its own for every member; needs {@link MemberClock#available}. */
-  public ClusterSpec ownClocks() {
+  /** The same with a clock of its own for every member; needs {@link MemberClock#isAvailable}. */
+  public ClusterSpec withFakeClocks() {
     return new ClusterSpec(
-        members, product, flags, linked, peerScheme, jdks, smallDisks, true, powered, snapshot);
+        members, product, flags, proxied, peerScheme, jdks, smallDisks, true, powerLoss, snapshot);
   }
 
-  /** The same with a switch for every member; needs {@link PowerLossSimulator#available}. */
-  public ClusterSpec powerSwitches() {
+  /** The same with a switch for every member; needs {@link PowerLossSimulator#isAvailable}. */
+  public ClusterSpec withPowerLoss() {
     return new ClusterSpec(
-        members, product, flags, linked, peerScheme, jdks, smallDisks, clocked, true, snapshot);
+        members, product, flags, proxied, peerScheme, jdks, smallDisks, fakeClocks, true, snapshot);
   }
 
   /** The same, restored from a snapshot file. */
@@ -113,12 +158,12 @@ public record ClusterSpec(
         members,
         product,
         flags,
-        linked,
+        proxied,
         peerScheme,
         jdks,
         smallDisks,
-        clocked,
-        powered,
+        fakeClocks,
+        powerLoss,
         Optional.of(file));
   }
 

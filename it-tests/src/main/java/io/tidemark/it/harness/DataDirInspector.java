@@ -22,13 +22,13 @@ public final class DataDirInspector {
   private static final Pattern SNAPSHOT = Pattern.compile("cp-\\d+_(\\d+)");
 
   private final Path member;
-  private final Path raft;
-  private final Path stores;
+  private final Path raftDir;
+  private final Path storesDir;
 
   private DataDirInspector(Path member) {
     this.member = member;
-    this.raft = member.resolve("raft");
-    this.stores = member.resolve("kv");
+    this.raftDir = member.resolve("raft");
+    this.storesDir = member.resolve("kv");
   }
 
   /** The directory of one member. */
@@ -37,17 +37,17 @@ public final class DataDirInspector {
   }
 
   /** Number of the live store. A member replaces its store only when it takes in a snapshot. */
-  public int liveStore() {
+  public int currentStoreNumber() {
     try {
-      return storeNumber(Files.readString(stores.resolve("CURRENT"), StandardCharsets.UTF_8));
-    } catch (IOException failed) {
-      throw new UncheckedIOException(failed);
+      return storeNumber(Files.readString(storesDir.resolve("CURRENT"), StandardCharsets.UTF_8));
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
     }
   }
 
   /** The highest number of a store that is there, live or in the making; 0 when there is none. */
-  public int newestStore() {
-    return names(stores).stream()
+  public int highestStoreNumber() {
+    return names(storesDir).stream()
         .filter(name -> name.startsWith("store-"))
         .mapToInt(DataDirInspector::storeNumber)
         .max()
@@ -55,28 +55,29 @@ public final class DataDirInspector {
   }
 
   /** What the log still begins with; what is older the member has only as a snapshot. */
-  public long oldestLogEntry() {
-    try (Stream<Path> files = Files.walk(raft)) {
+  public long firstLogIndex() {
+    try (Stream<Path> files = Files.walk(raftDir)) {
       return files
           .map(file -> SEGMENT.matcher(file.getFileName().toString()))
           .filter(Matcher::matches)
           .mapToLong(segment -> Long.parseLong(segment.group(1)))
           .min()
           .orElseThrow();
-    } catch (IOException | UncheckedIOException purging) {
+    } catch (IOException | UncheckedIOException e) {
       return 0;
     }
   }
 
   /** Whether files of a snapshot from another member have begun to come. */
-  public boolean isReceiving() {
-    return names(raft).stream().anyMatch(group -> !names(raft.resolve(group + "/tmp")).isEmpty());
+  public boolean isReceivingSnapshot() {
+    return names(raftDir).stream()
+        .anyMatch(group -> !names(raftDir.resolve(group + "/tmp")).isEmpty());
   }
 
   /** The index of the newest complete snapshot, the member's own or a received one; 0 for none. */
-  public long newestSnapshot() {
-    return names(raft).stream()
-        .flatMap(group -> names(raft.resolve(group + "/sm")).stream())
+  public long latestSnapshotIndex() {
+    return names(raftDir).stream()
+        .flatMap(group -> names(raftDir.resolve(group + "/sm")).stream())
         .map(SNAPSHOT::matcher)
         .filter(Matcher::matches)
         .mapToLong(snapshot -> Long.parseLong(snapshot.group(1)))
@@ -85,7 +86,7 @@ public final class DataDirInspector {
   }
 
   /** Size of all files; one with several names counts as often. */
-  public long bytes() {
+  public long sizeBytes() {
     long[] bytes = new long[1];
     try {
       Files.walkFileTree(
@@ -98,12 +99,12 @@ public final class DataDirInspector {
             }
 
             @Override
-            public FileVisitResult visitFileFailed(Path moving, IOException gone) {
+            public FileVisitResult visitFileFailed(Path file, IOException e) {
               return FileVisitResult.CONTINUE;
             }
           });
-    } catch (IOException failed) {
-      throw new UncheckedIOException(failed);
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
     }
     return bytes[0];
   }
@@ -115,7 +116,7 @@ public final class DataDirInspector {
   private static List<String> names(Path directory) {
     try (Stream<Path> files = Files.list(directory)) {
       return files.map(file -> file.getFileName().toString()).toList();
-    } catch (IOException | UncheckedIOException moving) {
+    } catch (IOException | UncheckedIOException e) {
       return List.of();
     }
   }

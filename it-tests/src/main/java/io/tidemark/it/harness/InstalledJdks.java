@@ -13,18 +13,18 @@ import java.util.stream.Stream;
 
 /** Finds JDKs in the usual place by the version in their {@code release} file, or as we start. */
 final class InstalledJdks {
-  private static final Path JVMS = Path.of("/usr/lib/jvm");
+  private static final Path JVM_DIR = Path.of("/usr/lib/jvm");
 
   private InstalledJdks() {}
 
   static Optional<Path> find(int feature) {
-    if (!Files.isDirectory(JVMS)) {
+    if (!Files.isDirectory(JVM_DIR)) {
       return Optional.empty();
     }
-    try (Stream<Path> homes = Files.list(JVMS)) {
+    try (Stream<Path> homes = Files.list(JVM_DIR)) {
       return homes
           .filter(home -> Files.isExecutable(home.resolve("bin/java")))
-          .filter(home -> isFeature(home, feature))
+          .filter(home -> hasFeatureVersion(home, feature))
           .sorted()
           .findFirst();
     } catch (IOException unreadable) {
@@ -36,18 +36,18 @@ final class InstalledJdks {
   static Path newest() {
     Result found =
         ExternalCommand.of("bash", "-c", ". \"$0\"; find_jdk; printf %s \"$JDK\"")
-            .with(Product.script("common.sh").toString())
+            .withArgs(Product.script("common.sh").toString())
             .run(Duration.ofSeconds(20));
-    if (found.code() != 0) {
-      throw new IllegalStateException("no JDK: " + found.all());
+    if (found.exitCode() != 0) {
+      throw new IllegalStateException("no JDK: " + found.describe());
     }
     return Path.of(found.out());
   }
 
-  private static boolean isFeature(Path home, int feature) {
+  private static boolean hasFeatureVersion(Path home, int feature) {
     try {
       return Files.readString(home.resolve("release")).contains("JAVA_VERSION=\"" + feature);
-    } catch (IOException none) {
+    } catch (IOException e) {
       return false;
     }
   }

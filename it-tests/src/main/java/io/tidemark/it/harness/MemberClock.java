@@ -28,13 +28,14 @@ import java.util.stream.Stream;
  */
 public final class MemberClock {
   /** Where a library's directory is; Debian has one for each architecture. */
-  private static final List<Path> ROOTS =
+  private static final List<Path> LIBRARY_ROOTS =
       List.of(Path.of("/usr/lib"), Path.of("/usr/lib64"), Path.of("/usr/local/lib"));
 
   private static final Path LIBRARY = Path.of("faketime", "libfaketimeMT.so.1");
-  private static final String POINT = "afterApplyOneEntryNormal";
-  private static final Pattern STAMP = Pattern.compile("\"ts\":\"([^\"]+)\".*fault point " + POINT);
-  private static final Duration SAID = Duration.ofSeconds(10);
+  private static final String FAILPOINT = "afterApplyOneEntryNormal";
+  private static final Pattern TIMESTAMP_PATTERN =
+      Pattern.compile("\"ts\":\"([^\"]+)\".*fault point " + FAILPOINT);
+  private static final Duration LOG_LINE_TIMEOUT = Duration.ofSeconds(10);
 
   private final Path file;
   private final int port;
@@ -50,23 +51,23 @@ public final class MemberClock {
    * @param file tells the member the difference
    * @param port for the member's fault points, through which it is asked for the time
    */
-  static MemberClock right(Path file, int port) {
+  static MemberClock create(Path file, int port) {
     MemberClock clock = new MemberClock(file, port);
-    clock.shift(Duration.ZERO);
+    clock.setOffset(Duration.ZERO);
     return clock;
   }
 
   /** Whether the library is there. */
-  public static boolean available() {
-    return found().isPresent();
+  public static boolean isAvailable() {
+    return findLibrary().isPresent();
   }
 
   static Path library() {
-    return found().orElseThrow();
+    return findLibrary().orElseThrow();
   }
 
-  private static Optional<Path> found() {
-    return ROOTS.stream()
+  private static Optional<Path> findLibrary() {
+    return LIBRARY_ROOTS.stream()
         .flatMap(root -> Stream.concat(Stream.of(root), directories(root).stream()))
         .map(directory -> directory.resolve(LIBRARY))
         .filter(Files::isReadable)
@@ -76,7 +77,7 @@ public final class MemberClock {
   private static List<Path> directories(Path root) {
     try (Stream<Path> entries = Files.list(root)) {
       return entries.filter(Files::isDirectory).toList();
-    } catch (IOException none) {
+    } catch (IOException e) {
       return List.of();
     }
   }
@@ -104,13 +105,13 @@ public final class MemberClock {
   /**
    * Within a second the member's clock differs by this much, in whole seconds; behind if negative.
    */
-  public void shift(Duration difference) {
+  public void setOffset(Duration offset) {
     Path next = file.resolveSibling(file.getFileName() + ".next");
     try {
-      Files.writeString(next, String.format(Locale.ROOT, "%+d%n", difference.toSeconds()));
+      Files.writeString(next, String.format(Locale.ROOT, "%+d%n", offset.toSeconds()));
       Files.move(next, file, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
-    } catch (IOException failed) {
-      throw new UncheckedIOException(failed);
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
     }
   }
 
@@ -118,28 +119,29 @@ public final class MemberClock {
    * How far the time in a line that the member prints is from this machine's; empty if it prints
    * none within 10 s. It prints one when it next applies an entry. Blocks.
    */
-  public Optional<Duration> seen(MemberProcess member) {
-    Set<String> before = stamps(member).collect(Collectors.toSet());
+  public Optional<Duration> observedOffset(MemberProcess member) {
+    Set<String> before = timestamps(member).collect(Collectors.toSet());
     try {
-      new FailpointClient(URI.create("http://127.0.0.1:" + port)).set(POINT, "1*print");
-    } catch (IOException refused) {
+      new FailpointClient(URI.create("http://127.0.0.1:" + port)).set(FAILPOINT, "1*print");
+    } catch (IOException e) {
       return Optional.empty();
     }
-    long deadline = System.nanoTime() + SAID.toNanos();
+    long deadline = System.nanoTime() + LOG_LINE_TIMEOUT.toNanos();
     while (System.nanoTime() < deadline) {
-      Optional<String> said = stamps(member).filter(stamp -> !before.contains(stamp)).findFirst();
-      if (said.isPresent()) {
-        return said.map(stamp -> Duration.between(Instant.now(), Instant.parse(stamp)));
+      Optional<String> logged =
+          timestamps(member).filter(timestamp -> !before.contains(timestamp)).findFirst();
+      if (logged.isPresent()) {
+        return logged.map(timestamp -> Duration.between(Instant.now(), Instant.parse(timestamp)));
       }
       LockSupport.parkNanos(10_000_000);
     }
     return Optional.empty();
   }
 
-  private static Stream<String> stamps(MemberProcess member) {
+  private static Stream<String> timestamps(MemberProcess member) {
     return member.output().lines().stream()
-        .map(STAMP::matcher)
+        .map(TIMESTAMP_PATTERN::matcher)
         .filter(Matcher::find)
-        .map(stamp -> stamp.group(1));
+        .map(timestamp -> timestamp.group(1));
   }
 }

@@ -21,44 +21,44 @@ import java.util.Random;
  */
 public final class PowerLossSimulator {
   private static final String SOURCE = "powerloss.c";
-  private static final String JOURNAL = ".journal";
-  private static final Duration COMPILED = Duration.ofSeconds(60);
+  private static final String JOURNAL_SUFFIX = ".journal";
+  private static final Duration COMPILE_TIMEOUT = Duration.ofSeconds(60);
 
   private final Path library;
   private final Path directory;
   private final String member;
-  private final Path data;
-  private final Path stall;
+  private final Path dataDir;
+  private final Path stallFile;
 
   private PowerLossSimulator(Path library, Path directory, String member) {
     this.library = library;
     this.directory = directory;
     this.member = member;
-    this.data = directory.resolve(member);
-    this.stall = directory.resolve(member + ".stall");
+    this.dataDir = directory.resolve(member);
+    this.stallFile = directory.resolve(member + ".stall");
   }
 
   /** Whether the library can be made here. */
-  public static boolean available() {
-    return Compiler.WORKS;
+  public static boolean isAvailable() {
+    return Compiler.AVAILABLE;
   }
 
   /** Tried once: several kinds of faults ask. */
   private static final class Compiler {
-    private static final boolean WORKS = works();
+    private static final boolean AVAILABLE = canCompile();
   }
 
-  private static boolean works() {
+  private static boolean canCompile() {
     try {
       Path probe = Files.createTempDirectory("power-switch");
       try {
-        return compiled(probe);
+        return compile(probe);
       } finally {
         Files.deleteIfExists(probe.resolve(SOURCE));
         Files.deleteIfExists(probe.resolve("powerloss.so"));
         Files.delete(probe);
       }
-    } catch (IOException failed) {
+    } catch (IOException e) {
       return false;
     }
   }
@@ -66,27 +66,27 @@ public final class PowerLossSimulator {
   /** Makes the library in a directory, for all members there. */
   static Path library(Path directory) {
     try {
-      if (!compiled(directory)) {
+      if (!compile(directory)) {
         throw new IOException("gcc can't make " + SOURCE);
       }
       return directory.resolve("powerloss.so");
-    } catch (IOException failed) {
-      throw new UncheckedIOException(failed);
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
     }
   }
 
-  private static boolean compiled(Path directory) throws IOException {
+  private static boolean compile(Path directory) throws IOException {
     Path source = directory.resolve(SOURCE);
     try (InputStream in = PowerLossSimulator.class.getResourceAsStream(SOURCE)) {
       Files.copy(Objects.requireNonNull(in), source, StandardCopyOption.REPLACE_EXISTING);
     }
     try {
       return ExternalCommand.of("gcc", "-O2", "-shared", "-fPIC", "-o")
-              .with(directory.resolve("powerloss.so").toString())
-              .with(source.toString())
-              .with("-lpthread")
-              .run(COMPILED)
-              .code()
+              .withArgs(directory.resolve("powerloss.so").toString())
+              .withArgs(source.toString())
+              .withArgs("-lpthread")
+              .run(COMPILE_TIMEOUT)
+              .exitCode()
           == 0;
     } catch (UncheckedIOException noCompiler) {
       return false;
@@ -106,19 +106,19 @@ public final class PowerLossSimulator {
   Map<String, String> environment() {
     return Map.of(
         "POWERLOSS_DIR",
-        data.toString(),
+        dataDir.toString(),
         "POWERLOSS_JOURNAL",
-        directory.resolve(member + JOURNAL).toString(),
+        directory.resolve(member + JOURNAL_SUFFIX).toString(),
         "POWERLOSS_STALL",
-        stall.toString());
+        stallFile.toString());
   }
 
   /** From now on no sync ends, so that more and more isn't safe. */
-  public void stallSyncs() {
+  public void stallFsyncs() {
     try {
-      Files.createFile(stall);
-    } catch (IOException failed) {
-      throw new UncheckedIOException(failed);
+      Files.createFile(stallFile);
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
     }
   }
 
@@ -127,23 +127,25 @@ public final class PowerLossSimulator {
    *
    * @param random chooses the sectors of the log that reached the disk nevertheless
    */
-  public UnsyncedWrites.Loss off(MemberProcess process, Random random) {
+  public UnsyncedWrites.Loss powerOff(MemberProcess process, Random random) {
     long pid = process.pid();
     process.kill();
     try {
-      Files.deleteIfExists(stall);
+      Files.deleteIfExists(stallFile);
       UnsyncedWrites.Loss loss =
-          UnsyncedWrites.of(directory.resolve(member + JOURNAL + "." + pid)).takeAway(data, random);
+          UnsyncedWrites.of(directory.resolve(member + JOURNAL_SUFFIX + "." + pid))
+              .discard(dataDir, random);
       deleteJournals();
       return loss;
-    } catch (IOException failed) {
-      throw new UncheckedIOException(failed);
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
     }
   }
 
   /** That of this process, and those of earlier ones that nobody took the power from. */
   private void deleteJournals() throws IOException {
-    try (DirectoryStream<Path> all = Files.newDirectoryStream(directory, member + JOURNAL + ".*")) {
+    try (DirectoryStream<Path> all =
+        Files.newDirectoryStream(directory, member + JOURNAL_SUFFIX + ".*")) {
       for (Path one : all) {
         Files.delete(one);
       }

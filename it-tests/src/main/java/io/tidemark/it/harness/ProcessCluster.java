@@ -34,68 +34,70 @@ import org.jspecify.annotations.Nullable;
  * whatever state they are in, and deletes the directory.
  */
 public final class ProcessCluster implements AutoCloseable {
-  private static final Duration READY = Duration.ofSeconds(60);
-  private static final Duration LEADER = Duration.ofSeconds(30);
+  private static final Duration READY_TIMEOUT = Duration.ofSeconds(60);
+  private static final Duration LEADER_TIMEOUT = Duration.ofSeconds(30);
 
-  private final ClusterSpec plan;
+  private final ClusterSpec clusterSpec;
   private final Path directory;
   private final List<MemberProcess> members = new ArrayList<>();
   private final List<MemberClient> clients = new ArrayList<>();
   private final List<TmpfsDisk> disks = new ArrayList<>();
   private final List<MemberClock> clocks = new ArrayList<>();
-  private final List<PowerLossSimulator> switches = new ArrayList<>();
+  private final List<PowerLossSimulator> powerSimulators = new ArrayList<>();
   private final @Nullable PeerLinks links;
 
-  private ProcessCluster(ClusterSpec plan) {
-    this.plan = plan;
+  private ProcessCluster(ClusterSpec clusterSpec) {
+    this.clusterSpec = clusterSpec;
     this.directory = temporaryDirectory();
-    List<Integer> peerPorts = PortAllocator.free(plan.members());
-    List<Integer> clientPorts = PortAllocator.free(plan.members());
-    this.links = plan.linked() ? new PeerLinks(peerPorts) : null;
-    String initial =
-        IntStream.range(0, plan.members())
-            .mapToObj(i -> name(i) + "=" + plan.peerScheme() + "://127.0.0.1:" + peerPorts.get(i))
+    List<Integer> peerPorts = PortAllocator.allocate(clusterSpec.members());
+    List<Integer> clientPorts = PortAllocator.allocate(clusterSpec.members());
+    this.links = clusterSpec.proxied() ? new PeerLinks(peerPorts) : null;
+    String initialCluster =
+        IntStream.range(0, clusterSpec.members())
+            .mapToObj(
+                i -> name(i) + "=" + clusterSpec.peerScheme() + "://127.0.0.1:" + peerPorts.get(i))
             .collect(Collectors.joining(","));
-    plan.smallDisks().forEach(i -> disks.add(TmpfsDisk.mount(directory.resolve(name(i)))));
-    @Nullable Path library = plan.powered() ? PowerLossSimulator.library(directory) : null;
-    for (int i = 0; i < plan.members(); i++) {
+    clusterSpec.smallDisks().forEach(i -> disks.add(TmpfsDisk.mount(directory.resolve(name(i)))));
+    @Nullable Path library = clusterSpec.powerLoss() ? PowerLossSimulator.library(directory) : null;
+    for (int i = 0; i < clusterSpec.members(); i++) {
       if (library != null) {
-        switches.add(PowerLossSimulator.of(library, directory, name(i)));
+        powerSimulators.add(PowerLossSimulator.of(library, directory, name(i)));
       }
-      if (plan.clocked()) {
-        clocks.add(MemberClock.right(directory.resolve(name(i) + ".clock"), PortAllocator.free()));
+      if (clusterSpec.fakeClocks()) {
+        clocks.add(
+            MemberClock.create(directory.resolve(name(i) + ".clock"), PortAllocator.allocate()));
       }
       MemberSpec spec =
           new MemberSpec(
               name(i),
               clientPorts.get(i),
               peerPorts.get(i),
-              plan.peerScheme(),
+              clusterSpec.peerScheme(),
               directory,
-              initial,
-              plan.flags(),
+              initialCluster,
+              clusterSpec.flags(),
               environment(i));
-      members.add(new MemberProcess(plan.product(), spec));
+      members.add(new MemberProcess(clusterSpec.product(), spec));
       clients.add(MemberClient.connect(clientPorts.get(i)));
     }
   }
 
   /** Starts all members and waits until each serves. */
-  static ProcessCluster start(ClusterSpec plan, UnaryOperator<MemberSpec> adjust) {
-    ProcessCluster cluster = new ProcessCluster(plan);
+  static ProcessCluster start(ClusterSpec clusterSpec, UnaryOperator<MemberSpec> adjust) {
+    ProcessCluster cluster = new ProcessCluster(clusterSpec);
     RunningClusters.add(cluster);
     try {
-      cluster.members.forEach(member -> member.respec(adjust.apply(member.spec())));
-      plan.snapshot().ifPresent(cluster::restoreAll);
+      cluster.members.forEach(member -> member.setSpec(adjust.apply(member.spec())));
+      clusterSpec.snapshot().ifPresent(cluster::restoreAll);
       cluster.members.forEach(MemberProcess::start);
-      for (int i = 0; i < plan.members(); i++) {
+      for (int i = 0; i < clusterSpec.members(); i++) {
         cluster.awaitServing(i);
       }
       return cluster;
-    } catch (RuntimeException | Error failed) {
-      failed.addSuppressed(new AssertionError(cluster.logs()));
+    } catch (RuntimeException | Error e) {
+      e.addSuppressed(new AssertionError(cluster.logs()));
       cluster.close();
-      throw failed;
+      throw e;
     }
   }
 
@@ -104,7 +106,7 @@ public final class ProcessCluster implements AutoCloseable {
   }
 
   public Product product() {
-    return plan.product();
+    return clusterSpec.product();
   }
 
   public MemberProcess member(int index) {
@@ -138,8 +140,8 @@ public final class ProcessCluster implements AutoCloseable {
   public MemberMetrics metrics(int index) {
     try {
       return MemberMetrics.of(members.get(index).spec().clientUrl());
-    } catch (IOException failed) {
-      throw new UncheckedIOException("metrics of " + name(index), failed);
+    } catch (IOException e) {
+      throw new UncheckedIOException("metrics of " + name(index), e);
     }
   }
 
@@ -153,18 +155,18 @@ public final class ProcessCluster implements AutoCloseable {
 
   /** A founder's clock, when the plan asked for them. */
   public MemberClock clock(int index) {
-    if (!plan.clocked()) {
+    if (!clusterSpec.fakeClocks()) {
       throw new IllegalStateException("this cluster was planned without clocks");
     }
     return clocks.get(index);
   }
 
   /** A founder's switch, when the plan asked for them. */
-  public PowerLossSimulator power(int index) {
-    if (!plan.powered()) {
+  public PowerLossSimulator powerLossSimulator(int index) {
+    if (!clusterSpec.powerLoss()) {
       throw new IllegalStateException("this cluster was planned without power switches");
     }
-    return switches.get(index);
+    return powerSimulators.get(index);
   }
 
   /** Kills one member. */
@@ -180,7 +182,7 @@ public final class ProcessCluster implements AutoCloseable {
 
   /** Makes one member's data directory out of a snapshot file; the member is down. */
   public void restoreFrom(int index, Path snapshot) {
-    SnapshotRestoreTool.dataDirectory(plan.product(), members.get(index).spec(), snapshot);
+    SnapshotRestoreTool.restore(clusterSpec.product(), members.get(index).spec(), snapshot);
   }
 
   private void restoreAll(Path snapshot) {
@@ -200,20 +202,20 @@ public final class ProcessCluster implements AutoCloseable {
    *
    * @return its number
    */
-  public int newcomer() {
+  public int allocateMember() {
     int index = members.size();
-    int clientPort = PortAllocator.free();
+    int clientPort = PortAllocator.allocate();
     MemberSpec spec =
         new MemberSpec(
             name(index),
             clientPort,
-            PortAllocator.free(),
-            plan.peerScheme(),
+            PortAllocator.allocate(),
+            clusterSpec.peerScheme(),
             directory,
             "",
-            plan.flags(),
+            clusterSpec.flags(),
             environment(index));
-    members.add(new MemberProcess(plan.product(), spec));
+    members.add(new MemberProcess(clusterSpec.product(), spec));
     clients.add(MemberClient.connect(clientPort));
     return index;
   }
@@ -221,27 +223,27 @@ public final class ProcessCluster implements AutoCloseable {
   /** Starts a newcomer in the cluster that is there, and waits for its ready line. */
   public void join(int index, String initialCluster) {
     MemberSpec spec = members.get(index).spec();
-    List<String> flags = new ArrayList<>(plan.flags());
+    List<String> flags = new ArrayList<>(clusterSpec.flags());
     flags.add("--initial-cluster-state=existing");
-    members.get(index).respec(spec.among(initialCluster, flags));
+    members.get(index).setSpec(spec.withInitialCluster(initialCluster, flags));
     members.get(index).start();
-    members.get(index).awaitReadyLine(READY);
-    clients.get(index).redial();
+    members.get(index).awaitReadyLine(READY_TIMEOUT);
+    clients.get(index).resetConnectBackoff();
   }
 
   /** Blocks until one member has printed its ready line and answers a linearizable read. */
   public void awaitServing(int index) {
-    members.get(index).awaitReadyLine(READY);
-    clients.get(index).redial();
+    members.get(index).awaitReadyLine(READY_TIMEOUT);
+    clients.get(index).resetConnectBackoff();
     Await.until(
         "a linearizable read through " + name(index),
-        READY,
-        () -> clients.get(index).get("health").answered());
+        READY_TIMEOUT,
+        () -> clients.get(index).get("health").isSuccess());
   }
 
   /** The leader that a majority of the given members agrees on. */
   public int awaitLeader(Set<Integer> among) {
-    return Await.value("a leader among " + among, LEADER, () -> agreedLeader(among));
+    return Await.value("a leader among " + among, LEADER_TIMEOUT, () -> agreedLeader(among));
   }
 
   public int awaitLeader() {
@@ -255,9 +257,9 @@ public final class ProcessCluster implements AutoCloseable {
 
   /** All members but one. */
   public Set<Integer> allBut(int index) {
-    Set<Integer> rest = all();
-    rest.remove(index);
-    return rest;
+    Set<Integer> others = all();
+    others.remove(index);
+    return others;
   }
 
   private Set<Integer> all() {
@@ -268,13 +270,13 @@ public final class ProcessCluster implements AutoCloseable {
     Map<Long, Integer> byId = new HashMap<>();
     Map<Long, Integer> votes = new HashMap<>();
     for (int i : among) {
-      MemberClient brief = clients.get(i).patient(Duration.ofSeconds(1));
-      brief.redial();
-      CallResult<StatusResponse> status = brief.status();
-      if (status.answered()) {
-        StatusResponse answer = status.answer();
-        byId.put(answer.getHeader().getMemberId(), i);
-        votes.merge(answer.getLeader(), 1, Integer::sum);
+      MemberClient shortTimeoutClient = clients.get(i).withTimeout(Duration.ofSeconds(1));
+      shortTimeoutClient.resetConnectBackoff();
+      CallResult<StatusResponse> status = shortTimeoutClient.status();
+      if (status.isSuccess()) {
+        StatusResponse response = status.orThrow();
+        byId.put(response.getHeader().getMemberId(), i);
+        votes.merge(response.getLeader(), 1, Integer::sum);
       }
     }
     for (Map.Entry<Long, Integer> vote : votes.entrySet()) {
@@ -292,7 +294,7 @@ public final class ProcessCluster implements AutoCloseable {
   }
 
   /** Copies what every member has printed so far into an existing directory. */
-  public void keepLogs(Path to) {
+  public void copyLogsTo(Path to) {
     try {
       for (MemberProcess member : members) {
         Path log = directory.resolve(member.spec().name() + ".log");
@@ -300,8 +302,8 @@ public final class ProcessCluster implements AutoCloseable {
           Files.copy(log, to.resolve(log.getFileName()), StandardCopyOption.REPLACE_EXISTING);
         }
       }
-    } catch (IOException failed) {
-      throw new UncheckedIOException(failed);
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
     }
   }
 
@@ -328,7 +330,7 @@ public final class ProcessCluster implements AutoCloseable {
     Map<String, String> environment = new HashMap<>();
     String routes = links == null ? "" : " -Dtidemark.peer.routes=" + links.routesOf(index);
     environment.put("TIDEMARK_JVM_FLAGS", MemberProcess.JVM_FLAGS + routes);
-    Path jdk = plan.jdks().get(index);
+    Path jdk = clusterSpec.jdks().get(index);
     if (jdk != null) {
       environment.put("TIDEMARK_JAVA_HOME", jdk.toString());
     }
@@ -337,9 +339,9 @@ public final class ProcessCluster implements AutoCloseable {
       environment.putAll(clocks.get(index).environment());
       preloaded.add(MemberClock.library().toString());
     }
-    if (index < switches.size()) {
-      environment.putAll(switches.get(index).environment());
-      preloaded.add(switches.get(index).library().toString());
+    if (index < powerSimulators.size()) {
+      environment.putAll(powerSimulators.get(index).environment());
+      preloaded.add(powerSimulators.get(index).library().toString());
     }
     if (!preloaded.isEmpty()) {
       environment.put("LD_PRELOAD", String.join(":", preloaded));
@@ -356,8 +358,8 @@ public final class ProcessCluster implements AutoCloseable {
       Path parent = Path.of(System.getProperty("it.tmp", System.getProperty("java.io.tmpdir")));
       Files.createDirectories(parent);
       return Files.createTempDirectory(parent, "cluster");
-    } catch (IOException failed) {
-      throw new UncheckedIOException(failed);
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
     }
   }
 
@@ -366,8 +368,8 @@ public final class ProcessCluster implements AutoCloseable {
       for (Path path : paths.sorted(Comparator.reverseOrder()).toList()) {
         Files.deleteIfExists(path);
       }
-    } catch (IOException busy) {
-      throw new UncheckedIOException("cannot delete " + tree, busy);
+    } catch (IOException e) {
+      throw new UncheckedIOException("cannot delete " + tree, e);
     }
   }
 }

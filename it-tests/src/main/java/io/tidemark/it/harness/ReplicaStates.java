@@ -20,30 +20,30 @@ import java.util.List;
  * that a member computes over its own store. Blocks; the cluster should be quiet.
  */
 public final class ReplicaStates {
-  private static final ByteString EVERYTHING = ByteString.copyFrom(new byte[] {0});
-  private static final Duration CATCH_UP = Duration.ofSeconds(30);
+  private static final ByteString ALL_KEYS = ByteString.copyFrom(new byte[] {0});
+  private static final Duration CATCH_UP_TIMEOUT = Duration.ofSeconds(30);
 
   private ReplicaStates() {}
 
   /** One member's own state at one revision. */
-  public record State(long revision, List<KeyValue> pairs, List<Event> events, String hash) {}
+  public record State(long revision, List<KeyValue> kvs, List<Event> events, String hash) {}
 
   /**
    * The state that all members share.
    *
    * @throws AssertionError when they don't
    */
-  public static State agreed(ProcessCluster cluster) {
-    long revision = cluster.client(0).get("health").answer().getHeader().getRevision();
+  public static State assertConsistent(ProcessCluster cluster) {
+    long revision = cluster.client(0).get("health").orThrow().getHeader().getRevision();
     List<State> states = new ArrayList<>();
     for (MemberClient client : cluster.clients()) {
       states.add(state(client, revision));
     }
     State first = states.get(0);
     for (int i = 1; i < states.size(); i++) {
-      same("pairs", i, first.pairs(), states.get(i).pairs());
-      same("events", i, first.events(), states.get(i).events());
-      same("hash", i, first.hash(), states.get(i).hash());
+      assertEqual("pairs", i, first.kvs(), states.get(i).kvs());
+      assertEqual("events", i, first.events(), states.get(i).events());
+      assertEqual("hash", i, first.hash(), states.get(i).hash());
     }
     return first;
   }
@@ -51,21 +51,22 @@ public final class ReplicaStates {
   /** One member's state, once it has applied the revision. */
   public static State state(MemberClient client, long revision) {
     Await.until(
-        "revision " + revision + " on a member", CATCH_UP, () -> localRevision(client) >= revision);
-    RangeResponse pairs = client.range(everything(revision)).answer();
-    return new State(
-        revision, pairs.getKvsList(), history(client, revision), hash(client, revision));
+        "revision " + revision + " on a member",
+        CATCH_UP_TIMEOUT,
+        () -> localRevision(client) >= revision);
+    RangeResponse kvs = client.range(rangeAll(revision)).orThrow();
+    return new State(revision, kvs.getKvsList(), history(client, revision), hash(client, revision));
   }
 
   /** The newest revision in a member's own state; 0 when it does not answer. */
   public static long localRevision(MemberClient client) {
-    CallResult<RangeResponse> answer = client.getLocal("health");
-    return answer.answered() ? answer.answer().getHeader().getRevision() : 0;
+    CallResult<RangeResponse> result = client.getSerializable("health");
+    return result.isSuccess() ? result.orThrow().getHeader().getRevision() : 0;
   }
 
   /** Whether a member's own state still holds a revision. */
-  public static boolean readableLocally(MemberClient client, long revision) {
-    return client.range(everything(revision)).answered();
+  public static boolean isReadableLocally(MemberClient client, long revision) {
+    return client.range(rangeAll(revision)).isSuccess();
   }
 
   /** All events of a store that was never compacted, from a watch on this member. */
@@ -74,26 +75,26 @@ public final class ReplicaStates {
       if (until < 2) {
         return List.of();
       }
-      probe.create(everythingFrom(1));
+      probe.create(watchAllFrom(1));
       probe.awaitRevision(0, until);
       return probe.events(0);
     }
   }
 
   /** A watch on every key, with previous pairs. */
-  public static WatchCreateRequest everythingFrom(long revision) {
+  public static WatchCreateRequest watchAllFrom(long revision) {
     return WatchCreateRequest.newBuilder()
-        .setKey(EVERYTHING)
-        .setRangeEnd(EVERYTHING)
+        .setKey(ALL_KEYS)
+        .setRangeEnd(ALL_KEYS)
         .setStartRevision(revision)
         .setPrevKv(true)
         .build();
   }
 
-  private static RangeRequest everything(long revision) {
+  private static RangeRequest rangeAll(long revision) {
     return RangeRequest.newBuilder()
-        .setKey(EVERYTHING)
-        .setRangeEnd(EVERYTHING)
+        .setKey(ALL_KEYS)
+        .setRangeEnd(ALL_KEYS)
         .setRevision(revision)
         .setSerializable(true)
         .build();
@@ -101,16 +102,16 @@ public final class ReplicaStates {
 
   /** A member without the call answers the same text as the others, so that it can't hide one. */
   private static String hash(MemberClient client, long revision) {
-    CallResult<HashKVResponse> answer = client.hashKv(revision);
-    return answer.answered()
-        ? Integer.toUnsignedString(answer.answer().getHash())
-        : answer.outcome();
+    CallResult<HashKVResponse> result = client.hashKv(revision);
+    return result.isSuccess()
+        ? Integer.toUnsignedString(result.orThrow().getHash())
+        : result.describe();
   }
 
-  private static void same(String what, int member, Object expected, Object actual) {
+  private static void assertEqual(String description, int member, Object expected, Object actual) {
     if (!expected.equals(actual)) {
       throw new AssertionError(
-          what
+          description
               + " of member "
               + member
               + " differ\nm0: "

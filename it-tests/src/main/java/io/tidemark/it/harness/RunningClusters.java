@@ -6,20 +6,20 @@ import java.util.stream.Collectors;
 
 /** The clusters that run in this JVM, so that a failing test can show their logs. Any thread. */
 public final class RunningClusters {
-  private static final Set<ProcessCluster> LIVE = ConcurrentHashMap.newKeySet();
+  private static final Set<ProcessCluster> RUNNING = ConcurrentHashMap.newKeySet();
 
   private RunningClusters() {}
 
   static void add(ProcessCluster cluster) {
-    LIVE.add(cluster);
+    RUNNING.add(cluster);
   }
 
   static void remove(ProcessCluster cluster) {
-    LIVE.remove(cluster);
+    RUNNING.remove(cluster);
   }
 
   /** The newest output of every member that runs. */
   public static String logs() {
-    return LIVE.stream().map(ProcessCluster::logs).collect(Collectors.joining("\n"));
+    return RUNNING.stream().map(ProcessCluster::logs).collect(Collectors.joining("\n"));
   }
 }

@@ -9,22 +9,22 @@ import java.time.Duration;
 
 /** Data directories out of snapshot files, made by the product's own command. Blocks. */
 final class SnapshotRestoreTool {
-  private static final Duration LIMIT = Duration.ofMinutes(1);
+  private static final Duration TIMEOUT = Duration.ofMinutes(1);
 
   private SnapshotRestoreTool() {}
 
-  static void dataDirectory(Product product, MemberSpec spec, Path snapshot) {
+  static void restore(Product product, MemberSpec spec, Path snapshot) {
     ExternalCommand program =
         product == Product.TIDEMARK
             ? ExternalCommand.of(Product.script("tidemarkctl").toString())
             : EtcdBinaries.etcdutl();
-    ExternalCommand.Result ended =
+    ExternalCommand.Result result =
         program
-            .with("snapshot", "restore", snapshot.toString())
-            .with(spec.founderFlags().toArray(String[]::new))
-            .run(LIMIT);
-    if (ended.code() != 0) {
-      throw new AssertionError("can't restore " + spec.name() + "\n" + ended.all());
+            .withArgs("snapshot", "restore", snapshot.toString())
+            .withArgs(spec.initialClusterFlags().toArray(String[]::new))
+            .run(TIMEOUT);
+    if (result.exitCode() != 0) {
+      throw new AssertionError("can't restore " + spec.name() + "\n" + result.describe());
     }
   }
 }

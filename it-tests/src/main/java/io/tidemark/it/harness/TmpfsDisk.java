@@ -10,52 +10,53 @@ import java.util.concurrent.TimeUnit;
 public final class TmpfsDisk implements AutoCloseable {
   private static final String SIZE = "160m";
 
-  private final Path at;
+  private final Path mountPoint;
 
-  private TmpfsDisk(Path at) {
-    this.at = at;
+  private TmpfsDisk(Path mountPoint) {
+    this.mountPoint = mountPoint;
   }
 
   /** Mounts one; the directory is made if it is missing. */
-  static TmpfsDisk mount(Path at) {
+  static TmpfsDisk mount(Path mountPoint) {
     try {
-      Files.createDirectories(at);
-      if (!run("mount", "-t", "tmpfs", "-o", "size=" + SIZE, "tidemark-it", at.toString())) {
-        throw new IOException("can't mount a file system on " + at);
+      Files.createDirectories(mountPoint);
+      if (!run(
+          "mount", "-t", "tmpfs", "-o", "size=" + SIZE, "tidemark-it", mountPoint.toString())) {
+        throw new IOException("can't mount a file system on " + mountPoint);
       }
-      return new TmpfsDisk(at);
-    } catch (IOException failed) {
-      throw new UncheckedIOException(failed);
+      return new TmpfsDisk(mountPoint);
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
     }
   }
 
   /** Whether this process may mount. */
-  public static boolean available() {
+  public static boolean isAvailable() {
     try {
       Path probe = Files.createTempDirectory("small-disk");
       try (TmpfsDisk disk = mount(probe)) {
-        return Files.isDirectory(disk.at);
-      } catch (UncheckedIOException refused) {
+        return Files.isDirectory(disk.mountPoint);
+      } catch (UncheckedIOException e) {
         return false;
       } finally {
         Files.delete(probe);
       }
-    } catch (IOException failed) {
+    } catch (IOException e) {
       return false;
     }
   }
 
-  private static boolean run(String... words) {
+  private static boolean run(String... args) {
     try {
       Process process =
-          new ProcessBuilder(words)
+          new ProcessBuilder(args)
               .redirectErrorStream(true)
               .redirectOutput(ProcessBuilder.Redirect.DISCARD)
               .start();
       return process.waitFor(10, TimeUnit.SECONDS) && process.exitValue() == 0;
-    } catch (IOException missing) {
+    } catch (IOException e) {
       return false;
-    } catch (InterruptedException interrupted) {
+    } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       return false;
     }
@@ -63,8 +64,8 @@ public final class TmpfsDisk implements AutoCloseable {
 
   @Override
   public void close() {
-    if (!run("umount", at.toString())) {
-      run("umount", "-l", at.toString());
+    if (!run("umount", mountPoint.toString())) {
+      run("umount", "-l", mountPoint.toString());
     }
   }
 }

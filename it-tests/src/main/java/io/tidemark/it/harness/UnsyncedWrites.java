@@ -29,18 +29,18 @@ import java.util.stream.Stream;
  * files stay as they are: a file that was never synced is empty afterwards, or as long as it was.
  */
 public final class UnsyncedWrites {
-  private static final int WORDS = 6;
+  private static final int HEADER_WORDS = 6;
   private static final long WRITE = 1;
-  private static final int SECTOR = 512;
+  private static final int SECTOR_BYTES = 512;
 
   /**
    * One write.
    *
    * @param offset where
    * @param size of the file before
-   * @param kept what stood there before, as far as the file went
+   * @param overwritten what stood there before, as far as the file went
    */
-  private record Write(long offset, long size, byte[] kept) {}
+  private record Write(long offset, long size, byte[] overwritten) {}
 
   /**
    * What was taken away.
@@ -58,20 +58,20 @@ public final class UnsyncedWrites {
 
   /** Reads a journal, of a process that is gone. */
   static UnsyncedWrites of(Path journal) throws IOException {
-    Map<Long, Long> safe = new HashMap<>();
+    Map<Long, Long> syncedUpTo = new HashMap<>();
     read(
         journal,
-        (at, words, kept) -> {
-          if (words[0] != WRITE) {
-            safe.merge(words[1], words[2], Math::max);
+        (position, header, overwritten) -> {
+          if (header[0] != WRITE) {
+            syncedUpTo.merge(header[1], header[2], Math::max);
           }
         });
     UnsyncedWrites unsynced = new UnsyncedWrites();
     read(
         journal,
-        (at, words, kept) -> {
-          if (words[0] == WRITE && at >= safe.getOrDefault(words[1], 0L)) {
-            unsynced.add(words[1], new Write(words[2], words[4], kept));
+        (position, header, overwritten) -> {
+          if (header[0] == WRITE && position >= syncedUpTo.getOrDefault(header[1], 0L)) {
+            unsynced.add(header[1], new Write(header[2], header[4], overwritten));
           }
         });
     return unsynced;
@@ -87,27 +87,27 @@ public final class UnsyncedWrites {
 
   /** One record of a journal. */
   private interface RecordVisitor {
-    void take(long at, long[] words, byte[] kept);
+    void visit(long position, long[] header, byte[] overwritten);
   }
 
-  private static void read(Path journal, RecordVisitor taker) throws IOException {
+  private static void read(Path journal, RecordVisitor visitor) throws IOException {
     try (InputStream in = new BufferedInputStream(Files.newInputStream(journal), 1 << 16)) {
-      long at = 0;
+      long position = 0;
       while (true) {
-        ByteBuffer head = ByteBuffer.wrap(exactly(in, WORDS * Long.BYTES));
-        head.order(ByteOrder.nativeOrder());
-        long[] words = new long[WORDS];
-        head.asLongBuffer().get(words);
-        byte[] kept = exactly(in, Math.toIntExact(words[WORDS - 1]));
-        taker.take(at, words, kept);
-        at += WORDS * Long.BYTES + kept.length;
+        ByteBuffer headerBytes = ByteBuffer.wrap(readFully(in, HEADER_WORDS * Long.BYTES));
+        headerBytes.order(ByteOrder.nativeOrder());
+        long[] header = new long[HEADER_WORDS];
+        headerBytes.asLongBuffer().get(header);
+        byte[] overwritten = readFully(in, Math.toIntExact(header[HEADER_WORDS - 1]));
+        visitor.visit(position, header, overwritten);
+        position += HEADER_WORDS * Long.BYTES + overwritten.length;
       }
     } catch (EOFException end) {
       // What the last record is about, if it isn't whole, was never done.
     }
   }
 
-  private static byte[] exactly(InputStream in, int length) throws IOException {
+  private static byte[] readFully(InputStream in, int length) throws IOException {
     byte[] bytes = in.readNBytes(length);
     if (bytes.length < length) {
       throw new EOFException();
@@ -119,15 +119,15 @@ public final class UnsyncedWrites {
    * Takes them away from the files below a directory. A disk writes sectors in any order, so the
    * open log segment keeps some of its unsynced ones, but never all.
    */
-  Loss takeAway(Path directory, Random random) throws IOException {
+  Loss discard(Path directory, Random random) throws IOException {
     long bytes = 0;
     long logBytes = 0;
     Set<String> files = new TreeSet<>();
-    Set<Long> done = new TreeSet<>();
+    Set<Long> visitedInodes = new TreeSet<>();
     for (Path file : files(directory)) {
       long inode = ((Number) Files.getAttribute(file, "unix:ino")).longValue();
       Deque<Write> all = writes.get(inode);
-      if (all == null || !done.add(inode)) { // a file may have several names
+      if (all == null || !visitedInodes.add(inode)) { // a file may have several names
         continue;
       }
       long lost = undo(file, all, random);
@@ -144,8 +144,8 @@ public final class UnsyncedWrites {
   private static List<Path> files(Path directory) {
     try (Stream<Path> all = Files.walk(directory)) {
       return all.filter(Files::isRegularFile).sorted().toList();
-    } catch (IOException failed) {
-      throw new UncheckedIOException(failed);
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
     }
   }
 
@@ -156,9 +156,9 @@ public final class UnsyncedWrites {
         if (channel.size() > write.size()) {
           channel.truncate(write.size());
         }
-        long room = Math.min(write.kept().length, channel.size() - write.offset());
-        if (room > 0) {
-          channel.write(ByteBuffer.wrap(write.kept(), 0, (int) room), write.offset());
+        long length = Math.min(write.overwritten().length, channel.size() - write.offset());
+        if (length > 0) {
+          channel.write(ByteBuffer.wrap(write.overwritten(), 0, (int) length), write.offset());
         }
       }
     }
@@ -176,15 +176,16 @@ public final class UnsyncedWrites {
 
   private static void keepSomeSectors(byte[] written, byte[] synced, Random random) {
     List<Integer> unsynced = new ArrayList<>();
-    for (int at = 0; at < synced.length; at += SECTOR) {
-      int end = Math.min(at + SECTOR, synced.length);
-      if (!Arrays.equals(written, at, end, synced, at, end)) {
-        unsynced.add(at);
+    for (int position = 0; position < synced.length; position += SECTOR_BYTES) {
+      int end = Math.min(position + SECTOR_BYTES, synced.length);
+      if (!Arrays.equals(written, position, end, synced, position, end)) {
+        unsynced.add(position);
       }
     }
     Collections.shuffle(unsynced, random);
-    for (int at : unsynced.subList(0, unsynced.size() / 2)) {
-      System.arraycopy(written, at, synced, at, Math.min(SECTOR, synced.length - at));
+    for (int position : unsynced.subList(0, unsynced.size() / 2)) {
+      System.arraycopy(
+          written, position, synced, position, Math.min(SECTOR_BYTES, synced.length - position));
     }
   }
 }

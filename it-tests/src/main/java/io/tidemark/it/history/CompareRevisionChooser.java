@@ -13,9 +13,9 @@ import java.util.Map;
  */
 final class CompareRevisionChooser {
   /** What the response at {@code revision} showed of a key; a mod revision of 0 means absent. */
-  private record Observed(long revision, long mod, long previousMod) {}
+  private record Observed(long revision, long modRevision, long previousModRevision) {}
 
-  private static final Observed NOTHING = new Observed(0, 0, 0);
+  private static final Observed UNOBSERVED = new Observed(0, 0, 0);
 
   private final Map<String, Observed> byKey = new HashMap<>();
   private long successesOverFailures;
@@ -25,33 +25,33 @@ final class CompareRevisionChooser {
     Map<String, Long> expected = new HashMap<>();
     boolean stale = successesOverFailures > 0;
     for (String key : keys) {
-      Observed observed = byKey.getOrDefault(key, NOTHING);
-      expected.put(key, stale ? observed.previousMod() : observed.mod());
+      Observed observed = byKey.getOrDefault(key, UNOBSERVED);
+      expected.put(key, stale ? observed.previousModRevision() : observed.modRevision());
       stale = false;
     }
     return expected;
   }
 
   /** Learns from the response to a write or a transaction. */
-  synchronized void observe(KvRequest action, KvResult.Success done) {
-    if (action instanceof KvRequest.Txn txn && !txn.expectedMods().isEmpty()) {
-      successesOverFailures += done.changed() ? 1 : -1;
+  synchronized void observe(KvRequest kvRequest, KvResult.Success success) {
+    if (kvRequest instanceof KvRequest.Txn txn && !txn.expectedModRevisions().isEmpty()) {
+      successesOverFailures += success.changed() ? 1 : -1;
     }
-    Map<String, Long> mods = new HashMap<>();
-    if (done.changed()) {
-      done.found().forEach(previous -> mods.put(previous.getKey().toStringUtf8(), 0L));
-      action.puts().keySet().forEach(key -> mods.put(key, done.revision()));
-    } else if (action instanceof KvRequest.Txn txn) {
-      txn.expectedMods().keySet().forEach(key -> mods.put(key, 0L));
-      for (KeyValue current : done.found()) {
-        mods.put(current.getKey().toStringUtf8(), current.getModRevision());
+    Map<String, Long> modRevisions = new HashMap<>();
+    if (success.changed()) {
+      success.kvs().forEach(previous -> modRevisions.put(previous.getKey().toStringUtf8(), 0L));
+      kvRequest.puts().keySet().forEach(key -> modRevisions.put(key, success.revision()));
+    } else if (kvRequest instanceof KvRequest.Txn txn) {
+      txn.expectedModRevisions().keySet().forEach(key -> modRevisions.put(key, 0L));
+      for (KeyValue current : success.kvs()) {
+        modRevisions.put(current.getKey().toStringUtf8(), current.getModRevision());
       }
     }
-    mods.forEach(
-        (key, mod) -> {
-          Observed before = byKey.getOrDefault(key, NOTHING);
-          if (done.revision() > before.revision() && mod != before.mod()) {
-            byKey.put(key, new Observed(done.revision(), mod, before.mod()));
+    modRevisions.forEach(
+        (key, modRevision) -> {
+          Observed before = byKey.getOrDefault(key, UNOBSERVED);
+          if (success.revision() > before.revision() && modRevision != before.modRevision()) {
+            byKey.put(key, new Observed(success.revision(), modRevision, before.modRevision()));
           }
         });
   }

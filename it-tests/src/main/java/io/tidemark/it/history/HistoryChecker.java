@@ -57,29 +57,29 @@ import org.jspecify.annotations.Nullable;
 public final class HistoryChecker {
   private final EventLog log;
   private final List<KvOperation> operations;
-  private final String scope;
+  private final String keyPrefix;
   private final List<CompactionRecord> compactions;
   private final RevisionFloor floor;
   private final Map<Long, RevisionFloor> memberFloors;
-  private final Map<Long, KvOperation> causes = new HashMap<>();
+  private final Map<Long, KvOperation> writerByRevision = new HashMap<>();
   private final List<Violation> violations = new ArrayList<>();
 
   private HistoryChecker(
       EventLog log,
       List<KvOperation> operations,
-      String scope,
+      String keyPrefix,
       List<CompactionRecord> compactions) {
     this.log = log;
     this.compactions = List.copyOf(compactions);
-    this.scope = scope;
+    this.keyPrefix = keyPrefix;
     this.operations = List.copyOf(operations);
     this.floor = new RevisionFloor(operations);
     this.memberFloors =
         operations.stream()
-            .filter(operation -> operation.outcome().done().isPresent())
+            .filter(kvOperation -> kvOperation.result().success().isPresent())
             .collect(
                 Collectors.groupingBy(
-                    operation -> operation.outcome().done().orElseThrow().member(),
+                    kvOperation -> kvOperation.result().success().orElseThrow().memberId(),
                     Collectors.collectingAndThen(Collectors.toList(), RevisionFloor::new)));
   }
 
@@ -89,37 +89,42 @@ public final class HistoryChecker {
   }
 
   /**
-   * The same for keys that begin with {@code scope}; others are none of these operations' business.
+   * The same for keys that begin with {@code keyPrefix}; others are none of these operations'
+   * business.
    */
-  public static List<Violation> check(EventLog log, List<KvOperation> operations, String scope) {
-    return check(log, operations, scope, List.of());
+  public static List<Violation> check(
+      EventLog log, List<KvOperation> operations, String keyPrefix) {
+    return check(log, operations, keyPrefix, List.of());
   }
 
   /** The same for a store that was compacted meanwhile. */
   public static List<Violation> check(
       EventLog log,
       List<KvOperation> operations,
-      String scope,
+      String keyPrefix,
       List<CompactionRecord> compactions) {
-    HistoryChecker checker = new HistoryChecker(log, operations, scope, compactions);
+    HistoryChecker checker = new HistoryChecker(log, operations, keyPrefix, compactions);
     checker.violations.addAll(log.violations());
-    checker.explainPuts();
-    checker.explainDeletes();
-    for (KvOperation operation : checker.operations) {
-      operation.outcome().done().ifPresent(done -> checker.judge(operation, done));
-      checker.checkRequestedRevision(operation);
+    checker.attributePuts();
+    checker.attributeDeletes();
+    for (KvOperation kvOperation : checker.operations) {
+      kvOperation
+          .result()
+          .success()
+          .ifPresent(success -> checker.checkResponse(kvOperation, success));
+      checker.checkRequestedRevision(kvOperation);
     }
-    checker.causes.forEach(checker::judgeOrder);
-    checker.causes.forEach(checker::checkTxnEffect);
+    checker.writerByRevision.forEach(checker::checkRealTimeOrder);
+    checker.writerByRevision.forEach(checker::checkTxnEffect);
     return List.copyOf(checker.violations);
   }
 
   /** Puts name their attempt by its unique value. */
-  private void explainPuts() {
+  private void attributePuts() {
     Map<String, KvOperation> byValue = new HashMap<>();
-    for (KvOperation operation : operations) {
-      for (String value : operation.action().puts().values()) {
-        if (byValue.put(value, operation) != null) {
+    for (KvOperation kvOperation : operations) {
+      for (String value : kvOperation.request().puts().values()) {
+        if (byValue.put(value, kvOperation) != null) {
           throw new IllegalArgumentException("value used twice: " + value);
         }
       }
@@ -127,121 +132,123 @@ public final class HistoryChecker {
     Map<String, Long> seen = new HashMap<>();
     for (Event event : log.events()) {
       if (event.getType() == Event.EventType.PUT && isInScope(event)) {
-        KvOperation cause = byValue.get(event.getKv().getValue().toStringUtf8());
-        explain(event, cause, seen);
+        KvOperation origin = byValue.get(event.getKv().getValue().toStringUtf8());
+        attributePut(event, origin, seen);
       }
     }
   }
 
-  private void explain(Event event, @Nullable KvOperation cause, Map<String, Long> seen) {
+  private void attributePut(Event event, @Nullable KvOperation origin, Map<String, Long> seen) {
     long revision = event.getKv().getModRevision();
     String value = event.getKv().getValue().toStringUtf8();
-    if (cause == null || !value.equals(cause.action().puts().get(key(event.getKv())))) {
-      fault(UNEXPLAINED_EVENT, "nobody asked for " + event, event);
+    if (origin == null || !value.equals(origin.request().puts().get(key(event.getKv())))) {
+      report(UNEXPLAINED_EVENT, "nobody asked for " + event, event);
       return;
     }
     Long earlier = seen.putIfAbsent(value, revision);
     if (earlier != null) {
-      fault(APPLIED_TWICE, cause + " at " + earlier + " and " + revision, event);
+      report(APPLIED_TWICE, origin + " at " + earlier + " and " + revision, event);
     }
-    if (cause.outcome().isRejected()) {
-      fault(REJECTED_TOOK_EFFECT, cause + " at " + revision, event);
+    if (origin.result().isRejected()) {
+      report(REJECTED_TOOK_EFFECT, origin + " at " + revision, event);
     }
-    if (cause.outcome().done().filter(done -> !done.changed()).isPresent()) {
-      fault(WRONG_BRANCH, cause + " reported failure, but wrote at " + revision, event);
+    if (origin.result().success().filter(success -> !success.changed()).isPresent()) {
+      report(WRONG_BRANCH, origin + " reported failure, but wrote at " + revision, event);
     }
-    causes.putIfAbsent(revision, cause);
+    writerByRevision.putIfAbsent(revision, origin);
   }
 
   /** Deletes are named by their revision, or else go to attempts that nobody answered. */
-  private void explainDeletes() {
-    Map<Long, KvOperation> answered = new HashMap<>();
-    Map<String, Deque<KvOperation>> unanswered = new HashMap<>();
+  private void attributeDeletes() {
+    Map<Long, KvOperation> acknowledged = new HashMap<>();
+    Map<String, Deque<KvOperation>> indeterminate = new HashMap<>();
     operations.stream()
-        .filter(operation -> isDelete(operation.action()))
-        .sorted(Comparator.comparingLong(KvOperation::beganNanos))
+        .filter(kvOperation -> isDelete(kvOperation.request()))
+        .sorted(Comparator.comparingLong(KvOperation::startNanos))
         .forEach(
-            operation -> {
-              Optional<Success> done = operation.outcome().done();
-              if (done.isPresent() && done.get().changed()) {
-                answered.putIfAbsent(done.get().revision(), operation);
-              } else if (done.isEmpty() && !operation.outcome().isRejected()) {
-                unanswered
-                    .computeIfAbsent(operation.action().key(), key -> new ArrayDeque<>())
-                    .add(operation);
+            kvOperation -> {
+              Optional<Success> success = kvOperation.result().success();
+              if (success.isPresent() && success.get().changed()) {
+                acknowledged.putIfAbsent(success.get().revision(), kvOperation);
+              } else if (success.isEmpty() && !kvOperation.result().isRejected()) {
+                indeterminate
+                    .computeIfAbsent(kvOperation.request().key(), key -> new ArrayDeque<>())
+                    .add(kvOperation);
               }
             });
     for (Event event : log.events()) {
       if (event.getType() == Event.EventType.DELETE && isInScope(event)) {
-        explainDelete(event, answered, unanswered);
+        attributeDelete(event, acknowledged, indeterminate);
       }
     }
   }
 
-  private void explainDelete(
-      Event event, Map<Long, KvOperation> answered, Map<String, Deque<KvOperation>> unanswered) {
+  private void attributeDelete(
+      Event event,
+      Map<Long, KvOperation> acknowledged,
+      Map<String, Deque<KvOperation>> indeterminate) {
     long revision = event.getKv().getModRevision();
-    KvOperation writer = causes.get(revision);
-    if (writer != null && writer.action() instanceof KvRequest.Txn) {
+    KvOperation writer = writerByRevision.get(revision);
+    if (writer != null && writer.request() instanceof KvRequest.Txn) {
       return; // See checkTxnEffect.
     }
     String key = key(event.getKv());
-    KvOperation cause = answered.get(revision);
-    if (cause == null || !cause.action().key().equals(key)) {
-      cause = unanswered.getOrDefault(key, new ArrayDeque<>()).pollFirst();
+    KvOperation origin = acknowledged.get(revision);
+    if (origin == null || !origin.request().key().equals(key)) {
+      origin = indeterminate.getOrDefault(key, new ArrayDeque<>()).pollFirst();
     }
-    if (cause == null) {
-      fault(UNEXPLAINED_EVENT, "nobody asked for " + event, event);
+    if (origin == null) {
+      report(UNEXPLAINED_EVENT, "nobody asked for " + event, event);
     } else {
-      causes.putIfAbsent(revision, cause);
+      writerByRevision.putIfAbsent(revision, origin);
     }
   }
 
   /** An effect never has a revision that was known before its attempt began. */
-  private void judgeOrder(long revision, KvOperation cause) {
-    long known = floor.before(cause.beganNanos());
+  private void checkRealTimeOrder(long revision, KvOperation origin) {
+    long known = floor.before(origin.startNanos());
     if (revision <= known) {
       violations.add(
           new Violation(
               ORDER,
-              cause + " took effect at " + revision + ", but " + known + " was known before",
-              cause.action().key(),
+              origin + " took effect at " + revision + ", but " + known + " was known before",
+              origin.request().key(),
               revision));
     }
   }
 
   /** Checks the revision at which a transaction wrote, whatever its client was told. */
-  private void checkTxnEffect(long revision, KvOperation cause) {
-    if (!(cause.action() instanceof KvRequest.Txn txn)) {
+  private void checkTxnEffect(long revision, KvOperation origin) {
+    if (!(origin.request() instanceof KvRequest.Txn txn)) {
       return;
     }
     if (!comparisonsHold(txn, revision - 1)) {
       violations.add(
-          new Violation(WRONG_BRANCH, cause + " took effect at " + revision, txn.key(), revision));
+          new Violation(WRONG_BRANCH, origin + " took effect at " + revision, txn.key(), revision));
     }
     List<String> expected = new ArrayList<>();
-    txn.puts().forEach((key, value) -> expected.add(write(Event.EventType.PUT, key, value)));
+    txn.puts().forEach((key, value) -> expected.add(formatWrite(Event.EventType.PUT, key, value)));
     for (KeyValue deleted : rangesAt(txn.deletes().stream(), revision - 1)) {
-      expected.add(write(Event.EventType.DELETE, key(deleted), ""));
+      expected.add(formatWrite(Event.EventType.DELETE, key(deleted), ""));
     }
     Collections.sort(expected);
     List<String> written =
         log.eventsAt(revision).stream()
-            .map(e -> write(e.getType(), key(e.getKv()), e.getKv().getValue().toStringUtf8()))
+            .map(e -> formatWrite(e.getType(), key(e.getKv()), e.getKv().getValue().toStringUtf8()))
             .sorted()
             .toList();
     if (!written.equals(expected)) {
-      String detail = cause + " should write " + expected + "; the log has " + written;
+      String detail = origin + " should write " + expected + "; the log has " + written;
       violations.add(new Violation(NOT_ATOMIC, detail, txn.key(), revision));
     }
   }
 
-  private static String write(Event.EventType type, String key, String value) {
+  private static String formatWrite(Event.EventType type, String key, String value) {
     return type + " " + key + "=" + value;
   }
 
   private boolean comparisonsHold(KvRequest.Txn txn, long revision) {
-    return txn.expectedMods().entrySet().stream()
+    return txn.expectedModRevisions().entrySet().stream()
         .allMatch(
             expected ->
                 log.stateAt(expected.getKey(), revision)
@@ -251,74 +258,77 @@ public final class HistoryChecker {
   }
 
   /** Checks that a read at a revision was served or rejected as that revision demands. */
-  private void checkRequestedRevision(KvOperation operation) {
-    if (!(operation.action() instanceof KvRequest.Read read) || read.revision() == 0) {
+  private void checkRequestedRevision(KvOperation kvOperation) {
+    if (!(kvOperation.request() instanceof KvRequest.Read read) || read.revision() == 0) {
       return;
     }
-    Stream<CompactionRecord> beyond =
+    Stream<CompactionRecord> laterCompactions =
         compactions.stream().filter(c -> c.revision() > read.revision());
-    if (operation.outcome() instanceof Success done) {
-      if (read.revision() > done.revision()) {
-        fault(FUTURE, operation, read);
-      } else if (!read.local()
-          && beyond.anyMatch(c -> c.acknowledgedNanos() < operation.beganNanos())) {
-        fault(WRONG_COMPACTION, operation, read);
+    if (kvOperation.result() instanceof Success success) {
+      if (read.revision() > success.revision()) {
+        report(FUTURE, kvOperation, read);
+      } else if (!read.serializable()
+          && laterCompactions.anyMatch(c -> c.acknowledgedNanos() < kvOperation.startNanos())) {
+        report(WRONG_COMPACTION, kvOperation, read);
       }
-    } else if (operation.outcome() instanceof KvResult.Rejected rejected) {
+    } else if (kvOperation.result() instanceof KvResult.Rejected rejected) {
       if (rejected.is(EtcdError.COMPACTED)
-          && beyond.noneMatch(c -> c.beganNanos() < operation.endedNanos())) {
-        fault(WRONG_COMPACTION, operation, read);
+          && laterCompactions.noneMatch(c -> c.beganNanos() < kvOperation.endNanos())) {
+        report(WRONG_COMPACTION, kvOperation, read);
       } else if (rejected.is(EtcdError.FUTURE_REV)
-          && !read.local()
-          && read.revision() <= floor.before(operation.beganNanos())) {
-        fault(STALE, operation, read);
+          && !read.serializable()
+          && read.revision() <= floor.before(kvOperation.startNanos())) {
+        report(STALE, kvOperation, read);
       }
     }
   }
 
-  private void judge(KvOperation operation, Success done) {
-    KvOperation writer = causes.get(done.revision());
-    if (done.revision() > log.lastRevision()
-        || (writer != null && writer.beganNanos() >= operation.endedNanos())) {
-      fault(
-          done.changed() ? LOST_WRITE : FUTURE,
-          operation + "; written by " + writer,
-          operation,
-          done);
+  private void checkResponse(KvOperation kvOperation, Success success) {
+    KvOperation writer = writerByRevision.get(success.revision());
+    if (success.revision() > log.lastRevision()
+        || (writer != null && writer.startNanos() >= kvOperation.endNanos())) {
+      report(
+          success.changed() ? LOST_WRITE : FUTURE,
+          kvOperation + "; written by " + writer,
+          kvOperation,
+          success);
       return;
     }
-    if (done.changed() && !operation.equals(writer)) {
-      fault(
+    if (success.changed() && !kvOperation.equals(writer)) {
+      report(
           LOST_WRITE,
-          operation + "; the log has " + log.eventsAt(done.revision()),
-          operation,
-          done);
+          kvOperation + "; the log has " + log.eventsAt(success.revision()),
+          kvOperation,
+          success);
       return;
     }
-    long known = floor.before(operation.beganNanos());
-    if (!done.changed() && !isLocal(operation.action()) && done.revision() < known) {
-      fault(STALE, operation + ", but " + known + " was known before", operation, done);
+    long known = floor.before(kvOperation.startNanos());
+    if (!success.changed()
+        && !isSerializable(kvOperation.request())
+        && success.revision() < known) {
+      report(STALE, kvOperation + ", but " + known + " was known before", kvOperation, success);
     }
     long served =
-        Objects.requireNonNull(memberFloors.get(done.member())).before(operation.beganNanos());
-    if (isLocal(operation.action()) && done.revision() < served) {
-      fault(
+        Objects.requireNonNull(memberFloors.get(success.memberId()))
+            .before(kvOperation.startNanos());
+    if (isSerializable(kvOperation.request()) && success.revision() < served) {
+      report(
           REVISION_REGRESSED,
-          operation + ", but this member had served " + served,
-          operation,
-          done);
+          kvOperation + ", but this member had served " + served,
+          kvOperation,
+          success);
     }
-    violations.addAll(operation.action().on(new ResponseChecker(operation, done)));
+    violations.addAll(kvOperation.request().accept(new ResponseChecker(kvOperation, success)));
   }
 
   /** Compares an answer with the log. */
   private final class ResponseChecker implements KvRequest.Visitor<List<Violation>> {
-    private final KvOperation operation;
-    private final Success done;
+    private final KvOperation kvOperation;
+    private final Success success;
 
-    ResponseChecker(KvOperation operation, Success done) {
-      this.operation = operation;
-      this.done = done;
+    ResponseChecker(KvOperation kvOperation, Success success) {
+      this.kvOperation = kvOperation;
+      this.success = success;
     }
 
     @Override
@@ -328,45 +338,49 @@ public final class HistoryChecker {
 
     @Override
     public List<Violation> delete(KvRequest.Delete delete) {
-      return done.changed()
+      return success.changed()
           ? expectPrevious(Stream.of(StringKeyRange.of(delete.key())))
-          : expect(WRONG_READ, List.of(), log.rangeAt(delete.key(), "", done.revision()));
+          : expect(WRONG_READ, List.of(), log.rangeAt(delete.key(), "", success.revision()));
     }
 
     @Override
     public List<Violation> txn(KvRequest.Txn txn) {
-      if (done.changed()) {
+      if (success.changed()) {
         return expectPrevious(
             Stream.concat(
                 txn.puts().keySet().stream().map(StringKeyRange::of), txn.deletes().stream()));
       }
       List<KeyValue> compared =
-          rangesAt(txn.expectedMods().keySet().stream().map(StringKeyRange::of), done.revision());
-      return comparisonsHold(txn, done.revision())
-          ? List.of(about(WRONG_BRANCH, operation + " on " + compared, operation, done))
-          : expect(WRONG_READ, done.found(), compared);
+          rangesAt(
+              txn.expectedModRevisions().keySet().stream().map(StringKeyRange::of),
+              success.revision());
+      return comparisonsHold(txn, success.revision())
+          ? List.of(violation(WRONG_BRANCH, kvOperation + " on " + compared, kvOperation, success))
+          : expect(WRONG_READ, success.kvs(), compared);
     }
 
     @Override
-    public List<Violation> read(KvRequest.Read read) {
-      long revision = read.revision() == 0 ? done.revision() : read.revision();
+    public List<Violation> decode(KvRequest.Read read) {
+      long revision = read.revision() == 0 ? success.revision() : read.revision();
       List<KeyValue> all = rangesAt(Stream.of(read.range()), revision);
-      if (done.count() != all.size()) {
-        return List.of(about(WRONG_READ, operation + "; the log has " + all, operation, done));
+      if (success.count() != all.size()) {
+        return List.of(
+            violation(WRONG_READ, kvOperation + "; the log has " + all, kvOperation, success));
       }
       int returned = read.limit() == 0 ? all.size() : Math.min(read.limit(), all.size());
-      return expect(WRONG_READ, done.found(), all.subList(0, returned));
+      return expect(WRONG_READ, success.kvs(), all.subList(0, returned));
     }
 
     private List<Violation> expectPrevious(Stream<StringKeyRange> written) {
-      return expect(WRONG_PREVIOUS, done.found(), rangesAt(written, done.revision() - 1));
+      return expect(WRONG_PREVIOUS, success.kvs(), rangesAt(written, success.revision() - 1));
     }
 
     private List<Violation> expect(
-        Violation.Kind kind, List<KeyValue> shown, List<KeyValue> recorded) {
-      return shown.equals(recorded)
+        Violation.Kind kind, List<KeyValue> returned, List<KeyValue> recorded) {
+      return returned.equals(recorded)
           ? List.of()
-          : List.of(about(kind, operation + "; the log has " + recorded, operation, done));
+          : List.of(
+              violation(kind, kvOperation + "; the log has " + recorded, kvOperation, success));
     }
   }
 
@@ -378,38 +392,39 @@ public final class HistoryChecker {
         .toList();
   }
 
-  private static String key(KeyValue pair) {
-    return pair.getKey().toStringUtf8();
+  private static String key(KeyValue kv) {
+    return kv.getKey().toStringUtf8();
   }
 
   private boolean isInScope(Event event) {
-    return event.getKv().getKey().toStringUtf8().startsWith(scope);
+    return event.getKv().getKey().toStringUtf8().startsWith(keyPrefix);
   }
 
-  private void fault(Violation.Kind kind, String detail, Event event) {
+  private void report(Violation.Kind kind, String detail, Event event) {
     violations.add(
         new Violation(
             kind, detail, event.getKv().getKey().toStringUtf8(), event.getKv().getModRevision()));
   }
 
-  private void fault(Violation.Kind kind, String detail, KvOperation operation, Success done) {
-    violations.add(about(kind, detail, operation, done));
+  private void report(
+      Violation.Kind kind, String detail, KvOperation kvOperation, Success success) {
+    violations.add(violation(kind, detail, kvOperation, success));
   }
 
-  private void fault(Violation.Kind kind, KvOperation operation, KvRequest.Read read) {
-    violations.add(new Violation(kind, operation.toString(), read.key(), read.revision()));
+  private void report(Violation.Kind kind, KvOperation kvOperation, KvRequest.Read read) {
+    violations.add(new Violation(kind, kvOperation.toString(), read.key(), read.revision()));
   }
 
-  private static Violation about(
-      Violation.Kind kind, String detail, KvOperation operation, Success done) {
-    return new Violation(kind, detail, operation.action().key(), done.revision());
+  private static Violation violation(
+      Violation.Kind kind, String detail, KvOperation kvOperation, Success success) {
+    return new Violation(kind, detail, kvOperation.request().key(), success.revision());
   }
 
-  private static boolean isDelete(KvRequest action) {
-    return action instanceof KvRequest.Delete;
+  private static boolean isDelete(KvRequest kvRequest) {
+    return kvRequest instanceof KvRequest.Delete;
   }
 
-  private static boolean isLocal(KvRequest action) {
-    return action instanceof KvRequest.Read read && read.local();
+  private static boolean isSerializable(KvRequest kvRequest) {
+    return kvRequest instanceof KvRequest.Read read && read.serializable();
   }
 }

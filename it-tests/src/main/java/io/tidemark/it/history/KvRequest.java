@@ -23,7 +23,7 @@ public sealed interface KvRequest {
     return Map.of();
   }
 
-  <R> R on(Visitor<R> cases);
+  <R> R accept(Visitor<R> visitor);
 
   /** Sets a key, with {@code prev_kv}. */
   record Put(String key, String value) implements KvRequest {
@@ -33,16 +33,16 @@ public sealed interface KvRequest {
     }
 
     @Override
-    public <R> R on(Visitor<R> cases) {
-      return cases.put(this);
+    public <R> R accept(Visitor<R> visitor) {
+      return visitor.put(this);
     }
   }
 
   /** Deletes a key, with {@code prev_kv}. */
   record Delete(String key) implements KvRequest {
     @Override
-    public <R> R on(Visitor<R> cases) {
-      return cases.delete(this);
+    public <R> R accept(Visitor<R> visitor) {
+      return visitor.delete(this);
     }
   }
 
@@ -50,24 +50,28 @@ public sealed interface KvRequest {
    * A transaction. If all comparisons hold it writes, with {@code prev_kv}; otherwise it reads the
    * compared keys.
    *
-   * @param expectedMods the mod revision that each compared key must have; 0 if it must not exist
+   * @param expectedModRevisions the mod revision that each compared key must have; 0 if it must not
+   *     exist
    * @param puts at least one, so that the events identify the transaction
    * @param deletes disjoint from each other and from {@code puts}
    */
-  record Txn(Map<String, Long> expectedMods, Map<String, String> puts, List<StringKeyRange> deletes)
+  record Txn(
+      Map<String, Long> expectedModRevisions,
+      Map<String, String> puts,
+      List<StringKeyRange> deletes)
       implements KvRequest {
     public Txn {
       if (puts.isEmpty()) {
         throw new IllegalArgumentException("a transaction of a history needs at least one put");
       }
-      expectedMods = Collections.unmodifiableMap(new TreeMap<>(expectedMods));
+      expectedModRevisions = Collections.unmodifiableMap(new TreeMap<>(expectedModRevisions));
       puts = Collections.unmodifiableMap(new TreeMap<>(puts));
       deletes = List.copyOf(deletes);
     }
 
     /** Compare-and-swap of one key. */
-    public static Txn swap(String key, long expectedMod, String value) {
-      return new Txn(Map.of(key, expectedMod), Map.of(key, value), List.of());
+    public static Txn compareAndSwap(String key, long expectedModRevision, String value) {
+      return new Txn(Map.of(key, expectedModRevision), Map.of(key, value), List.of());
     }
 
     @Override
@@ -77,14 +81,14 @@ public sealed interface KvRequest {
 
     @Override
     public boolean touches(String other) {
-      return expectedMods.containsKey(other)
+      return expectedModRevisions.containsKey(other)
           || puts.containsKey(other)
           || deletes.stream().anyMatch(range -> range.contains(other));
     }
 
     @Override
-    public <R> R on(Visitor<R> cases) {
-      return cases.txn(this);
+    public <R> R accept(Visitor<R> visitor) {
+      return visitor.txn(this);
     }
   }
 
@@ -93,12 +97,13 @@ public sealed interface KvRequest {
    *
    * @param limit the most key-value pairs to return; 0 for all
    * @param revision the revision to read at; 0 for the current one
-   * @param local whether the read is serializable instead of linearizable
+   * @param serializable whether the read is serializable instead of linearizable
    */
-  record Read(StringKeyRange range, int limit, long revision, boolean local) implements KvRequest {
+  record Read(StringKeyRange range, int limit, long revision, boolean serializable)
+      implements KvRequest {
     /** Reads one key at the current revision. */
-    public Read(String key, boolean local) {
-      this(StringKeyRange.of(key), 0, 0, local);
+    public Read(String key, boolean serializable) {
+      this(StringKeyRange.of(key), 0, 0, serializable);
     }
 
     @Override
@@ -112,8 +117,8 @@ public sealed interface KvRequest {
     }
 
     @Override
-    public <R> R on(Visitor<R> cases) {
-      return cases.read(this);
+    public <R> R accept(Visitor<R> visitor) {
+      return visitor.decode(this);
     }
   }
 
@@ -125,6 +130,6 @@ public sealed interface KvRequest {
 
     R txn(Txn txn);
 
-    R read(Read read);
+    R decode(Read read);
   }
 }

@@ -21,8 +21,8 @@ final class KvRequestGenerator {
   private final List<String> keys;
   private final String client;
   private final Random random;
-  private final CompareRevisionChooser compareRevisions;
-  private int values;
+  private final CompareRevisionChooser compareRevisionChooser;
+  private int valueCounter;
 
   /**
    * Creates a generator.
@@ -31,11 +31,11 @@ final class KvRequestGenerator {
    * @param client prefix of all values
    */
   KvRequestGenerator(
-      int keys, String client, Random random, CompareRevisionChooser compareRevisions) {
+      int keys, String client, Random random, CompareRevisionChooser compareRevisionChooser) {
     this.keys = IntStream.range(0, keys).mapToObj(key -> "key" + key).sorted().toList();
     this.client = client;
     this.random = random;
-    this.compareRevisions = compareRevisions;
+    this.compareRevisionChooser = compareRevisionChooser;
   }
 
   /**
@@ -43,31 +43,31 @@ final class KvRequestGenerator {
    *
    * @param revision the newest revision that this client has seen; 0 for none
    */
-  KvRequest any(long revision) {
+  KvRequest next(long revision) {
     return switch (random.nextInt(16)) {
       case 0, 1, 2, 3 -> put();
-      case 4 -> new KvRequest.Delete(key());
-      case 5, 6 -> swap();
+      case 4 -> new KvRequest.Delete(randomKey());
+      case 5, 6 -> compareAndSwap();
       case 7, 8 -> multiKeyTxn();
       case 9, 10 -> get(false);
       case 11 -> get(true);
-      case 12, 13 -> new KvRequest.Read(range(), limit(), 0, random.nextInt(4) == 0);
+      case 12, 13 -> new KvRequest.Read(randomRange(), randomLimit(), 0, random.nextInt(4) == 0);
       default -> readAt(revision);
     };
   }
 
   KvRequest put() {
-    return new KvRequest.Put(key(), value());
+    return new KvRequest.Put(randomKey(), uniqueValue());
   }
 
-  KvRequest get(boolean local) {
-    return new KvRequest.Read(key(), local);
+  KvRequest get(boolean serializable) {
+    return new KvRequest.Read(randomKey(), serializable);
   }
 
-  private KvRequest swap() {
-    String key = key();
+  private KvRequest compareAndSwap() {
+    String key = randomKey();
     return new KvRequest.Txn(
-        compareRevisions.choose(List.of(key)), Map.of(key, value()), List.of());
+        compareRevisionChooser.choose(List.of(key)), Map.of(key, uniqueValue()), List.of());
   }
 
   /** Compares up to two keys and puts two; half of them also delete a range. */
@@ -80,24 +80,24 @@ final class KvRequestGenerator {
       others.subList(first, first + TXN_KEYS).clear();
     }
     Map<String, String> puts = new HashMap<>();
-    sample(others, TXN_KEYS).forEach(key -> puts.put(key, value()));
+    sample(others, TXN_KEYS).forEach(key -> puts.put(key, uniqueValue()));
     List<String> compared = sample(keys, random.nextInt(TXN_KEYS + 1));
-    return new KvRequest.Txn(compareRevisions.choose(compared), puts, deletes);
+    return new KvRequest.Txn(compareRevisionChooser.choose(compared), puts, deletes);
   }
 
-  private KvRequest readAt(long newest) {
+  private KvRequest readAt(long latestRevision) {
     int back = random.nextInt(random.nextBoolean() ? RECENT_REVISIONS : OLD_REVISIONS);
-    StringKeyRange range = random.nextBoolean() ? StringKeyRange.of(key()) : range();
-    return new KvRequest.Read(range, limit(), Math.max(1, newest - back), false);
+    StringKeyRange range = random.nextBoolean() ? StringKeyRange.of(randomKey()) : randomRange();
+    return new KvRequest.Read(range, randomLimit(), Math.max(1, latestRevision - back), false);
   }
 
   /** From one key to another, both included. */
-  private StringKeyRange range() {
+  private StringKeyRange randomRange() {
     List<String> bounds = sample(keys, 2);
     return new StringKeyRange(Collections.min(bounds), Collections.max(bounds) + '\0');
   }
 
-  private int limit() {
+  private int randomLimit() {
     return random.nextBoolean() ? 0 : 1 + random.nextInt(3);
   }
 
@@ -107,11 +107,11 @@ final class KvRequestGenerator {
     return shuffled.subList(0, count);
   }
 
-  private String key() {
+  private String randomKey() {
     return keys.get(random.nextInt(keys.size()));
   }
 
-  private String value() {
-    return client + "-" + values++;
+  private String uniqueValue() {
+    return client + "-" + valueCounter++;
   }
 }

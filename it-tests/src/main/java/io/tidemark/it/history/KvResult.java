@@ -7,32 +7,32 @@ import java.util.Optional;
 
 /** What became of one attempt, as far as its client knows. */
 public sealed interface KvResult {
-  <R> R on(Visitor<R> cases);
+  <R> R accept(Visitor<R> visitor);
 
   /**
    * An answer.
    *
-   * @param member the id of the member that responded
+   * @param memberId the id of the member that responded
    * @param revision the answer's header revision
    * @param changed whether it says that the store was changed
-   * @param found the key-value pairs that it shows: the previous ones, sorted by key, if it changed
+   * @param kvs the key-value pairs that it shows: the previous ones, sorted by key, if it changed
    *     the store; otherwise those that it read
    * @param count of a range response: the keys in the range, whatever the limit
    */
-  record Success(long member, long revision, boolean changed, List<KeyValue> found, long count)
+  record Success(long memberId, long revision, boolean changed, List<KeyValue> kvs, long count)
       implements KvResult {
     public Success {
-      found = List.copyOf(found);
+      kvs = List.copyOf(kvs);
     }
 
     /** A response that no limit has cut short. */
-    public Success(long member, long revision, boolean changed, List<KeyValue> found) {
-      this(member, revision, changed, found, found.size());
+    public Success(long memberId, long revision, boolean changed, List<KeyValue> kvs) {
+      this(memberId, revision, changed, kvs, kvs.size());
     }
 
     @Override
-    public <R> R on(Visitor<R> cases) {
-      return cases.done(this);
+    public <R> R accept(Visitor<R> visitor) {
+      return visitor.success(this);
     }
   }
 
@@ -44,26 +44,26 @@ public sealed interface KvResult {
     }
 
     @Override
-    public <R> R on(Visitor<R> cases) {
-      return cases.rejected(this);
+    public <R> R accept(Visitor<R> visitor) {
+      return visitor.rejected(this);
     }
   }
 
   /** An error that promises nothing. */
   record Unknown(String error) implements KvResult {
     @Override
-    public <R> R on(Visitor<R> cases) {
-      return cases.unknown(this);
+    public <R> R accept(Visitor<R> visitor) {
+      return visitor.unknown(this);
     }
   }
 
   /** The answer, if there was one. */
-  default Optional<Success> done() {
-    return on(
+  default Optional<Success> success() {
+    return accept(
         new Visitor<>() {
           @Override
-          public Optional<Success> done(Success done) {
-            return Optional.of(done);
+          public Optional<Success> success(Success success) {
+            return Optional.of(success);
           }
 
           @Override
@@ -80,10 +80,10 @@ public sealed interface KvResult {
 
   /** Whether it promises that nothing was changed. */
   default boolean isRejected() {
-    return on(
+    return accept(
         new Visitor<>() {
           @Override
-          public Boolean done(Success done) {
+          public Boolean success(Success success) {
             return false;
           }
 
@@ -101,7 +101,7 @@ public sealed interface KvResult {
 
   /** One method per kind of outcome. */
   interface Visitor<R> {
-    R done(Success done);
+    R success(Success success);
 
     R rejected(Rejected rejected);
 

@@ -30,14 +30,14 @@ public final class KvWorkload implements AutoCloseable {
     PUTS
   }
 
-  private static final Duration LAST_ATTEMPT = Duration.ofSeconds(30);
-  private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
+  private static final Duration STOP_TIMEOUT = Duration.ofSeconds(30);
+  private static final long RETRY_DELAY_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
 
   private final ConcurrentLinkedQueue<KvOperation> history = new ConcurrentLinkedQueue<>();
   private final AtomicLong acknowledged = new AtomicLong();
   private final AtomicInteger attempts = new AtomicInteger();
   private final List<Thread> clients = new ArrayList<>();
-  private final CompareRevisionChooser compareRevisions = new CompareRevisionChooser();
+  private final CompareRevisionChooser compareRevisionChooser = new CompareRevisionChooser();
   private final String name;
   private final Mix mix;
   private final int keys;
@@ -66,59 +66,61 @@ public final class KvWorkload implements AutoCloseable {
   /** Starts clients that do what the mix says. */
   public static KvWorkload start(
       String name, Mix mix, List<MemberClient> members, int clients, int keys, long seed) {
-    KvWorkload workload = new KvWorkload(name, mix, keys, seed);
+    KvWorkload kvWorkload = new KvWorkload(name, mix, keys, seed);
     for (int i = 0; i < clients; i++) {
       int client = i;
       MemberClient member = members.get(i % members.size());
-      RecordingClient recorder = new RecordingClient(name + client, member, workload::record);
+      RecordingClient recordingClient =
+          new RecordingClient(name + client, member, kvWorkload::record);
       Thread thread =
-          new Thread(() -> workload.run(client, member, recorder), "it-client-" + name + client);
+          new Thread(
+              () -> kvWorkload.run(client, member, recordingClient), "it-client-" + name + client);
       thread.setDaemon(true);
       thread.start();
-      workload.clients.add(thread);
+      kvWorkload.clients.add(thread);
     }
-    return workload;
+    return kvWorkload;
   }
 
   /** From now on each client waits this long after an answer, at random up to twice as long. */
-  public KvWorkload think(Duration mean) {
+  public KvWorkload withThinkTime(Duration mean) {
     thinkNanos = mean.toNanos();
     return this;
   }
 
-  private void record(KvOperation operation) {
-    history.add(operation);
+  private void record(KvOperation kvOperation) {
+    history.add(kvOperation);
     attempts.incrementAndGet();
-    Optional<KvResult.Success> done = operation.outcome().done();
-    if (done.isPresent()) {
-      compareRevisions.observe(operation.action(), done.get());
-      if (done.get().changed()) {
+    Optional<KvResult.Success> success = kvOperation.result().success();
+    if (success.isPresent()) {
+      compareRevisionChooser.observe(kvOperation.request(), success.get());
+      if (success.get().changed()) {
         acknowledged.incrementAndGet();
       }
     }
   }
 
-  private void run(int client, MemberClient member, RecordingClient recorder) {
+  private void run(int client, MemberClient member, RecordingClient recordingClient) {
     Random random = new Random(seed * 31 + client);
-    KvRequestGenerator actions =
-        new KvRequestGenerator(keys, name + client, random, compareRevisions);
+    KvRequestGenerator generator =
+        new KvRequestGenerator(keys, name + client, random, compareRevisionChooser);
     long revision = 0;
     boolean failed = false;
     while (!stopped) {
-      KvRequest action =
+      KvRequest kvRequest =
           switch (mix) {
-            case READS -> actions.get(false);
-            case PUTS -> actions.put();
+            case READS -> generator.get(false);
+            case PUTS -> generator.put();
             // After a failure the member may have restarted: a serializable read sees its first
             // state.
-            case EVERYTHING -> failed ? actions.get(true) : actions.any(revision);
+            case EVERYTHING -> failed ? generator.get(true) : generator.next(revision);
           };
-      Optional<KvResult.Success> done = recorder.perform(action).done();
-      revision = done.map(KvResult.Success::revision).orElse(revision);
-      failed = done.isEmpty();
+      Optional<KvResult.Success> success = recordingClient.execute(kvRequest).success();
+      revision = success.map(KvResult.Success::revision).orElse(revision);
+      failed = success.isEmpty();
       if (failed && !stopped) {
-        LockSupport.parkNanos(Math.max(PAUSE_NANOS, thinkNanos));
-        member.redial();
+        LockSupport.parkNanos(Math.max(RETRY_DELAY_NANOS, thinkNanos));
+        member.resetConnectBackoff();
       } else if (thinkNanos > 0) {
         LockSupport.parkNanos((long) (2 * thinkNanos * random.nextDouble()));
       }
@@ -131,16 +133,16 @@ public final class KvWorkload implements AutoCloseable {
   }
 
   /** Blocks until this many more attempts have ended, however. */
-  public KvWorkload awaitAttempts(int more, Duration limit) {
+  public KvWorkload awaitAttempts(int more, Duration timeout) {
     int target = attempts() + more;
-    Await.until(more + " more attempts of " + name, limit, () -> attempts() >= target);
+    Await.until(more + " more attempts of " + name, timeout, () -> attempts() >= target);
     return this;
   }
 
   /** Blocks until this many more changes were acknowledged. */
-  public KvWorkload awaitChanges(int more, Duration limit) {
+  public KvWorkload awaitChanges(int more, Duration timeout) {
     long target = acknowledged() + more;
-    Await.until(more + " more changes of " + name, limit, () -> acknowledged() >= target);
+    Await.until(more + " more changes of " + name, timeout, () -> acknowledged() >= target);
     return this;
   }
 
@@ -155,10 +157,10 @@ public final class KvWorkload implements AutoCloseable {
     clients.forEach(LockSupport::unpark);
     for (Thread client : clients) {
       try {
-        client.join(TimeoutScale.stretch(LAST_ATTEMPT).toMillis());
-      } catch (InterruptedException interrupted) {
+        client.join(TimeoutScale.scale(STOP_TIMEOUT).toMillis());
+      } catch (InterruptedException e) {
         Thread.currentThread().interrupt();
-        throw new AssertionError("interrupted while stopping clients", interrupted);
+        throw new AssertionError("interrupted while stopping clients", e);
       }
       if (client.isAlive()) {
         throw new AssertionError(client.getName() + " does not end");

@@ -37,40 +37,40 @@ public final class RecordingClient {
   }
 
   /** Sends the request once, blocks until it ends, and records it. */
-  public KvResult perform(KvRequest action) {
-    long began = System.nanoTime();
-    KvResult outcome = action.on(new Sender());
-    history.accept(new KvOperation(name, action, began, System.nanoTime(), outcome));
-    return outcome;
+  public KvResult execute(KvRequest kvRequest) {
+    long startNanos = System.nanoTime();
+    KvResult kvResult = kvRequest.accept(new Sender());
+    history.accept(new KvOperation(name, kvRequest, startNanos, System.nanoTime(), kvResult));
+    return kvResult;
   }
 
   private final class Sender implements KvRequest.Visitor<KvResult> {
     @Override
     public KvResult put(KvRequest.Put put) {
-      return outcome(
+      return toResult(
           client.put(putRequest(put.key(), put.value())),
-          response -> done(response.getHeader(), true, previous(response)));
+          response -> success(response.getHeader(), true, prevKvs(response)));
     }
 
     @Override
     public KvResult delete(KvRequest.Delete delete) {
-      return outcome(
+      return toResult(
           client.delete(deleteRequest(StringKeyRange.of(delete.key()))),
           response ->
-              done(response.getHeader(), response.getDeleted() > 0, response.getPrevKvsList()));
+              success(response.getHeader(), response.getDeleted() > 0, response.getPrevKvsList()));
     }
 
     @Override
     public KvResult txn(KvRequest.Txn txn) {
       TxnRequest.Builder request = TxnRequest.newBuilder();
-      txn.expectedMods()
+      txn.expectedModRevisions()
           .forEach(
-              (key, mod) -> {
+              (key, modRevision) -> {
                 request
                     .addCompareBuilder()
                     .setKey(bytes(key))
                     .setTarget(Compare.CompareTarget.MOD)
-                    .setModRevision(mod);
+                    .setModRevision(modRevision);
                 request.addFailureBuilder().getRequestRangeBuilder().setKey(bytes(key));
               });
       txn.puts()
@@ -79,20 +79,20 @@ public final class RecordingClient {
       txn.deletes()
           .forEach(
               range -> request.addSuccessBuilder().setRequestDeleteRange(deleteRequest(range)));
-      return outcome(client.txn(request.build()), RecordingClient::txnDone);
+      return toResult(client.txn(request.build()), RecordingClient::txnSuccess);
     }
 
     @Override
-    public KvResult read(KvRequest.Read read) {
+    public KvResult decode(KvRequest.Read read) {
       RangeRequest request =
           RangeRequest.newBuilder()
               .setKey(bytes(read.range().key()))
               .setRangeEnd(bytes(read.range().end()))
               .setLimit(read.limit())
               .setRevision(read.revision())
-              .setSerializable(read.local())
+              .setSerializable(read.serializable())
               .build();
-      return outcome(client.range(request), RecordingClient::readDone);
+      return toResult(client.range(request), RecordingClient::rangeSuccess);
     }
   }
 
@@ -116,18 +116,18 @@ public final class RecordingClient {
     return ByteString.copyFromUtf8(text);
   }
 
-  private static <T> KvResult outcome(CallResult<T> attempt, Function<T, KvResult> done) {
-    return attempt.on(
+  private static <T> KvResult toResult(CallResult<T> callResult, Function<T, KvResult> onSuccess) {
+    return callResult.accept(
         new CallResult.Visitor<>() {
           @Override
-          public KvResult answered(T response) {
-            return done.apply(response);
+          public KvResult onSuccess(T response) {
+            return onSuccess.apply(response);
           }
 
           @Override
-          public KvResult refused(Status status) {
+          public KvResult onFailure(Status status) {
             String error = status.getCode() + " " + status.getDescription();
-            return promisesNothingChanged(status)
+            return isDefiniteFailure(status)
                 ? new KvResult.Rejected(error)
                 : new KvResult.Unknown(error);
           }
@@ -135,7 +135,7 @@ public final class RecordingClient {
   }
 
   /** Only what the contract says never reached the log. */
-  private static boolean promisesNothingChanged(Status status) {
+  private static boolean isDefiniteFailure(Status status) {
     return switch (status.getCode()) {
       case INVALID_ARGUMENT, OUT_OF_RANGE, NOT_FOUND, FAILED_PRECONDITION, RESOURCE_EXHAUSTED ->
           true;
@@ -145,26 +145,26 @@ public final class RecordingClient {
     };
   }
 
-  private static KvResult done(ResponseHeader header, boolean changed, List<KeyValue> found) {
-    return new KvResult.Success(header.getMemberId(), header.getRevision(), changed, found);
+  private static KvResult success(ResponseHeader header, boolean changed, List<KeyValue> kvs) {
+    return new KvResult.Success(header.getMemberId(), header.getRevision(), changed, kvs);
   }
 
-  private static List<KeyValue> previous(PutResponse response) {
+  private static List<KeyValue> prevKvs(PutResponse response) {
     return response.hasPrevKv() ? List.of(response.getPrevKv()) : List.of();
   }
 
-  private static KvResult txnDone(TxnResponse response) {
-    List<KeyValue> found = new ArrayList<>();
+  private static KvResult txnSuccess(TxnResponse response) {
+    List<KeyValue> kvs = new ArrayList<>();
     for (ResponseOp op : response.getResponsesList()) {
-      found.addAll(previous(op.getResponsePut()));
-      found.addAll(op.getResponseDeleteRange().getPrevKvsList());
-      found.addAll(op.getResponseRange().getKvsList());
+      kvs.addAll(prevKvs(op.getResponsePut()));
+      kvs.addAll(op.getResponseDeleteRange().getPrevKvsList());
+      kvs.addAll(op.getResponseRange().getKvsList());
     }
-    found.sort(Comparator.comparing(pair -> pair.getKey().toStringUtf8()));
-    return done(response.getHeader(), response.getSucceeded(), found);
+    kvs.sort(Comparator.comparing(kv -> kv.getKey().toStringUtf8()));
+    return success(response.getHeader(), response.getSucceeded(), kvs);
   }
 
-  private static KvResult readDone(RangeResponse response) {
+  private static KvResult rangeSuccess(RangeResponse response) {
     ResponseHeader header = response.getHeader();
     return new KvResult.Success(
         header.getMemberId(),

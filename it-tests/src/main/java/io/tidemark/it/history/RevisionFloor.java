@@ -13,13 +13,13 @@ final class RevisionFloor {
   RevisionFloor(List<KvOperation> operations) {
     List<KvOperation> byEnd =
         operations.stream()
-            .filter(operation -> operation.outcome().done().isPresent())
-            .sorted(Comparator.comparingLong(KvOperation::endedNanos))
+            .filter(kvOperation -> kvOperation.result().success().isPresent())
+            .sorted(Comparator.comparingLong(KvOperation::endNanos))
             .toList();
     long known = 0;
-    for (KvOperation operation : byEnd) {
-      known = Math.max(known, operation.outcome().done().orElseThrow().revision());
-      knownByEnd.put(operation.endedNanos(), known);
+    for (KvOperation kvOperation : byEnd) {
+      known = Math.max(known, kvOperation.result().success().orElseThrow().revision());
+      knownByEnd.put(kvOperation.endNanos(), known);
     }
   }
 

@@ -23,13 +23,13 @@ import java.util.concurrent.TimeUnit;
 
 /** One client that takes a backup through any member every few seconds, and looks into it. */
 public final class BackupWorkload implements AutoCloseable {
-  private static final Duration ONE_ANSWER = Duration.ofSeconds(2);
-  private static final Duration ONE_BACKUP = Duration.ofSeconds(10);
+  private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(2);
+  private static final Duration BACKUP_TIMEOUT = Duration.ofSeconds(10);
 
-  private final Queue<BackupRecord> tries = new ConcurrentLinkedQueue<>();
+  private final Queue<BackupRecord> records = new ConcurrentLinkedQueue<>();
   private final List<MemberClient> members;
   private final Path file;
-  private final WorkerPool crowd;
+  private final WorkerPool workers;
 
   /**
    * Starts it.
@@ -39,43 +39,43 @@ public final class BackupWorkload implements AutoCloseable {
   public BackupWorkload(List<MemberClient> members, Path file, long seed) {
     this.members = members;
     this.file = file;
-    this.crowd = new WorkerPool("it-backup-", 1, seed, this::takeOne);
-    crowd.start();
+    this.workers = new WorkerPool("it-backup-", 1, seed, this::takeBackup);
+    workers.start();
   }
 
-  private void takeOne(int who, Random random) {
-    crowd.pause(Duration.ofMillis(3_000 + random.nextInt(3_000)));
+  private void takeBackup(int worker, Random random) {
+    workers.sleep(Duration.ofMillis(3_000 + random.nextInt(3_000)));
     int member = random.nextInt(members.size());
-    MemberClient client = members.get(member).patient(ONE_ANSWER);
-    client.redial();
+    MemberClient client = members.get(member).withTimeout(REQUEST_TIMEOUT);
+    client.resetConnectBackoff();
     // What others acknowledged needn't be in it: a backup shows what its member has applied.
     long floor = ReplicaStates.localRevision(client);
-    long began = System.nanoTime();
+    long startNanos = System.nanoTime();
     long revision = 0;
-    String outcome = BackupRecord.WHOLE;
+    String outcome = BackupRecord.COMPLETE;
     try {
       download(client);
       revision = revisionOf(file);
-    } catch (StatusRuntimeException refused) {
-      outcome = refused.getStatus().getCode() + " " + refused.getStatus().getDescription();
+    } catch (StatusRuntimeException e) {
+      outcome = e.getStatus().getCode() + " " + e.getStatus().getDescription();
     } catch (CorruptFileException damaged) {
       outcome = BackupRecord.DAMAGED + ": " + damaged.getMessage();
-    } catch (IOException failed) {
-      throw new UncheckedIOException(failed);
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
     }
-    long ended = System.nanoTime();
+    long endNanos = System.nanoTime();
     long ceiling = ReplicaStates.localRevision(client);
-    tries.add(new BackupRecord(member, floor, revision, ceiling, outcome, began, ended));
+    records.add(new BackupRecord(member, floor, revision, ceiling, outcome, startNanos, endNanos));
   }
 
   private void download(MemberClient client) throws IOException {
     try (OutputStream out = Files.newOutputStream(file)) {
-      Iterator<SnapshotResponse> pieces =
+      Iterator<SnapshotResponse> chunks =
           MaintenanceGrpc.newBlockingStub(client.channel())
-              .withDeadlineAfter(ONE_BACKUP.toMillis(), TimeUnit.MILLISECONDS)
+              .withDeadlineAfter(BACKUP_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
               .snapshot(SnapshotRequest.getDefaultInstance());
-      while (pieces.hasNext()) {
-        pieces.next().getBlob().writeTo(out);
+      while (chunks.hasNext()) {
+        chunks.next().getBlob().writeTo(out);
       }
     }
   }
@@ -89,12 +89,12 @@ public final class BackupWorkload implements AutoCloseable {
 
   /** Stops it and tells of all tries. */
   public List<BackupRecord> stop() {
-    crowd.stop();
-    return List.copyOf(tries);
+    workers.stop();
+    return List.copyOf(records);
   }
 
   @Override
   public void close() {
-    crowd.close();
+    workers.close();
   }
 }

@@ -10,8 +10,8 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 
 /** Asks every member, a few times a second, whom it takes for the leader. */
 public final class LeaderPoller implements AutoCloseable {
-  private static final Duration ONE_ANSWER = Duration.ofMillis(500);
-  private static final Duration PACE = Duration.ofMillis(250);
+  private static final Duration REQUEST_TIMEOUT = Duration.ofMillis(500);
+  private static final Duration POLL_INTERVAL = Duration.ofMillis(250);
 
   /**
    * What one member said.
@@ -22,22 +22,22 @@ public final class LeaderPoller implements AutoCloseable {
    */
   public record Sample(long nanos, int member, long own, long leader, long term) {}
 
-  private final Queue<Sample> said = new ConcurrentLinkedQueue<>();
+  private final Queue<Sample> samples = new ConcurrentLinkedQueue<>();
   private final List<MemberClient> members;
-  private final WorkerPool crowd;
+  private final WorkerPool workers;
 
   /** Starts a thread for each member. */
   public LeaderPoller(List<MemberClient> members) {
-    this.members = members.stream().map(client -> client.patient(ONE_ANSWER)).toList();
-    this.crowd = new WorkerPool("it-leader-watch-", members.size(), 0, this::ask);
-    crowd.start();
+    this.members = members.stream().map(client -> client.withTimeout(REQUEST_TIMEOUT)).toList();
+    this.workers = new WorkerPool("it-leader-watch-", members.size(), 0, this::poll);
+    workers.start();
   }
 
-  private void ask(int member, Random random) {
-    var answer = members.get(member).status();
-    if (answer.answered()) {
-      StatusResponse status = answer.answer();
-      said.add(
+  private void poll(int member, Random random) {
+    var result = members.get(member).status();
+    if (result.isSuccess()) {
+      StatusResponse status = result.orThrow();
+      samples.add(
           new Sample(
               System.nanoTime(),
               member,
@@ -45,17 +45,17 @@ public final class LeaderPoller implements AutoCloseable {
               status.getLeader(),
               status.getRaftTerm()));
     }
-    crowd.pause(PACE);
+    workers.sleep(POLL_INTERVAL);
   }
 
   /** Stops it. */
   public List<Sample> stop() {
-    crowd.stop();
-    return List.copyOf(said);
+    workers.stop();
+    return List.copyOf(samples);
   }
 
   @Override
   public void close() {
-    crowd.close();
+    workers.close();
   }
 }

@@ -6,9 +6,9 @@ package io.tidemark.it.load;
  *
  * @param key deleted when the lease ends
  * @param ttlSeconds its time to live
- * @param answeredSentNanos when the last renewal that was answered was sent
+ * @param lastRenewalSentNanos when the last renewal that was answered was sent
  * @param lastTryNanos until when a try, answered or not, may have renewed it
  * @param deniedNanos when a renewal was answered that there is no such lease; 0 for never
  */
 public record LeaseLifetimeRecord(
-    String key, long ttlSeconds, long answeredSentNanos, long lastTryNanos, long deniedNanos) {}
+    String key, long ttlSeconds, long lastRenewalSentNanos, long lastTryNanos, long deniedNanos) {}

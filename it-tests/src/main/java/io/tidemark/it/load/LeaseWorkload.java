@@ -33,34 +33,34 @@ public final class LeaseWorkload implements AutoCloseable {
   private static final String LONG_PREFIX = "leased/";
   private static final int LONG_LEASES = 16;
   private static final int LONG_TTL_SECONDS = 36_000;
-  private static final Duration ONE_ANSWER = Duration.ofSeconds(2);
-  private static final Duration PAUSE = Duration.ofMillis(200);
+  private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(2);
+  private static final Duration RETRY_DELAY = Duration.ofMillis(200);
 
-  private final Queue<LeaseLifetimeRecord> lives = new ConcurrentLinkedQueue<>();
+  private final Queue<LeaseLifetimeRecord> records = new ConcurrentLinkedQueue<>();
   private final AtomicLong nextId = new AtomicLong(FIRST_ID);
   private final List<MemberClient> members;
-  private final WorkerPool crowd;
-  private final WorkerPool longLeases;
+  private final WorkerPool workers;
+  private final WorkerPool longLeaseWorker;
 
   /** Starts them. */
   public LeaseWorkload(List<MemberClient> members, int clients, long seed) {
     this.members = members;
-    this.crowd = new WorkerPool("it-holder-", clients, seed, this::liveOnce);
-    this.longLeases = new WorkerPool("it-long-leases-", 1, seed, this::changeLongLease);
-    crowd.start();
-    longLeases.start();
+    this.workers = new WorkerPool("it-holder-", clients, seed, this::runShortLease);
+    this.longLeaseWorker = new WorkerPool("it-long-leases-", 1, seed, this::changeLongLease);
+    workers.start();
+    longLeaseWorker.start();
   }
 
   /** Responses don't matter here: whatever took effect, it did so on every member. */
-  private void changeLongLease(int who, Random random) {
+  private void changeLongLease(int worker, Random random) {
     long id = 1L + random.nextInt(LONG_LEASES);
-    grant(any(random), id, LONG_TTL_SECONDS + (long) random.nextInt(LONG_TTL_SECONDS));
+    grant(randomClient(random), id, LONG_TTL_SECONDS + (long) random.nextInt(LONG_TTL_SECONDS));
     switch (random.nextInt(5)) {
-      case 0 -> revoke(any(random), id);
-      case 1, 2 -> renew(any(random), id);
-      default -> put(any(random), LONG_PREFIX + random.nextInt(LONG_LEASES), id);
+      case 0 -> revoke(randomClient(random), id);
+      case 1, 2 -> keepAlive(randomClient(random), id);
+      default -> put(randomClient(random), LONG_PREFIX + random.nextInt(LONG_LEASES), id);
     }
-    longLeases.pause(PAUSE);
+    longLeaseWorker.sleep(RETRY_DELAY);
   }
 
   /** Whether a lease is one of the short ones. */
@@ -68,49 +68,50 @@ public final class LeaseWorkload implements AutoCloseable {
     return id >= FIRST_ID;
   }
 
-  private void liveOnce(int who, Random random) {
+  private void runShortLease(int worker, Random random) {
     long ttl = 3L + random.nextInt(3);
     long id = nextId.getAndIncrement();
-    long sent = System.nanoTime();
-    if (!grant(any(random), id, ttl)) {
-      crowd.pause(PAUSE);
+    long lastAckedSendNanos = System.nanoTime();
+    if (!grant(randomClient(random), id, ttl)) {
+      workers.sleep(RETRY_DELAY);
       return;
     }
     String key = PREFIX + id;
-    if (!put(any(random), key, id)) {
-      crowd.pause(PAUSE);
+    if (!put(randomClient(random), key, id)) {
+      workers.sleep(RETRY_DELAY);
       return; // it may be there, but nothing is known of when
     }
-    long lastTry = System.nanoTime();
-    long denied = 0;
-    for (int renewals = random.nextInt(12); renewals > 0 && !crowd.stopped(); renewals--) {
-      crowd.pause(Duration.ofMillis(300 + random.nextInt(500)));
-      long sending = System.nanoTime();
-      long left = renew(any(random), id);
-      lastTry = System.nanoTime();
-      if (left == 0) {
-        denied = lastTry;
+    long lastAttemptNanos = System.nanoTime();
+    long notFoundNanos = 0;
+    for (int renewals = random.nextInt(12); renewals > 0 && !workers.isStopped(); renewals--) {
+      workers.sleep(Duration.ofMillis(300 + random.nextInt(500)));
+      long sendNanos = System.nanoTime();
+      long remainingTtl = keepAlive(randomClient(random), id);
+      lastAttemptNanos = System.nanoTime();
+      if (remainingTtl == 0) {
+        notFoundNanos = lastAttemptNanos;
         break;
       }
-      sent = left > 0 ? sending : sent;
+      lastAckedSendNanos = remainingTtl > 0 ? sendNanos : lastAckedSendNanos;
     }
-    lives.add(new LeaseLifetimeRecord(key, ttl, sent, lastTry, denied));
+    records.add(
+        new LeaseLifetimeRecord(key, ttl, lastAckedSendNanos, lastAttemptNanos, notFoundNanos));
   }
 
-  private MemberClient any(Random random) {
+  private MemberClient randomClient(Random random) {
     MemberClient client = members.get(random.nextInt(members.size()));
-    client.redial();
+    client.resetConnectBackoff();
     return client;
   }
 
   private static boolean grant(MemberClient client, long id, long ttl) {
     try {
       return LeaseGrpc.newBlockingStub(client.channel())
-              .withDeadlineAfter(ONE_ANSWER.toMillis(), TimeUnit.MILLISECONDS)
+              .withDeadlineAfter(REQUEST_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
               .leaseGrant(LeaseGrantRequest.newBuilder().setID(id).setTTL(ttl).build())
               .getTTL()
           == ttl;
-    } catch (StatusRuntimeException failed) {
+    } catch (StatusRuntimeException e) {
       return false;
     }
   }
@@ -118,32 +119,32 @@ public final class LeaseWorkload implements AutoCloseable {
   private static boolean revoke(MemberClient client, long id) {
     try {
       return LeaseGrpc.newBlockingStub(client.channel())
-          .withDeadlineAfter(ONE_ANSWER.toMillis(), TimeUnit.MILLISECONDS)
+          .withDeadlineAfter(REQUEST_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
           .leaseRevoke(LeaseRevokeRequest.newBuilder().setID(id).build())
           .hasHeader();
-    } catch (StatusRuntimeException failed) {
+    } catch (StatusRuntimeException e) {
       return false;
     }
   }
 
   private static boolean put(MemberClient client, String key, long lease) {
     return client
-        .patient(ONE_ANSWER)
+        .withTimeout(REQUEST_TIMEOUT)
         .put(PutRequest.newBuilder().setKey(ByteString.copyFromUtf8(key)).setLease(lease).build())
-        .answered();
+        .isSuccess();
   }
 
   /** The answered time to live, 0 if there is no such lease, or -1 for no answer. */
-  private static long renew(MemberClient client, long id) {
+  private static long keepAlive(MemberClient client, long id) {
     BlockingClientCall<LeaseKeepAliveRequest, LeaseKeepAliveResponse> call =
         LeaseGrpc.newBlockingV2Stub(client.channel())
-            .withDeadlineAfter(ONE_ANSWER.toMillis(), TimeUnit.MILLISECONDS)
+            .withDeadlineAfter(REQUEST_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
             .leaseKeepAlive();
     try {
       call.write(LeaseKeepAliveRequest.newBuilder().setID(id).build());
-      LeaseKeepAliveResponse answer = call.read();
-      return answer == null ? -1 : answer.getTTL();
-    } catch (StatusException | StatusRuntimeException failed) {
+      LeaseKeepAliveResponse response = call.read();
+      return response == null ? -1 : response.getTTL();
+    } catch (StatusException | StatusRuntimeException e) {
       return -1;
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
@@ -155,14 +156,14 @@ public final class LeaseWorkload implements AutoCloseable {
 
   /** Stops them and tells of all leases whose key was written. */
   public List<LeaseLifetimeRecord> stop() {
-    crowd.stop();
-    longLeases.stop();
-    return List.copyOf(lives);
+    workers.stop();
+    longLeaseWorker.stop();
+    return List.copyOf(records);
   }
 
   @Override
   public void close() {
-    crowd.close();
-    longLeases.close();
+    workers.close();
+    longLeaseWorker.close();
   }
 }

@@ -32,97 +32,98 @@ public final class LockWorkload implements AutoCloseable {
   private static final ByteString LOCK = ByteString.copyFromUtf8(NAME);
   private static final long FIRST_LEASE = 0x10_0000L;
   private static final long TTL_SECONDS = 36_000;
-  private static final Duration ONE_ANSWER = Duration.ofSeconds(5);
-  private static final Duration PAUSE = Duration.ofMillis(100);
+  private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(5);
+  private static final Duration RETRY_DELAY = Duration.ofMillis(100);
 
   /** Some hold the lock for as long as a member may be stopped. */
-  private static final int LONG_HOLDS = 5;
+  private static final int LONG_HOLD_ONE_IN = 5;
 
   private final AtomicLong nextLease = new AtomicLong(FIRST_LEASE);
   private final Queue<LockHoldRecord> holds = new ConcurrentLinkedQueue<>();
   private final List<MemberClient> members;
-  private final WorkerPool crowd;
+  private final WorkerPool workers;
 
   /** Starts them. */
   public LockWorkload(List<MemberClient> members, int clients, long seed) {
     this.members = members;
-    this.crowd = new WorkerPool("it-contender-", clients, seed, this::lockOnce);
-    crowd.start();
+    this.workers = new WorkerPool("it-contender-", clients, seed, this::lockOnce);
+    workers.start();
   }
 
-  private void lockOnce(int who, Random random) {
+  private void lockOnce(int worker, Random random) {
     long lease = nextLease.getAndIncrement();
     LeaseGrantRequest grant =
         LeaseGrantRequest.newBuilder().setID(lease).setTTL(TTL_SECONDS).build();
-    if (attempt(random, client -> leases(client).leaseGrant(grant)).isEmpty()) {
-      crowd.pause(PAUSE);
+    if (attempt(random, client -> leaseStub(client).leaseGrant(grant)).isEmpty()) {
+      workers.sleep(RETRY_DELAY);
       return;
     }
     LockRequest request = LockRequest.newBuilder().setName(LOCK).setLease(lease).build();
-    Optional<LockResponse> mine = untilAnswered(random, client -> locks(client).lock(request));
-    if (mine.isEmpty()) {
+    Optional<LockResponse> acquired =
+        retryUntilSuccess(random, client -> lockStub(client).lock(request));
+    if (acquired.isEmpty()) {
       return;
     }
-    long began = System.nanoTime();
-    boolean holdsLong = random.nextInt(LONG_HOLDS) == 0;
-    crowd.pause(
+    long startNanos = System.nanoTime();
+    boolean holdsLong = random.nextInt(LONG_HOLD_ONE_IN) == 0;
+    workers.sleep(
         Duration.ofMillis(holdsLong ? 1000 + random.nextInt(2000) : 20 + random.nextInt(100)));
-    UnlockRequest unlock = UnlockRequest.newBuilder().setKey(mine.get().getKey()).build();
-    long ended = System.nanoTime();
+    UnlockRequest unlock = UnlockRequest.newBuilder().setKey(acquired.get().getKey()).build();
+    long endNanos = System.nanoTime();
     holds.add(
         new LockHoldRecord(
-            who,
-            mine.get().getKey().toStringUtf8(),
-            mine.get().getHeader().getRevision(),
-            began,
-            ended));
-    if (untilAnswered(random, client -> locks(client).unlock(unlock)).isPresent()) {
+            worker,
+            acquired.get().getKey().toStringUtf8(),
+            acquired.get().getHeader().getRevision(),
+            startNanos,
+            endNanos));
+    if (retryUntilSuccess(random, client -> lockStub(client).unlock(unlock)).isPresent()) {
       LeaseRevokeRequest revoke = LeaseRevokeRequest.newBuilder().setID(lease).build();
-      var unused = attempt(random, client -> leases(client).leaseRevoke(revoke));
-      crowd.pause(PAUSE);
+      var unused = attempt(random, client -> leaseStub(client).leaseRevoke(revoke));
+      workers.sleep(RETRY_DELAY);
     }
   }
 
-  private static LockGrpc.LockBlockingStub locks(MemberClient client) {
+  private static LockGrpc.LockBlockingStub lockStub(MemberClient client) {
     return LockGrpc.newBlockingStub(client.channel())
-        .withDeadlineAfter(ONE_ANSWER.toMillis(), TimeUnit.MILLISECONDS);
+        .withDeadlineAfter(REQUEST_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
   }
 
-  private static LeaseGrpc.LeaseBlockingStub leases(MemberClient client) {
+  private static LeaseGrpc.LeaseBlockingStub leaseStub(MemberClient client) {
     return LeaseGrpc.newBlockingStub(client.channel())
-        .withDeadlineAfter(ONE_ANSWER.toMillis(), TimeUnit.MILLISECONDS);
+        .withDeadlineAfter(REQUEST_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
   }
 
   /** Empty only when the load ends. */
-  private <T> Optional<T> untilAnswered(Random random, Function<MemberClient, T> call) {
-    while (!crowd.stopped()) {
-      Optional<T> answer = attempt(random, call);
-      if (answer.isPresent()) {
-        return answer;
+  private <T> Optional<T> retryUntilSuccess(Random random, Function<MemberClient, T> call) {
+    while (!workers.isStopped()) {
+      Optional<T> response = attempt(random, call);
+      if (response.isPresent()) {
+        return response;
       }
-      crowd.pause(PAUSE);
+      workers.sleep(RETRY_DELAY);
     }
     return Optional.empty();
   }
 
   private <T> Optional<T> attempt(Random random, Function<MemberClient, T> call) {
     MemberClient client = members.get(random.nextInt(members.size()));
-    client.redial();
+    client.resetConnectBackoff();
     try {
       return Optional.of(call.apply(client));
-    } catch (StatusRuntimeException failed) {
+    } catch (StatusRuntimeException e) {
       return Optional.empty();
     }
   }
 
   /** Stops them and tells who held the lock. */
   public List<LockHoldRecord> stop() {
-    crowd.stop();
+    workers.stop();
     return List.copyOf(holds);
   }
 
   @Override
   public void close() {
-    crowd.close();
+    workers.close();
   }
 }

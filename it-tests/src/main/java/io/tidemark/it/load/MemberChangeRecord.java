@@ -27,17 +27,17 @@ public record MemberChangeRecord(
   public static final String WRONG = "wrong";
 
   /** Whether it was answered as it should be. */
-  public boolean done() {
+  public boolean isSuccess() {
     return outcome.equals(DONE);
   }
 
   /** Whether a change was acknowledged. */
-  public boolean changed() {
-    return done() && !what.equals(LIST);
+  public boolean isAcknowledgedChange() {
+    return isSuccess() && !what.equals(LIST);
   }
 
   /** Whether a list contradicts what was acknowledged. */
-  public boolean wrong() {
+  public boolean isInconsistent() {
     return outcome.equals(WRONG);
   }
 }

@@ -20,17 +20,17 @@ import java.util.function.Supplier;
  * removes it again, each through any member.
  */
 public final class MembershipWorkload implements AutoCloseable {
-  private static final Duration ONE_ANSWER = Duration.ofSeconds(5);
-  private static final Duration TIDY = Duration.ofSeconds(60);
+  private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(5);
+  private static final Duration CLEANUP_TIMEOUT = Duration.ofSeconds(60);
 
-  private final Queue<MemberChangeRecord> tries = new ConcurrentLinkedQueue<>();
+  private final Queue<MemberChangeRecord> records = new ConcurrentLinkedQueue<>();
   private final List<MemberClient> members;
   private final URI learnerUrl;
 
   /** Held for a turn, and by whoever wants the table to stay as it is. */
-  private final ReentrantLock table = new ReentrantLock();
+  private final ReentrantLock membershipLock = new ReentrantLock();
 
-  private final WorkerPool crowd;
+  private final WorkerPool workers;
 
   /**
    * Starts it.
@@ -38,52 +38,58 @@ public final class MembershipWorkload implements AutoCloseable {
    * @param learnerUrl where nobody listens
    */
   public MembershipWorkload(List<MemberClient> members, URI learnerUrl, long seed) {
-    this.members = members.stream().map(client -> client.patient(ONE_ANSWER)).toList();
+    this.members = members.stream().map(client -> client.withTimeout(REQUEST_TIMEOUT)).toList();
     this.learnerUrl = learnerUrl;
-    this.crowd = new WorkerPool("it-membership-", 1, seed, this::comeAndGo);
-    crowd.start();
+    this.workers = new WorkerPool("it-membership-", 1, seed, this::addAndRemoveLearner);
+    workers.start();
   }
 
-  private void comeAndGo(int who, Random random) {
-    crowd.pause(Duration.ofMillis(3_000 + random.nextInt(3_000)));
-    table.lock();
+  private void addAndRemoveLearner(int worker, Random random) {
+    workers.sleep(Duration.ofMillis(3_000 + random.nextInt(3_000)));
+    membershipLock.lock();
     try {
       // One that is there already stayed behind when a call wasn't answered.
-      OptionalLong known = learner(random, OptionalLong.empty());
+      OptionalLong known = findLearner(random, OptionalLong.empty());
       long learner = known.isPresent() ? known.getAsLong() : add(random);
       if (learner != 0) {
-        var unused = learner(random, OptionalLong.of(learner));
-        crowd.pause(Duration.ofMillis(random.nextInt(500)));
+        var unused = findLearner(random, OptionalLong.of(learner));
+        workers.sleep(Duration.ofMillis(random.nextInt(500)));
         remove(random, learner);
       }
     } finally {
-      table.unlock();
+      membershipLock.unlock();
     }
   }
 
   /** The new learner's id; 0 if it isn't known to be there. */
   private long add(Random random) {
-    int through = random.nextInt(members.size());
+    int memberIndex = random.nextInt(members.size());
     var added =
-        tried(MemberChangeRecord.ADD, through, 0, client -> client.memberAdd(learnerUrl, true));
-    return added.answered() ? added.answer().getMember().getID() : 0;
+        callAndRecord(
+            MemberChangeRecord.ADD, memberIndex, 0, client -> client.memberAdd(learnerUrl, true));
+    return added.isSuccess() ? added.orThrow().getMember().getID() : 0;
   }
 
   private void remove(Random random, long learner) {
-    int through = random.nextInt(members.size());
+    int memberIndex = random.nextInt(members.size());
     var unused =
-        tried(MemberChangeRecord.REMOVE, through, learner, client -> client.memberRemove(learner));
+        callAndRecord(
+            MemberChangeRecord.REMOVE,
+            memberIndex,
+            learner,
+            client -> client.memberRemove(learner));
   }
 
-  private <T> CallResult<T> tried(
-      String what, int through, long learner, Function<MemberClient, CallResult<T>> call) {
-    MemberClient client = members.get(through);
-    client.redial();
-    long began = System.nanoTime();
-    CallResult<T> attempt = call.apply(client);
-    String outcome = attempt.answered() ? MemberChangeRecord.DONE : attempt.outcome();
-    tries.add(new MemberChangeRecord(what, through, learner, outcome, began, System.nanoTime()));
-    return attempt;
+  private <T> CallResult<T> callAndRecord(
+      String kind, int memberIndex, long learner, Function<MemberClient, CallResult<T>> call) {
+    MemberClient client = members.get(memberIndex);
+    client.resetConnectBackoff();
+    long startNanos = System.nanoTime();
+    CallResult<T> callResult = call.apply(client);
+    String outcome = callResult.isSuccess() ? MemberChangeRecord.DONE : callResult.describe();
+    records.add(
+        new MemberChangeRecord(kind, memberIndex, learner, outcome, startNanos, System.nanoTime()));
+    return callResult;
   }
 
   /**
@@ -91,60 +97,60 @@ public final class MembershipWorkload implements AutoCloseable {
    *
    * @param expected was acknowledged, and must be in the list
    */
-  private OptionalLong learner(Random random, OptionalLong expected) {
-    int through = random.nextInt(members.size());
-    MemberClient client = members.get(through);
-    client.redial();
-    long began = System.nanoTime();
+  private OptionalLong findLearner(Random random, OptionalLong expected) {
+    int memberIndex = random.nextInt(members.size());
+    MemberClient client = members.get(memberIndex);
+    client.resetConnectBackoff();
+    long startNanos = System.nanoTime();
     var list = client.memberList();
     OptionalLong found =
-        !list.answered()
+        !list.isSuccess()
             ? OptionalLong.empty()
-            : list.answer().getMembersList().stream()
+            : list.orThrow().getMembersList().stream()
                 .filter(member -> member.getPeerURLsList().contains(learnerUrl.toString()))
                 .mapToLong(Member::getID)
                 .findFirst();
     if (expected.isPresent()) {
-      String outcome = list.outcome();
-      if (list.answered()) {
+      String outcome = list.describe();
+      if (list.isSuccess()) {
         outcome = found.equals(expected) ? MemberChangeRecord.DONE : MemberChangeRecord.WRONG;
       }
-      tries.add(
+      records.add(
           new MemberChangeRecord(
               MemberChangeRecord.LIST,
-              through,
+              memberIndex,
               expected.getAsLong(),
               outcome,
-              began,
+              startNanos,
               System.nanoTime()));
     }
     return found;
   }
 
   /** Runs something while the members stay as they are, without a learner. Blocks. */
-  public <T> T meanwhile(Supplier<T> what) {
-    table.lock();
+  public <T> T runWithStableMembership(Supplier<T> action) {
+    membershipLock.lock();
     try {
-      tidy();
-      return what.get();
+      removeLeftoverLearners();
+      return action.get();
     } finally {
-      table.unlock();
+      membershipLock.unlock();
     }
   }
 
   /** Removes what stayed behind. */
-  private void tidy() {
+  private void removeLeftoverLearners() {
     Random random = new Random(0);
     Await.until(
         "the members without a learner",
-        TIDY,
+        CLEANUP_TIMEOUT,
         () -> {
           var list = members.get(random.nextInt(members.size())).memberList();
-          if (!list.answered()) {
+          if (!list.isSuccess()) {
             return false;
           }
           List<Member> learners =
-              list.answer().getMembersList().stream().filter(Member::getIsLearner).toList();
+              list.orThrow().getMembersList().stream().filter(Member::getIsLearner).toList();
           learners.forEach(learner -> remove(random, learner.getID()));
           return learners.isEmpty();
         });
@@ -152,13 +158,13 @@ public final class MembershipWorkload implements AutoCloseable {
 
   /** Stops it, removes what stayed behind, and tells of all tries. */
   public List<MemberChangeRecord> stop() {
-    crowd.stop();
-    tidy();
-    return List.copyOf(tries);
+    workers.stop();
+    removeLeftoverLearners();
+    return List.copyOf(records);
   }
 
   @Override
   public void close() {
-    crowd.close();
+    workers.close();
   }
 }

@@ -21,80 +21,82 @@ import java.util.function.LongSupplier;
  * shows.
  */
 public final class WatchWorkload implements AutoCloseable {
-  private static final int BACK_MAX = 600;
-  private static final int AHEAD_MAX = 200;
-  private static final Duration POLL = Duration.ofMillis(100);
+  private static final int MAX_REVISIONS_BEHIND = 600;
+  private static final int MAX_REVISIONS_AHEAD = 200;
+  private static final Duration POLL_INTERVAL = Duration.ofMillis(100);
 
   /** Longer than any fault that stalls a member without ending its streams. */
-  private static final Duration SILENCE_MAX = Duration.ofSeconds(30);
+  private static final Duration CATCH_UP_TIMEOUT = Duration.ofSeconds(30);
 
-  private final Queue<WatchRecording> tapes = new ConcurrentLinkedQueue<>();
-  private final WorkerPool crowd;
+  private final Queue<WatchRecording> watchRecordings = new ConcurrentLinkedQueue<>();
+  private final WorkerPool workers;
 
   /**
    * Starts them.
    *
    * @param keys how many keys named {@code key0…} there are
-   * @param newest about the newest revision there is
+   * @param latestRevision about the newest revision there is
    */
   public WatchWorkload(
-      List<MemberClient> members, int clients, int keys, LongSupplier newest, long seed) {
-    this.crowd =
+      List<MemberClient> members, int clients, int keys, LongSupplier latestRevision, long seed) {
+    this.workers =
         new WorkerPool(
             "it-watcher-",
             clients,
             seed,
-            (who, random) ->
-                watchOnce(members, random.nextInt(members.size()), keys, newest, random));
-    crowd.start();
+            (worker, random) ->
+                watchOnce(members, random.nextInt(members.size()), keys, latestRevision, random));
+    workers.start();
   }
 
   private void watchOnce(
-      List<MemberClient> members, int member, int keys, LongSupplier newest, Random random)
+      List<MemberClient> members, int member, int keys, LongSupplier latestRevision, Random random)
       throws InterruptedException {
-    members.get(member).redial();
+    members.get(member).resetConnectBackoff();
     List<WatchCreateRequest> requests = new ArrayList<>();
     for (int id = 1; id <= 1 + random.nextInt(3); id++) {
-      requests.add(request(id, keys, newest.getAsLong(), random));
+      requests.add(request(id, keys, latestRevision.getAsLong(), random));
     }
-    Duration stay = Duration.ofMillis(300 + random.nextInt(6_000));
+    Duration lifetime = Duration.ofMillis(300 + random.nextInt(6_000));
     try (RecordingWatchStream stream =
         RecordingWatchStream.open(
             member, WatchRecording.Purpose.CLIENT, members.get(member).channel(), requests)) {
-      Duration half = stay.dividedBy(2);
+      Duration half = lifetime.dividedBy(2);
       listen(stream, half);
       stream.requestProgress();
       listen(stream, half);
-      stream.awaitCaughtUp(ReplicaStates.localRevision(members.get(member)), SILENCE_MAX);
-      tapes.add(stream.tape());
+      stream.awaitCaughtUp(ReplicaStates.localRevision(members.get(member)), CATCH_UP_TIMEOUT);
+      watchRecordings.add(stream.recording());
     }
-    crowd.pause(Duration.ofMillis(100));
+    workers.sleep(Duration.ofMillis(100));
   }
 
   /** Returns early if the stream ends or the clients are stopped. */
   private void listen(RecordingWatchStream stream, Duration time) throws InterruptedException {
     long deadline = System.nanoTime() + time.toNanos();
-    while (!stream.ended() && !crowd.stopped() && System.nanoTime() - deadline < 0) {
-      stream.awaitEnd(POLL);
+    while (!stream.hasEnded() && !workers.isStopped() && System.nanoTime() - deadline < 0) {
+      stream.awaitEnd(POLL_INTERVAL);
     }
   }
 
-  private static WatchCreateRequest request(int id, int keys, long newest, Random random) {
+  private static WatchCreateRequest request(int id, int keys, long latestRevision, Random random) {
     WatchCreateRequest.Builder request =
         WatchCreateRequest.newBuilder()
             .setWatchId(id)
             .setPrevKv(random.nextBoolean())
             .setProgressNotify(random.nextInt(3) == 0);
     switch (random.nextInt(8)) {
-      case 0, 1, 2, 3, 4 -> request.setKey(name(random.nextInt(keys)));
-      case 5 -> request.setKey(name(0)).setRangeEnd(ByteString.copyFromUtf8("key5"));
-      case 6 -> request.setKey(ByteString.copyFromUtf8("key")).setRangeEnd(end("key"));
-      default -> request.setKey(zero()).setRangeEnd(zero());
+      case 0, 1, 2, 3, 4 -> request.setKey(keyName(random.nextInt(keys)));
+      case 5 -> request.setKey(keyName(0)).setRangeEnd(ByteString.copyFromUtf8("key5"));
+      case 6 -> request.setKey(ByteString.copyFromUtf8("key")).setRangeEnd(prefixEnd("key"));
+      default -> request.setKey(zeroByte()).setRangeEnd(zeroByte());
     }
     switch (random.nextInt(4)) {
       case 0 -> request.setStartRevision(0);
-      case 1 -> request.setStartRevision(newest + random.nextInt(AHEAD_MAX));
-      default -> request.setStartRevision(Math.max(1, newest - random.nextInt(BACK_MAX)));
+      case 1 -> request.setStartRevision(latestRevision + random.nextInt(MAX_REVISIONS_AHEAD));
+      default ->
+          request.setStartRevision(
+              Math.max(1, latestRevision - random.nextInt(MAX_REVISIONS_BEHIND)));
     }
     if (random.nextInt(6) == 0) {
       request.addFilters(
@@ -105,27 +107,27 @@ public final class WatchWorkload implements AutoCloseable {
     return request.build();
   }
 
-  private static ByteString name(int key) {
+  private static ByteString keyName(int key) {
     return ByteString.copyFromUtf8("key" + key);
   }
 
-  private static ByteString end(String prefix) {
+  private static ByteString prefixEnd(String prefix) {
     int last = prefix.length() - 1;
     return ByteString.copyFromUtf8(prefix.substring(0, last) + (char) (prefix.charAt(last) + 1));
   }
 
-  private static ByteString zero() {
+  private static ByteString zeroByte() {
     return ByteString.copyFrom(new byte[] {0});
   }
 
   /** Stops them and gives what came on their streams. */
   public List<WatchRecording> stop() {
-    crowd.stop();
-    return List.copyOf(tapes);
+    workers.stop();
+    return List.copyOf(watchRecordings);
   }
 
   @Override
   public void close() {
-    crowd.close();
+    workers.close();
   }
 }

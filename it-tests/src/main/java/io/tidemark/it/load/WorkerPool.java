@@ -9,11 +9,11 @@ import java.util.concurrent.locks.LockSupport;
 
 /** Threads that do one thing again and again until they are told to stop. */
 final class WorkerPool implements AutoCloseable {
-  private static final Duration LAST_TURN = Duration.ofSeconds(60);
+  private static final Duration STOP_TIMEOUT = Duration.ofSeconds(60);
 
   /** One turn of one thread. */
   interface Task {
-    void take(int who, Random random) throws InterruptedException;
+    void run(int worker, Random random) throws InterruptedException;
   }
 
   private final List<Thread> threads = new ArrayList<>();
@@ -21,10 +21,11 @@ final class WorkerPool implements AutoCloseable {
   private volatile String failure = "";
 
   /** Not started yet; each has its own random numbers, by seed. */
-  WorkerPool(String name, int size, long seed, Task turn) {
+  WorkerPool(String name, int size, long seed, Task task) {
     for (int i = 0; i < size; i++) {
-      int who = i;
-      Thread thread = new Thread(() -> run(who, new Random(seed * 131 + who), turn), name + who);
+      int worker = i;
+      Thread thread =
+          new Thread(() -> run(worker, new Random(seed * 131 + worker), task), name + worker);
       thread.setDaemon(true);
       threads.add(thread);
     }
@@ -34,27 +35,29 @@ final class WorkerPool implements AutoCloseable {
     threads.forEach(Thread::start);
   }
 
-  private void run(int who, Random random, Task turn) {
+  private void run(int worker, Random random, Task task) {
     try {
       while (!stopped) {
-        turn.take(who, random);
+        task.run(worker, random);
       }
-    } catch (InterruptedException ended) {
+    } catch (InterruptedException e) {
       // Told to stop at once.
-    } catch (RuntimeException | AssertionError broken) {
-      failure = Thread.currentThread().getName() + ": " + broken;
+    } catch (RuntimeException | AssertionError e) {
+      failure = Thread.currentThread().getName() + ": " + e;
     }
   }
 
-  boolean stopped() {
+  boolean isStopped() {
     return stopped;
   }
 
   /** Waits, but not beyond the end. */
-  void pause(Duration time) {
-    long deadline = System.nanoTime() + time.toNanos();
-    for (long left = time.toNanos(); left > 0 && !stopped; left = deadline - System.nanoTime()) {
-      LockSupport.parkNanos(Math.min(left, 200_000_000L));
+  void sleep(Duration duration) {
+    long deadline = System.nanoTime() + duration.toNanos();
+    for (long remainingNanos = duration.toNanos();
+        remainingNanos > 0 && !stopped;
+        remainingNanos = deadline - System.nanoTime()) {
+      LockSupport.parkNanos(Math.min(remainingNanos, 200_000_000L));
     }
   }
 
@@ -63,8 +66,8 @@ final class WorkerPool implements AutoCloseable {
     stopped = true;
     for (Thread thread : threads) {
       try {
-        thread.join(TimeoutScale.stretch(LAST_TURN).toMillis());
-      } catch (InterruptedException interrupted) {
+        thread.join(TimeoutScale.scale(STOP_TIMEOUT).toMillis());
+      } catch (InterruptedException e) {
         Thread.currentThread().interrupt();
         return;
       }

@@ -12,58 +12,58 @@ import java.util.concurrent.locks.LockSupport;
 
 /** A member's wall clock jumps by minutes, ahead or back, and returns. The member goes on. */
 final class ClockJumpFault implements Fault {
-  private static final int SECONDS_MIN = 60;
-  private static final int SECONDS_MAX = 600;
+  private static final int MIN_JUMP_SECONDS = 60;
+  private static final int MAX_JUMP_SECONDS = 600;
 
   /** How far a line that the member prints may be from what its clock should say. */
-  private static final Duration NEAR = Duration.ofSeconds(5);
+  private static final Duration TOLERANCE = Duration.ofSeconds(5);
 
-  private static final Duration SHOWS = TimeoutScale.stretch(Duration.ofSeconds(10));
+  private static final Duration OBSERVE_TIMEOUT = TimeoutScale.scale(Duration.ofSeconds(10));
 
   private final ProcessCluster cluster;
-  private final int victim;
+  private final int target;
   private final Duration jump;
 
   /** The cluster's members must have clocks of their own. */
-  ClockJumpFault(ProcessCluster cluster, int victim, Random random) {
+  ClockJumpFault(ProcessCluster cluster, int target, Random random) {
     this.cluster = cluster;
-    this.victim = victim;
-    int seconds = SECONDS_MIN + random.nextInt(SECONDS_MAX - SECONDS_MIN);
+    this.target = target;
+    int seconds = MIN_JUMP_SECONDS + random.nextInt(MAX_JUMP_SECONDS - MIN_JUMP_SECONDS);
     this.jump = Duration.ofSeconds(random.nextBoolean() ? seconds : -seconds);
   }
 
   private MemberClock clock() {
-    return cluster.clock(victim);
+    return cluster.clock(target);
   }
 
   @Override
-  public void inflict() {
-    clock().shift(jump);
+  public void inject() {
+    clock().setOffset(jump);
   }
 
   @Override
-  public Set<Integer> victims() {
-    return Set.of(victim);
+  public Set<Integer> targets() {
+    return Set.of(target);
   }
 
   @Override
-  public boolean unseats() {
+  public boolean forcesElection() {
     return false;
   }
 
   @Override
-  public String proof() {
-    return says(jump)
+  public String evidence() {
+    return awaitClockOffset(jump)
         ? String.format(Locale.ROOT, "its lines are %+d s off", jump.toSeconds())
         : "";
   }
 
   /** Whether what the member prints is so far from the machine's time, or soon will be. */
-  private boolean says(Duration difference) {
-    long deadline = System.nanoTime() + SHOWS.toNanos();
+  private boolean awaitClockOffset(Duration offset) {
+    long deadline = System.nanoTime() + OBSERVE_TIMEOUT.toNanos();
     while (System.nanoTime() < deadline) {
-      Optional<Duration> seen = clock().seen(cluster.member(victim));
-      if (seen.isPresent() && seen.get().minus(difference).abs().compareTo(NEAR) < 0) {
+      Optional<Duration> observed = clock().observedOffset(cluster.member(target));
+      if (observed.isPresent() && observed.get().minus(offset).abs().compareTo(TOLERANCE) < 0) {
         return true;
       }
       LockSupport.parkNanos(100_000_000);
@@ -73,11 +73,11 @@ final class ClockJumpFault implements Fault {
 
   @Override
   public void heal() {
-    clock().shift(Duration.ZERO);
+    clock().setOffset(Duration.ZERO);
   }
 
   @Override
-  public String confirm(String proof) {
-    return says(Duration.ZERO) ? proof + ", and right again" : "";
+  public String evidenceAfterRecovery(String evidence) {
+    return awaitClockOffset(Duration.ZERO) ? evidence + ", and right again" : "";
   }
 }

@@ -13,29 +13,29 @@ import java.util.concurrent.locks.LockSupport;
 
 /** Something else fills the disk of a member, which stops by itself; then there is room again. */
 final class DiskFullFault implements Fault {
-  private static final Duration STOPS = Duration.ofSeconds(30);
+  private static final Duration EXIT_TIMEOUT = Duration.ofSeconds(30);
 
   private final ProcessCluster cluster;
-  private final int victim;
-  private int exit = -1;
+  private final int target;
+  private int exitCode = -1;
 
   /** The victim's data directory must be a small file system of its own. */
-  DiskFullFault(ProcessCluster cluster, int victim) {
+  DiskFullFault(ProcessCluster cluster, int target) {
     this.cluster = cluster;
-    this.victim = victim;
+    this.target = target;
   }
 
-  private Path filler() {
-    return cluster.member(victim).spec().dataDir().resolve("filler");
+  private Path fillerFile() {
+    return cluster.member(target).spec().dataDir().resolve("filler");
   }
 
   @Override
-  public void inflict() {
-    MemberProcess process = cluster.member(victim);
+  public void inject() {
+    MemberProcess process = cluster.member(target);
     byte[] block = new byte[4096];
     // Room that the member gives back is taken again until it stops.
-    long deadline = System.nanoTime() + STOPS.toNanos();
-    try (OutputStream out = Files.newOutputStream(filler())) {
+    long deadline = System.nanoTime() + EXIT_TIMEOUT.toNanos();
+    try (OutputStream out = Files.newOutputStream(fillerFile())) {
       while (process.isAlive() && System.nanoTime() < deadline) {
         try {
           out.write(block);
@@ -43,28 +43,29 @@ final class DiskFullFault implements Fault {
           LockSupport.parkNanos(1_000_000);
         }
       }
-    } catch (IOException failed) {
+    } catch (IOException e) {
       if (process.isAlive()) {
-        throw new UncheckedIOException(failed);
+        throw new UncheckedIOException(e);
       }
     }
-    exit = process.awaitExit(Duration.ofSeconds(1));
+    exitCode = process.awaitExit(Duration.ofSeconds(1));
   }
 
   @Override
-  public Set<Integer> victims() {
-    return Set.of(victim);
+  public Set<Integer> targets() {
+    return Set.of(target);
   }
 
   @Override
-  public boolean unseats() {
+  public boolean forcesElection() {
     return true;
   }
 
   @Override
-  public String proof() {
-    String output = cluster.member(victim).recentOutput();
-    return exit == 1 && output.contains("the disk is full: make room and start the member again")
+  public String evidence() {
+    String output = cluster.member(target).recentOutput();
+    return exitCode == 1
+            && output.contains("the disk is full: make room and start the member again")
         ? "stopped by itself and asked for room"
         : "";
   }
@@ -72,10 +73,10 @@ final class DiskFullFault implements Fault {
   @Override
   public void heal() {
     try {
-      Files.deleteIfExists(filler());
-    } catch (IOException failed) {
-      throw new UncheckedIOException(failed);
+      Files.deleteIfExists(fillerFile());
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
     }
-    cluster.member(victim).start();
+    cluster.member(target).start();
   }
 }

@@ -5,16 +5,16 @@ import java.util.Set;
 /** One fault from its beginning to its end. One thread calls the methods in their order. */
 interface Fault {
   /** Does it. */
-  void inflict();
+  void inject();
 
   /** Whom it hits. */
-  Set<Integer> victims();
+  Set<Integer> targets();
 
   /** Whether those it hits can't lead meanwhile. */
-  boolean unseats();
+  boolean forcesElection();
 
   /** What shows, before it is healed, that it took effect; empty if nothing does. */
-  String proof();
+  String evidence();
 
   /** Undoes it. Members need not be ready afterwards. */
   void heal();
@@ -22,10 +22,10 @@ interface Fault {
   /**
    * Called when all members are ready again.
    *
-   * @param proof what showed before that it took effect
+   * @param evidence what showed before that it took effect
    * @return the proof, with what shows only now; empty if that doesn't
    */
-  default String confirm(String proof) {
-    return proof;
+  default String evidenceAfterRecovery(String evidence) {
+    return evidence;
   }
 }

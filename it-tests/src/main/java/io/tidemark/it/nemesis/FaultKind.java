@@ -59,23 +59,23 @@ public enum FaultKind {
   CORRUPT_LOG;
 
   /** What this machine can do. */
-  public static List<FaultKind> available() {
+  public static List<FaultKind> availableKinds() {
     return Arrays.stream(values()).filter(FaultKind::isAvailable).toList();
   }
 
   /** Whether this machine can do it: some need a program, or the right to mount file systems. */
   public boolean isAvailable() {
     return switch (this) {
-      case DISK_FULL -> TmpfsDisk.available();
-      case POWER_LOSS, POWER_OUTAGE -> PowerLossSimulator.available();
-      case CLOCK_JUMP -> MemberClock.available();
-      case FSYNC_ERROR, SLOW_DISK, DISK_STALL -> StraceInjector.available();
+      case DISK_FULL -> TmpfsDisk.isAvailable();
+      case POWER_LOSS, POWER_OUTAGE -> PowerLossSimulator.isAvailable();
+      case CLOCK_JUMP -> MemberClock.isAvailable();
+      case FSYNC_ERROR, SLOW_DISK, DISK_STALL -> StraceInjector.isAvailable();
       default -> true;
     };
   }
 
   /** Whether the processes of all members live through it. */
-  public boolean sparesProcesses() {
+  public boolean keepsProcessesAlive() {
     return switch (this) {
       case PAUSE,
           CLOCK_JUMP,
@@ -95,7 +95,7 @@ public enum FaultKind {
   }
 
   /** As flags and reports spell it. */
-  public String text() {
+  public String flagName() {
     return name().toLowerCase(Locale.ROOT).replace('_', '-');
   }
 
@@ -107,7 +107,7 @@ public enum FaultKind {
   public static FaultKind of(String text) {
     List<FaultKind> all = List.of(values());
     return all.stream()
-        .filter(kind -> kind.text().equals(text))
+        .filter(kind -> kind.flagName().equals(text))
         .findFirst()
         .orElseThrow(
             () ->
@@ -115,6 +115,6 @@ public enum FaultKind {
                     "no fault '"
                         + text
                         + "'; there are "
-                        + Arrays.toString(all.stream().map(FaultKind::text).toArray())));
+                        + Arrays.toString(all.stream().map(FaultKind::flagName).toArray())));
   }
 }

@@ -3,30 +3,30 @@ package io.tidemark.it.nemesis;
 /**
  * One fault as it was. Times are of this JVM's monotonic clock.
  *
- * @param step what was planned
+ * @param scheduled what was planned
  * @param members whom it hit
- * @param beganNanos when it began
+ * @param startNanos when it began
  * @param healedNanos when it was undone
  * @param readyNanos when every member served again and had caught up; 0 if that took too long
- * @param detectMillis after how long another member led, if it hit the leader so that one had to;
+ * @param failoverMillis after how long another member led, if it hit the leader so that one had to;
  *     else -1
- * @param proof what shows that it took effect; empty if nothing does
+ * @param evidence what shows that it took effect; empty if nothing does
  */
 public record FaultRecord(
-    ScheduledFault step,
+    ScheduledFault scheduled,
     String members,
-    long beganNanos,
+    long startNanos,
     long healedNanos,
     long readyNanos,
-    long detectMillis,
-    String proof) {
+    long failoverMillis,
+    String evidence) {
   /** Whether it took effect. */
-  public boolean effective() {
-    return !proof.isEmpty();
+  public boolean isEffective() {
+    return !evidence.isEmpty();
   }
 
   /** From healing until every member served again, in milliseconds; -1 if they didn't. */
-  public long recoverMillis() {
+  public long recoveryMillis() {
     return readyNanos == 0 ? -1 : (readyNanos - healedNanos) / 1_000_000;
   }
 }

@@ -13,8 +13,8 @@ import java.util.Random;
  * kinds, each round in another order. One thread.
  */
 public final class FaultSchedule {
-  private static final int HOLD_MIN_MILLIS = 2_000;
-  private static final int HOLD_SPREAD_MILLIS = 4_000;
+  private static final int MIN_DURATION_MILLIS = 2_000;
+  private static final int DURATION_JITTER_MILLIS = 4_000;
 
   private final List<FaultKind> kinds;
   private final Random random;
@@ -44,7 +44,8 @@ public final class FaultSchedule {
     number++;
     ScheduledFault.Role role =
         random.nextInt(3) < 2 ? ScheduledFault.Role.LEADER : ScheduledFault.Role.FOLLOWER;
-    Duration hold = Duration.ofMillis(HOLD_MIN_MILLIS + random.nextInt(HOLD_SPREAD_MILLIS));
-    return new ScheduledFault(number, round.removeFirst(), role, hold, random.nextLong());
+    Duration duration =
+        Duration.ofMillis(MIN_DURATION_MILLIS + random.nextInt(DURATION_JITTER_MILLIS));
+    return new ScheduledFault(number, round.removeFirst(), role, duration, random.nextLong());
   }
 }

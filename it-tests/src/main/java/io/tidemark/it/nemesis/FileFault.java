@@ -18,7 +18,7 @@ import java.util.Set;
  * say what to do; then the files are put back. A torn end of the log it has to mend by itself.
  */
 final class FileFault implements Fault {
-  private static final Duration REFUSES = TimeoutScale.stretch(Duration.ofSeconds(60));
+  private static final Duration EXIT_TIMEOUT = TimeoutScale.scale(Duration.ofSeconds(60));
 
   /** What is done to the files. */
   private enum Damage {
@@ -28,117 +28,117 @@ final class FileFault implements Fault {
   }
 
   private final ProcessCluster cluster;
-  private final int victim;
+  private final int target;
   private final Random random;
-  private final Damage way;
-  private String what = "";
-  private int exit = -1;
+  private final Damage damage;
+  private String description = "";
+  private int exitCode = -1;
   private Path damaged = Path.of("");
   private byte[] original = {};
 
-  private FileFault(ProcessCluster cluster, int victim, Random random, Damage way) {
+  private FileFault(ProcessCluster cluster, int target, Random random, Damage damage) {
     this.cluster = cluster;
-    this.victim = victim;
+    this.target = target;
     this.random = random;
-    this.way = way;
+    this.damage = damage;
   }
 
-  static Fault missing(ProcessCluster cluster, int victim, Random random) {
-    return new FileFault(cluster, victim, random, Damage.MISSING);
+  static Fault missing(ProcessCluster cluster, int target, Random random) {
+    return new FileFault(cluster, target, random, Damage.MISSING);
   }
 
-  static Fault corrupt(ProcessCluster cluster, int victim, Random random) {
-    return new FileFault(cluster, victim, random, Damage.CORRUPT);
+  static Fault corrupt(ProcessCluster cluster, int target, Random random) {
+    return new FileFault(cluster, target, random, Damage.CORRUPT);
   }
 
-  static Fault torn(ProcessCluster cluster, int victim, Random random) {
-    return new FileFault(cluster, victim, random, Damage.TORN);
+  static Fault torn(ProcessCluster cluster, int target, Random random) {
+    return new FileFault(cluster, target, random, Damage.TORN);
   }
 
   @Override
-  public void inflict() {
-    MemberProcess process = cluster.member(victim);
+  public void inject() {
+    MemberProcess process = cluster.member(target);
     process.kill();
-    Path data = process.spec().dataDir();
-    RaftLogFiles log = new RaftLogFiles(data);
+    Path dataDir = process.spec().dataDir();
+    RaftLogFiles log = new RaftLogFiles(dataDir);
     try {
-      damaged = choose(data, log);
+      damaged = chooseFile(dataDir, log);
       original = Files.readAllBytes(damaged);
-      what = damaged.getFileName().toString();
-      switch (way) {
+      description = damaged.getFileName().toString();
+      switch (damage) {
         case MISSING -> Files.delete(damaged);
         case CORRUPT -> corrupt();
-        case TORN -> RaftLogFiles.tear(damaged);
+        case TORN -> RaftLogFiles.appendTornRecord(damaged);
       }
-      if (way != Damage.TORN) {
+      if (damage != Damage.TORN) {
         process.start();
-        exit = process.awaitExit(REFUSES);
+        exitCode = process.awaitExit(EXIT_TIMEOUT);
         Files.write(damaged, original);
       }
-    } catch (IOException failed) {
-      throw new UncheckedIOException(failed);
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
     }
   }
 
-  private Path choose(Path data, RaftLogFiles log) {
-    List<Path> closed = log.closed();
-    List<Path> choice = new ArrayList<>();
-    switch (way) {
+  private Path chooseFile(Path dataDir, RaftLogFiles log) {
+    List<Path> closed = log.closedSegments();
+    List<Path> candidates = new ArrayList<>();
+    switch (damage) {
       case MISSING -> {
-        choice.add(log.meta());
-        choice.add(data.resolve("member").resolve("kv").resolve("CURRENT"));
+        candidates.add(log.metaFile());
+        candidates.add(dataDir.resolve("member").resolve("kv").resolve("CURRENT"));
         // Neither end of the log proves a gap: it may have been purged there, or not written.
         if (closed.size() > 2) {
-          choice.addAll(closed.subList(1, closed.size() - 1));
+          candidates.addAll(closed.subList(1, closed.size() - 1));
         }
       }
       case CORRUPT -> {
-        choice.addAll(closed);
-        log.open().ifPresent(choice::add);
+        candidates.addAll(closed);
+        log.openSegment().ifPresent(candidates::add);
       }
-      case TORN -> log.open().ifPresent(choice::add);
+      case TORN -> log.openSegment().ifPresent(candidates::add);
     }
-    return choice.get(random.nextInt(choice.size()));
+    return candidates.get(random.nextInt(candidates.size()));
   }
 
   private void corrupt() throws IOException {
     byte[] bytes = original.clone();
     int end = RaftLogFiles.endOfRecords(bytes);
-    int at = 16 + random.nextInt(Math.max(1, end - 32));
-    bytes[at] ^= (byte) (1 << random.nextInt(8));
+    int offset = 16 + random.nextInt(Math.max(1, end - 32));
+    bytes[offset] ^= (byte) (1 << random.nextInt(8));
     Files.write(damaged, bytes);
-    what += " at byte " + at;
+    description += " at byte " + offset;
   }
 
   @Override
-  public Set<Integer> victims() {
-    return Set.of(victim);
+  public Set<Integer> targets() {
+    return Set.of(target);
   }
 
   @Override
-  public boolean unseats() {
+  public boolean forcesElection() {
     return true;
   }
 
   @Override
-  public String proof() {
-    if (way == Damage.TORN) {
-      return "torn: " + what;
+  public String evidence() {
+    if (damage == Damage.TORN) {
+      return "torn: " + description;
     }
-    String output = cluster.member(victim).recentOutput();
-    boolean told =
+    String output = cluster.member(target).recentOutput();
+    boolean reported =
         output.contains("nothing was changed") && output.contains("put the very same files");
-    return exit == 1 && told ? "refused to start, said what to do: " + what : "";
+    return exitCode == 1 && reported ? "refused to start, said what to do: " + description : "";
   }
 
   @Override
   public void heal() {
-    cluster.member(victim).start();
+    cluster.member(target).start();
   }
 
   @Override
-  public String confirm(String proof) {
-    boolean cut = cluster.member(victim).recentOutput().contains("repairing a torn write");
-    return way != Damage.TORN || cut ? proof : "";
+  public String evidenceAfterRecovery(String evidence) {
+    boolean repaired = cluster.member(target).recentOutput().contains("repairing a torn write");
+    return damage != Damage.TORN || repaired ? evidence : "";
   }
 }

@@ -14,74 +14,74 @@ import org.jspecify.annotations.Nullable;
  * itself; one whose disk is slow goes on.
  */
 final class FsyncFault implements Fault {
-  private static final Duration STOPS = TimeoutScale.stretch(Duration.ofSeconds(30));
-  private static final Duration TRACED = TimeoutScale.stretch(Duration.ofSeconds(10));
+  private static final Duration EXIT_TIMEOUT = TimeoutScale.scale(Duration.ofSeconds(30));
+  private static final Duration TRACE_TIMEOUT = TimeoutScale.scale(Duration.ofSeconds(10));
 
   private final ProcessCluster cluster;
-  private final int victim;
+  private final int target;
   private final String effect;
-  private final boolean stops;
-  private @Nullable StraceInjector tracer;
-  private int exit = -1;
-  private long tampered;
+  private final boolean fatal;
+  private @Nullable StraceInjector injector;
+  private int exitCode = -1;
+  private long injectedCalls;
 
-  private FsyncFault(ProcessCluster cluster, int victim, String effect, boolean stops) {
+  private FsyncFault(ProcessCluster cluster, int target, String effect, boolean fatal) {
     this.cluster = cluster;
-    this.victim = victim;
+    this.target = target;
     this.effect = effect;
-    this.stops = stops;
+    this.fatal = fatal;
   }
 
-  static Fault error(ProcessCluster cluster, int victim) {
-    return new FsyncFault(cluster, victim, "error=EIO", true);
+  static Fault error(ProcessCluster cluster, int target) {
+    return new FsyncFault(cluster, target, "error=EIO", true);
   }
 
   /** Each call takes this much longer. */
-  static Fault delay(ProcessCluster cluster, int victim, Duration delay) {
-    return new FsyncFault(cluster, victim, "delay_enter=" + delay.toNanos() / 1_000, false);
+  static Fault delay(ProcessCluster cluster, int target, Duration delay) {
+    return new FsyncFault(cluster, target, "delay_enter=" + delay.toNanos() / 1_000, false);
   }
 
   @Override
-  public void inflict() {
-    MemberProcess process = cluster.member(victim);
+  public void inject() {
+    MemberProcess process = cluster.member(target);
     Path trace = cluster.directory().resolve("trace-" + process.pid() + "-" + System.nanoTime());
-    tracer = new StraceInjector(process.pid(), effect, trace);
-    if (stops) {
-      exit = process.awaitExit(STOPS);
+    injector = new StraceInjector(process.pid(), effect, trace);
+    if (fatal) {
+      exitCode = process.awaitExit(EXIT_TIMEOUT);
     }
   }
 
   @Override
-  public Set<Integer> victims() {
-    return Set.of(victim);
+  public Set<Integer> targets() {
+    return Set.of(target);
   }
 
   @Override
-  public boolean unseats() {
-    return stops;
+  public boolean forcesElection() {
+    return fatal;
   }
 
   @Override
-  public String proof() {
-    tampered = firstTampered();
-    if (tampered == 0) {
+  public String evidence() {
+    injectedCalls = awaitInjectedCalls();
+    if (injectedCalls == 0) {
       return "";
     }
-    String calls = tampered + " calls with " + effect;
-    if (!stops) {
+    String calls = injectedCalls + " calls with " + effect;
+    if (!fatal) {
       return calls;
     }
-    boolean told = cluster.member(victim).recentOutput().contains("tidemark: can't go on: ");
-    return exit == 1 && told ? calls + ", stopped by itself" : "";
+    boolean reported = cluster.member(target).recentOutput().contains("tidemark: can't go on: ");
+    return exitCode == 1 && reported ? calls + ", stopped by itself" : "";
   }
 
   /** A call is in the trace once it has ended, which a stalled one takes its time for. */
-  private long firstTampered() {
-    StraceInjector tracing = tracer;
-    long deadline = System.nanoTime() + TRACED.toNanos();
+  private long awaitInjectedCalls() {
+    StraceInjector currentInjector = injector;
+    long deadline = System.nanoTime() + TRACE_TIMEOUT.toNanos();
     long calls = 0;
-    while (tracing != null && calls == 0 && System.nanoTime() < deadline) {
-      calls = tracing.tampered();
+    while (currentInjector != null && calls == 0 && System.nanoTime() < deadline) {
+      calls = currentInjector.injectedCalls();
       LockSupport.parkNanos(20_000_000);
     }
     return calls;
@@ -89,11 +89,11 @@ final class FsyncFault implements Fault {
 
   @Override
   public void heal() {
-    if (tracer != null) {
-      tracer.close();
+    if (injector != null) {
+      injector.close();
     }
-    if (stops) {
-      cluster.member(victim).start();
+    if (fatal) {
+      cluster.member(target).start();
     }
   }
 }

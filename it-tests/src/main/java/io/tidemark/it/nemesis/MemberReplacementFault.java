@@ -18,83 +18,85 @@ import org.jspecify.annotations.Nullable;
  * added in its place.
  */
 final class MemberReplacementFault implements Fault {
-  private static final Duration LIMIT = Duration.ofSeconds(30);
+  private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
   private final ProcessCluster cluster;
-  private final int victim;
+  private final int target;
   private long oldId;
   private long newId;
-  private int exit = -1;
+  private int exitCode = -1;
 
-  MemberReplacementFault(ProcessCluster cluster, int victim) {
+  MemberReplacementFault(ProcessCluster cluster, int target) {
     this.cluster = cluster;
-    this.victim = victim;
+    this.target = target;
   }
 
   @Override
-  public void inflict() {
-    MemberProcess process = cluster.member(victim);
+  public void inject() {
+    MemberProcess process = cluster.member(target);
     URI url = process.spec().peerUrl();
-    oldId = Await.value("the member list", LIMIT, () -> idsWith(url)).get(0);
+    oldId = Await.value("the member list", TIMEOUT, () -> memberIdsWithPeerUrl(url)).get(0);
     // A change is rejected during another one or an election, and may take effect although its
     // request timed out. So each is repeated until the member list shows it.
     Await.until(
         "the removal of a member",
-        LIMIT,
-        () -> survivor().memberRemove(oldId).answered() || List.of().equals(idsWith(url)));
-    exit = process.awaitExit(TimeoutScale.stretch(LIMIT));
-    cluster.eraseData(victim);
+        TIMEOUT,
+        () ->
+            otherMemberClient().memberRemove(oldId).isSuccess()
+                || List.of().equals(memberIdsWithPeerUrl(url)));
+    exitCode = process.awaitExit(TimeoutScale.scale(TIMEOUT));
+    cluster.eraseData(target);
     newId =
         Await.value(
             "the addition of a member",
-            LIMIT,
+            TIMEOUT,
             () -> {
-              var unused = survivor().memberAdd(url, false);
-              List<Long> ids = idsWith(url);
+              var unused = otherMemberClient().memberAdd(url, false);
+              List<Long> ids = memberIdsWithPeerUrl(url);
               return ids == null || ids.isEmpty() ? null : ids.get(0);
             });
   }
 
   /** The IDs of the members with this peer URL; null if the request fails. */
-  private @Nullable List<Long> idsWith(URI peerUrl) {
-    var list = survivor().memberList();
-    if (!list.answered()) {
+  private @Nullable List<Long> memberIdsWithPeerUrl(URI peerUrl) {
+    var list = otherMemberClient().memberList();
+    if (!list.isSuccess()) {
       return null;
     }
-    return list.answer().getMembersList().stream()
+    return list.orThrow().getMembersList().stream()
         .filter(member -> member.getPeerURLsList().contains(peerUrl.toString()))
         .map(Member::getID)
         .toList();
   }
 
-  private MemberClient survivor() {
-    return cluster.client(cluster.otherThan(victim));
+  private MemberClient otherMemberClient() {
+    return cluster.client(cluster.otherThan(target));
   }
 
   @Override
-  public Set<Integer> victims() {
-    return Set.of(victim);
+  public Set<Integer> targets() {
+    return Set.of(target);
   }
 
   @Override
-  public boolean unseats() {
+  public boolean forcesElection() {
     return true;
   }
 
   @Override
-  public String proof() {
-    return exit == 0 && newId != oldId
+  public String evidence() {
+    return exitCode == 0 && newId != oldId
         ? String.format("member %x ended with 0, %x in its place", oldId, newId)
         : "";
   }
 
   @Override
   public void heal() {
-    String all =
+    String initialCluster =
         java.util.stream.IntStream.range(0, cluster.size())
             .mapToObj(cluster::member)
             .map(member -> member.spec().name() + "=" + member.spec().peerUrl())
             .collect(Collectors.joining(","));
-    cluster.join(victim, all);
+    cluster.join(target, initialCluster);
   }
 }

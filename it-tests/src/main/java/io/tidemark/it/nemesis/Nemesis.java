@@ -18,13 +18,13 @@ import java.util.stream.IntStream;
 /** Does one fault after the other to a cluster, each of them healed before the next. One thread. */
 public final class Nemesis {
   /** Within this all members serve again after a fault is healed, and have caught up. */
-  public static final Duration READY_MAX = Duration.ofSeconds(30);
+  public static final Duration RECOVERY_TIMEOUT = Duration.ofSeconds(30);
 
   /** The member whose disk is small, if the faults need one. */
-  public static final int SMALL_DISK = 0;
+  public static final int SMALL_DISK_MEMBER = 0;
 
-  private static final Duration LEADER_MAX = Duration.ofSeconds(20);
-  private static final Duration ONE_ANSWER = Duration.ofSeconds(2);
+  private static final Duration ELECTION_TIMEOUT = Duration.ofSeconds(20);
+  private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(2);
 
   private final ProcessCluster cluster;
 
@@ -38,30 +38,44 @@ public final class Nemesis {
    * @return what happened; nothing is thrown for a fault without effect or a cluster that isn't
    *     ready
    */
-  public FaultRecord strike(ScheduledFault step) {
+  public FaultRecord execute(ScheduledFault scheduledFault) {
     int leader = cluster.awaitLeader();
-    Random random = new Random(step.seed());
-    int victim = step.role() == ScheduledFault.Role.LEADER ? leader : follower(leader, random);
+    Random random = new Random(scheduledFault.seed());
+    int target =
+        scheduledFault.role() == ScheduledFault.Role.LEADER
+            ? leader
+            : randomFollower(leader, random);
     // A leader in the middle is heard by all: the bridge has to be somebody else.
-    boolean bridge = step.kind() == FaultKind.BRIDGE && victim == leader;
-    Fault fault = fault(step, bridge ? follower(leader, random) : victim, random);
-    long began = System.nanoTime();
-    fault.inflict();
-    long detect = fault.unseats() && fault.victims().contains(leader) ? detect(fault, began) : -1;
-    while (System.nanoTime() - began < step.hold().toNanos()) {
+    boolean bridge = scheduledFault.kind() == FaultKind.BRIDGE && target == leader;
+    Fault fault =
+        createFault(scheduledFault, bridge ? randomFollower(leader, random) : target, random);
+    long startNanos = System.nanoTime();
+    fault.inject();
+    long failoverMillis =
+        fault.forcesElection() && fault.targets().contains(leader)
+            ? measureFailoverMillis(fault, startNanos)
+            : -1;
+    while (System.nanoTime() - startNanos < scheduledFault.duration().toNanos()) {
       LockSupport.parkNanos(10_000_000);
     }
-    String proof = fault.proof();
+    String evidence = fault.evidence();
     fault.heal();
-    long healed = System.nanoTime();
+    long healedNanos = System.nanoTime();
     long ready = awaitReady() ? System.nanoTime() : 0;
-    if (ready != 0 && !proof.isEmpty()) {
-      proof = fault.confirm(proof);
+    if (ready != 0 && !evidence.isEmpty()) {
+      evidence = fault.evidenceAfterRecovery(evidence);
     }
-    return new FaultRecord(step, names(fault.victims()), began, healed, ready, detect, proof);
+    return new FaultRecord(
+        scheduledFault,
+        names(fault.targets()),
+        startNanos,
+        healedNanos,
+        ready,
+        failoverMillis,
+        evidence);
   }
 
-  private int follower(int leader, Random random) {
+  private int randomFollower(int leader, Random random) {
     return List.copyOf(cluster.allBut(leader)).get(random.nextInt(cluster.size() - 1));
   }
 
@@ -69,71 +83,74 @@ public final class Nemesis {
     return members.stream().sorted().map(member -> "m" + member).collect(Collectors.joining("+"));
   }
 
-  private Set<Integer> everybody() {
+  private Set<Integer> allMembers() {
     return IntStream.range(0, cluster.size()).boxed().collect(Collectors.toSet());
   }
 
-  private Fault fault(ScheduledFault step, int victim, Random random) {
-    return switch (step.kind()) {
-      case KILL -> ProcessFault.kill(cluster, Set.of(victim));
-      case BLACKOUT -> ProcessFault.kill(cluster, everybody());
-      case POWER_LOSS -> new PowerLossFault(cluster, Set.of(victim), random);
-      case POWER_OUTAGE -> new PowerLossFault(cluster, everybody(), random);
-      case PAUSE -> ProcessFault.pause(cluster, victim);
-      case CLOCK_JUMP -> new ClockJumpFault(cluster, victim, random);
-      case ISOLATE -> NetworkFault.isolate(cluster, victim);
-      case ONE_WAY -> NetworkFault.oneWay(cluster, victim, random);
-      case BLOCK_INBOUND -> NetworkFault.blockInbound(cluster, victim);
-      case BLOCK_OUTBOUND -> NetworkFault.blockOutbound(cluster, victim);
-      case BRIDGE -> NetworkFault.bridge(cluster, victim, random);
-      case SPLIT -> NetworkFault.split(cluster, victim, random);
-      case DELAY -> NetworkFault.delay(cluster, victim, random);
+  private Fault createFault(ScheduledFault scheduledFault, int target, Random random) {
+    return switch (scheduledFault.kind()) {
+      case KILL -> ProcessFault.kill(cluster, Set.of(target));
+      case BLACKOUT -> ProcessFault.kill(cluster, allMembers());
+      case POWER_LOSS -> new PowerLossFault(cluster, Set.of(target), random);
+      case POWER_OUTAGE -> new PowerLossFault(cluster, allMembers(), random);
+      case PAUSE -> ProcessFault.pause(cluster, target);
+      case CLOCK_JUMP -> new ClockJumpFault(cluster, target, random);
+      case ISOLATE -> NetworkFault.isolate(cluster, target);
+      case ONE_WAY -> NetworkFault.oneWay(cluster, target, random);
+      case BLOCK_INBOUND -> NetworkFault.blockInbound(cluster, target);
+      case BLOCK_OUTBOUND -> NetworkFault.blockOutbound(cluster, target);
+      case BRIDGE -> NetworkFault.bridge(cluster, target, random);
+      case SPLIT -> NetworkFault.split(cluster, target, random);
+      case DELAY -> NetworkFault.delay(cluster, target, random);
       case LOSS -> NetworkFault.loss(cluster, random);
       case ROLLING_RESTART -> new RollingRestartFault(cluster, random);
-      case REPLACE -> new MemberReplacementFault(cluster, victim);
-      case INSTALL -> new SnapshotInstallFault(cluster, victim);
-      case DISK_FULL -> new DiskFullFault(cluster, SMALL_DISK);
-      case FSYNC_ERROR -> FsyncFault.error(cluster, victim);
+      case REPLACE -> new MemberReplacementFault(cluster, target);
+      case INSTALL -> new SnapshotInstallFault(cluster, target);
+      case DISK_FULL -> new DiskFullFault(cluster, SMALL_DISK_MEMBER);
+      case FSYNC_ERROR -> FsyncFault.error(cluster, target);
       case SLOW_DISK ->
-          FsyncFault.delay(cluster, victim, Duration.ofMillis(10 + random.nextInt(100)));
-      case DISK_STALL -> FsyncFault.delay(cluster, victim, Duration.ofSeconds(3));
-      case TORN_TAIL -> FileFault.torn(cluster, victim, random);
-      case MISSING_FILES -> FileFault.missing(cluster, victim, random);
-      case CORRUPT_LOG -> FileFault.corrupt(cluster, victim, random);
+          FsyncFault.delay(cluster, target, Duration.ofMillis(10 + random.nextInt(100)));
+      case DISK_STALL -> FsyncFault.delay(cluster, target, Duration.ofSeconds(3));
+      case TORN_TAIL -> FileFault.torn(cluster, target, random);
+      case MISSING_FILES -> FileFault.missing(cluster, target, random);
+      case CORRUPT_LOG -> FileFault.corrupt(cluster, target, random);
     };
   }
 
   /** Milliseconds until those who aren't hit agree on a leader among them. */
-  private long detect(Fault fault, long began) {
-    Set<Integer> rest =
+  private long measureFailoverMillis(Fault fault, long startNanos) {
+    Set<Integer> unaffected =
         IntStream.range(0, cluster.size())
             .boxed()
-            .filter(member -> !fault.victims().contains(member))
+            .filter(member -> !fault.targets().contains(member))
             .collect(Collectors.toSet());
     Await.until(
-        "a leader among " + rest, LEADER_MAX, () -> rest.contains(cluster.awaitLeader(rest)));
-    return (System.nanoTime() - began) / 1_000_000;
+        "a leader among " + unaffected,
+        ELECTION_TIMEOUT,
+        () -> unaffected.contains(cluster.awaitLeader(unaffected)));
+    return (System.nanoTime() - startNanos) / 1_000_000;
   }
 
   /** Whether every member served, and held what had been written by then, within the bound. */
   private boolean awaitReady() {
-    long deadline = System.nanoTime() + TimeoutScale.stretch(READY_MAX).toNanos();
+    long deadline = System.nanoTime() + TimeoutScale.scale(RECOVERY_TIMEOUT).toNanos();
     List<CompletableFuture<Boolean>> all = new ArrayList<>();
     for (MemberClient client : cluster.clients()) {
       all.add(
           CompletableFuture.supplyAsync(
-              () -> isReadyBy(client, deadline), look -> new Thread(look, "it-ready").start()));
+              () -> isReadyBy(client, deadline), task -> new Thread(task, "it-ready").start()));
     }
     return all.stream().map(CompletableFuture::join).toList().stream().allMatch(ready -> ready);
   }
 
   private static boolean isReadyBy(MemberClient client, long deadline) {
-    MemberClient brief = client.patient(ONE_ANSWER);
+    MemberClient shortTimeoutClient = client.withTimeout(REQUEST_TIMEOUT);
     while (System.nanoTime() < deadline) {
-      brief.redial();
-      var read = brief.get("health");
-      if (read.answered()
-          && ReplicaStates.localRevision(brief) >= read.answer().getHeader().getRevision()) {
+      shortTimeoutClient.resetConnectBackoff();
+      var read = shortTimeoutClient.get("health");
+      if (read.isSuccess()
+          && ReplicaStates.localRevision(shortTimeoutClient)
+              >= read.orThrow().getHeader().getRevision()) {
         return true;
       }
       LockSupport.parkNanos(10_000_000);

@@ -15,98 +15,99 @@ import java.util.stream.IntStream;
 
 /** What happens to the links between members. */
 final class NetworkFault implements Fault {
-  private static final Duration RESEND = Duration.ofMillis(200);
+  private static final Duration RETRANSMIT_DELAY = Duration.ofMillis(200);
 
   /** Connections that a follower opens carry only a health probe every few seconds. */
-  private static final Duration TRAFFIC_TIMEOUT = TimeoutScale.stretch(Duration.ofSeconds(15));
+  private static final Duration TRAFFIC_TIMEOUT = TimeoutScale.scale(Duration.ofSeconds(15));
 
   private final PeerLinks links;
-  private final Set<Integer> victims;
-  private final boolean unseats;
+  private final Set<Integer> targets;
+  private final boolean forcesElection;
   private final Consumer<PeerLinks> change;
-  private long before;
+  private long affectedBefore;
 
   private NetworkFault(
-      PeerLinks links, Set<Integer> victims, boolean unseats, Consumer<PeerLinks> change) {
+      PeerLinks links, Set<Integer> targets, boolean forcesElection, Consumer<PeerLinks> change) {
     this.links = links;
-    this.victims = Set.copyOf(victims);
-    this.unseats = unseats;
+    this.targets = Set.copyOf(targets);
+    this.forcesElection = forcesElection;
     this.change = change;
   }
 
-  static Fault isolate(ProcessCluster cluster, int victim) {
-    return new NetworkFault(cluster.links(), Set.of(victim), true, links -> links.isolate(victim));
+  static Fault isolate(ProcessCluster cluster, int target) {
+    return new NetworkFault(cluster.links(), Set.of(target), true, links -> links.isolate(target));
   }
 
-  static Fault oneWay(ProcessCluster cluster, int victim, Random random) {
-    boolean mute = random.nextBoolean();
+  static Fault oneWay(ProcessCluster cluster, int target, Random random) {
+    boolean dropOutgoing = random.nextBoolean();
     return new NetworkFault(
         cluster.links(),
-        Set.of(victim),
+        Set.of(target),
         true,
         links -> {
-          if (mute) {
-            links.mute(victim);
+          if (dropOutgoing) {
+            links.dropOutgoing(target);
           } else {
-            links.deafen(victim);
+            links.dropIncoming(target);
           }
         });
   }
 
   /** A leader keeps leading: it replicates, and is reached, over its own connections. */
-  static Fault blockInbound(ProcessCluster cluster, int victim) {
+  static Fault blockInbound(ProcessCluster cluster, int target) {
     return new NetworkFault(
-        cluster.links(), Set.of(victim), false, links -> links.blockInbound(victim));
+        cluster.links(), Set.of(target), false, links -> links.blockInbound(target));
   }
 
-  static Fault blockOutbound(ProcessCluster cluster, int victim) {
+  static Fault blockOutbound(ProcessCluster cluster, int target) {
     return new NetworkFault(
-        cluster.links(), Set.of(victim), true, links -> links.blockOutbound(victim));
+        cluster.links(), Set.of(target), true, links -> links.blockOutbound(target));
   }
 
   /** The victim alone in the middle, the others in two halves. */
-  static Fault bridge(ProcessCluster cluster, int victim, Random random) {
-    List<Integer> others = shuffled(cluster.allBut(victim), random);
+  static Fault bridge(ProcessCluster cluster, int target, Random random) {
+    List<Integer> others = shuffled(cluster.allBut(target), random);
     int half = others.size() / 2;
     return new NetworkFault(
         cluster.links(),
-        Set.of(victim),
+        Set.of(target),
         false,
-        links -> cutBetween(links, others.subList(0, half), others.subList(half, others.size())));
+        links ->
+            partitionBetween(links, others.subList(0, half), others.subList(half, others.size())));
   }
 
   /** The victim in the minority. */
-  static Fault split(ProcessCluster cluster, int victim, Random random) {
-    List<Integer> others = shuffled(cluster.allBut(victim), random);
-    int fellows = (cluster.size() - 1) / 2 - 1;
-    List<Integer> minority = new ArrayList<>(others.subList(0, fellows));
-    minority.add(victim);
+  static Fault split(ProcessCluster cluster, int target, Random random) {
+    List<Integer> others = shuffled(cluster.allBut(target), random);
+    int minorityPeers = (cluster.size() - 1) / 2 - 1;
+    List<Integer> minority = new ArrayList<>(others.subList(0, minorityPeers));
+    minority.add(target);
     return new NetworkFault(
         cluster.links(),
         Set.copyOf(minority),
         true,
-        links -> cutBetween(links, minority, others.subList(fellows, others.size())));
+        links -> partitionBetween(links, minority, others.subList(minorityPeers, others.size())));
   }
 
-  static Fault delay(ProcessCluster cluster, int victim, Random random) {
-    Duration there = Duration.ofMillis(5 + random.nextInt(150));
-    Duration back = Duration.ofMillis(random.nextInt(150));
+  static Fault delay(ProcessCluster cluster, int target, Random random) {
+    Duration outgoingDelay = Duration.ofMillis(5 + random.nextInt(150));
+    Duration incomingDelay = Duration.ofMillis(random.nextInt(150));
     return new NetworkFault(
         cluster.links(),
-        Set.of(victim),
+        Set.of(target),
         false,
         links ->
             cluster
-                .allBut(victim)
+                .allBut(target)
                 .forEach(
                     other -> {
-                      links.delay(victim, other, there);
-                      links.delay(other, victim, back);
+                      links.delay(target, other, outgoingDelay);
+                      links.delay(other, target, incomingDelay);
                     }));
   }
 
   static Fault loss(ProcessCluster cluster, Random random) {
-    double chance = 0.02 + random.nextDouble() * 0.15;
+    double probability = 0.02 + random.nextDouble() * 0.15;
     long seed = random.nextLong();
     Set<Integer> all = Set.copyOf(IntStream.range(0, cluster.size()).boxed().toList());
     return new NetworkFault(
@@ -117,7 +118,8 @@ final class NetworkFault implements Fault {
           for (int one : all) {
             for (int other : all) {
               if (one < other) {
-                links.lose(one, other, chance, RESEND, seed + 10L * one + other);
+                links.injectLoss(
+                    one, other, probability, RETRANSMIT_DELAY, seed + 10L * one + other);
               }
             }
           }
@@ -130,34 +132,34 @@ final class NetworkFault implements Fault {
     return order;
   }
 
-  private static void cutBetween(PeerLinks links, List<Integer> ones, List<Integer> others) {
-    ones.forEach(one -> others.forEach(other -> links.cut(one, other)));
+  private static void partitionBetween(PeerLinks links, List<Integer> side, List<Integer> others) {
+    side.forEach(one -> others.forEach(other -> links.partition(one, other)));
   }
 
   @Override
-  public void inflict() {
-    before = links.touched();
+  public void inject() {
+    affectedBefore = links.affectedChunks();
     change.accept(links);
   }
 
   @Override
-  public Set<Integer> victims() {
-    return victims;
+  public Set<Integer> targets() {
+    return targets;
   }
 
   @Override
-  public boolean unseats() {
-    return unseats;
+  public boolean forcesElection() {
+    return forcesElection;
   }
 
   @Override
-  public String proof() {
+  public String evidence() {
     long deadline = System.nanoTime() + TRAFFIC_TIMEOUT.toNanos();
-    while (links.touched() == before && System.nanoTime() - deadline < 0) {
+    while (links.affectedChunks() == affectedBefore && System.nanoTime() - deadline < 0) {
       LockSupport.parkNanos(10_000_000);
     }
-    long touched = links.touched() - before;
-    return touched == 0 ? "" : touched + " chunks between members held back";
+    long affected = links.affectedChunks() - affectedBefore;
+    return affected == 0 ? "" : affected + " chunks between members held back";
   }
 
   @Override

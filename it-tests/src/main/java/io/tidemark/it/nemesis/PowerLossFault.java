@@ -13,55 +13,59 @@ import java.util.concurrent.locks.LockSupport;
  * synced. The disk is stuck for a moment before, so that there is something to lose.
  */
 final class PowerLossFault implements Fault {
-  private static final Duration STUCK = Duration.ofMillis(500);
+  private static final Duration FSYNC_STALL = Duration.ofMillis(500);
 
   private final ProcessCluster cluster;
-  private final Set<Integer> victims;
+  private final Set<Integer> targets;
   private final Random random;
   private final Set<String> files = new TreeSet<>();
-  private long bytes;
-  private long logBytes;
-  private boolean allLost = true;
+  private long lostBytes;
+  private long lostLogBytes;
+  private boolean allTargetsLostData = true;
 
   /** The cluster's members must have switches. */
-  PowerLossFault(ProcessCluster cluster, Set<Integer> victims, Random random) {
+  PowerLossFault(ProcessCluster cluster, Set<Integer> targets, Random random) {
     this.random = random;
     this.cluster = cluster;
-    this.victims = Set.copyOf(victims);
+    this.targets = Set.copyOf(targets);
   }
 
   @Override
-  public void inflict() {
-    victims.forEach(victim -> cluster.power(victim).stallSyncs());
-    LockSupport.parkNanos(STUCK.toNanos());
-    for (int victim : victims) {
-      Loss loss = cluster.power(victim).off(cluster.member(victim), random);
-      bytes += loss.bytes();
-      logBytes += loss.logBytes();
+  public void inject() {
+    targets.forEach(target -> cluster.powerLossSimulator(target).stallFsyncs());
+    LockSupport.parkNanos(FSYNC_STALL.toNanos());
+    for (int target : targets) {
+      Loss loss = cluster.powerLossSimulator(target).powerOff(cluster.member(target), random);
+      lostBytes += loss.bytes();
+      lostLogBytes += loss.logBytes();
       files.addAll(loss.files());
-      allLost &= loss.bytes() > 0;
+      allTargetsLostData &= loss.bytes() > 0;
     }
   }
 
   @Override
-  public Set<Integer> victims() {
-    return victims;
+  public Set<Integer> targets() {
+    return targets;
   }
 
   @Override
-  public boolean unseats() {
-    return victims.size() * 2 < cluster.size();
+  public boolean forcesElection() {
+    return targets.size() * 2 < cluster.size();
   }
 
   @Override
-  public String proof() {
-    return allLost
-        ? bytes + " bytes were never synced and are gone, " + logBytes + " of logs: " + files
+  public String evidence() {
+    return allTargetsLostData
+        ? lostBytes
+            + " bytes were never synced and are gone, "
+            + lostLogBytes
+            + " of logs: "
+            + files
         : "";
   }
 
   @Override
   public void heal() {
-    victims.forEach(victim -> cluster.member(victim).start());
+    targets.forEach(target -> cluster.member(target).start());
   }
 }

@@ -12,29 +12,29 @@ import java.util.Set;
 /** Signals to processes: killed and started again, or stopped and continued. */
 final class ProcessFault implements Fault {
   private final ProcessCluster cluster;
-  private final Set<Integer> victims;
+  private final Set<Integer> targets;
   private final boolean kill;
-  private final List<Long> gone = new ArrayList<>();
+  private final List<Long> pids = new ArrayList<>();
 
-  private ProcessFault(ProcessCluster cluster, Set<Integer> victims, boolean kill) {
+  private ProcessFault(ProcessCluster cluster, Set<Integer> targets, boolean kill) {
     this.cluster = cluster;
-    this.victims = Set.copyOf(victims);
+    this.targets = Set.copyOf(targets);
     this.kill = kill;
   }
 
-  static Fault kill(ProcessCluster cluster, Set<Integer> victims) {
-    return new ProcessFault(cluster, victims, true);
+  static Fault kill(ProcessCluster cluster, Set<Integer> targets) {
+    return new ProcessFault(cluster, targets, true);
   }
 
-  static Fault pause(ProcessCluster cluster, int victim) {
-    return new ProcessFault(cluster, Set.of(victim), false);
+  static Fault pause(ProcessCluster cluster, int target) {
+    return new ProcessFault(cluster, Set.of(target), false);
   }
 
   @Override
-  public void inflict() {
-    for (int victim : victims) {
-      MemberProcess process = cluster.member(victim);
-      gone.add(process.pid());
+  public void inject() {
+    for (int target : targets) {
+      MemberProcess process = cluster.member(target);
+      pids.add(process.pid());
       if (kill) {
         process.kill();
       } else {
@@ -44,24 +44,24 @@ final class ProcessFault implements Fault {
   }
 
   @Override
-  public Set<Integer> victims() {
-    return victims;
+  public Set<Integer> targets() {
+    return targets;
   }
 
   @Override
-  public boolean unseats() {
-    return victims.size() * 2 < cluster.size();
+  public boolean forcesElection() {
+    return targets.size() * 2 < cluster.size();
   }
 
   @Override
-  public String proof() {
-    for (int victim : victims) {
-      MemberProcess process = cluster.member(victim);
+  public String evidence() {
+    for (int target : targets) {
+      MemberProcess process = cluster.member(target);
       if (kill ? process.isAlive() : !isStopped(process.pid())) {
         return "";
       }
     }
-    return (kill ? "gone: process " : "stopped: process ") + gone;
+    return (kill ? "gone: process " : "stopped: process ") + pids;
   }
 
   /** Whether the system says that the process is stopped by a signal. */
@@ -69,18 +69,18 @@ final class ProcessFault implements Fault {
     try {
       String stat = Files.readString(Path.of("/proc/" + pid + "/stat"));
       return stat.startsWith("T", stat.lastIndexOf(')') + 2);
-    } catch (IOException gone) {
+    } catch (IOException e) {
       return false;
     }
   }
 
   @Override
   public void heal() {
-    for (int victim : victims) {
+    for (int target : targets) {
       if (kill) {
-        cluster.member(victim).start();
+        cluster.member(target).start();
       } else {
-        cluster.member(victim).resume();
+        cluster.member(target).resume();
       }
     }
   }

@@ -14,63 +14,63 @@ import java.util.stream.Stream;
 
 /** The log of a member that is down, as files. Blocks. */
 final class RaftLogFiles {
-  private static final int HEADER = 8;
-  private static final int CHECKSUM = 4;
+  private static final int HEADER_BYTES = 8;
+  private static final int CHECKSUM_BYTES = 4;
 
-  private final Path raft;
+  private final Path raftDir;
 
   RaftLogFiles(Path dataDirectory) {
-    this.raft = dataDirectory.resolve("member").resolve("raft");
+    this.raftDir = dataDirectory.resolve("member").resolve("raft");
   }
 
-  Path meta() {
-    return named("raft-meta").get(0);
+  Path metaFile() {
+    return filesMatching("raft-meta").get(0);
   }
 
   /** The segment that is being written; empty if there is none. */
-  Optional<Path> open() {
-    return named("log_inprogress_\\d+").stream().findFirst();
+  Optional<Path> openSegment() {
+    return filesMatching("log_inprogress_\\d+").stream().findFirst();
   }
 
   /** Those that are complete, oldest first. */
-  List<Path> closed() {
-    return named("log_\\d+-\\d+").stream()
+  List<Path> closedSegments() {
+    return filesMatching("log_\\d+-\\d+").stream()
         .sorted(
             Comparator.comparingLong(
                 file -> Long.parseLong(file.getFileName().toString().split("[_-]", -1)[1])))
         .toList();
   }
 
-  private List<Path> named(String pattern) {
-    try (Stream<Path> files = Files.walk(raft)) {
+  private List<Path> filesMatching(String pattern) {
+    try (Stream<Path> files = Files.walk(raftDir)) {
       return files.filter(file -> file.getFileName().toString().matches(pattern)).toList();
-    } catch (IOException failed) {
-      throw new UncheckedIOException(failed);
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
     }
   }
 
   /** Where the records of a segment end and zeros begin. */
   static int endOfRecords(byte[] segment) {
-    int at = HEADER;
-    while (at < segment.length && segment[at] != 0) {
+    int offset = HEADER_BYTES;
+    while (offset < segment.length && segment[offset] != 0) {
       int length = 0;
       int shift = 0;
       byte part;
       do {
-        part = segment[at++];
+        part = segment[offset++];
         length |= (part & 0x7f) << shift;
         shift += 7;
       } while (part < 0);
-      at += length + CHECKSUM;
+      offset += length + CHECKSUM_BYTES;
     }
-    return Math.min(at, segment.length);
+    return Math.min(offset, segment.length);
   }
 
   /**
    * Writes the beginning of a record behind the last one, as a power failure leaves it: the length
    * is there, the first sector too, the rest is zeros.
    */
-  static void tear(Path segment) {
+  static void appendTornRecord(Path segment) {
     try (FileChannel file =
         FileChannel.open(segment, StandardOpenOption.WRITE, StandardOpenOption.READ)) {
       int end = endOfRecords(Files.readAllBytes(segment));
@@ -82,8 +82,8 @@ final class RaftLogFiles {
       torn.rewind();
       file.write(torn, end);
       file.write(ByteBuffer.allocate(600), end + 4_000L);
-    } catch (IOException failed) {
-      throw new UncheckedIOException(failed);
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
     }
   }
 }

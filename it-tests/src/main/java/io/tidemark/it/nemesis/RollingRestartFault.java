@@ -13,11 +13,11 @@ import java.util.stream.IntStream;
 
 /** SIGTERM and a start on one member after the other, each serving again before the next. */
 final class RollingRestartFault implements Fault {
-  private static final Duration EXIT = TimeoutScale.stretch(Duration.ofSeconds(20));
+  private static final Duration EXIT_TIMEOUT = TimeoutScale.scale(Duration.ofSeconds(20));
 
   private final ProcessCluster cluster;
   private final List<Integer> order;
-  private final List<Integer> codes = new ArrayList<>();
+  private final List<Integer> exitCodes = new ArrayList<>();
 
   RollingRestartFault(ProcessCluster cluster, Random random) {
     this.cluster = cluster;
@@ -27,27 +27,27 @@ final class RollingRestartFault implements Fault {
   }
 
   @Override
-  public void inflict() {
+  public void inject() {
     for (int member : order) {
       cluster.member(member).terminate();
-      codes.add(cluster.member(member).awaitExit(EXIT));
+      exitCodes.add(cluster.member(member).awaitExit(EXIT_TIMEOUT));
       cluster.restart(member);
     }
   }
 
   @Override
-  public Set<Integer> victims() {
+  public Set<Integer> targets() {
     return Set.copyOf(order);
   }
 
   @Override
-  public boolean unseats() {
+  public boolean forcesElection() {
     return false;
   }
 
   @Override
-  public String proof() {
-    return codes.stream().allMatch(code -> code == 143) ? "ended with " + codes : "";
+  public String evidence() {
+    return exitCodes.stream().allMatch(code -> code == 143) ? "ended with " + exitCodes : "";
   }
 
   @Override

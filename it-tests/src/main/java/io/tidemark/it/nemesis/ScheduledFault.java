@@ -9,10 +9,10 @@ import java.util.Locale;
  * @param number from 1
  * @param kind what
  * @param role on whom, as the cluster stands then
- * @param hold how long it lasts
+ * @param duration how long it lasts
  * @param seed of everything else that the fault decides
  */
-public record ScheduledFault(int number, FaultKind kind, Role role, Duration hold, long seed) {
+public record ScheduledFault(int number, FaultKind kind, Role role, Duration duration, long seed) {
   /** Whom a fault is for. */
   public enum Role {
     /** Whoever leads. */
@@ -27,8 +27,8 @@ public record ScheduledFault(int number, FaultKind kind, Role role, Duration hol
         Locale.ROOT,
         "%3d %-15s %-8s %.1f s",
         number,
-        kind.text(),
+        kind.flagName(),
         role.name().toLowerCase(Locale.ROOT),
-        hold.toMillis() / 1000.0);
+        duration.toMillis() / 1000.0);
   }
 }

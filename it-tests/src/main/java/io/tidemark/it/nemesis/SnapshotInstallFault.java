@@ -22,26 +22,26 @@ final class SnapshotInstallFault implements Fault {
   private static final int WRITERS = 4;
   private static final int KEYS = 8;
   private static final ByteString VALUE = ByteString.copyFrom(new byte[16 << 10]);
-  private static final Duration LIMIT = Duration.ofSeconds(90);
+  private static final Duration TIMEOUT = Duration.ofSeconds(90);
 
   /** Entries beyond the last of the member that is down which the others must have given up. */
-  private static final int MARGIN = 20;
+  private static final int MARGIN_ENTRIES = 20;
 
   private final ProcessCluster cluster;
-  private final int victim;
-  private long begins;
+  private final int target;
+  private long firstLogIndex;
 
-  SnapshotInstallFault(ProcessCluster cluster, int victim) {
+  SnapshotInstallFault(ProcessCluster cluster, int target) {
     this.cluster = cluster;
-    this.victim = victim;
+    this.target = target;
   }
 
   @Override
-  public void inflict() {
-    long last = cluster.client(victim).status().answer().getRaftIndex();
-    cluster.kill(victim);
-    cluster.awaitLeader(cluster.allBut(victim));
-    List<Integer> others = List.copyOf(cluster.allBut(victim));
+  public void inject() {
+    long lastIndex = cluster.client(target).status().orThrow().getRaftIndex();
+    cluster.kill(target);
+    cluster.awaitLeader(cluster.allBut(target));
+    List<Integer> others = List.copyOf(cluster.allBut(target));
     List<Thread> writers = new ArrayList<>();
     for (int i = 0; i < WRITERS; i++) {
       MemberClient client = cluster.client(others.get(i % others.size()));
@@ -54,12 +54,12 @@ final class SnapshotInstallFault implements Fault {
     try {
       for (int other : others) {
         Await.until(
-            "the log of m" + other + " to begin after entry " + last,
-            LIMIT,
+            "the log of m" + other + " to begin after entry " + lastIndex,
+            TIMEOUT,
             () -> {
               // Asked once: it is 0 whenever a file goes while they are listed.
-              begins = DataDirInspector.of(cluster, other).oldestLogEntry();
-              return begins > last + MARGIN;
+              firstLogIndex = DataDirInspector.of(cluster, other).firstLogIndex();
+              return firstLogIndex > lastIndex + MARGIN_ENTRIES;
             });
       }
     } finally {
@@ -68,36 +68,37 @@ final class SnapshotInstallFault implements Fault {
   }
 
   private static void write(MemberClient client, String name) {
-    MemberClient brief = client.patient(Duration.ofSeconds(2));
+    MemberClient shortTimeoutClient = client.withTimeout(Duration.ofSeconds(2));
     for (int n = 0; !Thread.currentThread().isInterrupted(); n++) {
       ByteString key = ByteString.copyFromUtf8(name + n % KEYS);
-      var unused = brief.put(PutRequest.newBuilder().setKey(key).setValue(VALUE).build());
+      var unused =
+          shortTimeoutClient.put(PutRequest.newBuilder().setKey(key).setValue(VALUE).build());
     }
   }
 
   @Override
-  public Set<Integer> victims() {
-    return Set.of(victim);
+  public Set<Integer> targets() {
+    return Set.of(target);
   }
 
   @Override
-  public boolean unseats() {
+  public boolean forcesElection() {
     return false;
   }
 
   @Override
-  public String proof() {
-    return begins > 0 ? "logs of others begin at " + begins : "";
+  public String evidence() {
+    return firstLogIndex > 0 ? "logs of others begin at " + firstLogIndex : "";
   }
 
   @Override
   public void heal() {
-    cluster.member(victim).start();
+    cluster.member(target).start();
   }
 
   @Override
-  public String confirm(String proof) {
-    long installs = cluster.metrics(victim).get("tidemark_snapshot_installs_total");
-    return installs == 0 ? "" : proof + ", snapshots installed: " + installs;
+  public String evidenceAfterRecovery(String evidence) {
+    long installs = cluster.metrics(target).get("tidemark_snapshot_installs_total");
+    return installs == 0 ? "" : evidence + ", snapshots installed: " + installs;
   }
 }

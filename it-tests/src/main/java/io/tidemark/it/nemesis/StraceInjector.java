@@ -12,9 +12,9 @@ import java.util.concurrent.TimeUnit;
 
 /** strace on one process, which makes its calls to sync files fail or wait. One thread. */
 final class StraceInjector implements AutoCloseable {
-  private static final String CALLS = "fsync,fdatasync";
+  private static final String SYSCALLS = "fsync,fdatasync";
 
-  private final Path trace;
+  private final Path traceFile;
   private final Process process;
 
   /**
@@ -22,8 +22,8 @@ final class StraceInjector implements AutoCloseable {
    *
    * @param effect as strace's option {@code inject} spells it, such as {@code error=EIO}
    */
-  StraceInjector(long pid, String effect, Path trace) {
-    this.trace = trace;
+  StraceInjector(long pid, String effect, Path traceFile) {
+    this.traceFile = traceFile;
     try {
       this.process =
           new ProcessBuilder(
@@ -31,18 +31,18 @@ final class StraceInjector implements AutoCloseable {
                   "-f",
                   "-qq",
                   "-o",
-                  trace.toString(),
+                  traceFile.toString(),
                   "-e",
-                  "trace=" + CALLS,
+                  "trace=" + SYSCALLS,
                   "-e",
-                  "inject=" + CALLS + ":" + effect,
+                  "inject=" + SYSCALLS + ":" + effect,
                   "-p",
                   Long.toString(pid))
               .redirectErrorStream(true)
               .redirectOutput(ProcessBuilder.Redirect.DISCARD)
               .start();
-    } catch (IOException failed) {
-      throw new UncheckedIOException(failed);
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
     }
   }
 
@@ -50,7 +50,7 @@ final class StraceInjector implements AutoCloseable {
    * Whether strace is installed and may attach to a process that is not its child, which Yama's
    * {@code ptrace_scope} forbids on many systems.
    */
-  static boolean available() {
+  static boolean isAvailable() {
     List<Process> started = new ArrayList<>();
     try {
       Process idle = new ProcessBuilder("cat").start();
@@ -61,7 +61,7 @@ final class StraceInjector implements AutoCloseable {
       try (BufferedReader messages = probe.errorReader(StandardCharsets.UTF_8)) {
         return messages.lines().anyMatch(line -> line.endsWith(" attached"));
       }
-    } catch (IOException missing) {
+    } catch (IOException e) {
       return false;
     } finally {
       started.forEach(Process::destroyForcibly);
@@ -69,10 +69,10 @@ final class StraceInjector implements AutoCloseable {
   }
 
   /** How many calls were tampered with so far. */
-  long tampered() {
-    try (var lines = Files.lines(trace)) {
+  long injectedCalls() {
+    try (var lines = Files.lines(traceFile)) {
       return lines.filter(line -> line.contains("INJECTED") || line.contains("DELAYED")).count();
-    } catch (IOException | UncheckedIOException none) {
+    } catch (IOException | UncheckedIOException e) {
       return 0;
     }
   }
@@ -85,7 +85,7 @@ final class StraceInjector implements AutoCloseable {
       if (!process.waitFor(10, TimeUnit.SECONDS)) {
         process.destroyForcibly();
       }
-    } catch (InterruptedException interrupted) {
+    } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }
   }

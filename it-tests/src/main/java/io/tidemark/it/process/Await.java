@@ -19,41 +19,46 @@ public final class Await {
   /**
    * Returns once {@code condition} holds.
    *
-   * @throws AssertionError naming {@code what} when it does not hold in time
+   * @throws AssertionError naming {@code description} when it does not hold in time
    */
-  public static void until(String what, Duration limit, BooleanSupplier condition) {
-    value(what, limit, () -> condition.getAsBoolean() ? Boolean.TRUE : null);
+  public static void until(String description, Duration timeout, BooleanSupplier condition) {
+    value(description, timeout, () -> condition.getAsBoolean() ? Boolean.TRUE : null);
   }
 
   /**
    * Returns the first value that is not null.
    *
-   * @throws AssertionError naming {@code what} when there is none in time
+   * @throws AssertionError naming {@code description} when there is none in time
    */
-  public static <T> T value(String what, Duration limit, Supplier<@Nullable T> source) {
-    return value(what, limit, POLL_NANOS, source);
+  public static <T> T value(String description, Duration timeout, Supplier<@Nullable T> source) {
+    return value(description, timeout, POLL_NANOS, source);
   }
 
   /**
    * As {@link #until}, for a condition that holds for a moment only: polled fifty times as often.
    */
-  public static void moment(String what, Duration limit, BooleanSupplier condition) {
-    value(what, limit, POLL_NANOS / 50, () -> condition.getAsBoolean() ? Boolean.TRUE : null);
+  public static void untilTransient(
+      String description, Duration timeout, BooleanSupplier condition) {
+    value(
+        description,
+        timeout,
+        POLL_NANOS / 50,
+        () -> condition.getAsBoolean() ? Boolean.TRUE : null);
   }
 
   private static <T> T value(
-      String what, Duration limit, long pollNanos, Supplier<@Nullable T> source) {
-    long deadline = System.nanoTime() + TimeoutScale.stretch(limit).toNanos();
+      String description, Duration timeout, long pollNanos, Supplier<@Nullable T> source) {
+    long deadline = System.nanoTime() + TimeoutScale.scale(timeout).toNanos();
     while (true) {
       T value = source.get();
       if (value != null) {
         return value;
       }
       if (System.nanoTime() - deadline >= 0) {
-        throw new AssertionError("not within " + limit + ": " + what);
+        throw new AssertionError("not within " + timeout + ": " + description);
       }
       if (Thread.currentThread().isInterrupted()) {
-        throw new AssertionError("interrupted while waiting for: " + what);
+        throw new AssertionError("interrupted while waiting for: " + description);
       }
       LockSupport.parkNanos(pollNanos);
     }

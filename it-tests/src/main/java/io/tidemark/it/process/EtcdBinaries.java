@@ -32,17 +32,17 @@ public final class EtcdBinaries {
 
   /** etcdctl with the given arguments. */
   public static ExternalCommand etcdctl(String... arguments) {
-    return binary(release(), "etcdctl").with(arguments);
+    return binary(release(), "etcdctl").withArgs(arguments);
   }
 
   /** etcdutl with the given arguments; in 3.4, etcdctl has the offline commands. */
   public static ExternalCommand etcdutl(String... arguments) {
-    return binary(release(), hasReference() ? "etcdutl" : "etcdctl").with(arguments);
+    return binary(release(), hasReference() ? "etcdutl" : "etcdctl").withArgs(arguments);
   }
 
   /** etcdctl 3.4, as an old client, with the given arguments. */
   public static ExternalCommand legacyEtcdctl(String... arguments) {
-    return binary(LEGACY, "etcdctl").with(arguments);
+    return binary(LEGACY, "etcdctl").withArgs(arguments);
   }
 
   private static String release() {
@@ -50,7 +50,7 @@ public final class EtcdBinaries {
   }
 
   private static Path directory(String release) {
-    return Product.checkout().resolve(".tools").resolve(release);
+    return Product.repositoryRoot().resolve(".tools").resolve(release);
   }
 
   private static ExternalCommand binary(String release, String name) {

@@ -19,10 +19,10 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ExternalCommand {
   /** What a command left behind. */
-  public record Result(int code, String out, String err) {
+  public record Result(int exitCode, String out, String err) {
     /** All output, for failure messages. */
-    public String all() {
-      return "exit code " + code + "\n" + out + err;
+    public String describe() {
+      return "exit code " + exitCode + "\n" + out + err;
     }
   }
 
@@ -30,34 +30,33 @@ public final class ExternalCommand {
   public static final Map<String, String> TIDEMARKCTL_TIMEOUTS =
       Map.of(
           "TIDEMARKCTL_COMMAND_TIMEOUT",
-              TimeoutScale.stretch(Duration.ofSeconds(5)).toSeconds() + "s",
-          "TIDEMARKCTL_DIAL_TIMEOUT",
-              TimeoutScale.stretch(Duration.ofSeconds(2)).toSeconds() + "s");
+              TimeoutScale.scale(Duration.ofSeconds(5)).toSeconds() + "s",
+          "TIDEMARKCTL_DIAL_TIMEOUT", TimeoutScale.scale(Duration.ofSeconds(2)).toSeconds() + "s");
 
-  private final List<String> words;
+  private final List<String> args;
   private final Map<String, String> environment;
   private final @Nullable Path directory;
   private final String input;
 
   private ExternalCommand(
-      List<String> words, Map<String, String> environment, @Nullable Path directory, String input) {
-    this.words = List.copyOf(words);
+      List<String> args, Map<String, String> environment, @Nullable Path directory, String input) {
+    this.args = List.copyOf(args);
     this.environment = Map.copyOf(environment);
     this.directory = directory;
     this.input = input;
   }
 
-  public static ExternalCommand of(String... words) {
-    return new ExternalCommand(List.of(words), Map.of(), null, "");
+  public static ExternalCommand of(String... args) {
+    return new ExternalCommand(List.of(args), Map.of(), null, "");
   }
 
-  public static ExternalCommand of(List<String> words) {
-    return new ExternalCommand(words, Map.of(), null, "");
+  public static ExternalCommand of(List<String> args) {
+    return new ExternalCommand(args, Map.of(), null, "");
   }
 
   /** The same command with more words. */
-  public ExternalCommand with(String... more) {
-    List<String> all = new ArrayList<>(words);
+  public ExternalCommand withArgs(String... more) {
+    List<String> all = new ArrayList<>(args);
     all.addAll(List.of(more));
     return new ExternalCommand(all, environment, directory, input);
   }
@@ -65,32 +64,32 @@ public final class ExternalCommand {
   public ExternalCommand env(Map<String, String> added) {
     Map<String, String> all = new HashMap<>(environment);
     all.putAll(added);
-    return new ExternalCommand(words, all, directory, input);
+    return new ExternalCommand(args, all, directory, input);
   }
 
-  public ExternalCommand in(Path where) {
-    return new ExternalCommand(words, environment, where, input);
+  public ExternalCommand inDirectory(Path workingDirectory) {
+    return new ExternalCommand(args, environment, workingDirectory, input);
   }
 
-  public ExternalCommand reading(String text) {
-    return new ExternalCommand(words, environment, directory, text);
+  public ExternalCommand withInput(String text) {
+    return new ExternalCommand(args, environment, directory, text);
   }
 
   /** Runs to the end. */
-  public Result run(Duration limit) {
+  public Result run(Duration timeout) {
     try {
       Path out = Files.createTempFile("it-out", ".txt");
       Path err = Files.createTempFile("it-err", ".txt");
       try {
         Process running =
             builder().redirectOutput(out.toFile()).redirectError(err.toFile()).start();
-        return finish(running, limit, out, err);
+        return awaitResult(running, timeout, out, err);
       } finally {
         Files.delete(out);
         Files.delete(err);
       }
-    } catch (IOException failed) {
-      throw new UncheckedIOException("cannot run " + words, failed);
+    } catch (IOException e) {
+      throw new UncheckedIOException("cannot run " + args, e);
     }
   }
 
@@ -98,9 +97,9 @@ public final class ExternalCommand {
   public Running start(Path log) {
     try {
       Process process = builder().redirectErrorStream(true).start();
-      return new Running(process, OutputLog.follow(words.get(0), process.getInputStream(), log));
-    } catch (IOException failed) {
-      throw new UncheckedIOException("cannot run " + words, failed);
+      return new Running(process, OutputLog.follow(args.get(0), process.getInputStream(), log));
+    } catch (IOException e) {
+      throw new UncheckedIOException("cannot run " + args, e);
     }
   }
 
@@ -113,7 +112,7 @@ public final class ExternalCommand {
   }
 
   private ProcessBuilder builder() {
-    ProcessBuilder builder = new ProcessBuilder(words);
+    ProcessBuilder builder = new ProcessBuilder(args);
     if (directory != null) {
       builder.directory(directory.toFile());
     }
@@ -123,26 +122,28 @@ public final class ExternalCommand {
     return builder;
   }
 
-  private Result finish(Process running, Duration limit, Path out, Path err) throws IOException {
+  private Result awaitResult(Process running, Duration timeout, Path out, Path err)
+      throws IOException {
     try (var stdin = running.getOutputStream()) {
       stdin.write(input.getBytes(StandardCharsets.UTF_8));
-    } catch (IOException closedEarly) {
+    } catch (IOException e) {
       // A command that doesn't read its input may end first; its exit code tells the rest.
     }
     try {
-      boolean ended = running.waitFor(TimeoutScale.stretch(limit).toNanos(), TimeUnit.NANOSECONDS);
-      if (!ended) {
+      boolean exited = running.waitFor(TimeoutScale.scale(timeout).toNanos(), TimeUnit.NANOSECONDS);
+      if (!exited) {
         running.destroyForcibly().waitFor();
       }
       Result result = new Result(running.exitValue(), Files.readString(out), Files.readString(err));
-      if (!ended) {
-        throw new AssertionError(words + " not finished within " + limit + "\n" + result.all());
+      if (!exited) {
+        throw new AssertionError(
+            args + " not finished within " + timeout + "\n" + result.describe());
       }
       return result;
-    } catch (InterruptedException interrupted) {
+    } catch (InterruptedException e) {
       running.destroyForcibly();
       Thread.currentThread().interrupt();
-      throw new AssertionError("interrupted while running " + words, interrupted);
+      throw new AssertionError("interrupted while running " + args, e);
     }
   }
 }

@@ -20,7 +20,7 @@ public final class MemberProcess implements AutoCloseable {
   public static final String JVM_FLAGS =
       System.getenv().getOrDefault("TIDEMARK_JVM_FLAGS", "-XX:TieredStopAtLevel=1");
 
-  private static final String READY = "ready to serve client requests";
+  private static final String READY_LINE = "ready to serve client requests";
 
   private final Product product;
   private final Path logFile;
@@ -40,7 +40,7 @@ public final class MemberProcess implements AutoCloseable {
   }
 
   /** Replaces what the next start uses. */
-  public void respec(MemberSpec next) {
+  public void setSpec(MemberSpec next) {
     spec = next;
   }
 
@@ -69,20 +69,22 @@ public final class MemberProcess implements AutoCloseable {
     builder.environment().keySet().removeIf(name -> name.startsWith("ETCD"));
     builder.environment().put("TIDEMARK_JVM_FLAGS", JVM_FLAGS);
     builder.environment().putAll(spec.environment());
-    builder.environment().merge("TIDEMARK_JVM_FLAGS", memoryFlags(), (own, memory) -> memory + own);
+    builder
+        .environment()
+        .merge("TIDEMARK_JVM_FLAGS", memoryFlags(), (custom, memory) -> memory + custom);
     try {
       Process launched = builder.start();
       launched.getOutputStream().close();
       process = launched;
       log = OutputLog.follow(spec.name(), launched.getInputStream(), logFile);
-    } catch (IOException failed) {
-      throw new UncheckedIOException("cannot start " + spec.name(), failed);
+    } catch (IOException e) {
+      throw new UncheckedIOException("cannot start " + spec.name(), e);
     }
   }
 
   /** Blocks until the ready line is printed. */
-  public void awaitReadyLine(Duration limit) {
-    output().awaitLine("ready line of " + spec.name(), line -> line.contains(READY), limit);
+  public void awaitReadyLine(Duration timeout) {
+    output().awaitLine("ready line of " + spec.name(), line -> line.contains(READY_LINE), timeout);
   }
 
   /** The output of the newest launch. */
@@ -145,16 +147,16 @@ public final class MemberProcess implements AutoCloseable {
    *
    * @return its exit code
    */
-  public int awaitExit(Duration limit) {
+  public int awaitExit(Duration timeout) {
     Process running = current();
     try {
-      if (!running.waitFor(limit.toNanos(), TimeUnit.NANOSECONDS)) {
-        throw new AssertionError(spec.name() + " still runs after " + limit);
+      if (!running.waitFor(timeout.toNanos(), TimeUnit.NANOSECONDS)) {
+        throw new AssertionError(spec.name() + " still runs after " + timeout);
       }
       return running.exitValue();
-    } catch (InterruptedException interrupted) {
+    } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
-      throw new AssertionError("interrupted while waiting for " + spec.name(), interrupted);
+      throw new AssertionError("interrupted while waiting for " + spec.name(), e);
     }
   }
 
@@ -189,11 +191,11 @@ public final class MemberProcess implements AutoCloseable {
       if (kill.waitFor() != 0) {
         throw new AssertionError("cannot send " + name + " to " + spec.name());
       }
-    } catch (IOException failed) {
-      throw new UncheckedIOException(failed);
-    } catch (InterruptedException interrupted) {
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
-      throw new AssertionError("interrupted while signalling " + spec.name(), interrupted);
+      throw new AssertionError("interrupted while signalling " + spec.name(), e);
     }
   }
 }

@@ -52,7 +52,7 @@ public record MemberSpec(
   }
 
   /** The same member with other variables added. */
-  public MemberSpec with(Map<String, String> added) {
+  public MemberSpec withEnvironment(Map<String, String> added) {
     Map<String, String> all = new HashMap<>(environment);
     all.putAll(added);
     return new MemberSpec(name, clientPort, peerPort, peerScheme, home, initialCluster, flags, all);
@@ -62,11 +62,11 @@ public record MemberSpec(
   public MemberSpec withFlags(String... added) {
     List<String> all = new ArrayList<>(flags);
     all.addAll(List.of(added));
-    return among(initialCluster, all);
+    return withInitialCluster(initialCluster, all);
   }
 
   /** What founds the cluster; the commands that restore a member take the same. */
-  public List<String> founderFlags() {
+  public List<String> initialClusterFlags() {
     return List.of(
         "--name=" + name,
         "--data-dir=" + dataDir(),
@@ -76,25 +76,25 @@ public record MemberSpec(
   }
 
   /** The same member with another initial cluster and other flags. */
-  public MemberSpec among(String cluster, List<String> changed) {
+  public MemberSpec withInitialCluster(String cluster, List<String> newFlags) {
     return new MemberSpec(
-        name, clientPort, peerPort, peerScheme, home, cluster, changed, environment);
+        name, clientPort, peerPort, peerScheme, home, cluster, newFlags, environment);
   }
 
   List<String> commandLine(Product product) {
-    List<String> words = new ArrayList<>(product.command());
-    words.addAll(allFlags());
-    return words;
+    List<String> args = new ArrayList<>(product.command());
+    args.addAll(allFlags());
+    return args;
   }
 
   /** All that the member is started with. */
   public List<String> allFlags() {
-    List<String> words = new ArrayList<>(founderFlags());
-    words.add("--listen-client-urls=" + clientUrl());
-    words.add("--advertise-client-urls=" + clientUrl());
-    words.add("--listen-peer-urls=" + peerUrl());
-    words.add("--initial-cluster-state=new");
-    words.addAll(flags);
-    return words;
+    List<String> args = new ArrayList<>(initialClusterFlags());
+    args.add("--listen-client-urls=" + clientUrl());
+    args.add("--advertise-client-urls=" + clientUrl());
+    args.add("--listen-peer-urls=" + peerUrl());
+    args.add("--initial-cluster-state=new");
+    args.addAll(flags);
+    return args;
   }
 }

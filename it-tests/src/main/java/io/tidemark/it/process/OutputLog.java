@@ -27,14 +27,14 @@ import java.util.function.Predicate;
  * memory. The reader thread owns the stream; any thread may ask or wait.
  */
 public final class OutputLog {
-  private static final int KEPT_LINES = 400;
+  private static final int MAX_RETAINED_LINES = 400;
 
-  private record Expectation(Predicate<String> wanted, CompletableFuture<String> found) {}
+  private record Expectation(Predicate<String> predicate, CompletableFuture<String> found) {}
 
   private final Path file;
 
   @GuardedBy("this")
-  private final Deque<String> newest = new ArrayDeque<>();
+  private final Deque<String> recentLines = new ArrayDeque<>();
 
   @GuardedBy("this")
   private final List<Expectation> expectations = new ArrayList<>();
@@ -60,44 +60,45 @@ public final class OutputLog {
    *
    * @throws AssertionError when the output ended, or the time did, without it
    */
-  public String awaitLine(String what, Predicate<String> wanted, Duration limit) {
-    CompletableFuture<String> found = expect(what, wanted);
+  public String awaitLine(String description, Predicate<String> predicate, Duration timeout) {
+    CompletableFuture<String> found = expect(description, predicate);
     try {
-      return found.get(TimeoutScale.stretch(limit).toNanos(), TimeUnit.NANOSECONDS);
-    } catch (TimeoutException late) {
-      throw new AssertionError("no line within " + limit + ": " + what + "\n" + tail(), late);
-    } catch (ExecutionException without) {
-      throw new AssertionError("output ended without: " + what + "\n" + tail(), without);
-    } catch (InterruptedException interrupted) {
+      return found.get(TimeoutScale.scale(timeout).toNanos(), TimeUnit.NANOSECONDS);
+    } catch (TimeoutException e) {
+      throw new AssertionError("no line within " + timeout + ": " + description + "\n" + tail(), e);
+    } catch (ExecutionException e) {
+      throw new AssertionError("output ended without: " + description + "\n" + tail(), e);
+    } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
-      throw new AssertionError("interrupted while waiting for: " + what, interrupted);
+      throw new AssertionError("interrupted while waiting for: " + description, e);
     }
   }
 
-  private synchronized CompletableFuture<String> expect(String what, Predicate<String> wanted) {
+  private synchronized CompletableFuture<String> expect(
+      String description, Predicate<String> predicate) {
     CompletableFuture<String> found = new CompletableFuture<>();
-    for (String line : newest) {
-      if (wanted.test(line)) {
+    for (String line : recentLines) {
+      if (predicate.test(line)) {
         found.complete(line);
         return found;
       }
     }
     if (ended) {
-      found.completeExceptionally(new IOException("output ended before: " + what));
+      found.completeExceptionally(new IOException("output ended before: " + description));
     } else {
-      expectations.add(new Expectation(wanted, found));
+      expectations.add(new Expectation(predicate, found));
     }
     return found;
   }
 
   /** The newest lines, one string. */
   public synchronized String tail() {
-    return String.join("\n", newest);
+    return String.join("\n", recentLines);
   }
 
   /** The newest lines. */
   public synchronized List<String> lines() {
-    return List.copyOf(newest);
+    return List.copyOf(recentLines);
   }
 
   private void pump(InputStream output) {
@@ -111,22 +112,22 @@ public final class OutputLog {
         copy.flush();
         accept(line);
       }
-    } catch (IOException broken) {
-      accept("(output no longer readable: " + broken + ")");
-    } catch (UncheckedIOException broken) {
-      accept("(output no longer readable: " + broken + ")");
+    } catch (IOException e) {
+      accept("(output no longer readable: " + e + ")");
+    } catch (UncheckedIOException e) {
+      accept("(output no longer readable: " + e + ")");
     } finally {
       end();
     }
   }
 
   private synchronized void accept(String line) {
-    if (newest.size() == KEPT_LINES) {
-      newest.removeFirst();
+    if (recentLines.size() == MAX_RETAINED_LINES) {
+      recentLines.removeFirst();
     }
-    newest.addLast(line);
+    recentLines.addLast(line);
     expectations.removeIf(
-        expectation -> expectation.wanted().test(line) && expectation.found().complete(line));
+        expectation -> expectation.predicate().test(line) && expectation.found().complete(line));
   }
 
   private synchronized void end() {

@@ -17,9 +17,9 @@ import java.util.stream.Stream;
  */
 public final class PortAllocator {
   // Between the ports that the documentation and scripts/cluster use (12379, 22379).
-  private static final int FIRST = 13_000;
-  private static final int END = 20_000;
-  private static final int SLICE = 500;
+  private static final int FIRST_PORT = 13_000;
+  private static final int END_PORT = 20_000;
+  private static final int SLICE_SIZE = 500;
 
   private static final ServerSocket RESERVATION = reserveSlice();
 
@@ -30,20 +30,20 @@ public final class PortAllocator {
   private PortAllocator() {}
 
   /** A port that is not in use and that this JVM has not allocated recently. */
-  public static int free() {
-    return block(1);
+  public static int allocate() {
+    return allocateBlock(1);
   }
 
   /** Several distinct ports. */
-  public static List<Integer> free(int count) {
-    return Stream.generate(PortAllocator::free).limit(count).toList();
+  public static List<Integer> allocate(int count) {
+    return Stream.generate(PortAllocator::allocate).limit(count).toList();
   }
 
   /** The first of {@code count} adjacent free ports. */
-  public static synchronized int block(int count) {
+  public static synchronized int allocateBlock(int count) {
     int slice = RESERVATION.getLocalPort();
-    for (int tried = 0; tried < SLICE; tried++) {
-      if (next + count > SLICE) {
+    for (int tried = 0; tried < SLICE_SIZE; tried++) {
+      if (next + count > SLICE_SIZE) {
         next = 1;
       }
       int base = slice + next;
@@ -54,25 +54,29 @@ public final class PortAllocator {
       next++;
     }
     throw new IllegalStateException(
-        "no " + count + " adjacent free ports from " + slice + " to " + (slice + SLICE - 1));
+        "no " + count + " adjacent free ports from " + slice + " to " + (slice + SLICE_SIZE - 1));
   }
 
   private static ServerSocket reserveSlice() {
-    for (int port = FIRST; port < END; port += SLICE) {
+    for (int port = FIRST_PORT; port < END_PORT; port += SLICE_SIZE) {
       try {
         return listen(port);
-      } catch (IOException reserved) {
+      } catch (IOException e) {
         // Another JVM has this slice.
       }
     }
     throw new IllegalStateException(
-        "all port slices from " + FIRST + " to " + END + " are reserved; run fewer test JVMs");
+        "all port slices from "
+            + FIRST_PORT
+            + " to "
+            + END_PORT
+            + " are reserved; run fewer test JVMs");
   }
 
   private static boolean isFree(int port) {
     try (ServerSocket probe = listen(port)) {
       return probe.isBound();
-    } catch (IOException taken) {
+    } catch (IOException e) {
       return false;
     }
   }

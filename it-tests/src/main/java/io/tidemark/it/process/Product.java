@@ -28,25 +28,28 @@ public enum Product {
 
   /** A script of the checkout that this test runs in. */
   public static Path script(String name) {
-    return checkout().resolve("scripts").resolve(name);
+    return repositoryRoot().resolve("scripts").resolve(name);
   }
 
   /** The installation that the build assembles, which {@code scripts/tidemark} runs. */
   public static Path installation() {
-    return checkout().resolve("dist/target/tidemark");
+    return repositoryRoot().resolve("dist/target/tidemark");
   }
 
   /**
    * The checkout's top directory: {@code it.home}, else the nearest parent with a scripts folder.
    */
-  public static Path checkout() {
+  public static Path repositoryRoot() {
     String home = System.getProperty("it.home");
     if (home != null) {
       return Path.of(home);
     }
-    for (Path at = Path.of("").toAbsolutePath(); at != null; at = parent(at)) {
-      if (Files.isDirectory(at.resolve("it-tests")) && Files.exists(at.resolve("pom.xml"))) {
-        return at;
+    for (Path directory = Path.of("").toAbsolutePath();
+        directory != null;
+        directory = parent(directory)) {
+      if (Files.isDirectory(directory.resolve("it-tests"))
+          && Files.exists(directory.resolve("pom.xml"))) {
+        return directory;
       }
     }
     throw new IllegalStateException("not inside a checkout: " + Path.of("").toAbsolutePath());

@@ -31,28 +31,28 @@ import org.bouncycastle.operator.jcajce.JcaContentSignerBuilder;
 
 /** Signs certificates for the members and clients of one test, into files of one directory. */
 public final class TestCertificateAuthority {
-  private static final Duration VALID = Duration.ofDays(2);
+  private static final Duration VALIDITY = Duration.ofDays(2);
 
   /** Files of one certificate. */
   public record Identity(Path certificate, Path key, BigInteger serial) {}
 
   private final Path directory;
   private final X500Name name;
-  private final KeyPair pair;
-  private int signed;
+  private final KeyPair caKeyPair;
+  private int issuedCount;
 
   /** A new authority. */
   public TestCertificateAuthority(Path directory, String name) {
     this.directory = directory;
     this.name = new X500Name("CN=" + name);
-    this.pair = keyPair();
+    this.caKeyPair = generateKeyPair();
     try {
       Files.createDirectories(directory);
-      X509v3CertificateBuilder own = builder(this.name, BigInteger.ZERO, pair);
-      own.addExtension(Extension.basicConstraints, true, new BasicConstraints(true));
-      write(certificate(), own.build(signer()));
-    } catch (IOException failed) {
-      throw new UncheckedIOException(failed);
+      X509v3CertificateBuilder caCertificate = builder(this.name, BigInteger.ZERO, caKeyPair);
+      caCertificate.addExtension(Extension.basicConstraints, true, new BasicConstraints(true));
+      write(certificate(), caCertificate.build(signer()));
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
     }
   }
 
@@ -62,13 +62,15 @@ public final class TestCertificateAuthority {
   }
 
   /** Signs a certificate for a common name at this machine's loopback address. */
-  public Identity sign(String commonName) {
-    signed++;
-    BigInteger serial = BigInteger.valueOf(signed);
-    KeyPair subject = keyPair();
+  public Identity issue(String commonName) {
+    issuedCount++;
+    BigInteger serial = BigInteger.valueOf(issuedCount);
+    KeyPair subject = generateKeyPair();
     Identity identity =
         new Identity(
-            directory.resolve(signed + ".crt"), directory.resolve(signed + ".key"), serial);
+            directory.resolve(issuedCount + ".crt"),
+            directory.resolve(issuedCount + ".key"),
+            serial);
     try {
       X509v3CertificateBuilder certificate =
           builder(new X500Name("CN=" + commonName), serial, subject);
@@ -83,22 +85,22 @@ public final class TestCertificateAuthority {
       write(identity.certificate(), certificate.build(signer()));
       write(identity.key(), new JcaPKCS8Generator(subject.getPrivate(), null));
       return identity;
-    } catch (IOException failed) {
-      throw new UncheckedIOException(failed);
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
     }
   }
 
   /** Writes the list of the revoked ones; returns its file. */
   public Path revoke(Set<BigInteger> serials) {
     Date now = Date.from(Instant.now());
-    X509v2CRLBuilder list = new X509v2CRLBuilder(name, now);
-    list.setNextUpdate(Date.from(now.toInstant().plus(VALID)));
-    serials.forEach(serial -> list.addCRLEntry(serial, now, CRLReason.keyCompromise));
+    X509v2CRLBuilder crl = new X509v2CRLBuilder(name, now);
+    crl.setNextUpdate(Date.from(now.toInstant().plus(VALIDITY)));
+    serials.forEach(serial -> crl.addCRLEntry(serial, now, CRLReason.keyCompromise));
     Path file = directory.resolve("revoked.crl");
     try {
-      write(file, list.build(signer()));
-    } catch (IOException failed) {
-      throw new UncheckedIOException(failed);
+      write(file, crl.build(signer()));
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
     }
     return file;
   }
@@ -108,27 +110,27 @@ public final class TestCertificateAuthority {
     return new JcaX509v3CertificateBuilder(
         name,
         serial,
-        Date.from(now.minus(VALID)),
-        Date.from(now.plus(VALID)),
+        Date.from(now.minus(VALIDITY)),
+        Date.from(now.plus(VALIDITY)),
         subject,
         keys.getPublic());
   }
 
   private ContentSigner signer() {
     try {
-      return new JcaContentSignerBuilder("SHA256withECDSA").build(pair.getPrivate());
-    } catch (OperatorCreationException failed) {
-      throw new IllegalStateException(failed);
+      return new JcaContentSignerBuilder("SHA256withECDSA").build(caKeyPair.getPrivate());
+    } catch (OperatorCreationException e) {
+      throw new IllegalStateException(e);
     }
   }
 
-  private static KeyPair keyPair() {
+  private static KeyPair generateKeyPair() {
     try {
       KeyPairGenerator generator = KeyPairGenerator.getInstance("EC");
       generator.initialize(256);
       return generator.generateKeyPair();
-    } catch (GeneralSecurityException failed) {
-      throw new IllegalStateException(failed);
+    } catch (GeneralSecurityException e) {
+      throw new IllegalStateException(e);
     }
   }
 

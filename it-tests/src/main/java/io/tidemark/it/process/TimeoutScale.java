@@ -11,8 +11,8 @@ public final class TimeoutScale {
 
   private TimeoutScale() {}
 
-  /** The limit to wait for instead of {@code limit}. */
-  public static Duration stretch(Duration limit) {
-    return limit.multipliedBy(FACTOR);
+  /** The limit to wait for instead of {@code timeout}. */
+  public static Duration scale(Duration timeout) {
+    return timeout.multipliedBy(FACTOR);
   }
 }

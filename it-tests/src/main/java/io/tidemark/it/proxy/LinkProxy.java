@@ -22,7 +22,7 @@ import java.util.concurrent.ConcurrentHashMap;
  */
 final class LinkProxy implements AutoCloseable {
   private static final int CHUNK_BYTES = 64 * 1024;
-  private static final int CHUNKS_MAX = 64;
+  private static final int MAX_QUEUED_CHUNKS = 64;
 
   /** Bytes as read; none end the stream. */
   private record Chunk(ByteString bytes, long readNanos) {}
@@ -40,10 +40,10 @@ final class LinkProxy implements AutoCloseable {
     this.target = new InetSocketAddress(InetAddress.getLoopbackAddress(), targetPort);
     try {
       this.listener = new ServerSocket(port, 50, InetAddress.getLoopbackAddress());
-    } catch (IOException taken) {
-      throw new UncheckedIOException("proxy port " + port, taken);
+    } catch (IOException e) {
+      throw new UncheckedIOException("proxy port " + port, e);
     }
-    thread("accept", this::acceptAll);
+    startThread("accept", this::acceptAll);
   }
 
   int port() {
@@ -61,16 +61,16 @@ final class LinkProxy implements AutoCloseable {
   }
 
   /** Opens both ways, without delay or loss. */
-  void healGates() {
-    for (TrafficShaper gate : new TrafficShaper[] {forward, backward}) {
-      gate.delay(Duration.ZERO);
-      gate.lose(0, Duration.ZERO, 0);
-      gate.open(true);
+  void heal() {
+    for (TrafficShaper shaper : new TrafficShaper[] {forward, backward}) {
+      shaper.setDelay(Duration.ZERO);
+      shaper.setLoss(0, Duration.ZERO, 0);
+      shaper.setOpen(true);
     }
   }
 
   /** Ends every connection there is; new ones may be made. */
-  void reset() {
+  void resetConnections() {
     sockets.forEach(LinkProxy::closeQuietly);
   }
 
@@ -78,86 +78,86 @@ final class LinkProxy implements AutoCloseable {
   public void close() {
     closed = true;
     closeQuietly(listener);
-    forward.end();
-    backward.end();
-    reset();
+    forward.close();
+    backward.close();
+    resetConnections();
   }
 
   private void acceptAll() {
     while (!closed) {
       try {
-        Socket dialer = listener.accept();
-        thread("connect", () -> connect(dialer));
-      } catch (IOException ended) {
+        Socket downstream = listener.accept();
+        startThread("connect", () -> connect(downstream));
+      } catch (IOException e) {
         return;
       }
     }
   }
 
-  private void connect(Socket dialer) {
-    Socket onward = new Socket();
-    sockets.add(dialer);
-    sockets.add(onward);
+  private void connect(Socket downstream) {
+    Socket upstream = new Socket();
+    sockets.add(downstream);
+    sockets.add(upstream);
     try {
-      onward.connect(target, 2_000);
-      dialer.setTcpNoDelay(true);
-      onward.setTcpNoDelay(true);
-      pump("out", dialer, onward, forward);
-      pump("back", onward, dialer, backward);
-    } catch (IOException refused) {
-      end(dialer, onward);
+      upstream.connect(target, 2_000);
+      downstream.setTcpNoDelay(true);
+      upstream.setTcpNoDelay(true);
+      pump("out", downstream, upstream, forward);
+      pump("back", upstream, downstream, backward);
+    } catch (IOException e) {
+      closeBoth(downstream, upstream);
     }
     if (closed) {
-      end(dialer, onward);
+      closeBoth(downstream, upstream);
     }
   }
 
-  private void pump(String direction, Socket from, Socket to, TrafficShaper gate) {
-    BlockingQueue<Chunk> held = new ArrayBlockingQueue<>(CHUNKS_MAX);
-    Thread writer = thread(direction + "-write", () -> writeAll(held, from, to, gate));
-    thread(direction + "-read", () -> readAll(from, held, writer));
+  private void pump(String direction, Socket from, Socket to, TrafficShaper shaper) {
+    BlockingQueue<Chunk> queue = new ArrayBlockingQueue<>(MAX_QUEUED_CHUNKS);
+    Thread writer = startThread(direction + "-write", () -> writeAll(queue, from, to, shaper));
+    startThread(direction + "-read", () -> readAll(from, queue, writer));
   }
 
-  private static void readAll(Socket from, BlockingQueue<Chunk> held, Thread writer) {
+  private static void readAll(Socket from, BlockingQueue<Chunk> queue, Thread writer) {
     byte[] buffer = new byte[CHUNK_BYTES];
     try {
       try (InputStream in = from.getInputStream()) {
         for (int n = in.read(buffer); n >= 0; n = in.read(buffer)) {
-          held.put(new Chunk(ByteString.copyFrom(buffer, 0, n), System.nanoTime()));
+          queue.put(new Chunk(ByteString.copyFrom(buffer, 0, n), System.nanoTime()));
         }
-      } catch (IOException ended) {
+      } catch (IOException e) {
         // Told to the other side below.
       }
-      held.put(new Chunk(ByteString.EMPTY, System.nanoTime()));
-    } catch (InterruptedException ended) {
+      queue.put(new Chunk(ByteString.EMPTY, System.nanoTime()));
+    } catch (InterruptedException e) {
       writer.interrupt();
     }
   }
 
-  private void writeAll(BlockingQueue<Chunk> held, Socket from, Socket to, TrafficShaper gate) {
+  private void writeAll(BlockingQueue<Chunk> queue, Socket from, Socket to, TrafficShaper shaper) {
     try {
       OutputStream out = to.getOutputStream();
-      for (Chunk chunk = held.take(); !chunk.bytes().isEmpty(); chunk = held.take()) {
-        gate.pass(chunk.readNanos());
+      for (Chunk chunk = queue.take(); !chunk.bytes().isEmpty(); chunk = queue.take()) {
+        shaper.awaitDelivery(chunk.readNanos());
         chunk.bytes().writeTo(out);
       }
-      gate.pass(System.nanoTime());
-    } catch (IOException | InterruptedException ended) {
+      shaper.awaitDelivery(System.nanoTime());
+    } catch (IOException | InterruptedException e) {
       // Both sockets are closed below, which ends the reader as well.
     } finally {
-      end(from, to);
-      held.clear();
+      closeBoth(from, to);
+      queue.clear();
     }
   }
 
-  private void end(Socket one, Socket other) {
+  private void closeBoth(Socket one, Socket other) {
     closeQuietly(one);
     closeQuietly(other);
     sockets.remove(one);
     sockets.remove(other);
   }
 
-  private Thread thread(String role, Runnable body) {
+  private Thread startThread(String role, Runnable body) {
     Thread thread = new Thread(body, "it-proxy-" + name + "-" + role);
     thread.setDaemon(true);
     thread.start();

@@ -26,7 +26,7 @@ public final class PeerLinks implements AutoCloseable {
           String name = dialer + "-" + listener;
           proxies.put(
               new Pair(dialer, listener),
-              new LinkProxy(name, PortAllocator.free(), peerPorts.get(listener)));
+              new LinkProxy(name, PortAllocator.allocate(), peerPorts.get(listener)));
         }
       }
     }
@@ -46,76 +46,77 @@ public final class PeerLinks implements AutoCloseable {
   }
 
   /** Nothing that {@code from} sends reaches {@code to}; the other way stays as it is. */
-  public void cutOneWay(int from, int to) {
-    oneWay(from, to, gate -> gate.open(false));
+  public void partitionOneWay(int from, int to) {
+    configureOneWay(from, to, shaper -> shaper.setOpen(false));
   }
 
   /** No byte passes between the two. */
-  public void cut(int one, int other) {
-    cutOneWay(one, other);
-    cutOneWay(other, one);
+  public void partition(int one, int other) {
+    partitionOneWay(one, other);
+    partitionOneWay(other, one);
   }
 
   /** Cuts a member off from all others, both ways. */
   public void isolate(int member) {
-    others(member, other -> cut(member, other));
+    forEachOther(member, other -> partition(member, other));
   }
 
   /** The member hears the others, but they don't hear it. */
-  public void mute(int member) {
-    others(member, other -> cutOneWay(member, other));
+  public void dropOutgoing(int member) {
+    forEachOther(member, other -> partitionOneWay(member, other));
   }
 
   /** The others hear the member, but it doesn't hear them. */
-  public void deafen(int member) {
-    others(member, other -> cutOneWay(other, member));
+  public void dropIncoming(int member) {
+    forEachOther(member, other -> partitionOneWay(other, member));
   }
 
   /** Connections that {@code dialer} opens to {@code listener} carry nothing; the others work. */
   public void blockConnections(int dialer, int listener) {
-    link(dialer, listener).forward().open(false);
-    link(dialer, listener).backward().open(false);
+    link(dialer, listener).forward().setOpen(false);
+    link(dialer, listener).backward().setOpen(false);
   }
 
   /** As a firewall rule that drops traffic to the member's peer port. */
   public void blockInbound(int member) {
-    others(member, other -> blockConnections(other, member));
+    forEachOther(member, other -> blockConnections(other, member));
   }
 
   /** As a firewall rule that drops the member's traffic to other peer ports. */
   public void blockOutbound(int member) {
-    others(member, other -> blockConnections(member, other));
+    forEachOther(member, other -> blockConnections(member, other));
   }
 
   /** Each chunk from {@code from} to {@code to} arrives this much later. */
   public void delay(int from, int to, Duration delay) {
-    oneWay(from, to, gate -> gate.delay(delay));
+    configureOneWay(from, to, shaper -> shaper.setDelay(delay));
   }
 
   /**
    * Chunks between two members, both ways, are lost with this chance and sent again after that
    * time: all that a connection shows of lost packets.
    */
-  public void lose(int one, int other, double chance, Duration resend, long seed) {
-    oneWay(one, other, gate -> gate.lose(chance, resend, seed));
-    oneWay(other, one, gate -> gate.lose(chance, resend, seed + 1));
+  public void injectLoss(
+      int one, int other, double probability, Duration retransmitDelay, long seed) {
+    configureOneWay(one, other, shaper -> shaper.setLoss(probability, retransmitDelay, seed));
+    configureOneWay(other, one, shaper -> shaper.setLoss(probability, retransmitDelay, seed + 1));
   }
 
   /** How many chunks did not pass at once so far, on all links: held back, delayed or lost. */
-  public long touched() {
+  public long affectedChunks() {
     return proxies.values().stream()
-        .mapToLong(proxy -> proxy.forward().touched() + proxy.backward().touched())
+        .mapToLong(proxy -> proxy.forward().affectedChunks() + proxy.backward().affectedChunks())
         .sum();
   }
 
   /** Everything passes again, at once. */
   public void heal() {
-    proxies.values().forEach(LinkProxy::healGates);
+    proxies.values().forEach(LinkProxy::heal);
   }
 
   /** Ends every connection between members; they may dial again. */
-  public void reset() {
-    proxies.values().forEach(LinkProxy::reset);
+  public void resetConnections() {
+    proxies.values().forEach(LinkProxy::resetConnections);
   }
 
   @Override
@@ -123,12 +124,12 @@ public final class PeerLinks implements AutoCloseable {
     proxies.values().forEach(LinkProxy::close);
   }
 
-  private void oneWay(int from, int to, Consumer<TrafficShaper> change) {
+  private void configureOneWay(int from, int to, Consumer<TrafficShaper> change) {
     change.accept(link(from, to).forward());
     change.accept(link(to, from).backward());
   }
 
-  private void others(int member, Consumer<Integer> action) {
+  private void forEachOther(int member, Consumer<Integer> action) {
     for (int other = 0; other < peerPorts.size(); other++) {
       if (other != member) {
         action.accept(other);

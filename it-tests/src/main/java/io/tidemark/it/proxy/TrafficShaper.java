@@ -23,21 +23,21 @@ final class TrafficShaper {
 
   /** Chance of a chunk to be lost, and after how long it is sent again. */
   @GuardedBy("lock")
-  private double loss;
+  private double lossProbability;
 
   @GuardedBy("lock")
-  private long resendNanos;
+  private long retransmitNanos;
 
   @GuardedBy("lock")
-  private Random dice = new Random(0);
+  private Random random = new Random(0);
 
   @GuardedBy("lock")
-  private long touched;
+  private long affectedChunks;
 
   @GuardedBy("lock")
-  private boolean ended;
+  private boolean closed;
 
-  void open(boolean value) {
+  void setOpen(boolean value) {
     lock.lock();
     try {
       open = value;
@@ -47,7 +47,7 @@ final class TrafficShaper {
     }
   }
 
-  void delay(Duration delay) {
+  void setDelay(Duration delay) {
     lock.lock();
     try {
       delayNanos = delay.toNanos();
@@ -58,12 +58,12 @@ final class TrafficShaper {
   }
 
   /** From now on chunks are lost by chance; 0 ends it. */
-  void lose(double chance, Duration resend, long seed) {
+  void setLoss(double probability, Duration retransmitDelay, long seed) {
     lock.lock();
     try {
-      loss = chance;
-      resendNanos = resend.toNanos();
-      dice = new Random(seed);
+      lossProbability = probability;
+      retransmitNanos = retransmitDelay.toNanos();
+      random = new Random(seed);
       changed.signalAll();
     } finally {
       lock.unlock();
@@ -71,19 +71,19 @@ final class TrafficShaper {
   }
 
   /** How many chunks did not pass at once so far: held back, delayed or lost. */
-  long touched() {
+  long affectedChunks() {
     lock.lock();
     try {
-      return touched;
+      return affectedChunks;
     } finally {
       lock.unlock();
     }
   }
 
-  void end() {
+  void close() {
     lock.lock();
     try {
-      ended = true;
+      closed = true;
       changed.signalAll();
     } finally {
       lock.unlock();
@@ -91,17 +91,21 @@ final class TrafficShaper {
   }
 
   /** Blocks until a chunk that was read at {@code readNanos} may go on. */
-  void pass(long readNanos) throws InterruptedException {
+  void awaitDelivery(long readNanos) throws InterruptedException {
     lock.lock();
     try {
-      long resend = loss > 0 && dice.nextDouble() < loss ? resendNanos : 0;
+      long retransmitDelay =
+          lossProbability > 0 && random.nextDouble() < lossProbability ? retransmitNanos : 0;
       boolean counted = false;
-      while (!ended) {
-        long wait = readNanos + Math.max(delayNanos, loss > 0 ? resend : 0) - System.nanoTime();
+      while (!closed) {
+        long wait =
+            readNanos
+                + Math.max(delayNanos, lossProbability > 0 ? retransmitDelay : 0)
+                - System.nanoTime();
         if (open && wait <= 0) {
           return;
         }
-        touched += counted ? 0 : 1;
+        affectedChunks += counted ? 0 : 1;
         counted = true;
         if (open) {
           changed.awaitNanos(wait);

@@ -16,16 +16,16 @@ import org.jspecify.annotations.Nullable;
  * opened again after its last event whenever it ends. One thread of its own.
  */
 public final class EventLogRecorder implements AutoCloseable {
-  private static final Duration LOOK = Duration.ofMillis(500);
-  private static final Duration PAUSE = Duration.ofMillis(100);
-  private static final long ID = 1;
+  private static final Duration POLL_INTERVAL = Duration.ofMillis(500);
+  private static final Duration RETRY_DELAY = Duration.ofMillis(100);
+  private static final long WATCH_ID = 1;
 
   private final int member;
   private final Supplier<MemberClient> client;
-  private final List<WatchRecording> tapes = new CopyOnWriteArrayList<>();
+  private final List<WatchRecording> watchRecordings = new CopyOnWriteArrayList<>();
   private final Thread thread;
   private volatile @Nullable RecordingWatchStream current;
-  private volatile long seen;
+  private volatile long lastRevision;
   private volatile boolean stopped;
 
   private EventLogRecorder(int member, Supplier<MemberClient> client) {
@@ -37,40 +37,40 @@ public final class EventLogRecorder implements AutoCloseable {
 
   /** Starts one; the client is asked for anew with each stream. */
   public static EventLogRecorder start(int member, Supplier<MemberClient> client) {
-    EventLogRecorder keeper = new EventLogRecorder(member, client);
-    keeper.thread.start();
-    return keeper;
+    EventLogRecorder recorder = new EventLogRecorder(member, client);
+    recorder.thread.start();
+    return recorder;
   }
 
   private void run() {
     long from = 1;
     try {
       while (!stopped) {
-        MemberClient to = client.get();
-        to.redial();
+        MemberClient memberClient = client.get();
+        memberClient.resetConnectBackoff();
         RecordingWatchStream stream =
             RecordingWatchStream.open(
                 member,
                 WatchRecording.Purpose.ACCOUNT,
-                to.channel(),
-                List.of(everythingFrom(from)));
+                memberClient.channel(),
+                List.of(watchAllFrom(from)));
         current = stream;
-        while (!stopped && !stream.ended()) {
-          stream.awaitEnd(LOOK);
-          seen = Math.max(seen, stream.lastRevision());
+        while (!stopped && !stream.hasEnded()) {
+          stream.awaitEnd(POLL_INTERVAL);
+          lastRevision = Math.max(lastRevision, stream.lastRevision());
         }
         stream.close();
-        seen = Math.max(seen, stream.lastRevision());
-        tapes.add(stream.tape());
-        from = Math.max(seen + 1, stream.compactRevision());
-        LockSupport.parkNanos(PAUSE.toNanos());
+        lastRevision = Math.max(lastRevision, stream.lastRevision());
+        watchRecordings.add(stream.recording());
+        from = Math.max(lastRevision + 1, stream.compactRevision());
+        LockSupport.parkNanos(RETRY_DELAY.toNanos());
       }
-    } catch (InterruptedException ended) {
+    } catch (InterruptedException e) {
       // Whoever interrupts wants no more of it.
     }
   }
 
-  private static WatchCreateRequest everythingFrom(long revision) {
+  private static WatchCreateRequest watchAllFrom(long revision) {
     com.google.protobuf.ByteString all = com.google.protobuf.ByteString.copyFrom(new byte[] {0});
     return WatchCreateRequest.newBuilder()
         .setKey(all)
@@ -78,20 +78,22 @@ public final class EventLogRecorder implements AutoCloseable {
         .setStartRevision(revision)
         .setPrevKv(true)
         .setProgressNotify(true)
-        .setWatchId(ID)
+        .setWatchId(WATCH_ID)
         .build();
   }
 
   /** The newest revision this member has told of. */
-  public long seen() {
+  public long lastRevision() {
     RecordingWatchStream stream = current;
-    return stream == null ? seen : Math.max(seen, stream.lastRevision());
+    return stream == null ? lastRevision : Math.max(lastRevision, stream.lastRevision());
   }
 
   /** Blocks until the member has told of a revision. */
-  public void awaitRevision(long revision, Duration limit) {
+  public void awaitRevision(long revision, Duration timeout) {
     Await.until(
-        "member " + member + " to tell of revision " + revision, limit, () -> seen() >= revision);
+        "member " + member + " to tell of revision " + revision,
+        timeout,
+        () -> lastRevision() >= revision);
   }
 
   /** Ends the watch. */
@@ -103,10 +105,10 @@ public final class EventLogRecorder implements AutoCloseable {
     }
     try {
       thread.join(Duration.ofSeconds(10).toMillis());
-    } catch (InterruptedException interrupted) {
+    } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }
-    return new ArrayList<>(tapes);
+    return new ArrayList<>(watchRecordings);
   }
 
   @Override

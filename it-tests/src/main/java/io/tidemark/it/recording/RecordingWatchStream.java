@@ -28,13 +28,13 @@ public final class RecordingWatchStream
   private final List<WatchCreateRequest> requests;
 
   @GuardedBy("this")
-  private final List<WatchRecording.TimedResponse> arrivals = new ArrayList<>();
+  private final List<WatchRecording.TimedResponse> timedResponses = new ArrayList<>();
 
   @GuardedBy("this")
-  private @Nullable Status end;
+  private @Nullable Status endStatus;
 
   private volatile long lastRevision;
-  private volatile long dueRevision;
+  private volatile long expectedRevision;
   private volatile long compactRevision;
   private volatile @Nullable ClientCallStreamObserver<WatchRequest> call;
 
@@ -51,18 +51,18 @@ public final class RecordingWatchStream
       WatchRecording.Purpose purpose,
       Channel channel,
       List<WatchCreateRequest> requests) {
-    RecordingWatchStream tape = new RecordingWatchStream(member, purpose, requests);
-    StreamObserver<WatchRequest> stream = WatchGrpc.newStub(channel).watch(tape);
+    RecordingWatchStream recorder = new RecordingWatchStream(member, purpose, requests);
+    StreamObserver<WatchRequest> stream = WatchGrpc.newStub(channel).watch(recorder);
     for (WatchCreateRequest request : requests) {
       stream.onNext(WatchRequest.newBuilder().setCreateRequest(request).build());
     }
-    return tape;
+    return recorder;
   }
 
   /** Asks for progress of the whole stream; nothing comes of it if the stream has ended. */
   public void requestProgress() {
     ClientCallStreamObserver<WatchRequest> stream = call;
-    if (stream != null && !ended()) {
+    if (stream != null && !hasEnded()) {
       stream.onNext(
           WatchRequest.newBuilder()
               .setProgressRequest(WatchProgressRequest.getDefaultInstance())
@@ -77,7 +77,7 @@ public final class RecordingWatchStream
 
   @Override
   public synchronized void onNext(WatchResponse response) {
-    arrivals.add(new WatchRecording.TimedResponse(System.nanoTime(), response));
+    timedResponses.add(new WatchRecording.TimedResponse(System.nanoTime(), response));
     if (response.getEventsCount() > 0) {
       lastRevision =
           Math.max(
@@ -86,20 +86,20 @@ public final class RecordingWatchStream
     }
     if (response.getCanceled()) {
       compactRevision = Math.max(compactRevision, response.getCompactRevision());
-      end = Status.CANCELLED.withDescription(response.getCancelReason());
+      endStatus = Status.CANCELLED.withDescription(response.getCancelReason());
     }
     notifyAll();
   }
 
   @Override
   public synchronized void onError(Throwable failure) {
-    end = Status.fromThrowable(failure);
+    endStatus = Status.fromThrowable(failure);
     notifyAll();
   }
 
   @Override
   public synchronized void onCompleted() {
-    end = Status.OK;
+    endStatus = Status.OK;
     notifyAll();
   }
 
@@ -114,17 +114,17 @@ public final class RecordingWatchStream
   }
 
   /** Whether the stream, or a watch on it, has ended. */
-  public synchronized boolean ended() {
-    return end != null;
+  public synchronized boolean hasEnded() {
+    return endStatus != null;
   }
 
   /** Blocks until the stream ends or the time is over. */
-  public synchronized void awaitEnd(Duration limit) throws InterruptedException {
-    long deadline = System.nanoTime() + limit.toNanos();
-    for (long left = limit.toNanos();
-        end == null && left > 0;
-        left = deadline - System.nanoTime()) {
-      TimeUnit.NANOSECONDS.timedWait(this, left);
+  public synchronized void awaitEnd(Duration timeout) throws InterruptedException {
+    long deadline = System.nanoTime() + timeout.toNanos();
+    for (long remainingNanos = timeout.toNanos();
+        endStatus == null && remainingNanos > 0;
+        remainingNanos = deadline - System.nanoTime()) {
+      TimeUnit.NANOSECONDS.timedWait(this, remainingNanos);
     }
   }
 
@@ -134,19 +134,24 @@ public final class RecordingWatchStream
    *
    * @param revision one that the stream's member has applied
    */
-  public void awaitCaughtUp(long revision, Duration limit) throws InterruptedException {
-    dueRevision = revision;
-    long deadline = System.nanoTime() + TimeoutScale.stretch(limit).toNanos();
-    while (!tape().pendingWatches().isEmpty() && System.nanoTime() - deadline < 0) {
+  public void awaitCaughtUp(long revision, Duration timeout) throws InterruptedException {
+    expectedRevision = revision;
+    long deadline = System.nanoTime() + TimeoutScale.scale(timeout).toNanos();
+    while (!recording().pendingWatches().isEmpty() && System.nanoTime() - deadline < 0) {
       requestProgress();
       awaitEnd(PROGRESS_INTERVAL);
     }
   }
 
   /** What came so far. */
-  public synchronized WatchRecording tape() {
+  public synchronized WatchRecording recording() {
     return new WatchRecording(
-        member, purpose, requests, arrivals, end == null ? "" : end.toString(), dueRevision);
+        member,
+        purpose,
+        requests,
+        timedResponses,
+        endStatus == null ? "" : endStatus.toString(),
+        expectedRevision);
   }
 
   @Override

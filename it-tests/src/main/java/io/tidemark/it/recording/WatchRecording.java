@@ -10,24 +10,24 @@ import java.util.List;
  * @param member whose stream
  * @param purpose who watched, and what for
  * @param requests the watches on it; each names its id
- * @param arrivals everything that came, in order
- * @param end the status that ended it; empty if its client did
- * @param dueRevision a revision that the member had applied while the stream was open, and that the
- *     client then waited for every watch to reach; 0 if it did not wait
+ * @param timedResponses everything that came, in order
+ * @param endStatus the status that ended it; empty if its client did
+ * @param expectedRevision a revision that the member had applied while the stream was open, and
+ *     that the client then waited for every watch to reach; 0 if it did not wait
  */
 public record WatchRecording(
     int member,
     Purpose purpose,
     List<WatchCreateRequest> requests,
-    List<TimedResponse> arrivals,
-    String end,
-    long dueRevision) {
+    List<TimedResponse> timedResponses,
+    String endStatus,
+    long expectedRevision) {
   /** The watch ID of a progress notification for the whole stream. */
   private static final long ALL_WATCHES = -1;
 
   public WatchRecording {
     requests = List.copyOf(requests);
-    arrivals = List.copyOf(arrivals);
+    timedResponses = List.copyOf(timedResponses);
   }
 
   /** Why somebody watches. */
@@ -43,33 +43,36 @@ public record WatchRecording(
 
   /** The answers alone. */
   public List<WatchResponse> responses() {
-    return arrivals.stream().map(TimedResponse::response).toList();
+    return timedResponses.stream().map(TimedResponse::response).toList();
   }
 
   /**
-   * The watches that have not reached {@link #dueRevision}, by an event or a progress notification.
-   * None if the stream ended by itself, since the client then knows that it must watch again.
+   * The watches that have not reached {@link #expectedRevision}, by an event or a progress
+   * notification. None if the stream ended by itself, since the client then knows that it must
+   * watch again.
    */
   public List<WatchCreateRequest> pendingWatches() {
-    if (dueRevision == 0 || !end.isEmpty()) {
+    if (expectedRevision == 0 || !endStatus.isEmpty()) {
       return List.of();
     }
-    return requests.stream().filter(request -> position(request) < dueRevision).toList();
+    return requests.stream()
+        .filter(request -> progressRevision(request) < expectedRevision)
+        .toList();
   }
 
   /** The revision up to which a watch claims to be complete; 0 before it is created. */
-  private long position(WatchCreateRequest request) {
+  private long progressRevision(WatchCreateRequest request) {
     boolean created = false;
     long position = 0;
     for (WatchResponse response : responses()) {
-      boolean own = response.getWatchId() == request.getWatchId();
+      boolean sameWatch = response.getWatchId() == request.getWatchId();
       long header = response.getHeader().getRevision();
       if (response.getCreated()) {
-        if (own) {
+        if (sameWatch) {
           created = true;
           position = request.getStartRevision() == 0 ? header : request.getStartRevision() - 1;
         }
-      } else if (created && (own || response.getWatchId() == ALL_WATCHES)) {
+      } else if (created && (sameWatch || response.getWatchId() == ALL_WATCHES)) {
         int events = response.getEventsCount();
         long reached =
             events == 0 ? header : response.getEvents(events - 1).getKv().getModRevision();
@@ -81,8 +84,8 @@ public record WatchRecording(
 
   /** The newest revision among its events; 0 without any. */
   public long lastRevision() {
-    for (int i = arrivals.size() - 1; i >= 0; i--) {
-      WatchResponse response = arrivals.get(i).response();
+    for (int i = timedResponses.size() - 1; i >= 0; i--) {
+      WatchResponse response = timedResponses.get(i).response();
       if (response.getEventsCount() > 0) {
         return response.getEvents(response.getEventsCount() - 1).getKv().getModRevision();
       }

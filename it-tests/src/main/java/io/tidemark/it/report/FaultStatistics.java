@@ -27,17 +27,17 @@ final class FaultStatistics {
   /** Milliseconds; -1 where there is none. */
   record MedianMax(long median, long worst) {}
 
-  static List<Row> of(RunRecording recording) {
+  static List<Row> of(RunRecording runRecording) {
     long[] acknowledged =
-        recording.operations().stream()
-            .filter(o -> o.outcome().done().filter(KvResult.Success::changed).isPresent())
-            .mapToLong(KvOperation::endedNanos)
+        runRecording.operations().stream()
+            .filter(o -> o.result().success().filter(KvResult.Success::changed).isPresent())
+            .mapToLong(KvOperation::endNanos)
             .sorted()
             .toArray();
     Map<FaultKind, List<FaultRecord>> byKind = new EnumMap<>(FaultKind.class);
-    recording
+    runRecording
         .faults()
-        .forEach(f -> byKind.computeIfAbsent(f.step().kind(), k -> new ArrayList<>()).add(f));
+        .forEach(f -> byKind.computeIfAbsent(f.scheduled().kind(), k -> new ArrayList<>()).add(f));
     List<Row> rows = new ArrayList<>();
     byKind.forEach(
         (kind, faults) ->
@@ -45,24 +45,24 @@ final class FaultStatistics {
                 new Row(
                     kind,
                     faults.size(),
-                    spread(faults.stream().mapToLong(FaultRecord::detectMillis).toArray()),
-                    spread(faults.stream().mapToLong(FaultRecord::recoverMillis).toArray()),
-                    spread(faults.stream().mapToLong(f -> outage(f, acknowledged)).toArray()))));
+                    medianMax(faults.stream().mapToLong(FaultRecord::failoverMillis).toArray()),
+                    medianMax(faults.stream().mapToLong(FaultRecord::recoveryMillis).toArray()),
+                    medianMax(faults.stream().mapToLong(f -> outage(f, acknowledged)).toArray()))));
     return rows;
   }
 
-  private static MedianMax spread(long[] millis) {
-    long[] there = Arrays.stream(millis).filter(m -> m >= 0).sorted().toArray();
-    return there.length == 0
+  private static MedianMax medianMax(long[] millis) {
+    long[] samples = Arrays.stream(millis).filter(m -> m >= 0).sorted().toArray();
+    return samples.length == 0
         ? new MedianMax(-1, -1)
-        : new MedianMax(there[there.length / 2], there[there.length - 1]);
+        : new MedianMax(samples[samples.length / 2], samples[samples.length - 1]);
   }
 
   private static long outage(FaultRecord fault, long[] acknowledged) {
     long end = Math.max(fault.readyNanos(), fault.healedNanos());
-    long last = fault.beganNanos();
+    long last = fault.startNanos();
     long worst = 0;
-    int from = Arrays.binarySearch(acknowledged, fault.beganNanos());
+    int from = Arrays.binarySearch(acknowledged, fault.startNanos());
     for (int i = from < 0 ? -from - 1 : from; i < acknowledged.length; i++) {
       worst = Math.max(worst, Math.min(acknowledged[i], end) - last);
       last = acknowledged[i];

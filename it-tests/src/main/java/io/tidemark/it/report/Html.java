@@ -4,8 +4,8 @@ package io.tidemark.it.report;
 final class Html {
   private Html() {}
 
-  static String text(String any) {
-    return any.replace("&", "&amp;")
+  static String escape(String text) {
+    return text.replace("&", "&amp;")
         .replace("<", "&lt;")
         .replace(">", "&gt;")
         .replace("'", "&#39;")

@@ -11,9 +11,9 @@ import java.util.OptionalLong;
 
 /** One page that shows a run: a drawing over time, what faults cost, and what is wrong. */
 public final class HtmlReport {
-  private static final int VIOLATIONS_MAX = 20;
-  private static final int PANE = 110;
-  private static final int GAP = 34;
+  private static final int MAX_VIOLATIONS = 20;
+  private static final int PANE_HEIGHT = 110;
+  private static final int PANE_GAP = 34;
 
   private static final String STYLE =
       """
@@ -35,148 +35,156 @@ public final class HtmlReport {
       .passed { color: #1b7f4b } .failed { color: #c53030 }
       """;
 
-  private final RunRecording recording;
+  private final RunRecording runRecording;
   private final List<Violation> violations;
   private final Timeline timeline;
-  private final SvgBuilder svg = new SvgBuilder();
+  private final SvgBuilder svgBuilder = new SvgBuilder();
 
-  private HtmlReport(RunRecording recording, List<Violation> violations) {
-    this.recording = recording;
+  private HtmlReport(RunRecording runRecording, List<Violation> violations) {
+    this.runRecording = runRecording;
     this.violations = violations;
-    this.timeline = new Timeline(recording);
+    this.timeline = new Timeline(runRecording);
   }
 
   /**
    * The page.
    *
-   * @param verdict one line that begins with PASSED or FAILED
+   * @param summary one line that begins with PASSED or FAILED
    */
-  public static String of(RunRecording recording, List<Violation> violations, String verdict) {
-    HtmlReport report = new HtmlReport(recording, violations);
-    return report.page(verdict);
+  public static String of(RunRecording runRecording, List<Violation> violations, String summary) {
+    HtmlReport report = new HtmlReport(runRecording, violations);
+    return report.render(summary);
   }
 
-  private String page(String verdict) {
-    String kind = verdict.startsWith("PASSED") ? "passed" : "failed";
+  private String render(String summary) {
+    String kind = summary.startsWith("PASSED") ? "passed" : "failed";
     return "<!doctype html>\n<html lang='en'><meta charset='utf-8'><title>Chaos, seed "
-        + recording.seed()
+        + runRecording.seed()
         + "</title><style>"
         + STYLE
         + "</style>\n<h1>Chaos, seed "
-        + recording.seed()
+        + runRecording.seed()
         + ", "
-        + recording.members()
+        + runRecording.members()
         + " members</h1>\n<p class='"
         + kind
         + "'><b>"
-        + Html.text(verdict)
+        + Html.escape(summary)
         + "</b></p>\n"
-        + drawing()
-        + costs()
-        + faults()
-        + wrong()
+        + renderChart()
+        + renderFaultStatistics()
+        + renderFaults()
+        + renderViolations()
         + "</html>\n";
   }
 
-  private String drawing() {
-    int top = GAP;
-    int bottom = 4 * (PANE + GAP) + 20;
-    shade(top, bottom - top);
-    top = rates(top);
-    top = latencies(top);
-    top = leadership(top);
-    lags(top);
-    marks(GAP, bottom);
-    int seconds = (int) (timeline.slices() * timeline.sliceSeconds());
+  private String renderChart() {
+    int top = PANE_GAP;
+    int bottom = 4 * (PANE_HEIGHT + PANE_GAP) + 20;
+    drawFaults(top, bottom - top);
+    top = drawRates(top);
+    top = drawLatencies(top);
+    top = drawLeadership(top);
+    drawWatchLag(top);
+    drawViolations(PANE_GAP, bottom);
+    int seconds = (int) (timeline.bucketCount() * timeline.bucketSeconds());
     for (int tick = 0; tick <= 10; tick++) {
-      svg.text(SvgBuilder.x(tick / 10.0) - 8, bottom + 16, "tick", tick * seconds / 10 + " s");
+      svgBuilder.text(
+          SvgBuilder.x(tick / 10.0) - 8, bottom + 16, "tick", tick * seconds / 10 + " s");
     }
-    return svg.drawing(bottom + 24);
+    return svgBuilder.build(bottom + 24);
   }
 
-  private void shade(int top, int height) {
-    for (FaultRecord fault : recording.faults()) {
-      double began = timeline.share(fault.beganNanos());
-      double healed = timeline.share(fault.healedNanos());
-      String name = fault.step().kind().text() + " " + fault.members();
-      String style = fault.effective() ? "fault" : "idle";
-      svg.rectangle(began, healed, top, height, style, name + ": " + fault.proof());
-      double ready = fault.readyNanos() == 0 ? 1 : timeline.share(fault.readyNanos());
-      svg.rectangle(healed, ready, top, height, "mending", name + " healed, not all ready");
-      int row = fault.step().number() % 2 == 0 ? 12 : 24;
-      svg.text(SvgBuilder.x(began), row, "name", fault.step().kind().text());
+  private void drawFaults(int top, int height) {
+    for (FaultRecord fault : runRecording.faults()) {
+      double start = timeline.fraction(fault.startNanos());
+      double healed = timeline.fraction(fault.healedNanos());
+      String name = fault.scheduled().kind().flagName() + " " + fault.members();
+      String style = fault.isEffective() ? "fault" : "idle";
+      svgBuilder.rectangle(start, healed, top, height, style, name + ": " + fault.evidence());
+      double ready = fault.readyNanos() == 0 ? 1 : timeline.fraction(fault.readyNanos());
+      svgBuilder.rectangle(healed, ready, top, height, "mending", name + " healed, not all ready");
+      int row = fault.scheduled().number() % 2 == 0 ? 12 : 24;
+      svgBuilder.text(SvgBuilder.x(start), row, "name", fault.scheduled().kind().flagName());
     }
   }
 
-  private void pane(int top, String title, double max, String unit) {
-    svg.text(SvgBuilder.LEFT + 4, top + 12, "title", title);
-    svg.text(4, top + 10, "tick", String.format(Locale.ROOT, "%.0f %s", max, unit));
-    svg.text(4, top + PANE, "tick", "0");
+  private void drawPaneLabels(int top, String title, double max, String unit) {
+    svgBuilder.text(SvgBuilder.LEFT_MARGIN + 4, top + 12, "title", title);
+    svgBuilder.text(4, top + 10, "tick", String.format(Locale.ROOT, "%.0f %s", max, unit));
+    svgBuilder.text(4, top + PANE_HEIGHT, "tick", "0");
   }
 
-  private int rates(int top) {
+  private int drawRates(int top) {
     double[] changed = timeline.rate(Timeline.Kind.CHANGED);
     double[] read = timeline.rate(Timeline.Kind.READ);
     double[] unknown = timeline.rate(Timeline.Kind.UNKNOWN);
     double[] rejected = timeline.rate(Timeline.Kind.REJECTED);
     double max = Timeline.max(changed, read, unknown, rejected);
-    pane(
+    drawPaneLabels(
         top,
         "attempts per second: changes (green), reads (blue), unknown (orange), rejected (pink)",
         max,
         "/s");
-    svg.curve(changed, max, top, PANE, "changed").curve(read, max, top, PANE, "read");
-    svg.curve(unknown, max, top, PANE, "unknown").curve(rejected, max, top, PANE, "rejected");
-    return top + PANE + GAP;
+    svgBuilder
+        .curve(changed, max, top, PANE_HEIGHT, "changed")
+        .curve(read, max, top, PANE_HEIGHT, "read");
+    svgBuilder
+        .curve(unknown, max, top, PANE_HEIGHT, "unknown")
+        .curve(rejected, max, top, PANE_HEIGHT, "rejected");
+    return top + PANE_HEIGHT + PANE_GAP;
   }
 
-  private int latencies(int top) {
-    double[] half = timeline.latency(0.5);
-    double[] most = timeline.latency(0.99);
-    double max = Timeline.max(most);
-    pane(top, "how long an attempt takes: half of them (green), 99 % (red)", max, "ms");
-    svg.curve(most, max, top, PANE, "p99").curve(half, max, top, PANE, "p50");
-    return top + PANE + GAP;
+  private int drawLatencies(int top) {
+    double[] p50 = timeline.latency(0.5);
+    double[] p99 = timeline.latency(0.99);
+    double max = Timeline.max(p99);
+    drawPaneLabels(top, "how long an attempt takes: half of them (green), 99 % (red)", max, "ms");
+    svgBuilder.curve(p99, max, top, PANE_HEIGHT, "p99").curve(p50, max, top, PANE_HEIGHT, "p50");
+    return top + PANE_HEIGHT + PANE_GAP;
   }
 
   /** A row for each member; the colour says whom it takes for the leader. */
-  private int leadership(int top) {
-    svg.text(
-        SvgBuilder.LEFT + 4, top + 12, "title", "whom each member takes for the leader (colour)");
-    int height = (PANE - 20) / recording.members();
-    for (int member = 0; member < recording.members(); member++) {
+  private int drawLeadership(int top) {
+    svgBuilder.text(
+        SvgBuilder.LEFT_MARGIN + 4,
+        top + 12,
+        "title",
+        "whom each member takes for the leader (colour)");
+    int height = (PANE_HEIGHT - 20) / runRecording.members();
+    for (int member = 0; member < runRecording.members(); member++) {
       int row = top + 18 + member * height;
       int number = member;
-      svg.text(4, row + height / 2 + 4, "m" + member, "m" + member);
-      List<LeaderPoller.Sample> said =
-          recording.leaders().stream()
+      svgBuilder.text(4, row + height / 2 + 4, "m" + member, "m" + member);
+      List<LeaderPoller.Sample> samples =
+          runRecording.leaderSamples().stream()
               .filter(s -> s.member() == number)
               .sorted(Comparator.comparingLong(LeaderPoller.Sample::nanos))
               .toList();
-      for (int i = 0; i < said.size(); i = stretch(said, i, row, height)) {}
+      for (int i = 0; i < samples.size(); i = drawLeaderSpan(samples, i, row, height)) {}
     }
-    return top + PANE + GAP;
+    return top + PANE_HEIGHT + PANE_GAP;
   }
 
   /** Draws from one answer to the first that differs or comes late; gives that one's number. */
-  private int stretch(List<LeaderPoller.Sample> said, int from, int row, int height) {
-    LeaderPoller.Sample first = said.get(from);
+  private int drawLeaderSpan(List<LeaderPoller.Sample> samples, int from, int row, int height) {
+    LeaderPoller.Sample first = samples.get(from);
     int to = from;
-    while (to + 1 < said.size()
-        && said.get(to + 1).leader() == first.leader()
-        && said.get(to + 1).nanos() - said.get(to).nanos() < 1_500_000_000L) {
+    while (to + 1 < samples.size()
+        && samples.get(to + 1).leader() == first.leader()
+        && samples.get(to + 1).nanos() - samples.get(to).nanos() < 1_500_000_000L) {
       to++;
     }
     String style = "none";
-    for (LeaderPoller.Sample other : recording.leaders()) {
+    for (LeaderPoller.Sample other : runRecording.leaderSamples()) {
       if (other.own() == first.leader()) {
         style = "m" + other.member();
         break;
       }
     }
-    svg.rectangle(
-        timeline.share(first.nanos()),
-        timeline.share(said.get(to).nanos() + 250_000_000L),
+    svgBuilder.rectangle(
+        timeline.fraction(first.nanos()),
+        timeline.fraction(samples.get(to).nanos() + 250_000_000L),
         row,
         height - 3,
         style,
@@ -184,24 +192,24 @@ public final class HtmlReport {
     return to + 1;
   }
 
-  private void lags(int top) {
-    double[][] lags = new double[recording.members()][];
+  private void drawWatchLag(int top) {
+    double[][] lags = new double[runRecording.members()][];
     for (int member = 0; member < lags.length; member++) {
       lags[member] = timeline.watchLag(member);
     }
     double max = Timeline.max(lags);
-    pane(top, "from acknowledgement to event on each member, worst", max, "ms");
+    drawPaneLabels(top, "from acknowledgement to event on each member, worst", max, "ms");
     for (int member = 0; member < lags.length; member++) {
-      svg.curve(lags[member], max, top, PANE, "m" + member);
+      svgBuilder.curve(lags[member], max, top, PANE_HEIGHT, "m" + member);
     }
   }
 
-  private void marks(int top, int bottom) {
-    for (Violation violation : violations.stream().limit(VIOLATIONS_MAX).toList()) {
-      OptionalLong moment = ViolationExcerpt.moment(recording, violation);
-      if (moment.isPresent()) {
-        svg.line(
-            timeline.share(moment.getAsLong()),
+  private void drawViolations(int top, int bottom) {
+    for (Violation violation : violations.stream().limit(MAX_VIOLATIONS).toList()) {
+      OptionalLong timestamp = ViolationExcerpt.timestamp(runRecording, violation);
+      if (timestamp.isPresent()) {
+        svgBuilder.line(
+            timeline.fraction(timestamp.getAsLong()),
             top,
             bottom,
             "violation",
@@ -210,53 +218,53 @@ public final class HtmlReport {
     }
   }
 
-  private String costs() {
+  private String renderFaultStatistics() {
     StringBuilder table = new StringBuilder();
     table.append(
         "<h2>What faults cost</h2>\n<p>Milliseconds, median / worst: until another member led; from healing"
             + " until every member served again; the longest time without an acknowledged change.</p>\n"
             + "<table><tr><th>fault<th>count<th>new leader<th>ready<th>no changes</tr>\n");
-    for (FaultStatistics.Row row : FaultStatistics.of(recording)) {
+    for (FaultStatistics.Row row : FaultStatistics.of(runRecording)) {
       table.append(
           String.format(
               Locale.ROOT,
               "<tr><td>%s<td>%d<td>%s<td>%s<td>%s</tr>%n",
-              row.kind().text(),
+              row.kind().flagName(),
               row.count(),
-              spread(row.detect()),
-              spread(row.recover()),
-              spread(row.outage())));
+              format(row.detect()),
+              format(row.recover()),
+              format(row.outage())));
     }
     return table.append("</table>\n").toString();
   }
 
-  private static String spread(FaultStatistics.MedianMax millis) {
+  private static String format(FaultStatistics.MedianMax millis) {
     return millis.median() < 0 ? "" : millis.median() + " / " + millis.worst();
   }
 
-  private String faults() {
+  private String renderFaults() {
     StringBuilder list = new StringBuilder("<h2>Faults</h2>\n<pre>");
-    for (FaultRecord fault : recording.faults()) {
+    for (FaultRecord fault : runRecording.faults()) {
       list.append(
-          Html.text(
+          Html.escape(
               String.format(
                   Locale.ROOT,
                   "%8.1f s %s  %s: %s%n",
-                  (fault.beganNanos() - recording.beganNanos()) / 1e9,
-                  fault.step(),
+                  (fault.startNanos() - runRecording.startNanos()) / 1e9,
+                  fault.scheduled(),
                   fault.members(),
-                  fault.effective() ? fault.proof() : "DID NOTHING")));
+                  fault.isEffective() ? fault.evidence() : "DID NOTHING")));
     }
     return list.append("</pre>\n").toString();
   }
 
-  private String wrong() {
+  private String renderViolations() {
     StringBuilder list = new StringBuilder("<h2>Violations: " + violations.size() + "</h2>\n");
-    for (Violation violation : violations.stream().limit(VIOLATIONS_MAX).toList()) {
+    for (Violation violation : violations.stream().limit(MAX_VIOLATIONS).toList()) {
       list.append("<h3 class='failed'>").append(violation.kind()).append("</h3>\n<p>");
-      list.append(Html.text(violation.detail())).append("</p>\n<pre>");
-      ViolationExcerpt.of(recording, violation)
-          .forEach(line -> list.append(Html.text(line)).append('\n'));
+      list.append(Html.escape(violation.detail())).append("</p>\n<pre>");
+      ViolationExcerpt.of(runRecording, violation)
+          .forEach(line -> list.append(Html.escape(line)).append('\n'));
       list.append("</pre>\n");
     }
     return list.toString();

@@ -18,29 +18,29 @@ public final class JsonReport {
    * The result as JSON: {@code checker} with all counts, {@code costs} by kind of fault in
    * milliseconds, {@code violations} in full.
    *
-   * @param verdict a record of numbers
+   * @param chaosResult a record of numbers
    */
   public static String of(
-      RunRecording recording, List<Violation> violations, boolean passed, Record verdict) {
+      RunRecording runRecording, List<Violation> violations, boolean passed, Record chaosResult) {
     JsonObject result = new JsonObject();
     result.addProperty("passed", passed);
-    result.add("verdict", GSON.toJsonTree(verdict));
+    result.add("verdict", GSON.toJsonTree(chaosResult));
     JsonArray costs = new JsonArray();
-    FaultStatistics.of(recording).forEach(row -> costs.add(GSON.toJsonTree(row)));
+    FaultStatistics.of(runRecording).forEach(row -> costs.add(GSON.toJsonTree(row)));
     result.add("costs", costs);
-    JsonArray wrong = new JsonArray();
+    JsonArray violationsJson = new JsonArray();
     for (Violation violation : violations) {
-      JsonObject one = new JsonObject();
-      one.addProperty("kind", violation.kind().name());
-      one.addProperty("detail", violation.detail());
-      one.addProperty("key", violation.key());
-      one.addProperty("revision", violation.revision());
+      JsonObject violationJson = new JsonObject();
+      violationJson.addProperty("kind", violation.kind().name());
+      violationJson.addProperty("detail", violation.detail());
+      violationJson.addProperty("key", violation.key());
+      violationJson.addProperty("revision", violation.revision());
       JsonArray excerpt = new JsonArray();
-      ViolationExcerpt.of(recording, violation).forEach(excerpt::add);
-      one.add("excerpt", excerpt);
-      wrong.add(one);
+      ViolationExcerpt.of(runRecording, violation).forEach(excerpt::add);
+      violationJson.add("excerpt", excerpt);
+      violationsJson.add(violationJson);
     }
-    result.add("violations", wrong);
+    result.add("violations", violationsJson);
     return GSON.toJson(result) + "\n";
   }
 }

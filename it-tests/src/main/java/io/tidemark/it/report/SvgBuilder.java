@@ -5,30 +5,30 @@ import java.util.Locale;
 /** Pieces of one drawing whose horizontal axis is time. */
 final class SvgBuilder {
   static final int WIDTH = 1200;
-  static final int LEFT = 70;
-  private static final int RIGHT = 10;
+  static final int LEFT_MARGIN = 70;
+  private static final int RIGHT_MARGIN = 10;
 
   private final StringBuilder out = new StringBuilder();
 
-  static double x(double share) {
-    return LEFT + share * (WIDTH - LEFT - RIGHT);
+  static double x(double fraction) {
+    return LEFT_MARGIN + fraction * (WIDTH - LEFT_MARGIN - RIGHT_MARGIN);
   }
 
   SvgBuilder rectangle(double from, double to, int top, int height, String style, String title) {
     double width = Math.max(1, x(to) - x(from));
     return add(
         "<rect x='%.1f' y='%d' width='%.1f' height='%d' class='%s'><title>%s</title></rect>",
-        x(from), top, width, height, style, Html.text(title));
+        x(from), top, width, height, style, Html.escape(title));
   }
 
   SvgBuilder text(double x, int y, String style, String text) {
-    return add("<text x='%.1f' y='%d' class='%s'>%s</text>", x, y, style, Html.text(text));
+    return add("<text x='%.1f' y='%d' class='%s'>%s</text>", x, y, style, Html.escape(text));
   }
 
-  SvgBuilder line(double share, int top, int bottom, String style, String title) {
+  SvgBuilder line(double fraction, int top, int bottom, String style, String title) {
     return add(
         "<line x1='%.1f' x2='%.1f' y1='%d' y2='%d' class='%s'><title>%s</title></line>",
-        x(share), x(share), top, bottom, style, Html.text(title));
+        x(fraction), x(fraction), top, bottom, style, Html.escape(title));
   }
 
   /** A value for each slice; the scale goes up to {@code max}. */
@@ -46,7 +46,7 @@ final class SvgBuilder {
     return this;
   }
 
-  String drawing(int height) {
+  String build(int height) {
     return "<svg viewBox='0 0 "
         + WIDTH
         + " "

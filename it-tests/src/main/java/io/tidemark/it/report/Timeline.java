@@ -16,47 +16,47 @@ import java.util.Map;
  */
 final class Timeline {
   /** Slices of at least half a second, and at most so many. */
-  private static final int SLICES_MAX = 600;
+  private static final int MAX_BUCKETS = 600;
 
-  private static final long SLICE_MIN_NANOS = 500_000_000;
+  private static final long MIN_BUCKET_NANOS = 500_000_000;
 
-  private final RunRecording recording;
-  private final long sliceNanos;
-  private final int slices;
+  private final RunRecording runRecording;
+  private final long bucketNanos;
+  private final int bucketCount;
 
-  Timeline(RunRecording recording) {
-    this.recording = recording;
-    long length = Math.max(1, recording.endedNanos() - recording.beganNanos());
-    this.sliceNanos = Math.max(SLICE_MIN_NANOS, length / SLICES_MAX);
-    this.slices = (int) (length / sliceNanos) + 1;
+  Timeline(RunRecording runRecording) {
+    this.runRecording = runRecording;
+    long length = Math.max(1, runRecording.endNanos() - runRecording.startNanos());
+    this.bucketNanos = Math.max(MIN_BUCKET_NANOS, length / MAX_BUCKETS);
+    this.bucketCount = (int) (length / bucketNanos) + 1;
   }
 
-  int slices() {
-    return slices;
+  int bucketCount() {
+    return bucketCount;
   }
 
-  double sliceSeconds() {
-    return sliceNanos / 1e9;
+  double bucketSeconds() {
+    return bucketNanos / 1e9;
   }
 
   /** The slice of a moment, within bounds. */
-  int slice(long nanos) {
-    long at = (nanos - recording.beganNanos()) / sliceNanos;
-    return (int) Math.max(0, Math.min(slices - 1, at));
+  int bucketOf(long nanos) {
+    long index = (nanos - runRecording.startNanos()) / bucketNanos;
+    return (int) Math.max(0, Math.min(bucketCount - 1, index));
   }
 
   /** A moment as a share of the whole, from 0 to 1. */
-  double share(long nanos) {
-    double share = (double) (nanos - recording.beganNanos()) / (slices * sliceNanos);
-    return Math.max(0, Math.min(1, share));
+  double fraction(long nanos) {
+    double fraction = (double) (nanos - runRecording.startNanos()) / (bucketCount * bucketNanos);
+    return Math.max(0, Math.min(1, fraction));
   }
 
   /** Attempts per second that ended in the given way. */
   double[] rate(Kind kind) {
-    double[] rate = new double[slices];
-    for (KvOperation operation : recording.operations()) {
-      if (Kind.of(operation.outcome()) == kind) {
-        rate[slice(operation.endedNanos())] += 1 / sliceSeconds();
+    double[] rate = new double[bucketCount];
+    for (KvOperation kvOperation : runRecording.operations()) {
+      if (Kind.of(kvOperation.result()) == kind) {
+        rate[bucketOf(kvOperation.endNanos())] += 1 / bucketSeconds();
       }
     }
     return rate;
@@ -69,12 +69,12 @@ final class Timeline {
     UNKNOWN,
     REJECTED;
 
-    static Kind of(KvResult outcome) {
-      return outcome.on(
+    static Kind of(KvResult kvResult) {
+      return kvResult.accept(
           new KvResult.Visitor<>() {
             @Override
-            public Kind done(KvResult.Success done) {
-              return done.changed() ? CHANGED : READ;
+            public Kind success(KvResult.Success success) {
+              return success.changed() ? CHANGED : READ;
             }
 
             @Override
@@ -91,19 +91,19 @@ final class Timeline {
   }
 
   /** Milliseconds that this share of the attempts of each slice took at most. */
-  double[] latency(double share) {
+  double[] latency(double quantile) {
     List<List<Double>> all = new ArrayList<>();
-    for (int i = 0; i < slices; i++) {
+    for (int i = 0; i < bucketCount; i++) {
       all.add(new ArrayList<>());
     }
-    for (KvOperation operation : recording.operations()) {
-      all.get(slice(operation.endedNanos()))
-          .add((operation.endedNanos() - operation.beganNanos()) / 1e6);
+    for (KvOperation kvOperation : runRecording.operations()) {
+      all.get(bucketOf(kvOperation.endNanos()))
+          .add((kvOperation.endNanos() - kvOperation.startNanos()) / 1e6);
     }
-    double[] latency = new double[slices];
-    for (int i = 0; i < slices; i++) {
+    double[] latency = new double[bucketCount];
+    for (int i = 0; i < bucketCount; i++) {
       double[] sorted = all.get(i).stream().mapToDouble(Double::doubleValue).sorted().toArray();
-      latency[i] = sorted.length == 0 ? 0 : sorted[(int) (share * (sorted.length - 1))];
+      latency[i] = sorted.length == 0 ? 0 : sorted[(int) (quantile * (sorted.length - 1))];
     }
     return latency;
   }
@@ -113,23 +113,24 @@ final class Timeline {
    */
   double[] watchLag(int member) {
     Map<Long, Long> acknowledged = new HashMap<>();
-    for (KvOperation operation : recording.operations()) {
-      operation
-          .outcome()
-          .done()
+    for (KvOperation kvOperation : runRecording.operations()) {
+      kvOperation
+          .result()
+          .success()
           .filter(KvResult.Success::changed)
-          .ifPresent(done -> acknowledged.put(done.revision(), operation.endedNanos()));
+          .ifPresent(success -> acknowledged.put(success.revision(), kvOperation.endNanos()));
     }
-    double[] lag = new double[slices];
-    for (WatchRecording tape : recording.tapes()) {
-      if (tape.member() == member && tape.purpose() == WatchRecording.Purpose.ACCOUNT) {
-        for (WatchRecording.TimedResponse arrival : tape.arrivals()) {
-          int slice = slice(arrival.nanos());
-          arrival.response().getEventsList().stream()
+    double[] lag = new double[bucketCount];
+    for (WatchRecording watchRecording : runRecording.watchRecordings()) {
+      if (watchRecording.member() == member
+          && watchRecording.purpose() == WatchRecording.Purpose.ACCOUNT) {
+        for (WatchRecording.TimedResponse timedResponse : watchRecording.timedResponses()) {
+          int bucket = bucketOf(timedResponse.nanos());
+          timedResponse.response().getEventsList().stream()
               .map(event -> acknowledged.get(event.getKv().getModRevision()))
-              .filter(at -> at != null)
-              .mapToDouble(at -> (arrival.nanos() - at) / 1e6)
-              .forEach(millis -> lag[slice] = Math.max(lag[slice], millis));
+              .filter(ackNanos -> ackNanos != null)
+              .mapToDouble(ackNanos -> (timedResponse.nanos() - ackNanos) / 1e6)
+              .forEach(millis -> lag[bucket] = Math.max(lag[bucket], millis));
         }
       }
     }

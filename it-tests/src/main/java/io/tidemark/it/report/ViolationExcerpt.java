@@ -14,85 +14,86 @@ import java.util.TreeMap;
 
 /** The few lines of a recording that a violation is about. */
 final class ViolationExcerpt {
-  private static final int NEAR = 2;
-  private static final int LINES_MAX = 30;
+  private static final int REVISION_WINDOW = 2;
+  private static final int MAX_LINES = 30;
 
-  private final RunRecording recording;
+  private final RunRecording runRecording;
   private final Violation violation;
   private final TreeMap<Long, List<String>> lines = new TreeMap<>();
 
-  private ViolationExcerpt(RunRecording recording, Violation violation) {
-    this.recording = recording;
+  private ViolationExcerpt(RunRecording runRecording, Violation violation) {
+    this.runRecording = runRecording;
     this.violation = violation;
   }
 
   /**
    * When something of it happened, by the recording's clock; empty if it isn't about a revision.
    */
-  static OptionalLong moment(RunRecording recording, Violation violation) {
-    return recording.operations().stream()
-        .filter(operation -> isAbout(operation, violation, 0))
-        .mapToLong(KvOperation::endedNanos)
+  static OptionalLong timestamp(RunRecording runRecording, Violation violation) {
+    return runRecording.operations().stream()
+        .filter(kvOperation -> isRelated(kvOperation, violation, 0))
+        .mapToLong(KvOperation::endNanos)
         .max();
   }
 
   /** In the order of time; each line begins with seconds since the run began. */
-  static List<String> of(RunRecording recording, Violation violation) {
-    ViolationExcerpt excerpt = new ViolationExcerpt(recording, violation);
-    excerpt.collect();
-    return excerpt.lines.values().stream().flatMap(List::stream).limit(LINES_MAX).toList();
+  static List<String> of(RunRecording runRecording, Violation violation) {
+    ViolationExcerpt violationExcerpt = new ViolationExcerpt(runRecording, violation);
+    violationExcerpt.collect();
+    return violationExcerpt.lines.values().stream().flatMap(List::stream).limit(MAX_LINES).toList();
   }
 
   private void collect() {
-    recording.operations().stream()
-        .filter(operation -> isAbout(operation, violation, NEAR))
+    runRecording.operations().stream()
+        .filter(kvOperation -> isRelated(kvOperation, violation, REVISION_WINDOW))
         .sorted(
             Comparator.comparingLong(
-                o -> Math.abs(o.outcome().done().orElseThrow().revision() - violation.revision())))
+                o ->
+                    Math.abs(o.result().success().orElseThrow().revision() - violation.revision())))
         .limit(12)
         .forEach(
-            operation ->
+            kvOperation ->
                 add(
-                    operation.beganNanos(),
+                    kvOperation.startNanos(),
                     String.format(
                         Locale.ROOT,
                         "%s %s -> %s (took %.1f ms)",
-                        operation.client(),
-                        operation.action(),
-                        oneLine(operation.outcome()),
-                        (operation.endedNanos() - operation.beganNanos()) / 1e6)));
-    for (WatchRecording tape : recording.tapes()) {
-      if (tape.purpose() == WatchRecording.Purpose.ACCOUNT && violation.revision() > 0) {
-        collect(tape);
+                        kvOperation.client(),
+                        kvOperation.request(),
+                        oneLine(kvOperation.result()),
+                        (kvOperation.endNanos() - kvOperation.startNanos()) / 1e6)));
+    for (WatchRecording watchRecording : runRecording.watchRecordings()) {
+      if (watchRecording.purpose() == WatchRecording.Purpose.ACCOUNT && violation.revision() > 0) {
+        collect(watchRecording);
       }
     }
     if (!lines.isEmpty()) {
       long first = lines.firstKey();
       long last = lines.lastKey();
-      for (FaultRecord fault : recording.faults()) {
-        if (fault.beganNanos() <= last
+      for (FaultRecord fault : runRecording.faults()) {
+        if (fault.startNanos() <= last
             && Math.max(fault.readyNanos(), fault.healedNanos()) >= first) {
-          add(fault.beganNanos(), "fault " + fault.step() + " " + fault.members() + " begins");
-          add(fault.healedNanos(), "fault " + fault.step().number() + " is healed");
+          add(fault.startNanos(), "fault " + fault.scheduled() + " " + fault.members() + " begins");
+          add(fault.healedNanos(), "fault " + fault.scheduled().number() + " is healed");
         }
       }
     }
   }
 
-  private void collect(WatchRecording tape) {
-    for (WatchRecording.TimedResponse arrival : tape.arrivals()) {
-      arrival.response().getEventsList().stream()
+  private void collect(WatchRecording watchRecording) {
+    for (WatchRecording.TimedResponse timedResponse : watchRecording.timedResponses()) {
+      timedResponse.response().getEventsList().stream()
           .filter(
               event ->
-                  Math.abs(event.getKv().getModRevision() - violation.revision()) < NEAR
+                  Math.abs(event.getKv().getModRevision() - violation.revision()) < REVISION_WINDOW
                       && (violation.key().isEmpty()
                           || violation.key().equals(event.getKv().getKey().toStringUtf8())))
           .forEach(
               event ->
                   add(
-                      arrival.nanos(),
+                      timedResponse.nanos(),
                       "m"
-                          + tape.member()
+                          + watchRecording.member()
                           + " tells of "
                           + event.getType()
                           + " "
@@ -100,16 +101,17 @@ final class ViolationExcerpt {
     }
   }
 
-  private static boolean isAbout(KvOperation operation, Violation violation, int near) {
+  private static boolean isRelated(KvOperation kvOperation, Violation violation, int window) {
     return violation.revision() > 0
-        && operation.outcome().done().isPresent()
-        && (violation.key().isEmpty() || operation.action().touches(violation.key()))
-        && Math.abs(operation.outcome().done().get().revision() - violation.revision()) <= near;
+        && kvOperation.result().success().isPresent()
+        && (violation.key().isEmpty() || kvOperation.request().touches(violation.key()))
+        && Math.abs(kvOperation.result().success().get().revision() - violation.revision())
+            <= window;
   }
 
   private void add(long nanos, String line) {
     String stamped =
-        String.format(Locale.ROOT, "%9.3f s  %s", (nanos - recording.beganNanos()) / 1e9, line);
+        String.format(Locale.ROOT, "%9.3f s  %s", (nanos - runRecording.startNanos()) / 1e9, line);
     lines.computeIfAbsent(nanos, n -> new ArrayList<>()).add(stamped);
   }
 

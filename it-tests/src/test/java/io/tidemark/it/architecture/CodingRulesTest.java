@@ -28,7 +28,7 @@ final class CodingRulesTest {
 
   @ArchTest
   static final ArchRule PACKAGES_ARE_NULL_MARKED =
-      classes().that(MainClassesImportOption.OURS).should(resideInANullMarkedPackage());
+      classes().that(MainClassesImportOption.HANDWRITTEN).should(resideInANullMarkedPackage());
 
   @ArchTest
   static final ArchRule NO_SLEEPING =
@@ -40,7 +40,7 @@ final class CodingRulesTest {
           .because("code waits for events, not for time to pass");
 
   @ArchTest
-  static final ArchRule ONLY_MAIN_ENDS_THE_JVM =
+  static final ArchRule ONLY_MAIN_EXITS_THE_JVM =
       noClasses()
           .that()
           .resideOutsideOfPackages("io.tidemark.ctl..", "io.tidemark.it..")

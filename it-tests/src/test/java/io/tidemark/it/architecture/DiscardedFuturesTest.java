@@ -15,11 +15,11 @@ import org.junit.jupiter.api.Test;
 
 /**
  * An exception in a callback of a future is lost if the dependent stage is discarded. Such a chain
- * must end in {@code exceptionally}, {@code Futures} or {@code RawResponse.faultOn}.
+ * must end in {@code exceptionally}, {@code Futures} or {@code Responder.failOnException}.
  */
 final class DiscardedFuturesTest {
   /** A statement that begins so, up to the next line that is indented no deeper. */
-  private static final Pattern DISCARDED =
+  private static final Pattern DISCARDED_FUTURE =
       Pattern.compile("^( +)var unused\\w* =.*\\n(?:\\1 .*\\n)*", Pattern.MULTILINE);
 
   private static final Pattern CALLBACK =
@@ -29,9 +29,10 @@ final class DiscardedFuturesTest {
   void noCallbackLosesItsException() throws IOException {
     List<String> found = new ArrayList<>();
     for (String module : List.of("mvcc", "watch", "raft-core", "server")) {
-      try (Stream<Path> tree = Files.walk(Product.checkout().resolve(module + "/src/main/java"))) {
+      try (Stream<Path> tree =
+          Files.walk(Product.repositoryRoot().resolve(module + "/src/main/java"))) {
         for (Path file : tree.filter(Files::isRegularFile).toList()) {
-          Matcher statements = DISCARDED.matcher(Files.readString(file));
+          Matcher statements = DISCARDED_FUTURE.matcher(Files.readString(file));
           while (statements.find()) {
             String statement = statements.group();
             if (CALLBACK.matcher(statement).find() && !statement.contains(".exceptionally(")) {

@@ -30,13 +30,13 @@ import java.util.concurrent.ConcurrentHashMap;
  */
 @AnalyzeClasses(packages = "io.tidemark", importOptions = MainClassesImportOption.class)
 final class HashFloodingRulesTest {
-  private static final String[] STORAGE = {
+  private static final String[] STORAGE_PACKAGES = {
     "io.tidemark.mvcc..", "io.tidemark.statemachine..", "io.tidemark.watch.."
   };
 
   /** The token tables are keyed by SHA-256 digests of tokens that a member has issued. */
   @ArchTest
-  static final ArchRule TABLES_OF_BYTES_ARE_SORTED =
+  static final ArchRule MAPS_KEYED_BY_BYTES_ARE_SORTED =
       noFields()
           .that()
           .areDeclaredInClassesThat()
@@ -56,7 +56,7 @@ final class HashFloodingRulesTest {
   static final ArchRule HASH_TABLES_ARE_FIELDS =
       noClasses()
           .that()
-          .resideInAnyPackage(STORAGE)
+          .resideInAnyPackage(STORAGE_PACKAGES)
           .and()
           .doNotHaveSimpleName("CatchUpTask")
           .and()
@@ -75,7 +75,7 @@ final class HashFloodingRulesTest {
   static final ArchRule NO_LINEAR_PROBING =
       noClasses()
           .that()
-          .resideInAnyPackage(STORAGE)
+          .resideInAnyPackage(STORAGE_PACKAGES)
           .or()
           .haveSimpleName("ServerHttpRequest")
           .should()
@@ -85,12 +85,12 @@ final class HashFloodingRulesTest {
                   call ->
                       call.getName().matches("toUnmodifiable(Set|Map)")
                           || (call.getName().matches("copyOf|ofEntries")
-                              && isTable(call.getTargetOwner()))))
+                              && isMapOrSet(call.getTargetOwner()))))
           .because("colliding keys make building it quadratic");
 
   private static boolean isUnsortedAndKeyedByBytes(JavaField field) {
     JavaClass table = field.getRawType();
-    return isTable(table)
+    return isMapOrSet(table)
         && !table.isAssignableTo(SortedMap.class)
         && !table.isAssignableTo(SortedSet.class)
         && field.getType() instanceof JavaParameterizedType type
@@ -106,7 +106,7 @@ final class HashFloodingRulesTest {
                 .anyMatch(component -> !component.equals(key) && hashesBytes(component)));
   }
 
-  private static boolean isTable(JavaClass type) {
+  private static boolean isMapOrSet(JavaClass type) {
     return type.isAssignableTo(Map.class) || type.isAssignableTo(Set.class);
   }
 

@@ -11,7 +11,7 @@ final class MainClassesImportOption implements ImportOption {
   static final DescribedPredicate<JavaClass> GENERATED =
       JavaClass.Predicates.resideInAnyPackage("io.tidemark.api.*pb..").as("generated classes");
 
-  static final DescribedPredicate<JavaClass> OURS = DescribedPredicate.not(GENERATED);
+  static final DescribedPredicate<JavaClass> HANDWRITTEN = DescribedPredicate.not(GENERATED);
 
   @Override
   public boolean includes(Location location) {

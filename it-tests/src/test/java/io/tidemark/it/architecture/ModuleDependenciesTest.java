@@ -14,43 +14,45 @@ import com.tngtech.archunit.lang.ArchRule;
 /** Who may know whom. Each rule is an arrow, or the absence of one, of ARCHITECTURE.md. */
 @AnalyzeClasses(packages = "io.tidemark", importOptions = MainClassesImportOption.class)
 final class ModuleDependenciesTest {
-  @ArchTest static final ArchRule API_KNOWS_NOBODY = onlyKnows("api");
+  @ArchTest static final ArchRule API_DEPENDENCIES = dependsOnlyOn("api");
 
-  @ArchTest static final ArchRule JUDGE_KNOWS_THE_WIRE = onlyKnows("checker", "api");
+  @ArchTest static final ArchRule CHECKER_DEPENDENCIES = dependsOnlyOn("checker", "api");
 
-  @ArchTest static final ArchRule CLUSTER_CONFIG_KNOWS_NOBODY = onlyKnows("clusterconfig");
-
-  @ArchTest
-  static final ArchRule MVCC_KNOWS_KEYS_AND_ERRORS = onlyKnows("mvcc", "api.mvccpb", "api.errors");
+  @ArchTest static final ArchRule CLUSTER_CONFIG_DEPENDENCIES = dependsOnlyOn("clusterconfig");
 
   @ArchTest
-  static final ArchRule WATCH_KNOWS_THE_STORE =
-      onlyKnows("watch", "mvcc", "api.mvccpb", "api.errors");
+  static final ArchRule MVCC_DEPENDENCIES = dependsOnlyOn("mvcc", "api.mvccpb", "api.errors");
 
   @ArchTest
-  static final ArchRule STATE_MACHINE_KNOWS_THE_STORE = onlyKnows("statemachine", "mvcc", "api");
+  static final ArchRule WATCH_DEPENDENCIES =
+      dependsOnlyOn("watch", "mvcc", "api.mvccpb", "api.errors");
 
   @ArchTest
-  static final ArchRule RAFT_CORE_JOINS_STATE_MACHINE_AND_WATCH =
-      onlyKnows("raftcore", "statemachine", "watch", "clusterconfig", "mvcc", "api");
+  static final ArchRule STATE_MACHINE_DEPENDENCIES = dependsOnlyOn("statemachine", "mvcc", "api");
 
   @ArchTest
-  static final ArchRule SERVER_KNOWS_EVERYTHING_BELOW =
-      onlyKnows("server", "raftcore", "statemachine", "watch", "clusterconfig", "mvcc", "api");
-
-  @ArchTest static final ArchRule CTL_IS_A_CLIENT = onlyKnows("ctl", "api", "server");
+  static final ArchRule RAFT_CORE_DEPENDENCIES =
+      dependsOnlyOn("raftcore", "statemachine", "watch", "clusterconfig", "mvcc", "api");
 
   @ArchTest
-  static final ArchRule TESTKIT_STARTS_SERVERS =
-      onlyKnows("testkit", "server", "clusterconfig", "api");
+  static final ArchRule SERVER_DEPENDENCIES =
+      dependsOnlyOn("server", "raftcore", "statemachine", "watch", "clusterconfig", "mvcc", "api");
 
-  @ArchTest static final ArchRule ONLY_MVCC_KNOWS_ROCKSDB = onlyIn("mvcc", "org.rocksdb..");
-
-  @ArchTest
-  static final ArchRule ONLY_RAFT_CORE_KNOWS_RATIS = onlyIn("raftcore", "org.apache.ratis..");
+  @ArchTest static final ArchRule CTL_DEPENDENCIES = dependsOnlyOn("ctl", "api", "server");
 
   @ArchTest
-  static final ArchRule THE_CORE_KNOWS_NO_TRANSPORT =
+  static final ArchRule TESTKIT_DEPENDENCIES =
+      dependsOnlyOn("testkit", "server", "clusterconfig", "api");
+
+  @ArchTest
+  static final ArchRule ONLY_MVCC_USES_ROCKSDB = libraryUsedOnlyBy("mvcc", "org.rocksdb..");
+
+  @ArchTest
+  static final ArchRule ONLY_RAFT_CORE_USES_RATIS =
+      libraryUsedOnlyBy("raftcore", "org.apache.ratis..");
+
+  @ArchTest
+  static final ArchRule CORE_DOES_NOT_USE_GRPC_OR_NETTY =
       noClasses()
           .that(
               resideInAnyPackage(
@@ -64,7 +66,7 @@ final class ModuleDependenciesTest {
           .allowEmptyShould(true);
 
   @ArchTest
-  static final ArchRule METRICS_REGISTRY_STAYS_ABOVE =
+  static final ArchRule ONLY_RAFT_CORE_AND_SERVER_USE_DROPWIZARD =
       noClasses()
           .that(not(resideInAnyPackage("io.tidemark.raftcore..", "io.tidemark.server..")))
           .should()
@@ -86,11 +88,11 @@ final class ModuleDependenciesTest {
   static final ArchRule NO_CYCLES =
       slices().matching("io.tidemark.(**)").should().beFreeOfCycles().allowEmptyShould(true);
 
-  private static ArchRule onlyKnows(String module, String... others) {
-    String[] allowed = new String[others.length + 1];
+  private static ArchRule dependsOnlyOn(String module, String... dependencies) {
+    String[] allowed = new String[dependencies.length + 1];
     allowed[0] = "io.tidemark." + module + "..";
-    for (int i = 0; i < others.length; i++) {
-      allowed[i + 1] = "io.tidemark." + others[i] + "..";
+    for (int i = 0; i < dependencies.length; i++) {
+      allowed[i + 1] = "io.tidemark." + dependencies[i] + "..";
     }
     return noClasses()
         .that(resideInAPackage("io.tidemark." + module + ".."))
@@ -101,7 +103,7 @@ final class ModuleDependenciesTest {
         .allowEmptyShould(true);
   }
 
-  private static ArchRule onlyIn(String module, String library) {
+  private static ArchRule libraryUsedOnlyBy(String module, String library) {
     return noClasses()
         .that(not(resideInAPackage("io.tidemark." + module + "..")))
         .should()

@@ -19,25 +19,26 @@ import org.junit.jupiter.api.Test;
 
 /** Tests that pages and mutants name exist under that name. */
 final class TestReferencesTest {
-  private static final Path ROOT = Product.checkout();
-  private static final Pattern NAMED = Pattern.compile("\\b([A-Z]\\w+(?:Test|IT))(?:#(\\w+))?");
+  private static final Path ROOT = Product.repositoryRoot();
+  private static final Pattern TEST_REFERENCE =
+      Pattern.compile("\\b([A-Z]\\w+(?:Test|IT))(?:#(\\w+))?");
 
   @Test
-  void testsOfTheKnownBugsExist() throws IOException {
+  void testsReferencedByKnownBugsExist() throws IOException {
     String page = Files.readString(ROOT.resolve("docs/known-bugs-tests.md"));
     List<String> rows = page.lines().filter(line -> line.startsWith("| ")).toList();
     assertTrue(rows.size() > 20, "the table");
     List<String> tests = new ArrayList<>();
     for (String row : rows) {
       String last = row.substring(row.lastIndexOf('|', row.length() - 2));
-      tests.addAll(named(last));
+      tests.addAll(testReferences(last));
     }
-    assertEquals(List.of(), missing(tests));
+    assertEquals(List.of(), missingTests(tests));
   }
 
   @Test
   @Tag("long")
-  void testsOfTheMutantsExist() throws IOException {
+  void testsReferencedByMutantsExist() throws IOException {
     List<String> tests = new ArrayList<>();
     try (Stream<Path> files = Files.list(ROOT.resolve("it-tests/mutants"))) {
       for (Path file : files.toList()) {
@@ -46,16 +47,16 @@ final class TestReferencesTest {
         Path module = ROOT.resolve(lines.get(1).substring("Module: ".length()));
         assertTrue(Files.isDirectory(module.resolve("src/test")), file + " names a module");
         assertTrue(lines.get(2).startsWith("Test: "), file + " names a test");
-        tests.addAll(named(lines.get(2)));
+        tests.addAll(testReferences(lines.get(2)));
       }
     }
     assertTrue(tests.size() >= 25, "mutants");
-    assertEquals(List.of(), missing(tests));
+    assertEquals(List.of(), missingTests(tests));
   }
 
-  private static List<String> named(String text) {
+  private static List<String> testReferences(String text) {
     List<String> names = new ArrayList<>();
-    Matcher matcher = NAMED.matcher(text);
+    Matcher matcher = TEST_REFERENCE.matcher(text);
     while (matcher.find()) {
       names.add(matcher.group());
     }
@@ -63,19 +64,19 @@ final class TestReferencesTest {
     return names;
   }
 
-  private static List<String> missing(List<String> tests) throws IOException {
+  private static List<String> missingTests(List<String> tests) throws IOException {
     Map<String, String> sources = new HashMap<>();
     try (Stream<Path> modules = Files.list(ROOT)) {
       for (Path sourceTree : modules.map(module -> module.resolve("src/test/java")).toList()) {
         if (Files.isDirectory(sourceTree)) {
-          read(sourceTree, sources);
+          readSources(sourceTree, sources);
         }
       }
     }
     return tests.stream().filter(test -> !exists(test, sources)).toList();
   }
 
-  private static void read(Path tree, Map<String, String> sources) throws IOException {
+  private static void readSources(Path tree, Map<String, String> sources) throws IOException {
     try (Stream<Path> files = Files.walk(tree)) {
       for (Path file : files.filter(path -> path.toString().endsWith(".java")).toList()) {
         String name = file.getFileName().toString().replace(".java", "");

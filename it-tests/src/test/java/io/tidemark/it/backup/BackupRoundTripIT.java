@@ -23,86 +23,89 @@ import org.junit.jupiter.api.io.TempDir;
 /** A store with history goes over to a real etcd, and from there back again, by the two tools. */
 @RequiresEtcd37
 class BackupRoundTripIT {
-  private static final Duration LIMIT = Duration.ofSeconds(60);
+  private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
-  @RegisterExtension final ClustersExtension clusters = ClustersExtension.perTest();
+  @RegisterExtension final ClustersExtension clustersExtension = ClustersExtension.perTest();
   @TempDir Path directory;
 
   @BeforeEach
-  void oursOnly() {
+  void assumeTidemark() {
     assumeTrue(Product.underTest() == Product.TIDEMARK, "compares ours with etcd's");
   }
 
   @Test
   @Tag("kv")
-  void twoThousandKeys() throws Exception {
-    thereAndBack(2_000);
+  void roundTripsTwoThousandKeys() throws Exception {
+    roundTrip(2_000);
   }
 
   @Test
   @Tag("long")
-  void aHundredThousandKeys() throws Exception {
-    thereAndBack(100_000);
+  void roundTripsHundredThousandKeys() throws Exception {
+    roundTrip(100_000);
   }
 
-  private void thereAndBack(int keys) throws Exception {
-    StepTimer laps = new StepTimer();
-    ProcessCluster ours = clusters.start(ClusterSpec.of(1));
-    long compacted = LargeStoreLoader.fill(ours.client(0), keys, 14);
-    laps.end("fill");
-    VisibleContentsHash contents = VisibleContentsHash.of(ours.client(0), compacted);
-    laps.end("digest of ours");
+  private void roundTrip(int keys) throws Exception {
+    StepTimer timer = new StepTimer();
+    ProcessCluster tidemark = clustersExtension.start(ClusterSpec.of(1));
+    long compactRevision = LargeStoreLoader.fill(tidemark.client(0), keys, 14);
+    timer.finishStep("fill");
+    VisibleContentsHash contents = VisibleContentsHash.read(tidemark.client(0), compactRevision);
+    timer.finishStep("digest of ours");
 
-    Path there = directory.resolve("there");
-    save(ours, there);
-    laps.end("save from ours");
-    sameStatus(there);
-    laps.end("status");
-    ProcessCluster etcd = clusters.start(ClusterSpec.of(1, Product.ETCD).restoredFrom(there));
-    laps.end("restore in etcd");
-    assertEquals(contents, VisibleContentsHash.of(etcd.client(0), compacted));
-    laps.end("digest of etcd's");
+    Path tidemarkSnapshot = directory.resolve("there");
+    save(tidemark, tidemarkSnapshot);
+    timer.finishStep("save from ours");
+    assertSameStatus(tidemarkSnapshot);
+    timer.finishStep("status");
+    ProcessCluster etcd =
+        clustersExtension.start(ClusterSpec.of(1, Product.ETCD).restoredFrom(tidemarkSnapshot));
+    timer.finishStep("restore in etcd");
+    assertEquals(contents, VisibleContentsHash.read(etcd.client(0), compactRevision));
+    timer.finishStep("digest of etcd's");
 
-    Path back = directory.resolve("back");
-    save(etcd, back);
-    laps.end("save from etcd");
-    sameStatus(back);
-    laps.end("status");
-    ProcessCluster again = clusters.start(ClusterSpec.of(1).restoredFrom(back));
-    laps.end("restore in ours");
-    assertEquals(contents, VisibleContentsHash.of(again.client(0), compacted));
-    laps.end("digest of ours");
+    Path etcdSnapshot = directory.resolve("back");
+    save(etcd, etcdSnapshot);
+    timer.finishStep("save from etcd");
+    assertSameStatus(etcdSnapshot);
+    timer.finishStep("status");
+    ProcessCluster restored = clustersExtension.start(ClusterSpec.of(1).restoredFrom(etcdSnapshot));
+    timer.finishStep("restore in ours");
+    assertEquals(contents, VisibleContentsHash.read(restored.client(0), compactRevision));
+    timer.finishStep("digest of ours");
   }
 
   private static void save(ProcessCluster from, Path file) {
-    ends(
+    assertSucceeds(
         EtcdBinaries.etcdctl(
             "--endpoints=" + from.endpoint(0), "snapshot", "save", file.toString()));
   }
 
-  private static void sameStatus(Path file) {
+  private static void assertSameStatus(Path file) {
     String[] status = {"snapshot", "status", file.toString(), "-w", "json"};
-    String theirs = ends(EtcdBinaries.etcdutl(status)).out();
-    String ours =
-        ends(ExternalCommand.of(Product.script("tidemarkctl").toString()).with(status)).out();
-    assertEquals(theirs, ours);
-    assertTrue(theirs.contains("\"totalKey\""), theirs);
+    String etcd = assertSucceeds(EtcdBinaries.etcdutl(status)).out();
+    String tidemark =
+        assertSucceeds(
+                ExternalCommand.of(Product.script("tidemarkctl").toString()).withArgs(status))
+            .out();
+    assertEquals(etcd, tidemark);
+    assertTrue(etcd.contains("\"totalKey\""), etcd);
   }
 
-  private static Result ends(ExternalCommand command) {
-    Result ended = command.run(LIMIT);
-    assertEquals(0, ended.code(), ended::all);
-    return ended;
+  private static Result assertSucceeds(ExternalCommand externalCommand) {
+    Result result = externalCommand.run(TIMEOUT);
+    assertEquals(0, result.exitCode(), result::describe);
+    return result;
   }
 
   /** Says how long each step took. */
   private static final class StepTimer {
-    private long began = System.nanoTime();
+    private long startNanos = System.nanoTime();
 
-    void end(String step) {
+    void finishStep(String step) {
       long now = System.nanoTime();
-      System.out.printf("%-18s %6d ms%n", step, (now - began) / 1_000_000);
-      began = now;
+      System.out.printf("%-18s %6d ms%n", step, (now - startNanos) / 1_000_000);
+      startNanos = now;
     }
   }
 }

@@ -24,14 +24,14 @@ import org.jspecify.annotations.Nullable;
  * Many calls are on their way at once, so only the amount is the same each time, and not the order.
  */
 final class LargeStoreLoader {
-  private static final int IN_FLIGHT = 256;
+  private static final int MAX_IN_FLIGHT = 256;
   private static final int LEASES = 100;
 
   private final KVGrpc.KVFutureStub kv;
   private final MemberClient client;
   private final int keys;
   private final Random random;
-  private final Semaphore room = new Semaphore(IN_FLIGHT);
+  private final Semaphore permits = new Semaphore(MAX_IN_FLIGHT);
   private final AtomicReference<@Nullable Throwable> failure = new AtomicReference<>();
 
   private LargeStoreLoader(MemberClient client, int keys, long seed) {
@@ -55,25 +55,25 @@ final class LargeStoreLoader {
               .leaseGrant(LeaseGrantRequest.newBuilder().setID(lease).setTTL(3_600).build());
     }
     for (int i = 0; i < keys; i++) {
-      store.go(store.kv.put(store.put(i)));
+      store.track(store.kv.put(store.put(i)));
     }
-    store.change(2 * keys);
+    store.writeRandomChanges(2 * keys);
     store.awaitAll();
-    long compacted = VisibleContents.revision(client) - keys / 4;
-    client.compact(compacted).answer();
-    store.change(keys / 2);
+    long compactRevision = VisibleContents.revision(client) - keys / 4;
+    client.compact(compactRevision).orThrow();
+    store.writeRandomChanges(keys / 2);
     store.awaitAll();
-    return compacted;
+    return compactRevision;
   }
 
   /** Half of the changes meet a hundredth of the keys. */
-  private void change(int times) throws InterruptedException {
+  private void writeRandomChanges(int times) throws InterruptedException {
     for (int i = 0; i < times; i++) {
       int key = random.nextInt(random.nextBoolean() ? keys : Math.max(1, keys / 100));
       switch (random.nextInt(10)) {
-        case 0 -> go(kv.deleteRange(DeleteRangeRequest.newBuilder().setKey(key(key)).build()));
-        case 1 -> go(kv.txn(txn(key)));
-        default -> go(kv.put(put(key)));
+        case 0 -> track(kv.deleteRange(DeleteRangeRequest.newBuilder().setKey(key(key)).build()));
+        case 1 -> track(kv.txn(txn(key)));
+        default -> track(kv.put(put(key)));
       }
     }
   }
@@ -100,37 +100,37 @@ final class LargeStoreLoader {
     return ByteString.copyFromUtf8("registry/of/things/%08d".formatted(number));
   }
 
-  private void go(ListenableFuture<?> call) throws InterruptedException {
+  private void track(ListenableFuture<?> call) throws InterruptedException {
     Futures.addCallback(
         call,
         new FutureCallback<Object>() {
           @Override
-          public void onSuccess(@Nullable Object answer) {
-            room.release();
+          public void onSuccess(@Nullable Object response) {
+            permits.release();
           }
 
           @Override
           public void onFailure(Throwable cause) {
             failure.compareAndSet(null, cause);
-            room.release();
+            permits.release();
           }
         },
         MoreExecutors.directExecutor());
-    take(1);
+    acquire(1);
   }
 
   private void awaitAll() throws InterruptedException {
-    take(IN_FLIGHT);
-    room.release(IN_FLIGHT);
+    acquire(MAX_IN_FLIGHT);
+    permits.release(MAX_IN_FLIGHT);
   }
 
-  private void take(int places) throws InterruptedException {
-    if (!room.tryAcquire(places, MemberClient.PATIENCE.toSeconds(), TimeUnit.SECONDS)) {
+  private void acquire(int count) throws InterruptedException {
+    if (!permits.tryAcquire(count, MemberClient.DEFAULT_TIMEOUT.toSeconds(), TimeUnit.SECONDS)) {
       throw new AssertionError("a write got no answer");
     }
-    Throwable failed = failure.get();
-    if (failed != null) {
-      throw new AssertionError("a write failed", failed);
+    Throwable cause = failure.get();
+    if (cause != null) {
+      throw new AssertionError("a write failed", cause);
     }
   }
 }

@@ -28,69 +28,69 @@ import java.util.concurrent.TimeUnit;
  * What a client can find out about a store with history: all pairs at some revisions, every event
  * from the compact revision on, and all leases with their keys.
  *
- * @param compacted its compact revision
+ * @param compactRevision its compact revision
  * @param revision its newest revision
  */
 record VisibleContents(
-    long compacted,
+    long compactRevision,
     long revision,
-    List<List<KeyValue>> pairs,
+    List<List<KeyValue>> kvs,
     List<Event> events,
     List<String> leases) {
-  private static final ByteString EVERYTHING = ByteString.copyFrom(new byte[] {0});
-  private static final int READS = 7;
+  private static final ByteString ZERO_KEY = ByteString.copyFrom(new byte[] {0});
+  private static final int SAMPLED_REVISIONS = 7;
 
   /** Writes history into a store: overwrites, transactions, deletions, a compaction, more of it. */
-  static VisibleContents write(MemberClient client, int commands, long seed) {
+  static VisibleContents populate(MemberClient client, int commands, long seed) {
     Random random = new Random(seed);
     grant(client, 600);
     grant(client, -7);
     for (int i = 0; i < commands; i++) {
-      command(client, random);
+      writeRandom(client, random);
     }
-    long compacted = revision(client) - commands / 4;
-    client.compact(compacted).answer();
+    long compactRevision = revision(client) - commands / 4;
+    client.compact(compactRevision).orThrow();
     for (int i = 0; i < commands / 2; i++) {
-      command(client, random);
+      writeRandom(client, random);
     }
-    client.put(put("leased/a", "1", 600)).answer();
-    client.put(put("leased/b", "1", -7)).answer();
-    client.put(put("leased/b", "2", 600)).answer();
-    client.put("large", "v".repeat(300_000)).answer();
-    client.put("large", "w".repeat(5_000)).answer();
-    return of(client, compacted);
+    client.put(put("leased/a", "1", 600)).orThrow();
+    client.put(put("leased/b", "1", -7)).orThrow();
+    client.put(put("leased/b", "2", 600)).orThrow();
+    client.put("large", "v".repeat(300_000)).orThrow();
+    client.put("large", "w".repeat(5_000)).orThrow();
+    return read(client, compactRevision);
   }
 
   /** What a member shows now. */
-  static VisibleContents of(MemberClient client, long compacted) {
+  static VisibleContents read(MemberClient client, long compactRevision) {
     long revision = revision(client);
-    List<List<KeyValue>> pairs = new ArrayList<>();
-    for (int i = 0; i <= READS; i++) {
-      pairs.add(pairs(client, compacted + (revision - compacted) * i / READS));
+    List<List<KeyValue>> kvs = new ArrayList<>();
+    for (int i = 0; i <= SAMPLED_REVISIONS; i++) {
+      kvs.add(kvs(client, compactRevision + (revision - compactRevision) * i / SAMPLED_REVISIONS));
     }
     return new VisibleContents(
-        compacted, revision, pairs, events(client, compacted, revision), leases(client));
+        compactRevision, revision, kvs, events(client, compactRevision, revision), leases(client));
   }
 
   /** Compares piece by piece, so that a failure says where. */
   void assertSameAs(VisibleContents other) {
-    assertEquals(compacted, other.compacted);
+    assertEquals(compactRevision, other.compactRevision);
     assertEquals(revision, other.revision);
-    for (int i = 0; i < pairs.size(); i++) {
-      assertEquals(pairs.get(i), other.pairs.get(i), "pairs of read " + i);
+    for (int i = 0; i < kvs.size(); i++) {
+      assertEquals(kvs.get(i), other.kvs.get(i), "pairs of read " + i);
     }
     assertEquals(events, other.events);
     assertEquals(leases, other.leases);
   }
 
   static long revision(MemberClient client) {
-    return client.get("health").answer().getHeader().getRevision();
+    return client.get("health").orThrow().getHeader().getRevision();
   }
 
-  private static void command(MemberClient client, Random random) {
+  private static void writeRandom(MemberClient client, Random random) {
     int first = random.nextInt(40);
     switch (random.nextInt(6)) {
-      case 0 -> client.delete("key" + first).answer();
+      case 0 -> client.delete("key" + first).orThrow();
       case 1 -> {
         TxnRequest.Builder txn = TxnRequest.newBuilder();
         for (int i = 0; i < 3; i++) {
@@ -100,9 +100,9 @@ record VisibleContents(
             RequestOp.newBuilder()
                 .setRequestDeleteRange(
                     DeleteRangeRequest.newBuilder().setKey(utf8("key")).setRangeEnd(utf8("key2"))));
-        client.txn(txn.build()).answer();
+        client.txn(txn.build()).orThrow();
       }
-      default -> client.put("key" + first, "v".repeat(random.nextInt(200))).answer();
+      default -> client.put("key" + first, "v".repeat(random.nextInt(200))).orThrow();
     }
   }
 
@@ -110,15 +110,15 @@ record VisibleContents(
     return PutRequest.newBuilder().setKey(utf8(key)).setValue(utf8(value)).setLease(lease).build();
   }
 
-  private static List<KeyValue> pairs(MemberClient client, long revision) {
+  private static List<KeyValue> kvs(MemberClient client, long revision) {
     return client
         .range(
             RangeRequest.newBuilder()
-                .setKey(EVERYTHING)
-                .setRangeEnd(EVERYTHING)
+                .setKey(ZERO_KEY)
+                .setRangeEnd(ZERO_KEY)
                 .setRevision(revision)
                 .build())
-        .answer()
+        .orThrow()
         .getKvsList();
   }
 
@@ -126,8 +126,8 @@ record VisibleContents(
     try (WatchProbe probe = client.watch()) {
       probe.create(
           WatchCreateRequest.newBuilder()
-              .setKey(EVERYTHING)
-              .setRangeEnd(EVERYTHING)
+              .setKey(ZERO_KEY)
+              .setRangeEnd(ZERO_KEY)
               .setStartRevision(from)
               .build());
       probe.awaitRevision(0, until);

@@ -27,75 +27,80 @@ import org.jspecify.annotations.Nullable;
  * revisions and of every event from the compact revision on; the leases with their keys.
  */
 record VisibleContentsHash(
-    long compacted, long revision, List<String> pairs, String events, List<String> leases) {
-  private static final ByteString EVERYTHING = ByteString.copyFrom(new byte[] {0});
-  private static final int READS = 3;
-  private static final int PAGE = 5_000;
-  private static final long EVENTS_SECONDS = 120;
+    long compactRevision,
+    long revision,
+    List<String> kvHashes,
+    String eventHash,
+    List<String> leases) {
+  private static final ByteString ZERO_KEY = ByteString.copyFrom(new byte[] {0});
+  private static final int SAMPLED_REVISIONS = 3;
+  private static final int PAGE_SIZE = 5_000;
+  private static final long WATCH_TIMEOUT_SECONDS = 120;
 
   /** What a member shows now. */
-  static VisibleContentsHash of(MemberClient client, long compacted) throws Exception {
+  static VisibleContentsHash read(MemberClient client, long compactRevision) throws Exception {
     long revision = VisibleContents.revision(client);
-    List<String> pairs = new ArrayList<>();
-    for (int i = 0; i <= READS; i++) {
-      pairs.add(pairs(client, compacted + (revision - compacted) * i / READS));
+    List<String> kvHashes = new ArrayList<>();
+    for (int i = 0; i <= SAMPLED_REVISIONS; i++) {
+      kvHashes.add(
+          hashKvs(client, compactRevision + (revision - compactRevision) * i / SAMPLED_REVISIONS));
     }
     return new VisibleContentsHash(
-        compacted,
+        compactRevision,
         revision,
-        pairs,
-        events(client, compacted, revision),
+        kvHashes,
+        hashEvents(client, compactRevision, revision),
         VisibleContents.leases(client));
   }
 
-  private static String pairs(MemberClient client, long revision) {
-    MessageHasher sum = new MessageHasher();
-    ByteString from = EVERYTHING;
-    boolean more = true;
-    while (more) {
+  private static String hashKvs(MemberClient client, long revision) {
+    MessageHasher hasher = new MessageHasher();
+    ByteString from = ZERO_KEY;
+    boolean hasMore = true;
+    while (hasMore) {
       RangeResponse page =
           client
               .range(
                   RangeRequest.newBuilder()
                       .setKey(from)
-                      .setRangeEnd(EVERYTHING)
+                      .setRangeEnd(ZERO_KEY)
                       .setRevision(revision)
-                      .setLimit(PAGE)
+                      .setLimit(PAGE_SIZE)
                       .build())
-              .answer();
-      for (KeyValue pair : page.getKvsList()) {
-        sum.add(pair);
-        from = pair.getKey().concat(EVERYTHING);
+              .orThrow();
+      for (KeyValue keyValue : page.getKvsList()) {
+        hasher.add(keyValue);
+        from = keyValue.getKey().concat(ZERO_KEY);
       }
-      more = page.getMore();
+      hasMore = page.getMore();
     }
-    return "pairs at " + revision + ": " + sum.text();
+    return "pairs at " + revision + ": " + hasher.summary();
   }
 
-  private static String events(MemberClient client, long from, long until) throws Exception {
-    EventHasher events = new EventHasher(until);
-    var requests = WatchGrpc.newStub(client.channel()).watch(events);
+  private static String hashEvents(MemberClient client, long from, long until) throws Exception {
+    EventHasher hasher = new EventHasher(until);
+    var requests = WatchGrpc.newStub(client.channel()).watch(hasher);
     requests.onNext(
         WatchRequest.newBuilder()
             .setCreateRequest(
                 WatchCreateRequest.newBuilder()
-                    .setKey(EVERYTHING)
-                    .setRangeEnd(EVERYTHING)
+                    .setKey(ZERO_KEY)
+                    .setRangeEnd(ZERO_KEY)
                     .setStartRevision(from))
             .build());
     try {
-      return events.all.get(EVENTS_SECONDS, TimeUnit.SECONDS);
+      return hasher.result.get(WATCH_TIMEOUT_SECONDS, TimeUnit.SECONDS);
     } finally {
-      events.cancel();
+      hasher.cancel();
     }
   }
 
   /** One watch from the oldest to the newest revision. */
   private static final class EventHasher
       implements ClientResponseObserver<WatchRequest, WatchResponse> {
-    final CompletableFuture<String> all = new CompletableFuture<>();
+    final CompletableFuture<String> result = new CompletableFuture<>();
     private final long until;
-    private final MessageHasher sum = new MessageHasher();
+    private final MessageHasher hasher = new MessageHasher();
     private volatile @Nullable ClientCallStreamObserver<WatchRequest> call;
 
     EventHasher(long until) {
@@ -110,22 +115,22 @@ record VisibleContentsHash(
     @Override
     public void onNext(WatchResponse response) {
       for (Event event : response.getEventsList()) {
-        sum.add(event);
+        hasher.add(event);
       }
       int count = response.getEventsCount();
       if (count > 0 && response.getEvents(count - 1).getKv().getModRevision() >= until) {
-        all.complete(sum.text());
+        result.complete(hasher.summary());
       }
     }
 
     @Override
     public void onError(Throwable failure) {
-      all.completeExceptionally(failure);
+      result.completeExceptionally(failure);
     }
 
     @Override
     public void onCompleted() {
-      all.completeExceptionally(new AssertionError("the watch ended"));
+      result.completeExceptionally(new AssertionError("the watch ended"));
     }
 
     void cancel() {
@@ -146,7 +151,7 @@ record VisibleContentsHash(
       count++;
     }
 
-    String text() {
+    String summary() {
       return count + ", " + HexFormat.of().formatHex(digest.digest());
     }
 

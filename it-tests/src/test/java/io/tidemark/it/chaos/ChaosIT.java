@@ -24,7 +24,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 @ResourceIntensive
 class ChaosIT {
   /** The gate shares its cores with other tests. */
-  private static final Duration LIGHT_LOAD = Duration.ofMillis(80);
+  private static final Duration LIGHT_LOAD_THINK_TIME = Duration.ofMillis(80);
 
   /** Process, network, clock, disk and membership faults. The long tier injects every kind. */
   private static final List<FaultKind> GATE_FAULTS =
@@ -45,16 +45,17 @@ class ChaosIT {
   @Tag("chaos")
   @Timeout(value = 8, unit = TimeUnit.MINUTES)
   void commonFaultsWithAFixedSeed() throws IOException {
-    ChaosTestRunner.run(Long.getLong("it.seed", 1), 3, GATE_FAULTS, LIGHT_LOAD, directory);
+    ChaosTestRunner.run(
+        Long.getLong("it.seed", 1), 3, GATE_FAULTS, LIGHT_LOAD_THINK_TIME, directory);
   }
 
   @ParameterizedTest(name = "{0} members")
   @ValueSource(ints = {3, 5})
   @Tag("long")
   @Timeout(value = 20, unit = TimeUnit.MINUTES)
-  void everyFaultWithAFreshSeed(int members) throws IOException {
+  void historyPassesCheckersUnderAllFaults(int members) throws IOException {
     List<FaultKind> all = List.of(FaultKind.values());
     ChaosTestRunner.run(
-        ChaosTestRunner.freshSeed(), members, all, ChaosConfig.FULL_LOAD, directory);
+        ChaosTestRunner.newSeed(), members, all, ChaosConfig.FULL_LOAD_THINK_TIME, directory);
   }
 }

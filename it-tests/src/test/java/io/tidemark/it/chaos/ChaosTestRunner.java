@@ -29,14 +29,14 @@ final class ChaosTestRunner {
   /** The number of faults ends a run, or else JUnit's timeout does. */
   private static final Duration NO_TIME_LIMIT = Duration.ofDays(1);
 
-  private static final int WRITES_BETWEEN = 150;
-  private static final Set<FaultKind> DEPOSE_A_LEADER =
+  private static final int WRITES_BETWEEN_FAULTS = 150;
+  private static final Set<FaultKind> LEADER_DEPOSING_FAULTS =
       Set.of(FaultKind.KILL, FaultKind.ONE_WAY, FaultKind.PAUSE);
 
   private ChaosTestRunner() {}
 
   /** A new seed, unless the system property {@code it.seed} replays one. */
-  static long freshSeed() {
+  static long newSeed() {
     return Long.getLong("it.seed", System.nanoTime());
   }
 
@@ -46,17 +46,20 @@ final class ChaosTestRunner {
    * @param directory for the members' logs and the recorded history
    */
   static void run(
-      long seed, int members, List<FaultKind> wanted, Duration thinkTime, Path directory)
+      long seed, int members, List<FaultKind> requestedKinds, Duration thinkTime, Path directory)
       throws IOException {
     assumeTrue(Product.underTest() == Product.TIDEMARK, "etcd has no hook for links");
-    List<FaultKind> kinds = wanted.stream().filter(FaultKind::isAvailable).toList();
-    String replay = "-Dit.seed=" + seed + " replays this run; its files are in " + directory;
+    List<FaultKind> kinds = requestedKinds.stream().filter(FaultKind::isAvailable).toList();
+    String replayHint = "-Dit.seed=" + seed + " replays this run; its files are in " + directory;
     System.out.printf(
         "%d members, faults %s, unavailable on this machine %s%n%s%n",
         members,
-        kinds.stream().map(FaultKind::text).toList(),
-        wanted.stream().filter(kind -> !kinds.contains(kind)).map(FaultKind::text).toList(),
-        replay);
+        kinds.stream().map(FaultKind::flagName).toList(),
+        requestedKinds.stream()
+            .filter(kind -> !kinds.contains(kind))
+            .map(FaultKind::flagName)
+            .toList(),
+        replayHint);
     ChaosConfig plan =
         new ChaosConfig(
             NO_TIME_LIMIT,
@@ -64,54 +67,57 @@ final class ChaosTestRunner {
             members,
             kinds,
             kinds.size(),
-            WRITES_BETWEEN,
+            WRITES_BETWEEN_FAULTS,
             thinkTime,
             directory);
     try {
-      RunRecording recording = new ChaosRunner(plan, System.out::println).run();
+      RunRecording runRecording = new ChaosRunner(plan, System.out::println).run();
       Path file = directory.resolve("history.jsonl.gz");
-      RecordingFile.write(file, recording);
-      check(recording, kinds.size());
-      assertEquals(recording, RecordingFile.read(file));
+      RecordingFile.write(file, runRecording);
+      check(runRecording, kinds.size());
+      assertEquals(runRecording, RecordingFile.read(file));
     } catch (AssertionError | RuntimeException failure) {
-      throw new AssertionError(failure.getMessage() + "\n" + replay, failure);
+      throw new AssertionError(failure.getMessage() + "\n" + replayHint, failure);
     }
   }
 
-  private static void check(RunRecording recording, int faults) {
-    List<Violation> violations = RecordingChecker.check(recording);
-    ChaosResult verdict = ChaosResult.of(recording, violations);
-    System.out.println(verdict.line());
+  private static void check(RunRecording runRecording, int faults) {
+    List<Violation> violations = RecordingChecker.check(runRecording);
+    ChaosResult result = ChaosResult.of(runRecording, violations);
+    System.out.println(result.summary());
     assertEquals(List.of(), violations.stream().limit(5).toList());
-    assertTrue(verdict.passed(), verdict::line);
-    assertEquals(faults, verdict.faults());
-    for (FaultRecord fault : recording.faults()) {
-      if (fault.step().role() == ScheduledFault.Role.LEADER
-          && DEPOSE_A_LEADER.contains(fault.step().kind())) {
-        assertTrue(fault.detectMillis() > 0, () -> "no new leader after " + fault);
+    assertTrue(result.passed(), result::summary);
+    assertEquals(faults, result.faults());
+    for (FaultRecord fault : runRecording.faults()) {
+      if (fault.scheduled().role() == ScheduledFault.Role.LEADER
+          && LEADER_DEPOSING_FAULTS.contains(fault.scheduled().kind())) {
+        assertTrue(fault.failoverMillis() > 0, () -> "no new leader after " + fault);
       }
     }
 
     // A rule that had nothing to check proves nothing.
-    assertTrue(verdict.acknowledged() >= (faults + 1) * WRITES_BETWEEN, verdict::line);
-    assertTrue(verdict.watches() > 0 && verdict.holds() > 0, verdict::line);
-    double succeeded = (double) verdict.comparisonsSucceeded() / verdict.comparisons();
+    assertTrue(result.acknowledged() >= (faults + 1) * WRITES_BETWEEN_FAULTS, result::summary);
+    assertTrue(result.watches() > 0 && result.holds() > 0, result::summary);
+    double succeeded = (double) result.comparisonsSucceeded() / result.comparisons();
     assertEquals(0.5, succeeded, 0.1, "share of compare-and-swaps that succeeded");
-    assertServed(recording, "multi-key transaction", action -> action.puts().size() > 1);
+    assertServed(runRecording, "multi-key transaction", kvRequest -> kvRequest.puts().size() > 1);
     assertServed(
-        recording, "range", a -> a instanceof KvRequest.Read r && !r.range().end().isEmpty());
+        runRecording, "range", a -> a instanceof KvRequest.Read r && !r.range().end().isEmpty());
     assertServed(
-        recording, "read at a revision", a -> a instanceof KvRequest.Read r && r.revision() > 0);
+        runRecording, "read at a revision", a -> a instanceof KvRequest.Read r && r.revision() > 0);
     assertTrue(
-        recording.tapes().stream().anyMatch(tape -> tape.dueRevision() > 0 && tape.end().isEmpty()),
+        runRecording.watchRecordings().stream()
+            .anyMatch(
+                recording -> recording.expectedRevision() > 0 && recording.endStatus().isEmpty()),
         "no watch was checked for silence");
-    assertFalse(recording.leaseStates().isEmpty(), "no lease was compared between members");
+    assertFalse(runRecording.leaseStates().isEmpty(), "no lease was compared between members");
   }
 
-  private static void assertServed(RunRecording recording, String what, Predicate<KvRequest> kind) {
+  private static void assertServed(
+      RunRecording runRecording, String description, Predicate<KvRequest> kind) {
     assertTrue(
-        recording.operations().stream()
-            .anyMatch(o -> kind.test(o.action()) && o.outcome().done().isPresent()),
-        "no " + what + " was served");
+        runRecording.operations().stream()
+            .anyMatch(o -> kind.test(o.request()) && o.result().success().isPresent()),
+        "no " + description + " was served");
   }
 }

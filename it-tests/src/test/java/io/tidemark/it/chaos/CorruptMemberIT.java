@@ -28,54 +28,55 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 /** A member whose data differs is found and named; members that agree never are. */
 @Tag("chaos")
 class CorruptMemberIT {
-  private static final Duration SOON = Duration.ofSeconds(30);
-  private static final int KILLED_BY_TERM = 143;
-  private static final String AGREE = "successfully checked hash on whole cluster";
+  private static final Duration TIMEOUT = Duration.ofSeconds(30);
+  private static final int SIGTERM_EXIT_CODE = 143;
+  private static final String HASH_CHECK_PASSED = "successfully checked hash on whole cluster";
 
-  @RegisterExtension final ClustersExtension clusters = ClustersExtension.perTest();
+  @RegisterExtension final ClustersExtension clustersExtension = ClustersExtension.perTest();
 
   @Test
-  void oneAlteredValueIsFoundAfterACompaction() throws Exception {
+  void corruptValueRaisesAlarmAfterCompaction() throws Exception {
     ProcessCluster cluster =
-        clusters.start(
+        clustersExtension.start(
             ClusterSpec.of(3)
                 .flags(
                     "--compact-hash-check-time=200ms",
                     "--corrupt-check-time=500ms",
                     "--auto-compaction-retention=1s"));
-    agreesUnderWritesAndCompactions(cluster);
+    assertNoAlarmUnderWritesAndCompactions(cluster);
 
     int leader = cluster.awaitLeader();
-    int altered = cluster.otherThan(leader);
-    MemberProcess process = cluster.member(altered);
+    int corrupted = cluster.otherThan(leader);
+    MemberProcess process = cluster.member(corrupted);
     stop(process);
     StoreCorruptor.flipBit(process.spec().dataDir(), "k7");
-    cluster.restart(altered);
+    cluster.restart(corrupted);
 
-    long id = cluster.client(altered).status().answer().getHeader().getMemberId();
-    List<AlarmMember> named =
+    long id = cluster.client(corrupted).status().orThrow().getHeader().getMemberId();
+    List<AlarmMember> expectedAlarms =
         List.of(AlarmMember.newBuilder().setMemberID(id).setAlarm(AlarmType.CORRUPT).build());
     for (MemberClient client : cluster.clients()) {
-      Await.until("the alarm", SOON, () -> !alarms(client).isEmpty());
-      assertEquals(named, alarms(client));
-      assertEquals("DATA_LOSS etcdserver: corrupt cluster", client.put("more", "x").outcome());
+      Await.until("the alarm", TIMEOUT, () -> !alarms(client).isEmpty());
+      assertEquals(expectedAlarms, alarms(client));
+      assertEquals("DATA_LOSS etcdserver: corrupt cluster", client.put("more", "x").describe());
     }
-    staysOutIfToldToCompareItself(process);
+    assertInitialCorruptCheckFails(process);
   }
 
-  private static void agreesUnderWritesAndCompactions(ProcessCluster cluster) {
+  private static void assertNoAlarmUnderWritesAndCompactions(ProcessCluster cluster) {
     MemberProcess leader = cluster.member(cluster.awaitLeader());
     Await.until(
         "comparisons under writes",
-        SOON,
+        TIMEOUT,
         () -> {
           for (int i = 0; i < 30; i++) {
-            cluster.client(i % 3).put("k" + i, "value " + i).answer();
+            cluster.client(i % 3).put("k" + i, "value " + i).orThrow();
           }
-          return leader.output().lines().stream().filter(l -> l.contains(AGREE)).count() > 5;
+          return leader.output().lines().stream().filter(l -> l.contains(HASH_CHECK_PASSED)).count()
+              > 5;
         });
     for (int comparable = 0; comparable < 10; ) {
-      comparable += hashesAgree(cluster, cluster.client(0).put("k0", "x").answer()) ? 1 : 0;
+      comparable += compareHashes(cluster, cluster.client(0).put("k0", "x").orThrow()) ? 1 : 0;
     }
     for (MemberClient client : cluster.clients()) {
       assertEquals(List.of(), alarms(client));
@@ -84,27 +85,28 @@ class CorruptMemberIT {
   }
 
   /** False if the members answered under different compact revisions. */
-  private static boolean hashesAgree(ProcessCluster cluster, PutResponse newest) {
+  private static boolean compareHashes(ProcessCluster cluster, PutResponse newest) {
     long revision = newest.getHeader().getRevision();
     Set<Long> compacted = new HashSet<>();
     Set<Integer> hashes = new HashSet<>();
     for (MemberClient client : cluster.clients()) {
-      Await.until("no lag", SOON, () -> ReplicaStates.localRevision(client) >= revision);
-      CallResult<HashKVResponse> answer = client.hashKv(revision);
-      compacted.add(answer.answered() ? answer.answer().getCompactRevision() : Long.MAX_VALUE);
-      hashes.add(answer.answered() ? answer.answer().getHash() : 0);
+      Await.until("no lag", TIMEOUT, () -> ReplicaStates.localRevision(client) >= revision);
+      CallResult<HashKVResponse> response = client.hashKv(revision);
+      compacted.add(
+          response.isSuccess() ? response.orThrow().getCompactRevision() : Long.MAX_VALUE);
+      hashes.add(response.isSuccess() ? response.orThrow().getHash() : 0);
     }
     assertTrue(compacted.size() > 1 || hashes.size() == 1, () -> revision + ": " + hashes);
     return compacted.size() == 1;
   }
 
-  private static void staysOutIfToldToCompareItself(MemberProcess process) {
+  private static void assertInitialCorruptCheckFails(MemberProcess process) {
     stop(process);
     List<String> flags = new ArrayList<>(process.spec().flags());
     flags.add("--initial-corrupt-check=true");
-    process.respec(process.spec().among(process.spec().initialCluster(), flags));
+    process.setSpec(process.spec().withInitialCluster(process.spec().initialCluster(), flags));
     process.start();
-    assertEquals(1, process.awaitExit(SOON));
+    assertEquals(1, process.awaitExit(TIMEOUT));
     assertTrue(
         process.recentOutput().contains("found data inconsistency with peers"),
         process.recentOutput());
@@ -113,10 +115,10 @@ class CorruptMemberIT {
   /** As an administrator does, so that everything is on the disk. */
   private static void stop(MemberProcess process) {
     process.terminate();
-    assertEquals(KILLED_BY_TERM, process.awaitExit(SOON));
+    assertEquals(SIGTERM_EXIT_CODE, process.awaitExit(TIMEOUT));
   }
 
   private static List<AlarmMember> alarms(MemberClient client) {
-    return client.alarm(AlarmRequest.getDefaultInstance()).answer().getAlarmsList();
+    return client.alarm(AlarmRequest.getDefaultInstance()).orThrow().getAlarmsList();
   }
 }

@@ -27,41 +27,44 @@ import org.junit.jupiter.params.provider.CsvSource;
  */
 @ResourceIntensive
 class CrashRecoveryIT {
-  private static final Duration SERVES_AGAIN = Duration.ofSeconds(5);
+  private static final Duration MAX_RECOVERY_TIME = Duration.ofSeconds(5);
 
   /** The gate runs beside other things: there only a member that hangs is too late. */
-  private static final Duration SERVES_AGAIN_IN_THE_GATE =
-      TimeoutScale.stretch(Duration.ofSeconds(30));
+  private static final Duration MAX_RECOVERY_TIME_ON_SHARED_CPU =
+      TimeoutScale.scale(Duration.ofSeconds(30));
 
-  private static final Duration FLOWS = Duration.ofSeconds(60);
+  private static final Duration PROGRESS_TIMEOUT = Duration.ofSeconds(60);
 
-  @RegisterExtension final ClustersExtension clusters = ClustersExtension.perTest();
+  @RegisterExtension final ClustersExtension clustersExtension = ClustersExtension.perTest();
 
   @Tag("chaos")
   @ParameterizedTest(name = "{0} bytes, {1} clients, {2} ms apart, a snapshot each {3} entries")
   @CsvSource({"256, 8, 50, 150", "1048576, 2, 200, 10"})
-  void everyMemberOnce(int valueBytes, int writers, int thinkMillis, int snapshotCount) {
-    Duration think = Duration.ofMillis(thinkMillis);
-    kill(3, valueBytes, writers, think, snapshotCount, SERVES_AGAIN_IN_THE_GATE);
+  void everyMemberRecoversFromKill(
+      int valueBytes, int writers, int thinkMillis, int snapshotCount) {
+    Duration thinkTime = Duration.ofMillis(thinkMillis);
+    runKillRounds(
+        3, valueBytes, writers, thinkTime, snapshotCount, MAX_RECOVERY_TIME_ON_SHARED_CPU);
   }
 
   @Tag("long")
   @Timeout(value = 25, unit = TimeUnit.MINUTES)
   @ParameterizedTest(name = "{0} rounds, {1} bytes, {2} clients, a snapshot each {3} entries")
   @CsvSource({"20, 256, 16, 2000", "20, 1048576, 3, 100"})
-  void twentyRounds(int rounds, int valueBytes, int writers, int snapshotCount) {
-    kill(rounds, valueBytes, writers, Duration.ZERO, snapshotCount, SERVES_AGAIN);
+  void membersRecoverQuicklyFromRepeatedKills(
+      int rounds, int valueBytes, int writers, int snapshotCount) {
+    runKillRounds(rounds, valueBytes, writers, Duration.ZERO, snapshotCount, MAX_RECOVERY_TIME);
   }
 
-  private void kill(
+  private void runKillRounds(
       int rounds,
       int valueBytes,
       int writers,
-      Duration think,
+      Duration thinkTime,
       int snapshotCount,
-      Duration servesAgain) {
+      Duration maxRecoveryTime) {
     ProcessCluster cluster =
-        clusters.start(
+        clustersExtension.start(
             ClusterSpec.of(3)
                 .flags("--snapshot-count=" + snapshotCount, "--quota-backend-bytes=17179869184"));
     cluster.awaitLeader();
@@ -72,14 +75,14 @@ class CrashRecoveryIT {
       int victim = round % 3;
       try (UniqueKeyWriters load =
           UniqueKeyWriters.start("r" + round + "-", cluster.clients(), writers, valueBytes)
-              .think(think)) {
+              .withThinkTime(thinkTime)) {
         awaitSnapshotDue(cluster, victim, snapshotCount);
         cluster.kill(victim);
-        load.awaitAcknowledged(writers, FLOWS);
-        readyMillis.add(startMillis(cluster, victim));
+        load.awaitAcknowledged(writers, PROGRESS_TIMEOUT);
+        readyMillis.add(timeStartupMillis(cluster, victim));
         replayed =
             Math.max(replayed, cluster.metrics(victim).get("tidemark_raft_replayed_entries"));
-        load.awaitAcknowledged(writers, FLOWS);
+        load.awaitAcknowledged(writers, PROGRESS_TIMEOUT);
         acknowledged.addAll(load.stop());
       }
     }
@@ -93,30 +96,31 @@ class CrashRecoveryIT {
         readyMillis.get(rounds / 2),
         readyMillis.get(rounds - 1),
         replayed);
-    DurabilityAssertions.assertHolds(cluster, acknowledged, valueBytes);
+    DurabilityAssertions.assertAllMembersContain(cluster, acknowledged, valueBytes);
     long worst = readyMillis.get(rounds - 1);
-    assertTrue(worst <= servesAgain.toMillis(), () -> "ready after " + readyMillis);
+    assertTrue(worst <= maxRecoveryTime.toMillis(), () -> "ready after " + readyMillis);
   }
 
   /** The member has applied most of the entries after which its next snapshot comes. */
   private static void awaitSnapshotDue(ProcessCluster cluster, int member, int snapshotCount) {
     Await.until(
         "a snapshot nearly due on member " + member,
-        FLOWS,
+        PROGRESS_TIMEOUT,
         () -> {
           MemberMetrics metrics = cluster.metrics(member);
-          long since =
+          long entriesSinceSnapshot =
               metrics.get("etcd_server_proposals_applied_total")
                   - Math.max(0, metrics.get("tidemark_snapshot_index"));
-          return since >= snapshotCount * 6L / 10 && since < snapshotCount;
+          return entriesSinceSnapshot >= snapshotCount * 6L / 10
+              && entriesSinceSnapshot < snapshotCount;
         });
   }
 
-  private static long startMillis(ProcessCluster cluster, int member) {
-    long began = System.nanoTime();
+  private static long timeStartupMillis(ProcessCluster cluster, int member) {
+    long startNanos = System.nanoTime();
     cluster.member(member).start();
-    cluster.member(member).awaitReadyLine(FLOWS);
-    long millis = Duration.ofNanos(System.nanoTime() - began).toMillis();
+    cluster.member(member).awaitReadyLine(PROGRESS_TIMEOUT);
+    long millis = Duration.ofNanos(System.nanoTime() - startNanos).toMillis();
     cluster.awaitServing(member);
     return millis;
   }

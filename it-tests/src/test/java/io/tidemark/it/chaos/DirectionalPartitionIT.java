@@ -34,8 +34,8 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 @Tag("chaos")
 @SuppressWarnings("NullAway.Init")
 class DirectionalPartitionIT {
-  private static final Duration LIMIT = Duration.ofSeconds(30);
-  private static final Set<Integer> ALL = Set.of(0, 1, 2);
+  private static final Duration TIMEOUT = Duration.ofSeconds(30);
+  private static final Set<Integer> ALL_MEMBERS = Set.of(0, 1, 2);
   private static final long TTL_SECONDS = 600;
 
   @RegisterExtension static final ClustersExtension CLUSTERS = ClustersExtension.perClass();
@@ -50,7 +50,8 @@ class DirectionalPartitionIT {
   static void start() {
     assumeTrue(Product.underTest() == Product.TIDEMARK, "etcd has no hook for links");
     // Otherwise MemberAdd is rejected during the health interval after connections are reset.
-    cluster = CLUSTERS.start(ClusterSpec.of(3).onLinks().flags("--strict-reconfig-check=false"));
+    cluster =
+        CLUSTERS.start(ClusterSpec.of(3).withPeerProxies().flags("--strict-reconfig-check=false"));
   }
 
   @BeforeEach
@@ -63,60 +64,60 @@ class DirectionalPartitionIT {
   @AfterEach
   void heal() {
     cluster.links().heal();
-    ALL.forEach(cluster::awaitServing);
+    ALL_MEMBERS.forEach(cluster::awaitServing);
   }
 
   @Test
   void leaderAcceptsNoConnections() {
     cluster.links().blockInbound(leader);
-    assertServed(ALL);
+    assertServed(ALL_MEMBERS);
 
     // Again on new connections, which only the leader can open.
-    cluster.links().reset();
-    assertServed(ALL);
+    cluster.links().resetConnections();
+    assertServed(ALL_MEMBERS);
 
     // A change of the members needs the leader's permission.
     MemberClient client = cluster.client(follower);
-    URI peerUrl = URI.create("http://127.0.0.1:" + PortAllocator.free());
-    client.memberRemove(client.memberAdd(peerUrl, true).answer().getMember().getID()).answer();
+    URI peerUrl = URI.create("http://127.0.0.1:" + PortAllocator.allocate());
+    client.memberRemove(client.memberAdd(peerUrl, true).orThrow().getMember().getID()).orThrow();
     assertEquals(term, term());
   }
 
   @Test
   void oneFollowerCannotConnectToTheLeader() {
     cluster.links().blockConnections(follower, leader);
-    assertServed(ALL);
+    assertServed(ALL_MEMBERS);
     assertEquals(term, term());
   }
 
   @Test
   void leaderOpensNoConnections() {
     cluster.links().blockOutbound(leader);
-    Await.until("another leader", LIMIT, () -> cluster.awaitLeader() != leader);
+    Await.until("another leader", TIMEOUT, () -> cluster.awaitLeader() != leader);
     cluster.awaitServing(leader);
-    assertServed(ALL);
+    assertServed(ALL_MEMBERS);
   }
 
   /** The leader can't replicate to it, so it must say so to its clients and disturb nothing. */
   @Test
   void followerAcceptsNoConnections() {
     cluster.links().blockInbound(follower);
-    MemberClient cutOff = cluster.client(follower);
-    Await.until("no leader", LIMIT, () -> cutOff.status().answer().getLeader() == 0);
+    MemberClient partitioned = cluster.client(follower);
+    Await.until("no leader", TIMEOUT, () -> partitioned.status().orThrow().getLeader() == 0);
     assertServed(cluster.allBut(follower));
     assertEquals(term, term());
   }
 
   private long term() {
-    return cluster.client(leader).status().answer().getRaftTerm();
+    return cluster.client(leader).status().orThrow().getRaftTerm();
   }
 
   /** A write, a linearizable read and a keep-alive through each member, at the first attempt. */
   private static void assertServed(Set<Integer> members) {
     for (int member : members) {
       MemberClient client = cluster.client(member);
-      long revision = client.put("key", "x".repeat(1 << 20)).answer().getHeader().getRevision();
-      assertEquals(revision, client.get("key").answer().getKvs(0).getModRevision());
+      long revision = client.put("key", "x".repeat(1 << 20)).orThrow().getHeader().getRevision();
+      assertEquals(revision, client.get("key").orThrow().getKvs(0).getModRevision());
       long lease =
           LeaseGrpc.newBlockingStub(client.channel())
               .leaseGrant(LeaseGrantRequest.newBuilder().setTTL(TTL_SECONDS).build())
@@ -129,7 +130,7 @@ class DirectionalPartitionIT {
     CompletableFuture<Long> ttl = new CompletableFuture<>();
     StreamObserver<LeaseKeepAliveRequest> requests =
         LeaseGrpc.newStub(client.channel())
-            .withDeadlineAfter(LIMIT.toSeconds(), TimeUnit.SECONDS)
+            .withDeadlineAfter(TIMEOUT.toSeconds(), TimeUnit.SECONDS)
             .leaseKeepAlive(
                 new StreamObserver<>() {
                   @Override

@@ -22,7 +22,7 @@ import java.util.Map;
  * stores that are too large to compare whole.
  */
 final class DurabilityAssertions {
-  private static final Duration CATCH_UP = Duration.ofSeconds(120);
+  private static final Duration CATCH_UP_TIMEOUT = Duration.ofSeconds(120);
 
   /** What one page of a comparison may carry. */
   private static final int PAGE_BYTES = 8 << 20;
@@ -30,38 +30,39 @@ final class DurabilityAssertions {
   private DurabilityAssertions() {}
 
   /** Equal hashes, equal pairs, and among them each acknowledged one as it was written. */
-  static void assertHolds(
+  static void assertAllMembersContain(
       ProcessCluster cluster, List<UniqueKeyWriters.AcknowledgedPut> acknowledged, int valueBytes) {
-    long revision = cluster.client(0).get("health").answer().getHeader().getRevision();
+    long revision = cluster.client(0).get("health").orThrow().getHeader().getRevision();
     List<Integer> hashes = new ArrayList<>();
-    List<Map<String, KeyValue>> held = new ArrayList<>();
+    List<Map<String, KeyValue>> contents = new ArrayList<>();
     for (MemberClient member : cluster.clients()) {
       Await.until(
           "revision " + revision + " on a member",
-          CATCH_UP,
+          CATCH_UP_TIMEOUT,
           () -> ReplicaStates.localRevision(member) >= revision);
-      hashes.add(member.hashKv(revision).answer().getHash());
-      held.add(bare(member, revision, valueBytes));
+      hashes.add(member.hashKv(revision).orThrow().getHash());
+      contents.add(readWithoutValues(member, revision, valueBytes));
     }
     assertEquals(Collections.nCopies(hashes.size(), hashes.get(0)), hashes);
-    for (int member = 1; member < held.size(); member++) {
+    for (int member = 1; member < contents.size(); member++) {
       int other = member;
-      assertTrue(held.get(0).equals(held.get(other)), () -> "m0 and m" + other + " differ");
+      assertTrue(contents.get(0).equals(contents.get(other)), () -> "m0 and m" + other + " differ");
     }
-    for (UniqueKeyWriters.AcknowledgedPut written : acknowledged) {
+    for (UniqueKeyWriters.AcknowledgedPut put : acknowledged) {
       KeyValue expected =
           KeyValue.newBuilder()
-              .setKey(ByteString.copyFromUtf8(written.key()))
-              .setCreateRevision(written.revision())
-              .setModRevision(written.revision())
+              .setKey(ByteString.copyFromUtf8(put.key()))
+              .setCreateRevision(put.revision())
+              .setModRevision(put.revision())
               .setVersion(1)
               .build();
-      assertEquals(expected, held.get(0).get(written.key()));
+      assertEquals(expected, contents.get(0).get(put.key()));
     }
   }
 
   /** All pairs of a member; each value is compared with the one written, and left out. */
-  private static Map<String, KeyValue> bare(MemberClient member, long revision, int valueBytes) {
+  private static Map<String, KeyValue> readWithoutValues(
+      MemberClient member, long revision, int valueBytes) {
     Map<String, KeyValue> all = new HashMap<>();
     ByteString from = ByteString.copyFrom(new byte[] {0});
     while (true) {
@@ -75,17 +76,17 @@ final class DurabilityAssertions {
                       .setLimit(Math.min(5_000, PAGE_BYTES / valueBytes))
                       .setSerializable(true)
                       .build())
-              .answer()
+              .orThrow()
               .getKvsList();
       if (page.isEmpty()) {
         return all;
       }
-      for (KeyValue pair : page) {
-        String key = pair.getKey().toStringUtf8();
-        assertTrue(pair.getValue().equals(UniqueKeyWriters.value(key, valueBytes)), key);
-        assertEquals(1, pair.getVersion(), key);
-        all.put(key, pair.toBuilder().clearValue().build());
-        from = pair.getKey().concat(ByteString.copyFrom(new byte[] {0}));
+      for (KeyValue keyValue : page) {
+        String key = keyValue.getKey().toStringUtf8();
+        assertTrue(keyValue.getValue().equals(UniqueKeyWriters.value(key, valueBytes)), key);
+        assertEquals(1, keyValue.getVersion(), key);
+        all.put(key, keyValue.toBuilder().clearValue().build());
+        from = keyValue.getKey().concat(ByteString.copyFrom(new byte[] {0}));
       }
     }
   }

@@ -31,78 +31,78 @@ import org.junit.jupiter.api.extension.RegisterExtension;
  */
 @Tag("chaos")
 class FailpointsIT {
-  private static final Duration SOON = Duration.ofSeconds(20);
-  private static final int PANICKED = 2;
+  private static final Duration TIMEOUT = Duration.ofSeconds(20);
+  private static final int PANIC_EXIT_CODE = 2;
 
-  @RegisterExtension final ClustersExtension clusters = ClustersExtension.perTest();
+  @RegisterExtension final ClustersExtension clustersExtension = ClustersExtension.perTest();
   private final HttpClient http = HttpClient.newHttpClient();
   private int port;
 
-  private String ask(String method, String path, String body) throws Exception {
-    var answer =
+  private String sendHttp(String method, String path, String body) throws Exception {
+    var response =
         http.send(
             HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + port + path))
                 .method(method, BodyPublishers.ofString(body))
                 .build(),
             BodyHandlers.ofString());
-    return answer.statusCode() + " " + answer.body();
+    return response.statusCode() + " " + response.body();
   }
 
   /** etcd issue 15247. */
   @Test
   void leaderWhoseDiskStallsIsReplaced() throws Exception {
     assumeTrue(Product.underTest() == Product.TIDEMARK, "etcd is built without gofail");
-    ProcessCluster cluster = clusters.start(ClusterSpec.of(3));
+    ProcessCluster cluster = clustersExtension.start(ClusterSpec.of(3));
     restartWithFailpoints(cluster);
-    long stalled = cluster.client(0).status().answer().getHeader().getMemberId();
+    long stalled = cluster.client(0).status().orThrow().getHeader().getMemberId();
     MoveLeaderResponse unused =
         MaintenanceGrpc.newBlockingStub(cluster.client(cluster.awaitLeader()).channel())
             .moveLeader(MoveLeaderRequest.newBuilder().setTargetID(stalled).build());
-    cluster.client(0).put("a", "1").answer();
+    cluster.client(0).put("a", "1").orThrow();
 
-    assertEquals("204 ", ask("PUT", "/raftBeforeSave", "sleep(\"10m\")"));
+    assertEquals("204 ", sendHttp("PUT", "/raftBeforeSave", "sleep(\"10m\")"));
 
     // The followers have the entry, so the next leader commits it.
-    assertEquals(3, cluster.client(1).put("a", "2").answer().getHeader().getRevision());
+    assertEquals(3, cluster.client(1).put("a", "2").orThrow().getHeader().getRevision());
     assertNotEquals(0, cluster.awaitLeader(cluster.allBut(0)));
-    assertEquals(4, cluster.client(2).put("a", "3").answer().getHeader().getRevision());
+    assertEquals(4, cluster.client(2).put("a", "3").orThrow().getHeader().getRevision());
     cluster.kill(0);
   }
 
   private void restartWithFailpoints(ProcessCluster cluster) {
     MemberProcess member = cluster.member(0);
     cluster.kill(0);
-    port = PortAllocator.free();
-    member.respec(member.spec().with(Map.of("GOFAIL_HTTP", "127.0.0.1:" + port)));
+    port = PortAllocator.allocate();
+    member.setSpec(member.spec().withEnvironment(Map.of("GOFAIL_HTTP", "127.0.0.1:" + port)));
     cluster.restart(0);
   }
 
   @Test
-  void memberThatDiesAfterApplyingKeepsWhatItApplied() throws Exception {
+  void appliedEntrySurvivesPanicAfterApply() throws Exception {
     assumeTrue(Product.underTest() == Product.TIDEMARK, "etcd is built without gofail");
-    ProcessCluster cluster = clusters.start(ClusterSpec.of(1));
+    ProcessCluster cluster = clustersExtension.start(ClusterSpec.of(1));
     MemberProcess member = cluster.member(0);
-    cluster.client(0).put("a", "1").answer();
+    cluster.client(0).put("a", "1").orThrow();
     restartWithFailpoints(cluster);
 
-    assertEquals("204 ", ask("PUT", "/beforeApplyOneEntryNormal", "1*sleep(700)"));
-    long began = System.nanoTime();
-    assertEquals(3, cluster.client(0).put("a", "2").answer().getHeader().getRevision());
-    assertTrue(System.nanoTime() - began >= Duration.ofMillis(700).toNanos());
-    assertEquals("200 1", ask("GET", "/beforeApplyOneEntryNormal/count", ""));
+    assertEquals("204 ", sendHttp("PUT", "/beforeApplyOneEntryNormal", "1*sleep(700)"));
+    long startNanos = System.nanoTime();
+    assertEquals(3, cluster.client(0).put("a", "2").orThrow().getHeader().getRevision());
+    assertTrue(System.nanoTime() - startNanos >= Duration.ofMillis(700).toNanos());
+    assertEquals("200 1", sendHttp("GET", "/beforeApplyOneEntryNormal/count", ""));
 
-    assertEquals("204 ", ask("PUT", "/afterApplyOneEntryNormal", "panic"));
-    assertFalse(cluster.client(0).put("a", "3").answered());
-    assertEquals(PANICKED, member.awaitExit(SOON));
+    assertEquals("204 ", sendHttp("PUT", "/afterApplyOneEntryNormal", "panic"));
+    assertFalse(cluster.client(0).put("a", "3").isSuccess());
+    assertEquals(PANIC_EXIT_CODE, member.awaitExit(TIMEOUT));
     assertTrue(
         member.recentOutput().contains("failpoint panic: afterApplyOneEntryNormal"),
         member::recentOutput);
     cluster.restart(0);
-    var read = cluster.client(0).get("a").answer();
+    var read = cluster.client(0).get("a").orThrow();
     assertEquals("3", read.getKvs(0).getValue().toStringUtf8());
     assertEquals(4, read.getHeader().getRevision());
     assertEquals(
         "404 failed to GET: failpoint: failpoint is disabled\n",
-        ask("GET", "/afterApplyOneEntryNormal", ""));
+        sendHttp("GET", "/afterApplyOneEntryNormal", ""));
   }
 }

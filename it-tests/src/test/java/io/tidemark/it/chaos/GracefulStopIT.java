@@ -21,28 +21,30 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 @Tag("chaos")
 class GracefulStopIT {
   /** The goal is 2 s; a loaded machine gets more. */
-  private static final Duration EXIT = Duration.ofSeconds(5);
+  private static final Duration EXIT_TIMEOUT = Duration.ofSeconds(5);
 
-  private static final Duration FLOWS_AGAIN = Duration.ofSeconds(30);
-  private static final Duration THINK = Duration.ofMillis(5);
-  private static final int KILLED_BY_TERM = 128 + 15;
+  private static final Duration PROGRESS_TIMEOUT = Duration.ofSeconds(30);
+  private static final Duration THINK_TIME = Duration.ofMillis(5);
+  private static final int SIGTERM_EXIT_CODE = 128 + 15;
 
-  @RegisterExtension final ClustersExtension clusters = ClustersExtension.perTest();
+  @RegisterExtension final ClustersExtension clustersExtension = ClustersExtension.perTest();
 
   @Test
-  void leaderEndsAndHandsOver() {
-    ProcessCluster cluster = clusters.start(ClusterSpec.of(3));
+  void leaderTransfersLeadershipAndExitsOnSigterm() {
+    ProcessCluster cluster = clustersExtension.start(ClusterSpec.of(3));
     int leader = cluster.awaitLeader();
     List<KvOperation> history;
-    try (KvWorkload load = KvWorkload.start("t", cluster.clients(), 6, 5, 1).think(THINK)) {
-      load.awaitChanges(100, FLOWS_AGAIN);
+    try (KvWorkload load =
+        KvWorkload.start("t", cluster.clients(), 6, 5, 1).withThinkTime(THINK_TIME)) {
+      load.awaitChanges(100, PROGRESS_TIMEOUT);
       cluster.member(leader).terminate();
-      assertEquals(KILLED_BY_TERM, cluster.member(leader).awaitExit(EXIT));
-      load.awaitChanges(100, FLOWS_AGAIN);
+      assertEquals(SIGTERM_EXIT_CODE, cluster.member(leader).awaitExit(EXIT_TIMEOUT));
+      load.awaitChanges(100, PROGRESS_TIMEOUT);
       assertNotEquals(leader, cluster.awaitLeader(cluster.allBut(leader)));
       history = load.stop();
     }
     cluster.restart(leader);
-    HistoryAssertions.assertHistory(new EventLog(ReplicaStates.agreed(cluster).events()), history);
+    HistoryAssertions.assertHistory(
+        new EventLog(ReplicaStates.assertConsistent(cluster).events()), history);
   }
 }

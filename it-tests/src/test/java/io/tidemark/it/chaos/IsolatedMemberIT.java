@@ -42,10 +42,10 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 @Tag("chaos")
 @SuppressWarnings("NullAway.Init")
 class IsolatedMemberIT {
-  private static final Duration PATIENCE = Duration.ofSeconds(30);
+  private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
   /** What the contract allows a member to say that cannot reach a quorum. */
-  private static final Set<String> CUT_OFF =
+  private static final Set<String> NO_QUORUM_ERRORS =
       Set.of(
           "UNAVAILABLE etcdserver: no leader",
           "UNAVAILABLE etcdserver: request timed out",
@@ -54,14 +54,14 @@ class IsolatedMemberIT {
           "UNAVAILABLE etcdserver: leader changed");
 
   /** A thread per call. */
-  private static final Executor CALLERS =
+  private static final Executor THREAD_PER_CALL =
       call -> {
         Thread thread = new Thread(call, "it-isolated-caller");
         thread.setDaemon(true);
         thread.start();
       };
 
-  private static final Pattern LAG =
+  private static final Pattern LAG_JSON =
       Pattern.compile(
           "\"Lag\":\\{\"appliedRevision\":(\\d+),\"dispatchedRevision\":(\\d+),"
               + "\"leaderCommit\":(\\d+),\"entries\":\\d+,\"ageMillis\":(\\d+)}");
@@ -73,67 +73,69 @@ class IsolatedMemberIT {
   @BeforeAll
   static void start() {
     assumeTrue(Product.underTest() == Product.TIDEMARK, "etcd has no hook for links");
-    cluster = CLUSTERS.start(ClusterSpec.of(3).onLinks());
+    cluster = CLUSTERS.start(ClusterSpec.of(3).withPeerProxies());
   }
 
   @Test
-  void follower() {
-    isolate(cluster.otherThan(cluster.awaitLeader()));
+  void isolatedFollowerServesOnlyLocalRequests() {
+    isolateAndVerify(cluster.otherThan(cluster.awaitLeader()));
   }
 
   @Test
-  void leader() {
-    isolate(cluster.awaitLeader());
+  void isolatedLeaderServesOnlyLocalRequests() {
+    isolateAndVerify(cluster.awaitLeader());
   }
 
-  private static void isolate(int member) {
+  private static void isolateAndVerify(int member) {
     MemberClient isolated = cluster.client(member);
     MemberClient other = cluster.client(cluster.otherThan(member));
-    long before = isolated.put("key", "before").answer().getHeader().getRevision();
-    WatchCreateRequest everything = ReplicaStates.everythingFrom(before);
-    WatchProbe watch = CLUSTERS.closing(isolated.watch()).create(everything);
+    long before = isolated.put("key", "before").orThrow().getHeader().getRevision();
+    WatchCreateRequest watchAll = ReplicaStates.watchAllFrom(before);
+    WatchProbe watch = CLUSTERS.register(isolated.watch()).create(watchAll);
     watch.awaitRevision(0, before);
-    WatchProbe demanding = CLUSTERS.closing(isolated.wantingLeader().watch()).create(everything);
-    demanding.awaitRevision(0, before);
+    WatchProbe requireLeaderWatch =
+        CLUSTERS.register(isolated.requireLeader().watch()).create(watchAll);
+    requireLeaderWatch.awaitRevision(0, before);
 
-    long warned = warnings(member);
+    long warningsBefore = heartbeatWarningCount(member);
     cluster.links().isolate(member);
-    Await.until("a warning", PATIENCE, () -> warnings(member) > warned);
+    Await.until("a warning", TIMEOUT, () -> heartbeatWarningCount(member) > warningsBefore);
     cluster.awaitLeader(cluster.allBut(member));
     for (int i = 0; i < 50; i++) {
-      other.put("key", "during " + i).answer();
+      other.put("key", "during " + i).orThrow();
     }
-    refusesAll(
+    assertAllUnavailable(
         () -> isolated.put("key", "lost"), () -> isolated.get("key"), () -> isolated.delete("key"));
-    assertEquals("before", isolated.getLocal("key").answer().getKvs(0).getValue().toStringUtf8());
-    assertEquals(before, isolated.getLocal("key").answer().getHeader().getRevision());
-    knowsNoLeader(isolated);
-    Status end = demanding.awaitEnd(PATIENCE);
+    assertEquals(
+        "before", isolated.getSerializable("key").orThrow().getKvs(0).getValue().toStringUtf8());
+    assertEquals(before, isolated.getSerializable("key").orThrow().getHeader().getRevision());
+    assertReportsNoLeader(isolated);
+    Status end = requireLeaderWatch.awaitEnd(TIMEOUT);
     assertEquals("UNAVAILABLE etcdserver: no leader", end.getCode() + " " + end.getDescription());
-    showsHowOldItsNewsIs(member, before);
+    assertReportsLeaderCommitAge(member, before);
     watch.requestProgress();
     watch.await(
         "progress at its own revision",
         r -> r.getWatchId() == -1 && r.getHeader().getRevision() == before);
-    assertFalse(watch.ended());
+    assertFalse(watch.hasEnded());
     assertEquals(1, watch.events(0).size());
 
     cluster.links().heal();
     cluster.awaitServing(member);
     Await.until(
         "fresh news of the leader",
-        PATIENCE,
+        TIMEOUT,
         () ->
             cluster.metrics(member).get("tidemark_leader_commit_age_milliseconds") < 1_000
                 && cluster.metrics(member).get("tidemark_leader_commit_index") > 0);
-    long last = isolated.put("key", "after").answer().getHeader().getRevision();
+    long last = isolated.put("key", "after").orThrow().getHeader().getRevision();
     watch.awaitRevision(0, last);
-    ReplicaStates.State state = ReplicaStates.agreed(cluster);
-    HistoryAssertions.assertWatch(new EventLog(state.events()), everything, 0, watch, last);
-    assertEquals("after", state.pairs().get(0).getValue().toStringUtf8());
+    ReplicaStates.State state = ReplicaStates.assertConsistent(cluster);
+    HistoryAssertions.assertWatch(new EventLog(state.events()), watchAll, 0, watch, last);
+    assertEquals("after", state.kvs().get(0).getValue().toStringUtf8());
   }
 
-  private static long warnings(int member) {
+  private static long heartbeatWarningCount(int member) {
     return cluster.member(member).output().lines().stream()
         .filter(line -> line.contains("no heartbeat from the leader"))
         .count();
@@ -141,17 +143,19 @@ class IsolatedMemberIT {
 
   /** Side by side: each may wait for the whole request timeout. */
   @SafeVarargs
-  private static void refusesAll(Supplier<CallResult<?>>... calls) {
+  private static void assertAllUnavailable(Supplier<CallResult<?>>... calls) {
     List<CompletableFuture<CallResult<?>>> attempts =
-        Arrays.stream(calls).map(call -> CompletableFuture.supplyAsync(call, CALLERS)).toList();
+        Arrays.stream(calls)
+            .map(call -> CompletableFuture.supplyAsync(call, THREAD_PER_CALL))
+            .toList();
     for (CompletableFuture<CallResult<?>> attempt : attempts) {
-      String outcome = attempt.join().outcome();
-      assertTrue(CUT_OFF.contains(outcome), outcome);
+      String outcome = attempt.join().describe();
+      assertTrue(NO_QUORUM_ERRORS.contains(outcome), outcome);
     }
   }
 
   /** In its metrics and to {@code tidemarkctl}: an age that grows, beside its own revisions. */
-  private static void showsHowOldItsNewsIs(int member, long revision) {
+  private static void assertReportsLeaderCommitAge(int member, long revision) {
     MemberMetrics first = cluster.metrics(member);
     long age = first.get("tidemark_leader_commit_age_milliseconds");
     assertTrue(age >= 1_000, () -> "age " + age);
@@ -159,24 +163,25 @@ class IsolatedMemberIT {
     assertEquals(revision, first.get("tidemark_watch_dispatched_revision"));
     ExternalCommand.Result status =
         ExternalCommand.of(Product.script("tidemarkctl").toString())
-            .with("--endpoints=" + cluster.endpoint(member), "-w", "json", "endpoint", "status")
-            .run(PATIENCE);
-    Matcher lag = LAG.matcher(status.out());
-    assertTrue(lag.find(), status::all);
+            .withArgs("--endpoints=" + cluster.endpoint(member), "-w", "json", "endpoint", "status")
+            .run(TIMEOUT);
+    Matcher lag = LAG_JSON.matcher(status.out());
+    assertTrue(lag.find(), status::describe);
     assertEquals(revision, Long.parseLong(lag.group(1)));
     assertEquals(revision, Long.parseLong(lag.group(2)));
     assertEquals(first.get("tidemark_leader_commit_index"), Long.parseLong(lag.group(3)));
-    assertTrue(Long.parseLong(lag.group(4)) > age, status::all);
+    assertTrue(Long.parseLong(lag.group(4)) > age, status::describe);
   }
 
-  private static void knowsNoLeader(MemberClient isolated) {
+  private static void assertReportsNoLeader(MemberClient isolated) {
     Await.until(
         "the member to say that it has no leader",
-        PATIENCE,
-        () -> isolated.status().answer().getLeader() == 0);
-    StatusResponse status = isolated.status().answer();
+        TIMEOUT,
+        () -> isolated.status().orThrow().getLeader() == 0);
+    StatusResponse status = isolated.status().orThrow();
     assertTrue(status.getErrorsList().contains("etcdserver: no leader"), status::toString);
     assertEquals(
-        "UNAVAILABLE etcdserver: no leader", isolated.wantingLeader().getLocal("key").outcome());
+        "UNAVAILABLE etcdserver: no leader",
+        isolated.requireLeader().getSerializable("key").describe());
   }
 }

@@ -42,32 +42,33 @@ class LeaseExpiryIT {
   private static final long TTL_SECONDS = 4;
 
   /** The clock's interval in the log, an election, and a second. */
-  private static final Duration LATE_MAX = TimeoutScale.stretch(Duration.ofSeconds(1 + 3 + 1));
+  private static final Duration MAX_EXPIRY_DELAY =
+      TimeoutScale.scale(Duration.ofSeconds(1 + 3 + 1));
 
-  private static final Duration ONE_ANSWER = Duration.ofSeconds(2);
-  private static final Duration PACE = Duration.ofMillis(500);
-  private static final Duration PAUSED = Duration.ofSeconds(2);
-  private static final Duration LIMIT = Duration.ofSeconds(30);
-  private static final ByteString KEYS = ByteString.copyFromUtf8("life/");
-  private static final ByteString KEYS_END = ByteString.copyFromUtf8("life0");
+  private static final Duration RPC_TIMEOUT = Duration.ofSeconds(2);
+  private static final Duration KEEP_ALIVE_INTERVAL = Duration.ofMillis(500);
+  private static final Duration PAUSE_DURATION = Duration.ofSeconds(2);
+  private static final Duration TIMEOUT = Duration.ofSeconds(30);
+  private static final ByteString KEY_PREFIX = ByteString.copyFromUtf8("life/");
+  private static final ByteString KEY_RANGE_END = ByteString.copyFromUtf8("life0");
 
-  @RegisterExtension final ClustersExtension clusters = ClustersExtension.perTest();
+  @RegisterExtension final ClustersExtension clustersExtension = ClustersExtension.perTest();
 
   @Test
   @Tag("chaos")
-  void noLeaseEndsEarlyAndNoneMuchLater() throws Exception {
-    live(12, 1);
+  void leasesExpireOnTimeAcrossLeaderFailures() throws Exception {
+    runRounds(12, 1);
   }
 
   @Test
   @Tag("long")
-  void noLeaseEndsEarlyAndNoneMuchLaterInManyRounds() throws Exception {
-    live(60, 5);
+  void leasesExpireOnTimeAcrossRepeatedLeaderFailures() throws Exception {
+    runRounds(60, 5);
   }
 
   /** In each round a leader is killed and the next one paused; some holders go silent meanwhile. */
-  private void live(int leases, int rounds) throws Exception {
-    ProcessCluster cluster = clusters.start(ClusterSpec.of(3));
+  private void runRounds(int leases, int rounds) throws Exception {
+    ProcessCluster cluster = clustersExtension.start(ClusterSpec.of(3));
     List<LeaseHolder> holders = new ArrayList<>();
     for (int i = 0; i < leases; i++) {
       holders.add(new LeaseHolder(cluster, 100 + i, i % 3));
@@ -75,66 +76,75 @@ class LeaseExpiryIT {
     ExecutorService threads = Executors.newFixedThreadPool(leases + 3);
     try {
       List<Future<?>> running = new ArrayList<>();
-      holders.forEach(holder -> running.add(threads.submit(holder::keepAlive)));
+      holders.forEach(leaseHolder -> running.add(threads.submit(leaseHolder::keepAlive)));
       for (int member = 0; member < 3; member++) {
         MemberClient client = cluster.client(member);
-        running.add(threads.submit(() -> watchTheKeys(client, holders)));
+        running.add(threads.submit(() -> pollKeys(client, holders)));
       }
-      int silenced = leases / (rounds + 1);
+      int stoppedPerRound = leases / (rounds + 1);
       for (int round = 0; round < rounds; round++) {
-        List<LeaseHolder> silent = holders.subList(round * silenced, (round + 1) * silenced);
-        killAndPause(cluster, holders, silent);
-        silent.forEach(LeaseHolder::awaitEnd);
+        List<LeaseHolder> stopping =
+            holders.subList(round * stoppedPerRound, (round + 1) * stoppedPerRound);
+        killThenPauseLeader(cluster, holders, stopping);
+        stopping.forEach(LeaseHolder::awaitExpiry);
       }
       holders.forEach(LeaseHolder::stop);
-      holders.forEach(LeaseHolder::awaitEnd);
+      holders.forEach(LeaseHolder::awaitExpiry);
       for (Future<?> each : running) {
-        each.get(LIMIT.toSeconds(), TimeUnit.SECONDS);
+        each.get(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
       }
     } finally {
       threads.shutdownNow();
     }
     System.out.printf(
         "ms beyond the time to live, since the last answered renewal: %s; since the last try: %s%n",
-        holders.stream().mapToLong(h -> h.beyond(h.answeredSentAt).toMillis()).summaryStatistics(),
         holders.stream()
-            .mapToLong(h -> h.beyond(h.lastTryAt.get()).toMillis())
+            .mapToLong(h -> h.timePastTtl(h.lastAckedSentAtNanos).toMillis())
+            .summaryStatistics(),
+        holders.stream()
+            .mapToLong(h -> h.timePastTtl(h.lastAttemptAtNanos.get()).toMillis())
             .summaryStatistics());
-    holders.forEach(LeaseHolder::judge);
+    holders.forEach(LeaseHolder::assertExpiredOnTime);
   }
 
   /** Leases of the silent end while the next leader is on its way, or the old one comes back. */
-  private static void killAndPause(
-      ProcessCluster cluster, List<LeaseHolder> all, List<LeaseHolder> silent) {
+  private static void killThenPauseLeader(
+      ProcessCluster cluster, List<LeaseHolder> all, List<LeaseHolder> stopping) {
     int killed = cluster.awaitLeader();
     cluster.kill(killed);
     int paused = cluster.awaitLeader(cluster.allBut(killed));
     cluster.restart(killed);
-    silent.forEach(LeaseHolder::stop);
+    stopping.forEach(LeaseHolder::stop);
     cluster.member(paused).pause();
     cluster.awaitLeader(cluster.allBut(paused));
-    LockSupport.parkNanos(PAUSED.toNanos());
+    LockSupport.parkNanos(PAUSE_DURATION.toNanos());
     cluster.member(paused).resume();
-    all.forEach(holder -> holder.resumed(paused));
+    all.forEach(leaseHolder -> leaseHolder.onMemberResumed(paused));
   }
 
   /**
    * Notes when each key is gone, by linearizable reads of all keys at once through one member.
    * While there is no leader there are neither reads nor expiries.
    */
-  private static void watchTheKeys(MemberClient anyClient, List<LeaseHolder> holders) {
-    MemberClient client = anyClient.patient(ONE_ANSWER);
+  private static void pollKeys(MemberClient anyClient, List<LeaseHolder> holders) {
+    MemberClient client = anyClient.withTimeout(RPC_TIMEOUT);
     RangeRequest all =
-        RangeRequest.newBuilder().setKey(KEYS).setRangeEnd(KEYS_END).setKeysOnly(true).build();
-    while (holders.stream().anyMatch(holder -> !holder.gone())) {
-      client.redial();
+        RangeRequest.newBuilder()
+            .setKey(KEY_PREFIX)
+            .setRangeEnd(KEY_RANGE_END)
+            .setKeysOnly(true)
+            .build();
+    while (holders.stream().anyMatch(leaseHolder -> !leaseHolder.isExpired())) {
+      client.resetConnectBackoff();
       var read = client.range(all);
-      if (read.answered()) {
-        Set<String> there =
-            read.answer().getKvsList().stream()
-                .map(pair -> pair.getKey().toStringUtf8())
+      if (read.isSuccess()) {
+        Set<String> presentKeys =
+            read.orThrow().getKvsList().stream()
+                .map(keyValue -> keyValue.getKey().toStringUtf8())
                 .collect(Collectors.toSet());
-        holders.stream().filter(h -> !there.contains(h.key())).forEach(LeaseHolder::seenGone);
+        holders.stream()
+            .filter(h -> !presentKeys.contains(h.key()))
+            .forEach(LeaseHolder::markExpired);
       }
       LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(20));
     }
@@ -144,27 +154,27 @@ class LeaseExpiryIT {
   private static final class LeaseHolder {
     final ProcessCluster cluster;
     final long lease;
-    private final AtomicLong goneAt = new AtomicLong();
+    private final AtomicLong expiredAtNanos = new AtomicLong();
     private volatile boolean stopped;
 
     /** When the last renewal that was answered was sent. */
-    private volatile long answeredSentAt;
+    private volatile long lastAckedSentAtNanos;
 
     /** The last moment at which a try, answered or not, may have renewed the lease. */
-    private final AtomicLong lastTryAt = new AtomicLong();
+    private final AtomicLong lastAttemptAtNanos = new AtomicLong();
 
-    private final Set<Integer> unanswered = ConcurrentHashMap.newKeySet();
+    private final Set<Integer> membersWithUnackedRenewal = ConcurrentHashMap.newKeySet();
     private int member;
 
     LeaseHolder(ProcessCluster cluster, long lease, int member) {
       this.cluster = cluster;
       this.lease = lease;
       this.member = member;
-      this.answeredSentAt = System.nanoTime();
+      this.lastAckedSentAtNanos = System.nanoTime();
       var unused =
           LeaseGrpc.newBlockingStub(cluster.client(member).channel())
               .leaseGrant(LeaseGrantRequest.newBuilder().setID(lease).setTTL(TTL_SECONDS).build());
-      lastTryAt.set(System.nanoTime());
+      lastAttemptAtNanos.set(System.nanoTime());
       assertTrue(
           cluster
               .client(member)
@@ -173,20 +183,20 @@ class LeaseExpiryIT {
                       .setKey(ByteString.copyFromUtf8(key()))
                       .setLease(lease)
                       .build())
-              .answered());
+              .isSuccess());
     }
 
     String key() {
       return "life/" + lease;
     }
 
-    boolean gone() {
-      return goneAt.get() != 0;
+    boolean isExpired() {
+      return expiredAtNanos.get() != 0;
     }
 
     /** The first to see it counts. */
-    void seenGone() {
-      goneAt.compareAndSet(0, System.nanoTime());
+    void markExpired() {
+      expiredAtNanos.compareAndSet(0, System.nanoTime());
     }
 
     void stop() {
@@ -194,44 +204,44 @@ class LeaseExpiryIT {
     }
 
     /** A member goes on, perhaps with a renewal that nobody waits for any more. */
-    void resumed(int resumedMember) {
-      if (unanswered.contains(resumedMember)) {
-        lastTryAt.accumulateAndGet(System.nanoTime(), Math::max);
+    void onMemberResumed(int resumedMember) {
+      if (membersWithUnackedRenewal.contains(resumedMember)) {
+        lastAttemptAtNanos.accumulateAndGet(System.nanoTime(), Math::max);
       }
     }
 
     void keepAlive() {
-      while (!stopped && !gone()) {
+      while (!stopped && !isExpired()) {
         long sentAt = System.nanoTime();
         long ttl = renew();
-        lastTryAt.set(System.nanoTime());
+        lastAttemptAtNanos.set(System.nanoTime());
         if (ttl > 0) {
           assertEquals(TTL_SECONDS, ttl);
-          answeredSentAt = sentAt;
-          unanswered.remove(member);
+          lastAckedSentAtNanos = sentAt;
+          membersWithUnackedRenewal.remove(member);
         } else if (ttl == 0) {
           return;
         } else {
-          unanswered.add(member);
+          membersWithUnackedRenewal.add(member);
           member = (member + 1) % 3;
         }
-        LockSupport.parkNanos(PACE.toNanos());
+        LockSupport.parkNanos(KEEP_ALIVE_INTERVAL.toNanos());
       }
     }
 
     /** The answered time to live, or -1 for no answer. */
     private long renew() {
       MemberClient client = cluster.client(member);
-      client.redial();
+      client.resetConnectBackoff();
       BlockingClientCall<LeaseKeepAliveRequest, LeaseKeepAliveResponse> call =
           LeaseGrpc.newBlockingV2Stub(client.channel())
-              .withDeadlineAfter(ONE_ANSWER.toMillis(), TimeUnit.MILLISECONDS)
+              .withDeadlineAfter(RPC_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
               .leaseKeepAlive();
       try {
         call.write(LeaseKeepAliveRequest.newBuilder().setID(lease).build());
-        LeaseKeepAliveResponse answer = call.read();
-        return answer == null ? -1 : answer.getTTL();
-      } catch (io.grpc.StatusException | StatusRuntimeException failed) {
+        LeaseKeepAliveResponse response = call.read();
+        return response == null ? -1 : response.getTTL();
+      } catch (io.grpc.StatusException | StatusRuntimeException e) {
         return -1;
       } catch (InterruptedException e) {
         Thread.currentThread().interrupt();
@@ -241,20 +251,20 @@ class LeaseExpiryIT {
       }
     }
 
-    void awaitEnd() {
-      Await.until(key() + " is gone", LIMIT, this::gone);
+    void awaitExpiry() {
+      Await.until(key() + " is gone", TIMEOUT, this::isExpired);
     }
 
     /** How much longer than its time to live it lived from that moment on. */
-    Duration beyond(long nanos) {
-      return Duration.ofNanos(goneAt.get() - nanos).minusSeconds(TTL_SECONDS);
+    Duration timePastTtl(long nanos) {
+      return Duration.ofNanos(expiredAtNanos.get() - nanos).minusSeconds(TTL_SECONDS);
     }
 
-    void judge() {
-      Duration early = beyond(answeredSentAt).negated();
+    void assertExpiredOnTime() {
+      Duration early = timePastTtl(lastAckedSentAtNanos).negated();
       assertTrue(early.compareTo(Duration.ZERO) <= 0, () -> key() + " ended " + early + " early");
-      Duration late = beyond(lastTryAt.get());
-      assertTrue(late.compareTo(LATE_MAX) <= 0, () -> key() + " ended " + late + " late");
+      Duration late = timePastTtl(lastAttemptAtNanos.get());
+      assertTrue(late.compareTo(MAX_EXPIRY_DELAY) <= 0, () -> key() + " ended " + late + " late");
     }
   }
 }

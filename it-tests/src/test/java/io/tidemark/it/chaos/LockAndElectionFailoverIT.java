@@ -53,62 +53,62 @@ import org.junit.jupiter.api.extension.RegisterExtension;
  */
 class LockAndElectionFailoverIT {
   private static final ByteString NAME = ByteString.copyFromUtf8("contended");
-  private static final Duration ONE_ANSWER = Duration.ofSeconds(20);
-  private static final Duration HELD = Duration.ofMillis(100);
-  private static final Duration PAUSE = Duration.ofMillis(100);
+  private static final Duration RPC_TIMEOUT = Duration.ofSeconds(20);
+  private static final Duration HOLD_TIME = Duration.ofMillis(100);
+  private static final Duration RETRY_BACKOFF = Duration.ofMillis(100);
 
-  @RegisterExtension final ClustersExtension clusters = ClustersExtension.perTest();
+  @RegisterExtension final ClustersExtension clustersExtension = ClustersExtension.perTest();
 
   @Test
   @Tag("chaos")
-  void thirtyContendersAndOneKilledLeader() throws Exception {
+  void lockStaysExclusiveAcrossLeaderKill() throws Exception {
     contend(30, 1, Duration.ofSeconds(60));
   }
 
   @Test
   @Tag("long")
   @Timeout(value = 12, unit = TimeUnit.MINUTES)
-  void twoHundredContendersAndFourKilledLeaders() throws Exception {
+  void lockStaysExclusiveAcrossRepeatedLeaderKills() throws Exception {
     contend(200, 4, Duration.ofMinutes(5));
   }
 
   /** The observer's member stays; the one that ordered the first election's writes doesn't. */
   @Test
   @Tag("chaos")
-  void anObserverAndACandidateOutliveTheLeaderOfTheCluster() throws Exception {
-    ProcessCluster cluster = clusters.start(ClusterSpec.of(3));
+  void electionObserverAndCandidateSurviveRaftLeaderKill() throws Exception {
+    ProcessCluster cluster = clustersExtension.start(ClusterSpec.of(3));
     int leader = cluster.awaitLeader();
     Channel channel = cluster.client(cluster.otherThan(leader)).channel();
     ElectionGrpc.ElectionBlockingStub elections =
         ElectionGrpc.newBlockingStub(channel)
-            .withDeadlineAfter(TimeoutScale.stretch(ONE_ANSWER.multipliedBy(3)));
+            .withDeadlineAfter(TimeoutScale.scale(RPC_TIMEOUT.multipliedBy(3)));
     for (long lease = 1; lease <= 2; lease++) {
       var unused =
           LeaseGrpc.newBlockingStub(channel)
               .leaseGrant(LeaseGrantRequest.newBuilder().setID(lease).setTTL(3600).build());
     }
-    LeaderKey first = elections.campaign(campaign(1, "first")).getLeader();
-    Iterator<LeaderResponse> seen =
+    LeaderKey first = elections.campaign(campaignRequest(1, "first")).getLeader();
+    Iterator<LeaderResponse> observed =
         elections.observe(LeaderRequest.newBuilder().setName(NAME).build());
-    assertEquals("first", seen.next().getKv().getValue().toStringUtf8());
+    assertEquals("first", observed.next().getKv().getValue().toStringUtf8());
     Future<CampaignResponse> second =
-        ElectionGrpc.newFutureStub(channel).campaign(campaign(2, "second"));
+        ElectionGrpc.newFutureStub(channel).campaign(campaignRequest(2, "second"));
     try (WatchProbe queue = cluster.client(cluster.otherThan(leader)).watch()) {
-      queue.create(ReplicaStates.everythingFrom(2)).awaitEvents(0, 2);
+      queue.create(ReplicaStates.watchAllFrom(2)).awaitEvents(0, 2);
     }
 
     cluster.kill(leader);
     cluster.awaitLeader(cluster.allBut(leader));
     assertFalse(second.isDone());
     var resigned = elections.resign(ResignRequest.newBuilder().setLeader(first).build());
-    LeaderResponse next = seen.next();
+    LeaderResponse next = observed.next();
     assertEquals("second", next.getKv().getValue().toStringUtf8());
     assertEquals(
-        second.get(ONE_ANSWER.toSeconds(), TimeUnit.SECONDS).getLeader().getKey(),
+        second.get(RPC_TIMEOUT.toSeconds(), TimeUnit.SECONDS).getLeader().getKey(),
         next.getKv().getKey());
   }
 
-  private static CampaignRequest campaign(long lease, String value) {
+  private static CampaignRequest campaignRequest(long lease, String value) {
     return CampaignRequest.newBuilder()
         .setName(NAME)
         .setLease(lease)
@@ -116,12 +116,12 @@ class LockAndElectionFailoverIT {
         .build();
   }
 
-  private void contend(int contenders, int kills, Duration limit) throws Exception {
-    ProcessCluster cluster = clusters.start(ClusterSpec.of(3));
+  private void contend(int contenders, int kills, Duration timeout) throws Exception {
+    ProcessCluster cluster = clustersExtension.start(ClusterSpec.of(3));
     ExecutorService threads = Executors.newFixedThreadPool(contenders);
-    List<Acquisition> holds = new ArrayList<>();
-    CountDownLatch left = new CountDownLatch(contenders);
-    long deadline = System.nanoTime() + TimeoutScale.stretch(limit).toNanos();
+    List<Acquisition> acquisitions = new ArrayList<>();
+    CountDownLatch remaining = new CountDownLatch(contenders);
+    long deadline = System.nanoTime() + TimeoutScale.scale(timeout).toNanos();
     try {
       List<Future<Acquisition>> running = new ArrayList<>();
       for (int i = 0; i < contenders; i++) {
@@ -129,15 +129,15 @@ class LockAndElectionFailoverIT {
         running.add(
             threads.submit(
                 () -> {
-                  Acquisition hold = contender.lockOnce();
-                  left.countDown();
-                  return hold;
+                  Acquisition acquisition = contender.lockOnce();
+                  remaining.countDown();
+                  return acquisition;
                 }));
       }
       for (int kill = 1; kill <= kills; kill++) {
-        long wanted = contenders - (long) contenders * kill / (kills + 1);
-        while (left.getCount() > wanted && System.nanoTime() - deadline < 0) {
-          LockSupport.parkNanos(PAUSE.toNanos());
+        long killAtRemaining = contenders - (long) contenders * kill / (kills + 1);
+        while (remaining.getCount() > killAtRemaining && System.nanoTime() - deadline < 0) {
+          LockSupport.parkNanos(RETRY_BACKOFF.toNanos());
         }
         int leader = cluster.awaitLeader();
         cluster.kill(leader);
@@ -145,50 +145,55 @@ class LockAndElectionFailoverIT {
         cluster.restart(leader);
       }
       for (Future<Acquisition> each : running) {
-        holds.add(each.get(Math.max(1, deadline - System.nanoTime()), TimeUnit.NANOSECONDS));
+        acquisitions.add(each.get(Math.max(1, deadline - System.nanoTime()), TimeUnit.NANOSECONDS));
       }
     } finally {
       threads.shutdownNow();
     }
-    assertEquals(contenders, holds.size());
-    assertOneAtATime(holds, ReplicaStates.agreed(cluster).events());
+    assertEquals(contenders, acquisitions.size());
+    assertMutualExclusion(acquisitions, ReplicaStates.assertConsistent(cluster).events());
   }
 
   /** Who held the lock from when on, as the service said. */
   private record Acquisition(ByteString key, long fromRevision) {}
 
   /** A key's stay in the queue. */
-  private record KeyLifetime(long created, long deleted) {}
+  private record KeyLifetime(long createRevision, long deleteRevision) {}
 
-  private static void assertOneAtATime(List<Acquisition> holds, List<Event> events) {
-    Map<ByteString, List<KeyLifetime>> stays = stays(events);
+  private static void assertMutualExclusion(List<Acquisition> acquisitions, List<Event> events) {
+    Map<ByteString, List<KeyLifetime>> lifetimes = keyLifetimes(events);
     TreeMap<Long, Long> heldUntil = new TreeMap<>();
-    for (Acquisition hold : holds) {
-      KeyLifetime mine =
-          stays.getOrDefault(hold.key, List.of()).stream()
-              .filter(stay -> stay.created <= hold.fromRevision && hold.fromRevision < stay.deleted)
+    for (Acquisition acquisition : acquisitions) {
+      KeyLifetime own =
+          lifetimes.getOrDefault(acquisition.key, List.of()).stream()
+              .filter(
+                  lifetime ->
+                      lifetime.createRevision <= acquisition.fromRevision
+                          && acquisition.fromRevision < lifetime.deleteRevision)
               .findFirst()
-              .orElseThrow(() -> new AssertionError("not in the queue at its turn: " + hold));
-      for (List<KeyLifetime> others : stays.values()) {
+              .orElseThrow(
+                  () -> new AssertionError("not in the queue at its turn: " + acquisition));
+      for (List<KeyLifetime> others : lifetimes.values()) {
         for (KeyLifetime other : others) {
           assertTrue(
-              other.created >= mine.created || other.deleted <= hold.fromRevision,
-              () -> hold + " had the lock before " + other + " was gone");
+              other.createRevision >= own.createRevision
+                  || other.deleteRevision <= acquisition.fromRevision,
+              () -> acquisition + " had the lock before " + other + " was gone");
         }
       }
-      heldUntil.put(hold.fromRevision, mine.deleted);
+      heldUntil.put(acquisition.fromRevision, own.deleteRevision);
     }
-    long free = 0;
+    long freeFromRevision = 0;
     for (Map.Entry<Long, Long> held : heldUntil.entrySet()) {
       long from = held.getKey();
-      long before = free;
-      assertTrue(from >= free, () -> "held from " + from + " and until " + before);
-      free = held.getValue();
+      long before = freeFromRevision;
+      assertTrue(from >= freeFromRevision, () -> "held from " + from + " and until " + before);
+      freeFromRevision = held.getValue();
     }
   }
 
-  private static Map<ByteString, List<KeyLifetime>> stays(List<Event> events) {
-    Map<ByteString, List<KeyLifetime>> stays = new HashMap<>();
+  private static Map<ByteString, List<KeyLifetime>> keyLifetimes(List<Event> events) {
+    Map<ByteString, List<KeyLifetime>> lifetimes = new HashMap<>();
     Map<ByteString, Long> open = new HashMap<>();
     for (Event event : events) {
       ByteString key = event.getKv().getKey();
@@ -198,19 +203,23 @@ class LockAndElectionFailoverIT {
       if (event.getType() == Event.EventType.PUT) {
         open.putIfAbsent(key, event.getKv().getModRevision());
       } else {
-        Long created = open.remove(key);
-        stays
+        Long createRevision = open.remove(key);
+        lifetimes
             .computeIfAbsent(key, k -> new ArrayList<>())
-            .add(new KeyLifetime(created == null ? 0 : created, event.getKv().getModRevision()));
+            .add(
+                new KeyLifetime(
+                    createRevision == null ? 0 : createRevision, event.getKv().getModRevision()));
       }
     }
     open.forEach(
-        (key, created) ->
-            stays
+        (key, createRevision) ->
+            lifetimes
                 .computeIfAbsent(key, k -> new ArrayList<>())
-                .add(new KeyLifetime(created, Long.MAX_VALUE)));
-    stays.values().forEach(list -> list.sort(Comparator.comparingLong(KeyLifetime::created)));
-    return stays;
+                .add(new KeyLifetime(createRevision, Long.MAX_VALUE)));
+    lifetimes
+        .values()
+        .forEach(list -> list.sort(Comparator.comparingLong(KeyLifetime::createRevision)));
+    return lifetimes;
   }
 
   /** Somebody with a lease who wants the lock once; goes to the next member when one fails. */
@@ -232,28 +241,30 @@ class LockAndElectionFailoverIT {
 
     Acquisition lockOnce() {
       LockRequest request = LockRequest.newBuilder().setName(NAME).setLease(lease).build();
-      LockResponse mine = untilAnswered(stub -> stub.lock(request));
-      Acquisition hold = new Acquisition(mine.getKey(), mine.getHeader().getRevision());
-      LockSupport.parkNanos(HELD.toNanos());
-      UnlockRequest unlock = UnlockRequest.newBuilder().setKey(mine.getKey()).build();
-      var unused = untilAnswered(stub -> stub.unlock(unlock));
-      return hold;
+      LockResponse response = retryUntilSuccess(stub -> stub.lock(request));
+      Acquisition acquisition =
+          new Acquisition(response.getKey(), response.getHeader().getRevision());
+      LockSupport.parkNanos(HOLD_TIME.toNanos());
+      UnlockRequest unlock = UnlockRequest.newBuilder().setKey(response.getKey()).build();
+      var unused = retryUntilSuccess(stub -> stub.unlock(unlock));
+      return acquisition;
     }
 
-    private <T> T untilAnswered(java.util.function.Function<LockGrpc.LockBlockingStub, T> call) {
+    private <T> T retryUntilSuccess(
+        java.util.function.Function<LockGrpc.LockBlockingStub, T> call) {
       while (true) {
         MemberClient client = cluster.client(member);
-        client.redial();
+        client.resetConnectBackoff();
         try {
           return call.apply(
               LockGrpc.newBlockingStub(client.channel())
-                  .withDeadlineAfter(ONE_ANSWER.toMillis(), TimeUnit.MILLISECONDS));
-        } catch (StatusRuntimeException failed) {
+                  .withDeadlineAfter(RPC_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS));
+        } catch (StatusRuntimeException e) {
           if (System.nanoTime() - deadline > 0) {
-            throw failed;
+            throw e;
           }
           member = (member + 1) % 3;
-          LockSupport.parkNanos(PAUSE.toNanos());
+          LockSupport.parkNanos(RETRY_BACKOFF.toNanos());
         }
       }
     }

@@ -25,64 +25,64 @@ import org.junit.jupiter.params.provider.CsvSource;
  */
 @Tag("long")
 class RaftLogSizeIT {
-  private static final long BOUND_BYTES = 600L << 20;
-  private static final Duration LIMIT = Duration.ofMinutes(15);
+  private static final long MAX_LOG_BYTES = 600L << 20;
+  private static final Duration TIMEOUT = Duration.ofMinutes(15);
 
   /** Several times what the log may hold. */
   private static final long WRITTEN_BYTES = 1_500L << 20;
 
-  @RegisterExtension final ClustersExtension clusters = ClustersExtension.perTest();
+  @RegisterExtension final ClustersExtension clustersExtension = ClustersExtension.perTest();
 
   @Timeout(value = 20, unit = TimeUnit.MINUTES)
   @ParameterizedTest(name = "values of {0} bytes, {1} clients")
   @CsvSource({"65536, 16", "1048576, 4", "1024, 128"})
-  void logOfTheLivingStaysBounded(int valueBytes, int writers) {
+  void logStaysBoundedWhileMemberIsDown(int valueBytes, int writers) {
     ProcessCluster cluster =
-        clusters.start(ClusterSpec.of(3).flags("--quota-backend-bytes=17179869184"));
-    int gone = cluster.otherThan(cluster.awaitLeader());
-    cluster.kill(gone);
-    List<Integer> alive = List.copyOf(cluster.allBut(gone));
-    cluster.awaitLeader(cluster.allBut(gone));
+        clustersExtension.start(ClusterSpec.of(3).flags("--quota-backend-bytes=17179869184"));
+    int downMember = cluster.otherThan(cluster.awaitLeader());
+    cluster.kill(downMember);
+    List<Integer> alive = List.copyOf(cluster.allBut(downMember));
+    cluster.awaitLeader(cluster.allBut(downMember));
     List<MemberClient> clients = alive.stream().map(cluster::client).toList();
-    long[] largest = new long[1];
+    long[] maxLogBytes = new long[1];
     long puts = WRITTEN_BYTES / valueBytes;
     long written;
     try (UniqueKeyWriters load = UniqueKeyWriters.start("log", clients, writers, valueBytes)) {
       Await.until(
           puts + " puts",
-          LIMIT,
+          TIMEOUT,
           () -> {
             for (int member : alive) {
               MemberMetrics metrics = cluster.metrics(member);
-              largest[0] = Math.max(largest[0], metrics.get("tidemark_raft_log_bytes"));
+              maxLogBytes[0] = Math.max(maxLogBytes[0], metrics.get("tidemark_raft_log_bytes"));
             }
-            return load.acknowledged() >= puts;
+            return load.acknowledgedCount() >= puts;
           });
       written = load.stop().size();
     }
     System.out.printf(
-        "%d puts of %d bytes: log of at most %d MiB%n", written, valueBytes, largest[0] >> 20);
+        "%d puts of %d bytes: log of at most %d MiB%n", written, valueBytes, maxLogBytes[0] >> 20);
     for (int member : alive) {
       MemberMetrics metrics = cluster.metrics(member);
       assertEquals(0, metrics.get("tidemark_snapshot_checkpoint_failures_total"));
       assertTrue(metrics.get("tidemark_snapshot_checkpoints_total") >= 3);
     }
-    assertTrue(largest[0] <= BOUND_BYTES, () -> largest[0] + " bytes of log");
+    assertTrue(maxLogBytes[0] <= MAX_LOG_BYTES, () -> maxLogBytes[0] + " bytes of log");
     // Its store has gigabytes, which take longer to send and to hash than a start or a call may.
-    cluster.member(gone).start();
-    cluster.member(gone).awaitReadyLine(LIMIT);
-    cluster.awaitServing(gone);
-    assertEquals(1, cluster.metrics(gone).get("tidemark_snapshot_installs_total"));
-    long revision = cluster.client(gone).get("health").answer().getHeader().getRevision();
+    cluster.member(downMember).start();
+    cluster.member(downMember).awaitReadyLine(TIMEOUT);
+    cluster.awaitServing(downMember);
+    assertEquals(1, cluster.metrics(downMember).get("tidemark_snapshot_installs_total"));
+    long revision = cluster.client(downMember).get("health").orThrow().getHeader().getRevision();
     Await.until(
         "the revision on all members",
-        LIMIT,
+        TIMEOUT,
         () ->
             cluster.clients().stream()
                 .allMatch(client -> ReplicaStates.localRevision(client) >= revision));
     List<Integer> hashes =
         cluster.clients().stream()
-            .map(client -> client.patient(LIMIT).hashKv(revision).answer().getHash())
+            .map(client -> client.withTimeout(TIMEOUT).hashKv(revision).orThrow().getHash())
             .toList();
     assertEquals(List.of(hashes.get(0), hashes.get(0), hashes.get(0)), hashes);
   }

@@ -18,52 +18,57 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 @Tag("long")
 @Timeout(value = 30, unit = TimeUnit.MINUTES)
 class RestartSoakIT {
-  private static final Duration FLOWS = Duration.ofSeconds(60);
-  private static final Duration FILLED = Duration.ofMinutes(15);
+  private static final Duration PROGRESS_TIMEOUT = Duration.ofSeconds(60);
+  private static final Duration FILL_TIMEOUT = Duration.ofMinutes(15);
 
-  private static final int SMALL = 256;
-  private static final int LARGE = 1 << 20;
-  private static final int LARGE_VALUES = 5 << 10;
+  private static final int SMALL_VALUE_BYTES = 256;
+  private static final int LARGE_VALUE_BYTES = 1 << 20;
+  private static final int LARGE_VALUE_COUNT = 5 << 10;
 
-  @RegisterExtension final ClustersExtension clusters = ClustersExtension.perTest();
+  @RegisterExtension final ClustersExtension clustersExtension = ClustersExtension.perTest();
 
   /** Nothing acknowledged is lost, by whoever was killed a hundred times or by the others. */
   @Test
-  void oneMemberAHundredTimes() {
-    ProcessCluster cluster = clusters.start(ClusterSpec.of(3).flags("--snapshot-count=1000"));
+  void noAcknowledgedWriteIsLostInHundredKills() {
+    ProcessCluster cluster =
+        clustersExtension.start(ClusterSpec.of(3).flags("--snapshot-count=1000"));
     cluster.awaitLeader();
-    try (UniqueKeyWriters load = UniqueKeyWriters.start("k", cluster.clients(), 3, SMALL)) {
+    try (UniqueKeyWriters load =
+        UniqueKeyWriters.start("k", cluster.clients(), 3, SMALL_VALUE_BYTES)) {
       for (int round = 0; round < 100; round++) {
-        load.awaitAcknowledged(20, FLOWS);
+        load.awaitAcknowledged(20, PROGRESS_TIMEOUT);
         cluster.kill(0);
-        load.awaitAcknowledged(20, FLOWS);
+        load.awaitAcknowledged(20, PROGRESS_TIMEOUT);
         cluster.restart(0);
       }
       List<UniqueKeyWriters.AcknowledgedPut> acknowledged = load.stop();
       System.out.println("100 kills, " + acknowledged.size() + " acknowledged puts");
-      DurabilityAssertions.assertHolds(cluster, acknowledged, SMALL);
+      DurabilityAssertions.assertAllMembersContain(cluster, acknowledged, SMALL_VALUE_BYTES);
     }
   }
 
   /** What a member misses while it restarts is in the log: no store of 5 GB is sent for it. */
   @Test
-  void ofFiveGigabytesNoneIsSentAgain() {
+  void restartWithLargeStoreNeedsNoSnapshotTransfer() {
     ProcessCluster cluster =
-        clusters.start(ClusterSpec.of(3).flags("--quota-backend-bytes=17179869184"));
+        clustersExtension.start(ClusterSpec.of(3).flags("--quota-backend-bytes=17179869184"));
     cluster.awaitLeader();
-    try (UniqueKeyWriters filling = UniqueKeyWriters.start("large", cluster.clients(), 6, LARGE)) {
-      filling.awaitAcknowledged(LARGE_VALUES, TimeoutScale.stretch(FILLED));
+    try (UniqueKeyWriters filling =
+        UniqueKeyWriters.start("large", cluster.clients(), 6, LARGE_VALUE_BYTES)) {
+      filling.awaitAcknowledged(LARGE_VALUE_COUNT, TimeoutScale.scale(FILL_TIMEOUT));
       filling.stop();
     }
-    try (UniqueKeyWriters load = UniqueKeyWriters.start("small", cluster.clients(), 6, SMALL)) {
+    try (UniqueKeyWriters load =
+        UniqueKeyWriters.start("small", cluster.clients(), 6, SMALL_VALUE_BYTES)) {
       for (int member = 0; member < 3; member++) {
-        load.awaitAcknowledged(200, FLOWS);
+        load.awaitAcknowledged(200, PROGRESS_TIMEOUT);
         cluster.member(member).terminate();
-        assertEquals(128 + 15, cluster.member(member).awaitExit(TimeoutScale.stretch(FLOWS)));
-        load.awaitAcknowledged(200, FLOWS);
+        assertEquals(
+            128 + 15, cluster.member(member).awaitExit(TimeoutScale.scale(PROGRESS_TIMEOUT)));
+        load.awaitAcknowledged(200, PROGRESS_TIMEOUT);
         cluster.restart(member);
       }
-      load.awaitAcknowledged(200, FLOWS);
+      load.awaitAcknowledged(200, PROGRESS_TIMEOUT);
       load.stop();
     }
     for (int member = 0; member < 3; member++) {

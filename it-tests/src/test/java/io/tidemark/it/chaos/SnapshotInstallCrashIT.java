@@ -27,41 +27,41 @@ import org.junit.jupiter.api.extension.RegisterExtension;
  */
 @ResourceIntensive
 class SnapshotInstallCrashIT {
-  private static final Duration LIMIT = Duration.ofSeconds(60);
+  private static final Duration TIMEOUT = Duration.ofSeconds(60);
   private static final int VALUE_BYTES = 32 << 10;
   private static final int WRITERS = 4;
 
   /** Entries beyond the last of the dead that the others' logs must have given up. */
-  private static final int MARGIN = 20;
+  private static final int MARGIN_ENTRIES = 20;
 
   /** Steps of an install in their order. */
   private enum InstallPhase {
     /** Some files came. */
     RECEIVING("applyBeforeOpenSnapshot") {
       @Override
-      boolean isReached(DataDirInspector files, PreInstallState before) {
-        return files.isReceiving();
+      boolean isReached(DataDirInspector files, PreInstallState preInstall) {
+        return files.isReceivingSnapshot();
       }
     },
     /** All files came; the snapshot is in its place. */
     RECEIVED("applyBeforeOpenSnapshot") {
       @Override
-      boolean isReached(DataDirInspector files, PreInstallState before) {
-        return files.newestSnapshot() >= before.lastIndex() + MARGIN;
+      boolean isReached(DataDirInspector files, PreInstallState preInstall) {
+        return files.latestSnapshotIndex() >= preInstall.lastIndex() + MARGIN_ENTRIES;
       }
     },
     /** A new store is made out of it. */
     COPYING("raftBeforeApplySnap") {
       @Override
-      boolean isReached(DataDirInspector files, PreInstallState before) {
-        return files.newestStore() > before.store();
+      boolean isReached(DataDirInspector files, PreInstallState preInstall) {
+        return files.highestStoreNumber() > preInstall.storeGeneration();
       }
     },
     /** The new store is the live one. */
     SWAPPED("raftAfterApplySnap") {
       @Override
-      boolean isReached(DataDirInspector files, PreInstallState before) {
-        return files.liveStore() > before.store();
+      boolean isReached(DataDirInspector files, PreInstallState preInstall) {
+        return files.currentStoreNumber() > preInstall.storeGeneration();
       }
     };
 
@@ -72,77 +72,83 @@ class SnapshotInstallCrashIT {
       this.failpoint = failpoint;
     }
 
-    abstract boolean isReached(DataDirInspector files, PreInstallState before);
+    abstract boolean isReached(DataDirInspector files, PreInstallState preInstall);
   }
 
   /** A member's live store and last log index before it installs the snapshot. */
-  private record PreInstallState(int store, long lastIndex) {}
+  private record PreInstallState(int storeGeneration, long lastIndex) {}
 
-  @RegisterExtension final ClustersExtension clusters = ClustersExtension.perTest();
+  @RegisterExtension final ClustersExtension clustersExtension = ClustersExtension.perTest();
 
   @Test
   @Tag("chaos")
-  void killedAtEachStep() {
-    killAtEachStep(20);
+  void recoversFromKillInEachInstallPhase() {
+    killInEachPhase(20);
   }
 
   @Test
   @Tag("long")
-  void killedAtEachStepOfALargeSnapshot() {
-    killAtEachStep(150);
+  void recoversFromKillInEachInstallPhaseOfLargeSnapshot() {
+    killInEachPhase(150);
   }
 
-  private void killAtEachStep(int snapshotCount) {
+  private void killInEachPhase(int snapshotCount) {
     assumeTrue(Product.underTest() == Product.TIDEMARK, "looks at files of ours");
     ProcessCluster cluster =
-        clusters.start(ClusterSpec.of(3).flags("--snapshot-count=" + snapshotCount));
+        clustersExtension.start(ClusterSpec.of(3).flags("--snapshot-count=" + snapshotCount));
     List<UniqueKeyWriters.AcknowledgedPut> acknowledged = new ArrayList<>();
-    for (InstallPhase step : InstallPhase.values()) {
+    for (InstallPhase phase : InstallPhase.values()) {
       int victim = cluster.otherThan(cluster.awaitLeader());
       // The leader keeps its log for the receiver of the last snapshot for 30 s, unless that member
       // is up to date at a checkpoint. One writer through the victim ensures that it is.
       try (UniqueKeyWriters load =
-          UniqueKeyWriters.start(step + "-up", List.of(cluster.client(victim)), 1, VALUE_BYTES)) {
-        load.awaitAcknowledged(2 * snapshotCount, LIMIT);
+          UniqueKeyWriters.start(phase + "-up", List.of(cluster.client(victim)), 1, VALUE_BYTES)) {
+        load.awaitAcknowledged(2 * snapshotCount, TIMEOUT);
         acknowledged.addAll(load.stop());
       }
-      long last = cluster.client(victim).status().answer().getRaftIndex();
+      long lastIndex = cluster.client(victim).status().orThrow().getRaftIndex();
       cluster.kill(victim);
-      acknowledged.addAll(writeUntilPurged(cluster, victim, step, last));
-      killInstalling(cluster, victim, step, last);
+      acknowledged.addAll(writeUntilPurged(cluster, victim, phase, lastIndex));
+      killDuringInstall(cluster, victim, phase, lastIndex);
       cluster.restart(victim);
     }
-    DurabilityAssertions.assertHolds(cluster, acknowledged, VALUE_BYTES);
+    DurabilityAssertions.assertAllMembersContain(cluster, acknowledged, VALUE_BYTES);
   }
 
   /** Writes until the other members have purged the log entries that the victim lacks. */
   private static List<UniqueKeyWriters.AcknowledgedPut> writeUntilPurged(
-      ProcessCluster cluster, int victim, InstallPhase step, long last) {
+      ProcessCluster cluster, int victim, InstallPhase phase, long lastIndex) {
     List<MemberClient> others = cluster.allBut(victim).stream().map(cluster::client).toList();
     try (UniqueKeyWriters load =
-        UniqueKeyWriters.start(step + "-down", others, WRITERS, VALUE_BYTES)) {
+        UniqueKeyWriters.start(phase + "-down", others, WRITERS, VALUE_BYTES)) {
       for (int member : cluster.allBut(victim)) {
         Await.until(
-            "the log of member " + member + " to begin after entry " + last,
-            LIMIT,
-            () -> DataDirInspector.of(cluster, member).oldestLogEntry() > last + MARGIN);
+            "the log of member " + member + " to begin after entry " + lastIndex,
+            TIMEOUT,
+            () ->
+                DataDirInspector.of(cluster, member).firstLogIndex() > lastIndex + MARGIN_ENTRIES);
       }
       return load.stop();
     }
   }
 
-  private static void killInstalling(
-      ProcessCluster cluster, int victim, InstallPhase step, long last) {
+  private static void killDuringInstall(
+      ProcessCluster cluster, int victim, InstallPhase phase, long lastIndex) {
     DataDirInspector files = DataDirInspector.of(cluster, victim);
-    PreInstallState before = new PreInstallState(files.liveStore(), last);
+    PreInstallState preInstall = new PreInstallState(files.currentStoreNumber(), lastIndex);
     MemberProcess process = cluster.member(victim);
-    MemberSpec plain = process.spec();
-    process.respec(plain.with(Map.of("GOFAIL_FAILPOINTS", step.failpoint + "=sleep(600000)")));
+    MemberSpec originalSpec = process.spec();
+    process.setSpec(
+        originalSpec.withEnvironment(
+            Map.of("GOFAIL_FAILPOINTS", phase.failpoint + "=sleep(600000)")));
     process.start();
-    process.output().awaitLine("the log to open", line -> line.contains("opened Raft log"), LIMIT);
-    Await.moment(step + " on member " + victim, LIMIT, () -> step.isReached(files, before));
+    process
+        .output()
+        .awaitLine("the log to open", line -> line.contains("opened Raft log"), TIMEOUT);
+    Await.untilTransient(
+        phase + " on member " + victim, TIMEOUT, () -> phase.isReached(files, preInstall));
     cluster.kill(victim);
     assertFalse(process.recentOutput().contains("ready to serve"), "too late");
-    process.respec(plain);
+    process.setSpec(originalSpec);
   }
 }

@@ -36,15 +36,15 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 @Tag("chaos")
 @SuppressWarnings("NullAway.Init")
 class StaleReadIT {
-  private static final Duration PATIENCE = Duration.ofSeconds(40);
+  private static final Duration TIMEOUT = Duration.ofSeconds(40);
   private static final int KEYS = 5;
-  private static final Duration READ_THINK = Duration.ofMillis(2);
-  private static final Duration WRITE_THINK = Duration.ofMillis(10);
+  private static final Duration READ_THINK_TIME = Duration.ofMillis(2);
+  private static final Duration WRITE_THINK_TIME = Duration.ofMillis(10);
 
   @RegisterExtension static final ClustersExtension CLUSTERS = ClustersExtension.perClass();
 
   /** Of all tests so far: the checker needs the cause of every event in the shared cluster. */
-  private static final List<KvOperation> HISTORY = new ArrayList<>();
+  private static final List<KvOperation> CLUSTER_HISTORY = new ArrayList<>();
 
   private static ProcessCluster cluster;
 
@@ -58,15 +58,16 @@ class StaleReadIT {
   @BeforeAll
   static void start() {
     ClusterSpec plan = ClusterSpec.of(3);
-    cluster = CLUSTERS.start(plan.product() == Product.TIDEMARK ? plan.onLinks() : plan);
+    cluster = CLUSTERS.start(plan.product() == Product.TIDEMARK ? plan.withPeerProxies() : plan);
   }
 
   @BeforeEach
   void writeThroughTheLeader(TestInfo test) {
     name = test.getDisplayName();
     leader = cluster.awaitLeader();
-    RecordingClient recorder = new RecordingClient(name, cluster.client(leader), HISTORY::add);
-    assertTrue(recorder.perform(new KvRequest.Put("key0", name)).done().isPresent());
+    RecordingClient recordingClient =
+        new RecordingClient(name, cluster.client(leader), CLUSTER_HISTORY::add);
+    assertTrue(recordingClient.execute(new KvRequest.Put("key0", name)).success().isPresent());
   }
 
   /** Cuts the leader's network in some way. */
@@ -75,27 +76,28 @@ class StaleReadIT {
   }
 
   @Test
-  void idleLeaderThatIsNotHeard() {
-    readsThroughACutLeader(PeerLinks::mute);
+  void noStaleReadFromLeaderThatCannotSend() {
+    readFromPartitionedLeader(PeerLinks::dropOutgoing);
   }
 
   @Test
-  void idleLeaderThatHearsNobody() {
-    readsThroughACutLeader(PeerLinks::deafen);
+  void noStaleReadFromLeaderThatCannotReceive() {
+    readFromPartitionedLeader(PeerLinks::dropIncoming);
   }
 
-  private void readsThroughACutLeader(Partition cut) {
+  private void readFromPartitionedLeader(Partition partition) {
     assumeTrue(Product.underTest() == Product.TIDEMARK, "etcd has no hook for links");
-    MemberClient brief = cluster.client(leader).patient(Duration.ofSeconds(2));
+    MemberClient shortTimeoutClient = cluster.client(leader).withTimeout(Duration.ofSeconds(2));
     try (KvWorkload reads =
-        KvWorkload.start("r", Mix.READS, List.of(brief), 8, KEYS, 1).think(READ_THINK)) {
-      reads.awaitAttempts(50, PATIENCE);
-      cut.apply(cluster.links(), leader);
+        KvWorkload.start("r", Mix.READS, List.of(shortTimeoutClient), 8, KEYS, 1)
+            .withThinkTime(READ_THINK_TIME)) {
+      reads.awaitAttempts(50, TIMEOUT);
+      partition.apply(cluster.links(), leader);
       cluster.awaitLeader(cluster.allBut(leader));
       try (KvWorkload writes = startWrites()) {
-        writes.awaitChanges(100, PATIENCE);
-        reads.awaitAttempts(20, PATIENCE);
-        writes.awaitChanges(100, PATIENCE);
+        writes.awaitChanges(100, TIMEOUT);
+        reads.awaitAttempts(20, TIMEOUT);
+        writes.awaitChanges(100, TIMEOUT);
         history.addAll(reads.stop());
         history.addAll(writes.stop());
       }
@@ -107,24 +109,24 @@ class StaleReadIT {
 
   /** etcd 20418. */
   @Test
-  void leaderStoppedUnderReads() {
+  void noStaleReadFromPausedLeader() {
     List<MemberClient> paused = List.of(cluster.client(leader));
     try (KvWorkload before = KvWorkload.start("b", Mix.READS, paused, 16, KEYS, 1)) {
-      before.awaitAttempts(100, PATIENCE);
+      before.awaitAttempts(100, TIMEOUT);
       long pausedAt = System.nanoTime();
       cluster.member(leader).pause();
       cluster.awaitLeader(cluster.allBut(leader));
       try (KvWorkload writes = startWrites();
           KvWorkload during = KvWorkload.start("d", Mix.READS, paused, 16, KEYS, 2)) {
-        writes.awaitChanges(150, PATIENCE);
+        writes.awaitChanges(150, TIMEOUT);
         Await.until(
             "three seconds of pause",
-            PATIENCE,
+            TIMEOUT,
             () -> System.nanoTime() - pausedAt >= TimeUnit.SECONDS.toNanos(3));
         cluster.member(leader).resume();
-        during.awaitAttempts(100, PATIENCE);
-        before.awaitAttempts(100, PATIENCE);
-        writes.awaitChanges(100, PATIENCE);
+        during.awaitAttempts(100, TIMEOUT);
+        before.awaitAttempts(100, TIMEOUT);
+        writes.awaitChanges(100, TIMEOUT);
         history.addAll(before.stop());
         history.addAll(during.stop());
         history.addAll(writes.stop());
@@ -135,13 +137,14 @@ class StaleReadIT {
 
   private KvWorkload startWrites() {
     List<MemberClient> others = cluster.allBut(leader).stream().map(cluster::client).toList();
-    return KvWorkload.start(name, Mix.PUTS, others, 4, KEYS, 3).think(WRITE_THINK);
+    return KvWorkload.start(name, Mix.PUTS, others, 4, KEYS, 3).withThinkTime(WRITE_THINK_TIME);
   }
 
   private void checkHistory() {
-    HISTORY.addAll(history);
-    HistoryAssertions.assertHistory(new EventLog(ReplicaStates.agreed(cluster).events()), HISTORY);
-    long reads = history.stream().filter(o -> o.outcome().done().isPresent()).count();
+    CLUSTER_HISTORY.addAll(history);
+    HistoryAssertions.assertHistory(
+        new EventLog(ReplicaStates.assertConsistent(cluster).events()), CLUSTER_HISTORY);
+    long reads = history.stream().filter(o -> o.result().success().isPresent()).count();
     assertTrue(reads >= 150, () -> "only " + reads + " answers");
   }
 }

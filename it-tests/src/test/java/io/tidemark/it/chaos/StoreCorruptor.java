@@ -18,7 +18,7 @@ import org.rocksdb.WriteOptions;
 /** Reaches into the files of a member that is down, behind the back of everything of ours. */
 final class StoreCorruptor {
   /** Where the newest records are; their values stand last. */
-  private static final String NEWEST = "cur";
+  private static final String CURRENT_COLUMN_FAMILY = "cur";
 
   private StoreCorruptor() {}
 
@@ -26,33 +26,34 @@ final class StoreCorruptor {
   static void flipBit(Path dataDirectory, String key) throws IOException, RocksDBException {
     Path home = dataDirectory.resolve("member").resolve("kv");
     String store = home.resolve(Files.readString(home.resolve("CURRENT")).trim()).toString();
-    List<ColumnFamilyDescriptor> families = new ArrayList<>();
+    List<ColumnFamilyDescriptor> columnFamilies = new ArrayList<>();
     try (Options options = new Options()) {
       for (byte[] name : RocksDB.listColumnFamilies(options, store)) {
-        families.add(new ColumnFamilyDescriptor(name));
+        columnFamilies.add(new ColumnFamilyDescriptor(name));
       }
     }
     List<ColumnFamilyHandle> handles = new ArrayList<>();
     try (DBOptions options = new DBOptions();
-        RocksDB db = RocksDB.open(options, store, families, handles);
-        WriteOptions unlogged = new WriteOptions().setDisableWAL(true);
+        RocksDB db = RocksDB.open(options, store, columnFamilies, handles);
+        WriteOptions noWal = new WriteOptions().setDisableWAL(true);
         FlushOptions flush = new FlushOptions().setWaitForFlush(true)) {
-      ColumnFamilyHandle newest = handles.get(index(families));
+      ColumnFamilyHandle current = handles.get(currentColumnFamilyIndex(columnFamilies));
       byte[] name = key.getBytes(StandardCharsets.UTF_8);
-      byte[] row = db.get(newest, name);
+      byte[] row = db.get(current, name);
       row[row.length - 1] ^= 1;
-      db.put(newest, unlogged, name, row);
-      db.flush(flush, newest);
+      db.put(current, noWal, name, row);
+      db.flush(flush, current);
       handles.forEach(ColumnFamilyHandle::close);
     }
   }
 
-  private static int index(List<ColumnFamilyDescriptor> families) {
-    for (int i = 0; i < families.size(); i++) {
-      if (new String(families.get(i).getName(), StandardCharsets.US_ASCII).equals(NEWEST)) {
+  private static int currentColumnFamilyIndex(List<ColumnFamilyDescriptor> columnFamilies) {
+    for (int i = 0; i < columnFamilies.size(); i++) {
+      if (new String(columnFamilies.get(i).getName(), StandardCharsets.US_ASCII)
+          .equals(CURRENT_COLUMN_FAMILY)) {
         return i;
       }
     }
-    throw new AssertionError("no family " + NEWEST);
+    throw new AssertionError("no family " + CURRENT_COLUMN_FAMILY);
   }
 }

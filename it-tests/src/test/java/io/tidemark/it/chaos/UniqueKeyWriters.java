@@ -25,8 +25,8 @@ final class UniqueKeyWriters implements AutoCloseable {
   /** One acknowledged put. */
   record AcknowledgedPut(String key, long revision) {}
 
-  private static final Duration LAST_ATTEMPT = Duration.ofSeconds(30);
-  private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
+  private static final Duration STOP_TIMEOUT = Duration.ofSeconds(30);
+  private static final long RETRY_BACKOFF_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
 
   private final ConcurrentLinkedQueue<AcknowledgedPut> acknowledged = new ConcurrentLinkedQueue<>();
   private final AtomicInteger count = new AtomicInteger();
@@ -59,7 +59,7 @@ final class UniqueKeyWriters implements AutoCloseable {
   }
 
   /** From now on each client waits this long after an acknowledged put. */
-  UniqueKeyWriters think(Duration time) {
+  UniqueKeyWriters withThinkTime(Duration time) {
     thinkNanos = time.toNanos();
     return this;
   }
@@ -76,31 +76,31 @@ final class UniqueKeyWriters implements AutoCloseable {
   private void run(MemberClient member, String prefix) {
     for (int n = 0; !stopped; n++) {
       String key = prefix + n;
-      CallResult<PutResponse> attempt =
+      CallResult<PutResponse> callResult =
           member.put(
               PutRequest.newBuilder()
                   .setKey(ByteString.copyFromUtf8(key))
                   .setValue(value(key, valueBytes))
                   .build());
-      if (attempt.answered()) {
-        acknowledged.add(new AcknowledgedPut(key, attempt.answer().getHeader().getRevision()));
+      if (callResult.isSuccess()) {
+        acknowledged.add(new AcknowledgedPut(key, callResult.orThrow().getHeader().getRevision()));
         count.incrementAndGet();
         LockSupport.parkNanos(thinkNanos);
       } else if (!stopped) {
-        LockSupport.parkNanos(PAUSE_NANOS);
-        member.redial();
+        LockSupport.parkNanos(RETRY_BACKOFF_NANOS);
+        member.resetConnectBackoff();
       }
     }
   }
 
   /** Blocks until this many more puts were acknowledged. */
-  void awaitAcknowledged(int more, Duration limit) {
-    int target = count.get() + more;
-    Await.until(more + " more puts", limit, () -> count.get() >= target);
+  void awaitAcknowledged(int additional, Duration timeout) {
+    int target = count.get() + additional;
+    Await.until(additional + " more puts", timeout, () -> count.get() >= target);
   }
 
   /** Puts acknowledged so far. */
-  int acknowledged() {
+  int acknowledgedCount() {
     return count.get();
   }
 
@@ -109,7 +109,7 @@ final class UniqueKeyWriters implements AutoCloseable {
     stopped = true;
     for (Thread client : clients) {
       try {
-        client.join(TimeoutScale.stretch(LAST_ATTEMPT).toMillis());
+        client.join(TimeoutScale.scale(STOP_TIMEOUT).toMillis());
       } catch (InterruptedException interrupted) {
         Thread.currentThread().interrupt();
         throw new AssertionError("interrupted while stopping clients", interrupted);

@@ -20,17 +20,17 @@ import org.junit.jupiter.api.Test;
 
 /** When a lease may end, by hand-made lives. Times are seconds. */
 class LeaseCheckerTest {
-  private static final LeaseLifetimeRecord LIFE =
-      new LeaseLifetimeRecord("life/1", 4, at(10), at(11), 0);
+  private static final LeaseLifetimeRecord LEASE =
+      new LeaseLifetimeRecord("life/1", 4, nanos(10), nanos(11), 0);
 
-  private static final Duration LATE_MAX = Duration.ofSeconds(5);
+  private static final Duration MAX_EXPIRY_DELAY = Duration.ofSeconds(5);
 
-  private static long at(double seconds) {
+  private static long nanos(double seconds) {
     return (long) (seconds * TimeUnit.SECONDS.toNanos(1));
   }
 
   /** The key is put at revision 2 and gone at 3, of which a member told then. */
-  private static MergedEventLog goneAt(double seconds) {
+  private static MergedEventLog expiredAt(double seconds) {
     ByteString key = ByteString.copyFromUtf8("life/1");
     Event put =
         Event.newBuilder()
@@ -41,16 +41,17 @@ class LeaseCheckerTest {
                     .setModRevision(2)
                     .setVersion(1))
             .build();
-    Event gone =
+    Event delete =
         Event.newBuilder()
             .setType(Event.EventType.DELETE)
             .setKv(KeyValue.newBuilder().setKey(key).setModRevision(3))
             .build();
     WatchRecording.TimedResponse first =
-        new WatchRecording.TimedResponse(at(9), WatchResponse.newBuilder().addEvents(put).build());
+        new WatchRecording.TimedResponse(
+            nanos(9), WatchResponse.newBuilder().addEvents(put).build());
     WatchRecording.TimedResponse second =
         new WatchRecording.TimedResponse(
-            at(seconds), WatchResponse.newBuilder().addEvents(gone).build());
+            nanos(seconds), WatchResponse.newBuilder().addEvents(delete).build());
     return MergedEventLog.of(
         List.of(
             new WatchRecording(
@@ -62,76 +63,88 @@ class LeaseCheckerTest {
                 0)));
   }
 
-  private static FaultRecord fault(double began, double ready) {
-    return fault(FaultKind.PAUSE, began, ready);
+  private static FaultRecord fault(double startSeconds, double recoveredSeconds) {
+    return fault(FaultKind.PAUSE, startSeconds, recoveredSeconds);
   }
 
-  private static FaultRecord fault(FaultKind kind, double began, double ready) {
-    ScheduledFault step =
+  private static FaultRecord fault(FaultKind kind, double startSeconds, double recoveredSeconds) {
+    ScheduledFault scheduledFault =
         new ScheduledFault(1, kind, ScheduledFault.Role.LEADER, Duration.ofSeconds(1), 1);
-    return new FaultRecord(step, "m0", at(began), at(began + 1), at(ready), -1, "it shows");
+    return new FaultRecord(
+        scheduledFault,
+        "m0",
+        nanos(startSeconds),
+        nanos(startSeconds + 1),
+        nanos(recoveredSeconds),
+        -1,
+        "it shows");
   }
 
-  private static List<Violation.Kind> judge(
-      MergedEventLog account, double ended, FaultRecord... faults) {
-    return LeaseChecker.check(account, List.of(LIFE), List.of(faults), at(ended), LATE_MAX).stream()
+  private static List<Violation.Kind> check(
+      MergedEventLog log, double endSeconds, FaultRecord... faults) {
+    return LeaseChecker.check(
+            log, List.of(LEASE), List.of(faults), nanos(endSeconds), MAX_EXPIRY_DELAY)
+        .stream()
         .map(Violation::kind)
         .toList();
   }
 
   @Test
-  void endsInTime() {
-    assertEquals(List.of(), judge(goneAt(14.1), 30));
-    assertEquals(List.of(), judge(goneAt(19.9), 30));
+  void acceptsTimelyExpiry() {
+    assertEquals(List.of(), check(expiredAt(14.1), 30));
+    assertEquals(List.of(), check(expiredAt(19.9), 30));
   }
 
   @Test
-  void endsTooEarly() {
-    assertEquals(List.of(Violation.Kind.LEASE_EARLY), judge(goneAt(13.9), 30));
+  void detectsEarlyExpiry() {
+    assertEquals(List.of(Violation.Kind.LEASE_EARLY), check(expiredAt(13.9), 30));
   }
 
   @Test
-  void isDeniedTooEarly() {
-    MergedEventLog account = goneAt(14.1);
-    LeaseLifetimeRecord denied = new LeaseLifetimeRecord("life/1", 4, at(10), at(11), at(13.9));
+  void detectsEarlyKeepAliveRejection() {
+    MergedEventLog log = expiredAt(14.1);
+    LeaseLifetimeRecord denied =
+        new LeaseLifetimeRecord("life/1", 4, nanos(10), nanos(11), nanos(13.9));
     assertEquals(
         List.of(Violation.Kind.LEASE_EARLY),
-        LeaseChecker.check(account, List.of(denied), List.of(), at(30), LATE_MAX).stream()
+        LeaseChecker.check(log, List.of(denied), List.of(), nanos(30), MAX_EXPIRY_DELAY).stream()
             .map(Violation::kind)
             .toList());
-    LeaseLifetimeRecord over = new LeaseLifetimeRecord("life/1", 4, at(10), at(11), at(14));
+    LeaseLifetimeRecord expired =
+        new LeaseLifetimeRecord("life/1", 4, nanos(10), nanos(11), nanos(14));
     assertEquals(
-        List.of(), LeaseChecker.check(account, List.of(over), List.of(), at(30), LATE_MAX));
+        List.of(),
+        LeaseChecker.check(log, List.of(expired), List.of(), nanos(30), MAX_EXPIRY_DELAY));
   }
 
   @Test
-  void endsTooEarlyInAFaultToo() {
-    assertEquals(List.of(Violation.Kind.LEASE_EARLY), judge(goneAt(13.9), 30, fault(12, 20)));
+  void detectsEarlyExpiryDuringFault() {
+    assertEquals(List.of(Violation.Kind.LEASE_EARLY), check(expiredAt(13.9), 30, fault(12, 20)));
   }
 
   @Test
-  void endsTooLate() {
-    assertEquals(List.of(Violation.Kind.LEASE_LATE), judge(goneAt(20.1), 30));
+  void detectsLateExpiry() {
+    assertEquals(List.of(Violation.Kind.LEASE_LATE), check(expiredAt(20.1), 30));
   }
 
   @Test
-  void aFaultGivesItTimeAnew() {
-    assertEquals(List.of(), judge(goneAt(28), 30, fault(14, 20)));
-    assertEquals(List.of(Violation.Kind.LEASE_LATE), judge(goneAt(29.5), 30, fault(14, 20)));
-    assertEquals(List.of(Violation.Kind.LEASE_LATE), judge(goneAt(28), 30, fault(2, 5)));
+  void faultExtendsExpiryDeadline() {
+    assertEquals(List.of(), check(expiredAt(28), 30, fault(14, 20)));
+    assertEquals(List.of(Violation.Kind.LEASE_LATE), check(expiredAt(29.5), 30, fault(14, 20)));
+    assertEquals(List.of(Violation.Kind.LEASE_LATE), check(expiredAt(28), 30, fault(2, 5)));
   }
 
   @Test
-  void aClockThatJumpsGivesItNone() {
+  void clockJumpDoesNotExtendExpiryDeadline() {
     FaultRecord jump = fault(FaultKind.CLOCK_JUMP, 14, 20);
-    assertEquals(List.of(), judge(goneAt(19.9), 30, jump));
-    assertEquals(List.of(Violation.Kind.LEASE_LATE), judge(goneAt(20.1), 30, jump));
+    assertEquals(List.of(), check(expiredAt(19.9), 30, jump));
+    assertEquals(List.of(Violation.Kind.LEASE_LATE), check(expiredAt(20.1), 30, jump));
   }
 
   @Test
-  void neverEnds() {
-    MergedEventLog without = MergedEventLog.of(List.of());
-    assertEquals(List.of(Violation.Kind.LEASE_LATE), judge(without, 30));
-    assertEquals(List.of(), judge(without, 19));
+  void detectsLeaseThatNeverExpires() {
+    MergedEventLog emptyLog = MergedEventLog.of(List.of());
+    assertEquals(List.of(Violation.Kind.LEASE_LATE), check(emptyLog, 30));
+    assertEquals(List.of(), check(emptyLog, 19));
   }
 }

@@ -36,7 +36,7 @@ class LeaseStateCheckerTest {
         .toList();
   }
 
-  private static void rejects(MemberLeaseState... leases) {
+  private static void assertViolation(MemberLeaseState... leases) {
     assertEquals(List.of(Violation.Kind.LEASES_DIFFER), check(leases));
   }
 
@@ -49,37 +49,37 @@ class LeaseStateCheckerTest {
 
   @Test
   void memberMissedAGrant() {
-    rejects(FIRST);
+    assertViolation(FIRST);
   }
 
   @Test
   void memberMissedARevoke() {
-    rejects(FIRST, SECOND, lease(1, 8, 600, 500, "", 0));
+    assertViolation(FIRST, SECOND, lease(1, 8, 600, 500, "", 0));
   }
 
   @Test
   void memberMissedARenewal() {
-    rejects(FIRST, lease(1, 7, 600, 440, "a b", 0));
-    rejects(lease(0, 7, 600, 440, "a b", 0), SECOND);
+    assertViolation(FIRST, lease(1, 7, 600, 440, "a b", 0));
+    assertViolation(lease(0, 7, 600, 440, "a b", 0), SECOND);
   }
 
   @Test
   void grantedTtlsDiffer() {
-    rejects(FIRST, lease(1, 7, 601, 500, "a b", 0));
+    assertViolation(FIRST, lease(1, 7, 601, 500, "a b", 0));
   }
 
   @Test
   void leaseLacksAKey() {
-    rejects(FIRST, lease(1, 7, 600, 500, "a", 0));
+    assertViolation(FIRST, lease(1, 7, 600, 500, "a", 0));
   }
 
   @Test
   void leaseKeepsADetachedKeyOnAllMembers() {
-    rejects(lease(0, 7, 600, 500, "a b c", 0), lease(1, 7, 600, 500, "a b c", 0));
+    assertViolation(lease(0, 7, 600, 500, "a b c", 0), lease(1, 7, 600, 500, "a b c", 0));
   }
 
   @Test
   void keysOutliveTheirLeaseOnAllMembers() {
-    rejects();
+    assertViolation();
   }
 }

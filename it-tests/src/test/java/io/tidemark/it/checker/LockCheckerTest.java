@@ -20,8 +20,8 @@ class LockCheckerTest {
           List.of(
               put("lock/1", 2),
               put("lock/2", 3),
-              gone("lock/1", 4),
-              gone("lock/2", 5),
+              delete("lock/1", 4),
+              delete("lock/2", 5),
               put("lock/1", 6)));
 
   private static Event put(String key, long revision) {
@@ -35,41 +35,42 @@ class LockCheckerTest {
         .build();
   }
 
-  private static Event gone(String key, long revision) {
+  private static Event delete(String key, long revision) {
     return Event.newBuilder()
         .setType(Event.EventType.DELETE)
         .setKv(KeyValue.newBuilder().setKey(ByteString.copyFromUtf8(key)).setModRevision(revision))
         .build();
   }
 
-  private static LockHoldRecord hold(int who, long from) {
-    return new LockHoldRecord(who, "lock/" + who, from, 0, 0);
+  private static LockHoldRecord hold(int client, long from) {
+    return new LockHoldRecord(client, "lock/" + client, from, 0, 0);
   }
 
   /** Somebody was told at 40 what happened at 4, and so on. */
   private static List<Violation> check(String prefix, LockHoldRecord... holds) {
-    Map<Long, Long> told = Map.of(2L, 20L, 3L, 30L, 4L, 40L, 5L, 50L, 6L, 60L);
-    return LockChecker.check(new MergedEventLog(QUEUE, told, List.of()), prefix, List.of(holds));
+    Map<Long, Long> observedAt = Map.of(2L, 20L, 3L, 30L, 4L, 40L, 5L, 50L, 6L, 60L);
+    return LockChecker.check(
+        new MergedEventLog(QUEUE, observedAt, List.of()), prefix, List.of(holds));
   }
 
-  private static void accepts(LockHoldRecord... holds) {
+  private static void assertAccepted(LockHoldRecord... holds) {
     assertEquals(List.of(), check("lock/", holds));
   }
 
-  private static void rejects(LockHoldRecord... holds) {
+  private static void assertViolation(LockHoldRecord... holds) {
     assertEquals(
         List.of(Violation.Kind.TWO_HOLDERS),
         check("lock/", holds).stream().map(Violation::kind).toList());
   }
 
   @Test
-  void oneAfterTheOther() {
-    accepts(hold(1, 2), hold(2, 4), hold(1, 6));
+  void acceptsSequentialHolders() {
+    assertAccepted(hold(1, 2), hold(2, 4), hold(1, 6));
   }
 
   @Test
-  void recordedInAnyOrder() {
-    accepts(hold(2, 4), hold(1, 6), hold(1, 3));
+  void acceptsHoldsRecordedInAnyOrder() {
+    assertAccepted(hold(2, 4), hold(1, 6), hold(1, 3));
   }
 
   @Test
@@ -78,29 +79,29 @@ class LockCheckerTest {
   }
 
   @Test
-  void secondBeforeTheFirstIsGone() {
-    rejects(hold(2, 3));
+  void detectsAcquisitionBeforeRelease() {
+    assertViolation(hold(2, 3));
   }
 
   @Test
-  void holderWhoseKeyIsTaken() {
-    accepts(new LockHoldRecord(1, "lock/1", 2, 21, 40));
-    rejects(new LockHoldRecord(1, "lock/1", 2, 21, 41));
-    accepts(new LockHoldRecord(1, "lock/1", 6, 61, 1_000));
+  void detectsKeyDeletedWhileLockIsHeld() {
+    assertAccepted(new LockHoldRecord(1, "lock/1", 2, 21, 40));
+    assertViolation(new LockHoldRecord(1, "lock/1", 2, 21, 41));
+    assertAccepted(new LockHoldRecord(1, "lock/1", 6, 61, 1_000));
   }
 
   @Test
-  void holderThatIsGone() {
-    rejects(hold(1, 4));
+  void detectsHolderWithDeletedKey() {
+    assertViolation(hold(1, 4));
   }
 
   @Test
-  void holderThatNeverCame() {
-    rejects(hold(3, 4));
+  void detectsHolderWithoutKey() {
+    assertViolation(hold(3, 4));
   }
 
   @Test
-  void holderBeforeItCame() {
-    rejects(hold(2, 2));
+  void detectsHoldBeforeKeyCreation() {
+    assertViolation(hold(2, 2));
   }
 }

@@ -22,59 +22,61 @@ class RecordingFileTest {
   @TempDir Path directory;
 
   @Test
-  void whatIsReadIsWhatWasWritten() throws IOException {
+  void roundTripsThroughFile() throws IOException {
     Path file = directory.resolve("history.jsonl.gz");
-    RecordingFile.write(file, RecordingFixtures.GOOD);
-    assertEquals(RecordingFixtures.GOOD, RecordingFile.read(file));
+    RecordingFile.write(file, RecordingFixtures.VALID);
+    assertEquals(RecordingFixtures.VALID, RecordingFile.read(file));
   }
 
   @Test
-  void nothingIsWrongWithTheGoodOne() {
-    assertEquals(List.of(), RecordingChecker.check(RecordingFixtures.GOOD));
+  void validRecordingsHaveNoViolations() {
+    assertEquals(List.of(), RecordingChecker.check(RecordingFixtures.VALID));
     assertEquals(List.of(), RecordingChecker.check(RecordingFixtures.COMPACTED));
     assertEquals(List.of(), RecordingChecker.check(RecordingFixtures.COMPACTED_FIRST));
   }
 
   @Test
-  void whatIsWrongIsFoundInTheFileToo() throws IOException {
+  void violationsSurviveRoundTrip() throws IOException {
     Path file = directory.resolve("history.jsonl.gz");
-    for (RecordingFixtures.Bad bad : RecordingFixtures.BAD) {
-      RecordingFile.write(file, bad.recording());
+    for (RecordingFixtures.Bad invalid : RecordingFixtures.INVALID) {
+      RecordingFile.write(file, invalid.runRecording());
       assertEquals(
-          bad.kind(), RecordingChecker.check(RecordingFile.read(file)).get(0).kind(), bad.name());
+          invalid.kind(),
+          RecordingChecker.check(RecordingFile.read(file)).get(0).kind(),
+          invalid.name());
     }
   }
 
   @Test
-  void anythingElseIsNoRecording() throws IOException {
+  void rejectsOtherFileFormats() throws IOException {
     Path file = directory.resolve("other");
     Files.writeString(file, "{}");
     assertThrows(IOException.class, () -> RecordingFile.read(file));
   }
 
   @Test
-  void reportsNameTheViolationWithTheLinesAroundIt() {
-    RecordingFixtures.Bad bad = RecordingFixtures.BAD.get(0);
-    List<Violation> violations = RecordingChecker.check(bad.recording());
-    ChaosResult verdict = ChaosResult.of(bad.recording(), violations);
-    String page = HtmlReport.of(bad.recording(), violations, verdict.line());
-    assertTrue(page.contains("<h3 class='failed'>" + bad.kind() + "</h3>"), page);
-    assertTrue(page.contains("class='violation'"), page);
-    assertTrue(page.contains("m0 tells of PUT"), page);
-    assertEquals(-1, page.indexOf("http-equiv"));
-    String json = JsonReport.of(bad.recording(), violations, verdict.passed(), verdict);
+  void reportsShowViolationWithContext() {
+    RecordingFixtures.Bad invalid = RecordingFixtures.INVALID.get(0);
+    List<Violation> violations = RecordingChecker.check(invalid.runRecording());
+    ChaosResult result = ChaosResult.of(invalid.runRecording(), violations);
+    String html = HtmlReport.of(invalid.runRecording(), violations, result.summary());
+    assertTrue(html.contains("<h3 class='failed'>" + invalid.kind() + "</h3>"), html);
+    assertTrue(html.contains("class='violation'"), html);
+    assertTrue(html.contains("m0 tells of PUT"), html);
+    assertEquals(-1, html.indexOf("http-equiv"));
+    String json = JsonReport.of(invalid.runRecording(), violations, result.passed(), result);
     assertTrue(json.contains("\"passed\": false"), json);
-    assertTrue(json.contains("\"kind\": \"" + bad.kind() + "\""), json);
+    assertTrue(json.contains("\"kind\": \"" + invalid.kind() + "\""), json);
   }
 
   @Test
-  void verdictCountsEverything() {
-    ChaosResult verdict = ChaosResult.of(RecordingFixtures.GOOD, List.of());
+  void summaryCountsEverything() {
+    ChaosResult result = ChaosResult.of(RecordingFixtures.VALID, List.of());
     assertEquals(
         "PASSED: seed 7: 1 faults took effect, 0 did nothing, 0 not recovered in time; 7 operations"
             + " (3 acknowledged changes, 1 unknown), 2 compare-and-swaps (1 succeeded),"
             + " 1 watch streams, 1 lock holds, 1 leases,"
             + " 2 changes of members (1 more failed), 1 backups (1 more failed), revision 8; 0 violations",
-        verdict.line());
+        result.summary());
   }
 }

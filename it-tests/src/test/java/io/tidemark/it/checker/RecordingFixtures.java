@@ -31,18 +31,18 @@ final class RecordingFixtures {
   private static final KeyValue FIRST = kv("key1", "a", 2, 2, 1);
   private static final KeyValue SECOND = kv("key1", "b", 2, 3, 2);
   private static final KeyValue LOCK = kv("lock/contended/1", "", 4, 4, 1);
-  private static final KeyValue LIFE = kv("life/1", "", 6, 6, 1);
+  private static final KeyValue LEASED = kv("life/1", "", 6, 6, 1);
   private static final KeyValue LAST = kv("key2", "c", 8, 8, 1);
   private static final List<Event> EVENTS =
       List.of(
           put(FIRST),
           Event.newBuilder().setKv(SECOND).setPrevKv(FIRST).build(),
           put(LOCK),
-          gone("lock/contended/1", 5, LOCK),
-          put(LIFE),
-          gone("life/1", 7, LIFE),
+          delete("lock/contended/1", 5, LOCK),
+          put(LEASED),
+          delete("life/1", 7, LEASED),
           put(LAST));
-  private static final String TABLE = "a m0 [http://h:1]\nb m1 [http://h:2]";
+  private static final String MEMBER_LIST = "a m0 [http://h:1]\nb m1 [http://h:2]";
   private static final List<MemberChangeRecord> CHANGES =
       List.of(
           change(MemberChangeRecord.ADD, 0, MemberChangeRecord.DONE),
@@ -50,7 +50,7 @@ final class RecordingFixtures {
           change(MemberChangeRecord.REMOVE, 12, "UNAVAILABLE null"),
           change(MemberChangeRecord.REMOVE, 12, MemberChangeRecord.DONE));
   private static final List<BackupRecord> BACKUPS =
-      List.of(backup(2, 3, 4, BackupRecord.WHOLE), backup(4, 0, 0, "UNAVAILABLE null"));
+      List.of(backup(2, 3, 4, BackupRecord.COMPLETE), backup(4, 0, 0, "UNAVAILABLE null"));
   private static final List<MemberLeaseState> LEASES =
       List.of(
           new MemberLeaseState(0, 5, 600, 580, "", nanos(19_000), nanos(19_001)),
@@ -58,7 +58,7 @@ final class RecordingFixtures {
   private static final List<KvOperation> OPERATIONS =
       List.of(
           op(1, 10, new KvRequest.Put("key1", "a"), done(2, true)),
-          op(11, 20, KvRequest.Txn.swap("key1", 2, "b"), done(3, true, FIRST)),
+          op(11, 20, KvRequest.Txn.compareAndSwap("key1", 2, "b"), done(3, true, FIRST)),
           op(21, 30, new KvRequest.Read("key1", false), done(3, false, SECOND)),
           op(31, 40, new KvRequest.Delete("key3"), new KvResult.Unknown("DEADLINE_EXCEEDED null")),
           op(10_000, 10_010, new KvRequest.Put("key2", "c"), done(8, true)),
@@ -76,7 +76,7 @@ final class RecordingFixtures {
                   List.of(new StringKeyRange("key1", "key3"))),
               done(8, false, SECOND, LAST)));
 
-  static final RunRecording GOOD = recording(OPERATIONS, EVENTS, EVENTS, states("1", "1"));
+  static final RunRecording VALID = recording(OPERATIONS, EVENTS, EVENTS, states("1", "1"));
 
   /**
    * A member tells of revision 3 after it was compacted there, and has no previous pair any more.
@@ -89,9 +89,9 @@ final class RecordingFixtures {
       recording(OPERATIONS, replaced(EVENTS, 1, put(SECOND)), EVENTS, states("1", "1"));
 
   /** One that breaks a promise. */
-  record Bad(String name, Violation.Kind kind, RunRecording recording) {}
+  record Bad(String name, Violation.Kind kind, RunRecording runRecording) {}
 
-  static final List<Bad> BAD =
+  static final List<Bad> INVALID =
       List.of(
           new Bad(
               "a read that shows the past",
@@ -136,8 +136,8 @@ final class RecordingFixtures {
                   CHANGES,
                   BACKUPS,
                   List.of(
-                      GOOD.states().get(0),
-                      new MemberState(1, 8, 3, "1", TABLE + " learner", pairs())))),
+                      VALID.finalStates().get(0),
+                      new MemberState(1, 8, 3, "1", MEMBER_LIST + " learner", kvs())))),
           new Bad(
               "a learner that stayed",
               Violation.Kind.MEMBERS_DIFFER,
@@ -145,9 +145,10 @@ final class RecordingFixtures {
                   CHANGES,
                   BACKUPS,
                   List.of(
-                      new MemberState(0, 8, 3, "1", TABLE + "\nc  [http://h:3] learner", pairs()),
                       new MemberState(
-                          1, 8, 3, "1", TABLE + "\nc  [http://h:3] learner", pairs())))),
+                          0, 8, 3, "1", MEMBER_LIST + "\nc  [http://h:3] learner", kvs()),
+                      new MemberState(
+                          1, 8, 3, "1", MEMBER_LIST + "\nc  [http://h:3] learner", kvs())))),
           new Bad(
               "a list without an acknowledged learner",
               Violation.Kind.WRONG_MEMBERS,
@@ -155,42 +156,49 @@ final class RecordingFixtures {
                   replaced(
                       CHANGES, 1, change(MemberChangeRecord.LIST, 12, MemberChangeRecord.WRONG)),
                   BACKUPS,
-                  GOOD.states())),
+                  VALID.finalStates())),
           new Bad(
               "a backup of the past",
               Violation.Kind.WRONG_BACKUP,
               with(
                   CHANGES,
-                  replaced(BACKUPS, 0, backup(4, 3, 5, BackupRecord.WHOLE)),
-                  GOOD.states())),
+                  replaced(BACKUPS, 0, backup(4, 3, 5, BackupRecord.COMPLETE)),
+                  VALID.finalStates())),
           new Bad(
               "a backup of what nobody has",
               Violation.Kind.WRONG_BACKUP,
               with(
                   CHANGES,
-                  replaced(BACKUPS, 0, backup(4, 7, 6, BackupRecord.WHOLE)),
-                  GOOD.states())),
+                  replaced(BACKUPS, 0, backup(4, 7, 6, BackupRecord.COMPLETE)),
+                  VALID.finalStates())),
           new Bad(
               "a backup with another digest",
               Violation.Kind.WRONG_BACKUP,
               with(
                   CHANGES,
                   replaced(BACKUPS, 0, backup(4, 0, 6, BackupRecord.DAMAGED + ": sha256")),
-                  GOOD.states())),
+                  VALID.finalStates())),
           new Bad(
               "a watch that falls silent before the last event",
               Violation.Kind.SILENT_WATCH,
               with(
                   replaced(
-                      GOOD.tapes(), 2, tape(1, WatchRecording.Purpose.CLIENT, without(EVENTS, 6))),
+                      VALID.watchRecordings(),
+                      2,
+                      watchRecording(1, WatchRecording.Purpose.CLIENT, without(EVENTS, 6))),
                   CHANGES,
                   BACKUPS,
-                  GOOD.states(),
+                  VALID.finalStates(),
                   LEASES)),
           new Bad(
               "a lease that one member lacks",
               Violation.Kind.LEASES_DIFFER,
-              with(GOOD.tapes(), CHANGES, BACKUPS, GOOD.states(), without(LEASES, 1))),
+              with(
+                  VALID.watchRecordings(),
+                  CHANGES,
+                  BACKUPS,
+                  VALID.finalStates(),
+                  without(LEASES, 1))),
           new Bad(
               "a revision that nobody told of",
               Violation.Kind.REVISION_GAP,
@@ -203,7 +211,7 @@ final class RecordingFixtures {
       List<Event> first,
       List<Event> second,
       List<MemberState> states) {
-    ScheduledFault step =
+    ScheduledFault scheduledFault =
         new ScheduledFault(
             1, FaultKind.KILL, ScheduledFault.Role.LEADER, Duration.ofSeconds(2), 99);
     return new RunRecording(
@@ -213,9 +221,9 @@ final class RecordingFixtures {
         nanos(20_000),
         operations,
         List.of(
-            tape(0, WatchRecording.Purpose.ACCOUNT, first),
-            tape(1, WatchRecording.Purpose.ACCOUNT, second),
-            tape(1, WatchRecording.Purpose.CLIENT, first)),
+            watchRecording(0, WatchRecording.Purpose.ACCOUNT, first),
+            watchRecording(1, WatchRecording.Purpose.ACCOUNT, second),
+            watchRecording(1, WatchRecording.Purpose.CLIENT, first)),
         List.of(new LockHoldRecord(1, "lock/contended/1", 4, nanos(42), nanos(48))),
         List.of(new LeaseLifetimeRecord("life/1", 3, nanos(100), nanos(200), 0)),
         List.of(new CompactionRecord(3, nanos(50), nanos(60))),
@@ -224,7 +232,13 @@ final class RecordingFixtures {
         List.of(new LeaderPoller.Sample(nanos(1), 0, 11, 11, 2)),
         List.of(
             new FaultRecord(
-                step, "m1", nanos(4_000), nanos(6_000), nanos(7_000), 900, "gone: process [1]")),
+                scheduledFault,
+                "m1",
+                nanos(4_000),
+                nanos(6_000),
+                nanos(7_000),
+                900,
+                "gone: process [1]")),
         states,
         LEASES);
   }
@@ -232,53 +246,54 @@ final class RecordingFixtures {
   /** The good one with other changes, backups and states. */
   private static RunRecording with(
       List<MemberChangeRecord> changes, List<BackupRecord> backups, List<MemberState> states) {
-    return with(GOOD.tapes(), changes, backups, states, LEASES);
+    return with(VALID.watchRecordings(), changes, backups, states, LEASES);
   }
 
   private static RunRecording with(
-      List<WatchRecording> tapes,
+      List<WatchRecording> watchRecordings,
       List<MemberChangeRecord> changes,
       List<BackupRecord> backups,
       List<MemberState> states,
       List<MemberLeaseState> leaseStates) {
     return new RunRecording(
-        GOOD.seed(),
-        GOOD.members(),
-        GOOD.beganNanos(),
-        GOOD.endedNanos(),
-        GOOD.operations(),
-        tapes,
-        GOOD.holds(),
-        GOOD.leases(),
-        GOOD.compactions(),
+        VALID.seed(),
+        VALID.members(),
+        VALID.startNanos(),
+        VALID.endNanos(),
+        VALID.operations(),
+        watchRecordings,
+        VALID.lockHolds(),
+        VALID.leases(),
+        VALID.compactions(),
         changes,
         backups,
-        GOOD.leaders(),
-        GOOD.faults(),
+        VALID.leaderSamples(),
+        VALID.faults(),
         states,
         leaseStates);
   }
 
-  private static MemberChangeRecord change(String what, long learner, String outcome) {
-    return new MemberChangeRecord(what, 1, learner, outcome, nanos(70), nanos(80));
+  private static MemberChangeRecord change(String action, long learner, String outcome) {
+    return new MemberChangeRecord(action, 1, learner, outcome, nanos(70), nanos(80));
   }
 
   private static BackupRecord backup(long floor, long revision, long ceiling, String outcome) {
     return new BackupRecord(1, floor, revision, ceiling, outcome, nanos(70), nanos(80));
   }
 
-  private static List<KeyValue> pairs() {
+  private static List<KeyValue> kvs() {
     return List.of(SECOND, LAST);
   }
 
   private static List<MemberState> states(String one, String other) {
-    List<KeyValue> pairs = pairs();
+    List<KeyValue> kvs = kvs();
     return List.of(
-        new MemberState(0, 8, 3, one, TABLE, pairs), new MemberState(1, 8, 3, other, TABLE, pairs));
+        new MemberState(0, 8, 3, one, MEMBER_LIST, kvs),
+        new MemberState(1, 8, 3, other, MEMBER_LIST, kvs));
   }
 
   /** Events arrive one by one; that of the lease's end late enough. */
-  private static WatchRecording tape(
+  private static WatchRecording watchRecording(
       int member, WatchRecording.Purpose purpose, List<Event> events) {
     List<WatchRecording.TimedResponse> arrivals = new ArrayList<>();
     arrivals.add(
@@ -327,8 +342,9 @@ final class RecordingFixtures {
     return changed;
   }
 
-  private static KvOperation op(long began, long ended, KvRequest action, KvResult outcome) {
-    return new KvOperation("c1", action, nanos(began), nanos(ended), outcome);
+  private static KvOperation op(
+      long startMillis, long endMillis, KvRequest kvRequest, KvResult kvResult) {
+    return new KvOperation("c1", kvRequest, nanos(startMillis), nanos(endMillis), kvResult);
   }
 
   private static KvResult done(long revision, boolean changed, KeyValue... found) {
@@ -353,7 +369,7 @@ final class RecordingFixtures {
     return Event.newBuilder().setKv(kv).build();
   }
 
-  private static Event gone(String key, long mod, KeyValue previous) {
+  private static Event delete(String key, long mod, KeyValue previous) {
     return Event.newBuilder()
         .setType(Event.EventType.DELETE)
         .setKv(KeyValue.newBuilder().setKey(ByteString.copyFromUtf8(key)).setModRevision(mod))

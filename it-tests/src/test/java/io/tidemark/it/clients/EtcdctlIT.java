@@ -25,7 +25,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Unmodified etcdctl against each member: what it prints is what etcd's is. */
 @Tag("clients")
 class EtcdctlIT {
-  private static final Duration LIMIT = Duration.ofSeconds(30);
+  private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
   @RegisterExtension static final ClustersExtension CLUSTERS = ClustersExtension.perClass();
 
@@ -40,41 +40,43 @@ class EtcdctlIT {
     return EtcdBinaries.etcdctl("--endpoints=" + cluster.endpoint(member));
   }
 
-  private static void prints(String expected, ExternalCommand command) {
-    Result ended = command.run(LIMIT);
-    assertEquals(0, ended.code(), ended::all);
-    assertEquals(expected, ended.out(), ended::all);
+  private static void assertPrints(String expected, ExternalCommand externalCommand) {
+    Result result = externalCommand.run(TIMEOUT);
+    assertEquals(0, result.exitCode(), result::describe);
+    assertEquals(expected, result.out(), result::describe);
   }
 
-  private static void fails(String error, ExternalCommand command) {
-    Result ended = command.run(LIMIT);
-    assertEquals(1, ended.code(), ended::all);
-    assertTrue(ended.err().contains(error), ended::all);
+  private static void assertFails(String error, ExternalCommand externalCommand) {
+    Result result = externalCommand.run(TIMEOUT);
+    assertEquals(1, result.exitCode(), result::describe);
+    assertTrue(result.err().contains(error), result::describe);
   }
 
   private static long revision(int member) {
-    return cluster.client(member).get("health").answer().getHeader().getRevision();
+    return cluster.client(member).get("health").orThrow().getHeader().getRevision();
   }
 
   @ParameterizedTest
   @ValueSource(ints = {0, 1, 2})
   void putGetDelete(int member) {
     String key = "k" + member;
-    prints("OK\n", etcdctl(member).with("put", key + "a", "1"));
-    prints("OK\n", etcdctl(member).with("put", key + "b", "2"));
-    prints("OK\n" + key + "a\n1\n", etcdctl(member).with("put", "--prev-kv", key + "a", "3"));
-    prints(key + "a\n3\n", etcdctl(member).with("get", key + "a"));
-    prints("", etcdctl(member).with("get", key + "absent"));
-    prints("3\n2\n", etcdctl(member).with("get", "--prefix", "--print-value-only", key));
-    prints(
+    assertPrints("OK\n", etcdctl(member).withArgs("put", key + "a", "1"));
+    assertPrints("OK\n", etcdctl(member).withArgs("put", key + "b", "2"));
+    assertPrints(
+        "OK\n" + key + "a\n1\n", etcdctl(member).withArgs("put", "--prev-kv", key + "a", "3"));
+    assertPrints(key + "a\n3\n", etcdctl(member).withArgs("get", key + "a"));
+    assertPrints("", etcdctl(member).withArgs("get", key + "absent"));
+    assertPrints("3\n2\n", etcdctl(member).withArgs("get", "--prefix", "--print-value-only", key));
+    assertPrints(
         key + "b\n\n" + key + "a\n\n",
-        etcdctl(member).with("get", "--prefix", "--keys-only", "--order=DESCEND", key));
-    prints(
-        key + "a\n1\n", etcdctl(member).with("get", "--rev=" + (revision(member) - 2), key + "a"));
-    prints(key + "b\n2\n", etcdctl(member).with("get", "--consistency=s", key + "b"));
-    prints("1\n" + key + "a\n3\n", etcdctl(member).with("del", "--prev-kv", key + "a"));
-    prints("1\n", etcdctl(member).with("del", "--prefix", key));
-    prints("0\n", etcdctl(member).with("del", key + "a"));
+        etcdctl(member).withArgs("get", "--prefix", "--keys-only", "--order=DESCEND", key));
+    assertPrints(
+        key + "a\n1\n",
+        etcdctl(member).withArgs("get", "--rev=" + (revision(member) - 2), key + "a"));
+    assertPrints(key + "b\n2\n", etcdctl(member).withArgs("get", "--consistency=s", key + "b"));
+    assertPrints("1\n" + key + "a\n3\n", etcdctl(member).withArgs("del", "--prev-kv", key + "a"));
+    assertPrints("1\n", etcdctl(member).withArgs("del", "--prefix", key));
+    assertPrints("0\n", etcdctl(member).withArgs("del", key + "a"));
   }
 
   @ParameterizedTest
@@ -82,24 +84,24 @@ class EtcdctlIT {
   void txn(int member) {
     String key = "txn" + member;
     String text = "ver(\"%s\") = \"0\"\n\nput %s new\n\nget %s\n\n".formatted(key, key, key);
-    prints("SUCCESS\n\nOK\n", etcdctl(member).with("txn").reading(text));
-    prints("FAILURE\n\n" + key + "\nnew\n", etcdctl(member).with("txn").reading(text));
+    assertPrints("SUCCESS\n\nOK\n", etcdctl(member).withArgs("txn").withInput(text));
+    assertPrints("FAILURE\n\n" + key + "\nnew\n", etcdctl(member).withArgs("txn").withInput(text));
   }
 
   @ParameterizedTest
   @ValueSource(ints = {0, 1, 2})
   void watch(int member) {
     String key = "watched" + member;
-    etcdctl(member).with("put", key, "old").run(LIMIT);
+    etcdctl(member).withArgs("put", key, "old").run(TIMEOUT);
     long from = revision(member);
     try (Running watch =
         etcdctl(member)
-            .with("watch", "--prev-kv", "--rev=" + from, key)
+            .withArgs("watch", "--prev-kv", "--rev=" + from, key)
             .start(cluster.directory().resolve("watch" + member + ".log"))) {
-      prints("OK\n", etcdctl((member + 1) % 3).with("put", key, "live"));
-      prints("1\n", etcdctl((member + 2) % 3).with("del", key));
-      watch.output().awaitLine("the delete", "DELETE"::equals, LIMIT);
-      watch.output().awaitLine("its last line", lastOf(key), LIMIT);
+      assertPrints("OK\n", etcdctl((member + 1) % 3).withArgs("put", key, "live"));
+      assertPrints("1\n", etcdctl((member + 2) % 3).withArgs("del", key));
+      watch.output().awaitLine("the delete", "DELETE"::equals, TIMEOUT);
+      watch.output().awaitLine("its last line", fifthOccurrenceOf(key), TIMEOUT);
       assertEquals(
           List.of("PUT", key, "old", "PUT", key, "old", key, "live", "DELETE", key, "live", key),
           watch.output().lines().stream().filter(line -> !line.isEmpty()).limit(12).toList());
@@ -108,16 +110,17 @@ class EtcdctlIT {
 
   @ParameterizedTest
   @ValueSource(ints = {0, 1, 2})
-  void watchAPrefix(int member) {
+  void watchPrefix(int member) {
     String prefix = "tree" + member + "/";
     try (Running watch =
         etcdctl(member)
-            .with("watch", "--prefix", "--rev=" + (revision(member) + 1), prefix)
+            .withArgs("watch", "--prefix", "--rev=" + (revision(member) + 1), prefix)
             .start(cluster.directory().resolve("prefix" + member + ".log"))) {
-      prints("OK\n", etcdctl((member + 1) % 3).with("put", prefix + "a", "first"));
-      prints("OK\n", etcdctl((member + 1) % 3).with("put", "tree" + member + "0", "outside"));
-      prints("OK\n", etcdctl((member + 2) % 3).with("put", prefix + "b", "last"));
-      watch.output().awaitLine("the last value", "last"::equals, LIMIT);
+      assertPrints("OK\n", etcdctl((member + 1) % 3).withArgs("put", prefix + "a", "first"));
+      assertPrints(
+          "OK\n", etcdctl((member + 1) % 3).withArgs("put", "tree" + member + "0", "outside"));
+      assertPrints("OK\n", etcdctl((member + 2) % 3).withArgs("put", prefix + "b", "last"));
+      watch.output().awaitLine("the last value", "last"::equals, TIMEOUT);
       assertEquals(
           List.of("PUT", prefix + "a", "first", "PUT", prefix + "b", "last"),
           watch.output().lines());
@@ -128,25 +131,25 @@ class EtcdctlIT {
   @ValueSource(ints = {0, 1, 2})
   void watchInteractively(int member) {
     String key = "typed" + member;
-    prints("OK\n", etcdctl(member).with("put", key, "old"));
+    assertPrints("OK\n", etcdctl(member).withArgs("put", key, "old"));
     try (Running watch =
             etcdctl(member)
-                .with("watch", "-i")
+                .withArgs("watch", "-i")
                 .start(cluster.directory().resolve("typed" + member + ".log"));
-        PrintStream keyboard = new PrintStream(watch.process().getOutputStream(), true, UTF_8)) {
-      keyboard.println("watch --rev=" + revision(member) + " " + key);
-      watch.output().awaitLine("the past", "old"::equals, LIMIT);
-      prints("OK\n", etcdctl((member + 1) % 3).with("put", key, "new"));
-      watch.output().awaitLine("the present", "new"::equals, LIMIT);
-      keyboard.println("progress");
+        PrintStream stdin = new PrintStream(watch.process().getOutputStream(), true, UTF_8)) {
+      stdin.println("watch --rev=" + revision(member) + " " + key);
+      watch.output().awaitLine("the past", "old"::equals, TIMEOUT);
+      assertPrints("OK\n", etcdctl((member + 1) % 3).withArgs("put", key, "new"));
+      watch.output().awaitLine("the present", "new"::equals, TIMEOUT);
+      stdin.println("progress");
       String progress = "progress notify: " + revision(member);
-      watch.output().awaitLine("the answer", progress::equals, LIMIT);
+      watch.output().awaitLine("the answer", progress::equals, TIMEOUT);
       assertEquals(List.of("PUT", key, "old", "PUT", key, "new", progress), watch.output().lines());
     }
   }
 
   /** The key closes the delete's record; by then it has been printed five times. */
-  private static Predicate<String> lastOf(String key) {
+  private static Predicate<String> fifthOccurrenceOf(String key) {
     int[] seen = {0};
     return line -> line.equals(key) && ++seen[0] == 5;
   }
@@ -155,27 +158,28 @@ class EtcdctlIT {
   @ValueSource(ints = {0, 1, 2})
   void compaction(int member) {
     String key = "compacted" + member;
-    etcdctl(member).with("put", key, "1").run(LIMIT);
-    etcdctl(member).with("put", key, "2").run(LIMIT);
+    etcdctl(member).withArgs("put", key, "1").run(TIMEOUT);
+    etcdctl(member).withArgs("put", key, "2").run(TIMEOUT);
     long revision = revision(member);
-    prints(
-        "compacted revision " + revision + "\n", etcdctl(member).with("compaction", "" + revision));
-    fails(
+    assertPrints(
+        "compacted revision " + revision + "\n",
+        etcdctl(member).withArgs("compaction", "" + revision));
+    assertFails(
         "etcdserver: mvcc: required revision has been compacted",
-        etcdctl(member).with("get", "--rev=" + (revision - 1), key));
-    fails(
+        etcdctl(member).withArgs("get", "--rev=" + (revision - 1), key));
+    assertFails(
         "etcdserver: mvcc: required revision is a future revision",
-        etcdctl(member).with("compaction", "" + (revision + 100)));
-    prints(key + "\n2\n", etcdctl(member).with("get", "--rev=" + revision, key));
+        etcdctl(member).withArgs("compaction", "" + (revision + 100)));
+    assertPrints(key + "\n2\n", etcdctl(member).withArgs("get", "--rev=" + revision, key));
   }
 
   @ParameterizedTest
   @ValueSource(ints = {0, 1, 2})
   void memberList(int member) {
-    Result ended = etcdctl(member).with("member", "list").run(LIMIT);
-    assertEquals(0, ended.code(), ended::all);
-    List<String> shown =
-        ended.out().lines().map(line -> line.substring(line.indexOf(',') + 2)).sorted().toList();
+    Result result = etcdctl(member).withArgs("member", "list").run(TIMEOUT);
+    assertEquals(0, result.exitCode(), result::describe);
+    List<String> actual =
+        result.out().lines().map(line -> line.substring(line.indexOf(',') + 2)).sorted().toList();
     List<String> expected =
         List.of(0, 1, 2).stream()
             .map(i -> cluster.member(i).spec())
@@ -184,49 +188,50 @@ class EtcdctlIT {
                     "started, %s, %s, %s, false"
                         .formatted(spec.name(), spec.peerUrl(), spec.clientUrl()))
             .toList();
-    assertEquals(expected, shown);
+    assertEquals(expected, actual);
     assertTrue(
-        ended.out().lines().allMatch(line -> line.matches("[0-9a-f]{1,16}, .*")), ended::all);
+        result.out().lines().allMatch(line -> line.matches("[0-9a-f]{1,16}, .*")),
+        result::describe);
   }
 
   @ParameterizedTest
   @ValueSource(ints = {0, 1, 2})
   @RequiresEtcd37
   void endpointStatus(int member) {
-    Result ended = etcdctl(member).with("endpoint", "status").run(LIMIT);
-    assertEquals(0, ended.code(), ended::all);
-    boolean leads = cluster.awaitLeader() == member;
+    Result result = etcdctl(member).withArgs("endpoint", "status").run(TIMEOUT);
+    assertEquals(0, result.exitCode(), result::describe);
+    boolean isLeader = cluster.awaitLeader() == member;
     assertTrue(
-        ended
+        result
             .out()
             .matches(
                 "%s, [0-9a-f]{1,16}, 3\\.7\\.\\d+, 3\\.7\\.0, %s, %<s, \\d+%%, 2\\.1 GB, %s, false, \\d+, \\d+, \\d+, , , false\n"
-                    .formatted(cluster.endpoint(member), "[0-9.]+ [kMG]?B", leads)),
-        ended::all);
+                    .formatted(cluster.endpoint(member), "[0-9.]+ [kMG]?B", isLeader)),
+        result::describe);
   }
 
   @ParameterizedTest
   @ValueSource(ints = {0, 1, 2})
   void endpointHealth(int member) {
-    Result ended = etcdctl(member).with("endpoint", "health").run(LIMIT);
-    assertEquals(0, ended.code(), ended::all);
+    Result result = etcdctl(member).withArgs("endpoint", "health").run(TIMEOUT);
+    assertEquals(0, result.exitCode(), result::describe);
     assertTrue(
-        (ended.out() + ended.err())
+        (result.out() + result.err())
             .matches(
                 "%s is healthy: successfully committed proposal: took = [0-9.µm]+s\n"
                     .formatted(cluster.endpoint(member))),
-        ended::all);
+        result::describe);
   }
 
   @ParameterizedTest
   @ValueSource(ints = {0, 1, 2})
-  void refusals(int member) {
-    fails("etcdserver: key is not provided", etcdctl(member).with("put", "", "v"));
-    fails(
+  void rejectsInvalidRequests(int member) {
+    assertFails("etcdserver: key is not provided", etcdctl(member).withArgs("put", "", "v"));
+    assertFails(
         "etcdserver: requested lease not found",
-        etcdctl(member).with("put", "--lease=7777", "leased", "v"));
-    fails(
+        etcdctl(member).withArgs("put", "--lease=7777", "leased", "v"));
+    assertFails(
         "etcdserver: duplicate key given in txn request",
-        etcdctl(member).with("txn").reading("\nput twice 1\nput twice 2\n\n\n"));
+        etcdctl(member).withArgs("txn").withInput("\nput twice 1\nput twice 2\n\n\n"));
   }
 }

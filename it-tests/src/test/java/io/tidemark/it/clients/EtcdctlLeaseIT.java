@@ -24,7 +24,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Leases, locks and elections with unmodified etcdctl, against each member. */
 @Tag("clients")
 class EtcdctlLeaseIT {
-  private static final Duration LIMIT = Duration.ofSeconds(30);
+  private static final Duration TIMEOUT = Duration.ofSeconds(30);
   private static final Pattern GRANTED =
       Pattern.compile("lease ([0-9a-f]{16}) granted with TTL\\(60s\\)\n");
 
@@ -41,72 +41,74 @@ class EtcdctlLeaseIT {
     return EtcdBinaries.etcdctl("--endpoints=" + cluster.endpoint(member));
   }
 
-  private static void prints(String expected, ExternalCommand command) {
-    Result ended = command.run(LIMIT);
-    assertEquals(0, ended.code(), ended::all);
-    assertEquals(expected, ended.out(), ended::all);
+  private static void assertPrints(String expected, ExternalCommand externalCommand) {
+    Result result = externalCommand.run(TIMEOUT);
+    assertEquals(0, result.exitCode(), result::describe);
+    assertEquals(expected, result.out(), result::describe);
   }
 
-  private static void matches(String expected, ExternalCommand command) {
-    Result ended = command.run(LIMIT);
-    assertEquals(0, ended.code(), ended::all);
-    assertTrue(ended.out().matches(expected), ended::all);
+  private static void assertOutputMatches(String expected, ExternalCommand externalCommand) {
+    Result result = externalCommand.run(TIMEOUT);
+    assertEquals(0, result.exitCode(), result::describe);
+    assertTrue(result.out().matches(expected), result::describe);
   }
 
   private static String grant(int member) {
-    Result ended = etcdctl(member).with("lease", "grant", "60").run(LIMIT);
-    Matcher granted = GRANTED.matcher(ended.out());
-    assertTrue(granted.matches(), ended::all);
+    Result result = etcdctl(member).withArgs("lease", "grant", "60").run(TIMEOUT);
+    Matcher granted = GRANTED.matcher(result.out());
+    assertTrue(granted.matches(), result::describe);
     return granted.group(1);
   }
 
   @ParameterizedTest
   @ValueSource(ints = {0, 1, 2})
-  void aLeaseFromGrantToRevoke(int member) {
+  void leaseLifecycle(int member) {
     int other = (member + 1) % 3;
     String id = grant(member);
     String key = "leased" + member;
-    prints("OK\n", etcdctl(other).with("put", "--lease=" + id, key, "v"));
-    String left = "lease " + id + " granted with TTL\\(60s\\), remaining\\((60|5\\d)s\\)";
-    matches(left + "\n", etcdctl(member).with("lease", "timetolive", id));
-    matches(
-        left + ", attached keys\\(\\[" + key + "\\]\\)\n",
-        etcdctl(other).with("lease", "timetolive", "--keys", id));
-    prints(
+    assertPrints("OK\n", etcdctl(other).withArgs("put", "--lease=" + id, key, "v"));
+    String ttlPattern = "lease " + id + " granted with TTL\\(60s\\), remaining\\((60|5\\d)s\\)";
+    assertOutputMatches(ttlPattern + "\n", etcdctl(member).withArgs("lease", "timetolive", id));
+    assertOutputMatches(
+        ttlPattern + ", attached keys\\(\\[" + key + "\\]\\)\n",
+        etcdctl(other).withArgs("lease", "timetolive", "--keys", id));
+    assertPrints(
         "lease " + id + " keepalived with TTL(60)\n",
-        etcdctl(member).with("lease", "keep-alive", "--once", id));
-    Result listed = etcdctl(member).with("lease", "list").run(LIMIT);
-    assertTrue(listed.out().lines().anyMatch(id::equals), listed::all);
-    prints("lease " + id + " revoked\n", etcdctl(other).with("lease", "revoke", id));
-    prints("", etcdctl(member).with("get", key));
-    prints("lease " + id + " already expired\n", etcdctl(member).with("lease", "timetolive", id));
-    Result gone = etcdctl(member).with("lease", "keep-alive", "--once", id).run(LIMIT);
-    assertEquals(2, gone.code(), gone::all);
-    assertTrue(gone.err().contains("etcdserver: requested lease not found"), gone::all);
-    Result refused = etcdctl(member).with("lease", "revoke", id).run(LIMIT);
-    assertEquals(1, refused.code(), refused::all);
-    assertTrue(refused.err().contains("etcdserver: requested lease not found"), refused::all);
+        etcdctl(member).withArgs("lease", "keep-alive", "--once", id));
+    Result listed = etcdctl(member).withArgs("lease", "list").run(TIMEOUT);
+    assertTrue(listed.out().lines().anyMatch(id::equals), listed::describe);
+    assertPrints("lease " + id + " revoked\n", etcdctl(other).withArgs("lease", "revoke", id));
+    assertPrints("", etcdctl(member).withArgs("get", key));
+    assertPrints(
+        "lease " + id + " already expired\n", etcdctl(member).withArgs("lease", "timetolive", id));
+    Result expired = etcdctl(member).withArgs("lease", "keep-alive", "--once", id).run(TIMEOUT);
+    assertEquals(2, expired.exitCode(), expired::describe);
+    assertTrue(expired.err().contains("etcdserver: requested lease not found"), expired::describe);
+    Result rejected = etcdctl(member).withArgs("lease", "revoke", id).run(TIMEOUT);
+    assertEquals(1, rejected.exitCode(), rejected::describe);
+    assertTrue(
+        rejected.err().contains("etcdserver: requested lease not found"), rejected::describe);
   }
 
   @ParameterizedTest
   @ValueSource(ints = {0, 1, 2})
-  void whoWaitsForALockGetsItWhenItsHolderEnds(int member) {
+  void waiterAcquiresLockWhenHolderExits(int member) {
     String name = "lock" + member;
     try (Running holder =
         etcdctl(member)
-            .with("lock", "--ttl=60", name)
+            .withArgs("lock", "--ttl=60", name)
             .start(cluster.directory().resolve("holder" + member + ".log"))) {
-      holder.output().awaitLine("the lock", line -> line.startsWith(name + "/"), LIMIT);
+      holder.output().awaitLine("the lock", line -> line.startsWith(name + "/"), TIMEOUT);
       try (Running waiter =
           etcdctl((member + 1) % 3)
-              .with("lock", name, "echo", "mine")
+              .withArgs("lock", name, "echo", "mine")
               .start(cluster.directory().resolve("waiter" + member + ".log"))) {
         awaitKeys(member, name + "/", 2);
         assertEquals(List.of(), waiter.output().lines());
         holder.process().destroy();
-        waiter.output().awaitLine("its turn", "mine"::equals, LIMIT);
+        waiter.output().awaitLine("its turn", "mine"::equals, TIMEOUT);
         // Killed before it unlocks, it would leave its key until the lease expires.
-        Await.until("the waiter's exit", LIMIT, () -> !waiter.process().isAlive());
+        Await.until("the waiter's exit", TIMEOUT, () -> !waiter.process().isAlive());
       }
     }
     awaitKeys(member, name + "/", 0);
@@ -114,35 +116,36 @@ class EtcdctlLeaseIT {
 
   @ParameterizedTest
   @ValueSource(ints = {0, 1, 2})
-  void anElectionIsSeenByItsObserver(int member) {
+  void observerSeesEachElectedLeader(int member) {
     String name = "election" + member;
     try (Running leader =
             etcdctl(member)
-                .with("elect", name, "first")
+                .withArgs("elect", name, "first")
                 .start(cluster.directory().resolve("leader" + member + ".log"));
         Running observer =
             etcdctl((member + 1) % 3)
-                .with("elect", "-l", name)
+                .withArgs("elect", "-l", name)
                 .start(cluster.directory().resolve("observer" + member + ".log"))) {
-      leader.output().awaitLine("its election", "first"::equals, LIMIT);
-      observer.output().awaitLine("the leader", "first"::equals, LIMIT);
+      leader.output().awaitLine("its election", "first"::equals, TIMEOUT);
+      observer.output().awaitLine("the leader", "first"::equals, TIMEOUT);
       try (Running next =
           etcdctl((member + 2) % 3)
-              .with("elect", name, "second")
+              .withArgs("elect", name, "second")
               .start(cluster.directory().resolve("next" + member + ".log"))) {
         awaitKeys(member, name + "/", 2);
         leader.process().destroy();
-        next.output().awaitLine("its election", "second"::equals, LIMIT);
-        observer.output().awaitLine("the next leader", "second"::equals, LIMIT);
+        next.output().awaitLine("its election", "second"::equals, TIMEOUT);
+        observer.output().awaitLine("the next leader", "second"::equals, TIMEOUT);
       }
     }
   }
 
-  private static void awaitKeys(int member, String prefix, int wanted) {
+  private static void awaitKeys(int member, String prefix, int expected) {
     String counted = "";
-    while (!counted.equals("" + wanted)) {
-      Result ended = etcdctl(member).with("get", "--prefix", "--keys-only", prefix).run(LIMIT);
-      counted = "" + ended.out().lines().filter(line -> line.startsWith(prefix)).count();
+    while (!counted.equals("" + expected)) {
+      Result result =
+          etcdctl(member).withArgs("get", "--prefix", "--keys-only", prefix).run(TIMEOUT);
+      counted = "" + result.out().lines().filter(line -> line.startsWith(prefix)).count();
     }
   }
 }

@@ -25,7 +25,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 /** What an operator does by hand: a full store brought back, leadership moved, hashes compared. */
 @Tag("clients")
 class EtcdctlMaintenanceIT {
-  private static final Duration LIMIT = Duration.ofSeconds(30);
+  private static final Duration TIMEOUT = Duration.ofSeconds(30);
   private static final int QUOTA_BYTES = 2_000_000;
   private static final int VALUE_BYTES = 100_000;
 
@@ -42,106 +42,116 @@ class EtcdctlMaintenanceIT {
     return EtcdBinaries.etcdctl("--endpoints=" + cluster.endpoint(member));
   }
 
-  private static ExternalCommand ours(int member, String... words) {
+  private static ExternalCommand tidemarkctl(int member, String... args) {
     return ExternalCommand.of(Product.script("tidemarkctl").toString())
-        .with("--endpoints=" + cluster.endpoint(member))
-        .with(words);
+        .withArgs("--endpoints=" + cluster.endpoint(member))
+        .withArgs(args);
   }
 
-  private static void prints(String expected, ExternalCommand command) {
-    Result ended = command.run(LIMIT);
-    assertEquals(0, ended.code(), ended::all);
-    assertEquals(expected, ended.out(), ended::all);
+  private static void assertPrints(String expected, ExternalCommand externalCommand) {
+    Result result = externalCommand.run(TIMEOUT);
+    assertEquals(0, result.exitCode(), result::describe);
+    assertEquals(expected, result.out(), result::describe);
   }
 
-  private static void defragments(int member, ExternalCommand command) {
-    Result ended = command.run(LIMIT);
-    assertEquals(0, ended.code(), ended::all);
+  private static void assertDefragments(int member, ExternalCommand externalCommand) {
+    Result result = externalCommand.run(TIMEOUT);
+    assertEquals(0, result.exitCode(), result::describe);
     assertEquals(
         "Finished defragmenting etcd member[" + cluster.endpoint(member) + "]. took T\n",
-        ended.out().replaceFirst("took [0-9.]+[µm]?s", "took T"));
+        result.out().replaceFirst("took [0-9.]+[µm]?s", "took T"));
   }
 
   private static String memberId(int member) {
-    Result status = etcdctl(member).with("endpoint", "status").run(LIMIT);
+    Result status = etcdctl(member).withArgs("endpoint", "status").run(TIMEOUT);
     return status.out().split(", ", -1)[1];
   }
 
   /** Fill, alarm, compact, defragment, disarm, put: the drill of etcd's documentation. */
   @Test
   @RequiresEtcd37
-  void aFullStoreIsBroughtBack() {
+  void recoversFromNoSpaceAlarm() {
     MemberClient client = cluster.client(1);
     String value = "x".repeat(VALUE_BYTES);
     int written = 0;
-    while (etcdctl(1).with("put", "full", value).run(LIMIT).code() == 0) {
+    while (etcdctl(1).withArgs("put", "full", value).run(TIMEOUT).exitCode() == 0) {
       written++;
       assertTrue(written <= QUOTA_BYTES / VALUE_BYTES, "the quota holds after " + written);
     }
     long member = Long.parseUnsignedLong(memberId(1), 16);
     String alarm = "memberID:" + Long.toUnsignedString(member) + " alarm:NOSPACE";
     for (int i = 0; i < 3; i++) {
-      Result refused = etcdctl(i).with("put", "k", "v").run(LIMIT);
-      assertEquals(1, refused.code(), refused::all);
-      assertTrue(refused.err().contains("etcdserver: mvcc: database space exceeded"), refused::all);
+      Result rejected = etcdctl(i).withArgs("put", "k", "v").run(TIMEOUT);
+      assertEquals(1, rejected.exitCode(), rejected::describe);
+      assertTrue(
+          rejected.err().contains("etcdserver: mvcc: database space exceeded"), rejected::describe);
       assertEquals(
-          alarm, etcdctl(i).with("alarm", "list").run(LIMIT).out().strip().replace("  ", " "));
-      prints(alarm + "\n", ours(i, "alarm", "list"));
+          alarm,
+          etcdctl(i).withArgs("alarm", "list").run(TIMEOUT).out().strip().replace("  ", " "));
+      assertPrints(alarm + "\n", tidemarkctl(i, "alarm", "list"));
     }
-    long revision = client.get("full").answer().getHeader().getRevision();
-    prints("compacted revision " + revision + "\n", etcdctl(2).with("compact", "" + revision));
+    long revision = client.get("full").orThrow().getHeader().getRevision();
+    assertPrints(
+        "compacted revision " + revision + "\n", etcdctl(2).withArgs("compact", "" + revision));
     for (int i = 0; i < 2; i++) {
-      defragments(i, etcdctl(i).with("defrag"));
+      assertDefragments(i, etcdctl(i).withArgs("defrag"));
     }
-    defragments(2, ours(2, "defrag"));
+    assertDefragments(2, tidemarkctl(2, "defrag"));
     assertEquals(
-        1, etcdctl(0).with("put", "k", "v").run(LIMIT).code(), "the alarm stands until disarmed");
+        1,
+        etcdctl(0).withArgs("put", "k", "v").run(TIMEOUT).exitCode(),
+        "the alarm stands until disarmed");
     assertEquals(
-        alarm, etcdctl(0).with("alarm", "disarm").run(LIMIT).out().strip().replace("  ", " "));
-    prints("", etcdctl(2).with("alarm", "list"));
-    prints("OK\n", etcdctl(1).with("put", "k", "v"));
+        alarm,
+        etcdctl(0).withArgs("alarm", "disarm").run(TIMEOUT).out().strip().replace("  ", " "));
+    assertPrints("", etcdctl(2).withArgs("alarm", "list"));
+    assertPrints("OK\n", etcdctl(1).withArgs("put", "k", "v"));
     for (int i = 0; i < 3; i++) {
-      cluster.client(i).get("k").answer(); // a hash is of what the member has applied
+      cluster.client(i).get("k").orThrow(); // a hash is of what the member has applied
     }
     List<String> hashes =
         Stream.of(0, 1, 2)
-            .map(i -> etcdctl(i).with("endpoint", "hashkv").run(LIMIT))
-            .map(ended -> ended.out().split(", ", 2)[1].strip())
+            .map(i -> etcdctl(i).withArgs("endpoint", "hashkv").run(TIMEOUT))
+            .map(result -> result.out().split(", ", 2)[1].strip())
             .distinct()
             .toList();
     assertEquals(1, hashes.size(), () -> "hashes " + hashes);
-    prints(cluster.endpoint(0) + ", " + hashes.get(0) + "\n", ours(0, "endpoint", "hashkv"));
+    assertPrints(
+        cluster.endpoint(0) + ", " + hashes.get(0) + "\n", tidemarkctl(0, "endpoint", "hashkv"));
   }
 
   @Test
-  void leadershipMoves() {
+  void moveLeaderTransfersLeadership() {
     int leader = cluster.awaitLeader();
-    for (boolean byUs : new boolean[] {false, true}) {
+    for (boolean useTidemarkctl : new boolean[] {false, true}) {
       int target = (leader + 1) % 3;
       String from = memberId(leader);
       String to = memberId(target);
-      ExternalCommand command =
-          byUs ? ours(leader, "move-leader", to) : etcdctl(leader).with("move-leader", to);
-      prints("Leadership transferred from " + from + " to " + to + "\n", command);
+      ExternalCommand externalCommand =
+          useTidemarkctl
+              ? tidemarkctl(leader, "move-leader", to)
+              : etcdctl(leader).withArgs("move-leader", to);
+      assertPrints("Leadership transferred from " + from + " to " + to + "\n", externalCommand);
       assertEquals(target, cluster.awaitLeader());
       leader = target;
     }
-    Result unknown = etcdctl(leader).with("move-leader", "77").run(LIMIT);
-    assertTrue(unknown.err().contains("etcdserver: bad leader transferee"), unknown::all);
+    Result unknown = etcdctl(leader).withArgs("move-leader", "77").run(TIMEOUT);
+    assertTrue(unknown.err().contains("etcdserver: bad leader transferee"), unknown::describe);
     int follower = (leader + 1) % 3;
-    Result wrongDoor = etcdctl(follower).with("move-leader", memberId(leader)).run(LIMIT);
-    Matcher complaint =
-        Pattern.compile("no leader endpoint given at \\[(.*)]").matcher(wrongDoor.err());
-    assertTrue(complaint.find(), wrongDoor::all);
+    Result viaFollower = etcdctl(follower).withArgs("move-leader", memberId(leader)).run(TIMEOUT);
+    Matcher error =
+        Pattern.compile("no leader endpoint given at \\[(.*)]").matcher(viaFollower.err());
+    assertTrue(error.find(), viaFollower::describe);
   }
 
   @Test
-  void aDowngradeIsCheckedByOurs() {
-    prints(
+  void tidemarkctlValidatesDowngrade() {
+    assertPrints(
         "Downgrade validate success, cluster version 3.7\n",
-        ours(0, "downgrade", "validate", "3.6"));
-    Result wrong = ours(0, "downgrade", "validate", "3.1").run(LIMIT);
-    assertEquals(1, wrong.code(), wrong::all);
-    assertTrue(wrong.err().contains("etcdserver: invalid downgrade target version"), wrong::all);
+        tidemarkctl(0, "downgrade", "validate", "3.6"));
+    Result wrong = tidemarkctl(0, "downgrade", "validate", "3.1").run(TIMEOUT);
+    assertEquals(1, wrong.exitCode(), wrong::describe);
+    assertTrue(
+        wrong.err().contains("etcdserver: invalid downgrade target version"), wrong::describe);
   }
 }

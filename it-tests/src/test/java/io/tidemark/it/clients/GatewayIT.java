@@ -42,7 +42,7 @@ class GatewayIT {
   @RegisterExtension static final ClustersExtension CLUSTERS = ClustersExtension.perClass();
 
   private static ProcessCluster etcd;
-  private static ProcessCluster ours;
+  private static ProcessCluster tidemark;
 
   /** Sent with every request once logged in. */
   private static Map<ProcessCluster, String> tokens = Map.of();
@@ -72,19 +72,19 @@ class GatewayIT {
               .split("\\s+"));
 
   /** Asked of both so far, without the version in front. */
-  private static final Set<String> ASKED = new TreeSet<>();
+  private static final Set<String> REQUESTED_PATHS = new TreeSet<>();
 
   @BeforeAll
   static void start() {
     etcd = CLUSTERS.start(ClusterSpec.of(1, Product.ETCD));
-    ours = CLUSTERS.start(ClusterSpec.of(1, Product.TIDEMARK));
+    tidemark = CLUSTERS.start(ClusterSpec.of(1, Product.TIDEMARK));
   }
 
   private static HttpRequest request(ProcessCluster cluster, String path, String body) {
-    if (cluster == ours && path.startsWith("/v3/")) {
-      ASKED.add(path.substring("/v3/".length()));
+    if (cluster == tidemark && path.startsWith("/v3/")) {
+      REQUESTED_PATHS.add(path.substring("/v3/".length()));
     }
-    HttpRequest.Builder request = GatewayRequests.to(cluster, path, body);
+    HttpRequest.Builder request = GatewayRequests.post(cluster, path, body);
     String token = tokens.get(cluster);
     if (token != null) {
       request.header("Authorization", token);
@@ -96,16 +96,17 @@ class GatewayIT {
     return GatewayRequests.HTTP.send(request(cluster, path, body), BodyHandlers.ofString()).body();
   }
 
-  private static JsonResponse answer(ProcessCluster cluster, String path, String body)
+  private static JsonResponse fetchJson(ProcessCluster cluster, String path, String body)
       throws Exception {
     var response = GatewayRequests.HTTP.send(request(cluster, path, body), BodyHandlers.ofString());
     assertEquals("application/json", response.headers().firstValue("content-type").orElse(""));
-    return new JsonResponse(response.statusCode(), GatewayRequests.blanked(response.body()));
+    return new JsonResponse(
+        response.statusCode(), GatewayRequests.parseNormalized(response.body()));
   }
 
-  private static void same(int status, String path, String body) throws Exception {
-    JsonResponse expected = answer(etcd, path, body);
-    JsonResponse actual = answer(ours, path, body);
+  private static void assertSameResponse(int status, String path, String body) throws Exception {
+    JsonResponse expected = fetchJson(etcd, path, body);
+    JsonResponse actual = fetchJson(tidemark, path, body);
     if (actual.status() != 200) {
       // For clients of etcd 3.5 and older, an error also has its message under "error".
       JsonObject error = actual.body().getAsJsonObject();
@@ -115,109 +116,113 @@ class GatewayIT {
     assertEquals(status, expected.status(), () -> path + " " + expected);
   }
 
-  private static void sameError(int status, String message, String path, String body)
+  private static void assertSameError(int status, String message, String path, String body)
       throws Exception {
-    same(status, path, body);
-    assertTrue(send(ours, path, body).contains('"' + message + '"'), path);
+    assertSameResponse(status, path, body);
+    assertTrue(send(tidemark, path, body).contains('"' + message + '"'), path);
   }
 
-  private static List<JsonElement> lines(
+  private static List<JsonElement> fetchStream(
       ProcessCluster cluster, String path, String body, int count) throws Exception {
     var response = GatewayRequests.HTTP.send(request(cluster, path, body), BodyHandlers.ofLines());
     assertEquals(200, response.statusCode());
     try (Stream<String> lines = response.body()) {
-      return lines.limit(count).map(GatewayRequests::blanked).toList();
+      return lines.limit(count).map(GatewayRequests::parseNormalized).toList();
     }
   }
 
-  private static void sameLines(String path, String body, int count) throws Exception {
-    List<JsonElement> expected = lines(etcd, path, body, count);
+  private static void assertSameStream(String path, String body, int count) throws Exception {
+    List<JsonElement> expected = fetchStream(etcd, path, body, count);
     assertEquals(count, expected.size());
-    assertEquals(expected, lines(ours, path, body, count), path + " " + body);
+    assertEquals(expected, fetchStream(tidemark, path, body, count), path + " " + body);
   }
 
   @Test
   @Order(1)
   void keys() throws Exception {
-    same(200, "/v3/kv/put", "{'key':'<a>','value':'<1>'}");
-    same(200, "/v3beta/kv/put", "{'key':'<a>','value':'<2>','prev_kv':true}");
-    same(200, "/v3/kv/put", "{'key':'<b>','value':'<3>'}");
-    same(200, "/v3/kv/range", "{'key':'<a>'}");
-    same(200, "/v3/kv/range", "{'key':'<a>','revision':2}");
-    same(200, "/v3/kv/range", "{'key':'AA==','range_end':'AA==','sort_order':'DESCEND'}");
-    same(200, "/v3/kv/range", "{'key':'AA==','rangeEnd':'AA==','sortOrder':2,'limit':'1'}");
-    same(200, "/v3/kv/range", "{'key':'<nothing>','count_only':true}");
-    same(
+    assertSameResponse(200, "/v3/kv/put", "{'key':'<a>','value':'<1>'}");
+    assertSameResponse(200, "/v3beta/kv/put", "{'key':'<a>','value':'<2>','prev_kv':true}");
+    assertSameResponse(200, "/v3/kv/put", "{'key':'<b>','value':'<3>'}");
+    assertSameResponse(200, "/v3/kv/range", "{'key':'<a>'}");
+    assertSameResponse(200, "/v3/kv/range", "{'key':'<a>','revision':2}");
+    assertSameResponse(
+        200, "/v3/kv/range", "{'key':'AA==','range_end':'AA==','sort_order':'DESCEND'}");
+    assertSameResponse(
+        200, "/v3/kv/range", "{'key':'AA==','rangeEnd':'AA==','sortOrder':2,'limit':'1'}");
+    assertSameResponse(200, "/v3/kv/range", "{'key':'<nothing>','count_only':true}");
+    assertSameResponse(
         200,
         "/v3/kv/txn",
         "{'compare':[{'target':'VERSION','key':'<a>','result':'EQUAL','version':'2'}],"
             + "'success':[{'request_range':{'key':'<a>'}},"
             + "{'request_put':{'key':'<c>','value':'<4>'}},"
             + "{'request_delete_range':{'key':'<b>','prev_kv':true}}]}");
-    same(
+    assertSameResponse(
         200,
         "/v3/kv/txn",
         "{'compare':[{'target':'VALUE','key':'<a>','value':'<x>'}],"
             + "'failure':[{'request_txn':{'success':[{'request_range':{'key':'<c>'}}]}}]}");
-    same(200, "/v3/kv/deleterange", "{'key':'<a>','range_end':'<b>','prev_kv':true}");
-    same(200, "/v3/kv/deleterange", "{'key':'<a>'}");
-    same(200, "/v3/kv/compaction", "{'revision':'3'}");
+    assertSameResponse(200, "/v3/kv/deleterange", "{'key':'<a>','range_end':'<b>','prev_kv':true}");
+    assertSameResponse(200, "/v3/kv/deleterange", "{'key':'<a>'}");
+    assertSameResponse(200, "/v3/kv/compaction", "{'revision':'3'}");
   }
 
   @Test
   @Order(2)
-  void refusals() throws Exception {
-    sameError(400, "etcdserver: key is not provided", "/v3/kv/range", "");
-    sameError(400, "etcdserver: key is not provided", "/v3/kv/put", "{'value':'<a>'}");
-    sameError(
+  void rejectsInvalidRequests() throws Exception {
+    assertSameError(400, "etcdserver: key is not provided", "/v3/kv/range", "");
+    assertSameError(400, "etcdserver: key is not provided", "/v3/kv/put", "{'value':'<a>'}");
+    assertSameError(
         404, "etcdserver: requested lease not found", "/v3/kv/put", "{'key':'<a>','lease':9}");
-    sameError(
+    assertSameError(
         400,
         "etcdserver: mvcc: required revision has been compacted",
         "/v3/kv/range",
         "{'key':'<a>','revision':1}");
-    sameError(
+    assertSameError(
         400,
         "etcdserver: mvcc: required revision is a future revision",
         "/v3/kv/compaction",
         "{'revision':1000}");
-    sameError(
+    assertSameError(
         400,
         "etcdserver: duplicate key given in txn request",
         "/v3/kv/txn",
         "{'success':[{'request_put':{'key':'<a>'}},{'request_put':{'key':'<a>'}}]}");
-    sameError(400, "unexpected EOF", "/v3/kv/range", "{");
-    sameError(404, "Not Found", "/v3/nothing", "{}");
-    same(200, "/v3/kv/range", "{'key':'<c>','sort_order':'NOPE','nope':1}");
+    assertSameError(400, "unexpected EOF", "/v3/kv/range", "{");
+    assertSameError(404, "Not Found", "/v3/nothing", "{}");
+    assertSameResponse(200, "/v3/kv/range", "{'key':'<c>','sort_order':'NOPE','nope':1}");
   }
 
   @Test
   @Order(3)
   void leases() throws Exception {
-    same(200, "/v3/lease/grant", "{'TTL':60,'ID':'77'}");
-    sameError(400, "etcdserver: lease already exists", "/v3/lease/grant", "{'TTL':60,'ID':77}");
-    same(200, "/v3/kv/put", "{'key':'<leased>','lease':'77'}");
+    assertSameResponse(200, "/v3/lease/grant", "{'TTL':60,'ID':'77'}");
+    assertSameError(
+        400, "etcdserver: lease already exists", "/v3/lease/grant", "{'TTL':60,'ID':77}");
+    assertSameResponse(200, "/v3/kv/put", "{'key':'<leased>','lease':'77'}");
     for (String prefix : List.of("/v3/", "/v3/kv/")) {
-      same(200, prefix + "lease/timetolive", "{'ID':'77','keys':true}");
-      same(200, prefix + "lease/timetolive", "{'ID':'78'}");
-      same(200, prefix + "lease/leases", "{}");
+      assertSameResponse(200, prefix + "lease/timetolive", "{'ID':'77','keys':true}");
+      assertSameResponse(200, prefix + "lease/timetolive", "{'ID':'78'}");
+      assertSameResponse(200, prefix + "lease/leases", "{}");
     }
-    sameLines("/v3/lease/keepalive", "{'ID':'77'}{'ID':'78'}", 2);
-    same(200, "/v3/lease/revoke", "{'ID':'77'}");
-    sameError(404, "etcdserver: requested lease not found", "/v3/kv/lease/revoke", "{'ID':'77'}");
+    assertSameStream("/v3/lease/keepalive", "{'ID':'77'}{'ID':'78'}", 2);
+    assertSameResponse(200, "/v3/lease/revoke", "{'ID':'77'}");
+    assertSameError(
+        404, "etcdserver: requested lease not found", "/v3/kv/lease/revoke", "{'ID':'77'}");
   }
 
   @Test
   @Order(4)
   void watches() throws Exception {
-    same(200, "/v3/kv/put", "{'key':'<w>','value':'<1>'}");
-    same(200, "/v3/kv/deleterange", "{'key':'<w>'}");
-    sameLines(
+    assertSameResponse(200, "/v3/kv/put", "{'key':'<w>','value':'<1>'}");
+    assertSameResponse(200, "/v3/kv/deleterange", "{'key':'<w>'}");
+    assertSameStream(
         "/v3/watch",
         "{'create_request':{'key':'<w>','start_revision':'4','filters':['NODELETE'],'prev_kv':true}}",
         2);
-    sameLines("/v3/watch", "{'create_request':{'key':'<w>','start_revision':4}}", 2);
-    sameLines(
+    assertSameStream("/v3/watch", "{'create_request':{'key':'<w>','start_revision':4}}", 2);
+    assertSameStream(
         "/v3/watch",
         "{'create_request':{'key':'<w>','watch_id':7}}{'cancel_request':{'watch_id':7}}",
         2);
@@ -225,56 +230,57 @@ class GatewayIT {
 
   @Test
   @Order(5)
-  void recipes() throws Exception {
-    same(200, "/v3/lease/grant", "{'TTL':60,'ID':'99'}");
-    same(200, "/v3/lock/lock", "{'name':'<l>','lease':99}");
-    same(200, "/v3/lock/unlock", "{'key':'<l/63>'}");
-    sameError(500, "election: no leader", "/v3/election/leader", "{'name':'<e>'}");
-    same(200, "/v3/election/campaign", "{'name':'<e>','lease':99,'value':'<me>'}");
-    same(200, "/v3/election/leader", "{'name':'<e>'}");
-    sameLines("/v3/election/observe", "{'name':'<e>'}", 1);
+  void locksAndElections() throws Exception {
+    assertSameResponse(200, "/v3/lease/grant", "{'TTL':60,'ID':'99'}");
+    assertSameResponse(200, "/v3/lock/lock", "{'name':'<l>','lease':99}");
+    assertSameResponse(200, "/v3/lock/unlock", "{'key':'<l/63>'}");
+    assertSameError(500, "election: no leader", "/v3/election/leader", "{'name':'<e>'}");
+    assertSameResponse(200, "/v3/election/campaign", "{'name':'<e>','lease':99,'value':'<me>'}");
+    assertSameResponse(200, "/v3/election/leader", "{'name':'<e>'}");
+    assertSameStream("/v3/election/observe", "{'name':'<e>'}", 1);
     String rev =
-        JsonParser.parseString(send(ours, "/v3/election/leader", "{'name':'<e>'}"))
+        JsonParser.parseString(send(tidemark, "/v3/election/leader", "{'name':'<e>'}"))
             .getAsJsonObject()
             .getAsJsonObject("kv")
             .get("create_revision")
             .getAsString();
     String leader = "'leader':{'name':'<e>','key':'<e/63>','rev':'" + rev + "','lease':'99'}";
-    same(200, "/v3/election/proclaim", "{" + leader + ",'value':'<again>'}");
-    same(200, "/v3/election/resign", "{" + leader + "}");
-    same(200, "/v3/lease/revoke", "{'ID':'99'}");
+    assertSameResponse(200, "/v3/election/proclaim", "{" + leader + ",'value':'<again>'}");
+    assertSameResponse(200, "/v3/election/resign", "{" + leader + "}");
+    assertSameResponse(200, "/v3/lease/revoke", "{'ID':'99'}");
   }
 
   @Test
   @Order(6)
   void cluster() throws Exception {
-    same(200, "/v3/cluster/member/list", "{}");
-    same(200, "/v3/maintenance/defragment", "{}");
-    sameError(
+    assertSameResponse(200, "/v3/cluster/member/list", "{}");
+    assertSameResponse(200, "/v3/maintenance/defragment", "{}");
+    assertSameError(
         400,
         "etcdserver: bad leader transferee",
         "/v3/maintenance/transfer-leadership",
         "{'targetID':'5'}");
-    for (ProcessCluster each : List.of(etcd, ours)) {
-      var status = answer(each, "/v3/maintenance/status", "").body().getAsJsonObject();
+    for (ProcessCluster each : List.of(etcd, tidemark)) {
+      var status = fetchJson(each, "/v3/maintenance/status", "").body().getAsJsonObject();
       assertTrue(status.keySet().containsAll(List.of("header", "version", "dbSize", "leader")));
       assertTrue(status.get("version").getAsString().startsWith("3."));
-      assertTrue(answer(each, "/v3/maintenance/hash", "").body().getAsJsonObject().has("hash"));
+      assertTrue(fetchJson(each, "/v3/maintenance/hash", "").body().getAsJsonObject().has("hash"));
     }
   }
 
   @Test
   @Order(6)
-  void membersThatAreNotThere() throws Exception {
-    sameError(
+  void unknownMembers() throws Exception {
+    assertSameError(
         400,
         "etcdserver: given member URLs are invalid",
         "/v3/cluster/member/add",
         "{'peerURLs':['nowhere']}");
     for (String path : List.of("remove", "promote")) {
-      sameError(404, "etcdserver: member not found", "/v3/cluster/member/" + path, "{'ID':'5'}");
+      assertSameError(
+          404, "etcdserver: member not found", "/v3/cluster/member/" + path, "{'ID':'5'}");
     }
-    sameError(
+    assertSameError(
         404,
         "etcdserver: member not found",
         "/v3/cluster/member/update",
@@ -284,36 +290,41 @@ class GatewayIT {
   @Test
   @Order(6)
   void alarms() throws Exception {
-    String which = "'memberID':'5','alarm':'NOSPACE'}";
+    String alarmFields = "'memberID':'5','alarm':'NOSPACE'}";
     for (String body :
-        List.of("{'action':'ACTIVATE'," + which, "{}", "{'action':'DEACTIVATE'," + which, "{}")) {
-      same(200, "/v3/maintenance/alarm", body);
+        List.of(
+            "{'action':'ACTIVATE'," + alarmFields,
+            "{}",
+            "{'action':'DEACTIVATE'," + alarmFields,
+            "{}")) {
+      assertSameResponse(200, "/v3/maintenance/alarm", body);
     }
   }
 
   @Test
   @Order(6)
   void hashKv() throws Exception {
-    sameButForTheHash("");
-    sameButForTheHash("{'revision':'5'}");
+    assertSameExceptHash("");
+    assertSameExceptHash("{'revision':'5'}");
     String path = "/v3/maintenance/hashkv";
-    sameError(
+    assertSameError(
         400, "etcdserver: mvcc: required revision has been compacted", path, "{'revision':'2'}");
-    sameError(
+    assertSameError(
         400, "etcdserver: mvcc: required revision is a future revision", path, "{'revision':1000}");
   }
 
   /** The hash differs from etcd's by design; it must be the one that gRPC clients get. */
-  private static void sameButForTheHash(String body) throws Exception {
-    JsonObject expected = answer(etcd, "/v3/maintenance/hashkv", body).body().getAsJsonObject();
-    JsonObject actual = answer(ours, "/v3/maintenance/hashkv", body).body().getAsJsonObject();
+  private static void assertSameExceptHash(String body) throws Exception {
+    JsonObject expected = fetchJson(etcd, "/v3/maintenance/hashkv", body).body().getAsJsonObject();
+    JsonObject actual =
+        fetchJson(tidemark, "/v3/maintenance/hashkv", body).body().getAsJsonObject();
     List<String> login = tokens.isEmpty() ? List.of() : List.of("--user=root:p");
     ExternalCommand.Result grpc =
-        EtcdBinaries.etcdctl("--endpoints=" + ours.endpoint(0), "endpoint", "hashkv")
-            .with("--rev=" + expected.get("hash_revision").getAsString())
-            .with(login.toArray(String[]::new))
+        EtcdBinaries.etcdctl("--endpoints=" + tidemark.endpoint(0), "endpoint", "hashkv")
+            .withArgs("--rev=" + expected.get("hash_revision").getAsString())
+            .withArgs(login.toArray(String[]::new))
             .run(Duration.ofSeconds(30));
-    assertEquals(0, grpc.code(), grpc::all);
+    assertEquals(0, grpc.exitCode(), grpc::describe);
     expected.addProperty("hash", Long.parseLong(grpc.out().split(", ", -1)[1]));
     assertEquals(expected, actual, body);
   }
@@ -324,36 +335,36 @@ class GatewayIT {
   void downgrade() throws Exception {
     tokens = Map.of();
     String path = "/v3/maintenance/downgrade";
-    same(200, path, "{'action':'VALIDATE','version':'3.6.0'}");
-    same(200, path, "{'action':'VALIDATE','version':'3.6'}");
-    sameError(
+    assertSameResponse(200, path, "{'action':'VALIDATE','version':'3.6.0'}");
+    assertSameResponse(200, path, "{'action':'VALIDATE','version':'3.6'}");
+    assertSameError(
         400,
         "etcdserver: wrong downgrade target version format",
         path,
         "{'action':'VALIDATE','version':'three'}");
-    sameError(
+    assertSameError(
         400,
         "etcdserver: invalid downgrade target version",
         path,
         "{'action':'ENABLE','version':'3.5'}");
-    sameError(500, "etcdserver: unknown method", path, "{'action':7,'version':'3.6'}");
-    same(200, path, "{'action':'CANCEL'}");
-    same(200, path, "{'action':'ENABLE','version':'3.6'}");
+    assertSameError(500, "etcdserver: unknown method", path, "{'action':7,'version':'3.6'}");
+    assertSameResponse(200, path, "{'action':'CANCEL'}");
+    assertSameResponse(200, path, "{'action':'ENABLE','version':'3.6'}");
     // From here on etcd's responses depend on how far its downgrade has come.
-    JsonResponse again = answer(ours, path, "{'action':'ENABLE','version':'3.6'}");
+    JsonResponse again = fetchJson(tidemark, path, "{'action':'ENABLE','version':'3.6'}");
     assertEquals(400, again.status());
     assertEquals(
         "etcdserver: cluster has a downgrade job in progress",
         again.body().getAsJsonObject().get("message").getAsString());
-    assertEquals(200, answer(ours, path, "{'action':'CANCEL'}").status());
-    assertEquals(200, answer(ours, path, "{'action':'VALIDATE','version':'3.6'}").status());
+    assertEquals(200, fetchJson(tidemark, path, "{'action':'CANCEL'}").status());
+    assertEquals(200, fetchJson(tidemark, path, "{'action':'VALIDATE','version':'3.6'}").status());
   }
 
   /** Files differ; the lines that carry them don't. */
   @Test
   @Order(6)
-  void backups() throws Exception {
-    for (ProcessCluster each : List.of(etcd, ours)) {
+  void snapshot() throws Exception {
+    for (ProcessCluster each : List.of(etcd, tidemark)) {
       long bytes = 0;
       long remaining = -1;
       var response =
@@ -367,10 +378,13 @@ class GatewayIT {
             result.has("blob")
                 ? Base64.getDecoder().decode(result.get("blob").getAsString()).length
                 : 0;
-        long left = result.has("remaining_bytes") ? result.get("remaining_bytes").getAsLong() : 0;
-        assertTrue(remaining <= 0 || left == remaining - blob, line.length() + " " + left);
+        long remainingBytes =
+            result.has("remaining_bytes") ? result.get("remaining_bytes").getAsLong() : 0;
+        assertTrue(
+            remaining <= 0 || remainingBytes == remaining - blob,
+            line.length() + " " + remainingBytes);
         bytes += blob;
-        remaining = left;
+        remaining = remainingBytes;
       }
       assertEquals(0, remaining);
       // The digest at the end comes on top of whole pages.
@@ -381,54 +395,54 @@ class GatewayIT {
   @Test
   @Order(7)
   void users() throws Exception {
-    same(200, "/v3/auth/role/add", "{'name':'root'}");
-    same(200, "/v3/auth/role/add", "{'name':'r'}");
-    same(
+    assertSameResponse(200, "/v3/auth/role/add", "{'name':'root'}");
+    assertSameResponse(200, "/v3/auth/role/add", "{'name':'r'}");
+    assertSameResponse(
         200,
         "/v3/auth/role/grant",
         "{'name':'r','perm':{'permType':'READWRITE','key':'<a>','range_end':'<b>'}}");
-    same(200, "/v3/auth/role/get", "{'role':'r'}");
-    same(200, "/v3/auth/role/list", "{}");
-    same(200, "/v3/auth/user/add", "{'name':'root','password':'p'}");
-    same(200, "/v3/auth/user/add", "{'name':'u','password':'p'}");
-    same(200, "/v3/auth/user/changepw", "{'name':'u','password':'q'}");
-    same(200, "/v3/auth/user/grant", "{'user':'root','role':'root'}");
-    same(200, "/v3/auth/user/grant", "{'user':'u','role':'r'}");
-    same(200, "/v3/auth/user/get", "{'name':'u'}");
-    same(200, "/v3/auth/user/list", "{}");
-    same(200, "/v3/auth/status", "{}");
-    same(200, "/v3/auth/enable", "{}");
-    same(200, "/v3/auth/status", "");
-    sameError(400, "etcdserver: user name is empty", "/v3/kv/put", "{'key':'<a>'}");
-    sameError(
+    assertSameResponse(200, "/v3/auth/role/get", "{'role':'r'}");
+    assertSameResponse(200, "/v3/auth/role/list", "{}");
+    assertSameResponse(200, "/v3/auth/user/add", "{'name':'root','password':'p'}");
+    assertSameResponse(200, "/v3/auth/user/add", "{'name':'u','password':'p'}");
+    assertSameResponse(200, "/v3/auth/user/changepw", "{'name':'u','password':'q'}");
+    assertSameResponse(200, "/v3/auth/user/grant", "{'user':'root','role':'root'}");
+    assertSameResponse(200, "/v3/auth/user/grant", "{'user':'u','role':'r'}");
+    assertSameResponse(200, "/v3/auth/user/get", "{'name':'u'}");
+    assertSameResponse(200, "/v3/auth/user/list", "{}");
+    assertSameResponse(200, "/v3/auth/status", "{}");
+    assertSameResponse(200, "/v3/auth/enable", "{}");
+    assertSameResponse(200, "/v3/auth/status", "");
+    assertSameError(400, "etcdserver: user name is empty", "/v3/kv/put", "{'key':'<a>'}");
+    assertSameError(
         400,
         "etcdserver: authentication failed, invalid user ID or password",
         "/v3/auth/authenticate",
         "{'name':'u','password':'p'}");
-    sameError(400, "etcdserver: user name is empty", "/v3/maintenance/hashkv", "{}");
+    assertSameError(400, "etcdserver: user name is empty", "/v3/maintenance/hashkv", "{}");
     login("{'name':'u','password':'q'}");
-    same(200, "/v3/kv/put", "{'key':'<a>'}");
-    sameError(403, "etcdserver: permission denied", "/v3/kv/put", "{'key':'<z>'}");
+    assertSameResponse(200, "/v3/kv/put", "{'key':'<a>'}");
+    assertSameError(403, "etcdserver: permission denied", "/v3/kv/put", "{'key':'<z>'}");
     login("{'name':'root','password':'p'}");
-    sameButForTheHash("{}");
-    same(200, "/v3/auth/user/revoke", "{'name':'u','role':'r'}");
-    same(200, "/v3/auth/user/delete", "{'name':'u'}");
-    same(200, "/v3/auth/role/revoke", "{'role':'r','key':'<a>','range_end':'<b>'}");
-    same(200, "/v3/auth/role/delete", "{'role':'r'}");
-    same(200, "/v3/auth/disable", "{}");
+    assertSameExceptHash("{}");
+    assertSameResponse(200, "/v3/auth/user/revoke", "{'name':'u','role':'r'}");
+    assertSameResponse(200, "/v3/auth/user/delete", "{'name':'u'}");
+    assertSameResponse(200, "/v3/auth/role/revoke", "{'role':'r','key':'<a>','range_end':'<b>'}");
+    assertSameResponse(200, "/v3/auth/role/delete", "{'role':'r'}");
+    assertSameResponse(200, "/v3/auth/disable", "{}");
   }
 
   @Test
   @Order(9)
-  void noPathWasLeftOut() throws Exception {
-    Set<String> left = new TreeSet<>(PATHS);
-    left.removeAll(ASKED);
-    assertEquals(Set.of(), left);
+  void everyPathIsCovered() throws Exception {
+    Set<String> uncovered = new TreeSet<>(PATHS);
+    uncovered.removeAll(REQUESTED_PATHS);
+    assertEquals(Set.of(), uncovered);
   }
 
   private static void login(String credentials) throws Exception {
     tokens = Map.of();
-    tokens = Map.of(etcd, token(etcd, credentials), ours, token(ours, credentials));
+    tokens = Map.of(etcd, token(etcd, credentials), tidemark, token(tidemark, credentials));
   }
 
   private static String token(ProcessCluster cluster, String credentials) throws Exception {

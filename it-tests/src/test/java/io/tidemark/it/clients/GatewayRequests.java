@@ -31,14 +31,14 @@ final class GatewayRequests {
   }
 
   /** A request to the first member. */
-  static HttpRequest.Builder to(ProcessCluster cluster, String path, String body) {
+  static HttpRequest.Builder post(ProcessCluster cluster, String path, String body) {
     return HttpRequest.newBuilder(URI.create("http://" + cluster.endpoint(0) + path))
         .timeout(Duration.ofSeconds(20))
         .POST(HttpRequest.BodyPublishers.ofString(json(body)));
   }
 
   /** Without ids, terms, addresses and tokens, which differ from cluster to cluster. */
-  static JsonElement blanked(String body) {
+  static JsonElement parseNormalized(String body) {
     return JsonParser.parseString(
         body.replaceAll("\"(cluster_id|member_id|raft_term|token)\":\"[^\"]*\"", "\"$1\":\"?\"")
             .replaceAll("127\\.0\\.0\\.1:\\d+", "address")

@@ -34,102 +34,106 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 /** The cluster client of jetcd: a member's whole life under writes, and what is refused. */
 @Tag("clients")
 class JetcdClusterIT {
-  private static final Duration LIMIT = Duration.ofSeconds(30);
+  private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
-  @RegisterExtension final ClustersExtension clusters = ClustersExtension.perTest();
+  @RegisterExtension final ClustersExtension clustersExtension = ClustersExtension.perTest();
 
-  private static <T> T answer(CompletableFuture<T> future) throws Exception {
-    return future.get(TimeoutScale.stretch(LIMIT).toMillis(), TimeUnit.MILLISECONDS);
+  private static <T> T await(CompletableFuture<T> future) throws Exception {
+    return future.get(TimeoutScale.scale(TIMEOUT).toMillis(), TimeUnit.MILLISECONDS);
   }
 
-  private static void refused(String why, CompletableFuture<?> future) {
-    ExecutionException refusal = assertThrows(ExecutionException.class, () -> answer(future));
-    assertTrue(refusal.toString().contains(why), refusal::toString);
+  private static void assertRejected(String expectedError, CompletableFuture<?> future) {
+    ExecutionException rejection = assertThrows(ExecutionException.class, () -> await(future));
+    assertTrue(rejection.toString().contains(expectedError), rejection::toString);
   }
 
-  private static List<Member> list(Cluster through) throws Exception {
-    return answer(through.listMember()).getMembers();
+  private static List<Member> listMembers(Cluster clusterClient) throws Exception {
+    return await(clusterClient.listMember()).getMembers();
   }
 
-  private static boolean promoted(Cluster through, long id) {
+  private static boolean tryPromote(Cluster clusterClient, long id) {
     try {
-      var unused = answer(through.promoteMember(id));
+      var unused = await(clusterClient.promoteMember(id));
       return true;
-    } catch (Exception notYet) {
+    } catch (Exception e) {
       assertTrue(
-          notYet.toString().contains("can only promote a learner member which is in sync"),
-          notYet::toString);
+          e.toString().contains("can only promote a learner member which is in sync"), e::toString);
       return false;
     }
   }
 
   @Test
-  void aMembersLife() throws Exception {
+  void memberLifecycle() throws Exception {
     // Otherwise the new voter cannot be removed during its health interval.
     ProcessCluster cluster =
-        clusters.start(ClusterSpec.of(1).flags("--strict-reconfig-check=false"));
+        clustersExtension.start(ClusterSpec.of(1).flags("--strict-reconfig-check=false"));
     Client client =
-        clusters.closing(Client.builder().endpoints("http://" + cluster.endpoint(0)).build());
+        clustersExtension.register(
+            Client.builder().endpoints("http://" + cluster.endpoint(0)).build());
     ByteSequence key = ByteSequence.from("jetcd", StandardCharsets.UTF_8);
-    answer(client.getKVClient().put(key, key));
+    await(client.getKVClient().put(key, key));
     try (KvWorkload load = KvWorkload.start("life", List.of(cluster.client(0)), 2, 5, 1)) {
-      load.awaitChanges(20, LIMIT);
-      live(cluster, client, key);
-      load.awaitChanges(20, LIMIT);
+      load.awaitChanges(20, TIMEOUT);
+      addPromoteUpdateRemove(cluster, client, key);
+      load.awaitChanges(20, TIMEOUT);
       List<KvOperation> history = load.stop();
-      long revision = cluster.client(0).get("health").answer().getHeader().getRevision();
+      long revision = cluster.client(0).get("health").orThrow().getHeader().getRevision();
       EventLog log = new EventLog(ReplicaStates.history(cluster.client(0), revision));
       assertEquals(List.of(), HistoryChecker.check(log, history, "key"));
     }
   }
 
-  private void live(ProcessCluster cluster, Client client, ByteSequence key) throws Exception {
+  private void addPromoteUpdateRemove(ProcessCluster cluster, Client client, ByteSequence key)
+      throws Exception {
     Cluster members = client.getClusterClient();
-    Member founder = list(members).get(0);
-    assertEquals("m0", founder.getName());
-    URI founderUrl = cluster.member(0).spec().peerUrl();
-    assertEquals(List.of(founderUrl), founder.getPeerURIs());
-    assertEquals(List.of(cluster.member(0).spec().clientUrl()), founder.getClientURIs());
+    Member initialMember = listMembers(members).get(0);
+    assertEquals("m0", initialMember.getName());
+    URI initialMemberUrl = cluster.member(0).spec().peerUrl();
+    assertEquals(List.of(initialMemberUrl), initialMember.getPeerURIs());
+    assertEquals(List.of(cluster.member(0).spec().clientUrl()), initialMember.getClientURIs());
 
-    int fresh = cluster.newcomer();
-    URI url = cluster.member(fresh).spec().peerUrl();
-    refused("etcdserver: Peer URLs already exists", members.addMember(List.of(founderUrl)));
-    MemberAddResponse added = answer(members.addMember(List.of(url), true));
+    int newMember = cluster.allocateMember();
+    URI url = cluster.member(newMember).spec().peerUrl();
+    assertRejected(
+        "etcdserver: Peer URLs already exists", members.addMember(List.of(initialMemberUrl)));
+    MemberAddResponse added = await(members.addMember(List.of(url), true));
     long id = added.getMember().getId();
     assertTrue(added.getMember().isLearner());
     assertEquals(2, added.getMembers().size());
-    refused(
+    assertRejected(
         "etcdserver: too many learner members in cluster",
         members.addMember(List.of(URI.create("http://127.0.0.1:1")), true));
-    refused(
+    assertRejected(
         "etcdserver: can only promote a learner member which is in sync with leader",
         members.promoteMember(id));
-    cluster.join(fresh, "m0=" + founderUrl + ",m1=" + url);
-    Await.until("the learner in sync", LIMIT, () -> promoted(members, id));
-    cluster.awaitServing(fresh);
-    Member voter = list(members).stream().filter(m -> m.getId() == id).findFirst().orElseThrow();
+    cluster.join(newMember, "m0=" + initialMemberUrl + ",m1=" + url);
+    Await.until("the learner in sync", TIMEOUT, () -> tryPromote(members, id));
+    cluster.awaitServing(newMember);
+    Member voter =
+        listMembers(members).stream().filter(m -> m.getId() == id).findFirst().orElseThrow();
     assertFalse(voter.isLearner());
     assertEquals("m1", voter.getName());
-    refused("etcdserver: can only promote a learner member", members.promoteMember(id));
+    assertRejected("etcdserver: can only promote a learner member", members.promoteMember(id));
 
     URI second = URI.create("http://localhost:" + url.getPort());
-    assertEquals(2, answer(members.updateMember(id, List.of(url, second))).getMembers().size());
+    assertEquals(2, await(members.updateMember(id, List.of(url, second))).getMembers().size());
     assertEquals(
         List.of(url, second),
-        list(members).stream()
+        listMembers(members).stream()
             .filter(m -> m.getId() == id)
             .findFirst()
             .orElseThrow()
             .getPeerURIs());
 
-    try (Client other = Client.builder().endpoints("http://" + cluster.endpoint(fresh)).build()) {
-      assertEquals(2, list(other.getClusterClient()).size());
-      assertEquals(1, answer(other.getKVClient().get(key)).getCount());
+    try (Client other =
+        Client.builder().endpoints("http://" + cluster.endpoint(newMember)).build()) {
+      assertEquals(2, listMembers(other.getClusterClient()).size());
+      assertEquals(1, await(other.getKVClient().get(key)).getCount());
     }
-    assertEquals(1, answer(members.removeMember(id)).getMembers().size());
-    refused("etcdserver: member not found", members.removeMember(id));
-    assertEquals(0, cluster.member(fresh).awaitExit(TimeoutScale.stretch(LIMIT)));
-    assertEquals(List.of("m0"), list(members).stream().map(Member::getName).toList());
-    answer(client.getKVClient().put(key, key));
+    assertEquals(1, await(members.removeMember(id)).getMembers().size());
+    assertRejected("etcdserver: member not found", members.removeMember(id));
+    assertEquals(0, cluster.member(newMember).awaitExit(TimeoutScale.scale(TIMEOUT)));
+    assertEquals(List.of("m0"), listMembers(members).stream().map(Member::getName).toList());
+    await(client.getKVClient().put(key, key));
   }
 }

@@ -44,7 +44,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** The Java client jetcd against each member. */
 @Tag("clients")
 class JetcdIT {
-  private static final long LIMIT_SECONDS = 30;
+  private static final long TIMEOUT_SECONDS = 30;
 
   @RegisterExtension static final ClustersExtension CLUSTERS = ClustersExtension.perClass();
 
@@ -56,7 +56,7 @@ class JetcdIT {
     cluster = CLUSTERS.start(ClusterSpec.of(3));
     for (int i = 0; i < cluster.size(); i++) {
       CLIENTS.add(
-          CLUSTERS.closing(Client.builder().endpoints("http://" + cluster.endpoint(i)).build()));
+          CLUSTERS.register(Client.builder().endpoints("http://" + cluster.endpoint(i)).build()));
     }
   }
 
@@ -68,8 +68,8 @@ class JetcdIT {
     return bytes.toString(UTF_8);
   }
 
-  private static <T> T answer(CompletableFuture<T> future) throws Exception {
-    return future.get(LIMIT_SECONDS, TimeUnit.SECONDS);
+  private static <T> T await(CompletableFuture<T> future) throws Exception {
+    return future.get(TIMEOUT_SECONDS, TimeUnit.SECONDS);
   }
 
   private static List<String> values(GetResponse response) {
@@ -81,22 +81,21 @@ class JetcdIT {
   void putGetDelete(int member) throws Exception {
     KV kv = CLIENTS.get(member).getKVClient();
     ByteSequence key = bytes("jetcd" + member);
-    PutResponse first = answer(kv.put(key, bytes("1")));
-    PutResponse second = answer(kv.put(key, bytes("2"), PutOption.builder().withPrevKV().build()));
+    PutResponse first = await(kv.put(key, bytes("1")));
+    PutResponse second = await(kv.put(key, bytes("2"), PutOption.builder().withPrevKV().build()));
     assertEquals("1", text(second.getPrevKv().getValue()));
     assertEquals(first.getHeader().getRevision() + 1, second.getHeader().getRevision());
-    GetResponse now = answer(kv.get(key));
+    GetResponse now = await(kv.get(key));
     assertEquals(List.of("2"), values(now));
     assertEquals(2, now.getKvs().get(0).getVersion());
     GetOption atFirst = GetOption.builder().withRevision(first.getHeader().getRevision()).build();
-    assertEquals(List.of("1"), values(answer(kv.get(key, atFirst))));
+    assertEquals(List.of("1"), values(await(kv.get(key, atFirst))));
     GetOption prefix = GetOption.builder().isPrefix(true).withCountOnly(true).build();
-    assertEquals(1, answer(kv.get(key, prefix)).getCount());
-    DeleteResponse deleted =
-        answer(kv.delete(key, DeleteOption.builder().withPrevKV(true).build()));
+    assertEquals(1, await(kv.get(key, prefix)).getCount());
+    DeleteResponse deleted = await(kv.delete(key, DeleteOption.builder().withPrevKV(true).build()));
     assertEquals(1, deleted.getDeleted());
     assertEquals("2", text(deleted.getPrevKvs().get(0).getValue()));
-    assertEquals(List.of(), values(answer(kv.get(key))));
+    assertEquals(List.of(), values(await(kv.get(key))));
   }
 
   @ParameterizedTest
@@ -104,10 +103,10 @@ class JetcdIT {
   void txn(int member) throws Exception {
     KV kv = CLIENTS.get(member).getKVClient();
     ByteSequence key = bytes("jetcd-txn" + member);
-    TxnResponse created = answer(putIfAbsent(kv, key));
+    TxnResponse created = await(putIfAbsent(kv, key));
     assertTrue(created.isSucceeded());
     assertEquals(1, created.getPutResponses().size());
-    TxnResponse present = answer(putIfAbsent(kv, key));
+    TxnResponse present = await(putIfAbsent(kv, key));
     assertEquals(false, present.isSucceeded());
     assertEquals(List.of("new"), values(present.getGetResponses().get(0)));
   }
@@ -126,7 +125,7 @@ class JetcdIT {
     Client client = CLIENTS.get(member);
     KV other = CLIENTS.get((member + 1) % 3).getKVClient();
     ByteSequence key = bytes("jetcd-watch" + member);
-    long from = answer(other.put(key, bytes("old"))).getHeader().getRevision();
+    long from = await(other.put(key, bytes("old"))).getHeader().getRevision();
     BlockingQueue<WatchEvent> events = new ArrayBlockingQueue<>(16);
     WatchOption option =
         WatchOption.builder().withRevision(from).withPrevKV(true).isPrefix(true).build();
@@ -134,8 +133,8 @@ class JetcdIT {
         client
             .getWatchClient()
             .watch(key, option, response -> events.addAll(response.getEvents()))) {
-      answer(other.put(key, bytes("live")));
-      answer(other.delete(key));
+      await(other.put(key, bytes("live")));
+      await(other.delete(key));
       assertEvent(WatchEvent.EventType.PUT, "old", "", events);
       assertEvent(WatchEvent.EventType.PUT, "live", "old", events);
       assertEvent(WatchEvent.EventType.DELETE, "", "live", events);
@@ -146,7 +145,7 @@ class JetcdIT {
   private static void assertEvent(
       WatchEvent.EventType type, String value, String previous, BlockingQueue<WatchEvent> events)
       throws InterruptedException {
-    WatchEvent event = events.poll(LIMIT_SECONDS, TimeUnit.SECONDS);
+    WatchEvent event = events.poll(TIMEOUT_SECONDS, TimeUnit.SECONDS);
     assertEquals(type, event.getEventType());
     assertEquals(value, text(event.getKeyValue().getValue()));
     assertEquals(previous, text(event.getPrevKV().getValue()));
@@ -157,15 +156,15 @@ class JetcdIT {
   void compaction(int member) throws Exception {
     KV kv = CLIENTS.get(member).getKVClient();
     ByteSequence key = bytes("jetcd-compacted" + member);
-    long first = answer(kv.put(key, bytes("1"))).getHeader().getRevision();
-    long second = answer(kv.put(key, bytes("2"))).getHeader().getRevision();
-    answer(kv.compact(second));
+    long first = await(kv.put(key, bytes("1"))).getHeader().getRevision();
+    long second = await(kv.put(key, bytes("2"))).getHeader().getRevision();
+    await(kv.compact(second));
     GetOption below = GetOption.builder().withRevision(first).build();
-    ExecutionException refused =
-        assertThrows(ExecutionException.class, () -> answer(kv.get(key, below)));
+    ExecutionException rejected =
+        assertThrows(ExecutionException.class, () -> await(kv.get(key, below)));
     assertTrue(
-        refused.toString().contains("etcdserver: mvcc: required revision has been compacted"),
-        refused::toString);
+        rejected.toString().contains("etcdserver: mvcc: required revision has been compacted"),
+        rejected::toString);
     assertWatchIsCompacted(CLIENTS.get(member), key, second);
   }
 
@@ -176,7 +175,7 @@ class JetcdIT {
     Watch.Listener listener =
         Watch.listener(response -> {}, failure::complete, () -> failure.complete(null));
     Watch.Watcher watcher = client.getWatchClient().watch(key, option, listener);
-    CompactedException end = (CompactedException) answer(failure);
+    CompactedException end = (CompactedException) await(failure);
     assertEquals(compacted, end.getCompactedRevision());
     watcher.close();
   }
@@ -186,13 +185,13 @@ class JetcdIT {
   void membersAndStatus(int member) throws Exception {
     Client client = CLIENTS.get(member);
     List<String> names =
-        answer(client.getClusterClient().listMember()).getMembers().stream()
+        await(client.getClusterClient().listMember()).getMembers().stream()
             .map(Member::getName)
             .sorted()
             .toList();
     assertEquals(List.of("m0", "m1", "m2"), names);
     StatusResponse status =
-        answer(client.getMaintenanceClient().statusMember("http://" + cluster.endpoint(member)));
+        await(client.getMaintenanceClient().statusMember("http://" + cluster.endpoint(member)));
     assertTrue(status.getDbSize() > 0);
     assertTrue(status.getLeader() != 0);
     assertTrue(status.getVersion().matches("3\\.\\d+\\.\\d+"), status.getVersion());

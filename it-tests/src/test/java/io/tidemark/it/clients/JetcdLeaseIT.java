@@ -42,7 +42,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** The lease, lock and election APIs of the Java client jetcd, against each member. */
 @Tag("clients")
 class JetcdLeaseIT {
-  private static final long LIMIT_SECONDS = 30;
+  private static final long TIMEOUT_SECONDS = 30;
 
   @RegisterExtension static final ClustersExtension CLUSTERS = ClustersExtension.perClass();
 
@@ -53,7 +53,7 @@ class JetcdLeaseIT {
     ProcessCluster cluster = CLUSTERS.start(ClusterSpec.of(3));
     for (int i = 0; i < cluster.size(); i++) {
       CLIENTS.add(
-          CLUSTERS.closing(Client.builder().endpoints("http://" + cluster.endpoint(i)).build()));
+          CLUSTERS.register(Client.builder().endpoints("http://" + cluster.endpoint(i)).build()));
     }
   }
 
@@ -61,12 +61,12 @@ class JetcdLeaseIT {
     return ByteSequence.from(text, UTF_8);
   }
 
-  private static <T> T answer(CompletableFuture<T> future) throws Exception {
-    return future.get(LIMIT_SECONDS, TimeUnit.SECONDS);
+  private static <T> T await(CompletableFuture<T> future) throws Exception {
+    return future.get(TIMEOUT_SECONDS, TimeUnit.SECONDS);
   }
 
   private static long grant(int member) throws Exception {
-    return answer(CLIENTS.get(member).getLeaseClient().grant(60)).getID();
+    return await(CLIENTS.get(member).getLeaseClient().grant(60)).getID();
   }
 
   @ParameterizedTest
@@ -76,61 +76,64 @@ class JetcdLeaseIT {
     Lease leases = client.getLeaseClient();
     long id = grant(member);
     ByteSequence key = bytes("jetcd-leased" + member);
-    answer(client.getKVClient().put(key, bytes("v"), PutOption.builder().withLeaseId(id).build()));
-    LeaseTimeToLiveResponse left =
-        answer(leases.timeToLive(id, LeaseOption.builder().withAttachedKeys().build()));
-    assertEquals(60, left.getGrantedTTL());
-    assertTrue(left.getTTL() >= 50 && left.getTTL() <= 60, () -> "left: " + left.getTTL());
-    assertEquals(List.of(key), left.getKeys());
-    assertEquals(60, answer(leases.keepAliveOnce(id)).getTTL());
-    BlockingQueue<LeaseKeepAliveResponse> kept = new ArrayBlockingQueue<>(16);
-    try (CloseableClient keeper = leases.keepAlive(id, Observers.observer(kept::offer))) {
-      LeaseKeepAliveResponse answer = kept.poll(LIMIT_SECONDS, TimeUnit.SECONDS);
-      assertEquals(60, answer == null ? -1 : answer.getTTL());
-    }
-    answer(leases.revoke(id));
-    assertEquals(0, answer(client.getKVClient().get(key)).getCount());
-    ExecutionException gone =
-        assertThrows(ExecutionException.class, () -> answer(leases.revoke(id)));
+    await(client.getKVClient().put(key, bytes("v"), PutOption.builder().withLeaseId(id).build()));
+    LeaseTimeToLiveResponse timeToLive =
+        await(leases.timeToLive(id, LeaseOption.builder().withAttachedKeys().build()));
+    assertEquals(60, timeToLive.getGrantedTTL());
     assertTrue(
-        String.valueOf(gone.getMessage()).contains("etcdserver: requested lease not found"),
-        gone::toString);
+        timeToLive.getTTL() >= 50 && timeToLive.getTTL() <= 60,
+        () -> "left: " + timeToLive.getTTL());
+    assertEquals(List.of(key), timeToLive.getKeys());
+    assertEquals(60, await(leases.keepAliveOnce(id)).getTTL());
+    BlockingQueue<LeaseKeepAliveResponse> keepAlives = new ArrayBlockingQueue<>(16);
+    try (CloseableClient keepAliveClient =
+        leases.keepAlive(id, Observers.observer(keepAlives::offer))) {
+      LeaseKeepAliveResponse response = keepAlives.poll(TIMEOUT_SECONDS, TimeUnit.SECONDS);
+      assertEquals(60, response == null ? -1 : response.getTTL());
+    }
+    await(leases.revoke(id));
+    assertEquals(0, await(client.getKVClient().get(key)).getCount());
+    ExecutionException notFound =
+        assertThrows(ExecutionException.class, () -> await(leases.revoke(id)));
+    assertTrue(
+        String.valueOf(notFound.getMessage()).contains("etcdserver: requested lease not found"),
+        notFound::toString);
   }
 
   @ParameterizedTest
   @ValueSource(ints = {0, 1, 2})
   void locks(int member) throws Exception {
-    Lock mine = CLIENTS.get(member).getLockClient();
-    Lock other = CLIENTS.get((member + 1) % 3).getLockClient();
+    Lock ownClient = CLIENTS.get(member).getLockClient();
+    Lock otherClient = CLIENTS.get((member + 1) % 3).getLockClient();
     ByteSequence name = bytes("jetcd-lock" + member);
     long lease = grant(member);
     long otherLease = grant(member);
-    LockResponse held = answer(mine.lock(name, lease));
+    LockResponse held = await(ownClient.lock(name, lease));
     assertEquals(name.toString(UTF_8) + "/" + Long.toHexString(lease), text(held.getKey()));
-    CompletableFuture<LockResponse> waiting = other.lock(name, otherLease);
+    CompletableFuture<LockResponse> waiting = otherClient.lock(name, otherLease);
     assertFalse(waiting.isDone());
-    answer(mine.unlock(held.getKey()));
-    LockResponse next = answer(waiting);
+    await(ownClient.unlock(held.getKey()));
+    LockResponse next = await(waiting);
     assertEquals(name.toString(UTF_8) + "/" + Long.toHexString(otherLease), text(next.getKey()));
-    answer(other.unlock(next.getKey()));
+    await(otherClient.unlock(next.getKey()));
   }
 
   @ParameterizedTest
   @ValueSource(ints = {0, 1, 2})
   void elections(int member) throws Exception {
-    Election mine = CLIENTS.get(member).getElectionClient();
-    Election other = CLIENTS.get((member + 1) % 3).getElectionClient();
+    Election ownClient = CLIENTS.get(member).getElectionClient();
+    Election otherClient = CLIENTS.get((member + 1) % 3).getElectionClient();
     ByteSequence name = bytes("jetcd-election" + member);
-    ExecutionException nobody =
-        assertThrows(ExecutionException.class, () -> answer(other.leader(name)));
-    assertInstanceOf(NoLeaderException.class, nobody.getCause());
-    BlockingQueue<String> seen = new ArrayBlockingQueue<>(16);
-    other.observe(
+    ExecutionException noLeader =
+        assertThrows(ExecutionException.class, () -> await(otherClient.leader(name)));
+    assertInstanceOf(NoLeaderException.class, noLeader.getCause());
+    BlockingQueue<String> observed = new ArrayBlockingQueue<>(16);
+    otherClient.observe(
         name,
         new Election.Listener() {
           @Override
           public void onNext(LeaderResponse response) {
-            seen.add(text(response.getKv().getValue()));
+            observed.add(text(response.getKv().getValue()));
           }
 
           @Override
@@ -139,21 +142,22 @@ class JetcdLeaseIT {
           @Override
           public void onCompleted() {}
         });
-    CampaignResponse first = answer(mine.campaign(name, grant(member), bytes("one")));
-    assertEquals("one", seen.poll(LIMIT_SECONDS, TimeUnit.SECONDS));
-    answer(mine.proclaim(first.getLeader(), bytes("uno")));
-    assertEquals("uno", seen.poll(LIMIT_SECONDS, TimeUnit.SECONDS));
-    assertEquals("uno", text(answer(other.leader(name)).getKv().getValue()));
-    CompletableFuture<CampaignResponse> second = other.campaign(name, grant(member), bytes("two"));
-    answer(mine.resign(first.getLeader()));
-    CampaignResponse elected = answer(second);
-    assertEquals("two", seen.poll(LIMIT_SECONDS, TimeUnit.SECONDS));
+    CampaignResponse first = await(ownClient.campaign(name, grant(member), bytes("one")));
+    assertEquals("one", observed.poll(TIMEOUT_SECONDS, TimeUnit.SECONDS));
+    await(ownClient.proclaim(first.getLeader(), bytes("uno")));
+    assertEquals("uno", observed.poll(TIMEOUT_SECONDS, TimeUnit.SECONDS));
+    assertEquals("uno", text(await(otherClient.leader(name)).getKv().getValue()));
+    CompletableFuture<CampaignResponse> second =
+        otherClient.campaign(name, grant(member), bytes("two"));
+    await(ownClient.resign(first.getLeader()));
+    CampaignResponse elected = await(second);
+    assertEquals("two", observed.poll(TIMEOUT_SECONDS, TimeUnit.SECONDS));
     ExecutionException late =
         assertThrows(
             ExecutionException.class,
-            () -> answer(mine.proclaim(first.getLeader(), bytes("late"))));
+            () -> await(ownClient.proclaim(first.getLeader(), bytes("late"))));
     assertInstanceOf(NotLeaderException.class, late.getCause());
-    answer(other.resign(elected.getLeader()));
+    await(otherClient.resign(elected.getLeader()));
   }
 
   private static String text(ByteSequence bytes) {

@@ -28,12 +28,12 @@ class NodeClientIT {
   @ParameterizedTest
   @ValueSource(ints = {0, 1, 2})
   void everydayOperations(int member) {
-    Result ended = NodeScripts.run("check.js", cluster.endpoint(member));
-    assertEquals(0, ended.code(), ended::all);
+    Result result = NodeScripts.run("check.js", cluster.endpoint(member));
+    assertEquals(0, result.exitCode(), result::describe);
     assertEquals(
         "putGetDelete ok\ntxn ok\nwatch ok\ncompaction ok\nlease ok\nlock ok\nelection ok\n"
             + "membersAndStatus ok\n",
-        ended.out(),
-        ended::all);
+        result.out(),
+        result::describe);
   }
 }

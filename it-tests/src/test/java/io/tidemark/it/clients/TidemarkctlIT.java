@@ -37,7 +37,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Our own command line against each member: etcdctl's spelling, output and exit codes. */
 @Tag("clients")
 class TidemarkctlIT {
-  private static final Duration LIMIT = Duration.ofSeconds(30);
+  private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
   @RegisterExtension static final ClustersExtension CLUSTERS = ClustersExtension.perClass();
 
@@ -50,38 +50,38 @@ class TidemarkctlIT {
     cluster = CLUSTERS.start(ClusterSpec.of(3).flags("--strict-reconfig-check=false"));
   }
 
-  private static TidemarkctlRunner ctl(String... words) {
-    return TidemarkctlRunner.of(words);
+  private static TidemarkctlRunner ctl(String... args) {
+    return TidemarkctlRunner.of(args);
   }
 
-  private static TidemarkctlRunner ctl(int member, String... words) {
-    return ctl("--endpoints=" + cluster.endpoint(member)).with(words);
+  private static TidemarkctlRunner ctl(int member, String... args) {
+    return ctl("--endpoints=" + cluster.endpoint(member)).with(args);
   }
 
-  private static void prints(String expected, TidemarkctlRunner command) {
-    Result ended = command.run();
-    assertEquals(0, ended.code(), ended::all);
-    assertEquals(expected, ended.out(), ended::all);
+  private static void assertPrints(String expected, TidemarkctlRunner command) {
+    Result result = command.run();
+    assertEquals(0, result.exitCode(), result::describe);
+    assertEquals(expected, result.out(), result::describe);
   }
 
   @ParameterizedTest
   @ValueSource(ints = {0, 1, 2})
   void putGetDelete(int member) {
     String key = "ctl" + member;
-    prints("OK\n", ctl(member, "put", key, "1"));
-    prints(key + "\n1\n", ctl((member + 1) % 3, "get", key));
-    prints("1\n", ctl((member + 2) % 3, "get", "--print-value-only", "--prefix", key));
-    prints("1\n", ctl(member, "del", key));
-    prints("", ctl((member + 1) % 3, "get", key));
+    assertPrints("OK\n", ctl(member, "put", key, "1"));
+    assertPrints(key + "\n1\n", ctl((member + 1) % 3, "get", key));
+    assertPrints("1\n", ctl((member + 2) % 3, "get", "--print-value-only", "--prefix", key));
+    assertPrints("1\n", ctl(member, "del", key));
+    assertPrints("", ctl((member + 1) % 3, "get", key));
   }
 
   @Test
   void endpointStatusOfTheWholeCluster() {
     int leader = cluster.awaitLeader();
-    Result ended = ctl("--endpoints=" + cluster.endpoints(), "endpoint", "status").run();
-    assertEquals(0, ended.code(), ended::all);
-    List<String> lines = ended.out().lines().toList();
-    assertEquals(cluster.size(), lines.size(), ended::all);
+    Result result = ctl("--endpoints=" + cluster.endpoints(), "endpoint", "status").run();
+    assertEquals(0, result.exitCode(), result::describe);
+    List<String> lines = result.out().lines().toList();
+    assertEquals(cluster.size(), lines.size(), result::describe);
     for (int i = 0; i < cluster.size(); i++) {
       String line = lines.get(i);
       assertTrue(line.startsWith(cluster.endpoint(i) + ", "), line);
@@ -96,60 +96,63 @@ class TidemarkctlIT {
   void topShowsEveryMember() {
     int leader = cluster.awaitLeader();
     String key = "ctl-top";
-    cluster.client(leader).put(key, "1").answer();
+    cluster.client(leader).put(key, "1").orThrow();
     try (WatchProbe watch = cluster.client(leader).watch()) {
       watch.create(key, "", 0).awaitCreated(0);
-      Result ended = ctl(0, "top", "--cluster", "--once", "--interval=500ms", "-w", "json").run();
-      assertEquals(0, ended.code(), ended::all);
+      Result result = ctl(0, "top", "--cluster", "--once", "--interval=500ms", "-w", "json").run();
+      assertEquals(0, result.exitCode(), result::describe);
       JsonArray members =
-          JsonParser.parseString(ended.out()).getAsJsonObject().getAsJsonArray("members");
+          JsonParser.parseString(result.out()).getAsJsonObject().getAsJsonArray("members");
       assertEquals(3, members.size());
       int leaders = 0;
       for (JsonElement element : members) {
         JsonObject member = element.getAsJsonObject();
-        boolean leads = member.get("role").getAsString().equals("leader");
-        leaders += leads ? 1 : 0;
-        assertTrue(leads || member.get("role").getAsString().equals("follower"), ended::all);
-        assertTrue(member.get("revision").getAsLong() >= 2, ended::all);
-        assertEquals(0, member.get("lag_entries").getAsLong(), ended::all);
-        assertTrue(member.get("writes_per_second").getAsDouble() >= 0, ended::all);
+        boolean isLeader = member.get("role").getAsString().equals("leader");
+        leaders += isLeader ? 1 : 0;
+        assertTrue(
+            isLeader || member.get("role").getAsString().equals("follower"), result::describe);
+        assertTrue(member.get("revision").getAsLong() >= 2, result::describe);
+        assertEquals(0, member.get("lag_entries").getAsLong(), result::describe);
+        assertTrue(member.get("writes_per_second").getAsDouble() >= 0, result::describe);
         assertEquals(
-            leads ? 1 : 0, member.getAsJsonObject("watchers").get("synced").getAsInt(), ended::all);
-        assertEquals(0, member.getAsJsonArray("errors").size(), ended::all);
+            isLeader ? 1 : 0,
+            member.getAsJsonObject("watchers").get("synced").getAsInt(),
+            result::describe);
+        assertEquals(0, member.getAsJsonArray("errors").size(), result::describe);
       }
-      assertEquals(1, leaders, ended::all);
+      assertEquals(1, leaders, result::describe);
     }
     Result plain =
         ctl("--endpoints=" + cluster.endpoints(), "top", "--once", "--interval=1ms").run();
-    assertEquals(4, plain.out().lines().count(), plain::all);
-    assertTrue(plain.out().startsWith("ENDPOINT"), plain::all);
-    Result nobody = ctl("--endpoints=127.0.0.1:1", "top", "--once", "--interval=1ms").run();
-    assertEquals(1, nobody.code(), nobody::all);
-    assertTrue(nobody.out().contains(" down "), nobody::all);
+    assertEquals(4, plain.out().lines().count(), plain::describe);
+    assertTrue(plain.out().startsWith("ENDPOINT"), plain::describe);
+    Result unreachable = ctl("--endpoints=127.0.0.1:1", "top", "--once", "--interval=1ms").run();
+    assertEquals(1, unreachable.exitCode(), unreachable::describe);
+    assertTrue(unreachable.out().contains(" down "), unreachable::describe);
   }
 
   @ParameterizedTest
   @ValueSource(ints = {0, 1, 2})
   void watch(int member) {
     String key = "ctl-watched" + member;
-    long from = cluster.client(member).put(key, "old").answer().getHeader().getRevision();
+    long from = cluster.client(member).put(key, "old").orThrow().getHeader().getRevision();
     try (Running watch =
         ctl(member, "watch", "--rev=" + from, key)
-            .process()
+            .asProcess()
             .start(cluster.directory().resolve("ctl-watch" + member + ".log"))) {
-      watch.output().awaitLine("the old value", "old"::equals, LIMIT);
-      cluster.client((member + 1) % 3).put(key, "live").answer();
-      watch.output().awaitLine("the live value", "live"::equals, LIMIT);
+      watch.output().awaitLine("the old value", "old"::equals, TIMEOUT);
+      cluster.client((member + 1) % 3).put(key, "live").orThrow();
+      watch.output().awaitLine("the live value", "live"::equals, TIMEOUT);
       assertEquals(
           List.of("PUT", key, "old", "PUT", key, "live"), watch.output().lines(), "output");
     }
   }
 
   @Test
-  void refusalIsPrintedAndFails() {
-    Result ended = ctl(0, "put", "", "v").process().run(LIMIT);
-    assertEquals(1, ended.code(), ended::all);
-    assertTrue(ended.err().contains("etcdserver: key is not provided"), ended::all);
+  void printsServerErrorAndFails() {
+    Result result = ctl(0, "put", "", "v").asProcess().run(TIMEOUT);
+    assertEquals(1, result.exitCode(), result::describe);
+    assertTrue(result.err().contains("etcdserver: key is not provided"), result::describe);
   }
 
   @ParameterizedTest
@@ -157,52 +160,54 @@ class TidemarkctlIT {
   void leasesLocksAndElections(int member) {
     Result granted = ctl(member, "lease", "grant", "60").run();
     assertTrue(
-        granted.out().matches("lease [0-9a-f]{16} granted with TTL\\(60s\\)\n"), granted::all);
+        granted.out().matches("lease [0-9a-f]{16} granted with TTL\\(60s\\)\n"), granted::describe);
     String id = granted.out().substring(6, 22);
     String key = "ctl-leased" + member;
-    prints("OK\n", ctl(member, "put", "--lease=" + id, key, "v"));
-    Result left = ctl((member + 1) % 3, "lease", "timetolive", "--keys", id).run();
-    assertTrue(left.out().endsWith("), attached keys([" + key + "])\n"), left::all);
-    prints(
+    assertPrints("OK\n", ctl(member, "put", "--lease=" + id, key, "v"));
+    Result timeToLive = ctl((member + 1) % 3, "lease", "timetolive", "--keys", id).run();
+    assertTrue(
+        timeToLive.out().endsWith("), attached keys([" + key + "])\n"), timeToLive::describe);
+    assertPrints(
         "lease " + id + " keepalived with TTL(60)\n",
         ctl((member + 2) % 3, "lease", "keep-alive", "--once", id));
-    prints("lease " + id + " revoked\n", ctl(member, "lease", "revoke", id));
-    prints("lease " + id + " already expired\n", ctl(member, "lease", "timetolive", id));
-    Result locked = ctl(member, "lock", "ctl-lock" + member, "echo", "mine").process().run(LIMIT);
-    assertEquals(0, locked.code(), locked::all);
-    assertEquals("mine\n", locked.out(), locked::all);
+    assertPrints("lease " + id + " revoked\n", ctl(member, "lease", "revoke", id));
+    assertPrints("lease " + id + " already expired\n", ctl(member, "lease", "timetolive", id));
+    Result locked =
+        ctl(member, "lock", "ctl-lock" + member, "echo", "mine").asProcess().run(TIMEOUT);
+    assertEquals(0, locked.exitCode(), locked::describe);
+    assertEquals("mine\n", locked.out(), locked::describe);
     String election = "ctl-election" + member;
     try (Running leader =
             ctl(member, "elect", election, "me")
-                .process()
+                .asProcess()
                 .start(cluster.directory().resolve("ctl-leader" + member + ".log"));
         Running observer =
             ctl((member + 1) % 3, "elect", "-l", election)
-                .process()
+                .asProcess()
                 .start(cluster.directory().resolve("ctl-observer" + member + ".log"))) {
-      leader.output().awaitLine("its election", "me"::equals, LIMIT);
-      observer.output().awaitLine("the leader", "me"::equals, LIMIT);
+      leader.output().awaitLine("its election", "me"::equals, TIMEOUT);
+      observer.output().awaitLine("the leader", "me"::equals, TIMEOUT);
     }
   }
 
   @Test
-  void aLockIsHeldUntilItsCommandEndsWhateverTheClientIsTold() throws Exception {
-    Path gate = cluster.directory().resolve("ctl-gate");
-    String holds = "echo held; until [ -e " + gate + " ]; do sleep 0.1; done";
+  void lockIsHeldUntilCommandExitsDespiteSigterm() throws Exception {
+    Path releaseFile = cluster.directory().resolve("ctl-gate");
+    String holdScript = "echo held; until [ -e " + releaseFile + " ]; do sleep 0.1; done";
     try (Running first =
-        ctl(0, "lock", "ctl-told", "sh", "-c", holds)
-            .process()
+        ctl(0, "lock", "ctl-told", "sh", "-c", holdScript)
+            .asProcess()
             .start(cluster.directory().resolve("ctl-told-first.log"))) {
-      first.output().awaitLine("the lock", "held"::equals, LIMIT);
+      first.output().awaitLine("the lock", "held"::equals, TIMEOUT);
       try (Running second =
-          ctl(1, "lock", "ctl-told", "sh", "-c", "test -e " + gate + " && echo in turn")
-              .process()
+          ctl(1, "lock", "ctl-told", "sh", "-c", "test -e " + releaseFile + " && echo in turn")
+              .asProcess()
               .start(cluster.directory().resolve("ctl-told-second.log"))) {
         awaitKeys("ctl-told/", 2);
         first.process().destroy();
         assertFalse(first.process().waitFor(1, TimeUnit.SECONDS));
-        Files.createFile(gate);
-        second.output().awaitLine("its turn", "in turn"::equals, LIMIT);
+        Files.createFile(releaseFile);
+        second.output().awaitLine("its turn", "in turn"::equals, TIMEOUT);
       }
     }
   }
@@ -210,41 +215,41 @@ class TidemarkctlIT {
   /** The lease alone would keep them for a minute. */
   @ParameterizedTest
   @ValueSource(strings = {"lock --ttl=60 ctl-left", "elect ctl-left me"})
-  void whatAClientHoldsIsFreeOnceItIsTold(String command) {
+  void sigtermReleasesLockOrLeadership(String command) {
     try (Running holder =
-        ctl(0, command.split(" ")).process().start(cluster.directory().resolve("ctl-left.log"))) {
-      holder.output().awaitLine("its key", line -> line.startsWith("ctl-left/"), LIMIT);
+        ctl(0, command.split(" ")).asProcess().start(cluster.directory().resolve("ctl-left.log"))) {
+      holder.output().awaitLine("its key", line -> line.startsWith("ctl-left/"), TIMEOUT);
       holder.process().destroy();
       awaitKeys("ctl-left/", 0);
     }
   }
 
   @Test
-  void aLeaseIsRenewedByWhatWasGrantedNotByWhatWasAskedFor() {
+  void keepAliveUsesGrantedTtlNotRequestedTtl() {
     int leader = cluster.awaitLeader();
     String renewed = "etcd_debugging_lease_renewed_total";
     long before = cluster.metrics(leader).get(renewed);
     try (Running holder =
         ctl(leader, "lock", "--ttl=0", "ctl-least")
-            .process()
+            .asProcess()
             .start(cluster.directory().resolve("ctl-least.log"))) {
-      holder.output().awaitLine("its key", line -> line.startsWith("ctl-least/"), LIMIT);
-      Await.until("a renewal", LIMIT, () -> cluster.metrics(leader).get(renewed) > before);
+      holder.output().awaitLine("its key", line -> line.startsWith("ctl-least/"), TIMEOUT);
+      Await.until("a renewal", TIMEOUT, () -> cluster.metrics(leader).get(renewed) > before);
     }
   }
 
   /** The command's time-out alone would have it wait for an hour. */
   @Test
-  void aHolderWhoseMemberHangsLearnsOfItsLossWhenTheLeaseEnds() {
+  void lockHolderReportsSessionExpiryWhenMemberHangs() {
     int follower = cluster.otherThan(cluster.awaitLeader());
     try (Running holder =
         ctl(follower, "--command-timeout=1h", "lock", "--ttl=4", "ctl-hangs")
-            .process()
+            .asProcess()
             .start(cluster.directory().resolve("ctl-hangs.log"))) {
-      holder.output().awaitLine("its key", line -> line.startsWith("ctl-hangs/"), LIMIT);
+      holder.output().awaitLine("its key", line -> line.startsWith("ctl-hangs/"), TIMEOUT);
       cluster.member(follower).pause();
       try {
-        holder.output().awaitLine("its loss", "Error: session expired"::equals, LIMIT);
+        holder.output().awaitLine("its loss", "Error: session expired"::equals, TIMEOUT);
       } finally {
         cluster.member(follower).resume();
       }
@@ -254,7 +259,7 @@ class TidemarkctlIT {
   private static void awaitKeys(String prefix, int count) {
     Await.until(
         count + " keys under " + prefix,
-        LIMIT,
+        TIMEOUT,
         () ->
             ctl(2, "get", "--prefix", "--keys-only", prefix)
                     .run()
@@ -268,18 +273,19 @@ class TidemarkctlIT {
   /** One of them follows the queue itself, the other one has the member follow it. */
   @Test
   void contendsWithEtcdctlForOneLock() {
-    ExternalCommand theirs =
-        EtcdBinaries.etcdctl("--endpoints=" + cluster.endpoint(0)).with("lock", "both", "--ttl=60");
-    try (Running etcdctl = theirs.start(cluster.directory().resolve("both-etcdctl.log"))) {
-      etcdctl.output().awaitLine("the lock", line -> line.startsWith("both/"), LIMIT);
-      try (Running ours =
+    ExternalCommand etcdctlLock =
+        EtcdBinaries.etcdctl("--endpoints=" + cluster.endpoint(0))
+            .withArgs("lock", "both", "--ttl=60");
+    try (Running etcdctl = etcdctlLock.start(cluster.directory().resolve("both-etcdctl.log"))) {
+      etcdctl.output().awaitLine("the lock", line -> line.startsWith("both/"), TIMEOUT);
+      try (Running tidemarkctl =
           ctl(1, "lock", "both", "echo", "mine")
-              .process()
+              .asProcess()
               .start(cluster.directory().resolve("both-ctl.log"))) {
         awaitKeys("both/", 2);
-        assertEquals(List.of(), ours.output().lines());
+        assertEquals(List.of(), tidemarkctl.output().lines());
         etcdctl.process().destroy();
-        ours.output().awaitLine("its turn", "mine"::equals, LIMIT);
+        tidemarkctl.output().awaitLine("its turn", "mine"::equals, TIMEOUT);
       }
     }
   }
@@ -288,32 +294,35 @@ class TidemarkctlIT {
   void memberAddUpdatePromoteRemove() {
     Result added =
         ctl(0, "member", "add", "fresh", "--learner", "--peer-urls=http://127.0.0.1:1").run();
-    assertEquals(0, added.code(), added::all);
+    assertEquals(0, added.exitCode(), added::describe);
     Matcher id = Pattern.compile("Member +([0-9a-f]+) added to cluster.*").matcher(added.out());
-    assertTrue(id.find(), added::all);
+    assertTrue(id.find(), added::describe);
     String rest = added.out().substring(id.end());
-    assertTrue(rest.startsWith("\n\nETCD_NAME=\"fresh\"\nETCD_INITIAL_CLUSTER=\""), added::all);
-    assertTrue(rest.contains("fresh=http://127.0.0.1:1"), added::all);
+    assertTrue(
+        rest.startsWith("\n\nETCD_NAME=\"fresh\"\nETCD_INITIAL_CLUSTER=\""), added::describe);
+    assertTrue(rest.contains("fresh=http://127.0.0.1:1"), added::describe);
     assertTrue(
         rest.endsWith(
             "\"\nETCD_INITIAL_ADVERTISE_PEER_URLS=\"http://127.0.0.1:1\"\n"
                 + "ETCD_INITIAL_CLUSTER_STATE=\"existing\"\n"),
-        added::all);
+        added::describe);
     String hex = id.group(1);
-    changes("updated in", hex, "update", hex, "--peer-urls=http://127.0.0.1:3");
+    assertMemberCommandPrints("updated in", hex, "update", hex, "--peer-urls=http://127.0.0.1:3");
     Result early = ctl(1, "member", "promote", hex).run();
-    assertEquals(1, early.code(), early::all);
+    assertEquals(1, early.exitCode(), early::describe);
     assertEquals(
         "Error: etcdserver: can only promote a learner member which is in sync with leader\n",
         early.err());
-    changes("removed from", hex, "remove", hex);
+    assertMemberCommandPrints("removed from", hex, "remove", hex);
     Result twice = ctl(2, "member", "remove", hex).run();
-    assertEquals("Error: etcdserver: member not found\n", twice.err(), twice::all);
+    assertEquals("Error: etcdserver: member not found\n", twice.err(), twice::describe);
   }
 
-  private static void changes(String what, String id, String... words) {
-    Result ended = ctl(1, "member").with(words).run();
-    assertEquals(0, ended.code(), ended::all);
-    assertTrue(ended.out().startsWith("Member %16s %s cluster ".formatted(id, what)), ended::all);
+  private static void assertMemberCommandPrints(String description, String id, String... args) {
+    Result result = ctl(1, "member").with(args).run();
+    assertEquals(0, result.exitCode(), result::describe);
+    assertTrue(
+        result.out().startsWith("Member %16s %s cluster ".formatted(id, description)),
+        result::describe);
   }
 }

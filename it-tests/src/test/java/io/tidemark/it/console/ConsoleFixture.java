@@ -12,12 +12,12 @@ import java.util.Locale;
 
 /** Keys such as a small company might have: settings with a past, services on leases, many pods. */
 final class ConsoleFixture {
-  static final String FLAGS = "/config/billing/flags.json";
+  static final String FLAGS_KEY = "/config/billing/flags.json";
 
   private static final List<String> APPS =
       List.of("api", "auth", "billing", "cart", "catalog", "email", "feed", "images", "search");
   private static final List<String> REGIONS = List.of("ams", "fra", "iad", "nrt");
-  private static final int KEYS_A_TXN = 100;
+  private static final int KEYS_PER_TXN = 100;
 
   private final MemberClient client;
 
@@ -25,27 +25,27 @@ final class ConsoleFixture {
     this.client = client;
   }
 
-  void fill() {
-    many("/registry/pods/", 900);
+  void populate() {
+    putMany("/registry/pods/", 900);
     for (String app : APPS) {
       put("/config/" + app + "/flags.json", "{\"retries\":3,\"timeoutMs\":250,\"canary\":false}");
     }
-    put(FLAGS, "{\"retries\":5,\"timeoutMs\":250,\"canary\":false}");
+    put(FLAGS_KEY, "{\"retries\":5,\"timeoutMs\":250,\"canary\":false}");
     put("/config/cart/motd", "Shipping is free this week.\nOrders before noon leave today.\n");
-    var deleted = client.delete("/config/email/flags.json").answer();
-    put(FLAGS, "{\"retries\":5,\"timeoutMs\":400,\"canary\":true,\"owner\":\"payments\"}");
+    var deleted = client.delete("/config/email/flags.json").orThrow();
+    put(FLAGS_KEY, "{\"retries\":5,\"timeoutMs\":400,\"canary\":true,\"owner\":\"payments\"}");
     put("/config/email/flags.json", "{\"retries\":2,\"timeoutMs\":900,\"canary\":false}");
     put(
-        FLAGS,
+        FLAGS_KEY,
         "{\"retries\":5,\"timeoutMs\":380,\"canary\":true,\"owner\":\"payments\","
             + "\"regions\":[\"ams\",\"fra\"],\"budget\":12345678901234567890}");
     put("/config/cart/motd", "Shipping is free until Sunday.\nOrders before noon leave today.\n");
     for (int i = 0; i < APPS.size(); i++) {
-      service(i);
+      registerService(i);
     }
   }
 
-  private void service(int i) {
+  private void registerService(int i) {
     long id = 0x7a00 + i;
     var granted =
         LeaseGrpc.newBlockingStub(client.channel())
@@ -59,30 +59,30 @@ final class ConsoleFixture {
                           "{\"host\":\"10.8." + i + "." + (10 + k) + "\",\"port\":8080}")
                       .setLease(id)
                       .build())
-              .answer();
+              .orThrow();
     }
   }
 
   /** Many keys below a prefix, spread over ten folders; some at once in one revision. */
-  void many(String prefix, int keys) {
-    for (int first = 0; first < keys; first += KEYS_A_TXN) {
+  void putMany(String prefix, int keys) {
+    for (int first = 0; first < keys; first += KEYS_PER_TXN) {
       TxnRequest.Builder txn = TxnRequest.newBuilder();
-      for (int i = first; i < Math.min(keys, first + KEYS_A_TXN); i++) {
+      for (int i = first; i < Math.min(keys, first + KEYS_PER_TXN); i++) {
         String app = APPS.get(i % APPS.size());
         String key = String.format(Locale.ROOT, "%s%s/%s-%06x", prefix, app, app, i * 7919);
         String value = "{\"kind\":\"Pod\",\"node\":\"node-" + i % 40 + "\",\"phase\":\"Running\"}";
         txn.addSuccess(RequestOp.newBuilder().setRequestPut(request(key, value)));
       }
-      var done = client.txn(txn.build()).answer();
+      var done = client.txn(txn.build()).orThrow();
     }
   }
 
   long put(String key, String value) {
-    return client.put(request(key, value).build()).answer().getHeader().getRevision();
+    return client.put(request(key, value).build()).orThrow().getHeader().getRevision();
   }
 
   void putBytes(ByteString key, ByteString value) {
-    var unused = client.put(PutRequest.newBuilder().setKey(key).setValue(value).build()).answer();
+    var unused = client.put(PutRequest.newBuilder().setKey(key).setValue(value).build()).orThrow();
   }
 
   private static PutRequest.Builder request(String key, String value) {

@@ -25,16 +25,16 @@ import org.junit.jupiter.api.io.TempDir;
 /** The tree of keys answers at once, however many there are. */
 class ConsoleLargeKeyspaceIT {
   /** From a click to what it leads to, in milliseconds. */
-  private static final double ANSWER_MAX = 1_500;
+  private static final double MAX_RESPONSE_MILLIS = 1_500;
 
   /** The longest stretch in which the page can't react to anything, in milliseconds. */
-  private static final double STUCK_MAX = 400;
+  private static final double MAX_LONG_TASK_MILLIS = 400;
 
-  @RegisterExtension final ClustersExtension clusters = ClustersExtension.perTest();
+  @RegisterExtension final ClustersExtension clustersExtension = ClustersExtension.perTest();
   @TempDir Path directory;
 
   @BeforeEach
-  void assume() {
+  void assumeTidemarkAndBrowser() {
     assumeTrue(Product.underTest() == Product.TIDEMARK, "ours only");
     assumeTrue(Browser.isInstalled(), "no Chromium on this machine");
   }
@@ -42,81 +42,91 @@ class ConsoleLargeKeyspaceIT {
   /** Runs beside other tests, so only the results are checked here, not the response times. */
   @Test
   @Tag("console")
-  void twentyThousandKeys() {
+  void browsesTwentyThousandKeys() {
     browse(20_000);
   }
 
   @Test
   @Tag("long")
   @Timeout(value = 15, unit = TimeUnit.MINUTES)
-  void aMillionKeys() {
+  void staysResponsiveWithMillionKeys() {
     Timings timings = browse(1_000_000);
     assertTrue(
-        timings.steps().values().stream().allMatch(millis -> millis <= ANSWER_MAX),
+        timings.steps().values().stream().allMatch(millis -> millis <= MAX_RESPONSE_MILLIS),
         timings::toString);
-    assertTrue(timings.longestTask() <= STUCK_MAX, timings::toString);
+    assertTrue(timings.longestTask() <= MAX_LONG_TASK_MILLIS, timings::toString);
   }
 
   /** In milliseconds. */
   private record Timings(Map<String, Double> steps, double longestTask) {}
 
   private Timings browse(int keys) {
-    ProcessCluster cluster = clusters.start(ClusterSpec.of(3));
-    new ConsoleFixture(cluster.client(0)).many("/many/", keys);
-    long half = cluster.client(0).status().answer().getHeader().getRevision() / 2;
-    Browser browser = clusters.closing(Browser.start(directory));
-    BrowserPage page = browser.open(1360, 860);
-    page.load(cluster.member(1).spec().clientUrl() + "/console/#/members");
-    page.awaitText("#pulse", "3 of 3 answer");
+    ProcessCluster cluster = clustersExtension.start(ClusterSpec.of(3));
+    new ConsoleFixture(cluster.client(0)).putMany("/many/", keys);
+    long half = cluster.client(0).status().orThrow().getHeader().getRevision() / 2;
+    Browser browser = clustersExtension.register(Browser.start(directory));
+    BrowserPage browserPage = browser.openPage(1360, 860);
+    browserPage.navigate(cluster.member(1).spec().clientUrl() + "/console/#/members");
+    browserPage.awaitText("#pulse", "3 of 3 answer");
     var unused =
-        page.value(
+        browserPage.evaluate(
             "window.stuck = 0; new PerformanceObserver(list => list.getEntries().forEach("
                 + "e => { window.stuck = Math.max(window.stuck, e.duration); }))"
                 + ".observe({ entryTypes: ['longtask'] })");
-    Map<String, Double> took = new TreeMap<>();
-    took.put("1 open the view", page.millis("location.hash = '#/keys'", rows(1) + " >= 1"));
-    took.put("2 open the first folder", page.millis(click(1, 0), rows(2) + " >= 1"));
-    took.put("3 nine folders below", page.millis(click(2, 0), rows(3) + " === 9"));
-    took.put("4 a page of keys", page.millis(click(3, 0), rows(4) + " === 201"));
-    took.put(
+    Map<String, Double> stepMillis = new TreeMap<>();
+    stepMillis.put(
+        "1 open the view",
+        browserPage.measureMillis("location.hash = '#/keys'", rowCountScript(1) + " >= 1"));
+    stepMillis.put(
+        "2 open the first folder",
+        browserPage.measureMillis(clickScript(1, 0), rowCountScript(2) + " >= 1"));
+    stepMillis.put(
+        "3 nine folders below",
+        browserPage.measureMillis(clickScript(2, 0), rowCountScript(3) + " === 9"));
+    stepMillis.put(
+        "4 a page of keys",
+        browserPage.measureMillis(clickScript(3, 0), rowCountScript(4) + " === 201"));
+    stepMillis.put(
         "5 another page",
-        page.millis("document.querySelector('.tree .grows').click()", rows(4) + " === 401"));
-    took.put(
+        browserPage.measureMillis(
+            "document.querySelector('.tree .grows').click()", rowCountScript(4) + " === 401"));
+    stepMillis.put(
         "6 back to half of the revisions",
-        page.millis(
+        browserPage.measureMillis(
             "const s = document.querySelector('.groove input'); s.value = '"
                 + half
                 + "'; const was = document.querySelector('.tree > div'); "
                 + "s.dispatchEvent(new Event('input'))",
             "document.querySelector('.timeline.past') && was !== document.querySelector('.tree >"
                 + " div')"));
-    page.awaitText(".timeline .says", "The keys as of revision");
-    took.put(
+    browserPage.awaitText(".timeline .says", "The keys as of revision");
+    stepMillis.put(
         "7 a key with its history",
-        page.millis(
+        browserPage.measureMillis(
             "document.querySelector('.tree [aria-level=\"4\"]').click()",
             "document.querySelector('.headline h2') && document.querySelector('.versions"
                 + " button')"));
-    took.put(
+    stepMillis.put(
         "8 far away by its prefix",
-        page.millis(
+        browserPage.measureMillis(
             "const f = document.querySelector('.prefix'); f.value = '/many/search/search-0'; "
                 + "f.form.requestSubmit()",
-            rows(1)
+            rowCountScript(1)
                 + " > 9 && document.querySelector('.tree [aria-level=\"1\"] .bytes').textContent"
                 + ".length === 5"));
-    double stuck = page.value("window.stuck").getAsDouble();
-    System.out.println(keys + " keys: " + took + ", stuck for " + stuck + " ms at most");
-    assertEquals(List.of(), page.complaints());
-    page.close();
-    return new Timings(took, stuck);
+    double longestTaskMillis = browserPage.evaluate("window.stuck").getAsDouble();
+    System.out.println(
+        keys + " keys: " + stepMillis + ", stuck for " + longestTaskMillis + " ms at most");
+    assertEquals(List.of(), browserPage.consoleErrors());
+    browserPage.close();
+    return new Timings(stepMillis, longestTaskMillis);
   }
 
-  private static String rows(int level) {
+  private static String rowCountScript(int level) {
     return "document.querySelectorAll('.tree [aria-level=\"" + level + "\"]').length";
   }
 
-  private static String click(int level, int row) {
+  private static String clickScript(int level, int row) {
     return "document.querySelectorAll('.tree [aria-level=\"" + level + "\"]')[" + row + "].click()";
   }
 }

@@ -31,64 +31,68 @@ import org.junit.jupiter.api.io.TempDir;
 /** The console of a cluster with users, over TLS, shows what the user's roles allow. */
 @Tag("console")
 class ConsoleLoginIT {
-  @RegisterExtension final ClustersExtension clusters = ClustersExtension.perTest();
+  @RegisterExtension final ClustersExtension clustersExtension = ClustersExtension.perTest();
   @TempDir Path directory;
 
   @Test
-  void everybodySeesWhatTheirRolesAllow() {
+  void usersSeeOnlyWhatTheirRolesAllow() {
     assumeTrue(Product.underTest() == Product.TIDEMARK, "ours only");
     assumeTrue(Browser.isInstalled(), "no Chromium on this machine");
-    ProcessCluster cluster = clusters.start(ClusterSpec.of(1));
-    String secured = listenOverTls(cluster);
+    ProcessCluster cluster = clustersExtension.start(ClusterSpec.of(1));
+    String httpsUrl = listenOverTls(cluster);
     MemberClient client = cluster.client(0);
-    var open = client.put("/open/a", "yes").answer();
-    var secret = client.put("/secret/b", "no").answer();
-    users(client.auth());
-    BrowserPage page = clusters.closing(Browser.start(directory)).open(1200, 800);
-    page.load(secured + "/console/#/members");
+    var open = client.put("/open/a", "yes").orThrow();
+    var secret = client.put("/secret/b", "no").orThrow();
+    createUsersAndEnableAuth(client.auth());
+    BrowserPage browserPage =
+        clustersExtension.register(Browser.start(directory)).openPage(1200, 800);
+    browserPage.navigate(httpsUrl + "/console/#/members");
     assertEquals(
         "h2",
-        page.value("performance.getEntriesByType('navigation')[0].nextHopProtocol").getAsString());
+        browserPage
+            .evaluate("performance.getEntriesByType('navigation')[0].nextHopProtocol")
+            .getAsString());
 
-    page.awaitText("h1", "Who is there?");
-    login(page, "reader", "wrong");
-    page.awaitTexts(".problem", "etcdserver: authentication failed, invalid user ID or password");
-    login(page, "reader", "reader");
-    page.awaitTexts(".card h2", "m0");
-    page.press("3");
-    page.awaitTexts(".toast", "etcdserver: permission denied");
-    page.press("/");
-    page.type("/open/");
-    page.press("Enter");
-    page.awaitTexts(".tree .bytes", "a");
-    page.press("Escape");
-    page.press("7");
-    page.awaitText("main .empty", "No alarms");
+    browserPage.awaitText("h1", "Who is there?");
+    login(browserPage, "reader", "wrong");
+    browserPage.awaitTexts(
+        ".problem", "etcdserver: authentication failed, invalid user ID or password");
+    login(browserPage, "reader", "reader");
+    browserPage.awaitTexts(".card h2", "m0");
+    browserPage.press("3");
+    browserPage.awaitTexts(".toast", "etcdserver: permission denied");
+    browserPage.press("/");
+    browserPage.type("/open/");
+    browserPage.press("Enter");
+    browserPage.awaitTexts(".tree .bytes", "a");
+    browserPage.press("Escape");
+    browserPage.press("7");
+    browserPage.awaitText("main .empty", "No alarms");
 
-    page.click("#tools button"); // the first one logs out
-    page.awaitText("h1", "Who is there?");
-    login(page, "root", "root");
-    page.awaitText("main .empty", "No alarms"); // where the other one was
-    page.press("3");
-    page.awaitTexts(".tree .folder .bytes", "/");
-    assertEquals(List.of(), page.complaints());
-    page.close();
+    browserPage.click("#tools button"); // the first one logs out
+    browserPage.awaitText("h1", "Who is there?");
+    login(browserPage, "root", "root");
+    browserPage.awaitText("main .empty", "No alarms"); // where the other one was
+    browserPage.press("3");
+    browserPage.awaitTexts(".tree .folder .bytes", "/");
+    assertEquals(List.of(), browserPage.consoleErrors());
+    browserPage.close();
   }
 
   /** The only member listens over TLS too, with a certificate that it makes itself. */
   private static String listenOverTls(ProcessCluster cluster) {
-    String secured = "https://127.0.0.1:" + PortAllocator.free();
+    String httpsUrl = "https://127.0.0.1:" + PortAllocator.allocate();
     MemberSpec spec = cluster.member(0).spec();
     List<String> flags = new ArrayList<>(spec.flags());
-    flags.add("--listen-client-urls=" + spec.clientUrl() + "," + secured);
+    flags.add("--listen-client-urls=" + spec.clientUrl() + "," + httpsUrl);
     flags.add("--auto-tls");
     cluster.kill(0);
-    cluster.member(0).respec(spec.among(spec.initialCluster(), flags));
+    cluster.member(0).setSpec(spec.withInitialCluster(spec.initialCluster(), flags));
     cluster.restart(0);
-    return secured;
+    return httpsUrl;
   }
 
-  private static void users(AuthGrpc.AuthBlockingStub auth) {
+  private static void createUsersAndEnableAuth(AuthGrpc.AuthBlockingStub auth) {
     for (String user : List.of("root", "reader")) {
       var added =
           auth.userAdd(AuthUserAddRequest.newBuilder().setName(user).setPassword(user).build());
@@ -113,10 +117,10 @@ class ConsoleLoginIT {
     var enabled = auth.authEnable(AuthEnableRequest.getDefaultInstance());
   }
 
-  private static void login(BrowserPage page, String user, String password) {
-    page.await("the form", "document.querySelector('.login')");
+  private static void login(BrowserPage browserPage, String user, String password) {
+    browserPage.await("the form", "document.querySelector('.login')");
     var filled =
-        page.value(
+        browserPage.evaluate(
             "(() => { const f = document.querySelector('.login'); f.user.value = '"
                 + user
                 + "'; f.password.value = '"

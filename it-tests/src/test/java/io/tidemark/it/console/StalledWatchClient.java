@@ -20,9 +20,9 @@ final class StalledWatchClient implements AutoCloseable {
     String end = prefix.substring(0, prefix.length() - 1) + "0";
     String body =
         "{\"create_request\":{\"key\":\""
-            + coded(prefix)
+            + base64(prefix)
             + "\",\"range_end\":\""
-            + coded(end)
+            + base64(end)
             + "\"}}";
     String request =
         "POST /v3/watch HTTP/1.1\r\nHost: member\r\nContent-Length: " + body.length() + "\r\n\r\n";
@@ -30,8 +30,8 @@ final class StalledWatchClient implements AutoCloseable {
       Socket socket = new Socket(member.getHost(), member.getPort());
       socket.getOutputStream().write((request + body).getBytes(StandardCharsets.US_ASCII));
       return new StalledWatchClient(socket);
-    } catch (IOException failed) {
-      throw new UncheckedIOException(failed);
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
     }
   }
 
@@ -40,7 +40,7 @@ final class StalledWatchClient implements AutoCloseable {
     return "127.0.0.1:" + socket.getLocalPort();
   }
 
-  private static String coded(String text) {
+  private static String base64(String text) {
     return Base64.getEncoder().encodeToString(text.getBytes(StandardCharsets.UTF_8));
   }
 
@@ -48,8 +48,8 @@ final class StalledWatchClient implements AutoCloseable {
   public void close() {
     try {
       socket.close();
-    } catch (IOException failed) {
-      throw new UncheckedIOException(failed);
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
     }
   }
 }

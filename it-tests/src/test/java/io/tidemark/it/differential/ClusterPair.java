@@ -19,37 +19,42 @@ final class ClusterPair {
   private static final long TTL_TOLERANCE_SECONDS = 3;
 
   private final RawGrpcClient etcd;
-  private final List<RawGrpcClient> ours;
-  private int upToDate;
+  private final List<RawGrpcClient> tidemark;
+  private int upToDateMember;
 
-  ClusterPair(RawGrpcClient etcd, List<RawGrpcClient> ours) {
+  ClusterPair(RawGrpcClient etcd, List<RawGrpcClient> tidemark) {
     this.etcd = etcd;
-    this.ours = List.copyOf(ours);
+    this.tidemark = List.copyOf(tidemark);
   }
 
   /** Both answers. */
-  record ResponsePair(RawResponse etcd, RawResponse ours) {
+  record ResponsePair(RawResponse etcd, RawResponse tidemark) {
     /** Whether they are the same as far as two clusters' answers can be. */
-    boolean agree(DifferentialRequest ask) {
-      DifferentialRpc call = ask.call();
-      boolean chosenId =
-          ask.request() instanceof LeaseGrantRequest grant && grant.getID() == 0 && ours.isOk();
-      return ResponseNormalizer.of(call, chosenId ? withoutId(etcd) : etcd)
-              .equals(ResponseNormalizer.of(call, chosenId ? withoutId(ours) : ours))
-          && (call != DifferentialRpc.LEASE_TIME_TO_LIVE
-              || Math.abs(ttl(etcd) - ttl(ours)) <= TTL_TOLERANCE_SECONDS);
+    boolean isEquivalent(DifferentialRequest request) {
+      DifferentialRpc rpc = request.rpc();
+      boolean serverAssignedId =
+          request.message() instanceof LeaseGrantRequest grant
+              && grant.getID() == 0
+              && tidemark.isOk();
+      return ResponseNormalizer.normalize(rpc, serverAssignedId ? withoutId(etcd) : etcd)
+              .equals(
+                  ResponseNormalizer.normalize(
+                      rpc, serverAssignedId ? withoutId(tidemark) : tidemark))
+          && (rpc != DifferentialRpc.LEASE_TIME_TO_LIVE
+              || Math.abs(ttl(etcd) - ttl(tidemark)) <= TTL_TOLERANCE_SECONDS);
     }
 
     private static RawResponse withoutId(RawResponse granted) {
       return granted.isOk()
-          ? granted.with(List.of(grant(granted).toBuilder().clearID().build().toByteString()))
+          ? granted.withMessages(
+              List.of(parseGrant(granted).toBuilder().clearID().build().toByteString()))
           : granted;
     }
 
-    private static long ttl(RawResponse reply) {
+    private static long ttl(RawResponse response) {
       try {
-        return reply.isOk()
-            ? LeaseTimeToLiveResponse.parseFrom(reply.messages().get(0)).getTTL()
+        return response.isOk()
+            ? LeaseTimeToLiveResponse.parseFrom(response.messages().get(0)).getTTL()
             : 0;
       } catch (InvalidProtocolBufferException e) {
         throw new AssertionError(e);
@@ -58,26 +63,26 @@ final class ClusterPair {
   }
 
   int size() {
-    return ours.size();
+    return tidemark.size();
   }
 
   /** Revokes in each cluster the lease that it has just granted. */
   void revoke(ResponsePair granted) {
     revoke(etcd, granted.etcd());
-    revoke(ours.get(upToDate), granted.ours());
+    revoke(tidemark.get(upToDateMember), granted.tidemark());
   }
 
   private static void revoke(RawGrpcClient member, RawResponse granted) {
     LeaseRevokeRequest request =
-        LeaseRevokeRequest.newBuilder().setID(grant(granted).getID()).build();
+        LeaseRevokeRequest.newBuilder().setID(parseGrant(granted).getID()).build();
     RawResponse revoked =
-        member.ask(new DifferentialRequest(DifferentialRpc.LEASE_REVOKE, request)).join();
+        member.send(new DifferentialRequest(DifferentialRpc.LEASE_REVOKE, request)).join();
     if (!revoked.isOk()) {
       throw new AssertionError("a fresh lease cannot be revoked: " + revoked);
     }
   }
 
-  private static LeaseGrantResponse grant(RawResponse granted) {
+  private static LeaseGrantResponse parseGrant(RawResponse granted) {
     try {
       return LeaseGrantResponse.parseFrom(granted.messages().get(0));
     } catch (InvalidProtocolBufferException e) {
@@ -86,13 +91,13 @@ final class ClusterPair {
   }
 
   /** Asks both; of ours the given member, unless another one has to answer. */
-  ResponsePair ask(DifferentialRequest ask, int member) {
-    int asked = ask.isLocal() ? upToDate : member;
-    CompletableFuture<RawResponse> theirs = etcd.ask(ask);
-    RawResponse our = ours.get(asked).ask(ask).join();
-    if (our.isOk() && !ask.isLocal()) {
-      upToDate = asked;
+  ResponsePair send(DifferentialRequest request, int member) {
+    int target = request.isLocal() ? upToDateMember : member;
+    CompletableFuture<RawResponse> etcdResponse = etcd.send(request);
+    RawResponse tidemarkResponse = tidemark.get(target).send(request).join();
+    if (tidemarkResponse.isOk() && !request.isLocal()) {
+      upToDateMember = target;
     }
-    return new ResponsePair(theirs.join(), our);
+    return new ResponsePair(etcdResponse.join(), tidemarkResponse);
   }
 }

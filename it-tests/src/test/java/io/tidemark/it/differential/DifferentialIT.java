@@ -34,8 +34,8 @@ import org.junit.jupiter.api.extension.RegisterExtension;
  */
 @RequiresEtcd37
 class DifferentialIT {
-  private static final int FIELD_USES_MIN = 200;
-  private static final int ERROR_HITS_MIN = 20;
+  private static final int MIN_FIELD_USES = 200;
+  private static final int MIN_ERROR_HITS = 20;
 
   private static final List<EtcdError> ERRORS =
       List.of(
@@ -55,47 +55,48 @@ class DifferentialIT {
           EtcdError.REQUEST_TOO_LARGE,
           EtcdError.CORRUPT);
 
-  @RegisterExtension final ClustersExtension clusters = ClustersExtension.perTest();
+  @RegisterExtension final ClustersExtension clustersExtension = ClustersExtension.perTest();
 
   @Test
   @Tag("kv")
-  void aFewThousandRequests() {
+  void randomRequestsMatchEtcd() {
     run(Long.getLong("it.seed", 1), 1, 2500, 200);
   }
 
   @Test
   @Tag("long")
   @Timeout(value = 30, unit = TimeUnit.MINUTES)
-  void everyFieldAndEveryError() {
+  void randomRequestsCoverEveryFieldAndError() {
     DifferentialRun run = run(Long.getLong("it.seed", System.nanoTime()), 3, 30_000, 3000);
-    assertEquals(List.of(), run.rareFields(FIELD_USES_MIN));
-    assertEquals(List.of(), run.rareErrors(ERRORS, ERROR_HITS_MIN));
+    assertEquals(List.of(), run.rareFields(MIN_FIELD_USES));
+    assertEquals(List.of(), run.rareErrors(ERRORS, MIN_ERROR_HITS));
   }
 
   @CanIgnoreReturnValue
-  private DifferentialRun run(long seed, int members, int requests, int readBack) {
+  private DifferentialRun run(long seed, int members, int requests, int revisionsToRead) {
     System.out.println("seed: -Dit.seed=" + seed);
     String[] limits = {
-      "--max-txn-ops=" + DifferentialRun.TXN_OPS_MAX,
-      "--max-request-bytes=" + DifferentialRun.REQUEST_BYTES_MAX
+      "--max-txn-ops=" + DifferentialRun.MAX_TXN_OPS,
+      "--max-request-bytes=" + DifferentialRun.MAX_REQUEST_BYTES
     };
-    ProcessCluster etcd = clusters.start(ClusterSpec.of(1, Product.ETCD).flags(limits));
-    ProcessCluster ours = clusters.start(ClusterSpec.of(members, Product.TIDEMARK).flags(limits));
+    ProcessCluster etcd = clustersExtension.start(ClusterSpec.of(1, Product.ETCD).flags(limits));
+    ProcessCluster tidemark =
+        clustersExtension.start(ClusterSpec.of(members, Product.TIDEMARK).flags(limits));
     List<WatchProbe> watches = new ArrayList<>();
     watches.add(watch(etcd.client(0)));
-    ours.clients().forEach(client -> watches.add(watch(client)));
-    ClusterPair pair = new ClusterPair(connections(etcd).get(0), connections(ours));
+    tidemark.clients().forEach(client -> watches.add(watch(client)));
+    ClusterPair clusterPair = new ClusterPair(connections(etcd).get(0), connections(tidemark));
     DifferentialRun run =
         new DifferentialRun(
-            pair,
+            clusterPair,
             (action, type) -> {
               alarm(etcd, action, type);
-              alarm(ours, action, type);
+              alarm(tidemark, action, type);
             },
             seed);
     try {
-      run.ask(requests);
-      run.readAll(readBack);
+      run.sendRequests(requests);
+      run.compareAllRevisions(revisionsToRead);
     } finally {
       System.out.println(run.report());
     }
@@ -107,13 +108,13 @@ class DifferentialIT {
   private List<RawGrpcClient> connections(ProcessCluster cluster) {
     List<RawGrpcClient> members = new ArrayList<>();
     for (int i = 0; i < cluster.size(); i++) {
-      members.add(clusters.closing(RawGrpcClient.at(cluster.endpoint(i))));
+      members.add(clustersExtension.register(RawGrpcClient.connect(cluster.endpoint(i))));
     }
     return members;
   }
 
   private WatchProbe watch(MemberClient client) {
-    WatchProbe probe = clusters.closing(client.watch());
+    WatchProbe probe = clustersExtension.register(client.watch());
     // A future start revision: etcd's watcher is synced at once, so no compaction can cancel it.
     probe.create(
         WatchCreateRequest.newBuilder()
@@ -150,6 +151,6 @@ class DifferentialIT {
   private static void alarm(ProcessCluster cluster, AlarmAction action, AlarmType type) {
     AlarmRequest request =
         AlarmRequest.newBuilder().setAction(action).setAlarm(type).setMemberID(1).build();
-    cluster.client(0).alarm(request).answer();
+    cluster.client(0).alarm(request).orThrow();
   }
 }

@@ -8,11 +8,11 @@ import io.tidemark.api.etcdserverpb.TxnRequest;
 import java.util.stream.Stream;
 
 /** One request. */
-record DifferentialRequest(DifferentialRpc call, Message request) {
+record DifferentialRequest(DifferentialRpc rpc, Message message) {
   /** Whether the member that is asked answers from what it has, without asking the others. */
   boolean isLocal() {
-    return switch (call) {
-      case RANGE -> ((RangeRequest) request).getSerializable();
+    return switch (rpc) {
+      case RANGE -> ((RangeRequest) message).getSerializable();
       case TXN -> operations().allMatch(op -> op.getRequestRange().getSerializable());
       case LEASE_LEASES -> true;
       case PUT,
@@ -28,13 +28,13 @@ record DifferentialRequest(DifferentialRpc call, Message request) {
 
   /** The operations of both branches, if it is a transaction; nested ones stay nested. */
   Stream<RequestOp> operations() {
-    return request instanceof TxnRequest txn
+    return message instanceof TxnRequest txn
         ? Stream.concat(txn.getSuccessList().stream(), txn.getFailureList().stream())
         : Stream.empty();
   }
 
   @Override
   public String toString() {
-    return call + " {" + TextFormat.printer().shortDebugString(request) + "}";
+    return rpc + " {" + TextFormat.printer().shortDebugString(message) + "}";
   }
 }

@@ -32,11 +32,11 @@ enum DifferentialRpc {
   LEASE_LEASES(LeaseGrpc.getLeaseLeasesMethod(), LeaseLeasesResponse.getDefaultInstance());
 
   private final MethodDescriptor<?, ?> method;
-  private final MessageLite response;
+  private final MessageLite responsePrototype;
 
-  DifferentialRpc(MethodDescriptor<?, ?> method, MessageLite response) {
+  DifferentialRpc(MethodDescriptor<?, ?> method, MessageLite responsePrototype) {
     this.method = method;
-    this.response = response;
+    this.responsePrototype = responsePrototype;
   }
 
   /** The method with bytes for messages. */
@@ -45,7 +45,7 @@ enum DifferentialRpc {
   }
 
   /** An empty message of the type that answers it. */
-  MessageLite response() {
-    return response;
+  MessageLite responsePrototype() {
+    return responsePrototype;
   }
 }

@@ -25,23 +25,23 @@ import java.util.TreeMap;
 /** One seeded run, and what it found. */
 final class DifferentialRun {
   /** Flags of both clusters: small limits, so that random requests meet them. */
-  static final int TXN_OPS_MAX = 8;
+  static final int MAX_TXN_OPS = 8;
 
-  static final int REQUEST_BYTES_MAX = 16 * 1024;
+  static final int MAX_REQUEST_BYTES = 16 * 1024;
 
   /** Later differences mostly follow from earlier ones. */
-  private static final int SHOWN_MAX = 10;
+  private static final int MAX_REPORTED_DIFFERENCES = 10;
 
-  private static final int ALARM_EVERY = 1000;
-  private static final int ALARM_LASTS = 50;
+  private static final int REQUESTS_BETWEEN_ALARMS = 1000;
+  private static final int REQUESTS_PER_ALARM = 50;
 
-  private final ClusterPair pair;
-  private final AlarmSetter alarms;
-  private final GeneratorState world;
+  private final ClusterPair clusterPair;
+  private final AlarmSetter alarmSetter;
+  private final GeneratorState state;
   private final RandomKvRequests kv;
   private final RandomTxnRequests txns;
   private final RandomLeaseRequests leases;
-  private final FieldCoverage fields =
+  private final FieldCoverage fieldCoverage =
       new FieldCoverage(
           List.of(
               RangeRequest.getDescriptor(),
@@ -54,68 +54,70 @@ final class DifferentialRun {
               LeaseKeepAliveRequest.getDescriptor(),
               LeaseTimeToLiveRequest.getDescriptor(),
               LeaseLeasesRequest.getDescriptor()));
-  private final Map<String, Integer> errors = new TreeMap<>();
-  private final Map<KnownDifference, Integer> allowed = new EnumMap<>(KnownDifference.class);
+  private final Map<String, Integer> errorCounts = new TreeMap<>();
+  private final Map<KnownDifference, Integer> knownDifferenceCounts =
+      new EnumMap<>(KnownDifference.class);
   private final List<String> differences = new ArrayList<>();
-  private int asked;
+  private int requestCount;
 
   /** Raises and takes back an alarm in both clusters. */
   interface AlarmSetter {
     void set(AlarmAction action, AlarmType type);
   }
 
-  DifferentialRun(ClusterPair pair, AlarmSetter alarms, long seed) {
-    this.pair = pair;
-    this.alarms = alarms;
-    this.world = new GeneratorState(seed);
-    this.kv = new RandomKvRequests(world);
-    this.txns = new RandomTxnRequests(world, kv);
-    this.leases = new RandomLeaseRequests(world);
+  DifferentialRun(ClusterPair clusterPair, AlarmSetter alarmSetter, long seed) {
+    this.clusterPair = clusterPair;
+    this.alarmSetter = alarmSetter;
+    this.state = new GeneratorState(seed);
+    this.kv = new RandomKvRequests(state);
+    this.txns = new RandomTxnRequests(state, kv);
+    this.leases = new RandomLeaseRequests(state);
   }
 
   /** Asks so much; stops early after some differences. */
-  void ask(int requests) {
-    for (int i = 1; i <= requests && differences.size() < SHOWN_MAX; i++) {
-      if (i % ALARM_EVERY == 0) {
-        underAlarm((i / ALARM_EVERY) % 2 == 0 ? AlarmType.CORRUPT : AlarmType.NOSPACE);
+  void sendRequests(int requests) {
+    for (int i = 1; i <= requests && differences.size() < MAX_REPORTED_DIFFERENCES; i++) {
+      if (i % REQUESTS_BETWEEN_ALARMS == 0) {
+        sendUnderAlarm(
+            (i / REQUESTS_BETWEEN_ALARMS) % 2 == 0 ? AlarmType.CORRUPT : AlarmType.NOSPACE);
       }
-      if (world.percent(1)) {
-        passingLease();
+      if (state.chancePercent(1)) {
+        grantAndRevokeShortLease();
       }
-      compare(next());
+      compare(nextRequest());
     }
   }
 
-  private void underAlarm(AlarmType type) {
-    alarms.set(AlarmAction.ACTIVATE, type);
-    for (int i = 0; i < ALARM_LASTS; i++) {
-      compare(next());
+  private void sendUnderAlarm(AlarmType type) {
+    alarmSetter.set(AlarmAction.ACTIVATE, type);
+    for (int i = 0; i < REQUESTS_PER_ALARM; i++) {
+      compare(nextRequest());
     }
-    alarms.set(AlarmAction.DEACTIVATE, type);
+    alarmSetter.set(AlarmAction.DEACTIVATE, type);
   }
 
   /**
    * Leases that end by themselves, or whose id the cluster chooses, are gone before the next
    * request.
    */
-  private void passingLease() {
-    boolean chosen = world.percent(50);
+  private void grantAndRevokeShortLease() {
+    boolean serverAssignsId = state.chancePercent(50);
     LeaseGrantRequest grant =
         LeaseGrantRequest.newBuilder()
-            .setID(chosen ? 0 : 1 + world.below(5))
-            .setTTL(world.below(7) - 3L)
+            .setID(serverAssignsId ? 0 : 1 + state.nextInt(5))
+            .setTTL(state.nextInt(7) - 3L)
             .build();
-    ClusterPair.ResponsePair replies =
+    ClusterPair.ResponsePair responses =
         compare(new DifferentialRequest(DifferentialRpc.LEASE_GRANT, grant));
-    if (replies.etcd().isOk() && replies.ours().isOk()) {
-      pair.revoke(replies);
+    if (responses.etcd().isOk() && responses.tidemark().isOk()) {
+      clusterPair.revoke(responses);
     }
   }
 
   /** Reads the whole key space at every revision that can be read, at most so many. */
-  void readAll(int revisions) {
-    long newest = world.current();
-    long oldest = Math.max(Math.max(1, world.compacted()), newest - revisions);
+  void compareAllRevisions(int revisions) {
+    long newest = state.currentRevision();
+    long oldest = Math.max(Math.max(1, state.compactRevision()), newest - revisions);
     for (long revision = oldest; revision <= newest; revision++) {
       RangeRequest all =
           RangeRequest.newBuilder()
@@ -127,8 +129,8 @@ final class DifferentialRun {
     }
   }
 
-  private DifferentialRequest next() {
-    int draw = world.below(1000);
+  private DifferentialRequest nextRequest() {
+    int draw = state.nextInt(1000);
     if (draw < 250) {
       return new DifferentialRequest(DifferentialRpc.RANGE, kv.range());
     }
@@ -145,43 +147,48 @@ final class DifferentialRun {
       return new DifferentialRequest(DifferentialRpc.COMPACT, kv.compact());
     }
     if (draw < 874) {
-      return new DifferentialRequest(DifferentialRpc.RANGE, kv.strangelyOrdered());
+      return new DifferentialRequest(DifferentialRpc.RANGE, kv.rangeWithInvalidSort());
     }
-    return draw < 878 ? new DifferentialRequest(DifferentialRpc.PUT, kv.tooLarge()) : leases.any();
+    return draw < 878
+        ? new DifferentialRequest(DifferentialRpc.PUT, kv.oversizedPut())
+        : leases.next();
   }
 
   @CanIgnoreReturnValue
-  private ClusterPair.ResponsePair compare(DifferentialRequest ask) {
-    asked++;
-    fields.add(ask.request());
-    ClusterPair.ResponsePair replies = pair.ask(ask, world.below(pair.size()));
-    world.learn(ask, replies.etcd());
-    if (!replies.ours().isOk()) {
-      errors.merge(replies.ours().code() + " " + replies.ours().text(), 1, Integer::sum);
+  private ClusterPair.ResponsePair compare(DifferentialRequest request) {
+    requestCount++;
+    fieldCoverage.add(request.message());
+    ClusterPair.ResponsePair responses =
+        clusterPair.send(request, state.nextInt(clusterPair.size()));
+    state.update(request, responses.etcd());
+    if (!responses.tidemark().isOk()) {
+      errorCounts.merge(
+          responses.tidemark().code() + " " + responses.tidemark().description(), 1, Integer::sum);
     }
-    if (replies.agree(ask)) {
-      return replies;
+    if (responses.isEquivalent(request)) {
+      return responses;
     }
-    Optional<KnownDifference> allowance = KnownDifference.of(ask, replies.etcd(), replies.ours());
-    if (allowance.isPresent()) {
-      allowed.merge(allowance.get(), 1, Integer::sum);
+    Optional<KnownDifference> knownDifference =
+        KnownDifference.find(request, responses.etcd(), responses.tidemark());
+    if (knownDifference.isPresent()) {
+      knownDifferenceCounts.merge(knownDifference.get(), 1, Integer::sum);
     } else {
       differences.add(
           "request %d, revision %d, compacted %d: %s%n  etcd %s%n  ours %s"
               .formatted(
-                  asked,
-                  world.current(),
-                  world.compacted(),
-                  ask,
-                  replies.etcd().shown(ask.call()),
-                  replies.ours().shown(ask.call())));
+                  requestCount,
+                  state.currentRevision(),
+                  state.compactRevision(),
+                  request,
+                  responses.etcd().format(request.rpc()),
+                  responses.tidemark().format(request.rpc())));
     }
-    return replies;
+    return responses;
   }
 
   /** The newest revision of both. */
   long revision() {
-    return world.current();
+    return state.currentRevision();
   }
 
   /** What differs without an allowance. */
@@ -190,39 +197,43 @@ final class DifferentialRun {
   }
 
   /** Fields that requests used less often than this. */
-  List<String> rareFields(int least) {
-    return fields.rarerThan(least);
+  List<String> rareFields(int min) {
+    return fieldCoverage.rarerThan(min);
   }
 
   /** Of these errors, those seen less often than this. */
-  List<String> rareErrors(List<EtcdError> expected, int least) {
+  List<String> rareErrors(List<EtcdError> expected, int min) {
     return expected.stream()
-        .filter(error -> errors.getOrDefault(text(error), 0) < least)
-        .map(error -> error + "=" + errors.getOrDefault(text(error), 0))
+        .filter(error -> errorCounts.getOrDefault(statusText(error), 0) < min)
+        .map(error -> error + "=" + errorCounts.getOrDefault(statusText(error), 0))
         .toList();
   }
 
-  private static String text(EtcdError error) {
+  private static String statusText(EtcdError error) {
     return Status.fromCodeValue(error.code()).getCode() + " " + error.message();
   }
 
   /** Everything counted, for the log. */
   String report() {
     StringBuilder report = new StringBuilder();
-    report.append(asked).append(" requests, revision ").append(world.current()).append('\n');
-    new TreeMap<>(fields.byField())
+    report
+        .append(requestCount)
+        .append(" requests, revision ")
+        .append(state.currentRevision())
+        .append('\n');
+    new TreeMap<>(fieldCoverage.byField())
         .forEach(
             (field, count) ->
                 report.append("  field   ").append(count).append(' ').append(field).append('\n'));
-    errors.forEach(
+    errorCounts.forEach(
         (error, count) ->
             report.append("  error   ").append(count).append(' ').append(error).append('\n'));
-    for (KnownDifference allowance : KnownDifference.values()) {
+    for (KnownDifference knownDifference : KnownDifference.values()) {
       report
           .append("  allowed ")
-          .append(allowed.getOrDefault(allowance, 0))
+          .append(knownDifferenceCounts.getOrDefault(knownDifference, 0))
           .append(' ')
-          .append(allowance)
+          .append(knownDifference)
           .append('\n');
     }
     differences.forEach(difference -> report.append("  differs ").append(difference).append('\n'));

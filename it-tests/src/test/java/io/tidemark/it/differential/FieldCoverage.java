@@ -20,11 +20,11 @@ final class FieldCoverage {
 
   FieldCoverage(List<Descriptor> requests) {
     Set<Descriptor> seen = new HashSet<>();
-    requests.forEach(request -> expect(request, seen));
+    requests.forEach(request -> declareFields(request, seen));
     declared = List.copyOf(counts.keySet());
   }
 
-  private void expect(Descriptor type, Set<Descriptor> seen) {
+  private void declareFields(Descriptor type, Set<Descriptor> seen) {
     if (!seen.add(type)) {
       return;
     }
@@ -36,7 +36,7 @@ final class FieldCoverage {
                 .forEach(value -> counts.put(name(field, value), 0));
         case MESSAGE -> {
           counts.put(name(field), 0);
-          expect(field.getMessageType(), seen);
+          declareFields(field.getMessageType(), seen);
         }
         default -> counts.put(name(field), 0);
       }
@@ -66,9 +66,9 @@ final class FieldCoverage {
   }
 
   /** Fields and values of the descriptors that were used less often than this. */
-  List<String> rarerThan(int least) {
+  List<String> rarerThan(int min) {
     return declared.stream()
-        .filter(field -> counts.getOrDefault(field, 0) < least)
+        .filter(field -> counts.getOrDefault(field, 0) < min)
         .map(field -> field + "=" + counts.getOrDefault(field, 0))
         .toList();
   }

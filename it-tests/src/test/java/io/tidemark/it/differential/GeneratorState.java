@@ -30,37 +30,37 @@ final class GeneratorState {
   /** Leases that are granted and revoked; nobody grants the last. */
   private static final long[] LEASES = {7, -8, Long.MAX_VALUE};
 
-  private static final long NO_LEASE = 99;
+  private static final long UNKNOWN_LEASE = 99;
 
   private final Random random;
   private final Set<Long> openEndedDeletes = new HashSet<>();
-  private long current = 1;
-  private long compacted = -1;
+  private long currentRevision = 1;
+  private long compactRevision = -1;
 
   GeneratorState(long seed) {
     this.random = new Random(seed);
   }
 
   /** Takes note of what both clusters answered. */
-  void learn(DifferentialRequest ask, RawResponse reply) {
-    if (!reply.isOk() || reply.messages().isEmpty()) {
+  void update(DifferentialRequest request, RawResponse response) {
+    if (!response.isOk() || response.messages().isEmpty()) {
       return;
     }
-    long revision = revision(reply.messages().get(0));
-    if (revision > current
-        && ask.request() instanceof TxnRequest txn
+    long revision = revision(response.messages().get(0));
+    if (revision > currentRevision
+        && request.message() instanceof TxnRequest txn
         && RandomTxnRequests.hasOpenEndedDelete(txn)) {
       openEndedDeletes.add(revision);
     }
-    current = Math.max(current, revision);
-    if (ask.request() instanceof CompactionRequest compaction) {
-      compacted = compaction.getRevision();
+    currentRevision = Math.max(currentRevision, revision);
+    if (request.message() instanceof CompactionRequest compaction) {
+      compactRevision = compaction.getRevision();
     }
   }
 
-  private static long revision(ByteString answer) {
+  private static long revision(ByteString message) {
     try {
-      for (RawProtoFields.Field field : RawProtoFields.of(answer).fields()) {
+      for (RawProtoFields.Field field : RawProtoFields.of(message).fields()) {
         if (field.number() == 1) {
           return ResponseHeader.parseFrom(field.content()).getRevision();
         }
@@ -76,7 +76,7 @@ final class GeneratorState {
    * transaction with an open-ended delete may put a deleted key again. If etcd is compacted at that
    * revision, it drops the put and crashes on the next read of the key.
    */
-  long safeToCompact(long revision) {
+  long safeCompactRevision(long revision) {
     long safe = revision;
     while (openEndedDeletes.contains(safe)) {
       safe--;
@@ -84,26 +84,26 @@ final class GeneratorState {
     return safe;
   }
 
-  long current() {
-    return current;
+  long currentRevision() {
+    return currentRevision;
   }
 
-  long compacted() {
-    return compacted;
+  long compactRevision() {
+    return compactRevision;
   }
 
-  int below(int bound) {
+  int nextInt(int bound) {
     return random.nextInt(bound);
   }
 
   /** True so many times in a hundred. */
-  boolean percent(int chance) {
-    return random.nextInt(100) < chance;
+  boolean chancePercent(int percent) {
+    return random.nextInt(100) < percent;
   }
 
   /** A key; once in a while none. */
   ByteString key() {
-    return percent(1) ? ByteString.EMPTY : KEYS.get(random.nextInt(KEYS.size()));
+    return chancePercent(1) ? ByteString.EMPTY : KEYS.get(random.nextInt(KEYS.size()));
   }
 
   ByteString value() {
@@ -126,26 +126,26 @@ final class GeneratorState {
 
   /** A lease, mostly one that may exist. */
   long anyLease() {
-    return percent(8) ? NO_LEASE : lease();
+    return chancePercent(8) ? UNKNOWN_LEASE : lease();
   }
 
   /** Within three of the current or of the compact revision, or between, or absurd. */
   long revision() {
     return switch (random.nextInt(10)) {
-      case 0, 1 -> compacted + near();
-      case 2, 3 -> current + near();
+      case 0, 1 -> compactRevision + smallOffset();
+      case 2, 3 -> currentRevision + smallOffset();
       case 4 -> random.nextInt(20) == 0 ? Long.MAX_VALUE : -1 - random.nextInt(3);
-      default -> readable();
+      default -> readableRevision();
     };
   }
 
   /** A revision that can be read. */
-  long readable() {
-    long oldest = Math.max(compacted, 1);
-    return oldest + random.nextInt((int) Math.min(current - oldest, 1 << 20) + 1);
+  long readableRevision() {
+    long oldest = Math.max(compactRevision, 1);
+    return oldest + random.nextInt((int) Math.min(currentRevision - oldest, 1 << 20) + 1);
   }
 
-  private int near() {
+  private int smallOffset() {
     return random.nextInt(7) - 3;
   }
 

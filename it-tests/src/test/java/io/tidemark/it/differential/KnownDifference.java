@@ -19,21 +19,22 @@ enum KnownDifference {
   /** "Lease of a key in a keys_only response": etcd 3.7 leaves it out, all earlier ones set it. */
   LEASE_IN_KEYS_ONLY {
     @Override
-    boolean covers(DifferentialRequest ask, RawResponse etcd, RawResponse ours) {
-      if (!ours.isOk()
-          || (ask.call() != DifferentialRpc.RANGE && ask.call() != DifferentialRpc.TXN)) {
+    boolean matches(DifferentialRequest request, RawResponse etcd, RawResponse tidemark) {
+      if (!tidemark.isOk()
+          || (request.rpc() != DifferentialRpc.RANGE && request.rpc() != DifferentialRpc.TXN)) {
         return false;
       }
       try {
-        ByteString raw = ours.messages().get(0);
+        ByteString raw = tidemark.messages().get(0);
         Message stripped =
-            ask.request() instanceof TxnRequest txn
+            request.message() instanceof TxnRequest txn
                 ? withoutLeases(txn, TxnResponse.parseFrom(raw))
-                : withoutLeases((RangeRequest) ask.request(), RangeResponse.parseFrom(raw));
+                : withoutLeases((RangeRequest) request.message(), RangeResponse.parseFrom(raw));
         // Equal lengths mean that nothing was stripped, and the difference is another one.
         return stripped.getSerializedSize() < raw.size()
-            && new ClusterPair.ResponsePair(etcd, ours.with(List.of(stripped.toByteString())))
-                .agree(ask);
+            && new ClusterPair.ResponsePair(
+                    etcd, tidemark.withMessages(List.of(stripped.toByteString())))
+                .isEquivalent(request);
       } catch (InvalidProtocolBufferException e) {
         throw new AssertionError(e);
       }
@@ -66,34 +67,35 @@ enum KnownDifference {
   /** "Header of a keep-alive": the answering member's own revision, which may be behind. */
   HEADER_OF_A_KEEP_ALIVE {
     @Override
-    boolean covers(DifferentialRequest ask, RawResponse etcd, RawResponse ours) {
-      return ask.call() == DifferentialRpc.LEASE_KEEP_ALIVE
+    boolean matches(DifferentialRequest request, RawResponse etcd, RawResponse tidemark) {
+      return request.rpc() == DifferentialRpc.LEASE_KEEP_ALIVE
           && etcd.isOk()
-          && ours.isOk()
-          && isBehind(keptAlive(ours), keptAlive(etcd));
+          && tidemark.isOk()
+          && hasOlderRevision(parseKeepAlive(tidemark), parseKeepAlive(etcd));
     }
 
-    private boolean isBehind(LeaseKeepAliveResponse one, LeaseKeepAliveResponse other) {
+    private boolean hasOlderRevision(LeaseKeepAliveResponse one, LeaseKeepAliveResponse other) {
       return one.getHeader().getRevision() < other.getHeader().getRevision()
           && one.toBuilder().clearHeader().build().equals(other.toBuilder().clearHeader().build());
     }
 
-    private LeaseKeepAliveResponse keptAlive(RawResponse reply) {
+    private LeaseKeepAliveResponse parseKeepAlive(RawResponse response) {
       try {
-        return LeaseKeepAliveResponse.parseFrom(reply.messages().get(0));
+        return LeaseKeepAliveResponse.parseFrom(response.messages().get(0));
       } catch (InvalidProtocolBufferException e) {
         throw new AssertionError(e);
       }
     }
   };
 
-  abstract boolean covers(DifferentialRequest ask, RawResponse etcd, RawResponse ours);
+  abstract boolean matches(DifferentialRequest request, RawResponse etcd, RawResponse tidemark);
 
   /** The allowance that a difference falls under. */
-  static Optional<KnownDifference> of(DifferentialRequest ask, RawResponse etcd, RawResponse ours) {
-    for (KnownDifference allowance : values()) {
-      if (allowance.covers(ask, etcd, ours)) {
-        return Optional.of(allowance);
+  static Optional<KnownDifference> find(
+      DifferentialRequest request, RawResponse etcd, RawResponse tidemark) {
+    for (KnownDifference knownDifference : values()) {
+      if (knownDifference.matches(request, etcd, tidemark)) {
+        return Optional.of(knownDifference);
       }
     }
     return Optional.empty();

@@ -11,92 +11,95 @@ import io.tidemark.api.etcdserverpb.RangeRequest.SortTarget;
 /** Random ranges, puts, deletes and compactions. */
 final class RandomKvRequests {
   /** More than one request may have; see {@link DifferentialRun}. */
-  private static final ByteString TOO_LARGE =
-      ByteString.copyFrom(new byte[DifferentialRun.REQUEST_BYTES_MAX + 1]);
+  private static final ByteString OVERSIZED_VALUE =
+      ByteString.copyFrom(new byte[DifferentialRun.MAX_REQUEST_BYTES + 1]);
 
-  private final GeneratorState world;
+  private final GeneratorState state;
 
-  RandomKvRequests(GeneratorState world) {
-    this.world = world;
+  RandomKvRequests(GeneratorState state) {
+    this.state = state;
   }
 
   RangeRequest range() {
-    RangeRequest.Builder range = RangeRequest.newBuilder().setKey(world.key());
-    if (world.percent(75)) {
-      range.setRangeEnd(world.rangeEnd());
+    RangeRequest.Builder range = RangeRequest.newBuilder().setKey(state.key());
+    if (state.chancePercent(75)) {
+      range.setRangeEnd(state.rangeEnd());
     }
-    if (world.percent(40)) {
-      range.setRevision(world.revision());
+    if (state.chancePercent(40)) {
+      range.setRevision(state.revision());
     }
-    if (world.percent(50)) {
-      range.setLimit(world.below(11) - 2L);
+    if (state.chancePercent(50)) {
+      range.setLimit(state.nextInt(11) - 2L);
     }
-    if (world.percent(50)) {
-      range.setSortTargetValue(world.below(SortTarget.VALUE_VALUE + 1));
-      range.setSortOrderValue(world.below(SortOrder.DESCEND_VALUE + 1));
+    if (state.chancePercent(50)) {
+      range.setSortTargetValue(state.nextInt(SortTarget.VALUE_VALUE + 1));
+      range.setSortOrderValue(state.nextInt(SortOrder.DESCEND_VALUE + 1));
     }
-    if (world.percent(30)) {
-      bounds(range);
+    if (state.chancePercent(30)) {
+      addRevisionFilters(range);
     }
     return range
-        .setSerializable(world.percent(30))
-        .setKeysOnly(world.percent(20))
-        .setCountOnly(world.percent(10))
+        .setSerializable(state.chancePercent(30))
+        .setKeysOnly(state.chancePercent(20))
+        .setCountOnly(state.chancePercent(10))
         .build();
   }
 
-  private void bounds(RangeRequest.Builder range) {
-    if (world.percent(40)) {
-      range.setMinModRevision(world.revision());
+  private void addRevisionFilters(RangeRequest.Builder range) {
+    if (state.chancePercent(40)) {
+      range.setMinModRevision(state.revision());
     }
-    if (world.percent(40)) {
-      range.setMaxModRevision(world.revision());
+    if (state.chancePercent(40)) {
+      range.setMaxModRevision(state.revision());
     }
-    if (world.percent(40)) {
-      range.setMinCreateRevision(world.revision());
+    if (state.chancePercent(40)) {
+      range.setMinCreateRevision(state.revision());
     }
-    if (world.percent(40)) {
-      range.setMaxCreateRevision(world.revision());
+    if (state.chancePercent(40)) {
+      range.setMaxCreateRevision(state.revision());
     }
   }
 
   /** A range with an unknown sort order or sort target. */
-  RangeRequest strangelyOrdered() {
+  RangeRequest rangeWithInvalidSort() {
     RangeRequest.Builder range = range().toBuilder();
-    return (world.percent(50) ? range.setSortOrderValue(7) : range.setSortTargetValue(7)).build();
+    return (state.chancePercent(50) ? range.setSortOrderValue(7) : range.setSortTargetValue(7))
+        .build();
   }
 
   PutRequest put() {
     PutRequest.Builder put =
-        PutRequest.newBuilder().setKey(world.key()).setPrevKv(world.percent(30));
-    boolean keepsValue = world.percent(10);
-    if (!keepsValue || world.percent(20)) {
-      put.setValue(world.value());
+        PutRequest.newBuilder().setKey(state.key()).setPrevKv(state.chancePercent(30));
+    boolean ignoreValue = state.chancePercent(10);
+    if (!ignoreValue || state.chancePercent(20)) {
+      put.setValue(state.value());
     }
-    boolean keepsLease = world.percent(10);
-    if (keepsLease ? world.percent(20) : world.percent(30)) {
-      put.setLease(world.anyLease());
+    boolean ignoreLease = state.chancePercent(10);
+    if (ignoreLease ? state.chancePercent(20) : state.chancePercent(30)) {
+      put.setLease(state.anyLease());
     }
-    return put.setIgnoreValue(keepsValue).setIgnoreLease(keepsLease).build();
+    return put.setIgnoreValue(ignoreValue).setIgnoreLease(ignoreLease).build();
   }
 
-  PutRequest tooLarge() {
-    return put().toBuilder().setIgnoreValue(false).setValue(TOO_LARGE).build();
+  PutRequest oversizedPut() {
+    return put().toBuilder().setIgnoreValue(false).setValue(OVERSIZED_VALUE).build();
   }
 
   DeleteRangeRequest deleteRange() {
     DeleteRangeRequest.Builder delete =
-        DeleteRangeRequest.newBuilder().setKey(world.key()).setPrevKv(world.percent(40));
-    if (world.percent(35)) {
-      delete.setRangeEnd(world.rangeEnd());
+        DeleteRangeRequest.newBuilder().setKey(state.key()).setPrevKv(state.chancePercent(40));
+    if (state.chancePercent(35)) {
+      delete.setRangeEnd(state.rangeEnd());
     }
     return delete.build();
   }
 
   CompactionRequest compact() {
     return CompactionRequest.newBuilder()
-        .setRevision(world.safeToCompact(world.percent(30) ? world.revision() : world.readable()))
-        .setPhysical(world.percent(30))
+        .setRevision(
+            state.safeCompactRevision(
+                state.chancePercent(30) ? state.revision() : state.readableRevision()))
+        .setPhysical(state.chancePercent(30))
         .build();
   }
 }

@@ -11,31 +11,31 @@ import io.tidemark.api.etcdserverpb.LeaseTimeToLiveRequest;
  * their order by what is left of them doesn't depend on the speed of a cluster.
  */
 final class RandomLeaseRequests {
-  private static final long TTL_MAX = 9_000_000_000L;
+  private static final long MAX_TTL_SECONDS = 9_000_000_000L;
 
-  private final GeneratorState world;
+  private final GeneratorState state;
 
-  RandomLeaseRequests(GeneratorState world) {
-    this.world = world;
+  RandomLeaseRequests(GeneratorState state) {
+    this.state = state;
   }
 
-  DifferentialRequest any() {
-    return switch (world.below(10)) {
-      case 0, 1, 2 -> new DifferentialRequest(DifferentialRpc.LEASE_GRANT, grant(world.lease()));
+  DifferentialRequest next() {
+    return switch (state.nextInt(10)) {
+      case 0, 1, 2 -> new DifferentialRequest(DifferentialRpc.LEASE_GRANT, grant(state.lease()));
       case 3, 4 ->
           new DifferentialRequest(
               DifferentialRpc.LEASE_REVOKE,
-              LeaseRevokeRequest.newBuilder().setID(world.anyLease()).build());
+              LeaseRevokeRequest.newBuilder().setID(state.anyLease()).build());
       case 5, 6 ->
           new DifferentialRequest(
               DifferentialRpc.LEASE_KEEP_ALIVE,
-              LeaseKeepAliveRequest.newBuilder().setID(world.anyLease()).build());
+              LeaseKeepAliveRequest.newBuilder().setID(state.anyLease()).build());
       case 7, 8 ->
           new DifferentialRequest(
               DifferentialRpc.LEASE_TIME_TO_LIVE,
               LeaseTimeToLiveRequest.newBuilder()
-                  .setID(world.anyLease())
-                  .setKeys(world.percent(60))
+                  .setID(state.anyLease())
+                  .setKeys(state.chancePercent(60))
                   .build());
       default ->
           new DifferentialRequest(
@@ -44,11 +44,11 @@ final class RandomLeaseRequests {
   }
 
   private LeaseGrantRequest grant(long id) {
-    long base = id < 0 ? 20_000 : id == Long.MAX_VALUE ? TTL_MAX - 100 : 10_000;
-    long ttl = base + world.below(100);
+    long base = id < 0 ? 20_000 : id == Long.MAX_VALUE ? MAX_TTL_SECONDS - 100 : 10_000;
+    long ttl = base + state.nextInt(100);
     return LeaseGrantRequest.newBuilder()
         .setID(id)
-        .setTTL(world.percent(10) ? TTL_MAX + 1 + world.below(3) : ttl)
+        .setTTL(state.chancePercent(10) ? MAX_TTL_SECONDS + 1 + state.nextInt(3) : ttl)
         .build();
   }
 }

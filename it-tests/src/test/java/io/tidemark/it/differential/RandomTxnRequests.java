@@ -11,98 +11,99 @@ import java.util.stream.Stream;
 
 /** Random transactions, up to three inside each other. */
 final class RandomTxnRequests {
-  private static final int DEPTH_MAX = 3;
-  private static final int NOBODY_KNOWS = 9;
+  private static final int MAX_DEPTH = 3;
+  private static final int UNKNOWN_ENUM_VALUE = 9;
 
-  private final GeneratorState world;
-  private final RandomKvRequests operations;
+  private final GeneratorState state;
+  private final RandomKvRequests kv;
 
-  RandomTxnRequests(GeneratorState world, RandomKvRequests operations) {
-    this.world = world;
-    this.operations = operations;
+  RandomTxnRequests(GeneratorState state, RandomKvRequests kv) {
+    this.state = state;
+    this.kv = kv;
   }
 
   TxnRequest txn() {
-    boolean reading = world.percent(20);
-    TxnRequest txn = txn(1, reading);
-    return hasOpenEndedDelete(txn) ? keepingNothing(txn) : txn;
+    boolean readOnly = state.chancePercent(20);
+    TxnRequest txn = txn(1, readOnly);
+    return hasOpenEndedDelete(txn) ? withoutIgnoreFlags(txn) : txn;
   }
 
-  private TxnRequest txn(int depth, boolean reading) {
+  private TxnRequest txn(int depth, boolean readOnly) {
     TxnRequest.Builder txn = TxnRequest.newBuilder();
-    int compares = length();
+    int compares = randomLength();
     for (int i = 0; i < compares; i++) {
       txn.addCompare(compare());
     }
-    int success = length();
+    int success = randomLength();
     for (int i = 0; i < success; i++) {
-      txn.addSuccess(operation(depth, reading));
+      txn.addSuccess(operation(depth, readOnly));
     }
-    int failure = length();
+    int failure = randomLength();
     for (int i = 0; i < failure; i++) {
-      txn.addFailure(operation(depth, reading));
+      txn.addFailure(operation(depth, readOnly));
     }
     return txn.build();
   }
 
-  private int length() {
-    return world.percent(2) ? DifferentialRun.TXN_OPS_MAX + 1 : world.below(4);
+  private int randomLength() {
+    return state.chancePercent(2) ? DifferentialRun.MAX_TXN_OPS + 1 : state.nextInt(4);
   }
 
-  private RequestOp operation(int depth, boolean reading) {
+  private RequestOp operation(int depth, boolean readOnly) {
     RequestOp.Builder operation = RequestOp.newBuilder();
-    if (reading || world.percent(35)) {
+    if (readOnly || state.chancePercent(35)) {
       return operation.setRequestRange(range()).build();
     }
-    if (depth < DEPTH_MAX && world.percent(30)) {
+    if (depth < MAX_DEPTH && state.chancePercent(30)) {
       return operation.setRequestTxn(txn(depth + 1, false)).build();
     }
-    if (world.percent(70)) {
-      return operation.setRequestPut(operations.put()).build();
+    if (state.chancePercent(70)) {
+      return operation.setRequestPut(kv.put()).build();
     }
-    return world.percent(1)
+    return state.chancePercent(1)
         ? operation.build()
-        : operation.setRequestDeleteRange(operations.deleteRange()).build();
+        : operation.setRequestDeleteRange(kv.deleteRange()).build();
   }
 
   /** Most reads are of a revision that can be read, or transactions would hardly ever pass. */
   private RangeRequest range() {
-    RangeRequest range = operations.range();
-    return world.percent(80) && range.getRevision() != 0
-        ? range.toBuilder().setRevision(world.readable()).build()
+    RangeRequest range = kv.range();
+    return state.chancePercent(80) && range.getRevision() != 0
+        ? range.toBuilder().setRevision(state.readableRevision()).build()
         : range;
   }
 
   /** The operand belongs to the target or is absent: another one stops a real etcd. */
   private Compare compare() {
-    CompareTarget target = CompareTarget.forNumber(world.below(CompareTarget.LEASE_VALUE + 1));
-    CompareResult result = CompareResult.forNumber(world.below(CompareResult.NOT_EQUAL_VALUE + 1));
+    CompareTarget target = CompareTarget.forNumber(state.nextInt(CompareTarget.LEASE_VALUE + 1));
+    CompareResult result =
+        CompareResult.forNumber(state.nextInt(CompareResult.NOT_EQUAL_VALUE + 1));
     Compare.Builder compare =
-        Compare.newBuilder().setKey(world.key()).setTarget(target).setResult(result);
-    if (world.percent(25)) {
-      compare.setRangeEnd(world.rangeEnd());
+        Compare.newBuilder().setKey(state.key()).setTarget(target).setResult(result);
+    if (state.chancePercent(25)) {
+      compare.setRangeEnd(state.rangeEnd());
     }
-    if (world.percent(1)) {
-      compare.setResultValue(NOBODY_KNOWS);
+    if (state.chancePercent(1)) {
+      compare.setResultValue(UNKNOWN_ENUM_VALUE);
     }
-    if (world.percent(1)) {
-      return compare.setTargetValue(NOBODY_KNOWS).build();
+    if (state.chancePercent(1)) {
+      return compare.setTargetValue(UNKNOWN_ENUM_VALUE).build();
     }
-    if (world.percent(10)) {
+    if (state.chancePercent(10)) {
       return compare.build();
     }
     return switch (target) {
-      case VERSION -> compare.setVersion(world.below(4)).build();
+      case VERSION -> compare.setVersion(state.nextInt(4)).build();
       case CREATE -> compare.setCreateRevision(revision()).build();
       case MOD -> compare.setModRevision(revision()).build();
-      case VALUE -> compare.setValue(world.value()).build();
-      case LEASE -> compare.setLease(world.percent(50) ? 0 : world.lease()).build();
+      case VALUE -> compare.setValue(state.value()).build();
+      case LEASE -> compare.setLease(state.chancePercent(50) ? 0 : state.lease()).build();
       case UNRECOGNIZED -> throw new AssertionError(target);
     };
   }
 
   private long revision() {
-    return world.percent(25) ? 0 : world.revision();
+    return state.chancePercent(25) ? 0 : state.revision();
   }
 
   /** Whether any branch, at any depth, deletes all keys from some key onward. */
@@ -118,19 +119,19 @@ final class RandomTxnRequests {
    * Clears ignore_value and ignore_lease: etcd crashes if an open-ended delete of the same
    * transaction has removed the key.
    */
-  private static TxnRequest keepingNothing(TxnRequest txn) {
+  private static TxnRequest withoutIgnoreFlags(TxnRequest txn) {
     TxnRequest.Builder changed = txn.toBuilder();
-    changed.getSuccessBuilderList().forEach(RandomTxnRequests::keepNothing);
-    changed.getFailureBuilderList().forEach(RandomTxnRequests::keepNothing);
+    changed.getSuccessBuilderList().forEach(RandomTxnRequests::clearIgnoreFlags);
+    changed.getFailureBuilderList().forEach(RandomTxnRequests::clearIgnoreFlags);
     return changed.build();
   }
 
-  private static void keepNothing(RequestOp.Builder operation) {
+  private static void clearIgnoreFlags(RequestOp.Builder operation) {
     if (operation.hasRequestPut()) {
       PutRequest.Builder put = operation.getRequestPutBuilder();
       put.clearIgnoreValue().clearIgnoreLease();
     } else if (operation.hasRequestTxn()) {
-      operation.setRequestTxn(keepingNothing(operation.getRequestTxn()));
+      operation.setRequestTxn(withoutIgnoreFlags(operation.getRequestTxn()));
     }
   }
 }

@@ -15,7 +15,7 @@ import java.util.concurrent.TimeUnit;
 
 /** Asks one member: bytes out, bytes in, one attempt each. */
 final class RawGrpcClient implements AutoCloseable {
-  private static final long PATIENCE_SECONDS = 30;
+  private static final long TIMEOUT_SECONDS = 30;
 
   private final ManagedChannel channel;
 
@@ -24,25 +24,25 @@ final class RawGrpcClient implements AutoCloseable {
   }
 
   /** A connection to {@code host:port}, made when first used. */
-  static RawGrpcClient at(String endpoint) {
+  static RawGrpcClient connect(String endpoint) {
     return new RawGrpcClient(
         NettyChannelBuilder.forTarget(endpoint).usePlaintext().disableRetry().build());
   }
 
   /** Sends one request, and nothing after it on a stream; completes when the call has ended. */
-  CompletableFuture<RawResponse> ask(DifferentialRequest ask) {
+  CompletableFuture<RawResponse> send(DifferentialRequest request) {
     ClientCall<byte[], byte[]> call =
         channel.newCall(
-            ask.call().rawMethod(),
+            request.rpc().rawMethod(),
             CallOptions.DEFAULT
                 .withExecutor(MoreExecutors.directExecutor())
-                .withDeadlineAfter(PATIENCE_SECONDS, TimeUnit.SECONDS));
-    ResponseCollector collector = new ResponseCollector();
-    call.start(collector, new Metadata());
+                .withDeadlineAfter(TIMEOUT_SECONDS, TimeUnit.SECONDS));
+    ResponseCollector responseCollector = new ResponseCollector();
+    call.start(responseCollector, new Metadata());
     call.request(Integer.MAX_VALUE);
-    call.sendMessage(ask.request().toByteArray());
+    call.sendMessage(request.message().toByteArray());
     call.halfClose();
-    return collector.ended;
+    return responseCollector.response;
   }
 
   @Override
@@ -51,7 +51,7 @@ final class RawGrpcClient implements AutoCloseable {
   }
 
   private static final class ResponseCollector extends ClientCall.Listener<byte[]> {
-    private final CompletableFuture<RawResponse> ended = new CompletableFuture<>();
+    private final CompletableFuture<RawResponse> response = new CompletableFuture<>();
     private final List<ByteString> messages = new ArrayList<>();
 
     @Override
@@ -61,7 +61,7 @@ final class RawGrpcClient implements AutoCloseable {
 
     @Override
     public void onClose(Status status, Metadata trailers) {
-      ended.complete(RawResponse.of(status, messages));
+      response.complete(RawResponse.of(status, messages));
     }
   }
 }

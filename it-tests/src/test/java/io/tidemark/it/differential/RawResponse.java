@@ -12,36 +12,37 @@ import java.util.stream.Collectors;
  * How a call ended: with OK and messages, or with another status and what came before it.
  *
  * @param code the status
- * @param text its description; empty if there is none
+ * @param description its description; empty if there is none
  * @param messages the raw answers
  */
-record RawResponse(Status.Code code, String text, List<ByteString> messages) {
+record RawResponse(Status.Code code, String description, List<ByteString> messages) {
   RawResponse {
     messages = List.copyOf(messages);
   }
 
   static RawResponse of(Status status, List<ByteString> messages) {
-    String text = status.getDescription();
-    return new RawResponse(status.getCode(), text == null ? "" : text, messages);
+    String description = status.getDescription();
+    return new RawResponse(status.getCode(), description == null ? "" : description, messages);
   }
 
   boolean isOk() {
     return code == Status.Code.OK;
   }
 
-  RawResponse with(List<ByteString> others) {
-    return new RawResponse(code, text, others);
+  RawResponse withMessages(List<ByteString> newMessages) {
+    return new RawResponse(code, description, newMessages);
   }
 
   /** For people: parsed where possible. */
-  String shown(DifferentialRpc call) {
-    String answers = messages.stream().map(raw -> parsed(call, raw)).collect(Collectors.joining());
-    return code + " " + text + " {" + answers + "}";
+  String format(DifferentialRpc rpc) {
+    String formatted =
+        messages.stream().map(raw -> formatMessage(rpc, raw)).collect(Collectors.joining());
+    return code + " " + description + " {" + formatted + "}";
   }
 
-  private static String parsed(DifferentialRpc call, ByteString raw) {
+  private static String formatMessage(DifferentialRpc rpc, ByteString raw) {
     try {
-      Message message = (Message) call.response().getParserForType().parseFrom(raw);
+      Message message = (Message) rpc.responsePrototype().getParserForType().parseFrom(raw);
       return TextFormat.printer().shortDebugString(message);
     } catch (InvalidProtocolBufferException e) {
       return "unreadable " + TextFormat.escapeBytes(raw);

@@ -55,8 +55,9 @@ class ResponseComparisonTest {
         Status.fromCodeValue(error.code()).withDescription(error.message()), List.of());
   }
 
-  private static boolean agree(DifferentialRequest ask, RawResponse etcd, RawResponse ours) {
-    return new ClusterPair.ResponsePair(etcd, ours).agree(ask);
+  private static boolean isEquivalent(
+      DifferentialRequest request, RawResponse etcd, RawResponse tidemark) {
+    return new ClusterPair.ResponsePair(etcd, tidemark).isEquivalent(request);
   }
 
   private static RangeResponse range(long ids, long revision) {
@@ -68,25 +69,25 @@ class ResponseComparisonTest {
   }
 
   @Test
-  void idsAndTermDontCountEverythingElseDoes() {
+  void ignoresOnlyIdsAndTerm() {
     RawResponse etcd = ok(range(-5, 7));
-    assertTrue(agree(RANGE, etcd, ok(range(1L << 40, 7))));
-    assertFalse(agree(RANGE, etcd, ok(range(-5, 8))));
-    assertFalse(agree(RANGE, etcd, ok(range(-5, 7).toBuilder().setMore(true).build())));
-    assertFalse(agree(RANGE, etcd, ok(range(-5, 7).toBuilder().clearHeader().build())));
-    assertFalse(agree(RANGE, etcd, ok(range(-5, 7), range(-5, 7))));
-    assertFalse(agree(RANGE, etcd, error(EtcdError.COMPACTED)));
-    assertFalse(agree(RANGE, error(EtcdError.FUTURE_REV), error(EtcdError.COMPACTED)));
+    assertTrue(isEquivalent(RANGE, etcd, ok(range(1L << 40, 7))));
+    assertFalse(isEquivalent(RANGE, etcd, ok(range(-5, 8))));
+    assertFalse(isEquivalent(RANGE, etcd, ok(range(-5, 7).toBuilder().setMore(true).build())));
+    assertFalse(isEquivalent(RANGE, etcd, ok(range(-5, 7).toBuilder().clearHeader().build())));
+    assertFalse(isEquivalent(RANGE, etcd, ok(range(-5, 7), range(-5, 7))));
+    assertFalse(isEquivalent(RANGE, etcd, error(EtcdError.COMPACTED)));
+    assertFalse(isEquivalent(RANGE, error(EtcdError.FUTURE_REV), error(EtcdError.COMPACTED)));
   }
 
   @Test
-  void headersInsideATransactionCountToTheLastByte() {
+  void comparesNestedTxnHeadersExactly() {
     PutResponse plain = PutResponse.newBuilder().setHeader(header(0, 7)).build();
     PutResponse inside =
         PutResponse.newBuilder().setHeader(ResponseHeader.newBuilder().setRevision(7)).build();
-    assertFalse(agree(TXN, ok(txn(inside)), ok(txn(plain))));
-    assertFalse(agree(TXN, ok(txn(inside)), ok(txn(PutResponse.getDefaultInstance()))));
-    assertTrue(agree(TXN, ok(txn(inside)), ok(txn(inside))));
+    assertFalse(isEquivalent(TXN, ok(txn(inside)), ok(txn(plain))));
+    assertFalse(isEquivalent(TXN, ok(txn(inside)), ok(txn(PutResponse.getDefaultInstance()))));
+    assertTrue(isEquivalent(TXN, ok(txn(inside)), ok(txn(inside))));
   }
 
   private static TxnResponse txn(PutResponse put) {
@@ -97,23 +98,29 @@ class ResponseComparisonTest {
   }
 
   @Test
-  void bytesInAnotherOrderAreADifference() {
+  void detectsDifferentFieldOrder() {
     ByteString head = RangeResponse.newBuilder().setHeader(header(1, 7)).build().toByteString();
     ByteString count = RangeResponse.newBuilder().setCount(3).build().toByteString();
     ByteString more = RangeResponse.newBuilder().setMore(true).build().toByteString();
-    RawResponse right = RawResponse.of(Status.OK, List.of(head.concat(more).concat(count)));
-    RawResponse wrong = RawResponse.of(Status.OK, List.of(head.concat(count).concat(more)));
-    assertFalse(agree(RANGE, right, wrong));
+    RawResponse ordered = RawResponse.of(Status.OK, List.of(head.concat(more).concat(count)));
+    RawResponse reordered = RawResponse.of(Status.OK, List.of(head.concat(count).concat(more)));
+    assertFalse(isEquivalent(RANGE, ordered, reordered));
   }
 
   @Test
-  void whatIsLeftOfALeaseMayDifferByTheTimeThatPasses() {
-    assertTrue(agree(TIME_TO_LIVE, left(100, "a", "b"), left(98, "b", "a")));
-    assertFalse(agree(TIME_TO_LIVE, left(100, "a", "b"), left(90, "a", "b")));
-    assertFalse(agree(TIME_TO_LIVE, left(100, "a", "b"), left(100, "a")));
+  void toleratesSmallDifferenceInRemainingTtl() {
+    assertTrue(
+        isEquivalent(
+            TIME_TO_LIVE, timeToLiveResponse(100, "a", "b"), timeToLiveResponse(98, "b", "a")));
+    assertFalse(
+        isEquivalent(
+            TIME_TO_LIVE, timeToLiveResponse(100, "a", "b"), timeToLiveResponse(90, "a", "b")));
+    assertFalse(
+        isEquivalent(
+            TIME_TO_LIVE, timeToLiveResponse(100, "a", "b"), timeToLiveResponse(100, "a")));
   }
 
-  private static RawResponse left(long ttl, String... keys) {
+  private static RawResponse timeToLiveResponse(long ttl, String... keys) {
     LeaseTimeToLiveResponse.Builder response =
         LeaseTimeToLiveResponse.newBuilder().setHeader(header(1, 7)).setID(9).setTTL(ttl);
     for (String key : keys) {
@@ -123,18 +130,18 @@ class ResponseComparisonTest {
   }
 
   @Test
-  void anIdThatTheClusterChoosesIsItsOwn() {
-    DifferentialRequest chosen =
+  void ignoresServerAssignedLeaseId() {
+    DifferentialRequest serverAssigned =
         new DifferentialRequest(
             DifferentialRpc.LEASE_GRANT, LeaseGrantRequest.getDefaultInstance());
-    DifferentialRequest given =
+    DifferentialRequest clientAssigned =
         new DifferentialRequest(
             DifferentialRpc.LEASE_GRANT, LeaseGrantRequest.newBuilder().setID(5).build());
-    assertTrue(agree(chosen, granted(5), granted(6)));
-    assertFalse(agree(given, granted(5), granted(6)));
+    assertTrue(isEquivalent(serverAssigned, grantResponse(5), grantResponse(6)));
+    assertFalse(isEquivalent(clientAssigned, grantResponse(5), grantResponse(6)));
   }
 
-  private static RawResponse granted(long id) {
+  private static RawResponse grantResponse(long id) {
     return ok(LeaseGrantResponse.newBuilder().setHeader(header(1, 7)).setID(id).setTTL(2).build());
   }
 
@@ -148,30 +155,32 @@ class ResponseComparisonTest {
     RawResponse etcd = ok(range(1, 7));
     assertEquals(
         Optional.of(KnownDifference.LEASE_IN_KEYS_ONLY),
-        KnownDifference.of(keysOnly, etcd, ok(leased.build())));
-    assertEquals(Optional.empty(), KnownDifference.of(RANGE, etcd, ok(leased.build())));
-    assertEquals(Optional.empty(), KnownDifference.of(keysOnly, ok(leased.build()), etcd));
+        KnownDifference.find(keysOnly, etcd, ok(leased.build())));
+    assertEquals(Optional.empty(), KnownDifference.find(RANGE, etcd, ok(leased.build())));
+    assertEquals(Optional.empty(), KnownDifference.find(keysOnly, ok(leased.build()), etcd));
     assertEquals(
-        Optional.empty(), KnownDifference.of(keysOnly, etcd, ok(leased.setCount(2).build())));
-    assertEquals(Optional.empty(), KnownDifference.of(keysOnly, etcd, error(EtcdError.COMPACTED)));
+        Optional.empty(), KnownDifference.find(keysOnly, etcd, ok(leased.setCount(2).build())));
+    assertEquals(
+        Optional.empty(), KnownDifference.find(keysOnly, etcd, error(EtcdError.COMPACTED)));
   }
 
   /** A follower may be behind; what it says of the lease has to be right, and it is never ahead. */
   @Test
-  void headersOfKeepAlivesMayBeOld() {
-    DifferentialRequest ask =
+  void keepAliveHeaderMayLag() {
+    DifferentialRequest request =
         new DifferentialRequest(
             DifferentialRpc.LEASE_KEEP_ALIVE, LeaseKeepAliveRequest.getDefaultInstance());
-    RawResponse etcd = keptAlive(7, 60);
+    RawResponse etcd = keepAliveResponse(7, 60);
     assertEquals(
         Optional.of(KnownDifference.HEADER_OF_A_KEEP_ALIVE),
-        KnownDifference.of(ask, etcd, keptAlive(6, 60)));
-    assertEquals(Optional.empty(), KnownDifference.of(ask, etcd, keptAlive(8, 60)));
-    assertEquals(Optional.empty(), KnownDifference.of(ask, etcd, keptAlive(6, 0)));
-    assertEquals(Optional.empty(), KnownDifference.of(ask, etcd, error(EtcdError.LEASE_NOT_FOUND)));
+        KnownDifference.find(request, etcd, keepAliveResponse(6, 60)));
+    assertEquals(Optional.empty(), KnownDifference.find(request, etcd, keepAliveResponse(8, 60)));
+    assertEquals(Optional.empty(), KnownDifference.find(request, etcd, keepAliveResponse(6, 0)));
+    assertEquals(
+        Optional.empty(), KnownDifference.find(request, etcd, error(EtcdError.LEASE_NOT_FOUND)));
   }
 
-  private static RawResponse keptAlive(long revision, long ttl) {
+  private static RawResponse keepAliveResponse(long revision, long ttl) {
     return ok(
         LeaseKeepAliveResponse.newBuilder()
             .setHeader(header(1, revision))
@@ -182,8 +191,8 @@ class ResponseComparisonTest {
 
   @Test
   void fieldsAreCountedAtAnyDepth() {
-    FieldCoverage counts = new FieldCoverage(List.of(TxnRequest.getDescriptor()));
-    assertEquals(0, counts.byField().get("PutRequest.lease"), "known before it is used");
+    FieldCoverage coverage = new FieldCoverage(List.of(TxnRequest.getDescriptor()));
+    assertEquals(0, coverage.byField().get("PutRequest.lease"), "known before it is used");
     TxnRequest.Builder outer = TxnRequest.newBuilder();
     outer
         .addSuccessBuilder()
@@ -192,13 +201,13 @@ class ResponseComparisonTest {
         .getRequestPutBuilder()
         .setLease(5);
     outer.addFailureBuilder().getRequestRangeBuilder().setSortOrder(RangeRequest.SortOrder.DESCEND);
-    counts.add(outer.build());
-    assertEquals(1, counts.byField().get("PutRequest.lease"));
-    assertEquals(1, counts.byField().get("TxnRequest.success"));
-    assertEquals(2, counts.byField().get("TxnRequest.failure"));
-    assertEquals(1, counts.byField().get("RangeRequest.sort_order=DESCEND"));
-    assertEquals(0, counts.byField().get("RangeRequest.sort_order=ASCEND"));
-    assertTrue(counts.rarerThan(1).contains("RangeRequest.sort_order=ASCEND=0"));
-    assertFalse(counts.rarerThan(1).contains("RangeRequest.sort_order=DESCEND=1"));
+    coverage.add(outer.build());
+    assertEquals(1, coverage.byField().get("PutRequest.lease"));
+    assertEquals(1, coverage.byField().get("TxnRequest.success"));
+    assertEquals(2, coverage.byField().get("TxnRequest.failure"));
+    assertEquals(1, coverage.byField().get("RangeRequest.sort_order=DESCEND"));
+    assertEquals(0, coverage.byField().get("RangeRequest.sort_order=ASCEND"));
+    assertTrue(coverage.rarerThan(1).contains("RangeRequest.sort_order=ASCEND=0"));
+    assertFalse(coverage.rarerThan(1).contains("RangeRequest.sort_order=DESCEND=1"));
   }
 }

@@ -22,20 +22,21 @@ final class ResponseNormalizer {
 
   private ResponseNormalizer() {}
 
-  static RawResponse of(DifferentialRpc call, RawResponse reply) {
-    return reply.with(reply.messages().stream().map(message -> message(call, message)).toList());
+  static RawResponse normalize(DifferentialRpc rpc, RawResponse response) {
+    return response.withMessages(
+        response.messages().stream().map(message -> normalizeMessage(rpc, message)).toList());
   }
 
-  private static ByteString message(DifferentialRpc call, ByteString message) {
-    boolean sorted = call == DifferentialRpc.LEASE_TIME_TO_LIVE;
+  private static ByteString normalizeMessage(DifferentialRpc rpc, ByteString message) {
+    boolean isTimeToLive = rpc == DifferentialRpc.LEASE_TIME_TO_LIVE;
     List<ByteString> parts = new ArrayList<>();
     List<ByteString> keys = new ArrayList<>();
     for (RawProtoFields.Field field : RawProtoFields.of(message).fields()) {
       if (field.number() == HEADER) {
         parts.add(withoutIds(field.content()));
-      } else if (sorted && field.number() == LeaseTimeToLiveResponse.KEYS_FIELD_NUMBER) {
+      } else if (isTimeToLive && field.number() == LeaseTimeToLiveResponse.KEYS_FIELD_NUMBER) {
         keys.add(field.raw());
-      } else if (!sorted || field.number() != LeaseTimeToLiveResponse.TTL_FIELD_NUMBER) {
+      } else if (!isTimeToLive || field.number() != LeaseTimeToLiveResponse.TTL_FIELD_NUMBER) {
         parts.add(field.raw());
       }
     }
@@ -48,11 +49,11 @@ final class ResponseNormalizer {
   private static ByteString withoutIds(ByteString header) {
     List<ByteString> kept = new ArrayList<>();
     for (RawProtoFields.Field field : RawProtoFields.of(header).fields()) {
-      boolean names =
+      boolean isIdOrTerm =
           field.number() == ResponseHeader.CLUSTER_ID_FIELD_NUMBER
               || field.number() == ResponseHeader.MEMBER_ID_FIELD_NUMBER
               || field.number() == ResponseHeader.RAFT_TERM_FIELD_NUMBER;
-      if (!names) {
+      if (!isIdOrTerm) {
         kept.add(field.raw());
       }
     }

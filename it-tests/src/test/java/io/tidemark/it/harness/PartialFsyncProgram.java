@@ -16,7 +16,7 @@ final class PartialFsyncProgram {
     Path directory = Path.of(arguments[0]);
     try (FileChannel appended = open(directory.resolve("appended"));
         FileChannel overwritten = open(directory.resolve("overwritten"));
-        FileChannel never = open(directory.resolve("never"));
+        FileChannel neverSynced = open(directory.resolve("never"));
         FileChannel renamed = open(directory.resolve("renamed.tmp"));
         FileChannel log = open(directory.resolve("log_inprogress_0"));
         FileChannel deleted = open(directory.resolve("deleted"))) {
@@ -32,7 +32,7 @@ final class PartialFsyncProgram {
       write(overwritten, "---", 3);
       write(overwritten, "longer", 6);
 
-      write(never, "abc", 0);
+      write(neverSynced, "abc", 0);
 
       write(renamed, "abc", 0);
       renamed.force(false);
@@ -56,8 +56,8 @@ final class PartialFsyncProgram {
     return FileChannel.open(file, StandardOpenOption.CREATE, StandardOpenOption.WRITE);
   }
 
-  private static void write(FileChannel file, String text, long at) throws IOException {
-    file.position(at);
+  private static void write(FileChannel file, String text, long position) throws IOException {
+    file.position(position);
     file.write(ByteBuffer.wrap(text.getBytes(StandardCharsets.UTF_8)));
   }
 }

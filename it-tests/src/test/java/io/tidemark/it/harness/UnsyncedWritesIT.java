@@ -21,8 +21,8 @@ class UnsyncedWritesIT {
   @TempDir Path directory;
 
   @Test
-  void onlyWhatWasNotSyncedIsGone() throws Exception {
-    assumeTrue(PowerLossSimulator.available(), "no gcc");
+  void powerLossDiscardsOnlyUnsyncedWrites() throws Exception {
+    assumeTrue(PowerLossSimulator.isAvailable(), "no gcc");
     PowerLossSimulator power =
         PowerLossSimulator.of(PowerLossSimulator.library(directory), directory, "m");
     Path data = Files.createDirectory(directory.resolve("m"));
@@ -49,7 +49,7 @@ class UnsyncedWritesIT {
 
     UnsyncedWrites.Loss loss =
         UnsyncedWrites.of(directory.resolve("m.journal." + process.pid()))
-            .takeAway(data, new Random(1));
+            .discard(data, new Random(1));
 
     assertEquals("abc", Files.readString(data.resolve("appended")));
     assertEquals("ab12efgh", Files.readString(data.resolve("overwritten")));

@@ -7,7 +7,7 @@ import static io.tidemark.it.history.HistoryFixtures.log;
 import static io.tidemark.it.history.HistoryFixtures.op;
 import static io.tidemark.it.history.HistoryFixtures.put;
 import static io.tidemark.it.history.HistoryFixtures.rejected;
-import static io.tidemark.it.history.HistoryFixtures.seen;
+import static io.tidemark.it.history.HistoryFixtures.unchanged;
 import static io.tidemark.it.history.HistoryFixtures.unknown;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -31,34 +31,34 @@ class HistoryCheckerTest {
   private static final KvOperation FIRST = op(0, 10, new Put("a", "1"), changed(2));
   private static final KvOperation SECOND = op(20, 30, new Put("a", "2"), changed(3, A2));
 
-  private static void accepts(EventLog log, KvOperation... operations) {
+  private static void assertAccepted(EventLog log, KvOperation... operations) {
     assertEquals(List.of(), HistoryChecker.check(log, List.of(operations)));
   }
 
-  private static void rejects(Kind kind, EventLog log, KvOperation... operations) {
+  private static void assertViolation(Kind kind, EventLog log, KvOperation... operations) {
     List<Kind> found =
         HistoryChecker.check(log, List.of(operations)).stream().map(Violation::kind).toList();
     assertEquals(List.of(kind), found.stream().distinct().toList());
   }
 
   @Test
-  void acceptsEveryKindOfAnswer() {
+  void acceptsEveryKindOfResponse() {
     KeyValue b5 = kv("b", "3", 5, 5, 1);
-    accepts(
+    assertAccepted(
         log(put(A2), put(A3, A2), delete("a", 4, A3), put(b5)),
         FIRST,
         SECOND,
-        op(31, 40, new Read("a", false), seen(3, A3)),
+        op(31, 40, new Read("a", false), unchanged(3, A3)),
         op(31, 40, new Delete("a"), changed(4, A3)),
-        op(41, 50, new Delete("a"), seen(4)),
-        op(51, 60, Txn.swap("b", 0, "3"), changed(5)),
-        op(61, 70, Txn.swap("b", 4, "4"), seen(5, b5)),
-        op(61, 70, new Read("a", true), HistoryFixtures.fromOtherMember(seen(2, A2))));
+        op(41, 50, new Delete("a"), unchanged(4)),
+        op(51, 60, Txn.compareAndSwap("b", 0, "3"), changed(5)),
+        op(61, 70, Txn.compareAndSwap("b", 4, "4"), unchanged(5, b5)),
+        op(61, 70, new Read("a", true), HistoryFixtures.fromOtherMember(unchanged(2, A2))));
   }
 
   @Test
   void acceptsUnknownOutcomesEitherWay() {
-    accepts(
+    assertAccepted(
         log(put(A2), delete("a", 3, A2)),
         op(0, 10, new Put("a", "1"), unknown()),
         op(0, 10, new Put("a", "9"), unknown()),
@@ -67,31 +67,31 @@ class HistoryCheckerTest {
   }
 
   @Test
-  void acceptsConcurrentAnswersInAnyOrder() {
-    accepts(
+  void acceptsConcurrentResponsesInAnyOrder() {
+    assertAccepted(
         TWO_PUTS,
         FIRST,
         op(20, 100, new Put("a", "2"), changed(3, A2)),
-        op(30, 40, new Read("a", false), seen(2, A2)),
-        op(30, 40, new Read("a", false), seen(3, A3)));
+        op(30, 40, new Read("a", false), unchanged(2, A2)),
+        op(30, 40, new Read("a", false), unchanged(3, A3)));
   }
 
   @Test
-  void refusesToJudgeRepeatedValues() {
+  void requiresUniqueValues() {
     assertThrows(
         IllegalArgumentException.class,
         () -> HistoryChecker.check(TWO_PUTS, List.of(FIRST, FIRST)));
   }
 
   @Test
-  void acknowledgedPutAtARevisionThatNeverWas() {
-    rejects(Kind.LOST_WRITE, log(put(A2)), FIRST, SECOND);
+  void acknowledgedPutAtMissingRevision() {
+    assertViolation(Kind.LOST_WRITE, log(put(A2)), FIRST, SECOND);
   }
 
   @Test
   void acknowledgedPutReplacedByAnother() {
     KeyValue other = kv("a", "x", 2, 3, 2);
-    rejects(
+    assertViolation(
         Kind.LOST_WRITE,
         log(put(A2), put(other, A2)),
         FIRST,
@@ -100,37 +100,42 @@ class HistoryCheckerTest {
   }
 
   @Test
-  void acknowledgedDeleteThatNeverWas() {
-    rejects(Kind.LOST_WRITE, TWO_PUTS, FIRST, SECOND, op(40, 50, new Delete("a"), changed(4, A3)));
+  void acknowledgedDeleteMissingFromLog() {
+    assertViolation(
+        Kind.LOST_WRITE, TWO_PUTS, FIRST, SECOND, op(40, 50, new Delete("a"), changed(4, A3)));
   }
 
   @Test
   void acknowledgedSwapLost() {
-    rejects(Kind.LOST_WRITE, log(put(A2)), FIRST, op(11, 20, Txn.swap("a", 2, "2"), changed(3)));
+    assertViolation(
+        Kind.LOST_WRITE,
+        log(put(A2)),
+        FIRST,
+        op(11, 20, Txn.compareAndSwap("a", 2, "2"), changed(3)));
   }
 
   @Test
-  void twoAnswersWithOneRevision() {
-    rejects(Kind.LOST_WRITE, log(put(A2)), FIRST, op(0, 10, new Put("a", "7"), changed(2)));
+  void twoWritesAcknowledgedAtOneRevision() {
+    assertViolation(Kind.LOST_WRITE, log(put(A2)), FIRST, op(0, 10, new Put("a", "7"), changed(2)));
   }
 
   @Test
   void onePutAppliedTwice() {
     KeyValue again = kv("a", "1", 2, 3, 2);
-    rejects(Kind.APPLIED_TWICE, log(put(A2), put(again, A2)), FIRST);
+    assertViolation(Kind.APPLIED_TWICE, log(put(A2), put(again, A2)), FIRST);
   }
 
   @Test
   void unknownPutAppliedTwice() {
     KeyValue again = kv("a", "1", 2, 3, 2);
-    rejects(
+    assertViolation(
         Kind.APPLIED_TWICE, log(put(A2), put(again, A2)), op(0, 10, new Put("a", "1"), unknown()));
   }
 
   @Test
   void oneUnknownDeleteAppliedTwice() {
     KeyValue a4 = kv("a", "2", 4, 4, 1);
-    rejects(
+    assertViolation(
         Kind.UNEXPLAINED_EVENT,
         log(put(A2), delete("a", 3, A2), put(a4), delete("a", 5, a4)),
         FIRST,
@@ -139,13 +144,14 @@ class HistoryCheckerTest {
   }
 
   @Test
-  void refusedPutTookEffect() {
-    rejects(Kind.REJECTED_TOOK_EFFECT, TWO_PUTS, FIRST, op(20, 30, new Put("a", "2"), rejected()));
+  void rejectedPutTookEffect() {
+    assertViolation(
+        Kind.REJECTED_TOOK_EFFECT, TWO_PUTS, FIRST, op(20, 30, new Put("a", "2"), rejected()));
   }
 
   @Test
-  void refusedDeleteTookEffect() {
-    rejects(
+  void rejectedDeleteTookEffect() {
+    assertViolation(
         Kind.UNEXPLAINED_EVENT,
         log(put(A2), delete("a", 3, A2)),
         FIRST,
@@ -153,21 +159,22 @@ class HistoryCheckerTest {
   }
 
   @Test
-  void eventThatNobodyAskedFor() {
-    rejects(Kind.UNEXPLAINED_EVENT, TWO_PUTS, FIRST);
+  void eventWithoutRequest() {
+    assertViolation(Kind.UNEXPLAINED_EVENT, TWO_PUTS, FIRST);
   }
 
   @Test
   void valueUnderTheWrongKey() {
     KeyValue wrong = kv("b", "1", 2, 2, 1);
-    rejects(Kind.UNEXPLAINED_EVENT, log(put(wrong)), op(0, 10, new Put("a", "1"), unknown()));
+    assertViolation(
+        Kind.UNEXPLAINED_EVENT, log(put(wrong)), op(0, 10, new Put("a", "1"), unknown()));
   }
 
   @Test
   void laterPutWithTheSmallerRevision() {
     KeyValue late = kv("b", "2", 2, 2, 1);
     KeyValue early = kv("a", "1", 3, 3, 1);
-    rejects(
+    assertViolation(
         Kind.ORDER,
         log(put(late), put(early)),
         op(0, 10, new Put("a", "1"), changed(3)),
@@ -176,7 +183,7 @@ class HistoryCheckerTest {
 
   @Test
   void unknownPutTookEffectBeforeItBegan() {
-    rejects(
+    assertViolation(
         Kind.ORDER,
         TWO_PUTS,
         op(60, 70, new Put("a", "1"), unknown()),
@@ -187,95 +194,108 @@ class HistoryCheckerTest {
   void putBelowARevisionThatAReadHadShown() {
     KeyValue b3 = kv("b", "3", 3, 3, 1);
     KeyValue a4 = kv("a", "2", 2, 4, 2);
-    rejects(
+    assertViolation(
         Kind.ORDER,
         log(put(A2), put(b3), put(a4, A2)),
         FIRST,
         op(11, 40, new Put("a", "2"), changed(4, A2)),
-        op(15, 20, new Read("a", false), seen(4, a4)),
+        op(15, 20, new Read("a", false), unchanged(4, a4)),
         op(25, 40, new Put("b", "3"), unknown()));
   }
 
   @Test
   void readOlderThanAnAcknowledgedPut() {
-    rejects(Kind.STALE, TWO_PUTS, FIRST, SECOND, op(31, 40, new Read("a", false), seen(2, A2)));
+    assertViolation(
+        Kind.STALE, TWO_PUTS, FIRST, SECOND, op(31, 40, new Read("a", false), unchanged(2, A2)));
   }
 
   @Test
   void readOlderThanAnEarlierRead() {
-    rejects(
+    assertViolation(
         Kind.STALE,
         TWO_PUTS,
         FIRST,
         op(20, 90, new Put("a", "2"), unknown()),
-        op(31, 40, new Read("a", false), seen(3, A3)),
-        op(41, 50, new Read("a", false), seen(2, A2)));
+        op(31, 40, new Read("a", false), unchanged(3, A3)),
+        op(41, 50, new Read("a", false), unchanged(2, A2)));
   }
 
   @Test
-  void deleteOfNothingAtAStaleRevision() {
+  void noOpDeleteAtStaleRevision() {
     KeyValue b3 = kv("b", "2", 3, 3, 1);
-    rejects(
+    assertViolation(
         Kind.STALE,
         log(put(A2), put(b3)),
         FIRST,
         op(20, 30, new Put("b", "2"), changed(3)),
-        op(40, 50, new Delete("z"), seen(2)));
+        op(40, 50, new Delete("z"), unchanged(2)));
   }
 
   @Test
   void failedSwapAtAStaleRevision() {
-    rejects(Kind.STALE, TWO_PUTS, FIRST, SECOND, op(40, 50, Txn.swap("a", 3, "3"), seen(2, A2)));
+    assertViolation(
+        Kind.STALE,
+        TWO_PUTS,
+        FIRST,
+        SECOND,
+        op(40, 50, Txn.compareAndSwap("a", 3, "3"), unchanged(2, A2)));
   }
 
   @Test
   void readFromTheFuture() {
-    List<KvOperation> story = List.of(FIRST, SECOND, op(11, 15, new Read("a", false), seen(3, A3)));
+    List<KvOperation> history =
+        List.of(FIRST, SECOND, op(11, 15, new Read("a", false), unchanged(3, A3)));
     assertEquals(
         List.of(Kind.FUTURE, Kind.ORDER),
-        HistoryChecker.check(TWO_PUTS, story).stream().map(Violation::kind).toList());
+        HistoryChecker.check(TWO_PUTS, history).stream().map(Violation::kind).toList());
   }
 
   @Test
   void readBeyondTheLog() {
-    rejects(Kind.FUTURE, log(put(A2)), FIRST, op(11, 15, new Read("a", false), seen(7, A2)));
+    assertViolation(
+        Kind.FUTURE, log(put(A2)), FIRST, op(11, 15, new Read("a", false), unchanged(7, A2)));
   }
 
   @Test
   void readShowsAnotherValueThanItsRevision() {
-    rejects(
-        Kind.WRONG_READ, TWO_PUTS, FIRST, SECOND, op(31, 40, new Read("a", false), seen(3, A2)));
+    assertViolation(
+        Kind.WRONG_READ,
+        TWO_PUTS,
+        FIRST,
+        SECOND,
+        op(31, 40, new Read("a", false), unchanged(3, A2)));
   }
 
   @Test
   void readMissesAnExistingKey() {
-    rejects(Kind.WRONG_READ, TWO_PUTS, FIRST, SECOND, op(31, 40, new Read("a", false), seen(3)));
+    assertViolation(
+        Kind.WRONG_READ, TWO_PUTS, FIRST, SECOND, op(31, 40, new Read("a", false), unchanged(3)));
   }
 
   @Test
   void memberServesARevisionBelowAWriteThatItAcknowledged() {
-    rejects(
+    assertViolation(
         Kind.REVISION_REGRESSED,
         TWO_PUTS,
         FIRST,
         SECOND,
-        op(31, 40, new Read("a", true), seen(2, A2)));
+        op(31, 40, new Read("a", true), unchanged(2, A2)));
   }
 
   @Test
   void memberServesARevisionBelowOneThatItServedBefore() {
-    rejects(
+    assertViolation(
         Kind.REVISION_REGRESSED,
         TWO_PUTS,
         FIRST,
         SECOND,
-        op(31, 40, new Read("a", true), HistoryFixtures.fromOtherMember(seen(3, A3))),
-        op(41, 50, new Read("a", true), HistoryFixtures.fromOtherMember(seen(2, A2))));
+        op(31, 40, new Read("a", true), HistoryFixtures.fromOtherMember(unchanged(3, A3))),
+        op(41, 50, new Read("a", true), HistoryFixtures.fromOtherMember(unchanged(2, A2))));
   }
 
   @Test
-  void localReadShowsWhatNeverWas() {
-    rejects(
+  void serializableReadReturnsStateThatNeverExisted() {
+    assertViolation(
         Kind.WRONG_READ,
         TWO_PUTS,
         FIRST,
@@ -284,22 +304,24 @@ class HistoryCheckerTest {
             31,
             40,
             new Read("a", true),
-            HistoryFixtures.fromOtherMember(seen(2, kv("a", "1", 2, 2, 9)))));
+            HistoryFixtures.fromOtherMember(unchanged(2, kv("a", "1", 2, 2, 9)))));
   }
 
   @Test
-  void deleteSaysNothingWasThere() {
-    rejects(Kind.WRONG_READ, TWO_PUTS, FIRST, SECOND, op(31, 40, new Delete("a"), seen(3)));
+  void deleteMissesAnExistingKey() {
+    assertViolation(
+        Kind.WRONG_READ, TWO_PUTS, FIRST, SECOND, op(31, 40, new Delete("a"), unchanged(3)));
   }
 
   @Test
-  void putShowsAnotherPreviousPair() {
-    rejects(Kind.WRONG_PREVIOUS, TWO_PUTS, FIRST, op(20, 30, new Put("a", "2"), changed(3)));
+  void putReturnsWrongPrevKv() {
+    assertViolation(
+        Kind.WRONG_PREVIOUS, TWO_PUTS, FIRST, op(20, 30, new Put("a", "2"), changed(3)));
   }
 
   @Test
-  void deleteShowsAnotherPreviousPair() {
-    rejects(
+  void deleteReturnsWrongPrevKv() {
+    assertViolation(
         Kind.WRONG_PREVIOUS,
         log(put(A2), put(A3, A2), delete("a", 4, A3)),
         FIRST,
@@ -309,19 +331,27 @@ class HistoryCheckerTest {
 
   @Test
   void swapSucceededAgainstItsCondition() {
-    rejects(Kind.WRONG_BRANCH, TWO_PUTS, FIRST, op(20, 30, Txn.swap("a", 9, "2"), changed(3, A2)));
+    assertViolation(
+        Kind.WRONG_BRANCH,
+        TWO_PUTS,
+        FIRST,
+        op(20, 30, Txn.compareAndSwap("a", 9, "2"), changed(3, A2)));
   }
 
   @Test
   void swapFailedAgainstItsCondition() {
-    rejects(
-        Kind.WRONG_BRANCH, TWO_PUTS, FIRST, SECOND, op(40, 50, Txn.swap("a", 3, "3"), seen(3, A3)));
+    assertViolation(
+        Kind.WRONG_BRANCH,
+        TWO_PUTS,
+        FIRST,
+        SECOND,
+        op(40, 50, Txn.compareAndSwap("a", 3, "3"), unchanged(3, A3)));
   }
 
   @Test
   void logSkipsARevision() {
     KeyValue a4 = kv("a", "2", 2, 4, 2);
-    rejects(
+    assertViolation(
         Kind.REVISION_GAP,
         log(put(A2), put(a4, A2)),
         FIRST,
@@ -331,17 +361,17 @@ class HistoryCheckerTest {
   @Test
   void logHasAWrongVersion() {
     KeyValue wrong = kv("a", "2", 2, 3, 5);
-    rejects(Kind.WRONG_FIELDS, log(put(A2), put(wrong, A2)), FIRST, SECOND);
+    assertViolation(Kind.WRONG_FIELDS, log(put(A2), put(wrong, A2)), FIRST, SECOND);
   }
 
   @Test
-  void logHasAWrongPreviousPair() {
-    rejects(Kind.WRONG_FIELDS, log(put(A2), put(A3, A3)), FIRST, SECOND);
+  void logHasWrongPrevKv() {
+    assertViolation(Kind.WRONG_FIELDS, log(put(A2), put(A3, A3)), FIRST, SECOND);
   }
 
   @Test
-  void logDeletesWhatIsNotThere() {
-    rejects(
+  void logDeletesAbsentKey() {
+    assertViolation(
         Kind.WRONG_FIELDS,
         log(put(A2), delete("b", 3, kv("b", "", 0, 0, 0))),
         FIRST,

@@ -45,21 +45,22 @@ final class HistoryFixtures {
     return new EventLog(List.of(events));
   }
 
-  static KvOperation op(long began, long ended, KvRequest action, KvResult outcome) {
-    return new KvOperation("c", action, began, ended, outcome);
+  static KvOperation op(long startNanos, long endNanos, KvRequest kvRequest, KvResult kvResult) {
+    return new KvOperation("c", kvRequest, startNanos, endNanos, kvResult);
   }
 
   static Success changed(long revision, KeyValue... found) {
     return new Success(MEMBER, revision, true, List.of(found));
   }
 
-  static Success seen(long revision, KeyValue... found) {
+  static Success unchanged(long revision, KeyValue... found) {
     return new Success(MEMBER, revision, false, List.of(found));
   }
 
   /** The same response from another member than the one that all others come from. */
-  static Success fromOtherMember(Success done) {
-    return new Success(MEMBER + 1, done.revision(), done.changed(), done.found(), done.count());
+  static Success fromOtherMember(Success success) {
+    return new Success(
+        MEMBER + 1, success.revision(), success.changed(), success.kvs(), success.count());
   }
 
   static KvResult unknown() {
@@ -71,22 +72,22 @@ final class HistoryFixtures {
   }
 
   static WatchResponse created(long revision) {
-    return answer(0, revision).setCreated(true).build();
+    return responseBuilder(0, revision).setCreated(true).build();
   }
 
-  static WatchResponse list(long revision, Event... events) {
-    return answer(0, revision).addAllEvents(List.of(events)).build();
+  static WatchResponse eventsResponse(long revision, Event... events) {
+    return responseBuilder(0, revision).addAllEvents(List.of(events)).build();
   }
 
-  static WatchResponse bookmark(long id, long revision) {
-    return answer(id, revision).build();
+  static WatchResponse progressNotify(long id, long revision) {
+    return responseBuilder(id, revision).build();
   }
 
   static WatchResponse canceled(long compactRevision) {
-    return answer(0, 9).setCanceled(true).setCompactRevision(compactRevision).build();
+    return responseBuilder(0, 9).setCanceled(true).setCompactRevision(compactRevision).build();
   }
 
-  private static WatchResponse.Builder answer(long id, long revision) {
+  private static WatchResponse.Builder responseBuilder(long id, long revision) {
     return WatchResponse.newBuilder()
         .setWatchId(id)
         .setHeader(ResponseHeader.newBuilder().setRevision(revision));

@@ -6,7 +6,7 @@ import static io.tidemark.it.history.HistoryFixtures.kv;
 import static io.tidemark.it.history.HistoryFixtures.op;
 import static io.tidemark.it.history.HistoryFixtures.put;
 import static io.tidemark.it.history.HistoryFixtures.rejected;
-import static io.tidemark.it.history.HistoryFixtures.seen;
+import static io.tidemark.it.history.HistoryFixtures.unchanged;
 import static io.tidemark.it.history.HistoryFixtures.unknown;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
@@ -55,7 +55,7 @@ class MultiKeyHistoryTest {
     return new Read(ALL, limit, revision, false);
   }
 
-  private static KvResult limited(long count, KeyValue... found) {
+  private static KvResult limitedResult(long count, KeyValue... found) {
     return new KvResult.Success(1, 4, false, List.of(found), count);
   }
 
@@ -63,7 +63,7 @@ class MultiKeyHistoryTest {
     return new KvResult.Rejected("OUT_OF_RANGE " + error.message());
   }
 
-  private List<Kind> check(KvRequest action, KvResult outcome, Event... effects) {
+  private List<Kind> check(KvRequest kvRequest, KvResult kvResult, Event... effects) {
     List<Event> events = new ArrayList<>(List.of(put(A2), put(B3), put(A4, A2)));
     events.addAll(List.of(effects));
     List<KvOperation> history =
@@ -71,183 +71,187 @@ class MultiKeyHistoryTest {
             op(0, 10, new Put("a", "1"), changed(2)),
             op(20, 30, new Put("b", "2"), changed(3)),
             op(40, 50, new Put("a", "3"), changed(4, A2)),
-            op(100, 110, action, outcome));
+            op(100, 110, kvRequest, kvResult));
     return HistoryChecker.check(new EventLog(events), history, "", compactions).stream()
         .map(Violation::kind)
         .distinct()
         .toList();
   }
 
-  private void accepts(KvRequest action, KvResult outcome, Event... effects) {
-    assertEquals(List.of(), check(action, outcome, effects));
+  private void assertAccepted(KvRequest kvRequest, KvResult kvResult, Event... effects) {
+    assertEquals(List.of(), check(kvRequest, kvResult, effects));
   }
 
-  private void rejects(Kind kind, KvRequest action, KvResult outcome, Event... effects) {
-    assertEquals(List.of(kind), check(action, outcome, effects));
+  private void assertViolation(
+      Kind kind, KvRequest kvRequest, KvResult kvResult, Event... effects) {
+    assertEquals(List.of(kind), check(kvRequest, kvResult, effects));
   }
 
   @Test
   void acceptsCorrectTransactions() {
-    accepts(TXN, changed(5, A4, B3), TXN_EVENTS);
-    accepts(txn(Map.of()), changed(5, A4, B3), TXN_EVENTS);
-    accepts(STALE_TXN, seen(4, A4, B3));
-    accepts(TXN, unknown(), TXN_EVENTS);
-    accepts(TXN, unknown());
+    assertAccepted(TXN, changed(5, A4, B3), TXN_EVENTS);
+    assertAccepted(txn(Map.of()), changed(5, A4, B3), TXN_EVENTS);
+    assertAccepted(STALE_TXN, unchanged(4, A4, B3));
+    assertAccepted(TXN, unknown(), TXN_EVENTS);
+    assertAccepted(TXN, unknown());
   }
 
   @Test
   void transactionLosesAPut() {
-    rejects(Kind.NOT_ATOMIC, TXN, changed(5, A4, B3), put(A5, A4), delete("b", 5, B3));
+    assertViolation(Kind.NOT_ATOMIC, TXN, changed(5, A4, B3), put(A5, A4), delete("b", 5, B3));
   }
 
   @Test
   void transactionLosesADelete() {
-    rejects(Kind.NOT_ATOMIC, TXN, changed(5, A4, B3), put(A5, A4), put(C5));
+    assertViolation(Kind.NOT_ATOMIC, TXN, changed(5, A4, B3), put(A5, A4), put(C5));
   }
 
   @Test
   void transactionWithUnknownOutcomeIsAppliedInPart() {
-    rejects(Kind.NOT_ATOMIC, TXN, unknown(), put(C5));
+    assertViolation(Kind.NOT_ATOMIC, TXN, unknown(), put(C5));
   }
 
   @Test
   void transactionSpansTwoRevisions() {
     Event later = put(kv("c", "5", 6, 6, 1));
-    rejects(Kind.NOT_ATOMIC, txn(Map.of()), unknown(), put(A5, A4), delete("b", 5, B3), later);
+    assertViolation(
+        Kind.NOT_ATOMIC, txn(Map.of()), unknown(), put(A5, A4), delete("b", 5, B3), later);
   }
 
   @Test
   void transactionDeletesTheEndOfItsRange() {
     Txn txn = new Txn(Map.of(), Map.of("c", "5"), List.of(new StringKeyRange("a", "b")));
-    rejects(Kind.NOT_ATOMIC, txn, changed(5, A4), put(C5), delete("a", 5, A4), delete("b", 5, B3));
+    assertViolation(
+        Kind.NOT_ATOMIC, txn, changed(5, A4), put(C5), delete("a", 5, A4), delete("b", 5, B3));
   }
 
   @Test
   void transactionSucceedsThoughOneComparisonFails() {
-    rejects(Kind.WRONG_BRANCH, STALE_TXN, changed(5, A4, B3), TXN_EVENTS);
+    assertViolation(Kind.WRONG_BRANCH, STALE_TXN, changed(5, A4, B3), TXN_EVENTS);
   }
 
   @Test
   void transactionWithUnknownOutcomeWritesThoughOneComparisonFails() {
-    rejects(Kind.WRONG_BRANCH, STALE_TXN, unknown(), TXN_EVENTS);
+    assertViolation(Kind.WRONG_BRANCH, STALE_TXN, unknown(), TXN_EVENTS);
   }
 
   @Test
   void transactionFailsThoughAllComparisonsHold() {
-    rejects(Kind.WRONG_BRANCH, TXN, seen(4, A4, B3));
+    assertViolation(Kind.WRONG_BRANCH, TXN, unchanged(4, A4, B3));
   }
 
   /** As if it were applied twice, and the client got the second result. */
   @Test
   void transactionReportsFailureButWrites() {
-    rejects(Kind.WRONG_BRANCH, TXN, seen(5, A5, C5), TXN_EVENTS);
+    assertViolation(Kind.WRONG_BRANCH, TXN, unchanged(5, A5, C5), TXN_EVENTS);
   }
 
   @Test
   void rejectedTransactionWrites() {
-    rejects(Kind.REJECTED_TOOK_EFFECT, TXN, rejected(), TXN_EVENTS);
+    assertViolation(Kind.REJECTED_TOOK_EFFECT, TXN, rejected(), TXN_EVENTS);
   }
 
   @Test
-  void transactionOmitsAPreviousPair() {
-    rejects(Kind.WRONG_PREVIOUS, TXN, changed(5, A4), TXN_EVENTS);
+  void transactionOmitsPrevKv() {
+    assertViolation(Kind.WRONG_PREVIOUS, TXN, changed(5, A4), TXN_EVENTS);
   }
 
   @Test
   void failedTransactionReadsTwoRevisions() {
-    rejects(Kind.WRONG_READ, STALE_TXN, seen(4, A2, B3));
+    assertViolation(Kind.WRONG_READ, STALE_TXN, unchanged(4, A2, B3));
   }
 
   @Test
   void acceptsCorrectRanges() {
-    accepts(range(0, 0), seen(4, A4, B3));
-    accepts(range(3, 0), seen(4, A4, B3));
-    accepts(range(1, 0), limited(2, A4));
-    accepts(range(0, 3), seen(4, A2, B3));
-    accepts(range(0, 1), seen(4));
+    assertAccepted(range(0, 0), unchanged(4, A4, B3));
+    assertAccepted(range(3, 0), unchanged(4, A4, B3));
+    assertAccepted(range(1, 0), limitedResult(2, A4));
+    assertAccepted(range(0, 3), unchanged(4, A2, B3));
+    assertAccepted(range(0, 1), unchanged(4));
   }
 
   @Test
   void rangeMixesTwoRevisions() {
-    rejects(Kind.WRONG_READ, range(0, 0), seen(4, A2, B3));
+    assertViolation(Kind.WRONG_READ, range(0, 0), unchanged(4, A2, B3));
   }
 
   @Test
   void rangeOmitsAKey() {
-    rejects(Kind.WRONG_READ, range(0, 0), limited(2, A4));
+    assertViolation(Kind.WRONG_READ, range(0, 0), limitedResult(2, A4));
   }
 
   @Test
   void rangeIsOutOfOrder() {
-    rejects(Kind.WRONG_READ, range(0, 0), seen(4, B3, A4));
+    assertViolation(Kind.WRONG_READ, range(0, 0), unchanged(4, B3, A4));
   }
 
   @Test
   void rangeIncludesItsEnd() {
-    rejects(Kind.WRONG_READ, new Read(new StringKeyRange("a", "b"), 0, 0, false), seen(4, A4, B3));
+    assertViolation(
+        Kind.WRONG_READ, new Read(new StringKeyRange("a", "b"), 0, 0, false), unchanged(4, A4, B3));
   }
 
   @Test
   void rangeIgnoresItsLimit() {
-    rejects(Kind.WRONG_READ, range(1, 0), seen(4, A4, B3));
+    assertViolation(Kind.WRONG_READ, range(1, 0), unchanged(4, A4, B3));
   }
 
   @Test
   void rangeCountsOnlyUpToItsLimit() {
-    rejects(Kind.WRONG_READ, range(1, 0), limited(1, A4));
+    assertViolation(Kind.WRONG_READ, range(1, 0), limitedResult(1, A4));
   }
 
   @Test
   void rangeIsStale() {
-    rejects(Kind.STALE, range(0, 0), seen(3, A2, B3));
+    assertViolation(Kind.STALE, range(0, 0), unchanged(3, A2, B3));
   }
 
   @Test
   void readAtARevisionShowsTheCurrentState() {
-    rejects(Kind.WRONG_READ, range(0, 3), seen(4, A4, B3));
+    assertViolation(Kind.WRONG_READ, range(0, 3), unchanged(4, A4, B3));
   }
 
   @Test
   void readAtARevisionCountsTheCurrentKeys() {
-    rejects(Kind.WRONG_READ, range(1, 2), limited(2, A2));
+    assertViolation(Kind.WRONG_READ, range(1, 2), limitedResult(2, A2));
   }
 
   @Test
   void readAtAFutureRevisionSucceeds() {
-    accepts(range(0, 5), error(EtcdError.FUTURE_REV));
-    rejects(Kind.FUTURE, range(0, 5), seen(4, A4, B3));
+    assertAccepted(range(0, 5), error(EtcdError.FUTURE_REV));
+    assertViolation(Kind.FUTURE, range(0, 5), unchanged(4, A4, B3));
   }
 
   @Test
-  void acknowledgedRevisionIsCalledAFutureOne() {
-    accepts(new Read(ALL, 0, 4, true), error(EtcdError.FUTURE_REV));
-    rejects(Kind.STALE, range(0, 4), error(EtcdError.FUTURE_REV));
+  void acknowledgedRevisionIsRejectedAsFuture() {
+    assertAccepted(new Read(ALL, 0, 4, true), error(EtcdError.FUTURE_REV));
+    assertViolation(Kind.STALE, range(0, 4), error(EtcdError.FUTURE_REV));
   }
 
   @Test
   void acceptsEitherResultDuringACompaction() {
     compactions.add(new CompactionRecord(3, 60, Long.MAX_VALUE));
-    accepts(range(0, 2), COMPACTED);
-    accepts(range(0, 2), seen(4, A2));
+    assertAccepted(range(0, 2), COMPACTED);
+    assertAccepted(range(0, 2), unchanged(4, A2));
   }
 
   @Test
   void readSucceedsBelowAnAcknowledgedCompaction() {
     compactions.add(new CompactionRecord(3, 60, 70));
-    accepts(new Read(ALL, 0, 2, true), seen(4, A2));
-    rejects(Kind.WRONG_COMPACTION, range(0, 2), seen(4, A2));
+    assertAccepted(new Read(ALL, 0, 2, true), unchanged(4, A2));
+    assertViolation(Kind.WRONG_COMPACTION, range(0, 2), unchanged(4, A2));
   }
 
   @Test
   void readFailsAtTheCompactRevision() {
     compactions.add(new CompactionRecord(3, 60, 70));
-    accepts(range(0, 3), seen(4, A2, B3));
-    rejects(Kind.WRONG_COMPACTION, range(0, 3), COMPACTED);
+    assertAccepted(range(0, 3), unchanged(4, A2, B3));
+    assertViolation(Kind.WRONG_COMPACTION, range(0, 3), COMPACTED);
   }
 
   @Test
   void readFailsBeforeTheCompactionIsRequested() {
     compactions.add(new CompactionRecord(3, 120, 130));
-    rejects(Kind.WRONG_COMPACTION, range(0, 2), COMPACTED);
+    assertViolation(Kind.WRONG_COMPACTION, range(0, 2), COMPACTED);
   }
 }

@@ -1,12 +1,12 @@
 package io.tidemark.it.history;
 
-import static io.tidemark.it.history.HistoryFixtures.bookmark;
 import static io.tidemark.it.history.HistoryFixtures.canceled;
 import static io.tidemark.it.history.HistoryFixtures.created;
 import static io.tidemark.it.history.HistoryFixtures.delete;
+import static io.tidemark.it.history.HistoryFixtures.eventsResponse;
 import static io.tidemark.it.history.HistoryFixtures.kv;
-import static io.tidemark.it.history.HistoryFixtures.list;
 import static io.tidemark.it.history.HistoryFixtures.log;
+import static io.tidemark.it.history.HistoryFixtures.progressNotify;
 import static io.tidemark.it.history.HistoryFixtures.put;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
@@ -44,11 +44,12 @@ class WatchCheckerTest {
 
   private static final WatchCreateRequest ALL = from("\0", "\0", 2).build();
 
-  private static void accepts(WatchCreateRequest request, WatchResponse... responses) {
+  private static void assertAccepted(WatchCreateRequest request, WatchResponse... responses) {
     assertEquals(List.of(), WatchChecker.check(LOG, request, 0, List.of(responses), 5));
   }
 
-  private static void rejects(Kind kind, WatchCreateRequest request, WatchResponse... responses) {
+  private static void assertViolation(
+      Kind kind, WatchCreateRequest request, WatchResponse... responses) {
     assertEquals(
         List.of(kind),
         WatchChecker.check(LOG, request, 0, List.of(responses), 5).stream()
@@ -59,91 +60,108 @@ class WatchCheckerTest {
 
   @Test
   void acceptsEverythingInOrder() {
-    accepts(
+    assertAccepted(
         ALL,
         created(1),
-        list(4, PUT_A, PUT_B),
-        bookmark(0, 3),
-        list(4, PUT_A_AGAIN),
-        list(5, DELETE_A, DELETE_B),
-        bookmark(-1, 5));
+        eventsResponse(4, PUT_A, PUT_B),
+        progressNotify(0, 3),
+        eventsResponse(4, PUT_A_AGAIN),
+        eventsResponse(5, DELETE_A, DELETE_B),
+        progressNotify(-1, 5));
   }
 
   @Test
   void acceptsPartsOfTheKeySpaceAndFilters() {
-    accepts(from("b", "", 0).build(), created(2), list(3, PUT_B), list(5, DELETE_B));
-    accepts(from("a", "b", 4).build(), created(5), list(5, PUT_A_AGAIN, DELETE_A));
-    accepts(
+    assertAccepted(
+        from("b", "", 0).build(),
+        created(2),
+        eventsResponse(3, PUT_B),
+        eventsResponse(5, DELETE_B));
+    assertAccepted(from("a", "b", 4).build(), created(5), eventsResponse(5, PUT_A_AGAIN, DELETE_A));
+    assertAccepted(
         from("a", "b", 2).addFilters(WatchCreateRequest.FilterType.NOPUT).build(),
         created(1),
-        list(5, DELETE_A));
-    accepts(
+        eventsResponse(5, DELETE_A));
+    assertAccepted(
         from("a", "", 4).setPrevKv(false).build(),
         created(1),
-        list(4, put(A4)),
-        list(5, DELETE_A.toBuilder().clearPrevKv().build()));
+        eventsResponse(4, put(A4)),
+        eventsResponse(5, DELETE_A.toBuilder().clearPrevKv().build()));
   }
 
   @Test
-  void acceptsACancelledWatchThatStopsEarly() {
-    accepts(ALL, created(1), canceled(4));
+  void acceptsCanceledWatchThatStopsEarly() {
+    assertAccepted(ALL, created(1), canceled(4));
   }
 
   @Test
-  void cancelledForACompactionThatTookNothing() {
-    accepts(ALL, created(1), list(3, PUT_A, PUT_B), canceled(5));
-    rejects(Kind.CANCELLED_IN_VAIN, ALL, created(1), list(3, PUT_A, PUT_B), canceled(4));
-    rejects(Kind.CANCELLED_IN_VAIN, ALL, created(1), canceled(2));
+  void canceledByCompactionThatRemovedNoNeededEvent() {
+    assertAccepted(ALL, created(1), eventsResponse(3, PUT_A, PUT_B), canceled(5));
+    assertViolation(
+        Kind.CANCELLED_IN_VAIN, ALL, created(1), eventsResponse(3, PUT_A, PUT_B), canceled(4));
+    assertViolation(Kind.CANCELLED_IN_VAIN, ALL, created(1), canceled(2));
   }
 
   @Test
-  void eventTwice() {
-    rejects(
+  void duplicateEvent() {
+    assertViolation(
         Kind.DUPLICATE_EVENT,
         ALL,
         created(1),
-        list(4, PUT_A, PUT_B, PUT_A_AGAIN),
-        list(5, PUT_A, DELETE_A, DELETE_B));
+        eventsResponse(4, PUT_A, PUT_B, PUT_A_AGAIN),
+        eventsResponse(5, PUT_A, DELETE_A, DELETE_B));
   }
 
   @Test
   void olderEventAfterNewer() {
-    rejects(
+    assertViolation(
         Kind.EVENT_ORDER,
         ALL,
         created(1),
-        list(4, PUT_B),
-        list(5, PUT_A, PUT_A_AGAIN),
-        list(5, DELETE_A, DELETE_B));
+        eventsResponse(4, PUT_B),
+        eventsResponse(5, PUT_A, PUT_A_AGAIN),
+        eventsResponse(5, DELETE_A, DELETE_B));
   }
 
   @Test
   void orderWithinARevision() {
-    rejects(
-        Kind.EVENT_ORDER, ALL, created(1), list(5, PUT_A, PUT_B, PUT_A_AGAIN, DELETE_B, DELETE_A));
+    assertViolation(
+        Kind.EVENT_ORDER,
+        ALL,
+        created(1),
+        eventsResponse(5, PUT_A, PUT_B, PUT_A_AGAIN, DELETE_B, DELETE_A));
   }
 
   @Test
   void eventMissingInTheMiddle() {
-    rejects(Kind.MISSING_EVENT, ALL, created(1), list(5, PUT_A, PUT_A_AGAIN, DELETE_A, DELETE_B));
+    assertViolation(
+        Kind.MISSING_EVENT,
+        ALL,
+        created(1),
+        eventsResponse(5, PUT_A, PUT_A_AGAIN, DELETE_A, DELETE_B));
   }
 
   @Test
   void eventMissingAtTheEnd() {
-    rejects(Kind.MISSING_EVENT, ALL, created(1), list(5, PUT_A, PUT_B, PUT_A_AGAIN));
+    assertViolation(
+        Kind.MISSING_EVENT, ALL, created(1), eventsResponse(5, PUT_A, PUT_B, PUT_A_AGAIN));
   }
 
   @Test
-  void halfARevision() {
-    rejects(Kind.MISSING_EVENT, ALL, created(1), list(5, PUT_A, PUT_B, PUT_A_AGAIN, DELETE_A));
+  void incompleteRevision() {
+    assertViolation(
+        Kind.MISSING_EVENT,
+        ALL,
+        created(1),
+        eventsResponse(5, PUT_A, PUT_B, PUT_A_AGAIN, DELETE_A));
   }
 
   @Test
-  void eventMissingUnderABookmark() {
+  void eventMissingBelowProgressNotify() {
     assertEquals(
         List.of(Kind.MISSING_EVENT),
         WatchChecker.check(
-                LOG, from("b", "", 2).build(), 0, List.of(created(1), bookmark(-1, 3)), 0)
+                LOG, from("b", "", 2).build(), 0, List.of(created(1), progressNotify(-1, 3)), 0)
             .stream()
             .map(Violation::kind)
             .toList());
@@ -151,70 +169,70 @@ class WatchCheckerTest {
 
   @Test
   void eventOfAnotherKey() {
-    rejects(
+    assertViolation(
         Kind.UNEXPECTED_EVENT,
         from("b", "", 2).build(),
         created(1),
-        list(3, PUT_B),
-        list(4, PUT_A_AGAIN),
-        list(5, DELETE_B));
+        eventsResponse(3, PUT_B),
+        eventsResponse(4, PUT_A_AGAIN),
+        eventsResponse(5, DELETE_B));
   }
 
   @Test
   void eventThatTheFilterExcludes() {
-    rejects(
+    assertViolation(
         Kind.UNEXPECTED_EVENT,
         from("b", "", 2).addFilters(WatchCreateRequest.FilterType.NODELETE).build(),
         created(1),
-        list(3, PUT_B),
-        list(5, DELETE_B));
+        eventsResponse(3, PUT_B),
+        eventsResponse(5, DELETE_B));
   }
 
   @Test
-  void twoListsShareARevision() {
-    rejects(
+  void revisionSplitAcrossResponses() {
+    assertViolation(
         Kind.SPLIT_REVISION,
         ALL,
         created(1),
-        list(5, PUT_A, PUT_B, PUT_A_AGAIN, DELETE_A),
-        list(5, DELETE_B));
+        eventsResponse(5, PUT_A, PUT_B, PUT_A_AGAIN, DELETE_A),
+        eventsResponse(5, DELETE_B));
   }
 
   @Test
   void headerBelowItsEvents() {
-    rejects(
+    assertViolation(
         Kind.HEADER_BELOW_EVENT,
         ALL,
         created(1),
-        list(3, PUT_A, PUT_B, PUT_A_AGAIN),
-        list(5, DELETE_A, DELETE_B));
+        eventsResponse(3, PUT_A, PUT_B, PUT_A_AGAIN),
+        eventsResponse(5, DELETE_A, DELETE_B));
   }
 
   @Test
-  void eventAfterABookmarkThatCoversIt() {
-    rejects(
+  void eventAfterProgressNotifyThatCoversIt() {
+    assertViolation(
         Kind.AFTER_BOOKMARK,
         ALL,
         created(1),
-        list(4, PUT_A, PUT_B, PUT_A_AGAIN),
-        bookmark(-1, 5),
-        list(5, DELETE_A, DELETE_B));
+        eventsResponse(4, PUT_A, PUT_B, PUT_A_AGAIN),
+        progressNotify(-1, 5),
+        eventsResponse(5, DELETE_A, DELETE_B));
   }
 
   @Test
-  void bookmarkGoesBackwards() {
-    rejects(
+  void progressNotifyGoesBackwards() {
+    assertViolation(
         Kind.BOOKMARK_BACKWARDS,
         ALL,
         created(1),
-        list(5, PUT_A, PUT_B, PUT_A_AGAIN, DELETE_A, DELETE_B),
-        bookmark(-1, 5),
-        bookmark(-1, 4));
+        eventsResponse(5, PUT_A, PUT_B, PUT_A_AGAIN, DELETE_A, DELETE_B),
+        progressNotify(-1, 5),
+        progressNotify(-1, 4));
   }
 
   @Test
-  void bookmarkBelowAFutureStart() {
-    rejects(Kind.BEFORE_START, from("a", "", 9).build(), created(1), bookmark(0, 5));
+  void progressNotifyBelowFutureStartRevision() {
+    assertViolation(Kind.BEFORE_START, from("a", "", 9).build(), created(1), progressNotify(0, 5));
   }
 
   @Test
@@ -225,7 +243,7 @@ class WatchCheckerTest {
                 LOG,
                 from("b", "", 4).build(),
                 0,
-                List.of(created(1), list(3, PUT_B), list(5, DELETE_B)),
+                List.of(created(1), eventsResponse(3, PUT_B), eventsResponse(5, DELETE_B)),
                 5)
             .stream()
             .map(Violation::kind)
@@ -234,29 +252,29 @@ class WatchCheckerTest {
 
   @Test
   void eventAfterCancel() {
-    rejects(Kind.AFTER_CANCEL, ALL, created(1), canceled(4), list(2, PUT_A));
+    assertViolation(Kind.AFTER_CANCEL, ALL, created(1), canceled(4), eventsResponse(2, PUT_A));
   }
 
   @Test
   void streamProgressDoesNotConcernACanceledWatch() {
-    accepts(ALL, created(1), canceled(4), bookmark(-1, 5));
-    rejects(Kind.AFTER_CANCEL, ALL, created(1), canceled(4), bookmark(0, 5));
+    assertAccepted(ALL, created(1), canceled(4), progressNotify(-1, 5));
+    assertViolation(Kind.AFTER_CANCEL, ALL, created(1), canceled(4), progressNotify(0, 5));
   }
 
   @Test
   void neverCreated() {
-    rejects(Kind.BEFORE_CREATED, ALL);
+    assertViolation(Kind.BEFORE_CREATED, ALL);
   }
 
   @Test
-  void wrongPreviousPair() {
+  void wrongPrevKv() {
     assertEquals(
         List.of(Kind.UNEXPECTED_EVENT, Kind.MISSING_EVENT),
         WatchChecker.check(
                 LOG,
                 from("a", "", 4).build(),
                 0,
-                List.of(created(3), list(4, put(A4, B3)), list(5, DELETE_A)),
+                List.of(created(3), eventsResponse(4, put(A4, B3)), eventsResponse(5, DELETE_A)),
                 5)
             .stream()
             .map(Violation::kind)

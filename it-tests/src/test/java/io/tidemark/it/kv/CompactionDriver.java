@@ -15,41 +15,41 @@ import java.util.List;
  */
 final class CompactionDriver {
   private final MemberClient member;
-  private final WatchProbe witness;
-  private long next;
-  private volatile long compacted;
-  private volatile String refusal = "";
+  private final WatchProbe historyWatch;
+  private long nextTarget;
+  private volatile long compactRevision;
+  private volatile String lastError = "";
 
-  CompactionDriver(MemberClient member, WatchProbe witness) {
+  CompactionDriver(MemberClient member, WatchProbe historyWatch) {
     this.member = member;
-    this.witness = witness;
+    this.historyWatch = historyWatch;
   }
 
   void tick() {
-    long target = Math.min(next, seen(witness));
-    if (target > compacted) {
-      CallResult<CompactionResponse> answer = member.compact(target);
-      if (answer.answered()) {
-        compacted = target;
+    long target = Math.min(nextTarget, lastSeenRevision(historyWatch));
+    if (target > compactRevision) {
+      CallResult<CompactionResponse> attempt = member.compact(target);
+      if (attempt.isSuccess()) {
+        compactRevision = target;
       } else {
-        refusal = answer.outcome();
+        lastError = attempt.describe();
       }
     }
-    next = ReplicaStates.localRevision(member);
+    nextTarget = ReplicaStates.localRevision(member);
   }
 
   /** The newest revision that was compacted. */
-  long compacted() {
-    return compacted;
+  long compactRevision() {
+    return compactRevision;
   }
 
   /** Why the last refused compaction was; empty when none was. */
-  String refusal() {
-    return refusal;
+  String lastError() {
+    return lastError;
   }
 
-  private static long seen(WatchProbe witness) {
-    List<Event> events = witness.events(0);
+  private static long lastSeenRevision(WatchProbe historyWatch) {
+    List<Event> events = historyWatch.events(0);
     return events.isEmpty() ? 0 : events.get(events.size() - 1).getKv().getModRevision();
   }
 }

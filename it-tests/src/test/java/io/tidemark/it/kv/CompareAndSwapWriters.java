@@ -26,9 +26,9 @@ import java.util.concurrent.TimeUnit;
  */
 final class CompareAndSwapWriters implements AutoCloseable {
   /** One acknowledged change that was made at a revision, of an object last changed at another. */
-  record Change(long revision, ByteString key, long expectedMod) {}
+  record Change(long revision, ByteString key, long expectedModRevision) {}
 
-  private static final Duration LAST_ATTEMPT = Duration.ofSeconds(30);
+  private static final Duration STOP_TIMEOUT = Duration.ofSeconds(30);
   private static final int OBJECT_BYTES = 200;
 
   private final List<CompletableFuture<List<Change>>> clients = new ArrayList<>();
@@ -65,14 +65,16 @@ final class CompareAndSwapWriters implements AutoCloseable {
     return ByteString.copyFromUtf8("%s%05d".formatted(prefix, object));
   }
 
-  /** Changes an object last changed at {@code expectedMod} (0: there is none), or reads it. */
-  static TxnRequest guarded(ByteString key, long expectedMod, RequestOp change) {
+  /**
+   * Changes an object last changed at {@code expectedModRevision} (0: there is none), or reads it.
+   */
+  static TxnRequest compareAndSwap(ByteString key, long expectedModRevision, RequestOp change) {
     return TxnRequest.newBuilder()
         .addCompare(
             Compare.newBuilder()
                 .setKey(key)
                 .setTarget(Compare.CompareTarget.MOD)
-                .setModRevision(expectedMod))
+                .setModRevision(expectedModRevision))
         .addSuccess(change)
         .addFailure(RequestOp.newBuilder().setRequestRange(RangeRequest.newBuilder().setKey(key)))
         .build();
@@ -94,36 +96,36 @@ final class CompareAndSwapWriters implements AutoCloseable {
 
   private List<Change> run(int client, MemberClient member) {
     Random random = new Random(client);
-    Map<ByteString, Long> known = new HashMap<>();
+    Map<ByteString, Long> knownModRevisions = new HashMap<>();
     List<Change> changes = new ArrayList<>();
     while (!stopped) {
       ByteString key = key(prefix, random.nextInt(objects));
-      if (!change(member, key, random, known, changes)) {
-        change(member, key, random, known, changes);
+      if (!tryChange(member, key, random, knownModRevisions, changes)) {
+        tryChange(member, key, random, knownModRevisions, changes);
       }
     }
     return changes;
   }
 
   /** Whether the object was as it was known; if not, its state is known now. */
-  private static boolean change(
+  private static boolean tryChange(
       MemberClient member,
       ByteString key,
       Random random,
-      Map<ByteString, Long> known,
+      Map<ByteString, Long> knownModRevisions,
       List<Change> changes) {
-    long expected = known.getOrDefault(key, 0L);
+    long expected = knownModRevisions.getOrDefault(key, 0L);
     boolean deletes = expected > 0 && random.nextInt(10) == 0;
     RequestOp change = deletes ? delete(key) : put(key, (byte) random.nextInt());
-    TxnResponse answer = member.txn(guarded(key, expected, change)).answer();
-    if (!answer.getSucceeded()) {
-      var found = answer.getResponses(0).getResponseRange().getKvsList();
-      known.put(key, found.isEmpty() ? 0 : found.get(0).getModRevision());
+    TxnResponse response = member.txn(compareAndSwap(key, expected, change)).orThrow();
+    if (!response.getSucceeded()) {
+      var found = response.getResponses(0).getResponseRange().getKvsList();
+      knownModRevisions.put(key, found.isEmpty() ? 0 : found.get(0).getModRevision());
       return false;
     }
-    long revision = answer.getHeader().getRevision();
+    long revision = response.getHeader().getRevision();
     changes.add(new Change(revision, key, expected));
-    known.put(key, deletes ? 0 : revision);
+    knownModRevisions.put(key, deletes ? 0 : revision);
     return true;
   }
 
@@ -132,7 +134,7 @@ final class CompareAndSwapWriters implements AutoCloseable {
     stopped = true;
     List<Change> all = new ArrayList<>();
     for (CompletableFuture<List<Change>> client : clients) {
-      client.orTimeout(TimeoutScale.stretch(LAST_ATTEMPT).toMillis(), TimeUnit.MILLISECONDS);
+      client.orTimeout(TimeoutScale.scale(STOP_TIMEOUT).toMillis(), TimeUnit.MILLISECONDS);
       all.addAll(client.join());
     }
     return all;

@@ -36,13 +36,13 @@ class FileDescriptorLimitIT {
 
   @TempDir static Path home;
 
-  @RegisterExtension final ClustersExtension clusters = ClustersExtension.perTest();
+  @RegisterExtension final ClustersExtension clustersExtension = ClustersExtension.perTest();
 
   @Test
-  void aMemberOutlivesMoreConnectionsThanItHasDescriptors() throws Exception {
-    int clientPort = PortAllocator.free();
-    int peerPort = PortAllocator.free();
-    int metricsPort = PortAllocator.free();
+  void survivesMoreConnectionsThanFileDescriptors() throws Exception {
+    int clientPort = PortAllocator.allocate();
+    int peerPort = PortAllocator.allocate();
+    int metricsPort = PortAllocator.allocate();
     // The launcher is a bash script, and bash sources this file first.
     Path limit = Files.writeString(home.resolve("limit.sh"), "ulimit -n 1024\n");
     MemberSpec spec =
@@ -55,22 +55,23 @@ class FileDescriptorLimitIT {
             "m0=http://127.0.0.1:" + peerPort,
             List.of("--listen-metrics-urls=http://127.0.0.1:" + metricsPort),
             Map.of("BASH_ENV", limit.toString()));
-    MemberProcess member = clusters.closing(new MemberProcess(Product.TIDEMARK, spec));
+    MemberProcess member = clustersExtension.register(new MemberProcess(Product.TIDEMARK, spec));
     member.start();
     member.awaitReadyLine(TIMEOUT);
-    MemberClient client = clusters.closing(MemberClient.connect(clientPort)).patient(TIMEOUT);
-    client.put("connected", "").answer();
+    MemberClient client =
+        clustersExtension.register(MemberClient.connect(clientPort)).withTimeout(TIMEOUT);
+    client.put("connected", "").orThrow();
 
     for (int port : List.of(clientPort, peerPort, metricsPort)) {
       for (int i = 0; i < CONNECTIONS; i++) {
-        clusters.closing(new Socket(InetAddress.getLoopbackAddress(), port));
+        clustersExtension.register(new Socket(InetAddress.getLoopbackAddress(), port));
       }
     }
     // Enough to roll a log segment and to flush a memtable.
     ByteString value = ByteString.copyFrom(new byte[1_000_000]);
     for (int i = 0; i < 40; i++) {
       ByteString key = ByteString.copyFromUtf8("k" + i);
-      client.put(PutRequest.newBuilder().setKey(key).setValue(value).build()).answer();
+      client.put(PutRequest.newBuilder().setKey(key).setValue(value).build()).orThrow();
     }
 
     for (int port : List.of(clientPort, metricsPort)) {
@@ -81,7 +82,7 @@ class FileDescriptorLimitIT {
     }
     // Silent connections have just taken all overflow slots; the first attempt has to succeed.
     for (int i = 0; i < 50; i++) {
-      clusters.closing(new Socket(InetAddress.getLoopbackAddress(), clientPort));
+      clustersExtension.register(new Socket(InetAddress.getLoopbackAddress(), clientPort));
     }
     assertNotNull(get(clientPort, "/livez"));
 

@@ -34,72 +34,75 @@ class LargeRequestBurstIT {
    * election. etcd keeps its leader under them, so that is a gap of ours, not a bound to be proud
    * of.
    */
-  private static final int BYTES_AT_ONCE = 96 << 20;
+  private static final int BURST_BYTES = 96 << 20;
 
   private static final int DEFAULT_LIMIT_BYTES = 1_572_864;
 
   /** Room for the request's other fields below the limit. */
   private static final int OVERHEAD_BYTES = 1024;
 
-  private static final Duration DRAINED = Duration.ofSeconds(60);
+  private static final Duration DRAIN_TIMEOUT = Duration.ofSeconds(60);
 
-  private static final Set<String> ALLOWED_REFUSALS =
+  private static final Set<String> ALLOWED_ERRORS =
       Set.of("UNAVAILABLE etcdserver: request timed out");
 
-  @RegisterExtension final ClustersExtension clusters = ClustersExtension.perTest();
+  @RegisterExtension final ClustersExtension clustersExtension = ClustersExtension.perTest();
 
   /** Other tests share the cores, so the election timeout is stretched like other timeouts. */
   @Tag("kv")
   @Test
-  void largestPutsAtOnce() {
-    long electionMillis = TimeoutScale.stretch(Duration.ofSeconds(1)).toMillis();
+  void burstOfLargestPutsKeepsLeader() {
+    long electionMillis = TimeoutScale.scale(Duration.ofSeconds(1)).toMillis();
     check(ClusterSpec.of(3).flags("--election-timeout=" + electionMillis), DEFAULT_LIMIT_BYTES);
   }
 
   @Tag("long")
   @ParameterizedTest
   @ValueSource(ints = {DEFAULT_LIMIT_BYTES, 8 << 20})
-  void largestPutsAtOnceWithTheDefaultElectionTimeout(int requestBytesMax) {
-    check(ClusterSpec.of(3), requestBytesMax);
+  void burstOfLargestPutsKeepsLeaderWithDefaultElectionTimeout(int maxRequestBytes) {
+    check(ClusterSpec.of(3), maxRequestBytes);
   }
 
-  private void check(ClusterSpec plan, int requestBytesMax) {
-    ProcessCluster cluster = clusters.start(plan.flags("--max-request-bytes=" + requestBytesMax));
+  private void check(ClusterSpec plan, int maxRequestBytes) {
+    ProcessCluster cluster =
+        clustersExtension.start(plan.flags("--max-request-bytes=" + maxRequestBytes));
     cluster.awaitLeader();
     List<Long> terms = terms(cluster);
-    for (String outcome : putAtOnce(cluster, requestBytesMax - OVERHEAD_BYTES)) {
-      assertTrue(outcome.startsWith("OK") || ALLOWED_REFUSALS.contains(outcome), outcome);
+    for (String outcome : putConcurrently(cluster, maxRequestBytes - OVERHEAD_BYTES)) {
+      assertTrue(outcome.startsWith("OK") || ALLOWED_ERRORS.contains(outcome), outcome);
     }
     for (MemberClient client : cluster.clients()) {
-      Await.until("the backlog to drain", DRAINED, () -> client.put("drained", "").answered());
+      Await.until(
+          "the backlog to drain", DRAIN_TIMEOUT, () -> client.put("drained", "").isSuccess());
     }
     for (int i = 0; i < 200; i++) {
-      cluster.client(i % 3).put("small" + i, "v").answer();
+      cluster.client(i % 3).put("small" + i, "v").orThrow();
     }
     assertEquals(terms, terms(cluster));
-    ByteString over = ByteString.copyFrom(new byte[requestBytesMax]);
+    ByteString oversized = ByteString.copyFrom(new byte[maxRequestBytes]);
     for (MemberClient client : cluster.clients()) {
       assertEquals(
           "INVALID_ARGUMENT etcdserver: request is too large",
-          client.put(request("over", over)).outcome());
+          client.put(request("over", oversized)).describe());
     }
   }
 
-  private static List<String> putAtOnce(ProcessCluster cluster, int valueBytes) {
+  private static List<String> putConcurrently(ProcessCluster cluster, int valueBytes) {
     ByteString value = ByteString.copyFrom(new byte[valueBytes]);
-    int parallel = BYTES_AT_ONCE / valueBytes;
-    ExecutorService callers = Executors.newFixedThreadPool(parallel);
+    int parallel = BURST_BYTES / valueBytes;
+    ExecutorService clientThreads = Executors.newFixedThreadPool(parallel);
     try {
       List<CompletableFuture<String>> calls = new ArrayList<>();
       for (int i = 0; i < parallel; i++) {
-        MemberClient client = cluster.client(i % 3).patient(Duration.ofSeconds(60));
+        MemberClient client = cluster.client(i % 3).withTimeout(Duration.ofSeconds(60));
         PutRequest request = request("large" + i, value);
         calls.add(
-            CompletableFuture.supplyAsync(() -> shortened(client.put(request).outcome()), callers));
+            CompletableFuture.supplyAsync(
+                () -> shortened(client.put(request).describe()), clientThreads));
       }
       return calls.stream().map(CompletableFuture::join).toList();
     } finally {
-      callers.shutdownNow();
+      clientThreads.shutdownNow();
     }
   }
 
@@ -112,6 +115,6 @@ class LargeRequestBurstIT {
   }
 
   private static List<Long> terms(ProcessCluster cluster) {
-    return cluster.clients().stream().map(c -> c.status().answer().getRaftTerm()).toList();
+    return cluster.clients().stream().map(c -> c.status().orThrow().getRaftTerm()).toList();
   }
 }

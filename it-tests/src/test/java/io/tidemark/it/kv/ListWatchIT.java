@@ -41,14 +41,14 @@ class ListWatchIT {
   private static final int OBJECTS = 1_203;
   private static final int ROUNDS = 2;
   private static final int TXN_OPERATIONS = 100;
-  private static final int BOOKMARKS = 10;
+  private static final int PROGRESS_NOTIFICATIONS = 10;
   private static final long PROGRESS_MILLIS = 100;
 
-  @RegisterExtension final ClustersExtension clusters = ClustersExtension.perTest();
+  @RegisterExtension final ClustersExtension clustersExtension = ClustersExtension.perTest();
 
   private final List<ListWatchReflector> caches = new ArrayList<>();
 
-  private Duration patience = Duration.ofSeconds(30);
+  private Duration timeout = Duration.ofSeconds(30);
 
   @Tag("kv")
   @Test
@@ -61,54 +61,54 @@ class ListWatchIT {
   @Timeout(value = 10, unit = TimeUnit.MINUTES)
   @Test
   void cachesEqualTheStoreUnderWritesAndRareCompaction() {
-    patience = Duration.ofSeconds(120);
+    timeout = Duration.ofSeconds(120);
     listWatch(Duration.ofSeconds(30));
   }
 
-  private void listWatch(Duration compaction) {
-    ProcessCluster cluster = clusters.start(ClusterSpec.of(3));
-    WatchProbe witness =
-        clusters.closing(cluster.client(0).watch()).create(ReplicaStates.everythingFrom(1));
+  private void listWatch(Duration compactionInterval) {
+    ProcessCluster cluster = clustersExtension.start(ClusterSpec.of(3));
+    WatchProbe historyWatch =
+        clustersExtension.register(cluster.client(0).watch()).create(ReplicaStates.watchAllFrom(1));
     createAll(cluster.client(0));
-    CompactionDriver compactor = new CompactionDriver(cluster.client(1), witness);
+    CompactionDriver compactionDriver = new CompactionDriver(cluster.client(1), historyWatch);
     for (MemberClient member : cluster.clients()) {
-      caches.add(clusters.closing(new ListWatchReflector(member, PREFIX)));
+      caches.add(clustersExtension.register(new ListWatchReflector(member, PREFIX)));
     }
-    ScheduledExecutorService clock = Executors.newScheduledThreadPool(2);
+    ScheduledExecutorService scheduler = Executors.newScheduledThreadPool(2);
     List<CompareAndSwapWriters.Change> changes;
     try (CompareAndSwapWriters writers =
         CompareAndSwapWriters.start(PREFIX, OBJECTS, cluster.clients())) {
-      clock.scheduleWithFixedDelay(
+      scheduler.scheduleWithFixedDelay(
           () -> caches.forEach(ListWatchReflector::requestProgress),
           PROGRESS_MILLIS,
           PROGRESS_MILLIS,
           TimeUnit.MILLISECONDS);
-      clock.scheduleWithFixedDelay(
-          compactor::tick, 0, compaction.toMillis(), TimeUnit.MILLISECONDS);
+      scheduler.scheduleWithFixedDelay(
+          compactionDriver::tick, 0, compactionInterval.toMillis(), TimeUnit.MILLISECONDS);
       for (int round = 0; round < ROUNDS; round++) {
         caches.forEach(ListWatchIT::listAndWatch);
-        caches.forEach(cache -> awaitBookmarksAndCompaction(cache, compactor));
-        caches.forEach(ListWatchReflector::drop);
+        caches.forEach(cache -> awaitProgressAndCompaction(cache, compactionDriver));
+        caches.forEach(ListWatchReflector::disconnect);
         for (int i = 0; i < caches.size(); i++) {
-          missTooMuch(caches.get(i), cluster.client(i), compactor);
+          resumeAfterCompaction(caches.get(i), cluster.client(i), compactionDriver);
         }
       }
       caches.forEach(ListWatchIT::listAndWatch);
       changes = writers.stop();
     } finally {
-      clock.shutdownNow();
+      scheduler.shutdownNow();
     }
-    assertEquals("", compactor.refusal());
-    long end = finish(cluster.client(0));
-    witness.awaitRevision(0, end);
-    EventLog log = new EventLog(witness.events(0));
+    assertEquals("", compactionDriver.lastError());
+    long end = writeLastKeyAndDrain(cluster.client(0));
+    historyWatch.awaitRevision(0, end);
+    EventLog log = new EventLog(historyWatch.events(0));
     assertEquals(List.of(), log.violations());
-    assertGuardsHeld(log, changes);
+    assertComparisonsHeld(log, changes);
     for (ListWatchReflector cache : caches) {
-      judge(cache, log, end);
+      assertMatchesLog(cache, log, end);
     }
     for (MemberClient member : cluster.clients()) {
-      assertEquals(caches.get(0).objects(), stored(member, end));
+      assertEquals(caches.get(0).objects(), readAll(member, end));
     }
   }
 
@@ -118,9 +118,9 @@ class ListWatchIT {
       for (int i = from; i < Math.min(from + TXN_OPERATIONS, OBJECTS); i++) {
         ByteString key = CompareAndSwapWriters.key(PREFIX, i);
         create.mergeFrom(
-            CompareAndSwapWriters.guarded(key, 0, CompareAndSwapWriters.put(key, (byte) 0)));
+            CompareAndSwapWriters.compareAndSwap(key, 0, CompareAndSwapWriters.put(key, (byte) 0)));
       }
-      assertTrue(member.txn(create.build()).answer().getSucceeded(), "created once");
+      assertTrue(member.txn(create.build()).orThrow().getSucceeded(), "created once");
     }
   }
 
@@ -130,63 +130,66 @@ class ListWatchIT {
   }
 
   /** Live watches don't mind compaction; one that lags behind it has to list again. */
-  private void awaitBookmarksAndCompaction(ListWatchReflector cache, CompactionDriver compactor) {
+  private void awaitProgressAndCompaction(
+      ListWatchReflector cache, CompactionDriver compactionDriver) {
     Await.until(
-        BOOKMARKS + " bookmarks, and a compaction beyond the list",
-        patience,
+        PROGRESS_NOTIFICATIONS + " bookmarks, and a compaction beyond the list",
+        timeout,
         () -> {
           listAgainIfCanceled(cache);
-          return bookmarks(cache.responses()) >= BOOKMARKS
-              && compactor.compacted() > cache.revision();
+          return progressNotifyCount(cache.responses()) >= PROGRESS_NOTIFICATIONS
+              && compactionDriver.compactRevision() > cache.revision();
         });
   }
 
   private static void listAgainIfCanceled(ListWatchReflector cache) {
     if (cache.isCanceled()) {
-      cache.drop();
+      cache.disconnect();
       listAndWatch(cache);
     }
   }
 
-  private static long bookmarks(List<WatchResponse> responses) {
+  private static long progressNotifyCount(List<WatchResponse> responses) {
     return responses.stream().filter(response -> response.getWatchId() == -1).count();
   }
 
   /** Comes back after a compaction of what it has not seen, and is told. */
-  private void missTooMuch(
-      ListWatchReflector cache, MemberClient member, CompactionDriver compactor) {
+  private void resumeAfterCompaction(
+      ListWatchReflector cache, MemberClient member, CompactionDriver compactionDriver) {
     long needed = cache.revision() + 1;
     Await.until(
         "a compaction of what the cache has not seen",
-        patience,
-        () -> compactor.compacted() > needed && !ReplicaStates.readableLocally(member, needed));
+        timeout,
+        () ->
+            compactionDriver.compactRevision() > needed
+                && !ReplicaStates.isReadableLocally(member, needed));
     cache.watch();
-    Await.until("a cancel", patience, cache::isCanceled);
+    Await.until("a cancel", timeout, cache::isCanceled);
     WatchResponse cancel =
         cache.responses().stream().filter(WatchResponse::getCanceled).findFirst().orElseThrow();
     assertTrue(cancel.getCompactRevision() > needed, cancel::toString);
     assertEquals("", cancel.getCancelReason());
-    cache.drop();
+    cache.disconnect();
     assertEquals(needed - 1, cache.revision());
   }
 
   /** The last change that caches wait for. */
-  private long finish(MemberClient member) {
-    long end = member.put(PREFIX + "last", "").answer().getHeader().getRevision();
+  private long writeLastKeyAndDrain(MemberClient member) {
+    long end = member.put(PREFIX + "last", "").orThrow().getHeader().getRevision();
     for (ListWatchReflector cache : caches) {
       Await.until(
           "the last event",
-          patience,
+          timeout,
           () -> {
             listAgainIfCanceled(cache);
-            return cache.revision() >= end || seen(cache.responses()) >= end;
+            return cache.revision() >= end || lastEventRevision(cache.responses()) >= end;
           });
-      cache.drop();
+      cache.disconnect();
     }
     return end;
   }
 
-  private static long seen(List<WatchResponse> responses) {
+  private static long lastEventRevision(List<WatchResponse> responses) {
     return responses.stream()
         .flatMap(response -> response.getEventsList().stream())
         .mapToLong(event -> event.getKv().getModRevision())
@@ -195,7 +198,8 @@ class ListWatchIT {
   }
 
   /** Every acknowledged change is the event at its revision, of the object it was guarded by. */
-  private static void assertGuardsHeld(EventLog log, List<CompareAndSwapWriters.Change> changes) {
+  private static void assertComparisonsHeld(
+      EventLog log, List<CompareAndSwapWriters.Change> changes) {
     assertTrue(changes.size() > 100, () -> "only " + changes.size() + " changes");
     for (CompareAndSwapWriters.Change change : changes) {
       List<Event> events = log.eventsAt(change.revision());
@@ -203,19 +207,21 @@ class ListWatchIT {
       assertEquals(change.key(), events.get(0).getKv().getKey());
       String key = change.key().toStringUtf8();
       Optional<KeyValue> before = log.stateAt(key, change.revision() - 1);
-      assertEquals(change.expectedMod(), before.map(KeyValue::getModRevision).orElse(0L), key);
+      assertEquals(
+          change.expectedModRevision(), before.map(KeyValue::getModRevision).orElse(0L), key);
     }
   }
 
-  private static void judge(ListWatchReflector cache, EventLog log, long end) {
-    assertEquals(List.of(), cache.faults());
+  private static void assertMatchesLog(ListWatchReflector cache, EventLog log, long end) {
+    assertEquals(List.of(), cache.violations());
     assertTrue(cache.listings().size() > ROUNDS, "a list for each time it was away");
     for (ListWatchReflector.Listing listing : cache.listings()) {
       assertEquals(stateAt(log, listing.revision()), listing.objects());
     }
-    for (ListWatchReflector.CompletedWatch watched : cache.watches()) {
+    for (ListWatchReflector.CompletedWatch completedWatch : cache.watches()) {
       assertEquals(
-          List.of(), WatchChecker.check(log, watched.request(), 0, watched.responses(), 0));
+          List.of(),
+          WatchChecker.check(log, completedWatch.request(), 0, completedWatch.responses(), 0));
     }
     assertEquals(end, cache.revision());
     assertEquals(log.finalState(), cache.objects());
@@ -237,9 +243,9 @@ class ListWatchIT {
     return state;
   }
 
-  private Map<ByteString, KeyValue> stored(MemberClient member, long revision) {
+  private Map<ByteString, KeyValue> readAll(MemberClient member, long revision) {
     Await.until(
-        "revision " + revision, patience, () -> ReplicaStates.localRevision(member) >= revision);
+        "revision " + revision, timeout, () -> ReplicaStates.localRevision(member) >= revision);
     Map<ByteString, KeyValue> objects = new HashMap<>();
     member
         .range(
@@ -249,9 +255,9 @@ class ListWatchIT {
                 .setRevision(revision)
                 .setSerializable(true)
                 .build())
-        .answer()
+        .orThrow()
         .getKvsList()
-        .forEach(pair -> objects.put(pair.getKey(), pair));
+        .forEach(keyValue -> objects.put(keyValue.getKey(), keyValue));
     return objects;
   }
 }

@@ -24,8 +24,8 @@ import org.jspecify.annotations.Nullable;
  * The test's thread owns it; progress may be requested by any thread.
  */
 final class ListWatchReflector implements AutoCloseable {
-  private static final int PAGE = 500;
-  private static final Duration ENDED = Duration.ofSeconds(30);
+  private static final int PAGE_SIZE = 500;
+  private static final Duration STREAM_END_TIMEOUT = Duration.ofSeconds(30);
 
   /** A complete list. */
   record Listing(long revision, Map<ByteString, KeyValue> objects) {}
@@ -38,7 +38,7 @@ final class ListWatchReflector implements AutoCloseable {
   private final Map<ByteString, KeyValue> objects = new HashMap<>();
   private final List<Listing> listings = new ArrayList<>();
   private final List<CompletedWatch> watches = new ArrayList<>();
-  private final List<String> faults = new ArrayList<>();
+  private final List<String> violations = new ArrayList<>();
   private long revision;
   private @Nullable WatchCreateRequest request;
   private volatile @Nullable WatchProbe stream;
@@ -59,59 +59,59 @@ final class ListWatchReflector implements AutoCloseable {
   private boolean listOnce() {
     Map<ByteString, KeyValue> listed = new HashMap<>();
     ByteString from = ByteString.copyFromUtf8(prefix);
-    long pinned = 0;
+    long listRevision = 0;
     long remaining = -1;
     while (true) {
-      CallResult<RangeResponse> attempt = member.range(page(from, pinned));
-      if (!attempt.answered() && pinned > 0 && isCompacted(attempt)) {
+      CallResult<RangeResponse> callResult = member.range(pageRequest(from, listRevision));
+      if (!callResult.isSuccess() && listRevision > 0 && isCompacted(callResult)) {
         return false;
       }
-      RangeResponse answer = attempt.answer();
-      if (pinned == 0) {
-        pinned = answer.getHeader().getRevision();
-        remaining = answer.getCount();
+      RangeResponse response = callResult.orThrow();
+      if (listRevision == 0) {
+        listRevision = response.getHeader().getRevision();
+        remaining = response.getCount();
       }
-      if (answer.getCount() != remaining) {
-        faults.add("count " + answer.getCount() + " instead of " + remaining);
+      if (response.getCount() != remaining) {
+        violations.add("count " + response.getCount() + " instead of " + remaining);
       }
-      if (answer.getKvsCount() != Math.min(PAGE, remaining)) {
-        faults.add("page of " + answer.getKvsCount() + " when " + remaining + " remained");
+      if (response.getKvsCount() != Math.min(PAGE_SIZE, remaining)) {
+        violations.add("page of " + response.getKvsCount() + " when " + remaining + " remained");
       }
-      remaining -= answer.getKvsCount();
-      if (answer.getMore() != (remaining > 0)) {
-        faults.add("more=" + answer.getMore() + " when " + remaining + " remained");
+      remaining -= response.getKvsCount();
+      if (response.getMore() != (remaining > 0)) {
+        violations.add("more=" + response.getMore() + " when " + remaining + " remained");
       }
-      for (KeyValue object : answer.getKvsList()) {
+      for (KeyValue object : response.getKvsList()) {
         listed.put(object.getKey(), object);
         from = object.getKey().concat(ByteString.copyFrom(new byte[] {0}));
       }
-      if (!answer.getMore()) {
-        listings.add(new Listing(pinned, listed));
+      if (!response.getMore()) {
+        listings.add(new Listing(listRevision, listed));
         objects.clear();
         objects.putAll(listed);
-        revision = pinned;
+        revision = listRevision;
         return true;
       }
     }
   }
 
-  private static boolean isCompacted(CallResult<?> attempt) {
-    return attempt
-        .outcome()
+  private static boolean isCompacted(CallResult<?> callResult) {
+    return callResult
+        .describe()
         .equals(
             Status.Code.OUT_OF_RANGE + " etcdserver: mvcc: required revision has been compacted");
   }
 
-  private RangeRequest page(ByteString from, long pinned) {
+  private RangeRequest pageRequest(ByteString from, long listRevision) {
     return RangeRequest.newBuilder()
         .setKey(from)
-        .setRangeEnd(ByteString.copyFromUtf8(end()))
-        .setLimit(PAGE)
-        .setRevision(pinned)
+        .setRangeEnd(ByteString.copyFromUtf8(rangeEnd()))
+        .setLimit(PAGE_SIZE)
+        .setRevision(listRevision)
         .build();
   }
 
-  private String end() {
+  private String rangeEnd() {
     int last = prefix.length() - 1;
     return prefix.substring(0, last) + (char) (prefix.charAt(last) + 1);
   }
@@ -119,7 +119,7 @@ final class ListWatchReflector implements AutoCloseable {
   /** Opens a stream with one watch from the revision after the cache's. */
   void watch() {
     WatchCreateRequest create =
-        WatchProbe.request(prefix, end(), revision + 1).setPrevKv(true).build();
+        WatchProbe.request(prefix, rangeEnd(), revision + 1).setPrevKv(true).build();
     request = create;
     WatchProbe opened = member.watch();
     opened.create(create);
@@ -147,7 +147,7 @@ final class ListWatchReflector implements AutoCloseable {
   }
 
   /** Ends the stream, as a broken connection would, and takes in what came on it. */
-  void drop() {
+  void disconnect() {
     WatchProbe current = stream;
     WatchCreateRequest created = request;
     if (current == null || created == null) {
@@ -157,14 +157,14 @@ final class ListWatchReflector implements AutoCloseable {
       stream = null;
       current.close();
     }
-    current.awaitEnd(ENDED);
-    List<WatchResponse> responses = ofWatch(current.responses());
-    responses.forEach(this::takeIn);
+    current.awaitEnd(STREAM_END_TIMEOUT);
+    List<WatchResponse> responses = withoutProgressAfterCancel(current.responses());
+    responses.forEach(this::apply);
     watches.add(new CompletedWatch(created, responses));
   }
 
   /** Without what tells of the whole stream after its only watch was cancelled. */
-  private static List<WatchResponse> ofWatch(List<WatchResponse> responses) {
+  private static List<WatchResponse> withoutProgressAfterCancel(List<WatchResponse> responses) {
     List<WatchResponse> own = new ArrayList<>();
     boolean canceled = false;
     for (WatchResponse response : responses) {
@@ -176,7 +176,7 @@ final class ListWatchReflector implements AutoCloseable {
     return own;
   }
 
-  private void takeIn(WatchResponse response) {
+  private void apply(WatchResponse response) {
     for (Event event : response.getEventsList()) {
       KeyValue object = event.getKv();
       if (event.getType() == Event.EventType.DELETE) {
@@ -186,10 +186,10 @@ final class ListWatchReflector implements AutoCloseable {
       }
       revision = object.getModRevision();
     }
-    boolean bookmark =
+    boolean isProgressNotify =
         response.getEventsCount() == 0 && !response.getCreated() && !response.getCanceled();
-    if (bookmark && response.getHeader().getRevision() < revision) {
-      faults.add("progress " + response.getHeader().getRevision() + " after event " + revision);
+    if (isProgressNotify && response.getHeader().getRevision() < revision) {
+      violations.add("progress " + response.getHeader().getRevision() + " after event " + revision);
     }
   }
 
@@ -211,8 +211,8 @@ final class ListWatchReflector implements AutoCloseable {
   }
 
   /** Pages and bookmarks that aren't what was promised. */
-  List<String> faults() {
-    return List.copyOf(faults);
+  List<String> violations() {
+    return List.copyOf(violations);
   }
 
   @Override

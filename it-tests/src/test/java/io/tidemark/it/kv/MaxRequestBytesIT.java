@@ -17,25 +17,25 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 /** {@code --max-request-bytes} limits client requests, not what is replicated or read back. */
 @Tag("kv")
 class MaxRequestBytesIT {
-  private static final int FLAG_MAX = 16 << 20;
+  private static final int MAX_FLAG_VALUE = 16 << 20;
 
-  @RegisterExtension final ClustersExtension clusters = ClustersExtension.perTest();
+  @RegisterExtension final ClustersExtension clustersExtension = ClustersExtension.perTest();
 
   @Test
   void membersWithTheDefaultLimitReplicateAndReplayTheLargestRequest() {
-    String raised = "--max-request-bytes=" + FLAG_MAX;
+    String raised = "--max-request-bytes=" + MAX_FLAG_VALUE;
     ProcessCluster cluster =
-        clusters.closing(
+        clustersExtension.register(
             ClusterSpec.of(2)
                 .start(spec -> spec.name().equals("m0") ? spec.withFlags(raised) : spec));
-    ByteString value = ByteString.copyFrom(new byte[FLAG_MAX - 100]);
+    ByteString value = ByteString.copyFrom(new byte[MAX_FLAG_VALUE - 100]);
     PutRequest put =
         PutRequest.newBuilder().setKey(ByteString.copyFromUtf8("k")).setValue(value).build();
-    long revision = cluster.client(0).put(put).answer().getHeader().getRevision();
+    long revision = cluster.client(0).put(put).orThrow().getHeader().getRevision();
 
     restartWithTheDefaultLimit(cluster);
     for (MemberClient client : cluster.clients()) {
-      var stored = client.get("k").answer().getKvs(0);
+      var stored = client.get("k").orThrow().getKvs(0);
       assertEquals(revision, stored.getModRevision());
       assertEquals(value.size(), stored.getValue().size());
     }
@@ -44,7 +44,7 @@ class MaxRequestBytesIT {
   private static void restartWithTheDefaultLimit(ProcessCluster cluster) {
     cluster.kill(0);
     MemberSpec spec = cluster.member(0).spec();
-    cluster.member(0).respec(spec.among(spec.initialCluster(), List.of()));
+    cluster.member(0).setSpec(spec.withInitialCluster(spec.initialCluster(), List.of()));
     cluster.restart(0);
     cluster.awaitLeader();
   }

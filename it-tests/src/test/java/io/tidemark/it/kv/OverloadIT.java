@@ -52,7 +52,7 @@ class OverloadIT {
   private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
   /** Enough to wait for one stalled client to be disconnected, but not for many in turn. */
-  private static final Duration UNDELAYED = Duration.ofSeconds(20);
+  private static final Duration SHORT_TIMEOUT = Duration.ofSeconds(20);
 
   @RegisterExtension static final ClustersExtension CLUSTERS = ClustersExtension.perClass();
 
@@ -66,7 +66,7 @@ class OverloadIT {
 
   @Test
   void aBurstOnOneConnectionSucceeds() {
-    MemberClient client = cluster.client(0).patient(TIMEOUT);
+    MemberClient client = cluster.client(0).withTimeout(TIMEOUT);
     assertEquals(ALL_OK, concurrently(i -> outcome(client.put(put("one/" + i)))));
   }
 
@@ -77,7 +77,7 @@ class OverloadIT {
         concurrently(
             i -> {
               try (MemberClient client = MemberClient.connect(port())) {
-                return outcome(client.patient(TIMEOUT).put(put("many/" + i)));
+                return outcome(client.withTimeout(TIMEOUT).put(put("many/" + i)));
               }
             }));
   }
@@ -106,9 +106,9 @@ class OverloadIT {
   @Test
   void aClientThatStopsReadingIsDisconnectedAndStarvesNoOther() throws Exception {
     MemberClient client = cluster.client(0);
-    client.put("small/a", "v").answer();
+    client.put("small/a", "v").orThrow();
     for (int i = 0; i < 3; i++) {
-      client.put(put("large/" + i)).answer();
+      client.put(put("large/" + i)).orThrow();
     }
     ManagedChannel stalled =
         NettyChannelBuilder.forAddress("127.0.0.1", port())
@@ -116,14 +116,14 @@ class OverloadIT {
             .flowControlWindow(64 * 1024)
             .build();
     try {
-      CompletableFuture<Void> responding = new CompletableFuture<>();
+      CompletableFuture<Void> headersReceived = new CompletableFuture<>();
       for (int i = 0; i < CONCURRENCY; i++) {
-        startUnreadRange(stalled, "large", responding);
+        startUnreadRange(stalled, "large", headersReceived);
       }
-      responding.get(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
+      headersReceived.get(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
 
-      assertEquals(1, client.range(prefix("small")).answer().getKvsCount());
-      assertEquals(3, client.range(prefix("large")).answer().getKvsCount());
+      assertEquals(1, client.range(prefix("small")).orThrow().getKvsCount());
+      assertEquals(3, client.range(prefix("large")).orThrow().getKvsCount());
       Await.until(
           "the stalled client to be disconnected",
           TIMEOUT,
@@ -143,8 +143,9 @@ class OverloadIT {
         stalled.add(new Socket(InetAddress.getLoopbackAddress(), port()));
         stalled.get(i).getOutputStream().write(start);
       }
-      cluster.client(0).put("after", "the stalled requests").answer();
-      assertEquals("OK", outcome(cluster.client(0).patient(UNDELAYED).put(put("undelayed"))));
+      cluster.client(0).put("after", "the stalled requests").orThrow();
+      assertEquals(
+          "OK", outcome(cluster.client(0).withTimeout(SHORT_TIMEOUT).put(put("undelayed"))));
     } finally {
       for (Socket socket : stalled) {
         socket.close();
@@ -153,11 +154,11 @@ class OverloadIT {
   }
 
   @Test
-  void otherCallsOnItsConnectionDoNotExcuseAnUnreadResponse() throws Exception {
-    MemberClient client = cluster.client(0).patient(UNDELAYED);
-    client.put("busy/a", "v".repeat(8000)).answer();
+  void stalledResponseIsDroppedDespiteOtherCallsOnItsConnection() throws Exception {
+    MemberClient client = cluster.client(0).withTimeout(SHORT_TIMEOUT);
+    client.put("busy/a", "v".repeat(8000)).orThrow();
     for (int i = 0; i < 24; i++) { // two such responses exceed the capacity
-      client.put(put("huge/" + i)).answer();
+      client.put(put("huge/" + i)).orThrow();
     }
     ManagedChannel stalled =
         NettyChannelBuilder.forAddress("127.0.0.1", port())
@@ -166,16 +167,16 @@ class OverloadIT {
             .build();
     ScheduledExecutorService timer = Executors.newSingleThreadScheduledExecutor();
     try {
-      CompletableFuture<Void> responding = new CompletableFuture<>();
-      startUnreadRange(stalled, "huge", responding);
-      responding.get(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
+      CompletableFuture<Void> headersReceived = new CompletableFuture<>();
+      startUnreadRange(stalled, "huge", headersReceived);
+      headersReceived.get(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
       var unused =
           timer.scheduleWithFixedDelay(
               () -> KVGrpc.newBlockingStub(stalled).range(prefix("busy")),
               0,
               100,
               TimeUnit.MILLISECONDS);
-      assertEquals(24, client.range(prefix("huge")).answer().getKvsCount());
+      assertEquals(24, client.range(prefix("huge")).orThrow().getKvsCount());
     } finally {
       timer.shutdownNow();
       stalled.shutdownNow();
@@ -184,13 +185,13 @@ class OverloadIT {
 
   /** A range whose response is never requested, so that its flow-control window stays closed. */
   private static void startUnreadRange(
-      ManagedChannel channel, String directory, CompletableFuture<Void> responding) {
+      ManagedChannel channel, String directory, CompletableFuture<Void> headersReceived) {
     var call = channel.newCall(KVGrpc.getRangeMethod(), CallOptions.DEFAULT);
     call.start(
         new ClientCall.Listener<>() {
           @Override
           public void onHeaders(Metadata headers) {
-            responding.complete(null);
+            headersReceived.complete(null);
           }
         },
         new Metadata());
@@ -212,8 +213,8 @@ class OverloadIT {
     }
   }
 
-  private static String outcome(CallResult<?> attempt) {
-    return attempt.answered() ? "OK" : attempt.outcome();
+  private static String outcome(CallResult<?> callResult) {
+    return callResult.isSuccess() ? "OK" : callResult.describe();
   }
 
   private static int port() {

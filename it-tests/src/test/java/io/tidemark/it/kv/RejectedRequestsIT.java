@@ -42,27 +42,27 @@ class RejectedRequestsIT {
       "OUT_OF_RANGE etcdserver: mvcc: required revision is a future revision";
 
   private static ProcessCluster cluster;
-  private static long compacted;
+  private static long compactRevision;
   private long before;
 
   @BeforeAll
   static void start() {
     cluster = CLUSTERS.start(ClusterSpec.of(3));
     MemberClient client = cluster.client(0);
-    client.put("kept", "1").answer();
-    client.put("kept", "2").answer();
-    compacted = client.put("kept", "3").answer().getHeader().getRevision();
-    client.put("kept", "4").answer();
-    client.compact(compacted).answer();
+    client.put("kept", "1").orThrow();
+    client.put("kept", "2").orThrow();
+    compactRevision = client.put("kept", "3").orThrow().getHeader().getRevision();
+    client.put("kept", "4").orThrow();
+    client.compact(compactRevision).orThrow();
   }
 
   @BeforeEach
-  void noteRevision() {
+  void recordRevision() {
     before = revision();
   }
 
   @AfterEach
-  void nothingChanged() {
+  void assertRevisionUnchanged() {
     assertEquals(before, revision());
     for (MemberClient client : cluster.clients()) {
       Await.until(
@@ -72,7 +72,7 @@ class RejectedRequestsIT {
   }
 
   private static long revision() {
-    return cluster.client(0).get("kept").answer().getHeader().getRevision();
+    return cluster.client(0).get("kept").orThrow().getHeader().getRevision();
   }
 
   private static ByteString bytes(String text) {
@@ -87,22 +87,23 @@ class RejectedRequestsIT {
     return RequestOp.newBuilder().setRequestPut(put(key)).build();
   }
 
-  private static void refused(
+  private static void assertRejected(
       int member, String outcome, Function<MemberClient, CallResult<?>> call) {
-    assertEquals(outcome, call.apply(cluster.client(member)).outcome());
+    assertEquals(outcome, call.apply(cluster.client(member)).describe());
   }
 
   @ParameterizedTest
   @ValueSource(ints = {0, 1, 2})
   void emptyKey(int member) {
-    refused(member, EMPTY_KEY, client -> client.put(put("")));
-    refused(member, EMPTY_KEY, client -> client.range(RangeRequest.getDefaultInstance()));
-    refused(member, EMPTY_KEY, client -> client.delete(DeleteRangeRequest.getDefaultInstance()));
-    refused(
+    assertRejected(member, EMPTY_KEY, client -> client.put(put("")));
+    assertRejected(member, EMPTY_KEY, client -> client.range(RangeRequest.getDefaultInstance()));
+    assertRejected(
+        member, EMPTY_KEY, client -> client.delete(DeleteRangeRequest.getDefaultInstance()));
+    assertRejected(
         member,
         EMPTY_KEY,
         client -> client.txn(TxnRequest.newBuilder().addSuccess(putOp("")).build()));
-    refused(
+    assertRejected(
         member,
         EMPTY_KEY,
         client ->
@@ -118,8 +119,8 @@ class RejectedRequestsIT {
   void unknownLease(int member) {
     String notFound = "NOT_FOUND etcdserver: requested lease not found";
     PutRequest leased = put("a").toBuilder().setLease(0x7777).build();
-    refused(member, notFound, client -> client.put(leased));
-    refused(
+    assertRejected(member, notFound, client -> client.put(leased));
+    assertRejected(
         member,
         notFound,
         client ->
@@ -133,15 +134,15 @@ class RejectedRequestsIT {
   @ParameterizedTest
   @ValueSource(ints = {0, 1, 2})
   void contradictoryPut(int member) {
-    refused(
+    assertRejected(
         member,
         "INVALID_ARGUMENT etcdserver: value is provided",
         client -> client.put(put("kept").toBuilder().setIgnoreValue(true).build()));
-    refused(
+    assertRejected(
         member,
         "INVALID_ARGUMENT etcdserver: lease is provided",
         client -> client.put(put("kept").toBuilder().setIgnoreLease(true).setLease(5).build()));
-    refused(
+    assertRejected(
         member,
         "INVALID_ARGUMENT etcdserver: key not found",
         client ->
@@ -153,7 +154,7 @@ class RejectedRequestsIT {
   @ValueSource(ints = {0, 1, 2})
   void overTheSizeLimit(int member) {
     ByteString value = ByteString.copyFrom(new byte[1572864]);
-    refused(
+    assertRejected(
         member,
         "INVALID_ARGUMENT etcdserver: request is too large",
         client -> client.put(put("big").toBuilder().setValue(value).build()));
@@ -168,8 +169,8 @@ class RejectedRequestsIT {
       txn.addSuccess(putOp("key" + i));
       compares.addCompare(Compare.newBuilder().setKey(bytes("key" + i)));
     }
-    refused(member, TOO_MANY_OPS, client -> client.txn(txn.build()));
-    refused(member, TOO_MANY_OPS, client -> client.txn(compares.build()));
+    assertRejected(member, TOO_MANY_OPS, client -> client.txn(txn.build()));
+    assertRejected(member, TOO_MANY_OPS, client -> client.txn(compares.build()));
   }
 
   @ParameterizedTest
@@ -177,7 +178,7 @@ class RejectedRequestsIT {
   void duplicateKey(int member) {
     TxnRequest twice =
         TxnRequest.newBuilder().addFailure(putOp("a")).addFailure(putOp("a")).build();
-    refused(member, DUPLICATE_KEY, client -> client.txn(twice));
+    assertRejected(member, DUPLICATE_KEY, client -> client.txn(twice));
     TxnRequest inDeleted =
         TxnRequest.newBuilder()
             .addSuccess(putOp("ab"))
@@ -186,7 +187,7 @@ class RejectedRequestsIT {
                     .setRequestDeleteRange(
                         DeleteRangeRequest.newBuilder().setKey(bytes("a")).setRangeEnd(bytes("b"))))
             .build();
-    refused(member, DUPLICATE_KEY, client -> client.txn(inDeleted));
+    assertRejected(member, DUPLICATE_KEY, client -> client.txn(inDeleted));
     TxnRequest nested =
         TxnRequest.newBuilder()
             .addSuccess(putOp("a"))
@@ -194,7 +195,7 @@ class RejectedRequestsIT {
                 RequestOp.newBuilder()
                     .setRequestTxn(TxnRequest.newBuilder().addFailure(putOp("a"))))
             .build();
-    refused(member, DUPLICATE_KEY, client -> client.txn(nested));
+    assertRejected(member, DUPLICATE_KEY, client -> client.txn(nested));
   }
 
   @ParameterizedTest
@@ -202,32 +203,32 @@ class RejectedRequestsIT {
   void futureRevision(int member) {
     RangeRequest range =
         RangeRequest.newBuilder().setKey(bytes("kept")).setRevision(before + 1).build();
-    refused(member, FUTURE, client -> client.range(range));
-    refused(
+    assertRejected(member, FUTURE, client -> client.range(range));
+    assertRejected(
         member, FUTURE, client -> client.range(range.toBuilder().setRevision(1L << 40).build()));
-    refused(member, FUTURE, client -> client.compact(before + 1));
+    assertRejected(member, FUTURE, client -> client.compact(before + 1));
   }
 
   @ParameterizedTest
   @ValueSource(ints = {0, 1, 2})
   void compactedRevision(int member) {
     RangeRequest range =
-        RangeRequest.newBuilder().setKey(bytes("kept")).setRevision(compacted - 1).build();
-    refused(member, COMPACTED, client -> client.range(range));
-    refused(
+        RangeRequest.newBuilder().setKey(bytes("kept")).setRevision(compactRevision - 1).build();
+    assertRejected(member, COMPACTED, client -> client.range(range));
+    assertRejected(
         member, COMPACTED, client -> client.range(range.toBuilder().setSerializable(true).build()));
-    refused(member, COMPACTED, client -> client.compact(compacted));
-    RangeRequest allowed = range.toBuilder().setRevision(compacted).build();
+    assertRejected(member, COMPACTED, client -> client.compact(compactRevision));
+    RangeRequest allowed = range.toBuilder().setRevision(compactRevision).build();
     assertEquals(
-        "3", cluster.client(member).range(allowed).answer().getKvs(0).getValue().toStringUtf8());
+        "3", cluster.client(member).range(allowed).orThrow().getKvs(0).getValue().toStringUtf8());
   }
 
   /** etcd 18667: the put before the refused read must not stay, on no member. */
   @ParameterizedTest
   @ValueSource(ints = {0, 1, 2})
-  void refusedReadInsideAWritingTxn(int member) {
-    refused(member, FUTURE, client -> client.txn(putThenRead(before + 100)));
-    refused(member, COMPACTED, client -> client.txn(putThenRead(compacted - 1)));
+  void rejectedReadInsideWriteTxn(int member) {
+    assertRejected(member, FUTURE, client -> client.txn(putThenRead(before + 100)));
+    assertRejected(member, COMPACTED, client -> client.txn(putThenRead(compactRevision - 1)));
   }
 
   private static TxnRequest putThenRead(long revision) {

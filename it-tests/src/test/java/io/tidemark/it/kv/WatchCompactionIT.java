@@ -28,36 +28,36 @@ class WatchCompactionIT {
   @RegisterExtension static final ClustersExtension CLUSTERS = ClustersExtension.perClass();
 
   private static ProcessCluster cluster;
-  private static long deleted;
-  private static long last;
+  private static long deleteRevision;
+  private static long lastRevision;
 
   /** The compact revision is that of a delete. */
   @BeforeAll
   static void start() {
     cluster = CLUSTERS.start(ClusterSpec.of(3));
     MemberClient client = cluster.client(0);
-    client.put("a", "1").answer();
-    client.put("b", "1").answer();
-    deleted = client.delete("a").answer().getHeader().getRevision();
-    last = client.put("b", "2").answer().getHeader().getRevision();
-    client.compact(deleted).answer();
+    client.put("a", "1").orThrow();
+    client.put("b", "1").orThrow();
+    deleteRevision = client.delete("a").orThrow().getHeader().getRevision();
+    lastRevision = client.put("b", "2").orThrow().getHeader().getRevision();
+    client.compact(deleteRevision).orThrow();
     for (MemberClient member : cluster.clients()) {
       Await.until(
           "the compaction on every member",
-          WatchProbe.PATIENCE,
-          () -> !ReplicaStates.readableLocally(member, deleted - 1));
+          WatchProbe.DEFAULT_TIMEOUT,
+          () -> !ReplicaStates.isReadableLocally(member, deleteRevision - 1));
     }
   }
 
   @ParameterizedTest
   @ValueSource(ints = {0, 1, 2})
-  void startBelowIsCreatedThenCancelled(int member) {
+  void watchBelowCompactRevisionIsCreatedThenCanceled(int member) {
     try (WatchProbe probe = cluster.client(member).watch()) {
       probe.create("a", "", 2).create("b", "", 0);
       assertEquals(0, probe.awaitCreated(0).getWatchId());
       WatchResponse cancel = probe.await("cancel", WatchResponse::getCanceled);
       assertEquals(0, cancel.getWatchId());
-      assertEquals(deleted, cancel.getCompactRevision());
+      assertEquals(deleteRevision, cancel.getCompactRevision());
       assertEquals("", cancel.getCancelReason());
       assertEquals(0, cancel.getEventsCount());
       if (cluster.product() == Product.TIDEMARK) {
@@ -71,54 +71,56 @@ class WatchCompactionIT {
   /** etcd 18089. */
   @ParameterizedTest
   @ValueSource(ints = {0, 1, 2})
-  void startAtShowsTheDeleteAtThatRevision(int member) {
-    assertShowsDelete(member);
+  void watchAtCompactRevisionDeliversDelete(int member) {
+    assertDeliversDelete(member);
   }
 
   /** etcd 19179: the same after a restart of the member. */
   @ParameterizedTest
   @ValueSource(ints = {0, 1, 2})
-  void startAtShowsTheDeleteAfterARestart(int member) {
+  void watchAtCompactRevisionDeliversDeleteAfterRestart(int member) {
     cluster.kill(member);
     cluster.restart(member);
-    assertShowsDelete(member);
+    assertDeliversDelete(member);
   }
 
-  private static void assertShowsDelete(int member) {
+  private static void assertDeliversDelete(int member) {
     try (WatchProbe probe = cluster.client(member).watch()) {
-      probe.create("", "\0", deleted);
+      probe.create("", "\0", deleteRevision);
       List<Event> events = probe.awaitEvents(0, 2);
       assertEquals(Event.EventType.DELETE, events.get(0).getType());
       assertEquals("a", events.get(0).getKv().getKey().toStringUtf8());
-      assertEquals(deleted, events.get(0).getKv().getModRevision());
-      assertEquals(last, events.get(1).getKv().getModRevision());
+      assertEquals(deleteRevision, events.get(0).getKv().getModRevision());
+      assertEquals(lastRevision, events.get(1).getKv().getModRevision());
     }
   }
 
   /** etcd 17529: none may turn silent, and none may hear it twice. */
   @ParameterizedTest
   @ValueSource(ints = {0, 1, 2})
-  void sixHundredWatchesBelowAreAllToldOnce(int member) {
+  void everyCompactedWatchIsCanceledExactlyOnce(int member) {
     int watches = 600;
     try (WatchProbe probe = cluster.client(member).watch()) {
       for (int i = 0; i < watches; i++) {
         probe.create("a", "", 2);
       }
       probe.awaitState(
-          "a cancel for each", all -> cancels(all) >= watches ? all : null, WatchProbe.PATIENCE);
+          "a cancel for each",
+          all -> cancelCount(all) >= watches ? all : null,
+          WatchProbe.DEFAULT_TIMEOUT);
       probe.create("b", "", 0);
       probe.awaitCreated(watches);
-      List<Long> told =
+      List<Long> canceledIds =
           probe.responses().stream()
               .filter(WatchResponse::getCanceled)
               .map(WatchResponse::getWatchId)
               .sorted()
               .collect(Collectors.toList());
-      assertEquals(IntStream.range(0, watches).mapToObj(i -> (long) i).toList(), told);
+      assertEquals(IntStream.range(0, watches).mapToObj(i -> (long) i).toList(), canceledIds);
     }
   }
 
-  private static long cancels(List<WatchResponse> responses) {
+  private static long cancelCount(List<WatchResponse> responses) {
     return responses.stream().filter(WatchResponse::getCanceled).count();
   }
 
@@ -126,13 +128,13 @@ class WatchCompactionIT {
   @ValueSource(ints = {0, 1, 2})
   void futureWatchIsSilentUntilItsRevision(int member) {
     MemberClient client = cluster.client(member);
-    long now = client.get("b").answer().getHeader().getRevision();
+    long now = client.get("b").orThrow().getHeader().getRevision();
     try (WatchProbe probe = client.watch()) {
       probe.create("future", "", now + 3);
       probe.awaitCreated(0);
-      client.put("future", "1").answer();
-      client.put("future", "2").answer();
-      client.put("future", "3").answer();
+      client.put("future", "1").orThrow();
+      client.put("future", "2").orThrow();
+      client.put("future", "3").orThrow();
       Event first = probe.awaitEvents(0, 1).get(0);
       assertEquals("3", first.getKv().getValue().toStringUtf8());
       assertEquals(now + 3, first.getKv().getModRevision());

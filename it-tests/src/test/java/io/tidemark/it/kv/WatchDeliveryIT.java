@@ -29,22 +29,22 @@ import org.junit.jupiter.params.provider.ValueSource;
 class WatchDeliveryIT {
   @RegisterExtension static final ClustersExtension CLUSTERS = ClustersExtension.perClass();
 
-  private static final Duration PATIENCE = WatchProbe.PATIENCE;
+  private static final Duration TIMEOUT = WatchProbe.DEFAULT_TIMEOUT;
 
   private static ProcessCluster cluster;
 
   @BeforeAll
   static void start() {
     cluster = CLUSTERS.start(ClusterSpec.of(3));
-    cluster.client(0).put("key0", "before").answer();
+    cluster.client(0).put("key0", "before").orThrow();
   }
 
   /** Watches of every shape on one stream. */
-  private static List<WatchCreateRequest> shapes(long history) {
+  private static List<WatchCreateRequest> watchVariants(long pastRevision) {
     return List.of(
         WatchProbe.request("key1", "", 0).setPrevKv(true).build(),
         WatchProbe.request("key", "kez", 0).build(),
-        WatchProbe.request("key2", "key4", history).setPrevKv(true).build(),
+        WatchProbe.request("key2", "key4", pastRevision).setPrevKv(true).build(),
         WatchProbe.request("key3", "\0", 2)
             .addFilters(WatchCreateRequest.FilterType.NODELETE)
             .build(),
@@ -52,48 +52,48 @@ class WatchDeliveryIT {
             .addFilters(WatchCreateRequest.FilterType.NOPUT)
             .setPrevKv(true)
             .build(),
-        WatchProbe.request("key0", "", history + 20).build(),
-        ReplicaStates.everythingFrom(2));
+        WatchProbe.request("key0", "", pastRevision + 20).build(),
+        ReplicaStates.watchAllFrom(2));
   }
 
   @ParameterizedTest
   @ValueSource(ints = {0, 1, 2})
-  void everyShapeOnOneStream(int member) {
+  void deliversToEveryKindOfWatchOnOneStream(int member) {
     try (WatchProbe probe = cluster.client(member).watch();
         KvWorkload load =
             KvWorkload.start("shape" + member + "-", cluster.clients(), 3, 5, member)) {
-      load.awaitChanges(50, PATIENCE);
-      List<WatchCreateRequest> requests = shapes(newest());
+      load.awaitChanges(50, TIMEOUT);
+      List<WatchCreateRequest> requests = watchVariants(currentRevision());
       for (int i = 0; i < requests.size(); i++) {
         probe.create(requests.get(i));
         assertEquals(i, probe.awaitCreated(i).getWatchId());
       }
-      load.awaitChanges(100, PATIENCE);
+      load.awaitChanges(100, TIMEOUT);
       load.stop();
-      judgeAll(probe, requests);
+      assertAllDelivered(probe, requests);
     }
   }
 
-  private static void judgeAll(WatchProbe probe, List<WatchCreateRequest> requests) {
-    long end = cluster.client(0).put("key1", "last").answer().getHeader().getRevision();
+  private static void assertAllDelivered(WatchProbe probe, List<WatchCreateRequest> requests) {
+    long end = cluster.client(0).put("key1", "last").orThrow().getHeader().getRevision();
     for (String key : List.of("key0", "key2", "key3")) {
       cluster.client(0).delete(key);
-      end = cluster.client(0).put(key, "last").answer().getHeader().getRevision();
+      end = cluster.client(0).put(key, "last").orThrow().getHeader().getRevision();
     }
-    int everything = requests.size() - 1;
-    probe.awaitRevision(everything, end);
+    int watchAllId = requests.size() - 1;
+    probe.awaitRevision(watchAllId, end);
     EventLog log = new EventLog(ReplicaStates.history(cluster.client(0), end));
     for (int i = 0; i < requests.size(); i++) {
-      long due = lastDue(log, requests.get(i), end);
-      if (due > 0) {
-        probe.awaitRevision(i, due);
+      long expectedRevision = lastExpectedRevision(log, requests.get(i), end);
+      if (expectedRevision > 0) {
+        probe.awaitRevision(i, expectedRevision);
       }
       HistoryAssertions.assertWatch(log, requests.get(i), i, probe, end);
     }
   }
 
   /** The newest revision that a watch has an event of, by the same rules as the judge's. */
-  private static long lastDue(EventLog log, WatchCreateRequest request, long end) {
+  private static long lastExpectedRevision(EventLog log, WatchCreateRequest request, long end) {
     boolean deletesOnly = request.getFiltersList().contains(WatchCreateRequest.FilterType.NOPUT);
     boolean putsOnly = request.getFiltersList().contains(WatchCreateRequest.FilterType.NODELETE);
     return log.events().stream()
@@ -117,19 +117,19 @@ class WatchDeliveryIT {
 
   @ParameterizedTest
   @ValueSource(ints = {0, 1, 2})
-  void bookmarksUnderWrites(int member) {
-    WatchCreateRequest request = ReplicaStates.everythingFrom(2);
+  void progressNotificationsUnderWrites(int member) {
+    WatchCreateRequest request = ReplicaStates.watchAllFrom(2);
     try (WatchProbe probe = cluster.client(member).watch();
         KvWorkload load =
             KvWorkload.start("mark" + member + "-", cluster.clients(), 3, 5, member)) {
       probe.create(request).create("key1", "", 0);
       probe.awaitCreated(1);
-      probe.awaitRevision(0, newest());
+      probe.awaitRevision(0, currentRevision());
       for (int n = 1; n <= 10; n++) {
-        awaitBookmarks(probe, n);
+        awaitProgressNotifications(probe, n);
       }
       load.stop();
-      long end = cluster.client(0).put("key1", "marked").answer().getHeader().getRevision();
+      long end = cluster.client(0).put("key1", "marked").orThrow().getHeader().getRevision();
       probe.awaitRevision(0, end);
       EventLog log = new EventLog(ReplicaStates.history(cluster.client(0), end));
       HistoryAssertions.assertWatch(log, request, 0, probe, end);
@@ -137,10 +137,10 @@ class WatchDeliveryIT {
   }
 
   /** Asks, as clients do, again and again until the stream answers for all its watches. */
-  private static void awaitBookmarks(WatchProbe probe, int count) {
+  private static void awaitProgressNotifications(WatchProbe probe, int count) {
     Await.until(
         count + " bookmarks of the whole stream",
-        PATIENCE,
+        TIMEOUT,
         () -> {
           probe.requestProgress();
           return probe.responses().stream().filter(r -> r.getWatchId() == -1).count() >= count;
@@ -149,56 +149,56 @@ class WatchDeliveryIT {
 
   @ParameterizedTest
   @ValueSource(ints = {0, 1, 2})
-  void bookmarkOnAQuietStreamIsTheNewestRevision(int member) {
+  void progressOnIdleStreamReportsCurrentRevision(int member) {
     MemberClient client = cluster.client(member);
-    long newest = client.put("quiet", "1").answer().getHeader().getRevision();
+    long newest = client.put("quiet", "1").orThrow().getHeader().getRevision();
     try (WatchProbe probe = client.watch()) {
       probe.create("quiet", "", 0);
       probe.awaitCreated(0);
-      awaitBookmarks(probe, 1);
-      WatchResponse bookmark = probe.await("bookmark", r -> r.getWatchId() == -1);
-      assertEquals(newest, bookmark.getHeader().getRevision());
-      assertEquals(0, bookmark.getEventsCount());
+      awaitProgressNotifications(probe, 1);
+      WatchResponse progressNotify = probe.await("bookmark", r -> r.getWatchId() == -1);
+      assertEquals(newest, progressNotify.getHeader().getRevision());
+      assertEquals(0, progressNotify.getEventsCount());
     }
   }
 
   @ParameterizedTest
   @ValueSource(ints = {0, 1, 2})
-  void aWatchFromNowBeginsAfterEveryPutThatItsMemberHasAnswered(int member) {
+  void watchFromNowStartsAfterEveryAcknowledgedPut(int member) {
     MemberClient client = cluster.client(member);
     try (WatchProbe probe = client.watch()) {
       for (int id = 0; id < 30; id++) {
         String key = "now" + member + "-" + id;
-        long answered = client.put(key, "before").answer().getHeader().getRevision();
+        long putRevision = client.put(key, "before").orThrow().getHeader().getRevision();
         probe.create(key, "", 0);
-        assertEquals(answered, probe.awaitCreated(id).getHeader().getRevision());
-        client.put(key, "after").answer();
-        assertEquals(answered + 1, probe.awaitEvents(id, 1).get(0).getKv().getModRevision());
+        assertEquals(putRevision, probe.awaitCreated(id).getHeader().getRevision());
+        client.put(key, "after").orThrow();
+        assertEquals(putRevision + 1, probe.awaitEvents(id, 1).get(0).getKv().getModRevision());
       }
     }
   }
 
   @ParameterizedTest
   @ValueSource(ints = {0, 1, 2})
-  void refusedCreatesLeaveTheStreamAlone(int member) {
+  void rejectedCreateDoesNotAffectStream(int member) {
     try (WatchProbe probe = cluster.client(member).watch()) {
       probe.create("refused", "", 0);
       assertEquals(0, probe.awaitCreated(0).getWatchId());
       probe.create("b", "a", 0);
-      assertRefused(probe.awaitCreated(1), "mvcc: watcher range is empty");
+      assertRejected(probe.awaitCreated(1), "mvcc: watcher range is empty");
       probe.create(WatchProbe.request("b", "", 0).setWatchId(7).build());
       assertEquals(7, probe.awaitCreated(2).getWatchId());
       probe.create(WatchProbe.request("b", "", 0).setWatchId(7).build());
-      assertRefused(probe.awaitCreated(3), "mvcc: duplicate watch ID provided on the WatchStream");
+      assertRejected(probe.awaitCreated(3), "mvcc: duplicate watch ID provided on the WatchStream");
       probe.create("b", "", -1);
-      assertRefused(
+      assertRejected(
           probe.awaitCreated(4), "etcdserver: mvcc: required revision has been compacted");
-      cluster.client(0).put("refused", "1").answer();
+      cluster.client(0).put("refused", "1").orThrow();
       assertEquals("refused", probe.awaitEvents(0, 1).get(0).getKv().getKey().toStringUtf8());
     }
   }
 
-  private static void assertRefused(WatchResponse response, String reason) {
+  private static void assertRejected(WatchResponse response, String reason) {
     assertEquals(-1, response.getWatchId());
     assertEquals(reason, response.getCancelReason());
     assertEquals(true, response.getCanceled());
@@ -207,8 +207,8 @@ class WatchDeliveryIT {
 
   @ParameterizedTest
   @ValueSource(ints = {0, 1, 2})
-  void cancelledWatchIsSilentAndItsIdMayBeUsedAgain(int member) {
-    cluster.client(member).get("gone").answer(); // it has applied the puts of the case before
+  void canceledWatchIsSilentAndItsIdIsReusable(int member) {
+    cluster.client(member).get("gone").orThrow(); // it has applied the puts of the case before
     try (WatchProbe probe = cluster.client(member).watch()) {
       probe.create(WatchProbe.request("gone", "", 0).setWatchId(5).build());
       probe.create(WatchProbe.request("stays", "", 0).setWatchId(6).build());
@@ -218,14 +218,14 @@ class WatchDeliveryIT {
       assertEquals(5, canceled.getWatchId());
       assertEquals("", canceled.getCancelReason());
       assertEquals(0, canceled.getCompactRevision());
-      cluster.client(0).put("gone", "1").answer();
-      cluster.client(0).put("stays", "1").answer();
+      cluster.client(0).put("gone", "1").orThrow();
+      cluster.client(0).put("stays", "1").orThrow();
       probe.awaitEvents(6, 1);
       assertEquals(List.of(), probe.events(5));
       probe.create(WatchProbe.request("again", "", 0).setWatchId(5).build());
       probe.awaitCreated(2);
-      cluster.client(0).put("gone", "2").answer();
-      cluster.client(0).put("again", "1").answer();
+      cluster.client(0).put("gone", "2").orThrow();
+      cluster.client(0).put("again", "1").orThrow();
       assertEquals("again", probe.awaitEvents(5, 1).get(0).getKv().getKey().toStringUtf8());
     }
   }
@@ -237,13 +237,13 @@ class WatchDeliveryIT {
       probe.create("half", "", 0);
       probe.awaitCreated(0);
       probe.halfClose();
-      cluster.client(0).put("half", "1").answer();
+      cluster.client(0).put("half", "1").orThrow();
       assertEquals("1", probe.awaitEvents(0, 1).get(0).getKv().getValue().toStringUtf8());
-      assertFalse(probe.ended());
+      assertFalse(probe.hasEnded());
     }
   }
 
-  private static long newest() {
-    return cluster.client(0).get("key0").answer().getHeader().getRevision();
+  private static long currentRevision() {
+    return cluster.client(0).get("key0").orThrow().getHeader().getRevision();
   }
 }

@@ -24,7 +24,7 @@ import java.util.zip.ZipFile;
 /** A directory of real files that a test changes. One thread at a time uses it. */
 final class FileTree {
   /** Below the largest request. */
-  private static final long FILE_BYTES_MAX = 1 << 20;
+  private static final long MAX_FILE_BYTES = 1 << 20;
 
   private final Path root;
 
@@ -33,8 +33,8 @@ final class FileTree {
   }
 
   /** Copies the source files of this project; what a build makes of them stays behind. */
-  static FileTree ofOurSources(Path target) {
-    Path project = Product.checkout();
+  static FileTree ofProjectSources(Path target) {
+    Path project = Product.repositoryRoot();
     FileTree tree = new FileTree(target);
     try (Stream<Path> modules = Files.list(project)) {
       for (Path source : modules.map(module -> module.resolve("src/main")).sorted().toList()) {
@@ -42,8 +42,8 @@ final class FileTree {
           tree.copy(project, source);
         }
       }
-    } catch (IOException failed) {
-      throw new UncheckedIOException(failed);
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
     }
     return tree;
   }
@@ -63,9 +63,11 @@ final class FileTree {
           source,
           new SimpleFileVisitor<>() {
             @Override
-            public FileVisitResult visitFile(Path file, BasicFileAttributes about)
+            public FileVisitResult visitFile(Path file, BasicFileAttributes attributes)
                 throws IOException {
-              if (about.isRegularFile() && about.size() <= FILE_BYTES_MAX && isPublic(file)) {
+              if (attributes.isRegularFile()
+                  && attributes.size() <= MAX_FILE_BYTES
+                  && isWorldReadable(file)) {
                 ByteString content = ByteString.copyFrom(Files.readAllBytes(file));
                 write(name + "/" + source.relativize(file), content);
               }
@@ -73,16 +75,16 @@ final class FileTree {
             }
 
             @Override
-            public FileVisitResult visitFileFailed(Path file, IOException closed) {
+            public FileVisitResult visitFileFailed(Path file, IOException e) {
               return FileVisitResult.CONTINUE;
             }
           });
-    } catch (IOException failed) {
-      throw new UncheckedIOException(failed);
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
     }
   }
 
-  private static boolean isPublic(Path file) throws IOException {
+  private static boolean isWorldReadable(Path file) throws IOException {
     return Files.isReadable(file)
         && Files.getPosixFilePermissions(file).contains(PosixFilePermission.OTHERS_READ);
   }
@@ -97,8 +99,8 @@ final class FileTree {
           }
         }
       }
-    } catch (IOException failed) {
-      throw new UncheckedIOException(failed);
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
     }
   }
 
@@ -110,8 +112,8 @@ final class FileTree {
           .map(file -> root.relativize(file).toString())
           .sorted()
           .toList();
-    } catch (IOException failed) {
-      throw new UncheckedIOException(failed);
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
     }
   }
 
@@ -122,8 +124,8 @@ final class FileTree {
       for (String name : names()) {
         files.put(name, ByteString.copyFrom(Files.readAllBytes(root.resolve(name))));
       }
-    } catch (IOException failed) {
-      throw new UncheckedIOException(failed);
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
     }
     return files;
   }
@@ -133,8 +135,8 @@ final class FileTree {
       Path file = root.resolve(name);
       Files.createDirectories(file.getParent());
       Files.write(file, content.toByteArray());
-    } catch (IOException failed) {
-      throw new UncheckedIOException(failed);
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
     }
   }
 
@@ -142,8 +144,8 @@ final class FileTree {
     try {
       Files.write(
           root.resolve(name), line.getBytes(StandardCharsets.UTF_8), StandardOpenOption.APPEND);
-    } catch (IOException failed) {
-      throw new UncheckedIOException(failed);
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
     }
   }
 
@@ -151,16 +153,16 @@ final class FileTree {
     try {
       Files.createDirectories(root.resolve(to).getParent());
       Files.move(root.resolve(from), root.resolve(to));
-    } catch (IOException failed) {
-      throw new UncheckedIOException(failed);
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
     }
   }
 
   void delete(String name) {
     try {
       Files.delete(root.resolve(name));
-    } catch (IOException failed) {
-      throw new UncheckedIOException(failed);
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
     }
   }
 }

@@ -26,7 +26,7 @@ import java.util.concurrent.atomic.AtomicInteger;
  */
 final class FileTreeUploader {
   /** Longer than an election takes. */
-  private static final Duration ACKNOWLEDGED = Duration.ofSeconds(30);
+  private static final Duration RETRY_TIMEOUT = Duration.ofSeconds(30);
 
   /** One acknowledged change of one key; no content means that it was deleted. */
   record Change(long revision, String key, Optional<ByteString> content) {}
@@ -35,7 +35,7 @@ final class FileTreeUploader {
   private final String prefix;
   private final ConcurrentLinkedQueue<Change> acknowledged = new ConcurrentLinkedQueue<>();
   private final AtomicInteger attempts = new AtomicInteger();
-  private Map<String, ByteString> synced = Map.of();
+  private Map<String, ByteString> uploaded = Map.of();
 
   FileTreeUploader(MemberClient member, String prefix) {
     this.member = member;
@@ -43,32 +43,32 @@ final class FileTreeUploader {
   }
 
   /** Blocks until the store holds exactly these files. */
-  void sync(Map<String, ByteString> files) {
-    Map<String, ByteString> vanished = new LinkedHashMap<>(synced);
-    vanished.keySet().removeAll(files.keySet());
-    Map<ByteString, String> movable = new HashMap<>();
-    vanished.forEach((name, content) -> movable.put(content, name));
+  void upload(Map<String, ByteString> files) {
+    Map<String, ByteString> removed = new LinkedHashMap<>(uploaded);
+    removed.keySet().removeAll(files.keySet());
+    Map<ByteString, String> removedByContent = new HashMap<>();
+    removed.forEach((name, content) -> removedByContent.put(content, name));
     for (Map.Entry<String, ByteString> file : files.entrySet()) {
       String name = file.getKey();
       ByteString content = file.getValue();
-      if (content.equals(synced.get(name))) {
+      if (content.equals(uploaded.get(name))) {
         continue;
       }
-      String before = synced.containsKey(name) ? null : movable.remove(content);
-      if (before == null) {
-        change(List.of(new Change(0, key(name), Optional.of(content))));
+      String renamedFrom = uploaded.containsKey(name) ? null : removedByContent.remove(content);
+      if (renamedFrom == null) {
+        commit(List.of(new Change(0, key(name), Optional.of(content))));
       } else {
-        vanished.remove(before);
-        change(
+        removed.remove(renamedFrom);
+        commit(
             List.of(
-                new Change(0, key(before), Optional.empty()),
+                new Change(0, key(renamedFrom), Optional.empty()),
                 new Change(0, key(name), Optional.of(content))));
       }
     }
-    for (String name : vanished.keySet()) {
-      change(List.of(new Change(0, key(name), Optional.empty())));
+    for (String name : removed.keySet()) {
+      commit(List.of(new Change(0, key(name), Optional.empty())));
     }
-    synced = Map.copyOf(files);
+    uploaded = Map.copyOf(files);
   }
 
   /** Everything acknowledged so far. */
@@ -89,28 +89,28 @@ final class FileTreeUploader {
    * An attempt that failed may have taken effect, and its repetition then deletes nothing: only
    * what the answer says was done is noted.
    */
-  private void change(List<Change> changes) {
+  private void commit(List<Change> changes) {
     TxnRequest.Builder request = TxnRequest.newBuilder();
     for (Change change : changes) {
       request.addSuccess(operation(change));
     }
-    TxnResponse answer =
+    TxnResponse response =
         Await.value(
             "an acknowledgement of " + changes.get(0).key(),
-            ACKNOWLEDGED,
+            RETRY_TIMEOUT,
             () -> {
               attempts.incrementAndGet();
-              CallResult<TxnResponse> attempt = member.txn(request.build());
-              return attempt.answered() ? attempt.answer() : null;
+              CallResult<TxnResponse> callResult = member.txn(request.build());
+              return callResult.isSuccess() ? callResult.orThrow() : null;
             });
     List<Change> done = new ArrayList<>();
     for (int i = 0; i < changes.size(); i++) {
       Change change = changes.get(i);
       boolean changed =
           change.content().isPresent()
-              || answer.getResponses(i).getResponseDeleteRange().getDeleted() == 1;
+              || response.getResponses(i).getResponseDeleteRange().getDeleted() == 1;
       if (changed) {
-        done.add(new Change(answer.getHeader().getRevision(), change.key(), change.content()));
+        done.add(new Change(response.getHeader().getRevision(), change.key(), change.content()));
       }
     }
     acknowledged.addAll(done);

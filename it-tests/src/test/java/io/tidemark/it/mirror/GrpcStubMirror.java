@@ -19,7 +19,7 @@ final class GrpcStubMirror implements WatchMirror {
   private final MirroredFiles files;
 
   @GuardedBy("this")
-  private int streams;
+  private int streamCount;
 
   @GuardedBy("this")
   private boolean closed;
@@ -32,26 +32,26 @@ final class GrpcStubMirror implements WatchMirror {
 
   static GrpcStubMirror of(MemberClient member, String prefix) {
     GrpcStubMirror mirror = new GrpcStubMirror(member, prefix);
-    mirror.follow();
+    mirror.openStream();
     return mirror;
   }
 
   @Override
-  public MirroredFiles mirrored() {
+  public MirroredFiles files() {
     return files;
   }
 
   /** How many streams were opened. */
-  synchronized int streams() {
-    return streams;
+  synchronized int streamCount() {
+    return streamCount;
   }
 
-  private void follow() {
+  private void openStream() {
     synchronized (this) {
       if (closed) {
         return;
       }
-      streams++;
+      streamCount++;
     }
     StreamObserver<WatchRequest> stream =
         WatchGrpc.newStub(member.channel()).withWaitForReady().watch(new ResponseObserver());
@@ -60,13 +60,13 @@ final class GrpcStubMirror implements WatchMirror {
             .setCreateRequest(
                 WatchCreateRequest.newBuilder()
                     .setKey(prefix)
-                    .setRangeEnd(after(prefix))
-                    .setStartRevision(files.seen() + 1)
+                    .setRangeEnd(prefixEnd(prefix))
+                    .setStartRevision(files.lastRevision() + 1)
                     .setPrevKv(true))
             .build());
   }
 
-  private static ByteString after(ByteString prefix) {
+  private static ByteString prefixEnd(ByteString prefix) {
     int last = prefix.size() - 1;
     byte next = (byte) (prefix.byteAt(last) + 1);
     return prefix.substring(0, last).concat(ByteString.copyFrom(new byte[] {next}));
@@ -81,19 +81,19 @@ final class GrpcStubMirror implements WatchMirror {
     @Override
     public void onNext(WatchResponse response) {
       if (response.getCanceled()) {
-        files.fault("canceled: " + response);
+        files.addViolation("canceled: " + response);
       }
       files.accept(response.getEventsList());
     }
 
     @Override
     public void onError(Throwable failure) {
-      follow();
+      openStream();
     }
 
     @Override
     public void onCompleted() {
-      follow();
+      openStream();
     }
   }
 }

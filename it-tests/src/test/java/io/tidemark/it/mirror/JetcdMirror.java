@@ -41,55 +41,55 @@ final class JetcdMirror implements WatchMirror {
             .watch(
                 prefix,
                 WatchOption.builder().withRevision(1).isPrefix(true).withPrevKV(true).build(),
-                Watch.listener(this::accept, this::failed, () -> files.fault("completed")));
+                Watch.listener(this::accept, this::onError, () -> files.addViolation("completed")));
   }
 
   /** jetcd tells of a broken connection, and goes on by itself. */
-  private void failed(Throwable failure) {
-    boolean interrupted =
-        failure instanceof EtcdException broken
-            && broken.getErrorCode() != ErrorCode.OUT_OF_RANGE
+  private void onError(Throwable failure) {
+    boolean retryable =
+        failure instanceof EtcdException etcdException
+            && etcdException.getErrorCode() != ErrorCode.OUT_OF_RANGE
             && !(failure instanceof CompactedException)
             && !(failure instanceof ClosedWatcherException)
             && !(failure instanceof ClosedClientException);
-    if (!interrupted) {
-      files.fault("failed: " + failure);
+    if (!retryable) {
+      files.addViolation("failed: " + failure);
     }
   }
 
   private void accept(WatchResponse response) {
-    List<Event> events = response.getEvents().stream().map(JetcdMirror::event).toList();
+    List<Event> events = response.getEvents().stream().map(JetcdMirror::toProto).toList();
     files.accept(events);
   }
 
-  private static Event event(WatchEvent event) {
+  private static Event toProto(WatchEvent event) {
     Event.Builder builder =
         Event.newBuilder()
             .setType(
                 event.getEventType() == WatchEvent.EventType.DELETE
                     ? Event.EventType.DELETE
                     : Event.EventType.PUT)
-            .setKv(pair(event.getKeyValue()));
+            .setKv(toProto(event.getKeyValue()));
     // jetcd gives an empty pair when there was none before.
     if (event.getPrevKV().getModRevision() != 0) {
-      builder.setPrevKv(pair(event.getPrevKV()));
+      builder.setPrevKv(toProto(event.getPrevKV()));
     }
     return builder.build();
   }
 
-  private static KeyValue pair(io.etcd.jetcd.KeyValue pair) {
+  private static KeyValue toProto(io.etcd.jetcd.KeyValue keyValue) {
     return KeyValue.newBuilder()
-        .setKey(ByteString.copyFrom(pair.getKey().getBytes()))
-        .setValue(ByteString.copyFrom(pair.getValue().getBytes()))
-        .setCreateRevision(pair.getCreateRevision())
-        .setModRevision(pair.getModRevision())
-        .setVersion(pair.getVersion())
-        .setLease(pair.getLease())
+        .setKey(ByteString.copyFrom(keyValue.getKey().getBytes()))
+        .setValue(ByteString.copyFrom(keyValue.getValue().getBytes()))
+        .setCreateRevision(keyValue.getCreateRevision())
+        .setModRevision(keyValue.getModRevision())
+        .setVersion(keyValue.getVersion())
+        .setLease(keyValue.getLease())
         .build();
   }
 
   @Override
-  public MirroredFiles mirrored() {
+  public MirroredFiles files() {
     return files;
   }
 

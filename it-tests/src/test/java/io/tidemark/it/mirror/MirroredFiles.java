@@ -24,10 +24,10 @@ final class MirroredFiles {
   private final List<Event> events = new ArrayList<>();
 
   @GuardedBy("this")
-  private final List<String> faults = new ArrayList<>();
+  private final List<String> violations = new ArrayList<>();
 
   @GuardedBy("this")
-  private long seen;
+  private long lastRevision;
 
   /**
    * Nothing yet.
@@ -49,43 +49,43 @@ final class MirroredFiles {
   }
 
   /** What no watch may do. */
-  synchronized List<String> faults() {
-    return List.copyOf(faults);
+  synchronized List<String> violations() {
+    return List.copyOf(violations);
   }
 
   /** The newest revision that an event had. */
-  synchronized long seen() {
-    return seen;
+  synchronized long lastRevision() {
+    return lastRevision;
   }
 
-  void await(long revision, Duration limit) {
-    Await.until("an event at " + revision, limit, () -> seen() >= revision);
+  void awaitRevision(long revision, Duration timeout) {
+    Await.until("an event at " + revision, timeout, () -> lastRevision() >= revision);
   }
 
-  synchronized void fault(String what) {
-    faults.add(what);
+  synchronized void addViolation(String description) {
+    violations.add(description);
   }
 
   /** Takes in one response's events. */
-  synchronized void accept(List<Event> list) {
-    if (list.isEmpty()) {
+  synchronized void accept(List<Event> batch) {
+    if (batch.isEmpty()) {
       return;
     }
-    long first = list.get(0).getKv().getModRevision();
-    if (first <= seen) {
-      faults.add("a list that begins at " + first + " after " + seen);
+    long first = batch.get(0).getKv().getModRevision();
+    if (first <= lastRevision) {
+      violations.add("a list that begins at " + first + " after " + lastRevision);
     }
-    list.forEach(this::apply);
+    batch.forEach(this::apply);
   }
 
   @GuardedBy("this")
   private void apply(Event event) {
     events.add(event);
-    seen = Math.max(seen, event.getKv().getModRevision());
+    lastRevision = Math.max(lastRevision, event.getKv().getModRevision());
     String name = event.getKv().getKey().substring(prefixBytes).toStringUtf8();
     if (event.getType() == Event.EventType.DELETE) {
       if (files.remove(name) == null) {
-        faults.add("deleted, but never there: " + name);
+        violations.add("deleted, but never there: " + name);
       }
     } else {
       files.put(name, event.getKv().getValue());

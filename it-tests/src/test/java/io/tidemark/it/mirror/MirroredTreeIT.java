@@ -40,17 +40,17 @@ import org.junit.jupiter.api.io.TempDir;
 @ResourceIntensive
 class MirroredTreeIT {
   private static final String PREFIX = "tree/";
-  private static final Duration CATCH_UP = Duration.ofSeconds(30);
+  private static final Duration CATCH_UP_TIMEOUT = Duration.ofSeconds(30);
   private static final int LARGE_FILES = 4;
-  private static final int LARGE_BYTES_MAX = 256 << 10;
+  private static final int MAX_LARGE_FILE_BYTES = 256 << 10;
 
   /** Entries between checkpoints. */
   private static final int SNAPSHOT_COUNT = 200;
 
   /** The member that is cut off may have a few entries more than the one asked. */
-  private static final int MARGIN = 100;
+  private static final int MARGIN_ENTRIES = 100;
 
-  @RegisterExtension final ClustersExtension clusters = ClustersExtension.perTest();
+  @RegisterExtension final ClustersExtension clustersExtension = ClustersExtension.perTest();
 
   @TempDir Path directory;
 
@@ -60,7 +60,7 @@ class MirroredTreeIT {
   @Tag("kv")
   @Test
   void copiesOnEveryMemberEqualTheTree() {
-    mirror(FileTree.ofOurSources(directory));
+    runScenario(FileTree.ofProjectSources(directory));
   }
 
   /** Adds this machine's settings and the sources of a JDK, where there are some. */
@@ -68,68 +68,70 @@ class MirroredTreeIT {
   @Timeout(value = 10, unit = TimeUnit.MINUTES)
   @Test
   void copiesOnEveryMemberEqualALargeTree() {
-    FileTree tree = FileTree.ofOurSources(directory);
+    FileTree tree = FileTree.ofProjectSources(directory);
     tree.addDirectory("etc", Path.of("/etc"));
     ClusterSpec.installedJdk(25)
         .or(() -> ClusterSpec.installedJdk(17))
         .map(jdk -> jdk.resolve("lib/src.zip"))
         .filter(Files::isReadable)
         .ifPresent(archive -> tree.addArchive("jdk", archive, "java.base/"));
-    mirror(tree);
+    runScenario(tree);
   }
 
-  private void mirror(FileTree tree) {
+  private void runScenario(FileTree tree) {
     assumeTrue(Product.underTest() == Product.TIDEMARK, "etcd has no hook for links");
     for (int i = 0; i < LARGE_FILES; i++) {
-      tree.write("large/" + i, noise(LARGE_BYTES_MAX - i * 1000));
+      tree.write("large/" + i, randomBytes(MAX_LARGE_FILE_BYTES - i * 1000));
     }
     ProcessCluster cluster =
-        clusters.start(ClusterSpec.of(3).flags("--snapshot-count=" + SNAPSHOT_COUNT).onLinks());
+        clustersExtension.start(
+            ClusterSpec.of(3).flags("--snapshot-count=" + SNAPSHOT_COUNT).withPeerProxies());
     List<GrpcStubMirror> stubs = new ArrayList<>();
     List<WatchMirror> mirrors = new ArrayList<>();
     for (int member = 0; member < cluster.size(); member++) {
-      stubs.add(clusters.closing(GrpcStubMirror.of(cluster.client(member), PREFIX)));
-      mirrors.add(clusters.closing(JetcdMirror.of(cluster.endpoint(member), PREFIX)));
+      stubs.add(clustersExtension.register(GrpcStubMirror.of(cluster.client(member), PREFIX)));
+      mirrors.add(clustersExtension.register(JetcdMirror.of(cluster.endpoint(member), PREFIX)));
     }
     mirrors.addAll(stubs);
     int leader = cluster.awaitLeader();
     int writer = cluster.otherThan(leader);
-    FileTreeUploader sync = new FileTreeUploader(cluster.client(writer), PREFIX);
-    sync.sync(tree.files());
-    assertTrue(sync.acknowledged().size() > 300, () -> "only " + sync.acknowledged().size());
+    FileTreeUploader uploader = new FileTreeUploader(cluster.client(writer), PREFIX);
+    uploader.upload(tree.files());
+    assertTrue(
+        uploader.acknowledged().size() > 300, () -> "only " + uploader.acknowledged().size());
 
-    changeWhileLeaderDies(cluster, leader, tree, sync);
-    int lagging = pauseThenCutOffUntilItNeedsASnapshot(cluster, writer, tree, sync);
+    changeWhileLeaderDies(cluster, leader, tree, uploader);
+    int lagging = pauseThenIsolateUntilSnapshotIsNeeded(cluster, writer, tree, uploader);
     cluster.awaitServing(lagging);
 
-    ReplicaStates.State state = ReplicaStates.agreed(cluster);
-    assertNothingLost(new EventLog(state.events()), sync.acknowledged());
-    assertEquals(tree.files(), stored(state));
-    List<Event> expected = state.events().stream().filter(MirroredTreeIT::inTree).toList();
+    ReplicaStates.State state = ReplicaStates.assertConsistent(cluster);
+    assertNothingLost(new EventLog(state.events()), uploader.acknowledged());
+    assertEquals(tree.files(), storedFiles(state));
+    List<Event> expected = state.events().stream().filter(MirroredTreeIT::isInTree).toList();
     long last = expected.get(expected.size() - 1).getKv().getModRevision();
-    for (WatchMirror mirror : mirrors) {
-      MirroredFiles files = mirror.mirrored();
-      files.await(last, CATCH_UP);
-      assertEquals(List.of(), files.faults());
+    for (WatchMirror watchMirror : mirrors) {
+      MirroredFiles files = watchMirror.files();
+      files.awaitRevision(last, CATCH_UP_TIMEOUT);
+      assertEquals(List.of(), files.violations());
       assertTrue(expected.equals(files.events()), "each event, once, in order");
       assertEquals(tree.files(), files.files());
     }
     assertTrue(cluster.metrics(lagging).get("tidemark_snapshot_installs_total") >= 1);
-    assertEquals(2, stubs.get(leader).streams(), "resumed once, after the member's death");
-    assertEquals(1, stubs.get(writer).streams());
+    assertEquals(2, stubs.get(leader).streamCount(), "resumed once, after the member's death");
+    assertEquals(1, stubs.get(writer).streamCount());
   }
 
   private void changeWhileLeaderDies(
-      ProcessCluster cluster, int leader, FileTree tree, FileTreeUploader sync) {
-    touchSome(tree, 150);
-    renameSome(tree, 30);
-    deleteSome(tree, 30);
-    Map<String, ByteString> wanted = tree.files();
-    int before = sync.attempts();
-    CompletableFuture<Void> syncing = inBackground(() -> sync.sync(wanted));
-    Await.until("a sync under way", CATCH_UP, () -> sync.attempts() >= before + 50);
+      ProcessCluster cluster, int leader, FileTree tree, FileTreeUploader uploader) {
+    modifyRandomFiles(tree, 150);
+    renameRandomFiles(tree, 30);
+    deleteRandomFiles(tree, 30);
+    Map<String, ByteString> expected = tree.files();
+    int before = uploader.attempts();
+    CompletableFuture<Void> upload = inBackground(() -> uploader.upload(expected));
+    Await.until("a sync under way", CATCH_UP_TIMEOUT, () -> uploader.attempts() >= before + 50);
     cluster.kill(leader);
-    syncing.join();
+    upload.join();
     cluster.restart(leader);
   }
 
@@ -137,64 +139,65 @@ class MirroredTreeIT {
    * Returns who was paused and cut off. What the links hold back is dropped: it could be all that
    * is missed.
    */
-  private int pauseThenCutOffUntilItNeedsASnapshot(
-      ProcessCluster cluster, int writer, FileTree tree, FileTreeUploader sync) {
+  private int pauseThenIsolateUntilSnapshotIsNeeded(
+      ProcessCluster cluster, int writer, FileTree tree, FileTreeUploader uploader) {
     int leader = cluster.awaitLeader();
     int lagging = 3 - writer - (leader == writer ? cluster.otherThan(writer) : leader);
     cluster.member(lagging).pause();
     cluster.awaitLeader(cluster.allBut(lagging));
-    touchSome(tree, 100);
-    sync.sync(tree.files());
+    modifyRandomFiles(tree, 100);
+    uploader.upload(tree.files());
     cluster.member(lagging).resume();
     cluster.awaitServing(lagging);
     cluster.links().isolate(lagging);
     cluster.awaitLeader(cluster.allBut(lagging));
-    int store = DataDirInspector.of(cluster, lagging).liveStore();
-    long cutAt = cluster.client(writer).status().answer().getRaftIndex();
+    int store = DataDirInspector.of(cluster, lagging).currentStoreNumber();
+    long isolatedAtIndex = cluster.client(writer).status().orThrow().getRaftIndex();
     for (int member : cluster.allBut(lagging)) {
-      while (DataDirInspector.of(cluster, member).oldestLogEntry() <= cutAt + MARGIN) {
-        touchSome(tree, 80);
-        renameSome(tree, 15);
-        deleteSome(tree, 2);
-        sync.sync(tree.files());
+      while (DataDirInspector.of(cluster, member).firstLogIndex()
+          <= isolatedAtIndex + MARGIN_ENTRIES) {
+        modifyRandomFiles(tree, 80);
+        renameRandomFiles(tree, 15);
+        deleteRandomFiles(tree, 2);
+        uploader.upload(tree.files());
       }
     }
-    cluster.links().reset();
+    cluster.links().resetConnections();
     cluster.links().heal();
-    touchSome(tree, 100);
-    sync.sync(tree.files());
+    modifyRandomFiles(tree, 100);
+    uploader.upload(tree.files());
     Await.until(
         "a snapshot taken in by the member that was cut off",
-        CATCH_UP,
-        () -> DataDirInspector.of(cluster, lagging).liveStore() > store);
+        CATCH_UP_TIMEOUT,
+        () -> DataDirInspector.of(cluster, lagging).currentStoreNumber() > store);
     return lagging;
   }
 
-  private void touchSome(FileTree tree, int count) {
-    for (String name : some(tree, count)) {
+  private void modifyRandomFiles(FileTree tree, int count) {
+    for (String name : randomFileNames(tree, count)) {
       changes++;
       tree.append(name, "change " + changes + "\n");
     }
   }
 
-  private void renameSome(FileTree tree, int count) {
-    for (String name : some(tree, count)) {
+  private void renameRandomFiles(FileTree tree, int count) {
+    for (String name : randomFileNames(tree, count)) {
       changes++;
       tree.rename(name, "moved/" + changes + "/" + Path.of(name).getFileName());
     }
   }
 
-  private void deleteSome(FileTree tree, int count) {
-    some(tree, count).forEach(tree::delete);
+  private void deleteRandomFiles(FileTree tree, int count) {
+    randomFileNames(tree, count).forEach(tree::delete);
   }
 
   /** Distinct names; the large files are left alone, so that the history stays small. */
-  private List<String> some(FileTree tree, int count) {
+  private List<String> randomFileNames(FileTree tree, int count) {
     List<String> names = tree.names().stream().filter(name -> !name.startsWith("large/")).toList();
     return random.ints(0, names.size()).distinct().limit(count).mapToObj(names::get).toList();
   }
 
-  private ByteString noise(int bytes) {
+  private ByteString randomBytes(int bytes) {
     byte[] content = new byte[bytes];
     random.nextBytes(content);
     return ByteString.copyFrom(content);
@@ -210,14 +213,14 @@ class MirroredTreeIT {
         });
   }
 
-  private static boolean inTree(Event event) {
+  private static boolean isInTree(Event event) {
     return event.getKv().getKey().toStringUtf8().startsWith(PREFIX);
   }
 
-  private static Map<String, ByteString> stored(ReplicaStates.State state) {
+  private static Map<String, ByteString> storedFiles(ReplicaStates.State state) {
     Map<String, ByteString> files = new HashMap<>();
-    for (KeyValue pair : state.pairs()) {
-      files.put(pair.getKey().toStringUtf8().substring(PREFIX.length()), pair.getValue());
+    for (KeyValue keyValue : state.kvs()) {
+      files.put(keyValue.getKey().toStringUtf8().substring(PREFIX.length()), keyValue.getValue());
     }
     return files;
   }
@@ -225,9 +228,9 @@ class MirroredTreeIT {
   private static void assertNothingLost(EventLog log, List<FileTreeUploader.Change> acknowledged) {
     assertEquals(List.of(), log.violations());
     for (FileTreeUploader.Change change : acknowledged) {
-      Optional<ByteString> held =
+      Optional<ByteString> actual =
           log.stateAt(change.key(), change.revision()).map(KeyValue::getValue);
-      assertEquals(change.content(), held, change::key);
+      assertEquals(change.content(), actual, change::key);
       assertTrue(
           log.eventsAt(change.revision()).stream()
               .anyMatch(event -> event.getKv().getKey().toStringUtf8().equals(change.key())),

@@ -7,5 +7,5 @@ interface WatchMirror extends AutoCloseable {
   void close();
 
   /** What it has so far. */
-  MirroredFiles mirrored();
+  MirroredFiles files();
 }

@@ -14,17 +14,17 @@ class FaultScheduleTest {
   private static final List<FaultKind> ALL = List.of(FaultKind.values());
 
   private static List<ScheduledFault> steps(long seed, int count) {
-    FaultSchedule schedule = new FaultSchedule(ALL, seed);
-    return Stream.generate(schedule::next).limit(count).toList();
+    FaultSchedule faultSchedule = new FaultSchedule(ALL, seed);
+    return Stream.generate(faultSchedule::next).limit(count).toList();
   }
 
   @Test
-  void sameSeedSameSteps() {
+  void sameSeedGivesSameSteps() {
     assertEquals(steps(5, 100), steps(5, 100));
   }
 
   @Test
-  void otherSeedOtherSteps() {
+  void differentSeedGivesDifferentSteps() {
     assertNotEquals(steps(5, 20), steps(6, 20));
   }
 
@@ -39,9 +39,9 @@ class FaultScheduleTest {
   }
 
   @Test
-  void namesAreReadAsTheyAreWritten() {
+  void faultNamesRoundTrip() {
     for (FaultKind kind : ALL) {
-      assertEquals(kind, FaultKind.of(kind.text()));
+      assertEquals(kind, FaultKind.of(kind.flagName()));
     }
     assertThrows(IllegalArgumentException.class, () -> FaultKind.of("flood"));
   }

@@ -33,12 +33,12 @@ import org.junit.jupiter.api.io.TempDir;
 /** {@code scripts/cluster}, as a person uses it. */
 @Tag("operations")
 class ClusterScriptIT {
-  private static final Duration LIMIT = Duration.ofMinutes(2);
-  private static final Duration BUILD = Duration.ofMinutes(10);
+  private static final Duration TIMEOUT = Duration.ofMinutes(2);
+  private static final Duration BUILD_TIMEOUT = Duration.ofMinutes(10);
   private static final int MEMBERS = 3;
 
   /** Promised from empty data, once built, on two cores. */
-  private static final Duration READY = Duration.ofSeconds(10);
+  private static final Duration MAX_STARTUP_TIME = Duration.ofSeconds(10);
 
   /** It must not keep a cluster from starting: only a running one can be given room. */
   private static final AlarmRequest NO_SPACE =
@@ -49,125 +49,126 @@ class ClusterScriptIT {
 
   @TempDir Path directory;
   private Path data;
-  private int base;
+  private int basePort;
 
   @BeforeAll
   static void build() {
-    Result ended = ExternalCommand.of(Product.script("cluster").toString(), "build").run(BUILD);
-    assertEquals(0, ended.code(), ended::all);
+    Result result =
+        ExternalCommand.of(Product.script("cluster").toString(), "build").run(BUILD_TIMEOUT);
+    assertEquals(0, result.exitCode(), result::describe);
   }
 
   @BeforeEach
   void choosePorts() {
     data = directory.resolve("data");
-    base = PortAllocator.block(10 * MEMBERS);
+    basePort = PortAllocator.allocateBlock(10 * MEMBERS);
   }
 
   @AfterEach
-  void leaveNothingRunning() {
+  void stopClusters() {
     if (Files.exists(data.resolve("cluster.conf"))) {
-      cluster("down");
+      runScript("down");
     }
   }
 
-  private ExternalCommand script(String... words) {
+  private ExternalCommand script(String... args) {
     return ExternalCommand.of(Product.script("cluster").toString())
-        .with(words)
-        .with("--data", data.toString());
+        .withArgs(args)
+        .withArgs("--data", data.toString());
   }
 
-  private Result cluster(String... words) {
-    long startSeconds = TimeoutScale.stretch(Duration.ofSeconds(60)).toSeconds();
-    return script(words)
+  private Result runScript(String... args) {
+    long startSeconds = TimeoutScale.scale(Duration.ofSeconds(60)).toSeconds();
+    return script(args)
         .env(Map.of("TIDEMARK_JVM_FLAGS", MemberProcess.JVM_FLAGS))
         .env(Map.of("TIDEMARK_START_SECONDS", Long.toString(startSeconds)))
-        .run(LIMIT);
+        .run(TIMEOUT);
   }
 
   private Result up() {
-    return cluster("up", "--detach", "-n", "" + MEMBERS, "--base-port", "" + base);
+    return runScript("up", "--detach", "-n", "" + MEMBERS, "--base-port", "" + basePort);
   }
 
-  private void succeeds(String... words) {
-    Result ended = cluster(words);
-    assertEquals(0, ended.code(), ended::all);
+  private void assertSucceeds(String... args) {
+    Result result = runScript(args);
+    assertEquals(0, result.exitCode(), result::describe);
   }
 
   private String endpoints() {
     return "http://127.0.0.1:%d,http://127.0.0.1:%d,http://127.0.0.1:%d\n"
-        .formatted(base, base + 10, base + 20);
+        .formatted(basePort, basePort + 10, basePort + 20);
   }
 
   /** What each member's line says: its state and whether it is healthy. */
   private List<String> states() {
-    return cluster("status")
+    return runScript("status")
         .out()
         .lines()
         .skip(1)
         .map(line -> line.split(" +"))
-        .map(words -> words[0] + " " + words[2] + " " + words[4])
+        .map(columns -> columns[0] + " " + columns[2] + " " + columns[4])
         .toList();
   }
 
   private void awaitStates(String... expected) {
-    Await.until("states " + List.of(expected), LIMIT, () -> states().equals(List.of(expected)));
+    Await.until("states " + List.of(expected), TIMEOUT, () -> states().equals(List.of(expected)));
   }
 
   private static String value(MemberClient client, String key) {
-    return client.get(key).answer().getKvs(0).getValue().toStringUtf8();
+    return client.get(key).orThrow().getKvs(0).getValue().toStringUtf8();
   }
 
   @Test
-  void aDayInTheLifeOfACluster() {
+  void supportsUpKillPauseAndDown() {
     Result up = up();
-    assertEquals(0, up.code(), up::all);
-    assertTrue(up.out().contains(endpoints()), up::all);
-    assertEquals(endpoints(), cluster("endpoints").out());
+    assertEquals(0, up.exitCode(), up::describe);
+    assertTrue(up.out().contains(endpoints()), up::describe);
+    assertEquals(endpoints(), runScript("endpoints").out());
     assertEquals(List.of("0 running yes", "1 running yes", "2 running yes"), states());
-    succeeds("status");
+    assertSucceeds("status");
 
-    try (MemberClient first = MemberClient.connect(base);
-        MemberClient second = MemberClient.connect(base + 10)) {
-      first.put("drill", "1").answer();
+    try (MemberClient first = MemberClient.connect(basePort);
+        MemberClient second = MemberClient.connect(basePort + 10)) {
+      first.put("drill", "1").orThrow();
       killAndRestart(first, second);
       pauseAndResume(first);
-      first.put("drill", "last").answer();
-      first.alarm(NO_SPACE).answer();
+      first.put("drill", "last").orThrow();
+      first.alarm(NO_SPACE).orThrow();
     }
     downAndUpAgain();
   }
 
   private void killAndRestart(MemberClient first, MemberClient second) {
-    succeeds("kill", "1");
-    assertEquals(1, cluster("status").code());
+    assertSucceeds("kill", "1");
+    assertEquals(1, runScript("status").exitCode());
     awaitStates("0 running yes", "1 stopped no", "2 running yes");
-    Await.until("writes again", LIMIT, () -> first.put("drill", "2").answered());
-    succeeds("restart", "1");
+    Await.until("writes again", TIMEOUT, () -> first.put("drill", "2").isSuccess());
+    assertSucceeds("restart", "1");
     assertEquals(List.of("0 running yes", "1 running yes", "2 running yes"), states());
-    second.redial();
-    Await.until("reads again", LIMIT, () -> second.get("drill").answered());
+    second.resetConnectBackoff();
+    Await.until("reads again", TIMEOUT, () -> second.get("drill").isSuccess());
     assertEquals("2", value(second, "drill"));
   }
 
   private void pauseAndResume(MemberClient first) {
-    succeeds("pause", "2");
+    assertSucceeds("pause", "2");
     awaitStates("0 running yes", "1 running yes", "2 paused no");
-    Await.until("writes again", LIMIT, () -> first.put("drill", "3").answered());
-    succeeds("resume", "2");
+    Await.until("writes again", TIMEOUT, () -> first.put("drill", "3").isSuccess());
+    assertSucceeds("resume", "2");
     awaitStates("0 running yes", "1 running yes", "2 running yes");
   }
 
   private void downAndUpAgain() {
-    succeeds("down");
+    assertSucceeds("down");
     assertEquals(List.of("0 stopped no", "1 stopped no", "2 stopped no"), states());
-    assertTrue(IntStream.range(0, MEMBERS).allMatch(i -> isFree(base + 10 * i)));
-    Result again = cluster("up", "--detach");
-    assertEquals(0, again.code(), again::all);
-    try (MemberClient third = MemberClient.connect(base + 20)) {
+    assertTrue(IntStream.range(0, MEMBERS).allMatch(i -> isFree(basePort + 10 * i)));
+    Result again = runScript("up", "--detach");
+    assertEquals(0, again.exitCode(), again::describe);
+    try (MemberClient third = MemberClient.connect(basePort + 20)) {
       assertEquals("last", value(third, "drill"));
     }
-    Result log = cluster("logs", "0");
-    assertTrue(log.out().contains("ready to serve client requests"), log::all);
+    Result log = runScript("logs", "0");
+    assertTrue(log.out().contains("ready to serve client requests"), log::describe);
   }
 
   private static boolean isFree(int port) {
@@ -181,54 +182,55 @@ class ClusterScriptIT {
   /** Asserted as promised on a quiet machine; the more crowded it is, the longer it may take. */
   @Test
   @Tag("long")
-  void threeMembersOnNothingAreReadyInTenSeconds() {
+  void newClusterIsReadyWithinTenSeconds() {
     double load = ManagementFactory.getOperatingSystemMXBean().getSystemLoadAverage();
-    Duration took = timeUp();
-    double crowding = Math.max(1, load / Runtime.getRuntime().availableProcessors());
+    Duration elapsed = timeStartup();
+    double loadFactor = Math.max(1, load / Runtime.getRuntime().availableProcessors());
     Duration limit =
-        crowding == 1
-            ? READY
-            : TimeoutScale.stretch(READY.multipliedBy((long) Math.ceil(crowding)));
+        loadFactor == 1
+            ? MAX_STARTUP_TIME
+            : TimeoutScale.scale(MAX_STARTUP_TIME.multipliedBy((long) Math.ceil(loadFactor)));
     System.out.printf(
         "three members ready after %d ms; load %.1f, limit %d ms%n",
-        took.toMillis(), load, limit.toMillis());
-    assertTrue(took.compareTo(limit) <= 0, () -> "ready after " + took);
+        elapsed.toMillis(), load, limit.toMillis());
+    assertTrue(elapsed.compareTo(limit) <= 0, () -> "ready after " + elapsed);
   }
 
   /** With the production JVM flags. */
-  private Duration timeUp() {
-    long began = System.nanoTime();
-    Result up = script("up", "--detach", "--base-port", "" + base).run(LIMIT);
-    Duration took = Duration.ofNanos(System.nanoTime() - began);
-    assertEquals(0, up.code(), up::all);
-    return took;
+  private Duration timeStartup() {
+    long startNanos = System.nanoTime();
+    Result up = script("up", "--detach", "--base-port", "" + basePort).run(TIMEOUT);
+    Duration elapsed = Duration.ofNanos(System.nanoTime() - startNanos);
+    assertEquals(0, up.exitCode(), up::describe);
+    return elapsed;
   }
 
   @Test
-  void takenPortIsNamedAndNothingIsLeftRunning() throws IOException {
-    try (ServerSocket taken = new ServerSocket(base + 10, 1, InetAddress.getLoopbackAddress())) {
+  void reportsPortInUseAndLeavesNothingRunning() throws IOException {
+    try (ServerSocket taken =
+        new ServerSocket(basePort + 10, 1, InetAddress.getLoopbackAddress())) {
       assertTrue(taken.isBound());
       Result up = up();
-      assertEquals(1, up.code(), up::all);
+      assertEquals(1, up.exitCode(), up::describe);
       assertTrue(
           up.err()
               .contains(
                   "port %d, which member 1 needs, is taken by another process"
-                      .formatted(base + 10)),
-          up::all);
-      assertTrue(isFree(base), up::all);
+                      .formatted(basePort + 10)),
+          up::describe);
+      assertTrue(isFree(basePort), up::describe);
     }
     // The failed start recorded no settings, so another size is accepted.
-    succeeds("up", "--detach", "-n", "1", "--base-port", "" + base);
+    assertSucceeds("up", "--detach", "-n", "1", "--base-port", "" + basePort);
   }
 
   @Test
-  void mistakesAreExplained() {
-    Result nothing = cluster("status");
-    assertEquals(1, nothing.code());
-    assertTrue(nothing.err().contains("no cluster in " + data), nothing::all);
-    Result unknown = cluster("dance");
-    assertEquals(1, unknown.code());
-    assertTrue(unknown.err().contains("unknown command dance"), unknown::all);
+  void reportsUsageErrors() {
+    Result nothing = runScript("status");
+    assertEquals(1, nothing.exitCode());
+    assertTrue(nothing.err().contains("no cluster in " + data), nothing::describe);
+    Result unknown = runScript("dance");
+    assertEquals(1, unknown.exitCode());
+    assertTrue(unknown.err().contains("unknown command dance"), unknown::describe);
   }
 }

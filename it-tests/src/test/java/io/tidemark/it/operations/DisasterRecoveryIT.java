@@ -42,18 +42,18 @@ import org.junit.jupiter.api.io.TempDir;
  */
 @Tag("operations")
 class DisasterRecoveryIT {
-  private static final Duration LIMIT = Duration.ofSeconds(60);
+  private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
-  @RegisterExtension final ClustersExtension clusters = ClustersExtension.perTest();
+  @RegisterExtension final ClustersExtension clustersExtension = ClustersExtension.perTest();
 
   @Test
-  void theSurvivorsBackupBringsAllBack() throws IOException {
+  void restoresClusterFromSurvivorsSnapshot() throws IOException {
     assumeTrue(Product.underTest() == Product.TIDEMARK, "ours only");
-    ProcessCluster cluster = clusters.start(ClusterSpec.of(3));
+    ProcessCluster cluster = clustersExtension.start(ClusterSpec.of(3));
     for (int i = 0; i < 50; i++) {
-      cluster.client(i % 3).put("key" + i % 20, "value" + i).answer();
+      cluster.client(i % 3).put("key" + i % 20, "value" + i).orThrow();
     }
-    ReplicaStates.State before = ReplicaStates.agreed(cluster);
+    ReplicaStates.State before = ReplicaStates.assertConsistent(cluster);
 
     for (int lost = 1; lost < 3; lost++) {
       cluster.kill(lost);
@@ -61,7 +61,7 @@ class DisasterRecoveryIT {
     }
     // The survivor can't write, but it can still be saved.
     Path file = cluster.directory().resolve("survivor.db");
-    ends(ctl("--endpoints=" + cluster.endpoint(0), "snapshot", "save", file.toString()));
+    assertSucceeds(ctl("--endpoints=" + cluster.endpoint(0), "snapshot", "save", file.toString()));
     cluster.kill(0);
     Path kept = cluster.directory().resolve("kept");
     Files.move(cluster.member(0).spec().dataDir(), kept);
@@ -71,36 +71,36 @@ class DisasterRecoveryIT {
     cluster.restoreFrom(1, file);
     cluster.restartAll(Set.of(0, 1, 2));
 
-    ReplicaStates.State after = ReplicaStates.agreed(cluster);
+    ReplicaStates.State after = ReplicaStates.assertConsistent(cluster);
     assertEquals(before.revision(), after.revision());
-    assertEquals(before.pairs(), after.pairs());
+    assertEquals(before.kvs(), after.kvs());
     assertEquals(before.events(), after.events());
-    long next = cluster.client(2).put("key0", "again").answer().getHeader().getRevision();
+    long next = cluster.client(2).put("key0", "again").orThrow().getHeader().getRevision();
     assertEquals(before.revision() + 1, next);
 
     // And it goes on as any cluster: a member may be lost and come back.
     cluster.kill(cluster.awaitLeader());
-    Set<Integer> alive = Set.copyOf(aliveIn(cluster));
+    Set<Integer> alive = Set.copyOf(runningMembers(cluster));
     cluster.awaitLeader(alive);
-    RangeResponse read = cluster.client(alive.iterator().next()).get("key0").answer();
+    RangeResponse read = cluster.client(alive.iterator().next()).get("key0").orThrow();
     assertEquals("again", read.getKvs(0).getValue().toStringUtf8());
     for (int i = 0; i < 3; i++) {
       if (!alive.contains(i)) {
         cluster.restart(i);
       }
     }
-    assertEquals(next, ReplicaStates.agreed(cluster).revision());
+    assertEquals(next, ReplicaStates.assertConsistent(cluster).revision());
   }
 
   /** A restarted survivor serves nothing without a leader, so its directory is read instead. */
   @Test
-  void aStoppedMembersDirectoryGivesABackup() throws IOException {
+  void savesSnapshotFromStoppedMembersDataDir() throws IOException {
     assumeTrue(Product.underTest() == Product.TIDEMARK, "ours only");
-    ProcessCluster cluster = clusters.start(ClusterSpec.of(1));
+    ProcessCluster cluster = clustersExtension.start(ClusterSpec.of(1));
     for (int i = 0; i < 50; i++) {
-      cluster.client(0).put("key" + i % 20, "value" + i).answer();
+      cluster.client(0).put("key" + i % 20, "value" + i).orThrow();
     }
-    ReplicaStates.State before = ReplicaStates.agreed(cluster);
+    ReplicaStates.State before = ReplicaStates.assertConsistent(cluster);
     Path data = cluster.member(0).spec().dataDir();
     Path backups = Files.createDirectory(cluster.directory().resolve("backups"));
     Path file = backups.resolve("offline.db");
@@ -109,14 +109,14 @@ class DisasterRecoveryIT {
         "Error: the member in "
             + data
             + " is running; stop it, or use --endpoints instead of --data-dir\n",
-        save.run(LIMIT).err());
+        save.run(TIMEOUT).err());
     assertEquals(Map.of(), contents(backups));
 
     cluster.kill(0); // the store was never flushed: all writes are in the log only
     Map<Path, ByteString> stopped = contents(data);
-    Result saved = save.run(LIMIT);
-    assertEquals(0, saved.code(), saved::all);
-    assertTrue(saved.out().startsWith("Read " + data + ": revision 51, "), saved::all);
+    Result saved = save.run(TIMEOUT);
+    assertEquals(0, saved.exitCode(), saved::describe);
+    assertTrue(saved.out().startsWith("Read " + data + ": revision 51, "), saved::describe);
     assertEquals(stopped, contents(data));
     assertEquals(Set.of(file), contents(backups).keySet());
 
@@ -138,118 +138,121 @@ class DisasterRecoveryIT {
 
   /** No store was flushed: what the members know is in their logs. */
   @Test
-  void theSurvivorGoesOnAsAClusterOfOne() throws IOException {
+  void survivorRecoversAsSingleMemberCluster() throws IOException {
     assumeTrue(Product.underTest() == Product.TIDEMARK, "ours only");
-    ProcessCluster cluster = clusters.start(ClusterSpec.of(3));
+    ProcessCluster cluster = clustersExtension.start(ClusterSpec.of(3));
     for (int i = 0; i < 50; i++) {
-      cluster.client(i % 3).put("key" + i % 20, "value" + i).answer();
+      cluster.client(i % 3).put("key" + i % 20, "value" + i).orThrow();
     }
-    ReplicaStates.State before = ReplicaStates.agreed(cluster);
-    ResponseHeader known = cluster.client(0).status().answer().getHeader();
+    ReplicaStates.State before = ReplicaStates.assertConsistent(cluster);
+    ResponseHeader originalHeader = cluster.client(0).status().orThrow().getHeader();
     for (int i = 0; i < 3; i++) {
       cluster.kill(i);
     }
     deleteTree(cluster.member(1).spec().dataDir());
 
-    MemberSpec usual = cluster.member(0).spec();
-    recover(usual);
+    MemberSpec survivorSpec = cluster.member(0).spec();
+    recover(survivorSpec);
     cluster.restart(0);
     assertEquals(before, ReplicaStates.state(cluster.client(0), before.revision()));
-    ResponseHeader alone = cluster.client(0).status().answer().getHeader();
-    assertEquals(known.getClusterId(), alone.getClusterId());
-    assertEquals(List.of(known.getMemberId()), members(cluster, 0));
+    ResponseHeader recoveredHeader = cluster.client(0).status().orThrow().getHeader();
+    assertEquals(originalHeader.getClusterId(), recoveredHeader.getClusterId());
+    assertEquals(List.of(originalHeader.getMemberId()), memberIds(cluster, 0));
 
     cluster.member(2).start(); // with the data that it had
-    assertEquals(0, cluster.member(2).awaitExit(TimeoutScale.stretch(LIMIT)), cluster::logs);
+    assertEquals(0, cluster.member(2).awaitExit(TimeoutScale.scale(TIMEOUT)), cluster::logs);
     String last = cluster.member(2).recentOutput();
     assertTrue(last.contains("has been permanently removed from the cluster"), last);
 
-    PutResponse next = cluster.client(0).put("key0", "alone").answer();
+    PutResponse next = cluster.client(0).put("key0", "alone").orThrow();
     assertEquals(before.revision() + 1, next.getHeader().getRevision());
 
-    int fresh = cluster.newcomer();
-    MemberSpec spec = cluster.member(fresh).spec();
+    int newMember = cluster.allocateMember();
+    MemberSpec spec = cluster.member(newMember).spec();
     String urls = "--peer-urls=" + spec.peerUrl();
-    ends(ctl("--endpoints=" + cluster.endpoint(0), "member", "add", spec.name(), urls));
-    cluster.join(fresh, "m0=" + usual.peerUrl() + "," + spec.name() + "=" + spec.peerUrl());
-    cluster.awaitServing(fresh);
+    assertSucceeds(ctl("--endpoints=" + cluster.endpoint(0), "member", "add", spec.name(), urls));
+    cluster.join(
+        newMember, "m0=" + survivorSpec.peerUrl() + "," + spec.name() + "=" + spec.peerUrl());
+    cluster.awaitServing(newMember);
     long revision = next.getHeader().getRevision();
     assertEquals(
         ReplicaStates.state(cluster.client(0), revision),
-        ReplicaStates.state(cluster.client(fresh), revision));
-    assertEquals(members(cluster, 0), members(cluster, fresh));
-    cluster.client(fresh).put("key1", "two").answer();
+        ReplicaStates.state(cluster.client(newMember), revision));
+    assertEquals(memberIds(cluster, 0), memberIds(cluster, newMember));
+    cluster.client(newMember).put("key1", "two").orThrow();
   }
 
   /** Its log goes to a file, so that is where it tells most. */
   private static void recover(MemberSpec member) throws IOException {
     Path log = member.home().resolve("recovery.log");
-    Result ended =
+    Result result =
         ExternalCommand.of(Product.script("recover").toString())
-            .with(member.allFlags().toArray(String[]::new))
-            .with("--log-outputs=" + log)
-            .run(LIMIT);
-    assertEquals(0, ended.code(), ended::all);
-    assertTrue(Files.readString(log).contains("forced to be a new cluster of one"), ended::all);
+            .withArgs(member.allFlags().toArray(String[]::new))
+            .withArgs("--log-outputs=" + log)
+            .run(TIMEOUT);
+    assertEquals(0, result.exitCode(), result::describe);
+    assertTrue(
+        Files.readString(log).contains("forced to be a new cluster of one"), result::describe);
   }
 
   /** Without its data it would found an empty cluster. */
   @Test
-  void nothingIsRecoveredFromAnEmptyDirectory(@TempDir Path home) {
+  void recoverRejectsEmptyDataDir(@TempDir Path home) {
     assumeTrue(Product.underTest() == Product.TIDEMARK, "ours only");
-    int peer = PortAllocator.free();
+    int peer = PortAllocator.allocate();
     String initial = "m0=http://127.0.0.1:" + peer;
     MemberSpec member =
         new MemberSpec(
-            "m0", PortAllocator.free(), peer, "http", home, initial, List.of(), Map.of());
+            "m0", PortAllocator.allocate(), peer, "http", home, initial, List.of(), Map.of());
     ExternalCommand script = ExternalCommand.of(Product.script("recover").toString());
-    Result ended = script.with(member.allFlags().toArray(String[]::new)).run(LIMIT);
-    assertEquals(1, ended.code(), ended::all);
+    Result result = script.withArgs(member.allFlags().toArray(String[]::new)).run(TIMEOUT);
+    assertEquals(1, result.exitCode(), result::describe);
     assertEquals(
-        "recover: " + member.dataDir() + " holds no member; is --data-dir right?\n", ended.err());
+        "recover: " + member.dataDir() + " holds no member; is --data-dir right?\n", result.err());
     assertFalse(Files.exists(member.dataDir()));
   }
 
-  private static List<Long> members(ProcessCluster cluster, int through) {
-    return cluster.client(through).memberList().answer().getMembersList().stream()
+  private static List<Long> memberIds(ProcessCluster cluster, int viaMember) {
+    return cluster.client(viaMember).memberList().orThrow().getMembersList().stream()
         .map(Member::getID)
         .toList();
   }
 
   @Test
-  void aBumpedRevisionIsNewToEverybody() {
+  void restoreBumpsRevisionAndMarksCompacted() {
     assumeTrue(Product.underTest() == Product.TIDEMARK, "ours only");
-    ProcessCluster lost = clusters.start(ClusterSpec.of(1));
-    long revision = lost.client(0).put("key", "value").answer().getHeader().getRevision();
+    ProcessCluster lost = clustersExtension.start(ClusterSpec.of(1));
+    long revision = lost.client(0).put("key", "value").orThrow().getHeader().getRevision();
     Path file = lost.directory().resolve("backup.db");
-    ends(ctl("--endpoints=" + lost.endpoint(0), "snapshot", "save", file.toString()));
+    assertSucceeds(ctl("--endpoints=" + lost.endpoint(0), "snapshot", "save", file.toString()));
     lost.kill(0);
     deleteTree(lost.member(0).spec().dataDir());
-    ends(
+    assertSucceeds(
         ctl("snapshot", "restore", file.toString(), "--bump-revision=1000000", "--mark-compacted")
-            .with(lost.member(0).spec().founderFlags().toArray(String[]::new)));
+            .withArgs(lost.member(0).spec().initialClusterFlags().toArray(String[]::new)));
     lost.restart(0);
 
-    RangeResponse read = lost.client(0).get("key").answer();
+    RangeResponse read = lost.client(0).get("key").orThrow();
     assertEquals(revision + 1_000_000, read.getHeader().getRevision());
     assertEquals("value", read.getKvs(0).getValue().toStringUtf8());
     assertEquals(revision, read.getKvs(0).getModRevision());
-    assertFalse(ReplicaStates.readableLocally(lost.client(0), revision));
+    assertFalse(ReplicaStates.isReadableLocally(lost.client(0), revision));
     assertEquals(
-        revision + 1_000_001, lost.client(0).put("key", "next").answer().getHeader().getRevision());
+        revision + 1_000_001,
+        lost.client(0).put("key", "next").orThrow().getHeader().getRevision());
   }
 
-  private static List<Integer> aliveIn(ProcessCluster cluster) {
+  private static List<Integer> runningMembers(ProcessCluster cluster) {
     return Stream.of(0, 1, 2).filter(i -> cluster.member(i).isAlive()).toList();
   }
 
-  private static ExternalCommand ctl(String... words) {
-    return ExternalCommand.of(Product.script("tidemarkctl").toString()).with(words);
+  private static ExternalCommand ctl(String... args) {
+    return ExternalCommand.of(Product.script("tidemarkctl").toString()).withArgs(args);
   }
 
-  private static void ends(ExternalCommand command) {
-    Result ended = command.run(LIMIT);
-    assertEquals(0, ended.code(), ended::all);
+  private static void assertSucceeds(ExternalCommand externalCommand) {
+    Result result = externalCommand.run(TIMEOUT);
+    assertEquals(0, result.exitCode(), result::describe);
   }
 
   private static void deleteTree(Path tree) {
@@ -257,8 +260,8 @@ class DisasterRecoveryIT {
       for (Path path : paths.sorted(Comparator.reverseOrder()).toList()) {
         Files.delete(path);
       }
-    } catch (IOException failed) {
-      throw new UncheckedIOException(failed);
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
     }
   }
 }

@@ -24,27 +24,27 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("long")
 @Timeout(1800)
 class DistributionIT {
-  private static final Duration BUILD = Duration.ofMinutes(15);
-  private static final Duration LIMIT = Duration.ofSeconds(60);
-  private static final String READY = "ready to serve client requests";
+  private static final Duration BUILD_TIMEOUT = Duration.ofMinutes(15);
+  private static final Duration TIMEOUT = Duration.ofSeconds(60);
+  private static final String READY_LOG_LINE = "ready to serve client requests";
 
   @TempDir static Path directory;
   private static Path home;
 
-  private static Result run(Duration limit, String... words) {
-    Result ended = ExternalCommand.of(words).run(limit);
-    assertEquals(0, ended.code(), ended::all);
-    return ended;
+  private static Result run(Duration limit, String... args) {
+    Result result = ExternalCommand.of(args).run(limit);
+    assertEquals(0, result.exitCode(), result::describe);
+    return result;
   }
 
   @BeforeAll
   static void unpack() throws IOException {
-    run(BUILD, Product.script("dist").toString());
-    Path target = Product.checkout().resolve("dist/target");
+    run(BUILD_TIMEOUT, Product.script("dist").toString());
+    Path target = Product.repositoryRoot().resolve("dist/target");
     try (Stream<Path> files = Files.list(target)) {
       Path archive =
           files.filter(file -> file.toString().endsWith(".tar.gz")).findFirst().orElseThrow();
-      run(LIMIT, "tar", "-xzf", archive.toString(), "-C", directory.toString());
+      run(TIMEOUT, "tar", "-xzf", archive.toString(), "-C", directory.toString());
     }
     try (Stream<Path> unpacked = Files.list(directory)) {
       home = unpacked.filter(Files::isDirectory).findFirst().orElseThrow();
@@ -58,29 +58,29 @@ class DistributionIT {
       assertEquals(
           List.of(true), cache.map(file -> file.toString().matches(".*\\.(aot|jsa)")).toList());
     }
-    serves(ExternalCommand.of(home.resolve("bin/tidemark").toString()));
+    assertServes(ExternalCommand.of(home.resolve("bin/tidemark").toString()));
   }
 
   @Test
   void theJarRunsAMember() throws Exception {
-    String jar = Product.checkout().resolve("dist/target/tidemark.jar").toString();
-    serves(ExternalCommand.of("java", "-jar", jar));
+    String jar = Product.repositoryRoot().resolve("dist/target/tidemark.jar").toString();
+    assertServes(ExternalCommand.of("java", "-jar", jar));
   }
 
   /** No directory is both writable and executable, so only unpacked libraries can be loaded. */
   @Test
   void theArchiveExtractsNoNativeLibrary() throws Exception {
     Path mounts = Files.createTempDirectory(directory, "mounts");
-    NativeLibrariesIT.loadsAllLibraries(
+    NativeLibrariesIT.assertLoadsAllLibraries(
         mounts, "ro,noexec", "noexec", List.of(home.resolve("bin/tidemark").toString()));
   }
 
-  private static void serves(ExternalCommand member) throws Exception {
-    List<Integer> ports = PortAllocator.free(2);
+  private static void assertServes(ExternalCommand member) throws Exception {
+    List<Integer> ports = PortAllocator.allocate(2);
     String client = "127.0.0.1:" + ports.get(0);
     Path data = Files.createTempDirectory(directory, "data");
     ExternalCommand started =
-        member.with(
+        member.withArgs(
             "--data-dir=" + data,
             "--listen-client-urls=http://" + client,
             "--advertise-client-urls=http://" + client,
@@ -88,17 +88,17 @@ class DistributionIT {
             "--initial-advertise-peer-urls=http://127.0.0.1:" + ports.get(1),
             "--initial-cluster=default=http://127.0.0.1:" + ports.get(1));
     try (Running running = started.start(data.resolveSibling(data.getFileName() + ".log"))) {
-      running.output().awaitLine("ready", line -> line.contains(READY), LIMIT);
-      run(LIMIT, home.resolve("bin/healthy").toString(), String.valueOf(ports.get(0)));
+      running.output().awaitLine("ready", line -> line.contains(READY_LOG_LINE), TIMEOUT);
+      run(TIMEOUT, home.resolve("bin/healthy").toString(), String.valueOf(ports.get(0)));
       String ctl = home.resolve("bin/tidemarkctl").toString();
-      run(LIMIT, ctl, "--endpoints=" + client, "put", "greeting", "hello");
-      Result got = run(LIMIT, ctl, "--endpoints=" + client, "get", "greeting");
+      run(TIMEOUT, ctl, "--endpoints=" + client, "put", "greeting", "hello");
+      Result got = run(TIMEOUT, ctl, "--endpoints=" + client, "get", "greeting");
       assertEquals("greeting\nhello\n", got.out());
     }
   }
 
   @Test
-  void noticesNameEverybody() throws IOException {
+  void thirdPartyNoticesListEveryJar() throws IOException {
     String notices = Files.readString(home.resolve("THIRD-PARTY.txt"));
     try (Stream<Path> jars = Files.list(home.resolve("lib"))) {
       for (Path jar :
@@ -112,8 +112,8 @@ class DistributionIT {
   }
 
   @Test
-  void twoBuildsAreEqual() {
-    Result ended = run(BUILD, Product.script("dist").toString(), "--check");
-    assertTrue(ended.all().contains("two builds are equal"), ended::all);
+  void buildIsReproducible() {
+    Result result = run(BUILD_TIMEOUT, Product.script("dist").toString(), "--check");
+    assertTrue(result.describe().contains("two builds are equal"), result::describe);
   }
 }

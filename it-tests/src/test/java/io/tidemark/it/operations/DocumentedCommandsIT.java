@@ -45,18 +45,18 @@ import org.junit.jupiter.params.provider.MethodSource;
  */
 @Timeout(value = 7, unit = TimeUnit.MINUTES)
 class DocumentedCommandsIT {
-  private static final Duration LIMIT = Duration.ofMinutes(6);
-  private static final Pattern BLOCK =
+  private static final Duration TIMEOUT = Duration.ofMinutes(6);
+  private static final Pattern CODE_BLOCK =
       Pattern.compile("(?ms)^```sh\n(.*?)^```$(?:\n\n^```text\n(.*?)^```$)?");
 
   /** Ids, numbers with what belongs to them, and who happens to lead, differ from run to run. */
   private static final Pattern ID = Pattern.compile("\\b(?=[a-f]*\\d)[0-9a-f]{12,16}\\b");
 
   private static final Pattern NUMBER = Pattern.compile("\\d[\\d.]*");
-  private static final Pattern EITHER = Pattern.compile("\\b(true|false)\\b");
-  private static final Pattern FILLING = Pattern.compile("[-\\s]+");
+  private static final Pattern BOOLEAN = Pattern.compile("\\b(true|false)\\b");
+  private static final Pattern PADDING = Pattern.compile("[-\\s]+");
 
-  private static final String MIGRATION = "migrating-from-etcd.md";
+  private static final String MIGRATION_PAGE = "migrating-from-etcd.md";
 
   /** The pages in {@code docs}, each with a text that its commands print. */
   private static final Map<String, String> EXPECTED_OUTPUT =
@@ -65,31 +65,31 @@ class DocumentedCommandsIT {
           Map.entry("operations.md", "Snapshot saved at backup.db\n"),
           Map.entry("membership.md", ", started, n4, "),
           Map.entry("disaster-recovery.md", "\ngreeting\nhello\n"),
-          Map.entry(MIGRATION, "\ngreeting\nhello\n"));
+          Map.entry(MIGRATION_PAGE, "\ngreeting\nhello\n"));
 
-  @RegisterExtension final ClustersExtension clusters = ClustersExtension.perTest();
+  @RegisterExtension final ClustersExtension clustersExtension = ClustersExtension.perTest();
   @TempDir Path directory;
-  private int base;
+  private int basePort;
 
   @BeforeEach
   void choosePorts() {
     assumeTrue(Product.underTest() == Product.TIDEMARK, "ours only");
-    base = PortAllocator.block(50);
+    basePort = PortAllocator.allocateBlock(50);
   }
 
   @AfterEach
-  void leaveNothingRunning() throws IOException {
+  void stopClusters() throws IOException {
     try (var children = Files.list(directory)) {
       for (Path data : children.filter(d -> Files.exists(d.resolve("cluster.conf"))).toList()) {
         ExternalCommand.of(Product.script("cluster").toString(), "down", "--data", data.toString())
-            .run(LIMIT);
+            .run(TIMEOUT);
       }
     }
   }
 
   @Tag("console")
   @Test
-  void readme() throws IOException {
+  void readmeCommandsWork() throws IOException {
     run("../README.md", Map.of());
   }
 
@@ -102,7 +102,7 @@ class DocumentedCommandsIT {
   @Tag("long")
   @ParameterizedTest
   @MethodSource("pages")
-  void everyPage(String page) throws IOException {
+  void commandsOfEveryPageWork(String page) throws IOException {
     runPage(page);
   }
 
@@ -112,75 +112,76 @@ class DocumentedCommandsIT {
 
   private void runPage(String page) throws IOException {
     System.out.println("running the commands of docs/" + page);
-    Result ended = page.equals(MIGRATION) ? migrateFromEtcd() : run(page, Map.of());
-    assertTrue(ended.out().contains(EXPECTED_OUTPUT.getOrDefault(page, "")), ended::all);
+    Result result = page.equals(MIGRATION_PAGE) ? migrateFromEtcd() : run(page, Map.of());
+    assertTrue(result.out().contains(EXPECTED_OUTPUT.getOrDefault(page, "")), result::describe);
   }
 
   private Result migrateFromEtcd() throws IOException {
     assumeTrue(EtcdBinaries.hasReference(), RequiresEtcd37.REASON);
-    ProcessCluster etcd = clusters.start(ClusterSpec.of(1, Product.ETCD));
-    etcd.client(0).put("greeting", "hello").answer();
-    Result ended = run(MIGRATION, Map.of("127.0.0.1:12379", etcd.endpoint(0)));
+    ProcessCluster etcd = clustersExtension.start(ClusterSpec.of(1, Product.ETCD));
+    etcd.client(0).put("greeting", "hello").orThrow();
+    Result result = run(MIGRATION_PAGE, Map.of("127.0.0.1:12379", etcd.endpoint(0)));
     assertTrue(Files.exists(directory.resolve("back.etcd/member/snap/db")));
-    return ended;
+    return result;
   }
 
-  private Result run(String page, Map<String, String> more) throws IOException {
-    String text = Files.readString(Product.checkout().resolve("docs").resolve(page));
-    List<MatchResult> blocks = BLOCK.matcher(text).results().toList();
+  private Result run(String page, Map<String, String> replacements) throws IOException {
+    String text = Files.readString(Product.repositoryRoot().resolve("docs").resolve(page));
+    List<MatchResult> blocks = CODE_BLOCK.matcher(text).results().toList();
     String script = blocks.stream().map(block -> block.group(1)).collect(Collectors.joining());
-    for (Map.Entry<String, String> replaced : more.entrySet()) {
+    for (Map.Entry<String, String> replaced : replacements.entrySet()) {
       script = script.replace(replaced.getKey(), replaced.getValue());
     }
-    script = onFreePorts(script).replace("scripts/", Product.checkout() + "/scripts/");
-    Result ended =
+    script = withFreePorts(script).replace("scripts/", Product.repositoryRoot() + "/scripts/");
+    Result result =
         ExternalCommand.of(List.of("bash", "-euo", "pipefail", "-c", "exec 2>&1\n" + script))
             .env(
                 Map.of(
                     "TIDEMARKCTL_ENDPOINTS",
-                    "127.0.0.1:" + base,
+                    "127.0.0.1:" + basePort,
                     "TIDEMARK_JVM_FLAGS",
                     MemberProcess.JVM_FLAGS))
             .env(Map.of("PATH", EtcdBinaries.directory() + ":" + System.getenv("PATH")))
-            .in(directory)
-            .run(LIMIT);
-    assertEquals(0, ended.code(), ended::all);
+            .inDirectory(directory)
+            .run(TIMEOUT);
+    assertEquals(0, result.exitCode(), result::describe);
     for (MatchResult block : blocks) {
       if (block.group(2) != null) {
-        assertShown(block.group(2), ended);
+        assertPrinted(block.group(2), result);
       }
     }
-    return ended;
+    return result;
   }
 
-  private static void assertShown(String output, Result ended) {
-    Iterator<String> printed = ended.out().lines().map(DocumentedCommandsIT::plain).iterator();
+  private static void assertPrinted(String output, Result result) {
+    Iterator<String> printed = result.out().lines().map(DocumentedCommandsIT::normalize).iterator();
     for (String line : output.lines().toList()) {
       boolean found = false;
       while (!found && printed.hasNext()) {
-        found = printed.next().equals(plain(line));
+        found = printed.next().equals(normalize(line));
       }
-      assertTrue(found, () -> "not printed, or not in this order: " + line + "\n" + ended.all());
+      assertTrue(
+          found, () -> "not printed, or not in this order: " + line + "\n" + result.describe());
     }
   }
 
-  private static String plain(String line) {
+  private static String normalize(String line) {
     String text = ID.matcher(line).replaceAll("#");
     text = NUMBER.matcher(text).replaceAll("#");
-    text = EITHER.matcher(text).replaceAll("#");
-    return FILLING.matcher(text).replaceAll(" ").strip();
+    text = BOOLEAN.matcher(text).replaceAll("#");
+    return PADDING.matcher(text).replaceAll(" ").strip();
   }
 
-  private String onFreePorts(String script) {
-    String ported =
+  private String withFreePorts(String script) {
+    String rewritten =
         Pattern.compile("127\\.0\\.0\\.1:([2-5]?)(23(?:79|80))\\b")
             .matcher(script)
-            .replaceAll(port -> Matcher.quoteReplacement("127.0.0.1:" + free(port)));
-    return ported.replace("scripts/cluster up", "scripts/cluster up --base-port " + base);
+            .replaceAll(port -> Matcher.quoteReplacement("127.0.0.1:" + mapPort(port)));
+    return rewritten.replace("scripts/cluster up", "scripts/cluster up --base-port " + basePort);
   }
 
-  private int free(MatchResult port) {
+  private int mapPort(MatchResult port) {
     int member = port.group(1).isEmpty() ? 0 : Integer.parseInt(port.group(1)) - 1;
-    return base + 10 * member + (port.group(2).equals("2380") ? 1 : 0);
+    return basePort + 10 * member + (port.group(2).equals("2380") ? 1 : 0);
   }
 }

@@ -28,7 +28,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** Data directories that a real etcd and its tools wrote, and restored ones. */
 @Tag("operations")
 class EtcdDataDirImportIT {
-  private static final Duration LIMIT = Duration.ofSeconds(90);
+  private static final Duration TIMEOUT = Duration.ofSeconds(90);
 
   @TempDir static Path directory;
   private static MemberSpec etcd;
@@ -38,86 +38,88 @@ class EtcdDataDirImportIT {
   static void runEtcd() throws IOException {
     // The printed command has to quote this path.
     Path home = Files.createDirectory(directory.resolve("etcd's home"));
-    int peer = PortAllocator.free();
+    int peer = PortAllocator.allocate();
     String cluster = "m0=http://127.0.0.1:" + peer;
     etcd =
         new MemberSpec(
-            "m0", PortAllocator.free(), peer, "http", home, cluster, List.of(), Map.of());
+            "m0", PortAllocator.allocate(), peer, "http", home, cluster, List.of(), Map.of());
     snapshot = directory.resolve("snapshot.db");
     List<String> flags = List.of("--wal-dir=" + directory.resolve("wal"));
-    try (MemberProcess process = new MemberProcess(Product.ETCD, etcd.among(cluster, flags))) {
+    try (MemberProcess process =
+        new MemberProcess(Product.ETCD, etcd.withInitialCluster(cluster, flags))) {
       process.start();
-      process.awaitReadyLine(LIMIT);
-      succeeds(etcdctl("--endpoints=" + etcd.endpoint(), "put", "greeting", "hello"));
-      succeeds(etcdctl("--endpoints=" + etcd.endpoint(), "snapshot", "save", snapshot.toString()));
+      process.awaitReadyLine(TIMEOUT);
+      assertSucceeds(etcdctl("--endpoints=" + etcd.endpoint(), "put", "greeting", "hello"));
+      assertSucceeds(
+          etcdctl("--endpoints=" + etcd.endpoint(), "snapshot", "save", snapshot.toString()));
       process.terminate();
-      process.awaitExit(LIMIT);
+      process.awaitExit(TIMEOUT);
     }
   }
 
   @Test
-  void aStoppedEtcdIsImportedByThePrintedCommand() throws IOException {
-    succeeds(ExternalCommand.of("sh", "-c", rejectedWithCommand(etcd.dataDir())));
-    servesTheKey(etcd.home().resolve("m0.tidemark"));
+  void printedCommandImportsEtcdDataDir() throws IOException {
+    assertSucceeds(ExternalCommand.of("sh", "-c", startAndExpectImportHint(etcd.dataDir())));
+    assertServesKey(etcd.home().resolve("m0.tidemark"));
   }
 
   /** The members of a TLS cluster have https peer URLs, and an import has no certificates. */
   @Test
   void aDirectoryRestoredByEtcdutlIsImportedWithHttpsPeerUrls() throws IOException {
     Path data = directory.resolve("by-etcdutl");
-    succeeds(
+    assertSucceeds(
         EtcdBinaries.etcdutl("snapshot", "restore", snapshot.toString(), "--data-dir=" + data));
     String peer = "https://127.0.0.1:" + etcd.peerPort();
     String command =
-        rejectedWithCommand(
+        startAndExpectImportHint(
             data,
             "--peer-auto-tls",
             "--listen-peer-urls=" + peer,
             "--initial-advertise-peer-urls=" + peer,
             "--initial-cluster=m0=" + peer);
-    String out = succeeds(ExternalCommand.of("sh", "-c", command)).out();
+    String out = assertSucceeds(ExternalCommand.of("sh", "-c", command)).out();
     assertTrue(out.contains(data + ".tidemark: revision 2,"), out);
   }
 
   @Test
   void aRestoreWithDefaultFlagsStartsWithTheUsualFlags() {
     Path data = directory.resolve("restored");
-    succeeds(
+    assertSucceeds(
         ExternalCommand.of(Product.script("tidemarkctl").toString())
-            .with("snapshot", "restore", snapshot.toString(), "--data-dir=" + data));
-    servesTheKey(data);
+            .withArgs("snapshot", "restore", snapshot.toString(), "--data-dir=" + data));
+    assertServesKey(data);
   }
 
   /** Starts a member that must exit and change nothing; returns the command that it printed. */
-  private static String rejectedWithCommand(Path data, String... flags) throws IOException {
-    Map<Path, String> before = tree(data);
-    Result ended =
+  private static String startAndExpectImportHint(Path data, String... flags) throws IOException {
+    Map<Path, String> before = describeFiles(data);
+    Result result =
         ExternalCommand.of(Product.script("tidemark").toString())
-            .with(etcd.allFlags().toArray(String[]::new))
-            .with("--data-dir=" + data)
-            .with(flags)
-            .run(LIMIT);
-    assertEquals(1, ended.code(), ended::all);
-    assertTrue(ended.err().contains(data + " was written by etcd; nothing was"), ended::all);
-    assertEquals(before, tree(data));
-    List<String> lines = ended.err().lines().toList();
+            .withArgs(etcd.allFlags().toArray(String[]::new))
+            .withArgs("--data-dir=" + data)
+            .withArgs(flags)
+            .run(TIMEOUT);
+    assertEquals(1, result.exitCode(), result::describe);
+    assertTrue(result.err().contains(data + " was written by etcd; nothing was"), result::describe);
+    assertEquals(before, describeFiles(data));
+    List<String> lines = result.err().lines().toList();
     return lines.get(lines.size() - 1);
   }
 
-  private static void servesTheKey(Path data) {
-    MemberSpec spec = etcd.among(etcd.initialCluster(), List.of("--data-dir=" + data));
+  private static void assertServesKey(Path data) {
+    MemberSpec spec = etcd.withInitialCluster(etcd.initialCluster(), List.of("--data-dir=" + data));
     try (MemberProcess process = new MemberProcess(Product.TIDEMARK, spec)) {
       process.start();
-      process.awaitReadyLine(LIMIT);
+      process.awaitReadyLine(TIMEOUT);
       try (MemberClient client = MemberClient.connect(spec.clientPort())) {
-        RangeResponse response = client.get("greeting").answer();
+        RangeResponse response = client.get("greeting").orThrow();
         assertEquals(2, response.getHeader().getRevision());
         assertEquals("hello", response.getKvs(0).getValue().toStringUtf8());
       }
     }
   }
 
-  private static Map<Path, String> tree(Path root) throws IOException {
+  private static Map<Path, String> describeFiles(Path root) throws IOException {
     Map<Path, String> tree = new TreeMap<>();
     try (Stream<Path> all = Files.walk(root)) {
       for (Path path : all.toList()) {
@@ -127,13 +129,13 @@ class EtcdDataDirImportIT {
     return tree;
   }
 
-  private static ExternalCommand etcdctl(String... words) {
-    return EtcdBinaries.etcdctl("--command-timeout=30s").with(words);
+  private static ExternalCommand etcdctl(String... args) {
+    return EtcdBinaries.etcdctl("--command-timeout=30s").withArgs(args);
   }
 
-  private static Result succeeds(ExternalCommand command) {
-    Result ended = command.run(LIMIT);
-    assertEquals(0, ended.code(), ended::all);
-    return ended;
+  private static Result assertSucceeds(ExternalCommand externalCommand) {
+    Result result = externalCommand.run(TIMEOUT);
+    assertEquals(0, result.exitCode(), result::describe);
+    return result;
   }
 }

@@ -49,9 +49,9 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 @Tag("clients")
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class HealthProbesIT {
-  private static final Duration LIMIT = Duration.ofSeconds(30);
+  private static final Duration TIMEOUT = Duration.ofSeconds(30);
   private static final long SLOW_MILLIS = 250;
-  private static final int TERMINATED = 128 + 15;
+  private static final int SIGTERM_EXIT_CODE = 128 + 15;
   private static final String HEALTHY = "200 {\"health\":\"true\",\"reason\":\"\"}";
   private static final String NO_LEADER =
       "503 {\"health\":\"false\",\"reason\":\"RAFT NO LEADER\"}";
@@ -75,42 +75,42 @@ class HealthProbesIT {
     cluster =
         CLUSTERS.start(
             ClusterSpec.of(3)
-                .onLinks()
+                .withPeerProxies()
                 .flags("--warning-unary-request-duration=" + SLOW_MILLIS + "ms"));
   }
 
   private static HttpRequest request(int member, String path) {
-    return HttpRequest.newBuilder(url(member).resolve(path)).timeout(LIMIT).build();
+    return HttpRequest.newBuilder(url(member).resolve(path)).timeout(TIMEOUT).build();
   }
 
   private static URI url(int member) {
     return cluster.member(member).spec().clientUrl();
   }
 
-  private static String told(HttpResponse<String> answer) {
-    return answer.statusCode() + " " + answer.body();
+  private static String statusAndBody(HttpResponse<String> response) {
+    return response.statusCode() + " " + response.body();
   }
 
   private static String probe(int member, String path) throws Exception {
-    return told(HTTP.send(request(member, path), BodyHandlers.ofString()));
+    return statusAndBody(HTTP.send(request(member, path), BodyHandlers.ofString()));
   }
 
-  private static CompletableFuture<String> probing(int member, String path) {
+  private static CompletableFuture<String> probeAsync(int member, String path) {
     return HTTP.sendAsync(request(member, path), BodyHandlers.ofString())
-        .thenApply(HealthProbesIT::told);
+        .thenApply(HealthProbesIT::statusAndBody);
   }
 
-  private static String told(CompletableFuture<String> answer) throws Exception {
-    return answer.get(LIMIT.toSeconds(), TimeUnit.SECONDS);
+  private static String statusAndBody(CompletableFuture<String> response) throws Exception {
+    return response.get(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
   }
 
-  private static void awaitHealth(int member, String wanted) {
+  private static void awaitHealth(int member, String expected) {
     Await.until(
-        wanted + " of m" + member,
-        LIMIT,
+        expected + " of m" + member,
+        TIMEOUT,
         () -> {
           try {
-            return probe(member, "/health").equals(wanted);
+            return probe(member, "/health").equals(expected);
           } catch (IOException down) {
             return false;
           } catch (Exception e) {
@@ -120,16 +120,16 @@ class HealthProbesIT {
   }
 
   /** The rows of {@code docs/metrics.md} that say one of these in the column "Here". */
-  private static Map<String, String> documented(Set<String> here) throws IOException {
-    return Files.readAllLines(Product.checkout().resolve("docs/metrics.md")).stream()
+  private static Map<String, String> documentedMetrics(Set<String> statuses) throws IOException {
+    return Files.readAllLines(Product.repositoryRoot().resolve("docs/metrics.md")).stream()
         .filter(line -> line.startsWith("| `") && !line.contains("*`"))
         .map(line -> Arrays.stream(line.split("\\|")).map(String::strip).toList())
-        .filter(cells -> cells.size() > 4 && here.contains(cells.get(4)))
+        .filter(cells -> cells.size() > 4 && statuses.contains(cells.get(4)))
         .collect(
             Collectors.toMap(
-                cells -> family(cells.get(1).replace("`", ""), cells.get(2)),
+                cells -> metricFamily(cells.get(1).replace("`", ""), cells.get(2)),
                 cells ->
-                    PrometheusScraper.shape(
+                    PrometheusScraper.signature(
                         cells.get(2),
                         Arrays.stream(cells.get(3).split(", *"))
                             .sorted()
@@ -138,33 +138,34 @@ class HealthProbesIT {
                 TreeMap::new));
   }
 
-  private static String family(String name, String type) {
+  private static String metricFamily(String name, String type) {
     return type.equals("counter") ? name.replaceFirst("_total$", "") : name;
   }
 
   /** Under etcd's names there is what the table says, and nothing else. */
-  private static void showsWhatIsDocumented(
-      int member, Set<String> here, Set<String> maybe, String... absent) throws IOException {
-    Map<String, String> page = PrometheusScraper.of(url(member));
-    page.keySet().removeIf(name -> name.matches("(tidemark|jvm|ratis)_.*"));
-    Map<String, String> expected = documented(here);
+  private static void assertMetricsMatchDocumentation(
+      int member, Set<String> statuses, Set<String> optionalStatuses, String... absent)
+      throws IOException {
+    Map<String, String> scraped = PrometheusScraper.scrape(url(member));
+    scraped.keySet().removeIf(name -> name.matches("(tidemark|jvm|ratis)_.*"));
+    Map<String, String> expected = documentedMetrics(statuses);
     expected.keySet().removeAll(Set.of(absent));
-    Map<String, String> allowed = documented(maybe);
-    allowed.putAll(documented(Set.of("lazy")));
+    Map<String, String> allowed = documentedMetrics(optionalStatuses);
+    allowed.putAll(documentedMetrics(Set.of("lazy")));
     allowed.forEach(
         (name, shape) -> {
-          if (page.containsKey(name)) {
+          if (scraped.containsKey(name)) {
             expected.put(name, shape);
           }
         });
-    assertEquals(expected, page);
+    assertEquals(expected, scraped);
   }
 
   @Test
   @Order(1)
-  void healthyMembers() throws Exception {
+  void healthyMembersPassAllProbes() throws Exception {
     int leader = cluster.awaitLeader();
-    cluster.client(cluster.otherThan(leader)).put("k", "v").answer();
+    cluster.client(cluster.otherThan(leader)).put("k", "v").orThrow();
     for (int member = 0; member < 3; member++) {
       assertEquals(HEALTHY, probe(member, "/health"));
       assertEquals("200 ok\n", probe(member, "/livez"));
@@ -172,9 +173,9 @@ class HealthProbesIT {
       assertEquals(READY, probe(member, "/readyz?verbose"));
       assertEquals("200 ok\n", probe(member, "/readyz/non_learner"));
       assertEquals("404 404 page not found\n", probe(member, "/livez/non_learner"));
-      boolean leads = member == leader;
-      showsWhatIsDocumented(
-          member, leads ? Set.of("yes", "peers") : Set.of("yes"), Set.of("peers"));
+      boolean isLeader = member == leader;
+      assertMetricsMatchDocumentation(
+          member, isLeader ? Set.of("yes", "peers") : Set.of("yes"), Set.of("peers"));
     }
     for (String stage : List.of("queue", "append", "commit", "apply", "reply")) {
       String count = "tidemark_write_" + stage + "_seconds_count";
@@ -193,34 +194,34 @@ class HealthProbesIT {
   }
 
   private static String memberId(int member) {
-    return Long.toHexString(cluster.client(member).status().answer().getHeader().getMemberId());
+    return Long.toHexString(cluster.client(member).status().orThrow().getHeader().getMemberId());
   }
 
   /** A write that a majority takes its time for says so in the log. */
   @Test
   @Order(2)
-  void theLogNamesTheStageThatWasSlow() throws Exception {
+  void slowRequestLogNamesSlowestStage() throws Exception {
     int leader = cluster.awaitLeader();
     List<MemberProcess> followers = cluster.allBut(leader).stream().map(cluster::member).toList();
     MemberClient client = cluster.client(leader);
     for (int n = 0; n < 50; n++) {
-      client.put("warm", "" + n).answer(); // a new process is slow at everything
+      client.put("warm", "" + n).orThrow(); // a new process is slow at everything
     }
     followers.forEach(MemberProcess::pause);
     CompletableFuture<Boolean> put =
-        CompletableFuture.supplyAsync(() -> client.put("slow", "s3cret").answered());
+        CompletableFuture.supplyAsync(() -> client.put("slow", "s3cret").isSuccess());
     try {
       long end = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(2 * SLOW_MILLIS);
       Await.until(
           "a put that waits for long",
-          LIMIT,
+          TIMEOUT,
           () ->
               cluster.metrics(leader).get("etcd_server_proposals_pending") == 1
                   && System.nanoTime() - end > 0);
     } finally {
       followers.forEach(MemberProcess::resume);
     }
-    assertTrue(put.get(LIMIT.toSeconds(), TimeUnit.SECONDS));
+    assertTrue(put.get(TIMEOUT.toSeconds(), TimeUnit.SECONDS));
     String line =
         cluster
             .member(leader)
@@ -228,7 +229,7 @@ class HealthProbesIT {
             .awaitLine(
                 "the slow put",
                 text -> text.contains("request stats") && text.contains("slow\\\" value_size"),
-                LIMIT);
+                TIMEOUT);
     JsonObject entry = JsonParser.parseString(line).getAsJsonObject();
     assertEquals("warn", entry.get("level").getAsString());
     assertEquals("commit", entry.get("longest stage").getAsString());
@@ -237,39 +238,43 @@ class HealthProbesIT {
 
   @Test
   @Order(3)
-  void aMemberThatIsCutOffLivesAndIsNotReady() throws Exception {
+  void isolatedMemberIsLiveButNotReady() throws Exception {
     int leader = cluster.awaitLeader();
-    int alone = cluster.otherThan(leader);
-    cluster.links().isolate(alone);
-    awaitHealth(alone, NO_LEADER);
-    CompletableFuture<String> ready = probing(alone, "/readyz?verbose");
-    CompletableFuture<String> single = probing(alone, "/readyz/linearizable_read");
-    assertEquals(HEALTHY, probe(alone, "/health?serializable=true"));
-    assertEquals("200 ok\n", probe(alone, "/livez"));
-    assertEquals("200 ok\n", probe(alone, "/readyz?exclude=linearizable_read&exclude=nothing"));
-    assertEquals("200 ok\n", probe(alone, "/readyz/serializable_read"));
-    showsWhatIsDocumented(alone, Set.of("yes"), Set.of("peers"));
-    assertEquals(0, cluster.metrics(alone).get("etcd_server_has_leader"));
-    assertEquals(UNREADY, told(ready));
-    assertEquals("503 [-]linearizable_read failed: etcdserver: request timed out\n", told(single));
-    assertTrue(cluster.metrics(alone).get("etcd_server_read_indexes_failed_total") >= 2);
+    int isolated = cluster.otherThan(leader);
+    cluster.links().isolate(isolated);
+    awaitHealth(isolated, NO_LEADER);
+    CompletableFuture<String> ready = probeAsync(isolated, "/readyz?verbose");
+    CompletableFuture<String> single = probeAsync(isolated, "/readyz/linearizable_read");
+    assertEquals(HEALTHY, probe(isolated, "/health?serializable=true"));
+    assertEquals("200 ok\n", probe(isolated, "/livez"));
+    assertEquals("200 ok\n", probe(isolated, "/readyz?exclude=linearizable_read&exclude=nothing"));
+    assertEquals("200 ok\n", probe(isolated, "/readyz/serializable_read"));
+    assertMetricsMatchDocumentation(isolated, Set.of("yes"), Set.of("peers"));
+    assertEquals(0, cluster.metrics(isolated).get("etcd_server_has_leader"));
+    assertEquals(UNREADY, statusAndBody(ready));
+    assertEquals(
+        "503 [-]linearizable_read failed: etcdserver: request timed out\n", statusAndBody(single));
+    assertTrue(cluster.metrics(isolated).get("etcd_server_read_indexes_failed_total") >= 2);
     assertEquals(
         0,
         cluster
-            .metrics(alone)
+            .metrics(isolated)
             .get("etcd_server_healthcheck{type=\"readyz\",name=\"linearizable_read\"}"));
-    String unheard = "etcd_network_peer_sent_failures_total{To=\"" + memberId(alone) + "\"}";
+    String sendFailuresMetric =
+        "etcd_network_peer_sent_failures_total{To=\"" + memberId(isolated) + "\"}";
     Await.until(
-        "a silent follower is counted", LIMIT, () -> cluster.metrics(leader).get(unheard) > 0);
+        "a silent follower is counted",
+        TIMEOUT,
+        () -> cluster.metrics(leader).get(sendFailuresMetric) > 0);
     assertEquals(HEALTHY, probe(leader, "/health"));
     cluster.links().heal();
-    awaitHealth(alone, HEALTHY);
-    assertEquals(READY, probe(alone, "/readyz?verbose"));
+    awaitHealth(isolated, HEALTHY);
+    assertEquals(READY, probe(isolated, "/readyz?verbose"));
   }
 
   @Test
   @Order(4)
-  void alarms() throws Exception {
+  void probesReflectAlarms() throws Exception {
     int member = cluster.awaitLeader();
     MemberClient client = cluster.client(member);
     alarm(client, AlarmRequest.AlarmAction.ACTIVATE, AlarmType.NOSPACE);
@@ -288,7 +293,7 @@ class HealthProbesIT {
             + "[+]linearizable_read ok\n[+]non_learner ok\n",
         probe(member, "/readyz"));
     assertEquals("200 ok\n", probe(member, "/readyz?exclude=data_corruption"));
-    showsWhatIsDocumented(member, Set.of("yes", "peers"), Set.of());
+    assertMetricsMatchDocumentation(member, Set.of("yes", "peers"), Set.of());
     for (String type : List.of("NOSPACE", "CORRUPT")) {
       String sample =
           "etcd_debugging_server_alarms{server_id=\""
@@ -304,39 +309,39 @@ class HealthProbesIT {
   }
 
   private static void alarm(MemberClient client, AlarmRequest.AlarmAction action, AlarmType type) {
-    long id = client.status().answer().getHeader().getMemberId();
+    long id = client.status().orThrow().getHeader().getMemberId();
     client
         .alarm(AlarmRequest.newBuilder().setAction(action).setMemberID(id).setAlarm(type).build())
-        .answer();
+        .orThrow();
   }
 
   /** The leader is killed: the others have one again; it comes back alone: it waits for them. */
   @Test
   @Order(5)
-  void aLostLeaderAndAMemberThatStarts() throws Exception {
+  void probesReflectLeaderLossAndStartup() throws Exception {
     int leader = cluster.awaitLeader();
-    Set<Integer> rest = cluster.allBut(leader);
+    Set<Integer> others = cluster.allBut(leader);
     cluster.kill(leader);
-    for (int member : rest) {
+    for (int member : others) {
       awaitHealth(member, HEALTHY);
       assertEquals(READY, probe(member, "/readyz?verbose"));
     }
-    rest.forEach(cluster::kill);
+    others.forEach(cluster::kill);
     cluster.member(leader).start();
     awaitHealth(leader, NO_LEADER);
-    CompletableFuture<String> ready = probing(leader, "/readyz?verbose");
+    CompletableFuture<String> ready = probeAsync(leader, "/readyz?verbose");
     assertEquals(HEALTHY, probe(leader, "/health?serializable=true"));
     assertEquals("200 [+]serializable_read ok\nok\n", probe(leader, "/livez?verbose"));
-    showsWhatIsDocumented(
+    assertMetricsMatchDocumentation(
         leader,
         Set.of("yes"),
         Set.of("peers"),
         "etcd_debugging_auth_revision",
         "etcd_debugging_mvcc_compact_revision",
         "etcd_debugging_mvcc_current_revision");
-    cluster.restartAll(rest);
+    cluster.restartAll(others);
     // Whoever asked before the others came back has waited for them, or not long enough.
-    assertTrue(Set.of(READY, UNREADY).contains(told(ready)));
+    assertTrue(Set.of(READY, UNREADY).contains(statusAndBody(ready)));
     awaitHealth(leader, HEALTHY);
     assertEquals(READY, probe(leader, "/readyz?verbose"));
   }
@@ -344,23 +349,23 @@ class HealthProbesIT {
   /** Until a member that was told to stop has gone, it says nothing that isn't so. */
   @Test
   @Order(6)
-  void aMemberThatStops() throws Exception {
+  void readinessIsAccurateDuringShutdown() throws Exception {
     int member = cluster.awaitLeader();
-    Set<String> said = new HashSet<>();
+    Set<String> responses = new HashSet<>();
     cluster.member(member).terminate();
-    boolean refused = false;
-    while (!refused) {
+    boolean connectionRefused = false;
+    while (!connectionRefused) {
       try {
-        said.add(probe(member, "/readyz"));
-      } catch (ConnectException gone) {
-        refused = true;
-      } catch (IOException cut) {
-        said.add("cut off");
+        responses.add(probe(member, "/readyz"));
+      } catch (ConnectException e) {
+        connectionRefused = true;
+      } catch (IOException e) {
+        responses.add("cut off");
       }
     }
-    said.removeAll(Set.of("200 ok\n", "cut off"));
-    assertTrue(said.stream().allMatch(text -> text.startsWith("503 ")), said::toString);
-    assertEquals(TERMINATED, cluster.member(member).awaitExit(LIMIT));
+    responses.removeAll(Set.of("200 ok\n", "cut off"));
+    assertTrue(responses.stream().allMatch(text -> text.startsWith("503 ")), responses::toString);
+    assertEquals(SIGTERM_EXIT_CODE, cluster.member(member).awaitExit(TIMEOUT));
     for (int other : cluster.allBut(member)) {
       awaitHealth(other, HEALTHY);
     }

@@ -37,47 +37,50 @@ import org.junit.jupiter.api.io.TempDir;
 /** The launcher and {@code java -jar}, as a service manager uses them. */
 @Tag("operations")
 class LauncherIT {
-  private static final Duration LIMIT = Duration.ofSeconds(60);
-  private static final Duration BUILD = Duration.ofMinutes(10);
+  private static final Duration TIMEOUT = Duration.ofSeconds(60);
+  private static final Duration BUILD_TIMEOUT = Duration.ofMinutes(10);
   private static final long MIB = 1 << 20;
-  private static final String READY = "ready to serve client requests";
+  private static final String READY_LOG_LINE = "ready to serve client requests";
 
   @TempDir Path directory;
 
   private static ExternalCommand tidemark(String... flags) {
-    return ExternalCommand.of(Product.script("tidemark").toString()).with(flags);
+    return ExternalCommand.of(Product.script("tidemark").toString()).withArgs(flags);
   }
 
   /** The launcher as it is distributed, without the checkout's choice of JDK. */
-  private static ExternalCommand installed() {
+  private static ExternalCommand installedLauncher() {
     return ExternalCommand.of(Product.installation().resolve("bin/tidemark").toString());
   }
 
   @BeforeAll
   static void build() {
-    Result ended = ExternalCommand.of(Product.script("cluster").toString(), "build").run(BUILD);
-    assertEquals(0, ended.code(), ended::all);
+    Result result =
+        ExternalCommand.of(Product.script("cluster").toString(), "build").run(BUILD_TIMEOUT);
+    assertEquals(0, result.exitCode(), result::describe);
   }
 
   @Test
   void versionComesFromTheBuildAndNeedsNoJvm() throws IOException {
     Matcher pom =
         Pattern.compile("<version>(.*?)</version>")
-            .matcher(Files.readString(Product.checkout().resolve("pom.xml")));
+            .matcher(Files.readString(Product.repositoryRoot().resolve("pom.xml")));
     assertTrue(pom.find());
-    Result ended = tidemark("--version").env(Map.of("TIDEMARK_JAVA_HOME", "/nowhere")).run(LIMIT);
-    assertEquals(0, ended.code(), ended::all);
+    Result result =
+        tidemark("--version").env(Map.of("TIDEMARK_JAVA_HOME", "/nowhere")).run(TIMEOUT);
+    assertEquals(0, result.exitCode(), result::describe);
     List<String> expected = List.of("etcd Version: 3.7.1", "Tidemark Version: " + pom.group(1));
-    assertEquals(expected, ended.out().lines().toList());
-    assertEquals(expected, plainJar().with("--version").run(LIMIT).out().lines().limit(2).toList());
-    Result older = tidemark("-version").env(Map.of("ETCD_COMPAT_VERSION", "3.6.14")).run(LIMIT);
+    assertEquals(expected, result.out().lines().toList());
+    assertEquals(
+        expected, plainJar().withArgs("--version").run(TIMEOUT).out().lines().limit(2).toList());
+    Result older = tidemark("-version").env(Map.of("ETCD_COMPAT_VERSION", "3.6.14")).run(TIMEOUT);
     assertEquals("etcd Version: 3.6.14", older.out().lines().findFirst().orElseThrow());
   }
 
   @Test
-  void everyMistakeIsNamedAndNothingIsMade() {
+  void reportsAllInvalidFlagsAndCreatesNoDataDir() {
     Path data = directory.resolve("data");
-    Result ended =
+    Result result =
         tidemark(
                 "--data-dir",
                 data.toString(),
@@ -86,33 +89,34 @@ class LauncherIT {
                 "--discovery-srv=example.com",
                 "-listen-client-urls",
                 "ftp://127.0.0.1:1")
-            .run(LIMIT);
-    assertEquals(2, ended.code(), ended::all);
-    for (String mistake :
+            .run(TIMEOUT);
+    assertEquals(2, result.exitCode(), result::describe);
+    for (String invalidFlag :
         List.of(
             "no-such-flag",
             "heartbeat-interval",
             "--discovery-srv is not supported yet",
             "ftp://127.0.0.1:1")) {
-      assertTrue(ended.err().contains(mistake), () -> mistake + " in " + ended.all());
+      assertTrue(
+          result.err().contains(invalidFlag), () -> invalidFlag + " in " + result.describe());
     }
     assertFalse(Files.exists(data), "data directory");
   }
 
   @Test
-  void runsThroughSymbolicLinksFromTheCache() throws IOException {
+  void usesAotCacheWhenRunThroughSymlinks() throws IOException {
     Path launcher = Product.installation().resolve("bin/tidemark");
     Files.createSymbolicLink(directory.resolve("absolute link"), launcher);
     Files.createSymbolicLink(directory.resolve("etcd"), Path.of("absolute link"));
-    Result help = ExternalCommand.of("./etcd", "--help").in(directory).run(LIMIT);
-    assertEquals(0, help.code(), help::all);
-    assertTrue(help.out().contains("listen-client-urls"), help::all);
+    Result help = ExternalCommand.of("./etcd", "--help").inDirectory(directory).run(TIMEOUT);
+    assertEquals(0, help.exitCode(), help::describe);
+    assertTrue(help.out().contains("listen-client-urls"), help::describe);
 
     Path ctl = Files.createSymbolicLink(directory.resolve("ctl"), Product.script("tidemarkctl"));
     Result version =
         ExternalCommand.of(ctl.toString(), "version")
             .env(Map.of("TIDEMARKCTL_JVM_FLAGS", "-Xlog:class+load"))
-            .run(LIMIT);
+            .run(TIMEOUT);
     assertTrue(version.out().contains("tidemarkctl version: "), version::err);
     assertTrue(version.out().contains("io.tidemark.ctl.CtlMain source: shared objects file"));
 
@@ -120,26 +124,29 @@ class LauncherIT {
     Result loaded =
         ExternalCommand.of(member.toString(), "--help")
             .env(Map.of("TIDEMARK_JVM_FLAGS", "-Xlog:class+load"))
-            .run(LIMIT);
+            .run(TIMEOUT);
     assertTrue(loaded.out().contains("io.tidemark.server.Main source: shared objects file"));
   }
 
   @Test
   void javaComesFromTidemarkJavaHomeThenJavaHomeThenPath() throws IOException {
     Map<String, String> unset = Map.of("TIDEMARK_JAVA_HOME", "", "JAVA_HOME", "");
-    ExternalCommand launcher = installed().env(unset).env(Map.of("JAVA_HOME", "/second"));
-    Result first = launcher.env(Map.of("TIDEMARK_JAVA_HOME", "/first")).run(LIMIT);
-    assertEquals(1, first.code());
-    assertTrue(first.err().contains("no java in /first; install Java 17"), first::all);
-    assertTrue(launcher.run(LIMIT).err().contains("no java in /second;"));
+    ExternalCommand launcher = installedLauncher().env(unset).env(Map.of("JAVA_HOME", "/second"));
+    Result first = launcher.env(Map.of("TIDEMARK_JAVA_HOME", "/first")).run(TIMEOUT);
+    assertEquals(1, first.exitCode());
+    assertTrue(first.err().contains("no java in /first; install Java 17"), first::describe);
+    assertTrue(launcher.run(TIMEOUT).err().contains("no java in /second;"));
 
     Path bin = Files.createDirectories(directory.resolve("old/bin"));
     assertTrue(Files.createFile(bin.resolve("java")).toFile().setExecutable(true));
     Files.writeString(bin.resolveSibling("release"), "JAVA_VERSION=\"11.0.2\"\n");
     Result old =
-        installed().env(unset).env(Map.of("PATH", bin + ":" + System.getenv("PATH"))).run(LIMIT);
-    assertEquals(1, old.code());
-    assertTrue(old.err().contains(bin.resolve("java") + " is too old"), old::all);
+        installedLauncher()
+            .env(unset)
+            .env(Map.of("PATH", bin + ":" + System.getenv("PATH")))
+            .run(TIMEOUT);
+    assertEquals(1, old.exitCode());
+    assertTrue(old.err().contains(bin.resolve("java") + " is too old"), old::describe);
   }
 
   @Test
@@ -160,8 +167,8 @@ class LauncherIT {
     try {
       ExternalCommand inCgroup =
           ExternalCommand.of("sh", "-c", "echo $$ >\"$0\" && exec \"$1\"")
-              .with(limit.resolveSibling("cgroup.procs").toString())
-              .with(Product.script("tidemark").toString());
+              .withArgs(limit.resolveSibling("cgroup.procs").toString())
+              .withArgs(Product.script("tidemark").toString());
       for (var mib : Map.of(512, 192, 1600, 400).entrySet()) {
         Files.writeString(limit, Long.toString(mib.getKey() * MIB));
         assertEquals(
@@ -194,13 +201,17 @@ class LauncherIT {
 
   /** JDK 25 may load classes from an AOT cache without checking the jars that they came from. */
   @Test
-  void theCacheOfOtherJarsIsNotUsed() throws IOException {
+  void ignoresAotCacheOfDifferentJars() throws IOException {
     Path home = Product.installation();
     Path copy = directory.resolve("copy");
     Files.createDirectories(copy.resolve("lib"));
     String commands = "cp -Rp bin conf \"$0\" && cp -p lib/tidemark*.jar \"$0/lib\"";
     assertEquals(
-        0, ExternalCommand.of("sh", "-c", commands, copy.toString()).in(home).run(LIMIT).code());
+        0,
+        ExternalCommand.of("sh", "-c", commands, copy.toString())
+            .inDirectory(home)
+            .run(TIMEOUT)
+            .exitCode());
     Files.createSymbolicLink(copy.resolve("cache"), home.resolve("cache"));
     ExternalCommand launcher =
         ExternalCommand.of(copy.resolve("bin/tidemark").toString())
@@ -222,19 +233,19 @@ class LauncherIT {
 
   private static boolean usesCache(ExternalCommand launcher) {
     Map<String, String> flags = Map.of("TIDEMARK_JVM_FLAGS", "-XX:+PrintVMOptions -version");
-    return launcher.env(flags).run(LIMIT).out().matches("(?s).*(AOTCache|SharedArchiveFile)=.*");
+    return launcher.env(flags).run(TIMEOUT).out().matches("(?s).*(AOTCache|SharedArchiveFile)=.*");
   }
 
   /** The values that the JVM settles on. It exits before it runs a member. */
   private static Map<String, String> jvmFlags(ExternalCommand launcher, String extra) {
-    Result ended =
+    Result result =
         launcher
             .env(Map.of("TIDEMARK_JVM_FLAGS", extra + " -XX:+PrintFlagsFinal -version"))
-            .run(LIMIT);
-    assertEquals(0, ended.code(), ended::all);
+            .run(TIMEOUT);
+    assertEquals(0, result.exitCode(), result::describe);
     Map<String, String> flags = new HashMap<>();
     Pattern.compile("(\\w+) += (\\S*)")
-        .matcher(ended.out())
+        .matcher(result.out())
         .results()
         .forEach(flag -> flags.put(flag.group(1), flag.group(2)));
     return flags;
@@ -242,38 +253,38 @@ class LauncherIT {
 
   @Test
   void aRequestLimitThatExceedsTheMemoryIsRejected() {
-    Result ended =
-        lone(tidemark("--max-request-bytes=8388608"), PortAllocator.free())
+    Result result =
+        singleMember(tidemark("--max-request-bytes=8388608"), PortAllocator.allocate())
             .env(Map.of("TIDEMARK_JVM_FLAGS", "-Xmx512m"))
-            .run(LIMIT);
-    assertEquals(2, ended.code(), ended::all);
+            .run(TIMEOUT);
+    assertEquals(2, result.exitCode(), result::describe);
     assertEquals(
         "tidemark: --max-request-bytes=8388608 needs 1024 MiB of heap and 768 MiB of direct memory,"
             + " but the JVM has 512 MiB and 512 MiB; lower the flag, or run the JVM with -Xmx1152m"
             + " -XX:MaxDirectMemorySize=768m (in TIDEMARK_JVM_FLAGS or conf/jvm.options)\n",
-        ended.err());
+        result.err());
     assertFalse(Files.exists(directory.resolve("m")), "data directory");
   }
 
   /** Libraries catch the error, so without a check the member would run on with parts missing. */
   @Test
-  void withoutJvmFlagsAnExhaustedHeapEndsTheMember() throws Exception {
-    int port = PortAllocator.free();
+  void exitsOnOutOfMemoryWithoutJvmFlags() throws Exception {
+    int port = PortAllocator.allocate();
     ExternalCommand small = plainJar("-Xmx48m", "-XX:MaxDirectMemorySize=1g");
     PutRequest put =
         PutRequest.newBuilder()
             .setKey(ByteString.copyFromUtf8("k"))
             .setValue(ByteString.copyFrom(new byte[1_500_000]))
             .build();
-    try (Running member = lone(small, port).start(directory.resolve("member.log"));
+    try (Running member = singleMember(small, port).start(directory.resolve("member.log"));
         MemberClient client = MemberClient.connect(port)) {
-      member.output().awaitLine("warning", line -> line.contains("needs 192 MiB of heap"), LIMIT);
-      member.output().awaitLine("ready", line -> line.contains(READY), LIMIT);
+      member.output().awaitLine("warning", line -> line.contains("needs 192 MiB of heap"), TIMEOUT);
+      member.output().awaitLine("ready", line -> line.contains(READY_LOG_LINE), TIMEOUT);
       for (int i = 0; i < 100; i++) {
         var unused = KVGrpc.newFutureStub(client.channel()).put(put);
       }
-      member.output().awaitLine("cause", line -> line.contains("raise the heap limit"), LIMIT);
-      assertTrue(member.process().waitFor(LIMIT.toSeconds(), TimeUnit.SECONDS), "ends");
+      member.output().awaitLine("cause", line -> line.contains("raise the heap limit"), TIMEOUT);
+      assertTrue(member.process().waitFor(TIMEOUT.toSeconds(), TimeUnit.SECONDS), "ends");
       assertEquals(3, member.process().exitValue());
     }
   }
@@ -281,23 +292,23 @@ class LauncherIT {
   /** Runs {@code java -jar}. Its two JVM flags only save CPU time and avoid a temporary file. */
   private static ExternalCommand plainJar(String... jvmFlags) {
     return ExternalCommand.of(Path.of(System.getProperty("java.home"), "bin", "java").toString())
-        .with("-XX:TieredStopAtLevel=1", "-XX:-UsePerfData")
-        .with(jvmFlags)
-        .with("-jar", Product.installation().resolve("lib/tidemark.jar").toString());
+        .withArgs("-XX:TieredStopAtLevel=1", "-XX:-UsePerfData")
+        .withArgs(jvmFlags)
+        .withArgs("-jar", Product.installation().resolve("lib/tidemark.jar").toString());
   }
 
   private static List<Path> list(Path directory) {
     try (Stream<Path> files = Files.list(directory)) {
       return files.toList();
-    } catch (IOException failed) {
-      throw new UncheckedIOException(failed);
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
     }
   }
 
   /** The file rules: flags and environment beside it are passed over. */
   @Test
-  void fileConfiguresAMember() throws Exception {
-    List<Integer> ports = PortAllocator.free(2);
+  void configFileOverridesFlagsAndEnvironment() throws Exception {
+    List<Integer> ports = PortAllocator.allocate(2);
     String client = "http://127.0.0.1:" + ports.get(0);
     String peer = "http://127.0.0.1:" + ports.get(1);
     Path temporary = Files.createDirectory(directory.resolve("tmp"));
@@ -323,20 +334,20 @@ class LauncherIT {
                     "TIDEMARK_JVM_FLAGS",
                     MemberProcess.JVM_FLAGS + " -Djava.io.tmpdir=" + temporary))
             .start(directory.resolve("member.log"))) {
-      member.output().awaitLine("ready", line -> line.contains(READY), LIMIT);
+      member.output().awaitLine("ready", line -> line.contains(READY_LOG_LINE), TIMEOUT);
       assertFalse(Files.exists(directory.resolve("passed-over")));
       assertEquals(List.of(), list(temporary), "what a killed member would leave behind");
       member.process().destroy();
-      assertTrue(member.process().waitFor(LIMIT.toSeconds(), TimeUnit.SECONDS), "ends");
+      assertTrue(member.process().waitFor(TIMEOUT.toSeconds(), TimeUnit.SECONDS), "ends");
       assertEquals(143, member.process().exitValue());
     }
   }
 
   /** A cluster of one. */
-  private ExternalCommand lone(ExternalCommand launcher, int clientPort) {
+  private ExternalCommand singleMember(ExternalCommand launcher, int clientPort) {
     String client = "http://127.0.0.1:" + clientPort;
-    String peer = "http://127.0.0.1:" + PortAllocator.free();
-    return launcher.with(
+    String peer = "http://127.0.0.1:" + PortAllocator.allocate();
+    return launcher.withArgs(
         "--name=m",
         "--data-dir=" + directory.resolve("m"),
         "--listen-client-urls=" + client,
@@ -348,24 +359,24 @@ class LauncherIT {
 
   /** What a former member wrote is put aside under etcd's name for it; the log goes on. */
   @Test
-  void aFullLogIsPutAside() throws Exception {
+  void rotatesFullLogFile() throws Exception {
     Path logs = Files.createDirectory(directory.resolve("logs"));
     Path log = Files.writeString(logs.resolve("m.log"), "x".repeat(1 << 20));
     try (Running member =
-        lone(tidemark(), PortAllocator.free())
+        singleMember(tidemark(), PortAllocator.allocate())
             .env(Map.of("TIDEMARK_JVM_FLAGS", MemberProcess.JVM_FLAGS))
-            .with(
+            .withArgs(
                 "--log-outputs=" + log + ",stderr",
                 "--enable-log-rotation",
                 "--log-rotation-config-json={\"maxsize\": 1}")
             .start(directory.resolve("member.log"))) {
-      member.output().awaitLine("ready", line -> line.contains(READY), LIMIT);
-      assertTrue(Files.readString(log).contains(READY), "the line stands in the file too");
-      List<Path> aside = list(logs).stream().filter(file -> !file.equals(log)).toList();
-      assertEquals(1, aside.size(), aside::toString);
-      String name = aside.get(0).getFileName().toString();
+      member.output().awaitLine("ready", line -> line.contains(READY_LOG_LINE), TIMEOUT);
+      assertTrue(Files.readString(log).contains(READY_LOG_LINE), "the line stands in the file too");
+      List<Path> rotated = list(logs).stream().filter(file -> !file.equals(log)).toList();
+      assertEquals(1, rotated.size(), rotated::toString);
+      String name = rotated.get(0).getFileName().toString();
       assertTrue(name.matches("m-\\d{4}-\\d\\d-\\d\\dT\\d\\d-\\d\\d-\\d\\d\\.\\d{3}\\.log"), name);
-      assertEquals(1 << 20, Files.size(aside.get(0)));
+      assertEquals(1 << 20, Files.size(rotated.get(0)));
     }
   }
 }

@@ -42,26 +42,26 @@ import org.jspecify.annotations.Nullable;
  * before the change is settled. One thread.
  */
 final class MembershipChangeDriver {
-  private static final Duration LIMIT = Duration.ofSeconds(90);
+  private static final Duration TIMEOUT = Duration.ofSeconds(90);
   private static final int CLIENTS = 4;
   private static final int KEYS = 5;
 
   /** About 400 changes a second: a lone leader at full rate outruns any newcomer on two cores. */
-  private static final Duration THINK = Duration.ofMillis(10);
+  private static final Duration THINK_TIME = Duration.ofMillis(10);
 
   private final ProcessCluster cluster;
   private final Set<Integer> voters = new TreeSet<>();
   private final Set<Integer> learners = new TreeSet<>();
   private final Map<Integer, Long> ids = new HashMap<>();
   private final List<KvOperation> history = new ArrayList<>();
-  private final MembershipChangeTimings times = new MembershipChangeTimings();
-  private int loads;
+  private final MembershipChangeTimings timings = new MembershipChangeTimings();
+  private int workloadCount;
 
   MembershipChangeDriver(ProcessCluster cluster) {
     this.cluster = cluster;
     for (int i = 0; i < cluster.size(); i++) {
       voters.add(i);
-      ids.put(i, cluster.client(i).status().answer().getHeader().getMemberId());
+      ids.put(i, cluster.client(i).status().orThrow().getHeader().getMemberId());
     }
   }
 
@@ -69,9 +69,9 @@ final class MembershipChangeDriver {
    * Somebody to kill while a change is asked for.
    *
    * @param member who
-   * @param afterNanos how long after the request was sent
+   * @param delayNanos how long after the request was sent
    */
-  record ScheduledKill(int member, long afterNanos) {}
+  record ScheduledKill(int member, long delayNanos) {}
 
   Set<Integer> voters() {
     return voters;
@@ -85,8 +85,8 @@ final class MembershipChangeDriver {
     return history;
   }
 
-  MembershipChangeTimings times() {
-    return times;
+  MembershipChangeTimings timings() {
+    return timings;
   }
 
   int leader() {
@@ -94,101 +94,101 @@ final class MembershipChangeDriver {
   }
 
   /** Adds a member and starts it; gives its number. */
-  int add(boolean learner, int through, @Nullable ScheduledKill victim) {
+  int add(boolean learner, int viaMember, @Nullable ScheduledKill kill) {
     awaitHealthy();
-    int fresh = cluster.newcomer();
+    int newMember = cluster.allocateMember();
     Kind kind = learner ? Kind.ADD_LEARNER : Kind.ADD_VOTER;
-    underWrites(
+    runUnderWrites(
         kind,
-        () -> added(kind, fresh, through, victim),
+        () -> requestAdd(kind, newMember, viaMember, kill),
         () -> {
-          cluster.join(fresh, initialCluster(fresh));
-          (learner ? learners : voters).add(fresh);
-          awaitServing(fresh);
-          awaitBack(victim);
+          cluster.join(newMember, initialCluster(newMember));
+          (learner ? learners : voters).add(newMember);
+          awaitServing(newMember);
+          awaitRestarted(kill);
         });
-    return fresh;
+    return newMember;
   }
 
-  private void added(Kind kind, int fresh, int through, @Nullable ScheduledKill victim) {
-    URI url = cluster.member(fresh).spec().peerUrl();
+  private void requestAdd(Kind kind, int newMember, int viaMember, @Nullable ScheduledKill kill) {
+    URI url = cluster.member(newMember).spec().peerUrl();
     boolean learner = kind == Kind.ADD_LEARNER;
-    settle(
-        kind + " of m" + fresh,
-        through,
-        victim,
+    retryUntilApplied(
+        kind + " of m" + newMember,
+        viaMember,
+        kill,
         client -> client.memberAdd(url, learner),
-        () -> at(url).isPresent());
-    Member row = at(url).orElseThrow();
-    assertEquals(learner, row.getIsLearner());
-    ids.put(fresh, row.getID());
+        () -> findByPeerUrl(url).isPresent());
+    Member added = findByPeerUrl(url).orElseThrow();
+    assertEquals(learner, added.getIsLearner());
+    ids.put(newMember, added.getID());
   }
 
   /** Another member takes the place of one that died; that one hears of it when it comes back. */
-  void replace(int dead, int through) {
+  void replace(int dead, int viaMember) {
     long id = id(dead);
     cluster.kill(dead);
     voters.remove(dead);
-    int fresh = cluster.newcomer();
-    underWrites(
+    int newMember = cluster.allocateMember();
+    runUnderWrites(
         Kind.REPLACE,
         () -> {
-          settle(
+          retryUntilApplied(
               "removal of the dead m" + dead,
-              through,
+              viaMember,
               null,
               client -> client.memberRemove(id),
-              () -> row(id).isEmpty());
-          added(Kind.REPLACE, fresh, through, null);
+              () -> findById(id).isEmpty());
+          requestAdd(Kind.REPLACE, newMember, viaMember, null);
         },
         () -> {
-          cluster.join(fresh, initialCluster(fresh));
-          voters.add(fresh);
-          awaitServing(fresh);
+          cluster.join(newMember, initialCluster(newMember));
+          voters.add(newMember);
+          awaitServing(newMember);
         });
     cluster.member(dead).start();
-    awaitFarewell(dead);
+    awaitRemovedExit(dead);
   }
 
-  void promote(int learner, int through, @Nullable ScheduledKill victim) {
+  void promote(int learner, int viaMember, @Nullable ScheduledKill kill) {
     long id = id(learner);
-    underWrites(
+    runUnderWrites(
         Kind.PROMOTE,
         () -> {
-          settle(
+          retryUntilApplied(
               "promotion of m" + learner,
-              through,
-              victim,
+              viaMember,
+              kill,
               client -> client.memberPromote(id),
-              () -> row(id).filter(member -> !member.getIsLearner()).isPresent());
+              () -> findById(id).filter(member -> !member.getIsLearner()).isPresent());
           learners.remove(learner);
           voters.add(learner);
         },
         () -> {
           awaitServing(learner);
-          awaitBack(victim);
+          awaitRestarted(kill);
         });
   }
 
   /** Removes a member, which says so and ends. */
-  void remove(int member, int through, @Nullable ScheduledKill victim) {
+  void remove(int member, int viaMember, @Nullable ScheduledKill kill) {
     awaitHealthy();
     long id = id(member);
-    boolean leads = voters.contains(member) && leader() == member;
-    underWrites(
-        leads ? Kind.REMOVE_LEADER : Kind.REMOVE,
+    boolean isLeader = voters.contains(member) && leader() == member;
+    runUnderWrites(
+        isLeader ? Kind.REMOVE_LEADER : Kind.REMOVE,
         () -> {
           voters.remove(member); // who is asked whether it is done must be another one
           learners.remove(member);
-          settle(
+          retryUntilApplied(
               "removal of m" + member,
-              through,
-              victim,
+              viaMember,
+              kill,
               client -> client.memberRemove(id),
-              () -> row(id).isEmpty());
+              () -> findById(id).isEmpty());
         },
-        () -> awaitBack(victim));
-    awaitFarewell(member);
+        () -> awaitRestarted(kill));
+    awaitRemovedExit(member);
   }
 
   /**
@@ -196,42 +196,45 @@ final class MembershipChangeDriver {
    * The probe changes nothing: it passes the health check first, and then fails for its peer URL.
    */
   private void awaitHealthy() {
-    URI taken = URI.create(table().get(0).getPeerURLs(0));
+    URI usedPeerUrl = URI.create(memberList().get(0).getPeerURLs(0));
     Await.until(
         "a healthy cluster",
-        LIMIT,
+        TIMEOUT,
         () ->
-            !anyClient().memberAdd(taken, true).outcome().endsWith(EtcdError.UNHEALTHY.message()));
+            !anyClient()
+                .memberAdd(usedPeerUrl, true)
+                .describe()
+                .endsWith(EtcdError.UNHEALTHY.message()));
   }
 
-  private void awaitFarewell(int member) {
+  private void awaitRemovedExit(int member) {
     MemberProcess process = cluster.member(member);
-    assertEquals(0, process.awaitExit(TimeoutScale.stretch(LIMIT)), process::recentOutput);
+    assertEquals(0, process.awaitExit(TimeoutScale.scale(TIMEOUT)), process::recentOutput);
     assertTrue(
         process.recentOutput().contains("has been permanently removed from the cluster"),
         process::recentOutput);
   }
 
   /** Stops a member, has it moved to another port, and starts it there. */
-  void move(int member, int through) {
+  void changePeerUrl(int member, int viaMember) {
     long id = id(member);
-    URI url = URI.create("http://127.0.0.1:" + PortAllocator.free());
+    URI url = URI.create("http://127.0.0.1:" + PortAllocator.allocate());
     cluster.kill(member);
-    underWrites(
+    runUnderWrites(
         Kind.MOVE,
         () ->
-            settle(
+            retryUntilApplied(
                 "move of m" + member,
-                through,
+                viaMember,
                 null,
                 client -> client.memberUpdate(id, url),
-                () -> at(url).isPresent()),
+                () -> findByPeerUrl(url).isPresent()),
         () -> {
           MemberSpec spec = cluster.member(member).spec();
           List<String> flags = new ArrayList<>(spec.flags());
           flags.removeIf(flag -> flag.startsWith("--listen-peer-urls="));
           flags.add("--listen-peer-urls=" + url);
-          cluster.member(member).respec(spec.among(spec.initialCluster(), flags));
+          cluster.member(member).setSpec(spec.withInitialCluster(spec.initialCluster(), flags));
           cluster.member(member).start();
           awaitServing(member);
         });
@@ -239,65 +242,68 @@ final class MembershipChangeDriver {
 
   /** Kills a member and starts it again, under writes. */
   void killAndRestart(int member) {
-    try (KvWorkload load = load()) {
-      load.awaitChanges(CLIENTS, LIMIT);
+    try (KvWorkload load = startWorkload()) {
+      load.awaitChanges(CLIENTS, TIMEOUT);
       cluster.kill(member);
       cluster.member(member).start();
       awaitServing(member);
-      load.awaitChanges(CLIENTS, LIMIT);
+      load.awaitChanges(CLIENTS, TIMEOUT);
       history.addAll(load.stop());
     }
   }
 
   private interface MembershipCall {
-    CallResult<?> ask(MemberClient client);
+    CallResult<?> send(MemberClient client);
   }
 
-  private void underWrites(Kind kind, Runnable change, Runnable rest) {
-    try (KvWorkload load = load()) {
-      load.awaitChanges(CLIENTS, LIMIT);
-      long began = System.nanoTime();
+  private void runUnderWrites(Kind kind, Runnable change, Runnable followUp) {
+    try (KvWorkload load = startWorkload()) {
+      load.awaitChanges(CLIENTS, TIMEOUT);
+      long startNanos = System.nanoTime();
       change.run();
-      long answered = System.nanoTime();
-      rest.run();
-      times.add(new MembershipChangeTimings.Change(kind, began, answered, System.nanoTime()));
-      load.awaitChanges(CLIENTS, LIMIT);
+      long respondedNanos = System.nanoTime();
+      followUp.run();
+      timings.add(
+          new MembershipChangeTimings.Change(kind, startNanos, respondedNanos, System.nanoTime()));
+      load.awaitChanges(CLIENTS, TIMEOUT);
       history.addAll(load.stop());
     }
   }
 
-  private KvWorkload load() {
-    List<MemberClient> through = voters.stream().map(cluster::client).toList();
-    return KvWorkload.start("w" + loads + "-", through, CLIENTS, KEYS, loads++).think(THINK);
+  private KvWorkload startWorkload() {
+    List<MemberClient> clients = voters.stream().map(cluster::client).toList();
+    return KvWorkload.start("w" + workloadCount + "-", clients, CLIENTS, KEYS, workloadCount++)
+        .withThinkTime(THINK_TIME);
   }
 
   /** Asks until the table shows what is wanted: an answer may be lost, or be a refusal for now. */
-  private void settle(
-      String what,
-      int through,
-      @Nullable ScheduledKill victim,
-      MembershipCall request,
+  private void retryUntilApplied(
+      String description,
+      int viaMember,
+      @Nullable ScheduledKill kill,
+      MembershipCall membershipCall,
       BooleanSupplier done) {
-    CompletableFuture<CallResult<?>> asked =
-        CompletableFuture.supplyAsync(() -> request.ask(cluster.client(through)));
-    if (victim != null) {
-      LockSupport.parkNanos(victim.afterNanos()); // a fault comes when it likes
-      cluster.kill(victim.member());
+    CompletableFuture<CallResult<?>> firstAttempt =
+        CompletableFuture.supplyAsync(() -> membershipCall.send(cluster.client(viaMember)));
+    if (kill != null) {
+      LockSupport.parkNanos(kill.delayNanos()); // a fault comes when it likes
+      cluster.kill(kill.member());
     }
-    String first = asked.join().outcome();
-    if (victim != null) {
-      cluster.member(victim.member()).start();
+    String first = firstAttempt.join().describe();
+    if (kill != null) {
+      cluster.member(kill.member()).start();
     }
     Await.until(
-        what + ", first answered " + first,
-        LIMIT,
-        () -> done.getAsBoolean() || (request.ask(anyClient()).answered() && done.getAsBoolean()));
+        description + ", first answered " + first,
+        TIMEOUT,
+        () ->
+            done.getAsBoolean()
+                || (membershipCall.send(anyClient()).isSuccess() && done.getAsBoolean()));
   }
 
-  private void awaitBack(@Nullable ScheduledKill victim) {
-    if (victim != null
-        && (voters.contains(victim.member()) || learners.contains(victim.member()))) {
-      awaitServing(victim.member());
+  private void awaitRestarted(@Nullable ScheduledKill kill) {
+    if (kill != null && (voters.contains(kill.member()) || learners.contains(kill.member()))) {
+      awaitServing(kill.member());
     }
   }
 
@@ -305,12 +311,12 @@ final class MembershipChangeDriver {
   private MemberClient anyClient() {
     return Await.value(
         "a member that answers",
-        LIMIT,
+        TIMEOUT,
         () -> {
           for (int voter : voters) {
             MemberClient client = cluster.client(voter);
-            client.redial();
-            if (client.patient(Duration.ofSeconds(8)).memberList().answered()) {
+            client.resetConnectBackoff();
+            if (client.withTimeout(Duration.ofSeconds(8)).memberList().isSuccess()) {
               return client;
             }
           }
@@ -318,22 +324,22 @@ final class MembershipChangeDriver {
         });
   }
 
-  private List<Member> table() {
+  private List<Member> memberList() {
     return Await.value(
         "the member table",
-        LIMIT,
+        TIMEOUT,
         () -> {
           CallResult<MemberListResponse> list = anyClient().memberList();
-          return list.answered() ? list.answer().getMembersList() : null;
+          return list.isSuccess() ? list.orThrow().getMembersList() : null;
         });
   }
 
-  private Optional<Member> row(long id) {
-    return table().stream().filter(m -> m.getID() == id).findFirst();
+  private Optional<Member> findById(long id) {
+    return memberList().stream().filter(m -> m.getID() == id).findFirst();
   }
 
-  private Optional<Member> at(URI peerUrl) {
-    return table().stream()
+  private Optional<Member> findByPeerUrl(URI peerUrl) {
+    return memberList().stream()
         .filter(m -> m.getPeerURLsList().contains(peerUrl.toString()))
         .findFirst();
   }
@@ -342,9 +348,9 @@ final class MembershipChangeDriver {
     return Objects.requireNonNull(ids.get(member), () -> "m" + member + " was never added");
   }
 
-  private String initialCluster(int fresh) {
-    String name = cluster.member(fresh).spec().name();
-    return table().stream()
+  private String initialCluster(int newMember) {
+    String name = cluster.member(newMember).spec().name();
+    return memberList().stream()
         .map(m -> (m.getName().isEmpty() ? name : m.getName()) + "=" + m.getPeerURLs(0))
         .collect(Collectors.joining(","));
   }
@@ -354,10 +360,11 @@ final class MembershipChangeDriver {
       cluster.awaitServing(member);
       return;
     }
-    cluster.member(member).awaitReadyLine(LIMIT);
+    cluster.member(member).awaitReadyLine(TIMEOUT);
     MemberClient client = cluster.client(member);
-    client.redial();
-    Await.until("a read of learner m" + member, LIMIT, () -> client.getLocal("key0").answered());
+    client.resetConnectBackoff();
+    Await.until(
+        "a read of learner m" + member, TIMEOUT, () -> client.getSerializable("key0").isSuccess());
   }
 
   /**
@@ -365,21 +372,21 @@ final class MembershipChangeDriver {
    *
    * @throws AssertionError if not; learners have to be promoted or removed before
    */
-  ReplicaStates.State assertAgreed() {
+  ReplicaStates.State assertConsistent() {
     assertEquals(Set.of(), learners);
     MemberClient first = cluster.client(voters.iterator().next());
-    long revision = first.get("health").answer().getHeader().getRevision();
+    long revision = first.get("health").orThrow().getHeader().getRevision();
     ReplicaStates.State state = ReplicaStates.state(first, revision);
-    List<Member> table = first.memberList().answer().getMembersList();
+    List<Member> members = first.memberList().orThrow().getMembersList();
     assertEquals(
         voters.stream().map(this::id).sorted().toList(),
-        table.stream().map(Member::getID).sorted().toList());
+        members.stream().map(Member::getID).sorted().toList());
     for (int voter : voters) {
       assertEquals(state, ReplicaStates.state(cluster.client(voter), revision), () -> "m" + voter);
       Await.until(
           "the member table on m" + voter,
-          LIMIT,
-          () -> cluster.client(voter).memberList().answer().getMembersList().equals(table));
+          TIMEOUT,
+          () -> cluster.client(voter).memberList().orThrow().getMembersList().equals(members));
     }
     HistoryAssertions.assertHistory(new EventLog(state.events()), history);
     return state;

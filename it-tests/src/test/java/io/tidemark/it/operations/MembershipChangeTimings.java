@@ -25,10 +25,10 @@ final class MembershipChangeTimings {
   /**
    * One change. All are this JVM's monotonic clock.
    *
-   * @param answeredNanos when the member that was asked had answered
+   * @param respondedNanos when the member that was asked had answered
    * @param doneNanos when the member that was added or moved served, or else as above
    */
-  record Change(Kind kind, long beganNanos, long answeredNanos, long doneNanos) {}
+  record Change(Kind kind, long startNanos, long respondedNanos, long doneNanos) {}
 
   private final List<Change> changes = new ArrayList<>();
 
@@ -41,58 +41,65 @@ final class MembershipChangeTimings {
   }
 
   /** A line for each kind, and one for the time in which nothing was changed. */
-  String table(Collection<KvOperation> history) {
+  String formatTable(Collection<KvOperation> history) {
     StringBuilder text = new StringBuilder();
-    line(
+    appendRow(
         text, "change", "number", "answer p50/max ms", "done p50/max ms", "puts", "put p50/p99 ms");
     for (Kind kind : Kind.values()) {
-      List<Change> some = changes.stream().filter(change -> change.kind() == kind).toList();
-      if (some.isEmpty()) {
+      List<Change> selected = changes.stream().filter(change -> change.kind() == kind).toList();
+      if (selected.isEmpty()) {
         continue;
       }
-      List<Long> puts = putMillis(history, some);
-      line(
+      List<Long> puts = putMillis(history, selected);
+      appendRow(
           text,
           kind.name(),
-          "" + some.size(),
-          spread(some.stream().map(c -> c.answeredNanos() - c.beganNanos())),
-          spread(some.stream().map(c -> c.doneNanos() - c.beganNanos())),
+          "" + selected.size(),
+          medianAndMax(selected.stream().map(c -> c.respondedNanos() - c.startNanos())),
+          medianAndMax(selected.stream().map(c -> c.doneNanos() - c.startNanos())),
           "" + puts.size(),
-          at(puts, 0.5) + " / " + at(puts, 0.99));
+          quantile(puts, 0.5) + " / " + quantile(puts, 0.99));
     }
-    List<Long> quiet = putMillis(history, List.of());
-    line(text, "none", "", "", "", "" + quiet.size(), at(quiet, 0.5) + " / " + at(quiet, 0.99));
+    List<Long> baseline = putMillis(history, List.of());
+    appendRow(
+        text,
+        "none",
+        "",
+        "",
+        "",
+        "" + baseline.size(),
+        quantile(baseline, 0.5) + " / " + quantile(baseline, 0.99));
     return text.toString();
   }
 
-  private static void line(StringBuilder text, String... cells) {
+  private static void appendRow(StringBuilder text, String... cells) {
     text.append("%-14s %7s %20s %20s %6s %16s%n".formatted((Object[]) cells));
   }
 
-  private static String spread(Stream<Long> nanos) {
+  private static String medianAndMax(Stream<Long> nanos) {
     List<Long> millis = nanos.map(TimeUnit.NANOSECONDS::toMillis).sorted().toList();
-    return at(millis, 0.5) + " / " + at(millis, 1);
+    return quantile(millis, 0.5) + " / " + quantile(millis, 1);
   }
 
   /** Sorted times of acknowledged puts that began while one of these ran; of none: in between. */
-  private List<Long> putMillis(Collection<KvOperation> history, List<Change> some) {
+  private List<Long> putMillis(Collection<KvOperation> history, List<Change> selected) {
     return history.stream()
-        .filter(o -> o.action() instanceof KvRequest.Put && o.outcome().done().isPresent())
-        .filter(o -> some.isEmpty() ? !during(o, changes) : during(o, some))
-        .map(o -> TimeUnit.NANOSECONDS.toMillis(o.endedNanos() - o.beganNanos()))
+        .filter(o -> o.request() instanceof KvRequest.Put && o.result().success().isPresent())
+        .filter(o -> selected.isEmpty() ? !startedDuring(o, changes) : startedDuring(o, selected))
+        .map(o -> TimeUnit.NANOSECONDS.toMillis(o.endNanos() - o.startNanos()))
         .sorted()
         .collect(Collectors.toList());
   }
 
-  private static boolean during(KvOperation operation, List<Change> some) {
-    return some.stream()
+  private static boolean startedDuring(KvOperation kvOperation, List<Change> selected) {
+    return selected.stream()
         .anyMatch(
             c ->
-                operation.beganNanos() - c.beganNanos() >= 0
-                    && operation.beganNanos() - c.doneNanos() <= 0);
+                kvOperation.startNanos() - c.startNanos() >= 0
+                    && kvOperation.startNanos() - c.doneNanos() <= 0);
   }
 
-  private static long at(List<Long> sorted, double share) {
-    return sorted.isEmpty() ? 0 : sorted.get((int) Math.ceil(share * (sorted.size() - 1)));
+  private static long quantile(List<Long> sorted, double fraction) {
+    return sorted.isEmpty() ? 0 : sorted.get((int) Math.ceil(fraction * (sorted.size() - 1)));
   }
 }

@@ -50,137 +50,137 @@ import org.junit.jupiter.api.extension.RegisterExtension;
  */
 @Tag("clients")
 class MembershipIT {
-  private static final Duration LIMIT = Duration.ofSeconds(60);
-  private static final Pattern CLUSTER = Pattern.compile("ETCD_INITIAL_CLUSTER=\"(.*)\"");
+  private static final Duration TIMEOUT = Duration.ofSeconds(60);
+  private static final Pattern INITIAL_CLUSTER = Pattern.compile("ETCD_INITIAL_CLUSTER=\"(.*)\"");
 
-  @RegisterExtension final ClustersExtension clusters = ClustersExtension.perTest();
+  @RegisterExtension final ClustersExtension clustersExtension = ClustersExtension.perTest();
 
   /** Each test starts its own first. */
   @SuppressWarnings("NullAway.Init")
   private ProcessCluster cluster;
 
   /** Retries while a member that started recently is within its health interval. */
-  private Result etcdctl(int through, String... words) {
-    ExternalCommand command =
-        EtcdBinaries.etcdctl("--endpoints=" + cluster.endpoint(through))
-            .with("--command-timeout=20s")
-            .with(words);
+  private Result etcdctl(int viaMember, String... args) {
+    ExternalCommand externalCommand =
+        EtcdBinaries.etcdctl("--endpoints=" + cluster.endpoint(viaMember))
+            .withArgs("--command-timeout=20s")
+            .withArgs(args);
     return Await.value(
         "a healthy cluster",
-        LIMIT,
+        TIMEOUT,
         () -> {
-          Result ended = command.run(TimeoutScale.stretch(LIMIT));
-          return ended.err().contains(EtcdError.UNHEALTHY.message()) ? null : ended;
+          Result result = externalCommand.run(TimeoutScale.scale(TIMEOUT));
+          return result.err().contains(EtcdError.UNHEALTHY.message()) ? null : result;
         });
   }
 
-  private String done(int through, String... words) {
-    Result ended = etcdctl(through, words);
-    assertEquals(0, ended.code(), ended::all);
-    return ended.out();
+  private String assertSucceeds(int viaMember, String... args) {
+    Result result = etcdctl(viaMember, args);
+    assertEquals(0, result.exitCode(), result::describe);
+    return result.out();
   }
 
-  private void refused(String why, int through, String... words) {
-    Result ended = etcdctl(through, words);
-    assertEquals(1, ended.code(), ended::all);
-    assertTrue(ended.err().contains("Error: " + why + "\n"), ended::all);
+  private void assertRejected(String expectedError, int viaMember, String... args) {
+    Result result = etcdctl(viaMember, args);
+    assertEquals(1, result.exitCode(), result::describe);
+    assertTrue(result.err().contains("Error: " + expectedError + "\n"), result::describe);
   }
 
   private String id(int member) {
-    return Long.toHexString(cluster.client(member).status().answer().getHeader().getMemberId());
+    return Long.toHexString(cluster.client(member).status().orThrow().getHeader().getMemberId());
   }
 
   /** Adds and starts a member. */
-  private int grow(int through, String... flags) {
-    int fresh = cluster.newcomer();
-    MemberSpec spec = cluster.member(fresh).spec();
-    List<String> words = new ArrayList<>(List.of("member", "add", spec.name()));
-    words.add("--peer-urls=" + spec.peerUrl());
-    words.addAll(List.of(flags));
-    String out = done(through, words.toArray(String[]::new));
-    Matcher initial = CLUSTER.matcher(out);
+  private int addAndStartMember(int viaMember, String... flags) {
+    int newMember = cluster.allocateMember();
+    MemberSpec spec = cluster.member(newMember).spec();
+    List<String> args = new ArrayList<>(List.of("member", "add", spec.name()));
+    args.add("--peer-urls=" + spec.peerUrl());
+    args.addAll(List.of(flags));
+    String out = assertSucceeds(viaMember, args.toArray(String[]::new));
+    Matcher initial = INITIAL_CLUSTER.matcher(out);
     assertTrue(initial.find(), out);
-    cluster.join(fresh, initial.group(1));
-    return fresh;
+    cluster.join(newMember, initial.group(1));
+    return newMember;
   }
 
-  private void removes(int through, int member) {
+  private void removeMember(int viaMember, int member) {
     String id = id(member);
-    String out = done(through, "member", "remove", id);
+    String out = assertSucceeds(viaMember, "member", "remove", id);
     assertTrue(out.startsWith("Member %16s removed from cluster".formatted(id)), out);
   }
 
-  private void saysItIsRemoved(int member) {
+  private void assertExitsAsRemoved(int member) {
     MemberProcess process = cluster.member(member);
-    assertEquals(0, process.awaitExit(TimeoutScale.stretch(LIMIT)), process::recentOutput);
+    assertEquals(0, process.awaitExit(TimeoutScale.scale(TIMEOUT)), process::recentOutput);
     assertTrue(
         process.recentOutput().contains("has been permanently removed from the cluster"),
         process::recentOutput);
   }
 
   /** What these members hold; all the same, the member table too. */
-  private ReplicaStates.State agreed(Set<Integer> members) {
+  private ReplicaStates.State assertConsistent(Set<Integer> members) {
     MemberClient first = cluster.client(members.iterator().next());
-    long revision = first.get("health").answer().getHeader().getRevision();
+    long revision = first.get("health").orThrow().getHeader().getRevision();
     ReplicaStates.State state = ReplicaStates.state(first, revision);
-    List<Member> table = first.memberList().answer().getMembersList();
-    assertEquals(members.size(), table.size(), table::toString);
+    List<Member> memberList = first.memberList().orThrow().getMembersList();
+    assertEquals(members.size(), memberList.size(), memberList::toString);
     for (int member : members) {
       assertEquals(
           state, ReplicaStates.state(cluster.client(member), revision), "member " + member);
       Await.until(
           "the member table on " + member,
-          LIMIT,
-          () -> cluster.client(member).memberList().answer().getMembersList().equals(table));
+          TIMEOUT,
+          () -> cluster.client(member).memberList().orThrow().getMembersList().equals(memberList));
     }
     return state;
   }
 
   /** Who joins can't begin with the log: it has to be sent the store. */
   @Test
-  void aMemberRestoredFromABackupTakesOthersIn() {
-    ProcessCluster lost = clusters.start(ClusterSpec.of(1));
+  void restoredMemberAcceptsNewMembers() {
+    ProcessCluster lost = clustersExtension.start(ClusterSpec.of(1));
     for (int i = 0; i < 20; i++) {
-      lost.client(0).put("key" + i % 7, "value" + i).answer();
+      lost.client(0).put("key" + i % 7, "value" + i).orThrow();
     }
     Path file = lost.directory().resolve("backup.db");
     ExternalCommand save =
         EtcdBinaries.etcdctl("--endpoints=" + lost.endpoint(0), "snapshot", "save");
-    Result saved = save.with(file.toString()).run(LIMIT);
-    assertEquals(0, saved.code(), saved::all);
+    Result saved = save.withArgs(file.toString()).run(TIMEOUT);
+    assertEquals(0, saved.exitCode(), saved::describe);
     ReplicaStates.State before = ReplicaStates.state(lost.client(0), 21);
 
-    cluster = clusters.start(ClusterSpec.of(1).restoredFrom(file));
-    int second = grow(0);
+    cluster = clustersExtension.start(ClusterSpec.of(1).restoredFrom(file));
+    int second = addAndStartMember(0);
     cluster.awaitServing(second);
-    int third = grow(second);
+    int third = addAndStartMember(second);
     cluster.awaitServing(third);
-    ReplicaStates.State after = agreed(Set.of(0, second, third));
+    ReplicaStates.State after = assertConsistent(Set.of(0, second, third));
     assertEquals(before.revision(), after.revision());
-    assertEquals(before.pairs(), after.pairs());
+    assertEquals(before.kvs(), after.kvs());
     assertEquals(before.events(), after.events());
     cluster.kill(0);
     cluster.awaitLeader(Set.of(second, third));
-    PutResponse put = cluster.client(second).put("key0", "goes on").answer();
+    PutResponse put = cluster.client(second).put("key0", "goes on").orThrow();
     assertEquals(22, put.getHeader().getRevision());
   }
 
   @Test
-  void oneToThreeAndBackUnderWrites() throws Exception {
-    cluster = clusters.start(ClusterSpec.of(1));
+  void growsToThreeMembersAndShrinksUnderWrites() throws Exception {
+    cluster = clustersExtension.start(ClusterSpec.of(1));
     List<KvOperation> history = new ArrayList<>();
     try (KvWorkload load = KvWorkload.start("grow", List.of(cluster.client(0)), 4, 5, 1)) {
-      load.awaitChanges(20, LIMIT);
-      int second = grow(0);
-      load.awaitChanges(20, LIMIT);
+      load.awaitChanges(20, TIMEOUT);
+      int second = addAndStartMember(0);
+      load.awaitChanges(20, TIMEOUT);
       cluster.awaitServing(second);
 
-      int learner = grow(second, "--learner");
-      assertTrue(cluster.client(learner).getLocal("key0").answered());
-      saysWhatItIs(learner, 1, "[-]non_learner failed: local node is a learner\n");
-      refused("etcdserver: rpc not supported for learner", learner, "get", "key0");
-      refused("etcdserver: rpc not supported for learner", learner, "member", "list");
-      refused(
+      int learner = addAndStartMember(second, "--learner");
+      assertTrue(cluster.client(learner).getSerializable("key0").isSuccess());
+      assertLearnerStatus(learner, 1, "[-]non_learner failed: local node is a learner\n");
+      assertRejected("etcdserver: rpc not supported for learner", learner, "get", "key0");
+      assertRejected("etcdserver: rpc not supported for learner", learner, "member", "list");
+      assertRejected(
           "etcdserver: too many learner members in cluster",
           0,
           "member",
@@ -190,101 +190,105 @@ class MembershipIT {
           "--peer-urls=http://127.0.0.1:1");
       String id = id(learner);
       Await.until(
-          "the learner's promotion", LIMIT, () -> etcdctl(0, "member", "promote", id).code() == 0);
-      refused("etcdserver: can only promote a learner member", 0, "member", "promote", id);
+          "the learner's promotion",
+          TIMEOUT,
+          () -> etcdctl(0, "member", "promote", id).exitCode() == 0);
+      assertRejected("etcdserver: can only promote a learner member", 0, "member", "promote", id);
       cluster.awaitServing(learner);
-      saysWhatItIs(learner, 0, "ok\n");
+      assertLearnerStatus(learner, 0, "ok\n");
       history.addAll(load.stop());
     }
-    agreed(Set.of(0, 1, 2));
-    int last = shrink(history);
-    HistoryAssertions.assertHistory(new EventLog(agreed(Set.of(last)).events()), history);
+    assertConsistent(Set.of(0, 1, 2));
+    int last = shrinkToOneMember(history);
+    HistoryAssertions.assertHistory(new EventLog(assertConsistent(Set.of(last)).events()), history);
   }
 
   /** To Prometheus, whose own library reads the page, and to whoever asks whether it votes. */
-  private void saysWhatItIs(int member, int isLearner, String probed)
+  private void assertLearnerStatus(int member, int isLearner, String expectedProbeBody)
       throws IOException, InterruptedException {
-    Map<String, String> metrics = PrometheusScraper.of(cluster.member(member).spec().clientUrl());
+    Map<String, String> metrics =
+        PrometheusScraper.scrape(cluster.member(member).spec().clientUrl());
     for (String name : List.of("is_learner", "is_leader", "has_leader")) {
       assertEquals("gauge []", metrics.get("etcd_server_" + name), name);
     }
     Await.until(
         "etcd_server_is_learner " + isLearner,
-        LIMIT,
+        TIMEOUT,
         () -> cluster.metrics(member).get("etcd_server_is_learner") == isLearner);
     Await.until(
         "etcd_server_has_leader 1",
-        LIMIT,
+        TIMEOUT,
         () -> cluster.metrics(member).get("etcd_server_has_leader") == 1);
-    URI page = cluster.member(member).spec().clientUrl().resolve("/readyz/non_learner");
+    URI probeUrl = cluster.member(member).spec().clientUrl().resolve("/readyz/non_learner");
     assertEquals(
-        probed,
+        expectedProbeBody,
         HttpClient.newHttpClient()
-            .send(HttpRequest.newBuilder(page).build(), BodyHandlers.ofString())
+            .send(HttpRequest.newBuilder(probeUrl).build(), BodyHandlers.ofString())
             .body());
   }
 
   /** Removes the leader through itself, then one of the two others; gives the one that is left. */
-  private int shrink(List<KvOperation> history) {
+  private int shrinkToOneMember(List<KvOperation> history) {
     try (KvWorkload load = KvWorkload.start("shrink", cluster.clients(), 6, 5, 2)) {
-      load.awaitChanges(20, LIMIT);
+      load.awaitChanges(20, TIMEOUT);
       int leader = cluster.awaitLeader();
-      removes(leader, leader);
-      saysItIsRemoved(leader);
-      load.awaitChanges(20, LIMIT);
-      int left = leader == 0 ? 1 : 0;
-      int gone = 3 - leader - left;
-      removes(left, gone);
-      cluster.kill(gone); // whoever was told may do so
-      load.awaitChanges(20, LIMIT);
-      refused(
+      removeMember(leader, leader);
+      assertExitsAsRemoved(leader);
+      load.awaitChanges(20, TIMEOUT);
+      int remaining = leader == 0 ? 1 : 0;
+      int removed = 3 - leader - remaining;
+      removeMember(remaining, removed);
+      cluster.kill(removed); // whoever was told may do so
+      load.awaitChanges(20, TIMEOUT);
+      assertRejected(
           "etcdserver: re-configuration failed due to not enough started members",
-          left,
+          remaining,
           "member",
           "remove",
-          id(left));
+          id(remaining));
       history.addAll(load.stop());
-      return left;
+      return remaining;
     }
   }
 
   @Test
-  void aDeadMemberIsReplacedAndAnotherMoves() throws IOException {
-    cluster = clusters.start(ClusterSpec.of(3));
+  void replacesDeadMemberAndUpdatesPeerUrl() throws IOException {
+    cluster = clustersExtension.start(ClusterSpec.of(3));
     List<KvOperation> history = new ArrayList<>();
     List<MemberClient> steady = List.of(cluster.client(0), cluster.client(1));
     try (KvWorkload load = KvWorkload.start("replace", steady, 4, 5, 3)) {
-      load.awaitChanges(20, LIMIT);
+      load.awaitChanges(20, TIMEOUT);
       String dead = id(2);
       cluster.kill(2);
-      done(0, "member", "remove", dead);
-      int fresh = grow(0);
-      cluster.awaitServing(fresh);
-      load.awaitChanges(20, LIMIT);
+      assertSucceeds(0, "member", "remove", dead);
+      int newMember = addAndStartMember(0);
+      cluster.awaitServing(newMember);
+      load.awaitChanges(20, TIMEOUT);
 
       cluster.member(2).start();
-      saysItIsRemoved(2);
+      assertExitsAsRemoved(2);
 
       String moving = id(1);
-      String url = "http://127.0.0.1:" + PortAllocator.free();
+      String url = "http://127.0.0.1:" + PortAllocator.allocate();
       cluster.kill(1);
-      done(fresh, "member", "update", moving, "--peer-urls=" + url);
+      assertSucceeds(newMember, "member", "update", moving, "--peer-urls=" + url);
       MemberSpec spec = cluster.member(1).spec();
       cluster
           .member(1)
-          .respec(spec.among(spec.initialCluster(), List.of("--listen-peer-urls=" + url)));
+          .setSpec(
+              spec.withInitialCluster(spec.initialCluster(), List.of("--listen-peer-urls=" + url)));
       cluster.restart(1);
-      load.awaitChanges(20, LIMIT);
+      load.awaitChanges(20, TIMEOUT);
       history.addAll(load.stop());
 
-      ReplicaStates.State state = agreed(Set.of(0, 1, fresh));
+      ReplicaStates.State state = assertConsistent(Set.of(0, 1, newMember));
       HistoryAssertions.assertHistory(new EventLog(state.events()), history);
-      refusesToForget(fresh);
+      assertRejectsRestartWithoutData(newMember);
     }
   }
 
   /** A member whose data is gone may not come back as who it was. */
-  private void refusesToForget(int member) throws IOException {
+  private void assertRejectsRestartWithoutData(int member) throws IOException {
     MemberProcess process = cluster.member(member);
     String id = id(member);
     process.kill();
@@ -294,7 +298,7 @@ class MembershipIT {
       }
     }
     process.start();
-    assertEquals(1, process.awaitExit(TimeoutScale.stretch(LIMIT)), process::recentOutput);
+    assertEquals(1, process.awaitExit(TimeoutScale.scale(TIMEOUT)), process::recentOutput);
     assertTrue(
         process.recentOutput().contains("member " + id + " has already been bootstrapped"),
         process::recentOutput);

@@ -25,12 +25,12 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 /** Members on the oldest and the newest supported JDK in one cluster hold the same. */
 @Tag("operations")
 class MixedJdkIT {
-  private static final Duration PATIENCE = Duration.ofSeconds(30);
+  private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
-  @RegisterExtension final ClustersExtension clusters = ClustersExtension.perTest();
+  @RegisterExtension final ClustersExtension clustersExtension = ClustersExtension.perTest();
 
   @Test
-  void oldAndNewJdkTogether() throws IOException {
+  void membersOnDifferentJdksStayConsistent() throws IOException {
     assumeTrue(Product.underTest() == Product.TIDEMARK, "etcd needs no JDK");
     Optional<Path> old = ClusterSpec.installedJdk(17);
     Path recent = ClusterSpec.newestJdk();
@@ -41,21 +41,23 @@ class MixedJdkIT {
             ? "members on " + old.get() + " and " + recent
             : "NO JDK NEWER THAN 17: members were not run on two of them");
     assumeTrue(newer, "no JDK newer than 17 is installed");
-    ProcessCluster cluster = clusters.start(ClusterSpec.of(3).jdk(0, old.get()).jdk(1, recent));
+    ProcessCluster cluster =
+        clustersExtension.start(ClusterSpec.of(3).withJdk(0, old.get()).withJdk(1, recent));
     assertEquals(java(old.get()), executable(cluster, 0));
     assertEquals(java(recent), executable(cluster, 1));
 
     List<KvOperation> history = new ArrayList<>();
     for (int down = 0; down < 2; down++) {
       try (KvWorkload load = KvWorkload.start("j" + down + "c", cluster.clients(), 6, 5, down)) {
-        load.awaitChanges(100, PATIENCE);
+        load.awaitChanges(100, TIMEOUT);
         cluster.kill(down);
-        load.awaitChanges(100, PATIENCE);
+        load.awaitChanges(100, TIMEOUT);
         history.addAll(load.stop());
       }
       cluster.restart(down);
     }
-    HistoryAssertions.assertHistory(new EventLog(ReplicaStates.agreed(cluster).events()), history);
+    HistoryAssertions.assertHistory(
+        new EventLog(ReplicaStates.assertConsistent(cluster).events()), history);
   }
 
   private static Path java(Path home) throws IOException {

@@ -28,13 +28,13 @@ import org.junit.jupiter.api.io.TempDir;
  */
 @Tag("operations")
 class NativeLibrariesIT {
-  private static final Duration LIMIT = Duration.ofSeconds(90);
+  private static final Duration TIMEOUT = Duration.ofSeconds(90);
 
   /**
    * Makes the installation in $0 read-only, mounts {@code tmp} and {@code data} with the options in
    * $1 and $2, then runs the rest.
    */
-  private static final String MOUNT =
+  private static final String MOUNT_SCRIPT =
       "mount --bind \"$0\" \"$0\" && mount -o remount,bind,ro \"$0\""
           + " && mount -t tmpfs -o \"$1\" none tmp && mount -t tmpfs -o \"$2\" none data"
           + " && shift 2 && exec \"$@\"";
@@ -43,34 +43,34 @@ class NativeLibrariesIT {
 
   @Test
   void plainJavaStartsWithAReadOnlyTemporaryDirectory() throws IOException {
-    loadsAllLibraries(directory, "ro,noexec", "rw", plainJava());
+    assertLoadsAllLibraries(directory, "ro,noexec", "rw", plainJava());
   }
 
   @Test
   void plainJavaStartsWithANoexecDataDirectory() throws IOException {
-    loadsAllLibraries(directory, "rw", "noexec", plainJava());
+    assertLoadsAllLibraries(directory, "rw", "noexec", plainJava());
   }
 
   @Test
   void theLauncherNeedsNoExecutableDirectoryAndNoWritableInstallation() throws IOException {
-    loadsAllLibraries(
+    assertLoadsAllLibraries(
         directory, "noexec", "noexec", List.of(Product.script("tidemark").toString()));
   }
 
   @Test
   void plainJavaNamesTheCauseIfNoDirectoryWorks() throws IOException {
-    Result ended = member(directory, "ro", "noexec", plainJava()).run(LIMIT);
-    assertEquals(1, ended.code(), ended::all);
-    assertTrue(ended.err().contains("cannot load RocksDB's native library"), ended::all);
-    assertTrue(ended.err().contains("Read-only file system"), ended::all);
-    assertFalse(ended.all().contains("damaged"), ended::all);
+    Result result = member(directory, "ro", "noexec", plainJava()).run(TIMEOUT);
+    assertEquals(1, result.exitCode(), result::describe);
+    assertTrue(result.err().contains("cannot load RocksDB's native library"), result::describe);
+    assertTrue(result.err().contains("Read-only file system"), result::describe);
+    assertFalse(result.describe().contains("damaged"), result::describe);
   }
 
   /** Starts a member with the mount options for its temporary directory and its data directory. */
-  static void loadsAllLibraries(Path home, String tmp, String data, List<String> launcher)
+  static void assertLoadsAllLibraries(Path home, String tmp, String data, List<String> launcher)
       throws IOException {
     try (Running running = member(home, tmp, data, launcher).start(home.resolve("member.log"))) {
-      running.output().awaitLine("ready", line -> line.contains("ready to serve client"), LIMIT);
+      running.output().awaitLine("ready", line -> line.contains("ready to serve client"), TIMEOUT);
       Path process = Path.of("/proc", Long.toString(running.process().pid()));
       String maps = Files.readString(process.resolve("maps"));
       for (String library :
@@ -91,16 +91,17 @@ class NativeLibrariesIT {
     Files.createDirectory(home.resolve("data"));
     String installation = Product.installation().toString();
     ExternalCommand mounted =
-        ExternalCommand.of("unshare", "-rm", "sh", "-c", MOUNT, installation, tmp, data).in(home);
+        ExternalCommand.of("unshare", "-rm", "sh", "-c", MOUNT_SCRIPT, installation, tmp, data)
+            .inDirectory(home);
     assumeTrue(
-        ExternalCommand.of("sh", "-c", "command -v unshare").run(LIMIT).code() == 0
-            && mounted.with("true").run(LIMIT).code() == 0,
+        ExternalCommand.of("sh", "-c", "command -v unshare").run(TIMEOUT).exitCode() == 0
+            && mounted.withArgs("true").run(TIMEOUT).exitCode() == 0,
         "mount options need a mount namespace");
-    String client = "http://127.0.0.1:" + PortAllocator.free();
-    String peer = "http://127.0.0.1:" + PortAllocator.free();
+    String client = "http://127.0.0.1:" + PortAllocator.allocate();
+    String peer = "http://127.0.0.1:" + PortAllocator.allocate();
     return mounted
-        .with(launcher.toArray(String[]::new))
-        .with(
+        .withArgs(launcher.toArray(String[]::new))
+        .withArgs(
             "--data-dir=data",
             "--listen-client-urls=" + client,
             "--advertise-client-urls=" + client,

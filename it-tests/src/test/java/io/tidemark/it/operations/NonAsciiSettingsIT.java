@@ -21,14 +21,14 @@ import org.junit.jupiter.api.io.TempDir;
  */
 @Tag("operations")
 final class NonAsciiSettingsIT {
-  private static final Duration LIMIT = Duration.ofSeconds(60);
+  private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
   @TempDir Path home;
 
   @Test
   void argumentsAndVariablesAreUtf8() throws Exception {
-    String client = "http://127.0.0.1:" + PortAllocator.free();
-    String peer = "http://127.0.0.1:" + PortAllocator.free();
+    String client = "http://127.0.0.1:" + PortAllocator.allocate();
+    String peer = "http://127.0.0.1:" + PortAllocator.allocate();
     String ctl = "env -i " + Product.script("tidemarkctl") + " --endpoints=" + client;
     String etcdctl = EtcdBinaries.directory().resolve("etcdctl") + " --endpoints=" + client;
     String start =
@@ -40,28 +40,28 @@ final class NonAsciiSettingsIT {
         """
             .formatted(Product.script("tidemark"), client, peer);
     try (ExternalCommand.Running member = script(start).start(home.resolve("member.log"))) {
-      member.output().awaitLine("ready line", line -> line.contains("ready to serve"), LIMIT);
+      member.output().awaitLine("ready line", line -> line.contains("ready to serve"), TIMEOUT);
       run("test -d dätä/member && test -d wäl && grep -q nöde lög");
       assertTrue(run(etcdctl + " member list").contains(", nöde, "));
       run(ctl + " put schlüssel wért🌊");
       assertEquals("schlüssel\nwért🌊\n", run(etcdctl + " get schlüssel"));
       assertEquals("ä unset\n", run(ctl + " lock l sh -c 'echo ä ${LC_ALL-unset}'"));
 
-      ExternalCommand.Result binary = script(ctl + " put \"$(printf '\\377')\" v").run(LIMIT);
-      assertEquals(128, binary.code(), binary::all);
-      assertTrue(binary.err().contains("is not valid UTF-8"), binary::all);
+      ExternalCommand.Result binary = script(ctl + " put \"$(printf '\\377')\" v").run(TIMEOUT);
+      assertEquals(128, binary.exitCode(), binary::describe);
+      assertTrue(binary.err().contains("is not valid UTF-8"), binary::describe);
       member.process().destroyForcibly().waitFor();
     }
   }
 
   private String run(String commands) throws IOException {
-    ExternalCommand.Result ended = script(commands).run(LIMIT);
-    assertEquals(0, ended.code(), ended::all);
-    return ended.out();
+    ExternalCommand.Result result = script(commands).run(TIMEOUT);
+    assertEquals(0, result.exitCode(), result::describe);
+    return result.out();
   }
 
   private ExternalCommand script(String commands) throws IOException {
     Path file = Files.writeString(Files.createTempFile(home, "commands", ".sh"), commands);
-    return ExternalCommand.of("sh", file.toString()).in(home);
+    return ExternalCommand.of("sh", file.toString()).inDirectory(home);
   }
 }

@@ -21,9 +21,9 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 /** What a member writes when nothing goes wrong. */
 @Tag("operations")
 class NormalRunLogIT {
-  private static final int TERMINATED = 128 + 15;
+  private static final int SIGTERM_EXIT_CODE = 128 + 15;
 
-  @RegisterExtension final ClustersExtension clusters = ClustersExtension.perTest();
+  @RegisterExtension final ClustersExtension clustersExtension = ClustersExtension.perTest();
 
   /** One JSON object a line, and nothing that would wake anybody. */
   @Test
@@ -31,13 +31,13 @@ class NormalRunLogIT {
     Assumptions.assumeTrue(Product.underTest() == Product.TIDEMARK);
     // How fast this machine is just now is no question here.
     ProcessCluster cluster =
-        clusters.start(
+        clustersExtension.start(
             ClusterSpec.of(1)
                 .flags("--warning-apply-duration=1m", "--warning-unary-request-duration=1m"));
     MemberProcess member = cluster.member(0);
-    assertTrue(cluster.client(0).put("quiet", "1").answered());
+    assertTrue(cluster.client(0).put("quiet", "1").isSuccess());
     member.terminate();
-    assertEquals(TERMINATED, member.awaitExit(Duration.ofSeconds(20)));
+    assertEquals(SIGTERM_EXIT_CODE, member.awaitExit(Duration.ofSeconds(20)));
     List<String> lines = member.output().lines();
     assertTrue(lines.size() >= 3, () -> String.join("\n", lines));
     for (String line : lines) {

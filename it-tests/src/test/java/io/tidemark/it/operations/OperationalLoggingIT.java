@@ -61,14 +61,14 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("operations")
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class OperationalLoggingIT {
-  private static final Duration LIMIT = Duration.ofSeconds(30);
+  private static final Duration TIMEOUT = Duration.ofSeconds(30);
   private static final String SECRET = "s3cret";
 
   @RegisterExtension static final ClustersExtension CLUSTERS = ClustersExtension.perClass();
   @TempDir static Path directory;
 
-  private static final List<String> IDS = new ArrayList<>();
-  private static TestCertificateAuthority authority;
+  private static final List<String> MEMBER_IDS = new ArrayList<>();
+  private static TestCertificateAuthority ca;
   private static TestCertificateAuthority.Identity identity;
   private static ProcessCluster cluster;
 
@@ -81,16 +81,16 @@ class OperationalLoggingIT {
   @BeforeAll
   static void start() {
     assumeTrue(Product.underTest() == Product.TIDEMARK);
-    authority = new TestCertificateAuthority(directory.resolve("ours"), "ours");
-    identity = authority.sign("member");
+    ca = new TestCertificateAuthority(directory.resolve("ours"), "ours");
+    identity = ca.issue("member");
     cluster =
         CLUSTERS.start(
             ClusterSpec.of(3)
-                .overTls()
+                .withPeerTls()
                 .flags(
                     "--peer-cert-file=" + identity.certificate(),
                     "--peer-key-file=" + identity.key(),
-                    "--peer-trusted-ca-file=" + authority.certificate(),
+                    "--peer-trusted-ca-file=" + ca.certificate(),
                     "--peer-client-cert-auth",
                     "--peer-cert-allowed-cn=member",
                     "--snapshot-count=20",
@@ -99,7 +99,7 @@ class OperationalLoggingIT {
                     "--warning-apply-duration=1m",
                     "--warning-unary-request-duration=1m"));
     for (MemberClient client : cluster.clients()) {
-      IDS.add(Long.toHexString(client.status().answer().getHeader().getMemberId()));
+      MEMBER_IDS.add(Long.toHexString(client.status().orThrow().getHeader().getMemberId()));
     }
   }
 
@@ -107,8 +107,8 @@ class OperationalLoggingIT {
    * Waits for a line; {@code message} is a regular expression, {@code fields} are names and values
    * in turn.
    */
-  private static JsonObject logged(int member, String level, String message, String... fields) {
-    Predicate<String> wanted =
+  private static JsonObject awaitLog(int member, String level, String message, String... fields) {
+    Predicate<String> matcher =
         line -> {
           if (!line.startsWith("{")) {
             return false;
@@ -123,14 +123,15 @@ class OperationalLoggingIT {
           }
           return matches;
         };
-    String what = level + " " + message + " " + List.of(fields) + " on m" + member;
-    return JsonParser.parseString(cluster.member(member).output().awaitLine(what, wanted, LIMIT))
+    String description = level + " " + message + " " + List.of(fields) + " on m" + member;
+    return JsonParser.parseString(
+            cluster.member(member).output().awaitLine(description, matcher, TIMEOUT))
         .getAsJsonObject();
   }
 
-  private static void loggedByAll(String level, String message, String... fields) {
-    for (int member = 0; member < IDS.size(); member++) {
-      logged(member, level, message, fields);
+  private static void awaitLogOnAllMembers(String level, String message, String... fields) {
+    for (int member = 0; member < MEMBER_IDS.size(); member++) {
+      awaitLog(member, level, message, fields);
     }
   }
 
@@ -139,15 +140,15 @@ class OperationalLoggingIT {
         .metrics(member)
         .get(
             "etcd_network_%s{Local=\"%s\",Remote=\"%s\"}"
-                .formatted(name, IDS.get(member), IDS.get(peer)));
+                .formatted(name, MEMBER_IDS.get(member), MEMBER_IDS.get(peer)));
   }
 
   @Test
   @Order(1)
   void startLogsVersionConfigurationAndPeers() {
-    for (int member = 0; member < IDS.size(); member++) {
+    for (int member = 0; member < MEMBER_IDS.size(); member++) {
       JsonObject line =
-          logged(
+          awaitLog(
               member,
               "info",
               "starting an etcd server",
@@ -158,12 +159,12 @@ class OperationalLoggingIT {
               "data-dir",
               cluster.member(member).spec().dataDir().toString());
       assertTrue(line.get("etcd-version").getAsString().startsWith("3.7."), line::toString);
-      logged(member, "info", "starting local member", "local-member-id", IDS.get(member));
-      logged(member, "info", "starting with peer TLS", "allowed-cn", "member");
-      logged(member, "info", IDS.get(member) + " switched to configuration voters=.*");
-      logged(member, "info", "published local member to cluster through raft");
+      awaitLog(member, "info", "starting local member", "local-member-id", MEMBER_IDS.get(member));
+      awaitLog(member, "info", "starting with peer TLS", "allowed-cn", "member");
+      awaitLog(member, "info", MEMBER_IDS.get(member) + " switched to configuration voters=.*");
+      awaitLog(member, "info", "published local member to cluster through raft");
       for (int peer : cluster.allBut(member)) {
-        logged(member, "info", "peer became active", "peer-id", IDS.get(peer));
+        awaitLog(member, "info", "peer became active", "peer-id", MEMBER_IDS.get(peer));
         assertEquals(1, peerMetric("active_peers", member, peer));
         assertEquals(1, peerMetric("known_peers", member, peer));
       }
@@ -178,16 +179,16 @@ class OperationalLoggingIT {
     long before = cluster.metrics(leader).get("etcd_server_heartbeat_send_failures_total");
     process.pause();
     try {
-      MemberClient client = cluster.client(leader).patient(Duration.ofMillis(150));
-      assertFalse(client.status().answered());
-      assertFalse(client.status().answered());
+      MemberClient client = cluster.client(leader).withTimeout(Duration.ofMillis(150));
+      assertFalse(client.status().isSuccess());
+      assertFalse(client.status().isSuccess());
     } finally {
       process.resume();
     }
-    logged(leader, "warn", "leader failed to send out heartbeat on time; .*");
+    awaitLog(leader, "warn", "leader failed to send out heartbeat on time; .*");
     Await.until(
         "a late heartbeat",
-        LIMIT,
+        TIMEOUT,
         () -> cluster.metrics(leader).get("etcd_server_heartbeat_send_failures_total") > before);
   }
 
@@ -197,13 +198,13 @@ class OperationalLoggingIT {
     restarted = cluster.awaitLeader();
     cluster.kill(restarted);
     int leader = cluster.awaitLeader(cluster.allBut(restarted));
-    String id = IDS.get(leader);
-    long term = cluster.client(leader).status().answer().getRaftTerm();
-    logged(leader, "info", id + " is starting a new election at term \\d+");
-    logged(leader, "info", id + " .* sent MsgVote request to \\w+ at term " + term);
-    logged(leader, "info", id + " became leader at term " + term);
+    String id = MEMBER_IDS.get(leader);
+    long term = cluster.client(leader).status().orThrow().getRaftTerm();
+    awaitLog(leader, "info", id + " is starting a new election at term \\d+");
+    awaitLog(leader, "info", id + " .* sent MsgVote request to \\w+ at term " + term);
+    awaitLog(leader, "info", id + " became leader at term " + term);
     for (int member : cluster.allBut(restarted)) {
-      logged(
+      awaitLog(
           member,
           "info",
           "raft.node: \\w+ (elected leader|changed leader from \\w+ to) " + id + " at term " + term,
@@ -212,10 +213,13 @@ class OperationalLoggingIT {
           "term",
           Long.toString(term));
       if (member != leader) {
-        logged(member, "info", IDS.get(member) + " cast MsgVote for " + id + " .* at term " + term);
-        logged(member, "info", IDS.get(member) + " became follower at term " + term);
+        awaitLog(
+            member,
+            "info",
+            MEMBER_IDS.get(member) + " cast MsgVote for " + id + " .* at term " + term);
+        awaitLog(member, "info", MEMBER_IDS.get(member) + " became follower at term " + term);
       }
-      logged(member, "warn", "peer became inactive .*", "peer-id", IDS.get(restarted));
+      awaitLog(member, "warn", "peer became inactive .*", "peer-id", MEMBER_IDS.get(restarted));
       assertEquals(0, peerMetric("active_peers", member, restarted));
       assertTrue(peerMetric("disconnected_peers_total", member, restarted) >= 1);
     }
@@ -226,20 +230,21 @@ class OperationalLoggingIT {
   void aRestartedMemberLogsTheSnapshotThatItReceives() {
     int leader = cluster.awaitLeader(cluster.allBut(restarted));
     MemberClient client = cluster.client(leader);
-    long behind = client.status().answer().getRaftIndex();
+    long missedFromIndex = client.status().orThrow().getRaftIndex();
     // The log is purged in whole segments.
     String value = SECRET + "x".repeat(256 * 1024);
     Await.until(
         "a purged log",
-        LIMIT,
+        TIMEOUT,
         () ->
-            client.put("k", value).answered()
-                && cluster.metrics(leader).get("tidemark_raft_log_start_index") > behind + 1);
-    logged(leader, "info", "triggering snapshot");
-    logged(leader, "info", "saved snapshot to disk");
+            client.put("k", value).isSuccess()
+                && cluster.metrics(leader).get("tidemark_raft_log_start_index")
+                    > missedFromIndex + 1);
+    awaitLog(leader, "info", "triggering snapshot");
+    awaitLog(leader, "info", "saved snapshot to disk");
 
-    tlsClientPort = PortAllocator.free();
-    tlsMetricsPort = PortAllocator.free();
+    tlsClientPort = PortAllocator.allocate();
+    tlsMetricsPort = PortAllocator.allocate();
     MemberSpec spec = cluster.member(restarted).spec();
     List<String> flags = new ArrayList<>(spec.flags());
     flags.addAll(
@@ -248,22 +253,22 @@ class OperationalLoggingIT {
             "--listen-metrics-urls=https://127.0.0.1:" + tlsMetricsPort,
             "--cert-file=" + identity.certificate(),
             "--key-file=" + identity.key(),
-            "--trusted-ca-file=" + authority.certificate(),
+            "--trusted-ca-file=" + ca.certificate(),
             "--client-cert-auth"));
-    cluster.member(restarted).respec(spec.among(spec.initialCluster(), flags));
+    cluster.member(restarted).setSpec(spec.withInitialCluster(spec.initialCluster(), flags));
     cluster.restart(restarted);
 
     String sender =
-        logged(restarted, "info", "received and saved database snapshot")
+        awaitLog(restarted, "info", "received and saved database snapshot")
             .get("remote-snapshot-sender-id")
             .getAsString();
-    logged(restarted, "info", "applied snapshot");
-    logged(
-        IDS.indexOf(sender),
+    awaitLog(restarted, "info", "applied snapshot");
+    awaitLog(
+        MEMBER_IDS.indexOf(sender),
         "info",
         "sent database snapshot",
         "remote-peer-id",
-        IDS.get(restarted));
+        MEMBER_IDS.get(restarted));
     assertTrue(
         cluster
                 .metrics(restarted)
@@ -271,22 +276,22 @@ class OperationalLoggingIT {
             >= 1);
     assertTrue(
         cluster
-                .metrics(IDS.indexOf(sender))
-                .get("etcd_network_snapshot_send_success{To=\"" + IDS.get(restarted) + "\"}")
+                .metrics(MEMBER_IDS.indexOf(sender))
+                .get("etcd_network_snapshot_send_success{To=\"" + MEMBER_IDS.get(restarted) + "\"}")
             >= 1);
   }
 
   private static void curl(String scheme, int port, String... options) {
-    ExternalCommand.Result ended =
+    ExternalCommand.Result result =
         ExternalCommand.of("curl", "--silent", "--insecure", "--noproxy", "*")
-            .with(options)
-            .with(scheme + "://127.0.0.1:" + port + "/" + SECRET)
-            .run(LIMIT);
-    assertNotEquals(0, ended.code(), ended::all);
+            .withArgs(options)
+            .withArgs(scheme + "://127.0.0.1:" + port + "/" + SECRET)
+            .run(TIMEOUT);
+    assertNotEquals(0, result.exitCode(), result::describe);
   }
 
-  private static void rejected(String endpoint, int port, String error) {
-    logged(
+  private static void awaitRejectionLog(String endpoint, int port, String error) {
+    awaitLog(
         restarted,
         "warn",
         "rejected connection on " + endpoint + " endpoint",
@@ -299,43 +304,43 @@ class OperationalLoggingIT {
   @Test
   @Order(5)
   void rejectedHandshakesAreLoggedOnEveryPort() {
-    TestCertificateAuthority.Identity foreign =
-        new TestCertificateAuthority(directory.resolve("foreign"), "foreign").sign("member");
+    TestCertificateAuthority.Identity untrusted =
+        new TestCertificateAuthority(directory.resolve("foreign"), "foreign").issue("member");
     int peerPort = cluster.member(restarted).spec().peerPort();
     for (int port : List.of(tlsClientPort, tlsMetricsPort, peerPort)) {
       String endpoint = port == peerPort ? "peer" : "client";
       curl("http", port);
-      rejected(endpoint, port, "tls: first record does not look like a TLS handshake");
+      awaitRejectionLog(endpoint, port, "tls: first record does not look like a TLS handshake");
       curl("https", port);
-      rejected(endpoint, port, "tls: client didn't provide a certificate");
+      awaitRejectionLog(endpoint, port, "tls: client didn't provide a certificate");
       curl(
           "https",
           port,
           "--cert",
-          foreign.certificate().toString(),
+          untrusted.certificate().toString(),
           "--key",
-          foreign.key().toString());
-      rejected(
+          untrusted.key().toString());
+      awaitRejectionLog(
           endpoint,
           port,
           "tls: failed to verify certificate: x509: certificate signed by unknown authority");
     }
-    TestCertificateAuthority.Identity visitor = authority.sign("visitor");
+    TestCertificateAuthority.Identity wrongCommonName = ca.issue("visitor");
     curl(
         "https",
         peerPort,
         "--cert",
-        visitor.certificate().toString(),
+        wrongCommonName.certificate().toString(),
         "--key",
-        visitor.key().toString());
-    rejected("peer", peerPort, "tls: client certificate authentication failed");
+        wrongCommonName.key().toString());
+    awaitRejectionLog("peer", peerPort, "tls: client certificate authentication failed");
   }
 
   @Test
   @Order(6)
   void aFloodOfRejectedHandshakesIsCounted() throws IOException {
     OutputLog output = cluster.member(restarted).output();
-    long before = rejectedClients(output);
+    long before = rejectedConnectionCount(output);
     for (int n = 0; n < 200; n++) {
       try (Socket socket = new Socket("127.0.0.1", tlsClientPort)) {
         socket.getOutputStream().write("GET / HTTP/1.1\r\n\r\n".getBytes(StandardCharsets.UTF_8));
@@ -345,12 +350,14 @@ class OperationalLoggingIT {
     output.awaitLine(
         "a count",
         line -> line.contains("client endpoint") && line.contains("\"suppressed\""),
-        LIMIT);
+        TIMEOUT);
     Await.until(
-        "every connection logged or counted", LIMIT, () -> rejectedClients(output) == before + 200);
+        "every connection logged or counted",
+        TIMEOUT,
+        () -> rejectedConnectionCount(output) == before + 200);
   }
 
-  private static long rejectedClients(OutputLog output) {
+  private static long rejectedConnectionCount(OutputLog output) {
     return output.lines().stream()
         .filter(line -> line.contains("rejected connection on client endpoint"))
         .map(line -> JsonParser.parseString(line).getAsJsonObject())
@@ -362,42 +369,43 @@ class OperationalLoggingIT {
   @Order(7)
   void maintenanceIsLogged() {
     MemberClient client = cluster.client(0);
-    long revision = client.put("k", SECRET).answer().getHeader().getRevision();
-    client.compact(revision).answer();
-    loggedByAll(
+    long revision = client.put("k", SECRET).orThrow().getHeader().getRevision();
+    client.compact(revision).orThrow();
+    awaitLogOnAllMembers(
         "info", "finished scheduled compaction", "compact-revision", Long.toString(revision));
 
     MaintenanceGrpc.MaintenanceBlockingStub maintenance =
         MaintenanceGrpc.newBlockingStub(client.channel());
     maintenance.defragment(DefragmentRequest.getDefaultInstance());
-    logged(0, "info", "finished defragment");
+    awaitLog(0, "info", "finished defragment");
     maintenance.snapshot(SnapshotRequest.getDefaultInstance()).forEachRemaining(chunk -> {});
-    logged(0, "info", "successfully sent database snapshot to client");
+    awaitLog(0, "info", "successfully sent database snapshot to client");
 
     AlarmRequest.Builder alarm =
         AlarmRequest.newBuilder().setMemberID(10).setAlarm(AlarmType.NOSPACE);
-    client.alarm(alarm.setAction(AlarmRequest.AlarmAction.ACTIVATE).build()).answer();
-    loggedByAll("warn", "alarm raised", "alarm", "NOSPACE", "from", "a");
-    client.alarm(alarm.setAction(AlarmRequest.AlarmAction.DEACTIVATE).build()).answer();
-    loggedByAll("warn", "alarm disarmed", "alarm", "NOSPACE", "from", "a");
+    client.alarm(alarm.setAction(AlarmRequest.AlarmAction.ACTIVATE).build()).orThrow();
+    awaitLogOnAllMembers("warn", "alarm raised", "alarm", "NOSPACE", "from", "a");
+    client.alarm(alarm.setAction(AlarmRequest.AlarmAction.DEACTIVATE).build()).orThrow();
+    awaitLogOnAllMembers("warn", "alarm disarmed", "alarm", "NOSPACE", "from", "a");
   }
 
   @Test
   @Order(8)
   void membershipChangesAreLoggedByEveryMember() {
     MemberClient client = cluster.client(0);
-    int joiner = cluster.newcomer();
+    int joiner = cluster.allocateMember();
     MemberSpec spec = cluster.member(joiner).spec();
     long added =
         client
-            .memberAdd(URI.create("https://127.0.0.1:" + PortAllocator.free()), true)
-            .answer()
+            .memberAdd(URI.create("https://127.0.0.1:" + PortAllocator.allocate()), true)
+            .orThrow()
             .getMember()
             .getID();
     String id = Long.toHexString(added);
-    loggedByAll("info", "added member", "added-peer-id", id, "added-peer-is-learner", "true");
-    client.memberUpdate(added, spec.peerUrl()).answer();
-    loggedByAll(
+    awaitLogOnAllMembers(
+        "info", "added member", "added-peer-id", id, "added-peer-is-learner", "true");
+    client.memberUpdate(added, spec.peerUrl()).orThrow();
+    awaitLogOnAllMembers(
         "info",
         "updated member",
         "updated-remote-peer-id",
@@ -407,11 +415,11 @@ class OperationalLoggingIT {
     cluster.join(
         joiner,
         cluster.member(0).spec().initialCluster() + "," + spec.name() + "=" + spec.peerUrl());
-    Await.until("the promotion", LIMIT, () -> client.memberPromote(added).answered());
-    loggedByAll("info", "promote member", "promoted-member-id", id);
-    client.memberRemove(added).answer();
-    loggedByAll("info", "removed member", "removed-remote-peer-id", id);
-    logged(joiner, "warn", "data-dir used by this member must be removed");
+    Await.until("the promotion", TIMEOUT, () -> client.memberPromote(added).isSuccess());
+    awaitLogOnAllMembers("info", "promote member", "promoted-member-id", id);
+    client.memberRemove(added).orThrow();
+    awaitLogOnAllMembers("info", "removed member", "removed-remote-peer-id", id);
+    awaitLog(joiner, "warn", "data-dir used by this member must be removed");
   }
 
   @Test
@@ -429,11 +437,11 @@ class OperationalLoggingIT {
         StatusRuntimeException.class,
         () -> auth.authenticate(login.setPassword(SECRET + "?").build()));
     cluster.client(0).withToken(token).auth().authDisable(AuthDisableRequest.getDefaultInstance());
-    loggedByAll("info", "added a user", "user-name", "root");
-    loggedByAll("info", "granted a role to a user", "added-role-name", "root");
-    loggedByAll("info", "enabled authentication");
-    loggedByAll("info", "disabled authentication");
-    logged(0, "warn", "invalid authentication was requested", "user", "root");
+    awaitLogOnAllMembers("info", "added a user", "user-name", "root");
+    awaitLogOnAllMembers("info", "granted a role to a user", "added-role-name", "root");
+    awaitLogOnAllMembers("info", "enabled authentication");
+    awaitLogOnAllMembers("info", "disabled authentication");
+    awaitLog(0, "warn", "invalid authentication was requested", "user", "root");
     String logs = cluster.logs();
     for (String secret :
         List.of(
@@ -450,9 +458,10 @@ class OperationalLoggingIT {
   void stopIsLogged() {
     int leader = cluster.awaitLeader(Set.of(0, 1, 2));
     cluster.member(leader).terminate();
-    logged(leader, "info", "received signal; shutting down");
-    logged(leader, "info", "closing etcd server", "name", "m" + leader);
-    logged(leader, "info", "leadership transfer starting", "local-member-id", IDS.get(leader));
-    logged(leader, "info", "closed etcd server|shutdown timed out; .*");
+    awaitLog(leader, "info", "received signal; shutting down");
+    awaitLog(leader, "info", "closing etcd server", "name", "m" + leader);
+    awaitLog(
+        leader, "info", "leadership transfer starting", "local-member-id", MEMBER_IDS.get(leader));
+    awaitLog(leader, "info", "closed etcd server|shutdown timed out; .*");
   }
 }

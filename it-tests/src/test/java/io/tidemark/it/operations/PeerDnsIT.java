@@ -32,64 +32,65 @@ import org.junit.jupiter.api.io.TempDir;
 /** Members whose peer URLs are DNS names that come, go and change, as in a StatefulSet. */
 @Tag("operations")
 class PeerDnsIT {
-  private static final Duration LIMIT = Duration.ofSeconds(60);
+  private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
   /** Less than two periods of the JVM's default cache: 10 s for failures, 30 s for addresses. */
-  private static final Duration THREE_LOOKUPS = Duration.ofSeconds(15);
+  private static final Duration THREE_LOOKUPS_TIMEOUT = Duration.ofSeconds(15);
 
   /** Longer than a leader without a quorum or a follower without heartbeats waits. */
   private static final Duration THREE_ELECTION_TIMEOUTS = Duration.ofSeconds(3);
 
-  @RegisterExtension final ClustersExtension clusters = ClustersExtension.perTest();
+  @RegisterExtension final ClustersExtension clustersExtension = ClustersExtension.perTest();
   @TempDir Path directory;
 
-  private final List<Integer> peerPorts = PortAllocator.free(3);
-  private final List<Integer> clientPorts = PortAllocator.free(3);
+  private final List<Integer> peerPorts = PortAllocator.allocate(3);
+  private final List<Integer> clientPorts = PortAllocator.allocate(3);
   private final List<MemberProcess> members = new ArrayList<>();
   private final List<MemberClient> clients = new ArrayList<>();
 
   @Test
-  void clusterFollowsDnsAndOutlivesALookupThatHangs() throws IOException {
+  void followsDnsChangesAndSurvivesHangingLookup() throws IOException {
     assumeTrue(Product.underTest() == Product.TIDEMARK, "etcd doesn't resolve through libc");
-    assumeTrue(PowerLossSimulator.available(), "no C compiler for the preloaded resolver");
+    assumeTrue(PowerLossSimulator.isAvailable(), "no C compiler for the preloaded resolver");
     compileResolver();
     for (int i = 0; i < 3; i++) {
-      members.add(clusters.closing(new MemberProcess(Product.TIDEMARK, spec(i, "127.0.0.1"))));
-      clients.add(clusters.closing(MemberClient.connect(clientPorts.get(i))));
+      members.add(
+          clustersExtension.register(new MemberProcess(Product.TIDEMARK, spec(i, "127.0.0.1"))));
+      clients.add(clustersExtension.register(MemberClient.connect(clientPorts.get(i))));
     }
 
     // The name of m2 doesn't exist yet.
-    publish(0, "127.0.0.1");
-    publish(1, "127.0.0.1");
+    setDnsRecord(0, "127.0.0.1");
+    setDnsRecord(1, "127.0.0.1");
     members.get(0).start();
     members.get(1).start();
     awaitServing(0);
     awaitServing(1);
     awaitThreeLookups(2);
-    publish(2, "127.0.0.1");
+    setDnsRecord(2, "127.0.0.1");
     members.get(2).start();
     awaitServing(2);
 
     // m2 dies, and queries for its name are dropped.
-    StatusResponse before = clients.get(0).status().answer();
+    StatusResponse before = clients.get(0).status().orThrow();
     Files.createFile(directory.resolve("m2.test.hang"));
     members.get(2).kill();
     Await.until(
-        "a lookup that hangs", LIMIT, () -> Files.exists(directory.resolve("m2.test.blocked")));
+        "a lookup that hangs", TIMEOUT, () -> Files.exists(directory.resolve("m2.test.blocked")));
     long end = System.nanoTime() + THREE_ELECTION_TIMEOUTS.toNanos();
     for (int n = 0; System.nanoTime() - end < 0; n++) {
-      clients.get(n % 2).put("key", "v" + n).answer();
+      clients.get(n % 2).put("key", "v" + n).orThrow();
       assertEquals(
-          "v" + n, clients.get(1 - n % 2).get("key").answer().getKvs(0).getValue().toStringUtf8());
+          "v" + n, clients.get(1 - n % 2).get("key").orThrow().getKvs(0).getValue().toStringUtf8());
     }
-    assertEquals(before.getRaftTerm(), clients.get(0).status().answer().getRaftTerm());
+    assertEquals(before.getRaftTerm(), clients.get(0).status().orThrow().getRaftTerm());
 
     // Meanwhile the other follower moves. Nothing listens on the first of its new addresses.
     int moved = before.getLeader() == before.getHeader().getMemberId() ? 1 : 0;
     members.get(moved).kill();
     awaitThreeLookups(moved);
-    publish(moved, "127.0.0.2 ::1 127.0.0.3");
-    members.get(moved).respec(spec(moved, "127.0.0.3"));
+    setDnsRecord(moved, "127.0.0.2 ::1 127.0.0.3");
+    members.get(moved).setSpec(spec(moved, "127.0.0.3"));
     members.get(moved).start();
     awaitServing(moved);
     awaitServing(1 - moved);
@@ -117,15 +118,15 @@ class PeerDnsIT {
     return "http://m" + member + ".test:" + peerPorts.get(member);
   }
 
-  private void publish(int member, String addresses) throws IOException {
+  private void setDnsRecord(int member, String addresses) throws IOException {
     Files.writeString(directory.resolve("m" + member + ".test"), addresses);
   }
 
   private void awaitServing(int member) {
-    members.get(member).awaitReadyLine(LIMIT);
+    members.get(member).awaitReadyLine(TIMEOUT);
     MemberClient client = clients.get(member);
-    client.redial();
-    Await.until("a put through m" + member, LIMIT, () -> client.put("health", "").answered());
+    client.resetConnectBackoff();
+    Await.until("a put through m" + member, TIMEOUT, () -> client.put("health", "").isSuccess());
   }
 
   /** Shows that the members that dial it don't cache its name for long. */
@@ -133,7 +134,9 @@ class PeerDnsIT {
     Path lookups = directory.resolve("m" + member + ".test.lookups");
     long before = lookups.toFile().length();
     Await.until(
-        "lookups of m" + member, THREE_LOOKUPS, () -> lookups.toFile().length() >= before + 3);
+        "lookups of m" + member,
+        THREE_LOOKUPS_TIMEOUT,
+        () -> lookups.toFile().length() >= before + 3);
   }
 
   private void compileResolver() throws IOException {
@@ -145,8 +148,8 @@ class PeerDnsIT {
         0,
         ExternalCommand.of(
                 "gcc", "-shared", "-fPIC", "-o", directory.resolve("fakedns.so").toString())
-            .with(source.toString(), "-ldl")
-            .run(LIMIT)
-            .code());
+            .withArgs(source.toString(), "-ldl")
+            .run(TIMEOUT)
+            .exitCode());
   }
 }

@@ -27,121 +27,125 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 @Timeout(value = 10, unit = TimeUnit.MINUTES)
 @ResourceIntensive
 class RandomMembershipChangesIT {
-  private static final int MOST_VOTERS = 5;
+  private static final int MAX_VOTERS = 5;
 
-  @RegisterExtension final ClustersExtension clusters = ClustersExtension.perTest();
+  @RegisterExtension final ClustersExtension clustersExtension = ClustersExtension.perTest();
 
   /** Five processes on two cores: a leader that is merely slow must not be voted out. */
   private MembershipChangeDriver start(int members) {
     return new MembershipChangeDriver(
-        clusters.start(ClusterSpec.of(members).flags("--election-timeout=2000")));
+        clustersExtension.start(ClusterSpec.of(members).flags("--election-timeout=2000")));
   }
 
   @Tag("operations")
   @Test
   void fourRandomChangesWithKills() {
-    random(4, Long.getLong("it.seed", 10));
+    runRandomChanges(4, Long.getLong("it.seed", 10));
   }
 
   @Tag("long")
   @Timeout(value = 30, unit = TimeUnit.MINUTES)
   @Test
   void fiftyRandomChangesWithKills() {
-    random(Integer.getInteger("it.changes", 50), Long.getLong("it.seed", System.nanoTime()));
+    runRandomChanges(
+        Integer.getInteger("it.changes", 50), Long.getLong("it.seed", System.nanoTime()));
   }
 
-  private void random(int changes, long seed) {
+  private void runRandomChanges(int changes, long seed) {
     System.out.println(changes + " changes of members, seed " + seed);
     Random random = new Random(seed);
     MembershipChangeDriver cluster = start(3);
-    while (cluster.times().size() < changes) {
-      step(cluster, random);
+    while (cluster.timings().size() < changes) {
+      applyRandomChange(cluster, random);
     }
     while (!cluster.learners().isEmpty()) {
-      cluster.promote(any(cluster.learners(), random), any(cluster.voters(), random), null);
+      cluster.promote(
+          pickRandom(cluster.learners(), random), pickRandom(cluster.voters(), random), null);
     }
-    System.out.println(cluster.times().table(cluster.history()));
-    cluster.assertAgreed();
+    System.out.println(cluster.timings().formatTable(cluster.history()));
+    cluster.assertConsistent();
   }
 
-  private static void step(MembershipChangeDriver cluster, Random random) {
-    int through = any(cluster.voters(), random);
-    ScheduledKill victim = victim(cluster, random);
-    boolean few = cluster.voters().size() < 2;
-    boolean many = cluster.voters().size() >= MOST_VOTERS;
-    int dice = few ? random.nextInt(3) : many ? 3 + random.nextInt(4) : random.nextInt(7);
-    if (!cluster.learners().isEmpty() && (dice == 2 || many)) {
-      int learner = any(cluster.learners(), random);
-      if (many) {
-        cluster.remove(learner, through, victim);
+  private static void applyRandomChange(MembershipChangeDriver cluster, Random random) {
+    int viaMember = pickRandom(cluster.voters(), random);
+    ScheduledKill kill = randomKill(cluster, random);
+    boolean tooFewVoters = cluster.voters().size() < 2;
+    boolean atMaxVoters = cluster.voters().size() >= MAX_VOTERS;
+    int choice =
+        tooFewVoters ? random.nextInt(3) : atMaxVoters ? 3 + random.nextInt(4) : random.nextInt(7);
+    if (!cluster.learners().isEmpty() && (choice == 2 || atMaxVoters)) {
+      int learner = pickRandom(cluster.learners(), random);
+      if (atMaxVoters) {
+        cluster.remove(learner, viaMember, kill);
       } else {
-        cluster.promote(learner, through, victim);
+        cluster.promote(learner, viaMember, kill);
       }
-    } else if (dice < 2) {
-      cluster.add(false, through, victim);
-    } else if (dice == 2) {
-      cluster.add(true, through, victim);
-    } else if (dice == 3 && cluster.voters().size() >= 3) {
-      int moving = any(cluster.voters(), random);
-      cluster.move(moving, any(without(cluster.voters(), moving), random));
-    } else if (dice == 6 && cluster.voters().size() >= 3) {
-      int dead = any(cluster.voters(), random);
-      cluster.replace(dead, any(without(cluster.voters(), dead), random));
-    } else if (dice == 4) {
+    } else if (choice < 2) {
+      cluster.add(false, viaMember, kill);
+    } else if (choice == 2) {
+      cluster.add(true, viaMember, kill);
+    } else if (choice == 3 && cluster.voters().size() >= 3) {
+      int moving = pickRandom(cluster.voters(), random);
+      cluster.changePeerUrl(moving, pickRandom(without(cluster.voters(), moving), random));
+    } else if (choice == 6 && cluster.voters().size() >= 3) {
+      int dead = pickRandom(cluster.voters(), random);
+      cluster.replace(dead, pickRandom(without(cluster.voters(), dead), random));
+    } else if (choice == 4) {
       int leader = cluster.leader();
-      cluster.remove(leader, leader, notThat(victim, leader));
+      cluster.remove(leader, leader, unlessTargeting(kill, leader));
     } else {
-      int removed = any(cluster.voters(), random);
-      cluster.remove(removed, any(without(cluster.voters(), removed), random), victim);
+      int removed = pickRandom(cluster.voters(), random);
+      cluster.remove(removed, pickRandom(without(cluster.voters(), removed), random), kill);
     }
   }
 
   /** Half of the time somebody, if the others are a majority without it. */
-  private static @Nullable ScheduledKill victim(MembershipChangeDriver cluster, Random random) {
-    boolean spares = cluster.voters().size() >= 3;
-    int member = any(cluster.voters(), random);
-    long afterNanos = TimeUnit.MILLISECONDS.toNanos(random.nextInt(200));
-    return random.nextBoolean() && spares ? new ScheduledKill(member, afterNanos) : null;
+  private static @Nullable ScheduledKill randomKill(MembershipChangeDriver cluster, Random random) {
+    boolean toleratesFailure = cluster.voters().size() >= 3;
+    int member = pickRandom(cluster.voters(), random);
+    long delayNanos = TimeUnit.MILLISECONDS.toNanos(random.nextInt(200));
+    return random.nextBoolean() && toleratesFailure ? new ScheduledKill(member, delayNanos) : null;
   }
 
-  private static @Nullable ScheduledKill notThat(@Nullable ScheduledKill victim, int member) {
-    return victim == null || victim.member() == member ? null : victim;
+  private static @Nullable ScheduledKill unlessTargeting(@Nullable ScheduledKill kill, int member) {
+    return kill == null || kill.member() == member ? null : kill;
   }
 
-  private static Set<Integer> without(Set<Integer> some, int one) {
-    Set<Integer> rest = new TreeSet<>(some);
-    rest.remove(one);
+  private static Set<Integer> without(Set<Integer> members, int excluded) {
+    Set<Integer> rest = new TreeSet<>(members);
+    rest.remove(excluded);
     return rest;
   }
 
-  private static int any(Set<Integer> some, Random random) {
-    return List.copyOf(new TreeSet<>(some)).get(random.nextInt(some.size()));
+  private static int pickRandom(Set<Integer> members, Random random) {
+    return List.copyOf(new TreeSet<>(members)).get(random.nextInt(members.size()));
   }
 
   @Tag("long")
   @Test
-  void oneToFiveAndBackToOne() {
+  void growsToFiveMembersAndShrinksToOne() {
     MembershipChangeDriver cluster = start(1);
     List<Integer> order = new ArrayList<>(List.of(0));
-    for (int size = 1; size < MOST_VOTERS; size++) {
+    for (int size = 1; size < MAX_VOTERS; size++) {
       boolean learner = size % 2 == 0;
-      int fresh = cluster.add(learner, order.get(size - 1), null);
+      int newMember = cluster.add(learner, order.get(size - 1), null);
       if (learner) {
-        cluster.promote(fresh, 0, null);
+        cluster.promote(newMember, 0, null);
       }
-      order.add(fresh);
+      order.add(newMember);
     }
-    assertEquals(MOST_VOTERS, cluster.voters().size());
-    cluster.assertAgreed();
+    assertEquals(MAX_VOTERS, cluster.voters().size());
+    cluster.assertConsistent();
     cluster.killAndRestart(cluster.leader());
     while (cluster.voters().size() > 1) {
       int leader = cluster.leader();
-      boolean itself = cluster.voters().size() % 2 == 1;
-      int removed = itself ? leader : any(without(cluster.voters(), leader), new Random(1));
+      boolean removeLeader = cluster.voters().size() % 2 == 1;
+      int removed =
+          removeLeader ? leader : pickRandom(without(cluster.voters(), leader), new Random(1));
       cluster.remove(removed, leader, null);
     }
-    System.out.println(cluster.times().table(cluster.history()));
-    cluster.assertAgreed();
+    System.out.println(cluster.timings().formatTable(cluster.history()));
+    cluster.assertConsistent();
     assertTrue(cluster.history().size() > 100, () -> cluster.history().size() + " attempts");
   }
 }

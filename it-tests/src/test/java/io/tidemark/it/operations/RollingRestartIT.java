@@ -29,63 +29,65 @@ import org.junit.jupiter.api.extension.RegisterExtension;
  */
 @Timeout(value = 8, unit = TimeUnit.MINUTES)
 class RollingRestartIT {
-  private static final Duration LIMIT = Duration.ofSeconds(60);
+  private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
   /** Below the election timeout: no election is waited for. */
-  private static final Duration PAUSE = Duration.ofMillis(2_500);
+  private static final Duration MAX_WRITE_PAUSE = Duration.ofMillis(2_500);
 
   /** The gate runs beside other things: there only a cluster that hangs is too late. */
-  private static final Duration PAUSE_IN_THE_GATE = Duration.ofSeconds(30);
+  private static final Duration MAX_WRITE_PAUSE_ON_SHARED_CPU = Duration.ofSeconds(30);
 
-  @RegisterExtension final ClustersExtension clusters = ClustersExtension.perTest();
+  @RegisterExtension final ClustersExtension clustersExtension = ClustersExtension.perTest();
 
   @Tag("operations")
   @Test
-  void nothingIsLost() {
-    restartAll(PAUSE_IN_THE_GATE);
+  void losesNoAcknowledgedWrite() {
+    restartAll(MAX_WRITE_PAUSE_ON_SHARED_CPU);
   }
 
   @Tag("long")
   @Test
-  void oneHandOverEach() {
-    assertEquals(List.of(0L, 0L, 0L), restartAll(PAUSE));
+  void needsAtMostOneLeadershipTransferPerRestart() {
+    assertEquals(List.of(0L, 0L, 0L), restartAll(MAX_WRITE_PAUSE));
   }
 
   /** Gives how many more terms each restart took than its hand-over. */
-  private List<Long> restartAll(Duration longestPause) {
-    ProcessCluster cluster = clusters.start(ClusterSpec.of(3).flags("--election-timeout=3000"));
+  private List<Long> restartAll(Duration maxPause) {
+    ProcessCluster cluster =
+        clustersExtension.start(ClusterSpec.of(3).flags("--election-timeout=3000"));
     List<KvOperation> history = new ArrayList<>();
     List<Long> pauses = new ArrayList<>();
-    List<Long> elections = new ArrayList<>();
+    List<Long> extraElections = new ArrayList<>();
     for (int member = 0; member < 3; member++) {
       int leader = cluster.awaitLeader();
       long term = term(cluster, leader);
-      List<KvOperation> meanwhile = restart(cluster, member);
-      history.addAll(meanwhile);
-      pauses.add(longestPauseMillis(meanwhile, member));
+      List<KvOperation> operations = restart(cluster, member);
+      history.addAll(operations);
+      pauses.add(longestPauseMillis(operations, member));
       long after = term(cluster, cluster.awaitLeader());
-      elections.add(after - term - (member == leader ? 1 : 0));
+      extraElections.add(after - term - (member == leader ? 1 : 0));
     }
     System.out.println("longest pauses of writes in ms, one for each restart: " + pauses);
-    HistoryAssertions.assertHistory(new EventLog(ReplicaStates.agreed(cluster).events()), history);
+    HistoryAssertions.assertHistory(
+        new EventLog(ReplicaStates.assertConsistent(cluster).events()), history);
     for (long pause : pauses) {
-      assertTrue(pause <= TimeoutScale.stretch(longestPause).toMillis(), () -> "pauses " + pauses);
+      assertTrue(pause <= TimeoutScale.scale(maxPause).toMillis(), () -> "pauses " + pauses);
     }
-    return elections;
+    return extraElections;
   }
 
   private static long term(ProcessCluster cluster, int member) {
-    return cluster.client(member).status().answer().getRaftTerm();
+    return cluster.client(member).status().orThrow().getRaftTerm();
   }
 
   private static List<KvOperation> restart(ProcessCluster cluster, int member) {
     try (KvWorkload load = KvWorkload.start("r" + member + "-", cluster.clients(), 6, 5, member)) {
-      load.awaitChanges(50, LIMIT);
+      load.awaitChanges(50, TIMEOUT);
       cluster.member(member).terminate();
-      assertEquals(128 + 15, cluster.member(member).awaitExit(TimeoutScale.stretch(LIMIT)));
-      load.awaitChanges(50, LIMIT);
+      assertEquals(128 + 15, cluster.member(member).awaitExit(TimeoutScale.scale(TIMEOUT)));
+      load.awaitChanges(50, TIMEOUT);
       cluster.restart(member);
-      load.awaitChanges(50, LIMIT);
+      load.awaitChanges(50, TIMEOUT);
       return load.stop();
     }
   }
@@ -94,9 +96,9 @@ class RollingRestartIT {
   private static long longestPauseMillis(List<KvOperation> history, int member) {
     List<Long> acknowledged =
         history.stream()
-            .filter(o -> client(o) % 3 != member)
-            .filter(o -> o.outcome().done().filter(KvResult.Success::changed).isPresent())
-            .map(KvOperation::endedNanos)
+            .filter(o -> clientIndex(o) % 3 != member)
+            .filter(o -> o.result().success().filter(KvResult.Success::changed).isPresent())
+            .map(KvOperation::endNanos)
             .sorted()
             .toList();
     long longest = 0;
@@ -106,8 +108,8 @@ class RollingRestartIT {
     return TimeUnit.NANOSECONDS.toMillis(longest);
   }
 
-  private static int client(KvOperation operation) {
-    String name = operation.client();
+  private static int clientIndex(KvOperation kvOperation) {
+    String name = kvOperation.client();
     return Integer.parseInt(name.substring(name.indexOf('-') + 1));
   }
 }

@@ -14,12 +14,12 @@ import org.junit.jupiter.api.Timeout;
 @Tag("long")
 @Timeout(900)
 class TestkitIT {
-  private static final Duration LIMIT = Duration.ofMinutes(10);
+  private static final Duration TIMEOUT = Duration.ofMinutes(10);
 
   @Test
-  void aProjectOutsideTestsAClientWithIt() {
-    Result ended = ExternalCommand.of(Product.script("try-testkit").toString()).run(LIMIT);
-    assertEquals(0, ended.code(), ended::all);
-    assertEquals("5 examples passed", ended.out().strip(), ended::all);
+  void externalProjectCanUseTestkit() {
+    Result result = ExternalCommand.of(Product.script("try-testkit").toString()).run(TIMEOUT);
+    assertEquals(0, result.exitCode(), result::describe);
+    assertEquals("5 examples passed", result.out().strip(), result::describe);
   }
 }

@@ -15,7 +15,7 @@ import io.tidemark.it.client.MemberClient;
 final class AuthFixtures {
   private AuthFixtures() {}
 
-  static void user(MemberClient client, String name, String... roles) {
+  static void addUser(MemberClient client, String name, String... roles) {
     AuthGrpc.AuthBlockingStub auth = client.auth();
     var added =
         auth.userAdd(AuthUserAddRequest.newBuilder().setName(name).setPassword(name).build());
@@ -27,13 +27,13 @@ final class AuthFixtures {
   }
 
   /** A role that reads and writes {@code [key, end)}. */
-  static void role(MemberClient client, String name, String key, String end) {
+  static void addRole(MemberClient client, String name, String key, String end) {
     AuthGrpc.AuthBlockingStub auth = client.auth();
     var added = auth.roleAdd(AuthRoleAddRequest.newBuilder().setName(name).build());
-    grant(client, name, key, end);
+    grantReadWrite(client, name, key, end);
   }
 
-  static void grant(MemberClient client, String role, String key, String end) {
+  static void grantReadWrite(MemberClient client, String role, String key, String end) {
     var granted =
         client
             .auth()
@@ -48,11 +48,11 @@ final class AuthFixtures {
                     .build());
   }
 
-  static void enable(MemberClient client) {
+  static void enableAuth(MemberClient client) {
     var enabled = client.auth().authEnable(AuthEnableRequest.getDefaultInstance());
   }
 
-  static void disable(MemberClient client) {
+  static void disableAuth(MemberClient client) {
     var disabled = client.auth().authDisable(AuthDisableRequest.getDefaultInstance());
   }
 }

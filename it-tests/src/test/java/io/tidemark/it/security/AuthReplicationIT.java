@@ -35,29 +35,29 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 /** Users and roles are the same everywhere and for good, whatever happens to members. */
 @Tag("security")
 class AuthReplicationIT {
-  private static final Duration LIMIT = TimeoutScale.stretch(Duration.ofSeconds(60));
+  private static final Duration TIMEOUT = TimeoutScale.scale(Duration.ofSeconds(60));
 
-  @RegisterExtension final ClustersExtension clusters = ClustersExtension.perTest();
+  @RegisterExtension final ClustersExtension clustersExtension = ClustersExtension.perTest();
 
   private static void setUp(MemberClient client) {
-    AuthFixtures.role(client, "keys", "k", "l");
-    AuthFixtures.user(client, "alice", "keys");
-    AuthFixtures.user(client, "bob");
-    AuthFixtures.user(client, "root", "root");
-    AuthFixtures.enable(client);
+    AuthFixtures.addRole(client, "keys", "k", "l");
+    AuthFixtures.addUser(client, "alice", "keys");
+    AuthFixtures.addUser(client, "bob");
+    AuthFixtures.addUser(client, "root", "root");
+    AuthFixtures.enableAuth(client);
   }
 
   /** All of it as one member tells it, from its own copy behind a barrier. */
-  private static String told(MemberClient client) {
+  private static String dumpAuthState(MemberClient client) {
     AuthStatusResponse status = client.auth().authStatus(AuthStatusRequest.getDefaultInstance());
-    StringBuilder told =
+    StringBuilder dump =
         new StringBuilder()
             .append(status.getEnabled())
             .append(' ')
             .append(status.getAuthRevision());
     for (String user :
         client.auth().userList(AuthUserListRequest.getDefaultInstance()).getUsersList()) {
-      told.append("\n")
+      dump.append("\n")
           .append(user)
           .append(' ')
           .append(
@@ -68,7 +68,7 @@ class AuthReplicationIT {
     }
     for (String role :
         client.auth().roleList(AuthRoleListRequest.getDefaultInstance()).getRolesList()) {
-      told.append("\n")
+      dump.append("\n")
           .append(role)
           .append(' ')
           .append(
@@ -77,53 +77,53 @@ class AuthReplicationIT {
                   .roleGet(AuthRoleGetRequest.newBuilder().setRole(role).build())
                   .getPermList());
     }
-    return told.toString();
+    return dump.toString();
   }
 
-  private static void assertToldByAll(ProcessCluster cluster, String expected) {
+  private static void assertAuthStateOnAllMembers(ProcessCluster cluster, String expected) {
     for (MemberClient client : cluster.clients()) {
-      client.redial();
-      assertEquals(expected, told(login(client, "root")));
+      client.resetConnectBackoff();
+      assertEquals(expected, dumpAuthState(login(client, "root")));
       MemberClient alice = login(client, "alice");
-      assertTrue(alice.put("k", "v").answered());
-      assertEquals(Status.Code.PERMISSION_DENIED, refusal(alice.put("x", "v")).getCode());
+      assertTrue(alice.put("k", "v").isSuccess());
+      assertEquals(Status.Code.PERMISSION_DENIED, errorStatus(alice.put("x", "v")).getCode());
       assertEquals(
-          "etcdserver: user name is empty", refusal(client.put("k", "v")).getDescription());
+          "etcdserver: user name is empty", errorStatus(client.put("k", "v")).getDescription());
     }
   }
 
   /** Waits for a leader, and for authentication to be on. */
   private static MemberClient login(MemberClient client, String user) {
-    return Await.value("a login of " + user, LIMIT, () -> loginOrNull(client, user));
+    return Await.value("a login of " + user, TIMEOUT, () -> loginOrNull(client, user));
   }
 
   private static @Nullable MemberClient loginOrNull(MemberClient client, String user) {
     try {
       return client.login(user, user);
-    } catch (StatusRuntimeException notYet) {
+    } catch (StatusRuntimeException e) {
       return null;
     }
   }
 
-  private static Status refusal(CallResult<?> attempt) {
-    return ((CallResult.Failure<?>) attempt).status();
+  private static Status errorStatus(CallResult<?> callResult) {
+    return ((CallResult.Failure<?>) callResult).status();
   }
 
   @Test
   void usersAndTokensAreValidOnAllMembersAndUsersSurviveRestarts() {
-    ProcessCluster cluster = clusters.start(ClusterSpec.of(3).flags("--bcrypt-cost=4"));
+    ProcessCluster cluster = clustersExtension.start(ClusterSpec.of(3).flags("--bcrypt-cost=4"));
     // While anybody may ask.
     int leader = cluster.awaitLeader();
     setUp(cluster.client(0));
-    String expected = told(cluster.client(0).login("root", "root"));
-    assertToldByAll(cluster, expected);
-    assertATokenOfOneMemberIsValidOnAllAtOnce(cluster);
+    String expected = dumpAuthState(cluster.client(0).login("root", "root"));
+    assertAuthStateOnAllMembers(cluster, expected);
+    assertNewTokenIsValidOnAllMembers(cluster);
 
     cluster.kill(leader);
-    assertEquals(expected, told(login(cluster.client(cluster.otherThan(leader)), "root")));
+    assertEquals(expected, dumpAuthState(login(cluster.client(cluster.otherThan(leader)), "root")));
     cluster.member(leader).start();
-    cluster.member(leader).awaitReadyLine(LIMIT);
-    assertToldByAll(cluster, expected);
+    cluster.member(leader).awaitReadyLine(TIMEOUT);
+    assertAuthStateOnAllMembers(cluster, expected);
 
     for (int i = 0; i < 3; i++) {
       cluster.kill(i);
@@ -132,25 +132,25 @@ class AuthReplicationIT {
       cluster.member(i).start();
     }
     for (int i = 0; i < 3; i++) {
-      cluster.member(i).awaitReadyLine(LIMIT);
+      cluster.member(i).awaitReadyLine(TIMEOUT);
     }
-    assertToldByAll(cluster, expected);
+    assertAuthStateOnAllMembers(cluster, expected);
   }
 
-  private static void assertATokenOfOneMemberIsValidOnAllAtOnce(ProcessCluster cluster) {
+  private static void assertNewTokenIsValidOnAllMembers(ProcessCluster cluster) {
     for (int round = 0; round < 20; round++) {
-      for (int at = 0; at < 3; at++) {
+      for (int issuer = 0; issuer < 3; issuer++) {
         String token =
             cluster
-                .client(at)
+                .client(issuer)
                 .auth()
                 .authenticate(
                     AuthenticateRequest.newBuilder().setName("alice").setPassword("alice").build())
                 .getToken();
         for (MemberClient client : cluster.clients()) {
           // Also where the login may not have been applied yet.
-          assertTrue(client.withToken(token).getLocal("k").answered());
-          assertTrue(client.withToken(token).put("k", "v").answered());
+          assertTrue(client.withToken(token).getSerializable("k").isSuccess());
+          assertTrue(client.withToken(token).put("k", "v").isSuccess());
         }
       }
     }
@@ -158,12 +158,12 @@ class AuthReplicationIT {
 
   /** After etcd's issue 14571: whoever sees the switch must see it at the same entry. */
   @Test
-  void togglingWhileAllMembersWriteLeavesThemEqual() throws Exception {
-    ProcessCluster cluster = clusters.start(ClusterSpec.of(3).flags("--bcrypt-cost=4"));
+  void togglingAuthUnderWritesKeepsMembersConsistent() throws Exception {
+    ProcessCluster cluster = clustersExtension.start(ClusterSpec.of(3).flags("--bcrypt-cost=4"));
     setUp(cluster.client(0));
-    AtomicBoolean over = new AtomicBoolean();
-    AtomicInteger done = new AtomicInteger();
-    AtomicInteger refused = new AtomicInteger();
+    AtomicBoolean stopped = new AtomicBoolean();
+    AtomicInteger acknowledged = new AtomicInteger();
+    AtomicInteger rejected = new AtomicInteger();
     AtomicInteger unknown = new AtomicInteger();
     List<CompletableFuture<Void>> writers = new ArrayList<>();
     for (int i = 0; i < 3; i++) {
@@ -173,17 +173,17 @@ class AuthReplicationIT {
           CompletableFuture.runAsync(
               () -> {
                 MemberClient alice = anonymous;
-                for (int n = 0; !over.get(); n++) {
-                  CallResult<?> attempt =
+                for (int n = 0; !stopped.get(); n++) {
+                  CallResult<?> callResult =
                       n % 2 == 0
                           ? anonymous.put("k" + number, "a" + n)
                           : alice.put("k" + number, "u" + n);
-                  if (attempt.answered()) {
-                    done.incrementAndGet();
-                  } else if (refusal(attempt).getCode() == Status.Code.UNAVAILABLE) {
+                  if (callResult.isSuccess()) {
+                    acknowledged.incrementAndGet();
+                  } else if (errorStatus(callResult).getCode() == Status.Code.UNAVAILABLE) {
                     unknown.incrementAndGet();
                   } else {
-                    refused.incrementAndGet();
+                    rejected.incrementAndGet();
                   }
                   if (n % 8 == 0) {
                     MemberClient again = loginOrNull(anonymous, "alice");
@@ -193,30 +193,30 @@ class AuthReplicationIT {
               }));
     }
     for (int round = 0; round < 15; round++) {
-      int before = done.get();
+      int before = acknowledged.get();
       MemberClient client = cluster.client(round % 3);
       MemberClient root = login(client, "root");
-      AuthFixtures.grant(root, "keys", "m" + round, "");
-      AuthFixtures.disable(root);
-      Await.until("writes", LIMIT, () -> done.get() > before + 20);
-      int refusedBefore = refused.get();
-      AuthFixtures.enable(cluster.client((round + 1) % 3));
-      Await.until("refusals", LIMIT, () -> refused.get() > refusedBefore + 20);
+      AuthFixtures.grantReadWrite(root, "keys", "m" + round, "");
+      AuthFixtures.disableAuth(root);
+      Await.until("writes", TIMEOUT, () -> acknowledged.get() > before + 20);
+      int rejectedBefore = rejected.get();
+      AuthFixtures.enableAuth(cluster.client((round + 1) % 3));
+      Await.until("refusals", TIMEOUT, () -> rejected.get() > rejectedBefore + 20);
     }
-    over.set(true);
+    stopped.set(true);
     for (CompletableFuture<Void> writer : writers) {
       writer.get(60, TimeUnit.SECONDS);
     }
     MemberClient root = login(cluster.client(0), "root");
-    String expected = told(root);
+    String expected = dumpAuthState(root);
     for (MemberClient client : cluster.clients()) {
-      assertEquals(expected, told(client.login("root", "root")));
+      assertEquals(expected, dumpAuthState(client.login("root", "root")));
     }
-    AuthFixtures.disable(root);
-    ReplicaStates.State state = ReplicaStates.agreed(cluster);
-    long least = 1 + done.get();
+    AuthFixtures.disableAuth(root);
+    ReplicaStates.State state = ReplicaStates.assertConsistent(cluster);
+    long minRevision = 1 + acknowledged.get();
     assertTrue(
-        state.revision() >= least && state.revision() <= least + unknown.get(),
-        () -> "acknowledged writes and no others: " + least + " of " + state.revision());
+        state.revision() >= minRevision && state.revision() <= minRevision + unknown.get(),
+        () -> "acknowledged writes and no others: " + minRevision + " of " + state.revision());
   }
 }

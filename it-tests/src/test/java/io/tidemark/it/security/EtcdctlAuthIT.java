@@ -22,7 +22,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
  */
 @Tag("security")
 class EtcdctlAuthIT {
-  private static final Duration LIMIT = Duration.ofSeconds(60);
+  private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
   /** Words of one command each; before the bar who does it. */
   private static final List<String> SCRIPT =
@@ -125,17 +125,17 @@ class EtcdctlAuthIT {
           "root:r|get a",
           "|auth disable");
 
-  @RegisterExtension final ClustersExtension clusters = ClustersExtension.perTest();
+  @RegisterExtension final ClustersExtension clustersExtension = ClustersExtension.perTest();
 
   @Test
-  void theSameAsOfEtcd() {
-    ProcessCluster ours = clusters.start(plan(3, Product.TIDEMARK));
-    ProcessCluster theirs = clusters.start(plan(1, Product.ETCD));
+  void authCommandsMatchEtcd() {
+    ProcessCluster tidemark = clustersExtension.start(plan(3, Product.TIDEMARK));
+    ProcessCluster etcd = clustersExtension.start(plan(1, Product.ETCD));
     for (int i = 0; i < SCRIPT.size(); i++) {
       String line = SCRIPT.get(i);
-      String expected = shown(run(theirs.endpoint(0), line));
-      Result actual = run(ours.endpoint(i % 3), line);
-      assertEquals(expected, shown(actual), () -> line + ": " + actual.all());
+      String expected = normalizedOutput(run(etcd.endpoint(0), line));
+      Result actual = run(tidemark.endpoint(i % 3), line);
+      assertEquals(expected, normalizedOutput(actual), () -> line + ": " + actual.describe());
     }
   }
 
@@ -146,20 +146,24 @@ class EtcdctlAuthIT {
   private static Result run(String endpoint, String line) {
     int bar = line.indexOf('|');
     int input = line.indexOf('<');
-    String words = line.substring(bar + 1, input < 0 ? line.length() : input);
-    ExternalCommand command =
+    String args = line.substring(bar + 1, input < 0 ? line.length() : input);
+    ExternalCommand externalCommand =
         EtcdBinaries.etcdctl("--endpoints=" + endpoint)
-            .reading(input < 0 ? "" : line.substring(input + 1));
+            .withInput(input < 0 ? "" : line.substring(input + 1));
     if (bar > 0) {
-      command = command.with("--user=" + line.substring(0, bar));
+      externalCommand = externalCommand.withArgs("--user=" + line.substring(0, bar));
     }
-    return command.with(words.split(" ", -1)).run(LIMIT);
+    return externalCommand.withArgs(args.split(" ", -1)).run(TIMEOUT);
   }
 
   /** Without the client's own log lines, which name times and addresses. */
-  private static String shown(Result ended) {
+  private static String normalizedOutput(Result result) {
     String errors =
-        ended.err().lines().filter(line -> !line.startsWith("{")).collect(Collectors.joining("\n"));
-    return ended.code() + "\n" + ended.out() + errors;
+        result
+            .err()
+            .lines()
+            .filter(line -> !line.startsWith("{"))
+            .collect(Collectors.joining("\n"));
+    return result.exitCode() + "\n" + result.out() + errors;
   }
 }

@@ -28,20 +28,20 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 /** jetcd with a user and a password: it manages users, is refused, and logs in again. */
 @Tag("security")
 class JetcdAuthIT {
-  private static final long LIMIT_SECONDS = 30;
+  private static final long TIMEOUT_SECONDS = 30;
 
-  @RegisterExtension final ClustersExtension clusters = ClustersExtension.perTest();
+  @RegisterExtension final ClustersExtension clustersExtension = ClustersExtension.perTest();
 
   private static ByteSequence bytes(String text) {
     return ByteSequence.from(text, UTF_8);
   }
 
-  private static <T> T answer(CompletableFuture<T> future) throws Exception {
-    return future.get(LIMIT_SECONDS, TimeUnit.SECONDS);
+  private static <T> T await(CompletableFuture<T> future) throws Exception {
+    return future.get(TIMEOUT_SECONDS, TimeUnit.SECONDS);
   }
 
   private Client client(ProcessCluster cluster, int member, String user) {
-    return clusters.closing(
+    return clustersExtension.register(
         Client.builder()
             .endpoints("http://" + cluster.endpoint(member))
             .user(bytes(user))
@@ -49,28 +49,28 @@ class JetcdAuthIT {
             .build());
   }
 
-  private static void denied(CompletableFuture<?> future) {
-    ExecutionException refused = assertThrows(ExecutionException.class, () -> answer(future));
-    assertTrue(refused.toString().contains("etcdserver: permission denied"), refused::toString);
+  private static void assertDenied(CompletableFuture<?> future) {
+    ExecutionException rejected = assertThrows(ExecutionException.class, () -> await(future));
+    assertTrue(rejected.toString().contains("etcdserver: permission denied"), rejected::toString);
   }
 
   @Test
   void usersAndRoles() throws Exception {
-    ProcessCluster cluster = clusters.start(ClusterSpec.of(3).flags("--bcrypt-cost=4"));
+    ProcessCluster cluster = clustersExtension.start(ClusterSpec.of(3).flags("--bcrypt-cost=4"));
     MemberClient raw = cluster.client(0);
-    AuthFixtures.user(raw, "root", "root");
-    AuthFixtures.enable(raw);
+    AuthFixtures.addUser(raw, "root", "root");
+    AuthFixtures.enableAuth(raw);
 
     Client root = client(cluster, 0, "root");
-    answer(root.getAuthClient().roleAdd(bytes("keys")));
-    answer(
+    await(root.getAuthClient().roleAdd(bytes("keys")));
+    await(
         root.getAuthClient()
             .roleGrantPermission(bytes("keys"), bytes("k"), bytes("l"), Permission.Type.READWRITE));
-    answer(root.getAuthClient().userAdd(bytes("alice"), bytes("alice")));
-    answer(root.getAuthClient().userGrantRole(bytes("alice"), bytes("keys")));
-    assertEquals("[alice, root]", answer(root.getAuthClient().userList()).getUsers().toString());
+    await(root.getAuthClient().userAdd(bytes("alice"), bytes("alice")));
+    await(root.getAuthClient().userGrantRole(bytes("alice"), bytes("keys")));
+    assertEquals("[alice, root]", await(root.getAuthClient().userList()).getUsers().toString());
     assertEquals(
-        "[keys]", answer(root.getAuthClient().userGet(bytes("alice"))).getRoles().toString());
+        "[keys]", await(root.getAuthClient().userGet(bytes("alice"))).getRoles().toString());
 
     for (int member = 0; member < 3; member++) {
       Client alice = client(cluster, member, "alice");
@@ -78,7 +78,7 @@ class JetcdAuthIT {
       BlockingQueue<WatchEvent> events = new ArrayBlockingQueue<>(16);
       // jetcd opens it in the background: only what comes behind the start revision is sure to be
       // seen.
-      long next = answer(kv.get(bytes("k" + member))).getHeader().getRevision() + 1;
+      long next = await(kv.get(bytes("k" + member))).getHeader().getRevision() + 1;
       try (Watch.Watcher watcher =
           alice
               .getWatchClient()
@@ -86,20 +86,20 @@ class JetcdAuthIT {
                   bytes("k" + member),
                   WatchOption.builder().withRevision(next).build(),
                   response -> events.addAll(response.getEvents()))) {
-        answer(kv.put(bytes("k" + member), bytes("1")));
-        WatchEvent event = events.poll(LIMIT_SECONDS, TimeUnit.SECONDS);
+        await(kv.put(bytes("k" + member), bytes("1")));
+        WatchEvent event = events.poll(TIMEOUT_SECONDS, TimeUnit.SECONDS);
         assertEquals("1", event.getKeyValue().getValue().toString(UTF_8));
         assertEquals(false, watcher.isClosed());
       }
-      denied(kv.put(bytes("x"), bytes("1")));
-      denied(kv.get(bytes("x")));
-      denied(alice.getAuthClient().userList());
+      assertDenied(kv.put(bytes("x"), bytes("1")));
+      assertDenied(kv.get(bytes("x")));
+      assertDenied(alice.getAuthClient().userList());
 
       // All tokens end; the client finds out and logs in again.
-      AuthFixtures.disable(raw.login("root", "root"));
-      AuthFixtures.enable(raw);
-      answer(kv.put(bytes("k"), bytes("2")));
-      assertEquals(1, answer(kv.get(bytes("k"))).getCount());
+      AuthFixtures.disableAuth(raw.login("root", "root"));
+      AuthFixtures.enableAuth(raw);
+      await(kv.put(bytes("k"), bytes("2")));
+      assertEquals(1, await(kv.get(bytes("k"))).getCount());
     }
   }
 }

@@ -25,17 +25,17 @@ class NodeClientAuthIT {
   static void start() {
     cluster = CLUSTERS.start(ClusterSpec.of(3).flags("--bcrypt-cost=4"));
     MemberClient client = cluster.client(0);
-    AuthFixtures.role(client, "keys", "n", "o");
-    AuthFixtures.user(client, "node", "keys");
-    AuthFixtures.user(client, "root", "root");
-    AuthFixtures.enable(client);
+    AuthFixtures.addRole(client, "keys", "n", "o");
+    AuthFixtures.addUser(client, "node", "keys");
+    AuthFixtures.addUser(client, "root", "root");
+    AuthFixtures.enableAuth(client);
   }
 
   @ParameterizedTest
   @ValueSource(ints = {0, 1, 2})
   void usersAndKeys(int member) {
-    Result ended = NodeScripts.run("check-users.js", cluster.endpoint(member));
-    assertEquals(0, ended.code(), ended::all);
-    assertEquals("keys ok\nusers ok\nwrongPassword ok\n", ended.out(), ended::all);
+    Result result = NodeScripts.run("check-users.js", cluster.endpoint(member));
+    assertEquals(0, result.exitCode(), result::describe);
+    assertEquals("keys ok\nusers ok\nwrongPassword ok\n", result.out(), result::describe);
   }
 }

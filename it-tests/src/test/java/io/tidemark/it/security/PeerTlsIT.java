@@ -42,17 +42,17 @@ import org.junit.jupiter.api.io.TempDir;
 /** Members that show each other certificates: nobody else gets a word in. */
 @Tag("security")
 class PeerTlsIT {
-  private static final Duration LIMIT = Duration.ofSeconds(30);
+  private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
   /** What a client of HTTP/2 begins with. */
-  private static final byte[] PREFACE =
+  private static final byte[] HTTP2_PREFACE =
       "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n".getBytes(StandardCharsets.US_ASCII);
 
   @RegisterExtension static final ClustersExtension CLUSTERS = ClustersExtension.perClass();
 
   @TempDir static Path directory;
 
-  private static TestCertificateAuthority authority;
+  private static TestCertificateAuthority ca;
   private static TestCertificateAuthority.Identity revoked;
   private static ProcessCluster cluster;
 
@@ -60,78 +60,78 @@ class PeerTlsIT {
   @BeforeAll
   static void start() {
     assumeTrue(Product.underTest() == Product.TIDEMARK, "reads messages of ours");
-    authority = new TestCertificateAuthority(directory.resolve("ours"), "ours");
-    TestCertificateAuthority.Identity member = authority.sign("member");
-    revoked = authority.sign("member");
+    ca = new TestCertificateAuthority(directory.resolve("ours"), "ours");
+    TestCertificateAuthority.Identity member = ca.issue("member");
+    revoked = ca.issue("member");
     cluster =
         CLUSTERS.start(
             ClusterSpec.of(3)
-                .overTls()
-                .flags(flags(authority, member).toArray(String[]::new))
+                .withPeerTls()
+                .flags(flags(ca, member).toArray(String[]::new))
                 .flags(
                     "--peer-cert-allowed-cn=member",
-                    "--peer-crl-file=" + authority.revoke(Set.of(revoked.serial()))));
+                    "--peer-crl-file=" + ca.revoke(Set.of(revoked.serial()))));
   }
 
   @Test
-  void membersWithCertificatesServeThroughKillsAndAStrangerIsRefused() throws Exception {
+  void mutualTlsSurvivesLeaderKillAndRejectsUntrustedPeer() throws Exception {
     long revision = write(cluster, "before");
     int victim = cluster.awaitLeader();
     cluster.kill(victim);
     cluster.awaitLeader(cluster.allBut(victim));
     MemberClient other = cluster.client(cluster.otherThan(victim));
-    other.put("during", "x").answer();
+    other.put("during", "x").orThrow();
     int peerPort = cluster.member(cluster.otherThan(victim)).spec().peerPort();
     assertThrows(IOException.class, () -> handshake(peerPort), "no certificate");
-    assertTrue(speaksNothingInPlainText(peerPort));
+    assertTrue(rejectsPlaintext(peerPort));
 
-    TestCertificateAuthority foreign =
+    TestCertificateAuthority untrustedCa =
         new TestCertificateAuthority(directory.resolve("foreign"), "ours");
-    MemberSpec genuine = cluster.member(victim).spec();
-    intrude(cluster, victim, flags(foreign, foreign.sign("member")));
+    MemberSpec originalSpec = cluster.member(victim).spec();
+    assertCannotJoin(cluster, victim, flags(untrustedCa, untrustedCa.issue("member")));
     assertEquals(revision + 1, ReplicaStates.localRevision(other));
-    cluster.member(victim).respec(genuine);
+    cluster.member(victim).setSpec(originalSpec);
     cluster.restart(victim);
     write(cluster, "after");
-    ReplicaStates.agreed(cluster);
+    ReplicaStates.assertConsistent(cluster);
   }
 
   @Test
-  void aMemberOfAnotherNameIsRefused() {
-    assertRejected(authority.sign("visitor"));
+  void rejectsPeerWithWrongCommonName() {
+    assertRejected(ca.issue("visitor"));
   }
 
   @Test
-  void aRevokedMemberIsRefused() {
+  void rejectsPeerWithRevokedCertificate() {
     assertRejected(revoked);
   }
 
-  private static void assertRejected(TestCertificateAuthority.Identity shown) {
+  private static void assertRejected(TestCertificateAuthority.Identity identity) {
     int victim = cluster.otherThan(cluster.awaitLeader());
     cluster.kill(victim);
-    MemberSpec genuine = cluster.member(victim).spec();
-    intrude(cluster, victim, flags(authority, shown));
-    cluster.member(victim).respec(genuine);
+    MemberSpec originalSpec = cluster.member(victim).spec();
+    assertCannotJoin(cluster, victim, flags(ca, identity));
+    cluster.member(victim).setSpec(originalSpec);
     cluster.restart(victim);
-    ReplicaStates.agreed(cluster);
+    ReplicaStates.assertConsistent(cluster);
   }
 
   @Test
-  void membersSignForThemselves() throws Exception {
-    ProcessCluster auto = CLUSTERS.start(ClusterSpec.of(2).overTls().flags("--peer-auto-tls"));
+  void peerAutoTlsUsesSelfSignedCertificates() throws Exception {
+    ProcessCluster auto = CLUSTERS.start(ClusterSpec.of(2).withPeerTls().flags("--peer-auto-tls"));
     write(auto, "key");
-    ReplicaStates.agreed(auto);
+    ReplicaStates.assertConsistent(auto);
     int peerPort = auto.member(0).spec().peerPort();
-    assertTrue(speaksNothingInPlainText(peerPort));
+    assertTrue(rejectsPlaintext(peerPort));
     assertEquals("O=tidemark", handshake(peerPort).getSubjectX500Principal().getName());
   }
 
   private static List<String> flags(
-      TestCertificateAuthority trusted, TestCertificateAuthority.Identity shown) {
+      TestCertificateAuthority trustedCa, TestCertificateAuthority.Identity identity) {
     return List.of(
-        "--peer-cert-file=" + shown.certificate(),
-        "--peer-key-file=" + shown.key(),
-        "--peer-trusted-ca-file=" + trusted.certificate(),
+        "--peer-cert-file=" + identity.certificate(),
+        "--peer-key-file=" + identity.key(),
+        "--peer-trusted-ca-file=" + trustedCa.certificate(),
         "--peer-client-cert-auth");
   }
 
@@ -139,14 +139,14 @@ class PeerTlsIT {
    * Restarts a member on its own data with other certificates. It never hears from the leader, so
    * it serves its metrics and no client requests.
    */
-  private static void intrude(ProcessCluster cluster, int victim, List<String> flags) {
+  private static void assertCannotJoin(ProcessCluster cluster, int victim, List<String> flags) {
     MemberSpec spec = cluster.member(victim).spec();
-    cluster.member(victim).respec(spec.among(spec.initialCluster(), flags));
+    cluster.member(victim).setSpec(spec.withInitialCluster(spec.initialCluster(), flags));
     cluster.member(victim).start();
     OutputLog log = cluster.member(victim).output();
     log.awaitLine(
-        "the election timeout", line -> line.contains("no heartbeat from the leader"), LIMIT);
-    MemberMetrics metrics = Await.value("metrics", LIMIT, () -> metricsOrNull(spec));
+        "the election timeout", line -> line.contains("no heartbeat from the leader"), TIMEOUT);
+    MemberMetrics metrics = Await.value("metrics", TIMEOUT, () -> metricsOrNull(spec));
     assertEquals(0, metrics.get("etcd_server_has_leader"));
     assertEquals(0, metrics.get("etcd_server_leader_changes_seen_total"));
     cluster.kill(victim);
@@ -163,16 +163,16 @@ class PeerTlsIT {
   private static long write(ProcessCluster cluster, String key) {
     long revision = 0;
     for (MemberClient client : cluster.clients()) {
-      revision = client.put(key, "v").answer().getHeader().getRevision();
+      revision = client.put(key, "v").orThrow().getHeader().getRevision();
     }
     return revision;
   }
 
   /** Whether a peer port hangs up on HTTP/2 without TLS. */
-  private static boolean speaksNothingInPlainText(int port) throws IOException {
+  private static boolean rejectsPlaintext(int port) throws IOException {
     try (Socket socket = new Socket("127.0.0.1", port)) {
-      socket.setSoTimeout((int) LIMIT.toMillis());
-      socket.getOutputStream().write(PREFACE);
+      socket.setSoTimeout((int) TIMEOUT.toMillis());
+      socket.getOutputStream().write(HTTP2_PREFACE);
       InputStream in = socket.getInputStream();
       int first = in.read();
       // An alert of TLS, or nothing at all; never a frame of HTTP/2, which begins with a length.
@@ -186,13 +186,13 @@ class PeerTlsIT {
     context.init(null, new TrustManager[] {new TrustAllManager()}, new SecureRandom());
     try (SSLSocket socket =
         (SSLSocket) context.getSocketFactory().createSocket("127.0.0.1", port)) {
-      socket.setSoTimeout((int) LIMIT.toMillis());
+      socket.setSoTimeout((int) TIMEOUT.toMillis());
       SSLParameters parameters = socket.getSSLParameters();
       parameters.setApplicationProtocols(new String[] {"h2"});
       socket.setSSLParameters(parameters);
       socket.startHandshake();
       // In TLS 1.3 a refusal comes after the handshake, with the first byte.
-      socket.getOutputStream().write(PREFACE);
+      socket.getOutputStream().write(HTTP2_PREFACE);
       if (socket.getInputStream().read() < 0) {
         throw new IOException("closed");
       }

@@ -34,32 +34,32 @@ import org.junit.jupiter.api.extension.RegisterExtension;
  */
 @Tag("security")
 class StartWithoutLeaderIT {
-  private static final Duration LIMIT = Duration.ofSeconds(60);
-  private static final Duration BRIEFLY = Duration.ofSeconds(1);
+  private static final Duration TIMEOUT = Duration.ofSeconds(60);
+  private static final Duration SHORT_TIMEOUT = Duration.ofSeconds(1);
   private static final String NOT_READY =
       "etcdserver: member is not ready: it has not caught up with a leader since it started";
 
-  @RegisterExtension final ClustersExtension clusters = ClustersExtension.perTest();
+  @RegisterExtension final ClustersExtension clustersExtension = ClustersExtension.perTest();
   private final HttpClient http =
       HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
 
   @Test
   void nothingIsServedUntilTheMemberHasCaughtUp() throws Exception {
     ProcessCluster cluster =
-        clusters.start(ClusterSpec.of(2, Product.TIDEMARK).flags("--bcrypt-cost=4"));
-    cluster.client(0).put("secret", "old").answer();
+        clustersExtension.start(ClusterSpec.of(2, Product.TIDEMARK).flags("--bcrypt-cost=4"));
+    cluster.client(0).put("secret", "old").orThrow();
     cluster.member(0).terminate(); // flushes the store
-    cluster.member(0).awaitExit(LIMIT);
+    cluster.member(0).awaitExit(TIMEOUT);
     cluster.restart(0);
-    long served = cluster.client(0).put("secret", "new").answer().getHeader().getRevision();
-    AuthFixtures.user(cluster.client(0), "root", "root");
-    AuthFixtures.enable(cluster.client(0));
+    long served = cluster.client(0).put("secret", "new").orThrow().getHeader().getRevision();
+    AuthFixtures.addUser(cluster.client(0), "root", "root");
+    AuthFixtures.enableAuth(cluster.client(0));
     cluster.kill(0);
     cluster.kill(1);
 
     cluster.member(0).start();
     String url = cluster.member(0).spec().clientUrl().toString();
-    Await.until("/livez", LIMIT, () -> isLive(url));
+    Await.until("/livez", TIMEOUT, () -> isLive(url));
     assertEquals(200, get(url + "/health?serializable=true").statusCode());
     assertEquals(503, get(url + "/health").statusCode());
     String metrics = get(url + "/metrics").body();
@@ -68,36 +68,39 @@ class StartWithoutLeaderIT {
     assertEquals(NOT_READY + "\n", get(url + "/tidemark/status").body());
 
     MemberClient anonymous =
-        clusters.closing(MemberClient.connect(cluster.member(0).spec().clientPort()));
+        clustersExtension.register(MemberClient.connect(cluster.member(0).spec().clientPort()));
     CompletableFuture<HttpResponse<String>> gateway = rangeOverGateway(url);
-    WatchProbe watch = clusters.closing(anonymous.watch().create("\0", "\0", 0));
-    assertTimesOut(anonymous.patient(BRIEFLY).getLocal("secret"));
-    assertTimesOut(anonymous.patient(BRIEFLY).status());
+    WatchProbe watch = clustersExtension.register(anonymous.watch().create("\0", "\0", 0));
+    assertTimesOut(anonymous.withTimeout(SHORT_TIMEOUT).getSerializable("secret"));
+    assertTimesOut(anonymous.withTimeout(SHORT_TIMEOUT).status());
     // A load balancer sends no request over a connection in this state.
     assertEquals(ConnectivityState.CONNECTING, anonymous.channel().getState(false));
     assertEquals(List.of(), watch.responses());
     assertFalse(gateway.isDone());
 
     cluster.member(1).start();
-    cluster.member(0).awaitReadyLine(LIMIT);
+    cluster.member(0).awaitReadyLine(TIMEOUT);
     WatchResponse rejected = watch.awaitCreated(0);
     assertTrue(rejected.getCanceled());
     assertEquals(
         "rpc error: code = InvalidArgument desc = etcdserver: user name is empty",
         rejected.getCancelReason());
     assertEquals(
-        "INVALID_ARGUMENT etcdserver: user name is empty", anonymous.getLocal("secret").outcome());
-    String held = gateway.get().body();
-    assertTrue(held.contains("user name is empty") || held.contains(NOT_READY), held);
+        "INVALID_ARGUMENT etcdserver: user name is empty",
+        anonymous.getSerializable("secret").describe());
+    String gatewayBody = gateway.get().body();
+    assertTrue(
+        gatewayBody.contains("user name is empty") || gatewayBody.contains(NOT_READY), gatewayBody);
     MemberClient root = anonymous.login("root", "root");
-    assertEquals(served, root.status().answer().getHeader().getRevision());
-    assertEquals("new", root.getLocal("secret").answer().getKvs(0).getValue().toStringUtf8());
+    assertEquals(served, root.status().orThrow().getHeader().getRevision());
+    assertEquals(
+        "new", root.getSerializable("secret").orThrow().getKvs(0).getValue().toStringUtf8());
   }
 
-  private static void assertTimesOut(CallResult<?> attempt) {
-    assertFalse(attempt.answered(), attempt::outcome);
+  private static void assertTimesOut(CallResult<?> callResult) {
+    assertFalse(callResult.isSuccess(), callResult::describe);
     assertEquals(
-        Status.Code.DEADLINE_EXCEEDED, ((CallResult.Failure<?>) attempt).status().getCode());
+        Status.Code.DEADLINE_EXCEEDED, ((CallResult.Failure<?>) callResult).status().getCode());
   }
 
   private boolean isLive(String url) {
@@ -122,6 +125,6 @@ class StartWithoutLeaderIT {
   }
 
   private static HttpRequest.Builder request(String url) {
-    return HttpRequest.newBuilder(URI.create(url)).timeout(TimeoutScale.stretch(LIMIT));
+    return HttpRequest.newBuilder(URI.create(url)).timeout(TimeoutScale.scale(TIMEOUT));
   }
 }

@@ -37,120 +37,122 @@ import org.junit.jupiter.api.io.TempDir;
  */
 @Tag("security")
 class TlsClientsIT {
-  private static final Duration LIMIT = Duration.ofSeconds(60);
+  private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
   @RegisterExtension static final ClustersExtension CLUSTERS = ClustersExtension.perClass();
 
   @TempDir static Path directory;
 
-  private static TestCertificateAuthority authority;
-  private static TestCertificateAuthority.Identity known;
-  private static TestCertificateAuthority.Identity stranger;
+  private static TestCertificateAuthority ca;
+  private static TestCertificateAuthority.Identity trustedIdentity;
+  private static TestCertificateAuthority.Identity untrustedIdentity;
   private static String endpoint;
 
   /** One member; besides the rig's own plain port it listens on one that demands certificates. */
   @BeforeAll
   static void start() throws IOException {
-    authority = new TestCertificateAuthority(directory.resolve("ours"), "ours");
-    TestCertificateAuthority.Identity server = authority.sign("server");
-    known = authority.sign("alice");
-    stranger = new TestCertificateAuthority(directory.resolve("theirs"), "ours").sign("alice");
-    endpoint = "127.0.0.1:" + PortAllocator.free();
+    ca = new TestCertificateAuthority(directory.resolve("ours"), "ours");
+    TestCertificateAuthority.Identity server = ca.issue("server");
+    trustedIdentity = ca.issue("alice");
+    untrustedIdentity =
+        new TestCertificateAuthority(directory.resolve("theirs"), "ours").issue("alice");
+    endpoint = "127.0.0.1:" + PortAllocator.allocate();
     ClusterSpec plan =
         ClusterSpec.of(1)
             .flags(
                 "--bcrypt-cost=4",
                 "--cert-file=" + server.certificate(),
                 "--key-file=" + server.key(),
-                "--trusted-ca-file=" + authority.certificate(),
+                "--trusted-ca-file=" + ca.certificate(),
                 "--client-cert-auth",
                 "--auth-token=jwt,sign-method=ES256,ttl=10m,priv-key=%s,pub-key=%s"
                     .formatted(server.key(), server.certificate()));
     ProcessCluster cluster =
-        CLUSTERS.closing(
+        CLUSTERS.register(
             plan.start(
                 spec ->
                     spec.withFlags(
                         "--listen-client-urls=" + spec.clientUrl() + ",https://" + endpoint)));
     MemberClient client = cluster.client(0);
-    AuthFixtures.user(client, "root", "root");
-    AuthFixtures.role(client, "as", "a", "b");
-    AuthFixtures.user(client, "alice", "as");
-    AuthFixtures.enable(client);
+    AuthFixtures.addUser(client, "root", "root");
+    AuthFixtures.addRole(client, "as", "a", "b");
+    AuthFixtures.addUser(client, "alice", "as");
+    AuthFixtures.enableAuth(client);
   }
 
   private static Result etcdctl(
-      TestCertificateAuthority.@Nullable Identity shown, String user, String... words) {
-    ExternalCommand command =
-        EtcdBinaries.etcdctl(
-            "--endpoints=https://" + endpoint, "--cacert=" + authority.certificate());
-    if (shown != null) {
-      command = command.with("--cert=" + shown.certificate(), "--key=" + shown.key());
+      TestCertificateAuthority.@Nullable Identity identity, String user, String... args) {
+    ExternalCommand externalCommand =
+        EtcdBinaries.etcdctl("--endpoints=https://" + endpoint, "--cacert=" + ca.certificate());
+    if (identity != null) {
+      externalCommand =
+          externalCommand.withArgs("--cert=" + identity.certificate(), "--key=" + identity.key());
     }
     if (!user.isEmpty()) {
-      command = command.with("--user=" + user);
+      externalCommand = externalCommand.withArgs("--user=" + user);
     }
-    return command.with("--command-timeout=5s").with(words).run(LIMIT);
+    return externalCommand.withArgs("--command-timeout=5s").withArgs(args).run(TIMEOUT);
   }
 
   @Test
   void etcdctlWithCertificateAndUser() {
-    assertEquals("OK\n", etcdctl(known, "alice:alice", "put", "a", "1").out());
-    assertEquals("a\n1\n", etcdctl(known, "alice:alice", "get", "a").out());
-    Result denied = etcdctl(known, "alice:alice", "put", "b", "1");
-    assertTrue(denied.err().contains("etcdserver: permission denied"), denied::all);
-    Result wrong = etcdctl(known, "alice:wrong", "get", "a");
+    assertEquals("OK\n", etcdctl(trustedIdentity, "alice:alice", "put", "a", "1").out());
+    assertEquals("a\n1\n", etcdctl(trustedIdentity, "alice:alice", "get", "a").out());
+    Result denied = etcdctl(trustedIdentity, "alice:alice", "put", "b", "1");
+    assertTrue(denied.err().contains("etcdserver: permission denied"), denied::describe);
+    Result wrong = etcdctl(trustedIdentity, "alice:wrong", "get", "a");
     assertTrue(
-        wrong.err().contains("authentication failed, invalid user ID or password"), wrong::all);
+        wrong.err().contains("authentication failed, invalid user ID or password"),
+        wrong::describe);
   }
 
   /** The common name is a user's name, when no other user is named. */
   @Test
-  void theCertificateNamesTheUser() {
-    Result named = etcdctl(known, "", "put", "a-named", "1");
-    assertEquals("OK\n", named.out(), named::all);
-    Result denied = etcdctl(known, "", "put", "b", "1");
-    assertTrue(denied.err().contains("etcdserver: permission denied"), denied::all);
+  void commonNameIdentifiesUser() {
+    Result named = etcdctl(trustedIdentity, "", "put", "a-named", "1");
+    assertEquals("OK\n", named.out(), named::describe);
+    Result denied = etcdctl(trustedIdentity, "", "put", "b", "1");
+    assertTrue(denied.err().contains("etcdserver: permission denied"), denied::describe);
   }
 
   @Test
-  void etcdctlWithoutAKnownCertificateGetsNoAnswer() {
-    for (TestCertificateAuthority.Identity shown :
-        new TestCertificateAuthority.Identity[] {null, stranger}) {
-      Result refused = etcdctl(shown, "", "get", "a");
-      assertEquals(1, refused.code(), refused::all);
-      assertEquals("", refused.out());
-      assertTrue(refused.err().contains("context deadline exceeded"), refused::all);
+  void rejectsEtcdctlWithoutTrustedCertificate() {
+    for (TestCertificateAuthority.Identity identity :
+        new TestCertificateAuthority.Identity[] {null, untrustedIdentity}) {
+      Result rejected = etcdctl(identity, "", "get", "a");
+      assertEquals(1, rejected.exitCode(), rejected::describe);
+      assertEquals("", rejected.out());
+      assertTrue(rejected.err().contains("context deadline exceeded"), rejected::describe);
     }
   }
 
   @Test
   void jetcdWithCertificateAndSignedToken() throws Exception {
-    try (Client alice = jetcd(known, "alice")) {
-      answer(alice.getKVClient().put(bytes("a-jetcd"), bytes("1")));
-      assertEquals(1, answer(alice.getKVClient().get(bytes("a-jetcd"))).getCount());
+    try (Client alice = jetcd(trustedIdentity, "alice")) {
+      await(alice.getKVClient().put(bytes("a-jetcd"), bytes("1")));
+      assertEquals(1, await(alice.getKVClient().get(bytes("a-jetcd"))).getCount());
       ExecutionException denied =
           assertThrows(
               ExecutionException.class,
-              () -> answer(alice.getKVClient().put(bytes("b"), bytes("1"))));
+              () -> await(alice.getKVClient().put(bytes("b"), bytes("1"))));
       assertTrue(denied.toString().contains("etcdserver: permission denied"), denied::toString);
     }
   }
 
   @Test
   void nodeWithCertificateAndUser() {
-    Result ended =
+    Result result =
         NodeScripts.run(
             "check-tls.js",
             endpoint,
-            authority.certificate().toString(),
-            known.certificate().toString(),
-            known.key().toString());
-    assertEquals(0, ended.code(), ended::all);
-    assertEquals("known ok\nstranger ok\n", ended.out(), ended::all);
+            ca.certificate().toString(),
+            trustedIdentity.certificate().toString(),
+            trustedIdentity.key().toString());
+    assertEquals(0, result.exitCode(), result::describe);
+    assertEquals("known ok\nstranger ok\n", result.out(), result::describe);
   }
 
-  private static Client jetcd(TestCertificateAuthority.Identity shown, String user)
+  private static Client jetcd(TestCertificateAuthority.Identity identity, String user)
       throws Exception {
     ClientBuilder builder =
         Client.builder()
@@ -160,8 +162,8 @@ class TlsClientsIT {
             .retryMaxAttempts(1)
             .sslContext(
                 tls ->
-                    tls.trustManager(authority.certificate().toFile())
-                        .keyManager(shown.certificate().toFile(), shown.key().toFile()));
+                    tls.trustManager(ca.certificate().toFile())
+                        .keyManager(identity.certificate().toFile(), identity.key().toFile()));
     return builder.build();
   }
 
@@ -169,7 +171,7 @@ class TlsClientsIT {
     return ByteSequence.from(text, UTF_8);
   }
 
-  private static <T> T answer(CompletableFuture<T> future) throws Exception {
-    return future.get(LIMIT.toSeconds(), TimeUnit.SECONDS);
+  private static <T> T await(CompletableFuture<T> future) throws Exception {
+    return future.get(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
   }
 }

@@ -37,13 +37,13 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("security")
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class TopOverTlsIT {
-  private static final Duration LIMIT = Duration.ofSeconds(60);
+  private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
   @RegisterExtension static final ClustersExtension CLUSTERS = ClustersExtension.perClass();
 
   @TempDir static Path directory;
 
-  private static TestCertificateAuthority authority;
+  private static TestCertificateAuthority ca;
   private static TestCertificateAuthority.Identity operator;
   private static ProcessCluster cluster;
   private static List<String> endpoints;
@@ -52,10 +52,11 @@ class TopOverTlsIT {
   @BeforeAll
   static void start() {
     assumeTrue(Product.underTest() == Product.TIDEMARK, "ours only");
-    authority = new TestCertificateAuthority(directory.resolve("ours"), "ours");
-    operator = authority.sign("operator");
-    TestCertificateAuthority.Identity server = authority.sign("server");
-    endpoints = PortAllocator.free(3).stream().map(port -> "https://127.0.0.1:" + port).toList();
+    ca = new TestCertificateAuthority(directory.resolve("ours"), "ours");
+    operator = ca.issue("operator");
+    TestCertificateAuthority.Identity server = ca.issue("server");
+    endpoints =
+        PortAllocator.allocate(3).stream().map(port -> "https://127.0.0.1:" + port).toList();
     Iterator<String> urls = endpoints.iterator();
     ClusterSpec plan =
         ClusterSpec.of(3)
@@ -63,53 +64,53 @@ class TopOverTlsIT {
                 "--bcrypt-cost=4",
                 "--cert-file=" + server.certificate(),
                 "--key-file=" + server.key(),
-                "--trusted-ca-file=" + authority.certificate(),
+                "--trusted-ca-file=" + ca.certificate(),
                 "--client-cert-auth");
-    cluster = CLUSTERS.closing(plan.start(spec -> advertising(spec, urls.next())));
+    cluster = CLUSTERS.register(plan.start(spec -> withClientUrl(spec, urls.next())));
     MemberClient client = cluster.client(0);
-    AuthFixtures.user(client, "root", "root");
-    AuthFixtures.user(client, "viewer");
-    AuthFixtures.user(client, "operator");
-    AuthFixtures.enable(client);
+    AuthFixtures.addUser(client, "root", "root");
+    AuthFixtures.addUser(client, "viewer");
+    AuthFixtures.addUser(client, "operator");
+    AuthFixtures.enableAuth(client);
   }
 
-  private static MemberSpec advertising(MemberSpec spec, String url) {
+  private static MemberSpec withClientUrl(MemberSpec spec, String url) {
     return spec.withFlags(
         "--listen-client-urls=" + spec.clientUrl() + "," + url, "--advertise-client-urls=" + url);
   }
 
-  private static TidemarkctlRunner top(String... words) {
+  private static TidemarkctlRunner top(String... args) {
     return TidemarkctlRunner.of("--cert=" + operator.certificate(), "--key=" + operator.key())
         .with("--command-timeout=30s")
-        .with(words)
+        .with(args)
         .with("top", "--once", "--interval=200ms", "-w", "json");
   }
 
-  private static String everywhere() {
+  private static String allEndpointsFlag() {
     return "--endpoints=" + String.join(",", endpoints);
   }
 
-  private static String trusted() {
-    return "--cacert=" + authority.certificate();
+  private static String cacertFlag() {
+    return "--cacert=" + ca.certificate();
   }
 
-  private static List<JsonObject> members(int code, TidemarkctlRunner command) {
-    Result ended = command.run();
-    assertEquals(code, ended.code(), ended::all);
+  private static List<JsonObject> runForRows(int code, TidemarkctlRunner command) {
+    Result result = command.run();
+    assertEquals(code, result.exitCode(), result::describe);
     List<JsonObject> rows = new ArrayList<>();
     for (JsonElement row :
-        JsonParser.parseString(ended.out()).getAsJsonObject().getAsJsonArray("members")) {
+        JsonParser.parseString(result.out()).getAsJsonObject().getAsJsonArray("members")) {
       rows.add(row.getAsJsonObject());
     }
     return rows;
   }
 
-  private static List<String> told(List<JsonObject> members, String name) {
+  private static List<String> column(List<JsonObject> members, String name) {
     return members.stream().map(member -> member.get(name).getAsString()).toList();
   }
 
   /** What only the page of a member tells is there, so it was read. */
-  private static void showsEverything(JsonObject member) {
+  private static void assertHasMetrics(JsonObject member) {
     for (String name : List.of("lag_entries", "writes_per_second", "reads_per_second")) {
       assertTrue(member.get(name).getAsDouble() >= 0, member::toString);
     }
@@ -121,31 +122,32 @@ class TopOverTlsIT {
   @Order(1)
   void everyMemberIsShown() {
     List<JsonObject> rows =
-        members(
+        runForRows(
             0,
-            top(trusted(), "--user=viewer:viewer", "--endpoints=" + endpoints.get(0))
+            top(cacertFlag(), "--user=viewer:viewer", "--endpoints=" + endpoints.get(0))
                 .with("--cluster"));
-    assertEquals(Set.copyOf(endpoints), Set.copyOf(told(rows, "endpoint")));
+    assertEquals(Set.copyOf(endpoints), Set.copyOf(column(rows, "endpoint")));
     assertEquals(
-        List.of("follower", "follower", "leader"), told(rows, "role").stream().sorted().toList());
-    rows.forEach(TopOverTlsIT::showsEverything);
+        List.of("follower", "follower", "leader"), column(rows, "role").stream().sorted().toList());
+    rows.forEach(TopOverTlsIT::assertHasMetrics);
   }
 
   /** The certificate's name is the user; the servers' certificates are taken as they are. */
   @Test
   @Order(1)
-  void withoutATrustedAuthority() {
-    String where = "--endpoints=" + endpoints.get(1);
-    showsEverything(members(0, top("--insecure-skip-tls-verify", where)).get(0));
-    JsonObject untrusted = members(1, top(where)).get(0);
+  void untrustedServerNeedsSkipVerify() {
+    String endpointFlag = "--endpoints=" + endpoints.get(1);
+    assertHasMetrics(runForRows(0, top("--insecure-skip-tls-verify", endpointFlag)).get(0));
+    JsonObject untrusted = runForRows(1, top(endpointFlag)).get(0);
     assertEquals("down", untrusted.get("role").getAsString());
   }
 
   @Test
   @Order(1)
-  void aWrongPasswordIsSaidOfEveryMember() {
-    List<JsonObject> rows = members(1, top(trusted(), "--user=viewer:wrong", everywhere()));
-    assertEquals(List.of("down", "down", "down"), told(rows, "role"));
+  void reportsWrongPasswordForEveryMember() {
+    List<JsonObject> rows =
+        runForRows(1, top(cacertFlag(), "--user=viewer:wrong", allEndpointsFlag()));
+    assertEquals(List.of("down", "down", "down"), column(rows, "role"));
     for (JsonObject row : rows) {
       assertEquals(
           "[\"etcdserver: authentication failed, invalid user ID or password\"]",
@@ -155,15 +157,15 @@ class TopOverTlsIT {
 
   @Test
   @Order(1)
-  void statusKnowsTheLag() {
-    Result ended =
+  void endpointStatusShowsLag() {
+    Result result =
         ExternalCommand.of(Product.script("tidemarkctl").toString())
-            .with("--cert=" + operator.certificate(), "--key=" + operator.key(), trusted())
-            .with("--user=viewer:viewer", everywhere(), "endpoint", "status")
-            .run(LIMIT);
-    assertEquals(0, ended.code(), ended::all);
-    List<String> lines = ended.out().lines().toList();
-    assertEquals(3, lines.size(), ended::all);
+            .withArgs("--cert=" + operator.certificate(), "--key=" + operator.key(), cacertFlag())
+            .withArgs("--user=viewer:viewer", allEndpointsFlag(), "endpoint", "status")
+            .run(TIMEOUT);
+    assertEquals(0, result.exitCode(), result::describe);
+    List<String> lines = result.out().lines().toList();
+    assertEquals(3, lines.size(), result::describe);
     for (String line : lines) {
       assertTrue(line.matches("https://.*, \\d+, [0-9.]+(ms|s|µs)"), line);
     }
@@ -172,17 +174,18 @@ class TopOverTlsIT {
   /** Nobody can log in there; the others are shown as before. */
   @Test
   @Order(2)
-  void aMemberThatIsDownIsARow() {
-    TidemarkctlRunner top = top(trusted(), "--user=viewer:viewer", everywhere());
-    int gone = told(members(0, top), "role").indexOf("follower");
-    cluster.kill(gone);
-    List<JsonObject> rows = members(0, top(trusted(), "--user=viewer:viewer", everywhere()));
-    assertEquals(endpoints, told(rows, "endpoint"));
+  void showsStoppedMemberAsDown() {
+    TidemarkctlRunner top = top(cacertFlag(), "--user=viewer:viewer", allEndpointsFlag());
+    int killed = column(runForRows(0, top), "role").indexOf("follower");
+    cluster.kill(killed);
+    List<JsonObject> rows =
+        runForRows(0, top(cacertFlag(), "--user=viewer:viewer", allEndpointsFlag()));
+    assertEquals(endpoints, column(rows, "endpoint"));
     for (int i = 0; i < 3; i++) {
-      if (i == gone) {
+      if (i == killed) {
         assertEquals("down", rows.get(i).get("role").getAsString());
       } else {
-        showsEverything(rows.get(i));
+        assertHasMetrics(rows.get(i));
       }
     }
   }

@@ -45,22 +45,22 @@ class WatchPermissionLossIT {
   static void start() {
     anonymous =
         CLUSTERS.start(ClusterSpec.of(1, Product.TIDEMARK).flags("--bcrypt-cost=4")).client(0);
-    AuthFixtures.user(anonymous, "root", "root");
-    AuthFixtures.enable(anonymous);
+    AuthFixtures.addUser(anonymous, "root", "root");
+    AuthFixtures.enableAuth(anonymous);
     root = anonymous.login("root", "root");
   }
 
   /** Creates a user and a role of this name, which may read the keys below {@code name/}. */
   private static WatchProbe watchAs(String name) {
-    AuthFixtures.role(root, name, name + "/", name + "0");
-    AuthFixtures.user(root, name, name);
+    AuthFixtures.addRole(root, name, name + "/", name + "0");
+    AuthFixtures.addUser(root, name, name);
     return watch(anonymous.login(name, name), name);
   }
 
   private static WatchProbe watch(MemberClient client, String name) {
-    WatchProbe watch = CLUSTERS.closing(client.watch().create(name + "/", name + "0", 0));
+    WatchProbe watch = CLUSTERS.register(client.watch().create(name + "/", name + "0", 0));
     assertFalse(watch.awaitCreated(0).getCanceled());
-    root.put(name + "/before", "v").answer();
+    root.put(name + "/before", "v").orThrow();
     watch.awaitEvents(0, 1);
     return watch;
   }
@@ -70,51 +70,51 @@ class WatchPermissionLossIT {
   }
 
   /** The cancellation needs no event to trigger it, and no event follows it. */
-  private static void assertCancelled(WatchProbe watch, String name) {
-    WatchResponse cancelled = watch.await("the cancellation", WatchResponse::getCanceled);
-    assertEquals(0, cancelled.getWatchId());
-    assertEquals(DENIED, cancelled.getCancelReason());
-    root.put(name + "/after", "v").answer();
+  private static void assertCanceled(WatchProbe watch, String name) {
+    WatchResponse canceled = watch.await("the cancellation", WatchResponse::getCanceled);
+    assertEquals(0, canceled.getWatchId());
+    assertEquals(DENIED, canceled.getCancelReason());
+    root.put(name + "/after", "v").orThrow();
     watch.create(name + "/", name + "0", 0).awaitCreated(1); // a round trip behind the put
     assertEquals(List.of(name + "/before"), keys(watch, 0));
   }
 
   @Test
-  void roleIsRevoked() {
+  void cancelsWatchWhenRoleIsRevoked() {
     WatchProbe watch = watchAs("revoked");
     revokeRole("revoked");
-    assertCancelled(watch, "revoked");
+    assertCanceled(watch, "revoked");
   }
 
   @Test
-  void roleIsDeleted() {
+  void cancelsWatchWhenRoleIsDeleted() {
     WatchProbe watch = watchAs("roleless");
     var unused =
         root.auth().roleDelete(AuthRoleDeleteRequest.newBuilder().setRole("roleless").build());
-    assertCancelled(watch, "roleless");
+    assertCanceled(watch, "roleless");
   }
 
   @Test
-  void userIsDeleted() {
+  void cancelsWatchWhenUserIsDeleted() {
     WatchProbe watch = watchAs("deleted");
     var unused =
         root.auth().userDelete(AuthUserDeleteRequest.newBuilder().setName("deleted").build());
-    assertCancelled(watch, "deleted");
+    assertCanceled(watch, "deleted");
   }
 
   @Test
-  void authenticationIsEnabled() {
-    AuthFixtures.disable(root);
+  void cancelsAnonymousWatchWhenAuthIsEnabled() {
+    AuthFixtures.disableAuth(root);
     WatchProbe watch = watch(anonymous, "open");
-    AuthFixtures.enable(anonymous);
+    AuthFixtures.enableAuth(anonymous);
     root = anonymous.login("root", "root");
-    assertCancelled(watch, "open");
+    assertCanceled(watch, "open");
   }
 
   @Test
   void otherWatchersOfTheStreamContinue() {
     WatchProbe watch = watchAs("partly");
-    AuthFixtures.grant(root, "partly", "kept/", "kept0");
+    AuthFixtures.grantReadWrite(root, "partly", "kept/", "kept0");
     assertFalse(watch.create("kept/", "kept0", 0).awaitCreated(1).getCanceled());
     var unused =
         root.auth()
@@ -124,8 +124,8 @@ class WatchPermissionLossIT {
                     .setKey(ByteString.copyFromUtf8("partly/"))
                     .setRangeEnd(ByteString.copyFromUtf8("partly0"))
                     .build());
-    root.put("partly/after", "v").answer();
-    root.put("kept/after", "v").answer();
+    root.put("partly/after", "v").orThrow();
+    root.put("kept/after", "v").orThrow();
 
     watch.awaitEvents(1, 1);
     assertEquals(DENIED, watch.await("cancellation", WatchResponse::getCanceled).getCancelReason());
@@ -143,16 +143,16 @@ class WatchPermissionLossIT {
                     .setName("steady")
                     .setPassword("other")
                     .build());
-    root.put("steady/after", "v").answer();
+    root.put("steady/after", "v").orThrow();
     watch.awaitEvents(0, 2);
     assertEquals(List.of("steady/before", "steady/after"), keys(watch, 0));
   }
 
   @Test
-  void electionObserverIsEndedToo() {
-    AuthFixtures.role(root, "observer", "election/", "election0");
-    AuthFixtures.user(root, "observer", "observer");
-    root.put("election/1", "first").answer();
+  void endsElectionObserverWhenRoleIsRevoked() {
+    AuthFixtures.addRole(root, "observer", "election/", "election0");
+    AuthFixtures.addUser(root, "observer", "observer");
+    root.put("election/1", "first").orThrow();
     Metadata token = new Metadata();
     token.put(
         Metadata.Key.of("token", Metadata.ASCII_STRING_MARSHALLER),
@@ -171,11 +171,11 @@ class WatchPermissionLossIT {
             .observe(
                 LeaderRequest.newBuilder().setName(ByteString.copyFromUtf8("election")).build());
     assertEquals("first", leaders.next().getKv().getValue().toStringUtf8());
-    root.put("election/1", "second").answer();
+    root.put("election/1", "second").orThrow();
     assertEquals("second", leaders.next().getKv().getValue().toStringUtf8());
 
     revokeRole("observer");
-    root.put("election/1", "third").answer();
+    root.put("election/1", "third").orThrow();
     assertEquals(
         "etcdserver: permission denied",
         assertThrows(StatusRuntimeException.class, leaders::next).getStatus().getDescription());

@@ -17,7 +17,7 @@ import org.junit.jupiter.api.extension.TestExecutionExceptionHandler;
 public final class ClustersExtension
     implements AfterEachCallback, AfterAllCallback, TestExecutionExceptionHandler {
   private final boolean shared;
-  private final Deque<AutoCloseable> open = new ArrayDeque<>();
+  private final Deque<AutoCloseable> resources = new ArrayDeque<>();
 
   private ClustersExtension(boolean shared) {
     this.shared = shared;
@@ -35,12 +35,12 @@ public final class ClustersExtension
 
   /** Starts a cluster. */
   public ProcessCluster start(ClusterSpec plan) {
-    return closing(plan.start());
+    return register(plan.start());
   }
 
   /** Anything else that must be closed, before what was opened earlier. */
-  public <T extends AutoCloseable> T closing(T resource) {
-    open.push(resource);
+  public <T extends AutoCloseable> T register(T resource) {
+    resources.push(resource);
     return resource;
   }
 
@@ -66,8 +66,8 @@ public final class ClustersExtension
   }
 
   private void closeAll() throws Exception {
-    while (!open.isEmpty()) {
-      open.pop().close();
+    while (!resources.isEmpty()) {
+      resources.pop().close();
     }
   }
 }

@@ -14,23 +14,26 @@ import java.util.stream.Collectors;
 
 /** Assertions that a history or a watch has no violation; a failure shows the first few. */
 public final class HistoryAssertions {
-  private static final int SHOWN = 5;
+  private static final int MAX_REPORTED = 5;
 
   private HistoryAssertions() {}
 
   public static void assertHistory(EventLog log, List<KvOperation> operations) {
-    assertNone(HistoryChecker.check(log, operations));
+    assertNoViolations(HistoryChecker.check(log, operations));
   }
 
   /** Judges one watch of a stream; it must have delivered everything up to a revision. */
   public static void assertWatch(
       EventLog log, WatchCreateRequest request, long watchId, WatchProbe probe, long until) {
-    assertNone(WatchChecker.check(log, request, watchId, probe.responses(), until));
+    assertNoViolations(WatchChecker.check(log, request, watchId, probe.responses(), until));
   }
 
-  private static void assertNone(List<Violation> violations) {
-    String shown =
-        violations.stream().limit(SHOWN).map(Violation::toString).collect(Collectors.joining("\n"));
-    assertEquals("", shown, () -> violations.size() + " violations");
+  private static void assertNoViolations(List<Violation> violations) {
+    String summary =
+        violations.stream()
+            .limit(MAX_REPORTED)
+            .map(Violation::toString)
+            .collect(Collectors.joining("\n"));
+    assertEquals("", summary, () -> violations.size() + " violations");
   }
 }

@@ -21,8 +21,8 @@ import java.util.Map;
  * .tools/node} on first use, and again when {@code package-lock.json} changes.
  */
 public final class NodeScripts {
-  private static final Path SOURCES = Product.checkout().resolve("it-tests/src/test/node");
-  private static final Path PACKAGES = Product.checkout().resolve(".tools/node");
+  private static final Path SOURCES = Product.repositoryRoot().resolve("it-tests/src/test/node");
+  private static final Path PACKAGES = Product.repositoryRoot().resolve(".tools/node");
   private static final String LOCKFILE = "package-lock.json";
 
   private NodeScripts() {}
@@ -31,19 +31,19 @@ public final class NodeScripts {
   public static Result run(String script, String... arguments) {
     try {
       install();
-    } catch (IOException failed) {
-      throw new UncheckedIOException("cannot install npm packages into " + PACKAGES, failed);
+    } catch (IOException e) {
+      throw new UncheckedIOException("cannot install npm packages into " + PACKAGES, e);
     }
     return ExternalCommand.of("node", SOURCES.resolve(script).toString())
-        .with(arguments)
+        .withArgs(arguments)
         .env(Map.of("NODE_PATH", PACKAGES.resolve("node_modules").toString()))
         .run(Duration.ofSeconds(60));
   }
 
   private static synchronized void install() throws IOException {
     Files.createDirectories(PACKAGES);
-    try (FileChannel otherJvms = FileChannel.open(PACKAGES.resolve("lock"), CREATE, WRITE)) {
-      otherJvms.lock();
+    try (FileChannel lockFile = FileChannel.open(PACKAGES.resolve("lock"), CREATE, WRITE)) {
+      lockFile.lock();
       // Written last, and deleted by npm ci: an interrupted installation is repeated.
       Path installed = PACKAGES.resolve("node_modules/.installed");
       if (Files.exists(installed) && Files.mismatch(installed, SOURCES.resolve(LOCKFILE)) < 0) {
@@ -54,9 +54,9 @@ public final class NodeScripts {
       }
       Result npm =
           ExternalCommand.of("npm", "ci", "--no-audit", "--no-fund", "--ignore-scripts")
-              .in(PACKAGES)
+              .inDirectory(PACKAGES)
               .run(Duration.ofMinutes(3));
-      assertEquals(0, npm.code(), npm::all);
+      assertEquals(0, npm.exitCode(), npm::describe);
       Files.copy(SOURCES.resolve(LOCKFILE), installed, REPLACE_EXISTING);
     }
   }

@@ -14,7 +14,7 @@ import java.util.TreeMap;
 /** A metrics page as Prometheus's own client library for Python reads it. */
 public final class PrometheusScraper {
   private static final Path SCRIPT =
-      Product.checkout().resolve("it-tests/src/test/python/scrape.py");
+      Product.repositoryRoot().resolve("it-tests/src/test/python/scrape.py");
 
   /** Debian's, whatever else is on the path: its package brings the library along. */
   private static final String PYTHON = "/usr/bin/python3";
@@ -27,22 +27,24 @@ public final class PrometheusScraper {
    * @return type and labels, {@code gauge [a, b]}, by the names of the families, without the {@code
    *     _total} of counters
    */
-  public static Map<String, String> of(URI clientUrl) {
-    Result ended =
+  public static Map<String, String> scrape(URI clientUrl) {
+    Result result =
         ExternalCommand.of(PYTHON, SCRIPT.toString(), clientUrl.resolve("/metrics").toString())
             .run(Duration.ofSeconds(30));
-    assertEquals(0, ended.code(), ended::all);
+    assertEquals(0, result.exitCode(), result::describe);
     Map<String, String> families = new TreeMap<>();
-    ended
+    result
         .out()
         .lines()
         .map(line -> line.split(" ", -1))
-        .forEach(words -> families.put(words[0], shape(words[1], words[2].replace(",", ", "))));
+        .forEach(
+            columns ->
+                families.put(columns[0], signature(columns[1], columns[2].replace(",", ", "))));
     return families;
   }
 
-  /** Type and labels as {@link #of} tells them. */
-  public static String shape(String type, String labels) {
+  /** Type and labels as {@link #scrape} tells them. */
+  public static String signature(String type, String labels) {
     return type + " [" + labels + "]";
   }
 }

@@ -28,7 +28,7 @@ public @interface ResourceIntensive {
   final class LockExtension implements BeforeAllCallback {
     @Override
     public void beforeAll(ExtensionContext context) throws IOException {
-      Path file = Product.checkout().resolve("it-tests/target/resource-intensive.lock");
+      Path file = Product.repositoryRoot().resolve("it-tests/target/resource-intensive.lock");
       FileChannel channel = FileChannel.open(file, CREATE, WRITE);
       // JUnit closes the channel, and so releases the lock, after the last callback of the class.
       context.getStore(ExtensionContext.Namespace.create(LockExtension.class)).put(file, channel);

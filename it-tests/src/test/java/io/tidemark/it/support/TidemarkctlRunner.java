@@ -22,8 +22,8 @@ public record TidemarkctlRunner(List<String> arguments) {
   }
 
   /** The same command with more arguments. */
-  public TidemarkctlRunner with(String... more) {
-    return new TidemarkctlRunner(Stream.concat(arguments.stream(), Stream.of(more)).toList());
+  public TidemarkctlRunner with(String... additional) {
+    return new TidemarkctlRunner(Stream.concat(arguments.stream(), Stream.of(additional)).toList());
   }
 
   /** Runs the command in this JVM and blocks until it ends. */
@@ -41,8 +41,8 @@ public record TidemarkctlRunner(List<String> arguments) {
   }
 
   /** The command as a process, started through {@code scripts/tidemarkctl}. */
-  public ExternalCommand process() {
+  public ExternalCommand asProcess() {
     return ExternalCommand.of(Product.script("tidemarkctl").toString())
-        .with(arguments.toArray(String[]::new));
+        .withArgs(arguments.toArray(String[]::new));
   }
 }

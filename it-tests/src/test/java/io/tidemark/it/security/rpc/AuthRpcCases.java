@@ -1,7 +1,7 @@
 package io.tidemark.it.security.rpc;
 
 import static io.tidemark.it.security.rpc.RpcCases.OK;
-import static io.tidemark.it.security.rpc.RpcCases.text;
+import static io.tidemark.it.security.rpc.RpcCases.statusText;
 
 import io.tidemark.api.errors.EtcdError;
 import io.tidemark.api.etcdserverpb.AuthGrpc;
@@ -28,26 +28,26 @@ final class AuthRpcCases {
   private AuthRpcCases() {}
 
   static List<RpcCase> all() {
-    String noUser = text(EtcdError.USER_NOT_FOUND);
-    String noRole = text(EtcdError.ROLE_NOT_FOUND);
+    String noUser = statusText(EtcdError.USER_NOT_FOUND);
+    String noRole = statusText(EtcdError.ROLE_NOT_FOUND);
     return List.of(
         new RpcCase(
             "AuthStatus",
             AuthGrpc.getAuthStatusMethod(),
             AuthStatusRequest.getDefaultInstance(),
-            RequiredAccess.SOUND_TOKEN,
+            RequiredAccess.VALID_TOKEN,
             OK),
         new RpcCase(
             "UserAdd",
             AuthGrpc.getUserAddMethod(),
             AuthUserAddRequest.newBuilder().setName("enough").setPassword("x").build(),
             RequiredAccess.ROOT,
-            text(EtcdError.USER_ALREADY_EXIST)),
+            statusText(EtcdError.USER_ALREADY_EXIST)),
         new RpcCase(
             "UserGet",
             AuthGrpc.getUserGetMethod(),
             AuthUserGetRequest.newBuilder().setName("enough").build(),
-            RequiredAccess.OWN,
+            RequiredAccess.SELF,
             OK),
         new RpcCase(
             "UserGet unknown",
@@ -84,18 +84,18 @@ final class AuthRpcCases {
             AuthGrpc.getUserRevokeRoleMethod(),
             AuthUserRevokeRoleRequest.newBuilder().setName("enough").setRole("ghost").build(),
             RequiredAccess.ROOT,
-            text(EtcdError.ROLE_NOT_GRANTED)),
+            statusText(EtcdError.ROLE_NOT_GRANTED)),
         new RpcCase(
             "RoleAdd",
             AuthGrpc.getRoleAddMethod(),
             AuthRoleAddRequest.getDefaultInstance(),
             RequiredAccess.ROOT,
-            text(EtcdError.ROLE_EMPTY)),
+            statusText(EtcdError.ROLE_EMPTY)),
         new RpcCase(
             "RoleGet",
             AuthGrpc.getRoleGetMethod(),
             AuthRoleGetRequest.newBuilder().setRole("just").build(),
-            RequiredAccess.OWN,
+            RequiredAccess.SELF,
             OK),
         new RpcCase(
             "RoleList",
@@ -114,7 +114,7 @@ final class AuthRpcCases {
             AuthGrpc.getRoleGrantPermissionMethod(),
             AuthRoleGrantPermissionRequest.newBuilder().setName("just").build(),
             RequiredAccess.ROOT,
-            text(EtcdError.PERMISSION_NOT_GIVEN)),
+            statusText(EtcdError.PERMISSION_NOT_GIVEN)),
         new RpcCase(
             "RoleRevokePermission",
             AuthGrpc.getRoleRevokePermissionMethod(),

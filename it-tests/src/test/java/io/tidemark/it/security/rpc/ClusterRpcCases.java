@@ -2,7 +2,7 @@ package io.tidemark.it.security.rpc;
 
 import static io.tidemark.it.security.rpc.RpcCases.OK;
 import static io.tidemark.it.security.rpc.RpcCases.bytes;
-import static io.tidemark.it.security.rpc.RpcCases.text;
+import static io.tidemark.it.security.rpc.RpcCases.statusText;
 
 import io.tidemark.api.errors.EtcdError;
 import io.tidemark.api.etcdserverpb.AlarmRequest;
@@ -59,31 +59,31 @@ final class ClusterRpcCases {
             ClusterGrpc.getMemberAddMethod(),
             MemberAddRequest.newBuilder().addPeerURLs(peerUrl).setIsLearner(true).build(),
             RequiredAccess.ROOT,
-            text(EtcdError.PEER_URL_EXIST)),
+            statusText(EtcdError.PEER_URL_EXIST)),
         new RpcCase(
             "MemberRemove",
             ClusterGrpc.getMemberRemoveMethod(),
             MemberRemoveRequest.newBuilder().setID(7).build(),
             RequiredAccess.ROOT,
-            text(EtcdError.MEMBER_NOT_FOUND)),
+            statusText(EtcdError.MEMBER_NOT_FOUND)),
         new RpcCase(
             "MemberUpdate",
             ClusterGrpc.getMemberUpdateMethod(),
             MemberUpdateRequest.newBuilder().setID(7).build(),
             RequiredAccess.ROOT,
-            text(EtcdError.MEMBER_NOT_FOUND)),
+            statusText(EtcdError.MEMBER_NOT_FOUND)),
         new RpcCase(
             "MemberPromote",
             ClusterGrpc.getMemberPromoteMethod(),
             MemberPromoteRequest.newBuilder().setID(7).build(),
             RequiredAccess.ROOT,
-            text(EtcdError.MEMBER_NOT_FOUND)),
+            statusText(EtcdError.MEMBER_NOT_FOUND)),
         new RpcCase(
             "Downgrade",
             MaintenanceGrpc.getDowngradeMethod(),
             DowngradeRequest.newBuilder().setVersion("x").build(),
             RequiredAccess.ROOT,
-            text(EtcdError.WRONG_DOWNGRADE_VERSION_FORMAT)),
+            statusText(EtcdError.WRONG_DOWNGRADE_VERSION_FORMAT)),
         new RpcCase(
             "Check",
             HealthGrpc.getCheckMethod(),
@@ -133,7 +133,7 @@ final class ClusterRpcCases {
             MaintenanceGrpc.getMoveLeaderMethod(),
             MoveLeaderRequest.newBuilder().setTargetID(7).build(),
             RequiredAccess.ROOT,
-            text(EtcdError.BAD_LEADER_TRANSFEREE)),
+            statusText(EtcdError.BAD_LEADER_TRANSFEREE)),
         new RpcCase(
             "HashKV",
             MaintenanceGrpc.getHashKVMethod(),

@@ -29,12 +29,12 @@ import org.jspecify.annotations.Nullable;
  * doesn't come within a minute is one, too. Answers are told on threads of the clients.
  */
 final class FuzzClient implements AutoCloseable {
-  private static final int AT_A_TIME = 128;
+  private static final int MAX_IN_FLIGHT = 128;
 
   /** How long calls are listened to that wouldn't end by themselves. */
-  private static final int WAITING_MILLIS = 50;
+  private static final int BLOCKING_CALL_DEADLINE_MILLIS = 50;
 
-  private final Semaphore permits = new Semaphore(AT_A_TIME);
+  private final Semaphore permits = new Semaphore(MAX_IN_FLIGHT);
   private final URI endpoint;
   private final ManagedChannel channel;
   private final HttpClient http =
@@ -57,60 +57,60 @@ final class FuzzClient implements AutoCloseable {
 
   /** Waits until all answers are there. */
   void awaitAll() throws InterruptedException {
-    if (!permits.tryAcquire(AT_A_TIME, 120, TimeUnit.SECONDS)) {
+    if (!permits.tryAcquire(MAX_IN_FLIGHT, 120, TimeUnit.SECONDS)) {
       throw new AssertionError(
-          "calls without an answer: " + (AT_A_TIME - permits.availablePermits()));
+          "calls without an answer: " + (MAX_IN_FLIGHT - permits.availablePermits()));
     }
-    permits.release(AT_A_TIME);
+    permits.release(MAX_IN_FLIGHT);
   }
 
-  private void told(FuzzSeed call, Status status) {
+  private void complete(FuzzSeed seed, Status status) {
     permits.release();
-    listener.accept(new FuzzResult(call, status));
+    listener.accept(new FuzzResult(seed, status));
   }
 
-  void overGrpc(FuzzSeed sample, byte[] message, String token) throws InterruptedException {
+  void sendGrpc(FuzzSeed seed, byte[] message, String token) throws InterruptedException {
     permits.acquire();
     ClientCall<byte[], byte[]> call =
         channel.newCall(
-            sample.method().toBuilder(
-                    ByteArrayMarshaller.MARSHALLER, ByteArrayMarshaller.MARSHALLER)
+            seed.method().toBuilder(ByteArrayMarshaller.MARSHALLER, ByteArrayMarshaller.MARSHALLER)
                 .build(),
             CallOptions.DEFAULT
                 .withExecutor(MoreExecutors.directExecutor())
                 .withDeadlineAfter(
-                    sample.waits() ? WAITING_MILLIS : 60_000, TimeUnit.MILLISECONDS));
+                    seed.mayBlock() ? BLOCKING_CALL_DEADLINE_MILLIS : 60_000,
+                    TimeUnit.MILLISECONDS));
     Metadata headers = new Metadata();
     if (!token.isEmpty()) {
       headers.put(TestUsers.TOKEN, token);
     }
-    call.start(new ResponseListener(sample, call), headers);
+    call.start(new ResponseListener(seed, call), headers);
     call.request(Integer.MAX_VALUE);
     call.sendMessage(message);
     call.halfClose();
   }
 
   private final class ResponseListener extends ClientCall.Listener<byte[]> {
-    private final FuzzSeed sample;
+    private final FuzzSeed seed;
     private final ClientCall<?, ?> call;
-    private @Nullable Status heard;
+    private @Nullable Status firstResponseStatus;
 
-    ResponseListener(FuzzSeed sample, ClientCall<?, ?> call) {
-      this.sample = sample;
+    ResponseListener(FuzzSeed seed, ClientCall<?, ?> call) {
+      this.seed = seed;
       this.call = call;
     }
 
     @Override
     public void onMessage(byte[] message) {
-      if (sample.waits() && heard == null) {
-        heard = isRefusal(message) ? Status.PERMISSION_DENIED : Status.OK;
+      if (seed.mayBlock() && firstResponseStatus == null) {
+        firstResponseStatus = isWatchRejection(message) ? Status.PERMISSION_DENIED : Status.OK;
         call.cancel("heard", null);
       }
     }
 
-    private boolean isRefusal(byte[] message) {
+    private boolean isWatchRejection(byte[] message) {
       try {
-        return sample.name().equals("etcdserverpb.Watch/Watch")
+        return seed.name().equals("etcdserverpb.Watch/Watch")
             && WatchResponse.parseFrom(message).getCanceled();
       } catch (InvalidProtocolBufferException e) {
         throw new IllegalStateException(e);
@@ -119,17 +119,16 @@ final class FuzzClient implements AutoCloseable {
 
     @Override
     public void onClose(Status status, Metadata trailers) {
-      told(sample, heard == null ? status : heard);
+      complete(seed, firstResponseStatus == null ? status : firstResponseStatus);
     }
   }
 
-  void overHttp(FuzzSeed sample, String path, byte[] body, String token)
-      throws InterruptedException {
+  void sendHttp(FuzzSeed seed, String path, byte[] body, String token) throws InterruptedException {
     permits.acquire();
     HttpRequest.Builder request =
         HttpRequest.newBuilder(endpoint.resolve(path))
             .timeout(Duration.ofSeconds(60))
-            .header("Grpc-Timeout", sample.waits() ? WAITING_MILLIS + "m" : "60S")
+            .header("Grpc-Timeout", seed.mayBlock() ? BLOCKING_CALL_DEADLINE_MILLIS + "m" : "60S")
             .POST(HttpRequest.BodyPublishers.ofByteArray(body));
     if (!token.isEmpty()) {
       request.header("Authorization", token);
@@ -138,8 +137,8 @@ final class FuzzClient implements AutoCloseable {
         http.sendAsync(request.build(), HttpResponse.BodyHandlers.ofString())
             .handle(
                 (response, failure) -> {
-                  told(
-                      sample,
+                  complete(
+                      seed,
                       response == null ? Status.UNAVAILABLE.withCause(failure) : status(response));
                   return response;
                 });
@@ -154,21 +153,21 @@ final class FuzzClient implements AutoCloseable {
       // A stream that held no request, and so no reply.
       return Status.CANCELLED;
     }
-    JsonObject answer = object(first);
-    if (answer == null) {
+    JsonObject json = parseObject(first);
+    if (json == null) {
       return Status.ABORTED.withDescription("HTTP " + response.statusCode() + " " + first);
     }
-    JsonElement line = answer.get("error");
-    if (line != null && line.isJsonObject()) {
-      return status(line.getAsJsonObject(), response);
+    JsonElement streamError = json.get("error");
+    if (streamError != null && streamError.isJsonObject()) {
+      return status(streamError.getAsJsonObject(), response);
     }
     if (response.statusCode() != 200) {
-      return status(answer, response);
+      return status(json, response);
     }
     return first.contains("\"canceled\":true") ? Status.PERMISSION_DENIED : Status.OK;
   }
 
-  private static @Nullable JsonObject object(String json) {
+  private static @Nullable JsonObject parseObject(String json) {
     try {
       return JsonParser.parseString(json).getAsJsonObject();
     } catch (JsonParseException | IllegalStateException e) {
@@ -180,13 +179,13 @@ final class FuzzClient implements AutoCloseable {
     Status status =
         Status.fromCodeValue(error.get("code").getAsInt())
             .withDescription(error.get("message").getAsString());
-    boolean serverFault = response.statusCode() >= 500;
-    boolean sayable =
+    boolean isServerError = response.statusCode() >= 500;
+    boolean isAcceptable =
         switch (status.getCode()) {
           case UNKNOWN, DEADLINE_EXCEEDED -> true; // the judge looks at the text
-          default -> !serverFault;
+          default -> !isServerError;
         };
-    return sayable
+    return isAcceptable
         ? status
         : Status.ABORTED.withDescription("HTTP " + response.statusCode() + " " + status);
   }

@@ -8,20 +8,20 @@ import java.util.Set;
  *
  * @param status of the call; of a watch that was refused inside its stream, that refusal
  */
-record FuzzResult(FuzzSeed call, Status status) {
-  private static final Set<String> IN_THE_CONTRACT =
+record FuzzResult(FuzzSeed seed, Status status) {
+  private static final Set<String> EXPECTED_UNKNOWN_ERRORS =
       Set.of(
           "bcrypt: password length exceeds 72 bytes",
           "auth: authentication failed, password was given for no password user",
           "etcdserver: unknown method",
           "etcdserver: re-configuration failed due to not enough started members");
 
-  private String text() {
+  private String description() {
     return String.valueOf(status.getDescription());
   }
 
   /** Whether the contract lets a sound server answer so, whatever the request was. */
-  boolean isProper() {
+  boolean isAcceptable() {
     return switch (status.getCode()) {
       case OK,
           INVALID_ARGUMENT,
@@ -32,26 +32,28 @@ record FuzzResult(FuzzSeed call, Status status) {
           FAILED_PRECONDITION,
           OUT_OF_RANGE ->
           true;
-      case CANCELLED, DEADLINE_EXCEEDED -> call.waits();
-      case INTERNAL -> text().startsWith("grpc: error unmarshalling request: ");
-      case UNKNOWN -> IN_THE_CONTRACT.contains(text()) || (isRecipe() && !isFault());
+      case CANCELLED, DEADLINE_EXCEEDED -> seed.mayBlock();
+      case INTERNAL -> description().startsWith("grpc: error unmarshalling request: ");
+      case UNKNOWN ->
+          EXPECTED_UNKNOWN_ERRORS.contains(description())
+              || (isLockOrElection() && !isInternalError());
       // As etcd's: what this method doesn't take.
-      case UNIMPLEMENTED -> text().startsWith("RangeStream does not support ");
+      case UNIMPLEMENTED -> description().startsWith("RangeStream does not support ");
       case ABORTED, DATA_LOSS, RESOURCE_EXHAUSTED, UNAVAILABLE -> false;
     };
   }
 
   /** Locks and elections answer every refusal with this code. */
-  private boolean isRecipe() {
-    return call.name().startsWith("v3");
+  private boolean isLockOrElection() {
+    return seed.name().startsWith("v3");
   }
 
-  private boolean isFault() {
-    return text().contains("internal error") || text().equals("null");
+  private boolean isInternalError() {
+    return description().contains("internal error") || description().equals("null");
   }
 
   @Override
   public String toString() {
-    return call.name() + ": " + status.getCode() + " " + status.getDescription();
+    return seed.name() + ": " + status.getCode() + " " + status.getDescription();
   }
 }

@@ -40,12 +40,12 @@ import org.jspecify.annotations.Nullable;
  */
 record FuzzSeed(
     MethodDescriptor<?, ?> method,
-    RequiredAccess needs,
+    RequiredAccess requiredAccess,
     ByteString message,
     ByteString json,
     @Nullable String path) {
   /** Calls that may go on until somebody ends them. */
-  private static final Set<String> WAITING =
+  private static final Set<String> BLOCKING_METHODS =
       Set.of(
           "etcdserverpb.Watch/Watch",
           "etcdserverpb.Lease/LeaseKeepAlive",
@@ -54,7 +54,7 @@ record FuzzSeed(
           "v3electionpb.Election/Observe",
           "grpc.health.v1.Health/Watch");
 
-  private static final String PATHS =
+  private static final String GATEWAY_PATHS =
       """
       KV/Range /v3/kv/range
       KV/Put /v3/kv/put
@@ -113,26 +113,33 @@ record FuzzSeed(
     return method.getFullMethodName();
   }
 
-  boolean waits() {
-    return WAITING.contains(name());
+  boolean mayBlock() {
+    return BLOCKING_METHODS.contains(name());
   }
 
   /** Those of the table of rights, and some with more in them. */
   static List<FuzzSeed> all() {
     Map<String, String> paths = new HashMap<>();
-    PATHS.lines().map(line -> line.split(" ", 2)).forEach(words -> paths.put(words[0], words[1]));
+    GATEWAY_PATHS
+        .lines()
+        .map(line -> line.split(" ", 2))
+        .forEach(columns -> paths.put(columns[0], columns[1]));
     List<FuzzSeed> calls = new ArrayList<>();
     RpcCases.all("http://127.0.0.1:1")
-        .forEach(row -> calls.add(of(row.method(), row.needs(), row.request(), paths)));
+        .forEach(row -> calls.add(of(row.method(), row.requiredAccess(), row.request(), paths)));
     List.of(PermissionMatrix.ENABLE, PermissionMatrix.DISABLE, PermissionMatrix.LOGIN)
-        .forEach(row -> calls.add(of(row.method(), row.needs(), row.request(), paths)));
-    rich().forEach(row -> calls.add(of(row.method(), RequiredAccess.KEYS, row.request(), paths)));
+        .forEach(row -> calls.add(of(row.method(), row.requiredAccess(), row.request(), paths)));
+    complexRequests()
+        .forEach(
+            seedRequest ->
+                calls.add(
+                    of(seedRequest.method(), RequiredAccess.KEYS, seedRequest.request(), paths)));
     return calls;
   }
 
   private static FuzzSeed of(
       MethodDescriptor<?, ?> method,
-      RequiredAccess needs,
+      RequiredAccess requiredAccess,
       MessageLite request,
       Map<String, String> paths) {
     String full = method.getFullMethodName();
@@ -144,7 +151,7 @@ record FuzzSeed(
               .print((MessageOrBuilder) request);
       return new FuzzSeed(
           method,
-          needs,
+          requiredAccess,
           request.toByteString(),
           ByteString.copyFromUtf8(json),
           paths.get(full.substring(full.lastIndexOf('.') + 1)));
@@ -153,7 +160,7 @@ record FuzzSeed(
     }
   }
 
-  private static List<SeedRequest> rich() {
+  private static List<SeedRequest> complexRequests() {
     RangeRequest range =
         RangeRequest.newBuilder()
             .setKey(bytes("k"))
@@ -169,7 +176,7 @@ record FuzzSeed(
         PutRequest.newBuilder()
             .setKey(bytes("kput"))
             .setValue(bytes("a value"))
-            .setLease(RpcCases.OURS)
+            .setLease(RpcCases.LEASE_ID)
             .build();
     TxnRequest txn =
         TxnRequest.newBuilder()
@@ -209,7 +216,7 @@ record FuzzSeed(
                 .build()),
         new SeedRequest(
             LeaseGrpc.getLeaseKeepAliveMethod(),
-            LeaseKeepAliveRequest.newBuilder().setID(RpcCases.OURS).build()),
+            LeaseKeepAliveRequest.newBuilder().setID(RpcCases.LEASE_ID).build()),
         watch(
             WatchRequest.newBuilder()
                 .setCreateRequest(

@@ -1,9 +1,9 @@
 package io.tidemark.it.security.rpc;
 
+import static io.tidemark.it.security.rpc.RpcCases.LEASE_ID;
 import static io.tidemark.it.security.rpc.RpcCases.OK;
-import static io.tidemark.it.security.rpc.RpcCases.OURS;
 import static io.tidemark.it.security.rpc.RpcCases.bytes;
-import static io.tidemark.it.security.rpc.RpcCases.text;
+import static io.tidemark.it.security.rpc.RpcCases.statusText;
 
 import io.tidemark.api.errors.EtcdError;
 import io.tidemark.api.etcdserverpb.CompactionRequest;
@@ -96,17 +96,17 @@ final class KvRpcCases {
             LeaseGrpc.getLeaseRevokeMethod(),
             LeaseRevokeRequest.newBuilder().setID(99).build(),
             RequiredAccess.ANY_USER,
-            text(EtcdError.LEASE_NOT_FOUND)),
+            statusText(EtcdError.LEASE_NOT_FOUND)),
         new RpcCase(
             "LeaseTimeToLive",
             LeaseGrpc.getLeaseTimeToLiveMethod(),
-            LeaseTimeToLiveRequest.newBuilder().setID(OURS).build(),
+            LeaseTimeToLiveRequest.newBuilder().setID(LEASE_ID).build(),
             RequiredAccess.ANY_USER,
             OK),
         new RpcCase(
             "LeaseTimeToLive with keys",
             LeaseGrpc.getLeaseTimeToLiveMethod(),
-            LeaseTimeToLiveRequest.newBuilder().setID(OURS).setKeys(true).build(),
+            LeaseTimeToLiveRequest.newBuilder().setID(LEASE_ID).setKeys(true).build(),
             RequiredAccess.KEYS,
             OK),
         new RpcCase(
@@ -118,58 +118,58 @@ final class KvRpcCases {
         new RpcCase(
             "Put on a lease",
             KVGrpc.getPutMethod(),
-            put.toBuilder().setKey(bytes("kleased")).setLease(OURS).build(),
+            put.toBuilder().setKey(bytes("kleased")).setLease(LEASE_ID).build(),
             RequiredAccess.KEYS,
             OK),
         new RpcCase(
             "Leader",
             ElectionGrpc.getLeaderMethod(),
             LeaderRequest.newBuilder().setName(bytes("k")).build(),
-            RequiredAccess.RECIPE_KEYS,
+            RequiredAccess.LOCK_OR_ELECTION_KEYS,
             "UNKNOWN election: no leader"),
         new RpcCase(
             "Unlock",
             LockGrpc.getUnlockMethod(),
             UnlockRequest.newBuilder().setKey(bytes("k/1")).build(),
-            RequiredAccess.RECIPE_KEYS,
+            RequiredAccess.LOCK_OR_ELECTION_KEYS,
             OK),
         new RpcCase(
             "Lock",
             LockGrpc.getLockMethod(),
-            LockRequest.newBuilder().setName(bytes("klock")).setLease(OURS).build(),
-            RequiredAccess.RECIPE_KEYS,
+            LockRequest.newBuilder().setName(bytes("klock")).setLease(LEASE_ID).build(),
+            RequiredAccess.LOCK_OR_ELECTION_KEYS,
             OK),
         new RpcCase(
             "Campaign",
             ElectionGrpc.getCampaignMethod(),
-            CampaignRequest.newBuilder().setName(bytes("kchair")).setLease(OURS).build(),
-            RequiredAccess.RECIPE_KEYS,
+            CampaignRequest.newBuilder().setName(bytes("kchair")).setLease(LEASE_ID).build(),
+            RequiredAccess.LOCK_OR_ELECTION_KEYS,
             OK),
         new RpcCase(
             "Observe",
             ElectionGrpc.getObserveMethod(),
             LeaderRequest.newBuilder().setName(bytes("kchair")).build(),
-            RequiredAccess.RECIPE_KEYS,
+            RequiredAccess.LOCK_OR_ELECTION_KEYS,
             OK),
         new RpcCase(
             "Resign",
             ElectionGrpc.getResignMethod(),
             ResignRequest.newBuilder().setLeader(LeaderKey.newBuilder().setKey(bytes("k"))).build(),
-            RequiredAccess.RECIPE_KEYS,
+            RequiredAccess.LOCK_OR_ELECTION_KEYS,
             OK),
         new RpcCase(
             "Proclaim",
             ElectionGrpc.getProclaimMethod(),
             ProclaimRequest.newBuilder()
-                .setLeader(LeaderKey.newBuilder().setKey(bytes("k")).setRev(7).setLease(OURS))
+                .setLeader(LeaderKey.newBuilder().setKey(bytes("k")).setRev(7).setLease(LEASE_ID))
                 .build(),
-            RequiredAccess.RECIPE_KEYS,
+            RequiredAccess.LOCK_OR_ELECTION_KEYS,
             "UNKNOWN election: not leader"),
         new RpcCase(
             "Compact",
             KVGrpc.getCompactMethod(),
             CompactionRequest.newBuilder().setRevision(Long.MAX_VALUE).build(),
             RequiredAccess.ROOT,
-            text(EtcdError.FUTURE_REV)));
+            statusText(EtcdError.FUTURE_REV)));
   }
 }

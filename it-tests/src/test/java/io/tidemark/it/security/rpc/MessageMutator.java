@@ -7,8 +7,8 @@ import java.util.Random;
 
 /** Spoils messages. What comes out depends on the random numbers and the message alone. */
 final class MessageMutator {
-  private static final int DEPTH_BITS_MAX = 13;
-  private static final byte[] TELLING =
+  private static final int MAX_DEPTH_BITS = 13;
+  private static final byte[] SYNTAX_BYTES =
       "\0\u0001\n\u000f\u0012\"\u007f\u0080\u00ff{}[]\",:\\-09e.ntf "
           .getBytes(StandardCharsets.ISO_8859_1);
 
@@ -19,34 +19,34 @@ final class MessageMutator {
   }
 
   /** The message with up to four flaws; at times with none. */
-  byte[] of(byte[] message) {
-    byte[] spoilt = message;
-    for (int flaws = random.nextInt(5); flaws > 0; flaws--) {
-      spoilt = flawed(spoilt);
+  byte[] mutate(byte[] message) {
+    byte[] mutated = message;
+    for (int mutations = random.nextInt(5); mutations > 0; mutations--) {
+      mutated = mutateOnce(mutated);
     }
-    return spoilt;
+    return mutated;
   }
 
-  byte[] noise() {
-    byte[] noise = new byte[random.nextInt(200)];
-    random.nextBytes(noise);
-    return noise;
+  byte[] randomBytes() {
+    byte[] randomBytes = new byte[random.nextInt(200)];
+    random.nextBytes(randomBytes);
+    return randomBytes;
   }
 
-  private byte[] flawed(byte[] message) {
+  private byte[] mutateOnce(byte[] message) {
     int from = random.nextInt(message.length + 1);
     int to = from + random.nextInt(Math.min(message.length - from, 24) + 1);
     return switch (random.nextInt(6)) {
-      case 0 -> flipped(message);
-      case 1 -> spliced(message, from, to, new byte[0]);
-      case 2 -> spliced(message, from, from, piece());
-      case 3 -> spliced(message, to, to, copy(message, from, to));
-      case 4 -> spliced(message, from, to, piece());
+      case 0 -> flipBit(message);
+      case 1 -> splice(message, from, to, new byte[0]);
+      case 2 -> splice(message, from, from, randomFragment());
+      case 3 -> splice(message, to, to, copy(message, from, to));
+      case 4 -> splice(message, from, to, randomFragment());
       default -> copy(message, 0, from);
     };
   }
 
-  private byte[] flipped(byte[] message) {
+  private byte[] flipBit(byte[] message) {
     if (message.length == 0) {
       return message;
     }
@@ -56,21 +56,21 @@ final class MessageMutator {
   }
 
   /** A few bytes, half of them of those that mean something to a parser. */
-  private byte[] piece() {
-    byte[] piece = new byte[1 + random.nextInt(6)];
-    random.nextBytes(piece);
-    for (int i = 0; i < piece.length; i++) {
+  private byte[] randomFragment() {
+    byte[] fragment = new byte[1 + random.nextInt(6)];
+    random.nextBytes(fragment);
+    for (int i = 0; i < fragment.length; i++) {
       if (random.nextBoolean()) {
-        piece[i] = TELLING[random.nextInt(TELLING.length)];
+        fragment[i] = SYNTAX_BYTES[random.nextInt(SYNTAX_BYTES.length)];
       }
     }
-    return piece;
+    return fragment;
   }
 
-  private static byte[] spliced(byte[] message, int from, int to, byte[] between) {
+  private static byte[] splice(byte[] message, int from, int to, byte[] replacement) {
     ByteArrayOutputStream out = new ByteArrayOutputStream();
     out.write(message, 0, from);
-    out.writeBytes(between);
+    out.writeBytes(replacement);
     out.write(message, to, message.length - to);
     return out.toByteArray();
   }
@@ -79,14 +79,14 @@ final class MessageMutator {
     return ByteString.copyFrom(message, from, to - from).toByteArray();
   }
 
-  private int depth() {
-    return random.nextInt(1 << random.nextInt(DEPTH_BITS_MAX + 1)) + 1;
+  private int randomDepth() {
+    return random.nextInt(1 << random.nextInt(MAX_DEPTH_BITS + 1)) + 1;
   }
 
   /** A transaction in a transaction, and so on, to any depth. */
   byte[] nestedTxn() {
     ByteString txn = ByteString.EMPTY;
-    for (int depth = Math.min(depth(), 400); depth > 0; depth--) {
+    for (int depth = Math.min(randomDepth(), 400); depth > 0; depth--) {
       txn = field(0x12, field(0x22, txn)); // success, request_txn
     }
     return txn.toByteArray();
@@ -106,16 +106,16 @@ final class MessageMutator {
 
   /** JSON inside JSON, known or not, closed or not. */
   byte[] nestedJson() {
-    int depth = depth();
-    String[] pair =
+    int depth = randomDepth();
+    String[] delimiters =
         switch (random.nextInt(4)) {
           case 0 -> new String[] {"{\"success\":[{\"request_txn\":", "}]}"};
           case 1 -> new String[] {"[", "]"};
           case 2 -> new String[] {"{\"key\":", "}"};
           default -> new String[] {"{\"a\":", "}"};
         };
-    String open = pair[0].repeat(depth) + "{}";
-    String text = random.nextInt(4) == 0 ? open : open + pair[1].repeat(depth);
+    String open = delimiters[0].repeat(depth) + "{}";
+    String text = random.nextInt(4) == 0 ? open : open + delimiters[1].repeat(depth);
     return text.getBytes(StandardCharsets.UTF_8);
   }
 }

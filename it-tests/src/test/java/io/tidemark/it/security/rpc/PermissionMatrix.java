@@ -2,7 +2,7 @@ package io.tidemark.it.security.rpc;
 
 import static io.tidemark.it.security.rpc.RpcCases.OK;
 import static io.tidemark.it.security.rpc.RpcCases.bytes;
-import static io.tidemark.it.security.rpc.RpcCases.text;
+import static io.tidemark.it.security.rpc.RpcCases.statusText;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import com.google.protobuf.MessageLite;
@@ -39,15 +39,15 @@ import java.util.Set;
  * Every call to one member, by everybody. Tables of several members may be gone through at once.
  */
 final class PermissionMatrix {
-  private static final String EMPTY_USER = text(EtcdError.USER_EMPTY);
-  private static final String BAD_TOKEN = text(EtcdError.INVALID_AUTH_TOKEN);
-  private static final String DENIED = text(EtcdError.PERMISSION_DENIED);
+  private static final String EMPTY_USER = statusText(EtcdError.USER_EMPTY);
+  private static final String BAD_TOKEN = statusText(EtcdError.INVALID_AUTH_TOKEN);
+  private static final String DENIED = statusText(EtcdError.PERMISSION_DENIED);
 
-  private static final Set<RequiredAccess> JUST =
-      Set.of(RequiredAccess.KEYS, RequiredAccess.RECIPE_KEYS, RequiredAccess.OWN);
+  private static final Set<RequiredAccess> GRANTED_TO_PERMITTED_USER =
+      Set.of(RequiredAccess.KEYS, RequiredAccess.LOCK_OR_ELECTION_KEYS, RequiredAccess.SELF);
 
   /** Calls that go on for ever; their first reply is the outcome. */
-  private static final Set<MethodDescriptor<?, ?>> ENDLESS =
+  private static final Set<MethodDescriptor<?, ?>> ENDLESS_STREAMS =
       Set.of(ElectionGrpc.getObserveMethod(), HealthGrpc.getWatchMethod());
 
   static final RpcCase LOGIN =
@@ -81,9 +81,9 @@ final class PermissionMatrix {
   /**
    * Who calls, by his token.
    *
-   * @param unsound tokens of nobody: made up, or ended
+   * @param invalid tokens of nobody: made up, or ended
    */
-  record Tokens(String root, String enough, String other, List<String> unsound) {}
+  record Tokens(String root, String permitted, String unpermitted, List<String> invalid) {}
 
   PermissionMatrix(TidemarkMember member, ManagedChannel channel) {
     this.member = member;
@@ -91,43 +91,45 @@ final class PermissionMatrix {
     this.cases = RpcCases.all(member.peerEndpoint().toString());
   }
 
-  private Channel with(String token) {
-    return token.isEmpty() ? channel : TestUsers.with(channel, token);
+  private Channel channelWithToken(String token) {
+    return token.isEmpty() ? channel : TestUsers.withToken(channel, token);
   }
 
   /**
    * How the call ends. One call depends on who leads, which may change on a busy machine: of a
    * member that followed all the while, its refusal is the expected answer.
    */
-  String outcome(RpcCase call, String token) {
-    if (!call.method().equals(MaintenanceGrpc.getMoveLeaderMethod())) {
-      return once(call, token);
+  String outcome(RpcCase rpcCase, String token) {
+    if (!rpcCase.method().equals(MaintenanceGrpc.getMoveLeaderMethod())) {
+      return invoke(rpcCase, token);
     }
     while (true) {
-      boolean led = member.isLeader();
-      String outcome = once(call, token);
-      if (led == member.isLeader()) {
-        return led ? outcome : asOfALeader(outcome, call.allowed());
+      boolean wasLeader = member.isLeader();
+      String outcome = invoke(rpcCase, token);
+      if (wasLeader == member.isLeader()) {
+        return wasLeader ? outcome : normalizeFollowerOutcome(outcome, rpcCase.authorizedOutcome());
       }
     }
   }
 
-  private static String asOfALeader(String outcome, String allowed) {
-    if (outcome.equals(text(EtcdError.NOT_LEADER))) {
-      return allowed;
+  private static String normalizeFollowerOutcome(String outcome, String authorizedOutcome) {
+    if (outcome.equals(statusText(EtcdError.NOT_LEADER))) {
+      return authorizedOutcome;
     }
-    return outcome.equals(allowed) ? "taken by a follower" : outcome;
+    return outcome.equals(authorizedOutcome) ? "taken by a follower" : outcome;
   }
 
   @SuppressWarnings("unchecked")
-  private String once(RpcCase call, String token) {
+  private String invoke(RpcCase rpcCase, String token) {
     MethodDescriptor<MessageLite, Object> method =
-        (MethodDescriptor<MessageLite, Object>) (MethodDescriptor<?, ?>) call.method();
+        (MethodDescriptor<MessageLite, Object>) (MethodDescriptor<?, ?>) rpcCase.method();
     try {
-      if (ENDLESS.contains(call.method())) {
-        var first = SingleRequestCall.opening(with(token), method, call.request());
+      if (ENDLESS_STREAMS.contains(rpcCase.method())) {
+        var first =
+            SingleRequestCall.firstResponse(channelWithToken(token), method, rpcCase.request());
       } else {
-        var replies = SingleRequestCall.whole(with(token), method, call.request());
+        var responses =
+            SingleRequestCall.allResponses(channelWithToken(token), method, rpcCase.request());
       }
       return OK;
     } catch (StatusRuntimeException e) {
@@ -135,60 +137,76 @@ final class PermissionMatrix {
     }
   }
 
-  private String named(RpcCase call, String who) {
-    return member + ": " + call.name() + ", " + who;
+  private String describe(RpcCase rpcCase, String principal) {
+    return member + ": " + rpcCase.name() + ", " + principal;
   }
 
-  void goThroughWithAuthenticationOff() {
-    for (RpcCase call : cases) {
-      assertEquals(call.allowed(), outcome(call, ""), named(call, "authentication off"));
-      assertEquals(call.allowed(), outcome(call, "x.1"), named(call, "off, with a token"));
+  void verifyWithAuthDisabled() {
+    for (RpcCase rpcCase : cases) {
+      assertEquals(
+          rpcCase.authorizedOutcome(),
+          outcome(rpcCase, ""),
+          describe(rpcCase, "authentication off"));
+      assertEquals(
+          rpcCase.authorizedOutcome(),
+          outcome(rpcCase, "x.1"),
+          describe(rpcCase, "off, with a token"));
     }
-    assertEquals(text(EtcdError.AUTH_NOT_ENABLED), outcome(LOGIN, ""), member.toString());
+    assertEquals(statusText(EtcdError.AUTH_NOT_ENABLED), outcome(LOGIN, ""), member.toString());
   }
 
-  void goThrough(Tokens tokens) {
+  void verifyWithAuthEnabled(Tokens tokens) {
     List<RpcCase> all = new ArrayList<>(cases);
     all.add(LOGIN);
     all.add(ENABLE);
-    all.forEach(call -> byEverybody(call, tokens));
-    watches(tokens);
-    leases(tokens);
+    all.forEach(rpcCase -> verifyForAllUsers(rpcCase, tokens));
+    verifyWatches(tokens);
+    verifyLeases(tokens);
     assertEquals(EMPTY_USER, outcome(DISABLE, ""), member.toString());
-    for (String token : tokens.unsound()) {
-      assertEquals(BAD_TOKEN, outcome(DISABLE, token), named(DISABLE, token));
+    for (String token : tokens.invalid()) {
+      assertEquals(BAD_TOKEN, outcome(DISABLE, token), describe(DISABLE, token));
     }
-    assertEquals(DENIED, outcome(DISABLE, tokens.enough()), member.toString());
+    assertEquals(DENIED, outcome(DISABLE, tokens.permitted()), member.toString());
   }
 
-  private void byEverybody(RpcCase call, Tokens tokens) {
-    RequiredAccess needs = call.needs();
-    boolean open = needs == RequiredAccess.NOTHING || needs == RequiredAccess.SOUND_TOKEN;
+  private void verifyForAllUsers(RpcCase rpcCase, Tokens tokens) {
+    RequiredAccess requiredAccess = rpcCase.requiredAccess();
+    boolean isPublic =
+        requiredAccess == RequiredAccess.NOTHING || requiredAccess == RequiredAccess.VALID_TOKEN;
     assertEquals(
-        open ? call.allowed() : refusal(needs, EMPTY_USER),
-        outcome(call, ""),
-        named(call, "no token"));
-    String unsound = needs == RequiredAccess.NOTHING ? call.allowed() : refusal(needs, BAD_TOKEN);
-    for (String token : tokens.unsound()) {
-      assertEquals(unsound, outcome(call, token), named(call, "token " + token));
+        isPublic ? rpcCase.authorizedOutcome() : expectedError(requiredAccess, EMPTY_USER),
+        outcome(rpcCase, ""),
+        describe(rpcCase, "no token"));
+    String invalidTokenOutcome =
+        requiredAccess == RequiredAccess.NOTHING
+            ? rpcCase.authorizedOutcome()
+            : expectedError(requiredAccess, BAD_TOKEN);
+    for (String token : tokens.invalid()) {
+      assertEquals(
+          invalidTokenOutcome, outcome(rpcCase, token), describe(rpcCase, "token " + token));
     }
-    boolean anybody = open || needs == RequiredAccess.ANY_USER;
-    String denied = refusal(needs, DENIED);
+    boolean allowsAnyUser = isPublic || requiredAccess == RequiredAccess.ANY_USER;
+    String denied = expectedError(requiredAccess, DENIED);
     assertEquals(
-        anybody ? call.allowed() : denied,
-        outcome(call, tokens.other()),
-        named(call, "other role"));
+        allowsAnyUser ? rpcCase.authorizedOutcome() : denied,
+        outcome(rpcCase, tokens.unpermitted()),
+        describe(rpcCase, "other role"));
     assertEquals(
-        anybody || JUST.contains(needs) ? call.allowed() : denied,
-        outcome(call, tokens.enough()),
-        named(call, "just enough"));
-    assertEquals(call.allowed(), outcome(call, tokens.root()), named(call, "root"));
+        allowsAnyUser || GRANTED_TO_PERMITTED_USER.contains(requiredAccess)
+            ? rpcCase.authorizedOutcome()
+            : denied,
+        outcome(rpcCase, tokens.permitted()),
+        describe(rpcCase, "just enough"));
     assertEquals(
-        call.allowed(), outcome(call, "Bearer " + tokens.root()), named(call, "root as bearer"));
+        rpcCase.authorizedOutcome(), outcome(rpcCase, tokens.root()), describe(rpcCase, "root"));
+    assertEquals(
+        rpcCase.authorizedOutcome(),
+        outcome(rpcCase, "Bearer " + tokens.root()),
+        describe(rpcCase, "root as bearer"));
   }
 
-  private static String refusal(RequiredAccess needs, String text) {
-    return needs == RequiredAccess.RECIPE_KEYS
+  private static String expectedError(RequiredAccess requiredAccess, String text) {
+    return requiredAccess == RequiredAccess.LOCK_OR_ELECTION_KEYS
         ? "UNKNOWN" + text.substring(text.indexOf(' '))
         : text;
   }
@@ -197,8 +215,8 @@ final class PermissionMatrix {
     WatchCreateRequest create =
         WatchCreateRequest.newBuilder().setKey(bytes(key)).setRangeEnd(bytes(end)).build();
     WatchResponse first =
-        SingleRequestCall.opening(
-            with(token),
+        SingleRequestCall.firstResponse(
+            channelWithToken(token),
             WatchGrpc.getWatchMethod(),
             WatchRequest.newBuilder().setCreateRequest(create).build());
     assertEquals(true, first.getCreated());
@@ -206,36 +224,36 @@ final class PermissionMatrix {
     return first.getCanceled() ? first.getCancelReason() : OK;
   }
 
-  private void watches(Tokens tokens) {
+  private void verifyWatches(Tokens tokens) {
     String denied = "rpc error: code = PermissionDenied desc = etcdserver: permission denied";
     assertEquals(
         "rpc error: code = InvalidArgument desc = etcdserver: user name is empty",
         watch("", "k", ""));
-    for (String token : tokens.unsound()) {
+    for (String token : tokens.invalid()) {
       assertEquals(
           "rpc error: code = Unauthenticated desc = etcdserver: invalid auth token",
           watch(token, "k", ""));
     }
-    assertEquals(denied, watch(tokens.other(), "k", ""));
-    assertEquals(denied, watch(tokens.enough(), "k", "\0"));
-    assertEquals(denied, watch(tokens.enough(), "", ""));
-    assertEquals(denied, watch(tokens.enough(), "", "\0"));
-    assertEquals(OK, watch(tokens.enough(), "k", ""));
-    assertEquals(OK, watch(tokens.enough(), "k", "m"));
-    assertEquals(OK, watch(tokens.enough(), "y", "\0"));
+    assertEquals(denied, watch(tokens.unpermitted(), "k", ""));
+    assertEquals(denied, watch(tokens.permitted(), "k", "\0"));
+    assertEquals(denied, watch(tokens.permitted(), "", ""));
+    assertEquals(denied, watch(tokens.permitted(), "", "\0"));
+    assertEquals(OK, watch(tokens.permitted(), "k", ""));
+    assertEquals(OK, watch(tokens.permitted(), "k", "m"));
+    assertEquals(OK, watch(tokens.permitted(), "y", "\0"));
     assertEquals(OK, watch(tokens.root(), "", "\0"));
   }
 
   /** Renewing and ending a lease of this table: questions of the keys on it. */
-  private void leases(Tokens tokens) {
+  private void verifyLeases(Tokens tokens) {
     long id = 100 + member.index();
     var lease =
-        LeaseGrpc.newBlockingStub(with(tokens.root()))
+        LeaseGrpc.newBlockingStub(channelWithToken(tokens.root()))
             .leaseGrant(LeaseGrantRequest.newBuilder().setID(id).setTTL(600).build());
     var attached =
-        KVGrpc.newBlockingStub(with(tokens.root()))
+        KVGrpc.newBlockingStub(channelWithToken(tokens.root()))
             .put(PutRequest.newBuilder().setKey(bytes("kl" + id)).setLease(id).build());
-    RpcCase alive =
+    RpcCase keepAlive =
         new RpcCase(
             "LeaseKeepAlive",
             LeaseGrpc.getLeaseKeepAliveMethod(),
@@ -249,16 +267,16 @@ final class PermissionMatrix {
             LeaseRevokeRequest.newBuilder().setID(id).build(),
             RequiredAccess.KEYS,
             OK);
-    for (RpcCase call : List.of(alive, revoke)) {
-      assertEquals(EMPTY_USER, outcome(call, ""), named(call, "no token"));
-      for (String token : tokens.unsound()) {
-        assertEquals(BAD_TOKEN, outcome(call, token), named(call, "token " + token));
+    for (RpcCase rpcCase : List.of(keepAlive, revoke)) {
+      assertEquals(EMPTY_USER, outcome(rpcCase, ""), describe(rpcCase, "no token"));
+      for (String token : tokens.invalid()) {
+        assertEquals(BAD_TOKEN, outcome(rpcCase, token), describe(rpcCase, "token " + token));
       }
-      assertEquals(DENIED, outcome(call, tokens.other()), named(call, "other role"));
+      assertEquals(DENIED, outcome(rpcCase, tokens.unpermitted()), describe(rpcCase, "other role"));
     }
-    assertEquals(OK, outcome(alive, tokens.root()));
-    assertEquals(OK, outcome(alive, tokens.enough()));
-    assertEquals(OK, outcome(revoke, tokens.enough()));
-    assertEquals(text(EtcdError.LEASE_NOT_FOUND), outcome(revoke, tokens.root()));
+    assertEquals(OK, outcome(keepAlive, tokens.root()));
+    assertEquals(OK, outcome(keepAlive, tokens.permitted()));
+    assertEquals(OK, outcome(revoke, tokens.permitted()));
+    assertEquals(statusText(EtcdError.LEASE_NOT_FOUND), outcome(revoke, tokens.root()));
   }
 }

@@ -41,11 +41,11 @@ import org.slf4j.LoggerFactory;
 @Timeout(600)
 @ResourceIntensive
 final class RequestFuzzingIT {
-  private static final int IMPROPER_MAX = 20;
+  private static final int MAX_REPORTED_FAILURES = 20;
   private static final long MIB = 1 << 20;
 
   /** What of root's would end the test, or take longer than everything else. */
-  private static final Set<String> NOT_AS_ROOT =
+  private static final Set<String> EXCLUDED_FOR_ROOT =
       Set.of(
           "etcdserverpb.Auth/AuthDisable",
           "etcdserverpb.Cluster/MemberAdd",
@@ -56,10 +56,10 @@ final class RequestFuzzingIT {
           "etcdserverpb.Maintenance/Snapshot");
 
   /** Each, answered well, is one revision. */
-  private static final Set<String> PUTS = Set.of("etcdserverpb.KV/Put");
+  private static final Set<String> PUT_METHODS = Set.of("etcdserverpb.KV/Put");
 
   /** Each, however it ends, is two revisions at most: a key that comes and goes with a lease. */
-  private static final Set<String> WRITES =
+  private static final Set<String> WRITE_METHODS =
       Set.of(
           "etcdserverpb.KV/Put",
           "etcdserverpb.KV/DeleteRange",
@@ -73,48 +73,49 @@ final class RequestFuzzingIT {
           "v3electionpb.Election/Resign");
 
   private final Random random = new Random();
-  private final MessageMutator mutations = new MessageMutator(random);
-  private final List<FuzzSeed> samples = FuzzSeed.all();
-  private final List<FuzzSeed> waiting = samples.stream().filter(FuzzSeed::waits).toList();
-  private final List<FuzzSeed> prompt = samples.stream().filter(sample -> !sample.waits()).toList();
-  private final ConcurrentHashMap<String, LongAdder> answers = new ConcurrentHashMap<>();
-  private final Queue<FuzzResult> improper = new ConcurrentLinkedQueue<>();
-  private final ErrorLogAppender errors = new ErrorLogAppender();
+  private final MessageMutator mutator = new MessageMutator(random);
+  private final List<FuzzSeed> seeds = FuzzSeed.all();
+  private final List<FuzzSeed> blockingSeeds = seeds.stream().filter(FuzzSeed::mayBlock).toList();
+  private final List<FuzzSeed> nonBlockingSeeds =
+      seeds.stream().filter(seed -> !seed.mayBlock()).toList();
+  private final ConcurrentHashMap<String, LongAdder> resultCounts = new ConcurrentHashMap<>();
+  private final Queue<FuzzResult> unacceptable = new ConcurrentLinkedQueue<>();
+  private final ErrorLogAppender errorLog = new ErrorLogAppender();
 
   private TidemarkCluster cluster;
-  private FuzzClient barrage;
+  private FuzzClient client;
 
   @BeforeEach
   void start() {
     ResourceLeakDetector.setLevel(ResourceLeakDetector.Level.ADVANCED);
-    errors.start();
-    root().addAppender(errors);
+    errorLog.start();
+    rootLogger().addAppender(errorLog);
     cluster =
         TidemarkCluster.builder()
             .withPrefix("mutated")
             .withAdditionalArgs("--bcrypt-cost=4")
             .start();
-    barrage = new FuzzClient(cluster.member(0).clientEndpoint(), this::hear);
+    client = new FuzzClient(cluster.member(0).clientEndpoint(), this::recordResult);
   }
 
   @AfterEach
   void stop() {
-    barrage.close();
+    client.close();
     cluster.close();
-    root().detachAppender(errors);
+    rootLogger().detachAppender(errorLog);
     ResourceLeakDetector.setLevel(ResourceLeakDetector.Level.SIMPLE);
   }
 
-  private static Logger root() {
+  private static Logger rootLogger() {
     return (Logger) LoggerFactory.getLogger(org.slf4j.Logger.ROOT_LOGGER_NAME);
   }
 
-  private void hear(FuzzResult answer) {
-    answers
-        .computeIfAbsent(key(answer.call().name(), answer.status()), k -> new LongAdder())
+  private void recordResult(FuzzResult result) {
+    resultCounts
+        .computeIfAbsent(key(result.seed().name(), result.status()), k -> new LongAdder())
         .increment();
-    if (!answer.isProper() && improper.size() < IMPROPER_MAX) {
-      improper.add(answer);
+    if (!result.isAcceptable() && unacceptable.size() < MAX_REPORTED_FAILURES) {
+      unacceptable.add(result);
     }
   }
 
@@ -122,55 +123,56 @@ final class RequestFuzzingIT {
     return call + " " + status.getCode();
   }
 
-  private long answered(Set<String> calls, boolean well) {
-    return answers.entrySet().stream()
+  private long countResults(Set<String> calls, boolean okOnly) {
+    return resultCounts.entrySet().stream()
         .filter(entry -> calls.contains(entry.getKey().split(" ")[0]))
-        .filter(entry -> !well || entry.getKey().endsWith(" OK"))
+        .filter(entry -> !okOnly || entry.getKey().endsWith(" OK"))
         .mapToLong(entry -> entry.getValue().sum())
         .sum();
   }
 
-  private void send(int count, List<String> tokens, Set<String> but) throws InterruptedException {
+  private void send(int count, List<String> tokens, Set<String> excluded)
+      throws InterruptedException {
     for (int sent = 0; sent < count; ) {
-      List<FuzzSeed> group = random.nextInt(100) < 2 ? waiting : prompt;
-      FuzzSeed sample = group.get(random.nextInt(group.size()));
-      if (but.contains(sample.name())) {
+      List<FuzzSeed> group = random.nextInt(100) < 2 ? blockingSeeds : nonBlockingSeeds;
+      FuzzSeed seed = group.get(random.nextInt(group.size()));
+      if (excluded.contains(seed.name())) {
         continue;
       }
       String token = tokens.get(random.nextInt(tokens.size()));
-      String path = sample.path();
+      String path = seed.path();
       if (path != null && random.nextInt(4) == 0) {
-        barrage.overHttp(sample, path, json(sample), token);
+        client.sendHttp(seed, path, json(seed), token);
       } else {
-        barrage.overGrpc(sample, message(sample), token);
+        client.sendGrpc(seed, message(seed), token);
       }
       sent++;
     }
-    barrage.awaitAll();
-    assertEquals(List.of(), List.copyOf(improper));
-    assertEquals(List.of(), List.copyOf(errors.seen));
+    client.awaitAll();
+    assertEquals(List.of(), List.copyOf(unacceptable));
+    assertEquals(List.of(), List.copyOf(errorLog.messages));
   }
 
-  private byte[] message(FuzzSeed sample) {
-    if (sample.name().equals("etcdserverpb.KV/Txn") && random.nextInt(4) == 0) {
-      return mutations.of(mutations.nestedTxn());
+  private byte[] message(FuzzSeed seed) {
+    if (seed.name().equals("etcdserverpb.KV/Txn") && random.nextInt(4) == 0) {
+      return mutator.mutate(mutator.nestedTxn());
     }
     return random.nextInt(20) == 0
-        ? mutations.noise()
-        : mutations.of(sample.message().toByteArray());
+        ? mutator.randomBytes()
+        : mutator.mutate(seed.message().toByteArray());
   }
 
-  private byte[] json(FuzzSeed sample) {
+  private byte[] json(FuzzSeed seed) {
     return switch (random.nextInt(40)) {
-      case 0 -> mutations.noise();
-      case 1 -> mutations.nestedJson();
-      default -> mutations.of(sample.json().toByteArray());
+      case 0 -> mutator.randomBytes();
+      case 1 -> mutator.nestedJson();
+      default -> mutator.mutate(seed.json().toByteArray());
     };
   }
 
   @Tag("security")
   @Test
-  void spoiltRequestsAreAnsweredAndChangeNothingThatTheyMayNot() throws Exception {
+  void malformedRequestsGetValidResponsesAndBypassNoPermission() throws Exception {
     fuzz(Integer.getInteger("mutated.requests", 25_000), 1);
   }
 
@@ -184,40 +186,42 @@ final class RequestFuzzingIT {
     long seed = Long.getLong("mutated.seed", defaultSeed);
     System.out.println("mutated.seed=" + seed);
     random.setSeed(seed);
-    TestUsers.setUp(barrage.channel());
-    StoreStateReader account = StoreStateReader.begin(barrage.channel());
-    List<String> nobodies = List.of("", "nonsense", "x.1", "Bearer ", "a.b.c");
+    TestUsers.setUp(client.channel());
+    StoreStateReader stateReader = StoreStateReader.setUp(client.channel());
+    List<String> invalidTokens = List.of("", "nonsense", "x.1", "Bearer ", "a.b.c");
 
     // Classes, buffers and caches first.
-    send(requests / 10, nobodies, Set.of());
+    send(requests / 10, invalidTokens, Set.of());
     long heap = heapMib();
     long direct = directMib();
-    StoreStateReader.StoreState before = account.told();
-    send(requests / 2, nobodies, Set.of());
-    assertNobodyWasServed();
-    assertEquals(before, account.told());
+    StoreStateReader.StoreState before = stateReader.read();
+    send(requests / 2, invalidTokens, Set.of());
+    assertOnlyPublicRpcsSucceeded();
+    assertEquals(before, stateReader.read());
     assertMemory(heap, direct);
 
-    answers.clear();
+    resultCounts.clear();
     long revision = before.revision();
-    send(requests / 10 * 3, List.of(account.login("enough")), Set.of());
-    StoreStateReader.StoreState after = account.told();
-    assertEquals(before.others(), after.others());
+    send(requests / 10 * 3, List.of(stateReader.login("enough")), Set.of());
+    StoreStateReader.StoreState after = stateReader.read();
+    assertEquals(before.protectedState(), after.protectedState());
     long written = after.revision() - revision;
-    long puts = answered(PUTS, true);
-    long most = 2 * answered(WRITES, false);
-    assertTrue(puts > 0 && written >= puts && written <= most, puts + " " + written + " " + most);
+    long puts = countResults(PUT_METHODS, true);
+    long maxRevisions = 2 * countResults(WRITE_METHODS, false);
+    assertTrue(
+        puts > 0 && written >= puts && written <= maxRevisions,
+        puts + " " + written + " " + maxRevisions);
 
-    send(requests / 10, List.of(account.login("root")), NOT_AS_ROOT);
+    send(requests / 10, List.of(stateReader.login("root")), EXCLUDED_FOR_ROOT);
     assertFalse(cluster.member(0).server().terminated().isDone());
-    account.assertServes();
+    stateReader.assertServes();
     // What was written is kept for watchers.
     assertMemory(heap + WatchLimits.defaults().maxRingBytes() / MIB, direct);
   }
 
   /** What anybody may call, and nothing else. */
-  private void assertNobodyWasServed() {
-    Set<String> open =
+  private void assertOnlyPublicRpcsSucceeded() {
+    Set<String> publicRpcs =
         Set.of(
             "etcdserverpb.Auth/AuthStatus",
             "etcdserverpb.Auth/Authenticate",
@@ -225,8 +229,8 @@ final class RequestFuzzingIT {
             "grpc.health.v1.Health/Watch");
     assertEquals(
         Set.of(),
-        answers.keySet().stream()
-            .filter(key -> key.endsWith(" OK") && !open.contains(key.split(" ")[0]))
+        resultCounts.keySet().stream()
+            .filter(key -> key.endsWith(" OK") && !publicRpcs.contains(key.split(" ")[0]))
             .collect(Collectors.toSet()));
   }
 
@@ -250,15 +254,15 @@ final class RequestFuzzingIT {
 
   /** What is logged as an error, leaks of buffers among it. */
   private static final class ErrorLogAppender extends AppenderBase<ILoggingEvent> {
-    final Queue<String> seen = new ConcurrentLinkedQueue<>();
+    final Queue<String> messages = new ConcurrentLinkedQueue<>();
 
     @Override
     protected void append(ILoggingEvent event) {
       String text = event.getFormattedMessage();
       if (event.getLevel().isGreaterOrEqual(Level.ERROR)
           && !isOlderLeak(text)
-          && seen.size() < IMPROPER_MAX) {
-        seen.add(event.getLoggerName() + ": " + text);
+          && messages.size() < MAX_REPORTED_FAILURES) {
+        messages.add(event.getLoggerName() + ": " + text);
       }
     }
 

@@ -13,19 +13,19 @@ final class RpcCases {
   static final String OK = "OK";
 
   /** A lease whose key is k, which the user with just enough may read and write. */
-  static final long OURS = 7;
+  static final long LEASE_ID = 7;
 
   private RpcCases() {}
 
   /** Who needs what, and how the call ends for whoever may make it. */
   enum RequiredAccess {
     NOTHING,
-    SOUND_TOKEN,
+    VALID_TOKEN,
     ANY_USER,
     KEYS,
     /** As keys, but these services answer every refusal with the code UNKNOWN. */
-    RECIPE_KEYS,
-    OWN,
+    LOCK_OR_ELECTION_KEYS,
+    SELF,
     ROOT
   }
 
@@ -33,10 +33,10 @@ final class RpcCases {
       String name,
       MethodDescriptor<? extends MessageLite, ?> method,
       MessageLite request,
-      RequiredAccess needs,
-      String allowed) {}
+      RequiredAccess requiredAccess,
+      String authorizedOutcome) {}
 
-  static String text(EtcdError error) {
+  static String statusText(EtcdError error) {
     return Status.fromCodeValue(error.code()).getCode() + " " + error.message();
   }
 

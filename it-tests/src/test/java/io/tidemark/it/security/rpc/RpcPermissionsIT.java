@@ -61,16 +61,16 @@ final class RpcPermissionsIT {
   @TempDir Path files;
 
   private final List<ManagedChannel> channels = new ArrayList<>();
-  private final ExecutorService callers = Executors.newFixedThreadPool(MEMBERS);
+  private final ExecutorService clientThreads = Executors.newFixedThreadPool(MEMBERS);
 
   @AfterEach
-  void hangUp() {
+  void closeChannels() {
     channels.forEach(ManagedChannel::shutdownNow);
-    callers.shutdownNow();
+    clientThreads.shutdownNow();
   }
 
   @Test
-  void theTablesNameEveryCall() {
+  void casesCoverEveryRpc() {
     Set<String> missing =
         Stream.of(
                 KVGrpc.getServiceDescriptor(),
@@ -102,60 +102,60 @@ final class RpcPermissionsIT {
   }
 
   @Test
-  void everyCallByEverybodyWithSimpleTokens() {
+  void enforcesPermissionsWithSimpleTokens() {
     try (TidemarkCluster cluster = start("--auth-token=simple")) {
-      List<PermissionMatrix> tables = tables(cluster);
-      atOnce(tables, PermissionMatrix::goThroughWithAuthenticationOff);
-      enable(tables);
-      String ended = login(0, "ended");
+      List<PermissionMatrix> matrices = matrices(cluster);
+      runConcurrently(matrices, PermissionMatrix::verifyWithAuthDisabled);
+      enableAuth(matrices);
+      String invalidatedToken = login(0, "ended");
       String root = login(0, "root");
       var changed =
-          AuthGrpc.newBlockingStub(TestUsers.with(channels.get(1), root))
+          AuthGrpc.newBlockingStub(TestUsers.withToken(channels.get(1), root))
               .userChangePassword(
                   AuthUserChangePasswordRequest.newBuilder()
                       .setName("ended")
                       .setPassword("n")
                       .build());
-      withAuthenticationOn(
-          tables,
+      verifyWithAuthEnabled(
+          matrices,
           new Tokens(
               root,
               login(1, "enough"),
               login(2, "other"),
-              List.of("nonsense", "x.1", "x.999999999", ended)));
+              List.of("nonsense", "x.1", "x.999999999", invalidatedToken)));
     }
   }
 
   @Test
-  void everyCallByEverybodyWithJsonWebTokens() throws Exception {
+  void enforcesPermissionsWithJwtTokens() throws Exception {
     byte[] secret = "a secret of thirty-two characters".getBytes(StandardCharsets.UTF_8);
     Path file = Files.write(files.resolve("secret"), secret);
     try (TidemarkCluster cluster = start("--auth-token=jwt,sign-method=HS256,priv-key=" + file)) {
-      List<PermissionMatrix> tables = tables(cluster);
-      enable(tables);
-      String sound = "{\"username\":\"root\",\"revision\":" + authStatus(0).getAuthRevision();
-      byte[] guessed = secret.clone();
-      guessed[0]++;
-      withAuthenticationOn(
-          tables,
+      List<PermissionMatrix> matrices = matrices(cluster);
+      enableAuth(matrices);
+      String validClaims = "{\"username\":\"root\",\"revision\":" + authStatus(0).getAuthRevision();
+      byte[] wrongSecret = secret.clone();
+      wrongSecret[0]++;
+      verifyWithAuthEnabled(
+          matrices,
           new Tokens(
               login(0, "root"),
               login(1, "enough"),
               login(2, "other"),
               List.of(
                   "nonsense",
-                  signed(sound + ",\"exp\":1700000000}", secret),
-                  signed(sound + ",\"exp\":32500000000}", guessed))));
+                  signJwt(validClaims + ",\"exp\":1700000000}", secret),
+                  signJwt(validClaims + ",\"exp\":32500000000}", wrongSecret))));
     }
   }
 
-  private TidemarkCluster start(String tokens) {
+  private TidemarkCluster start(String authTokenFlag) {
     TidemarkCluster cluster =
         TidemarkCluster.builder()
             .withNodes(MEMBERS)
             .withPrefix("rights")
             // Otherwise MemberAdd is rejected during the health interval after the start.
-            .withAdditionalArgs("--bcrypt-cost=4", "--strict-reconfig-check=false", tokens)
+            .withAdditionalArgs("--bcrypt-cost=4", "--strict-reconfig-check=false", authTokenFlag)
             .start();
     cluster.awaitLeader();
     cluster
@@ -170,34 +170,34 @@ final class RpcPermissionsIT {
     return cluster;
   }
 
-  private List<PermissionMatrix> tables(TidemarkCluster cluster) {
+  private List<PermissionMatrix> matrices(TidemarkCluster cluster) {
     TestUsers.setUp(channels.get(0));
     return cluster.members().stream()
         .map(member -> new PermissionMatrix(member, channels.get(member.index())))
         .toList();
   }
 
-  private static void enable(List<PermissionMatrix> tables) {
-    assertEquals(OK, tables.get(0).outcome(PermissionMatrix.ENABLE, ""));
+  private static void enableAuth(List<PermissionMatrix> matrices) {
+    assertEquals(OK, matrices.get(0).outcome(PermissionMatrix.ENABLE, ""));
   }
 
-  private void withAuthenticationOn(List<PermissionMatrix> tables, Tokens tokens) {
+  private void verifyWithAuthEnabled(List<PermissionMatrix> matrices, Tokens tokens) {
     for (int i = 0; i < MEMBERS; i++) {
       // Told behind a barrier, so that the member knows afterwards, local reads included.
       assertTrue(authStatus(i).getEnabled());
     }
-    atOnce(tables, table -> table.goThrough(tokens));
-    assertEquals(OK, tables.get(1).outcome(PermissionMatrix.DISABLE, tokens.root()));
+    runConcurrently(matrices, matrix -> matrix.verifyWithAuthEnabled(tokens));
+    assertEquals(OK, matrices.get(1).outcome(PermissionMatrix.DISABLE, tokens.root()));
     RpcCase put = KvRpcCases.all().get(0);
-    for (PermissionMatrix table : tables) {
-      assertEquals(OK, table.outcome(put, "nonsense"));
+    for (PermissionMatrix matrix : matrices) {
+      assertEquals(OK, matrix.outcome(put, "nonsense"));
     }
   }
 
-  private void atOnce(List<PermissionMatrix> tables, Consumer<PermissionMatrix> action) {
+  private void runConcurrently(List<PermissionMatrix> matrices, Consumer<PermissionMatrix> action) {
     List<CompletableFuture<Void>> all =
-        tables.stream()
-            .map(table -> CompletableFuture.runAsync(() -> action.accept(table), callers))
+        matrices.stream()
+            .map(matrix -> CompletableFuture.runAsync(() -> action.accept(matrix), clientThreads))
             .toList();
     all.forEach(CompletableFuture::join);
   }
@@ -211,7 +211,7 @@ final class RpcPermissionsIT {
         .authStatus(AuthStatusRequest.getDefaultInstance());
   }
 
-  private static String signed(String claims, byte[] secret) throws GeneralSecurityException {
+  private static String signJwt(String claims, byte[] secret) throws GeneralSecurityException {
     String text = base64("{\"alg\":\"HS256\"}") + "." + base64(claims);
     Mac mac = Mac.getInstance("HmacSHA256");
     mac.init(new SecretKeySpec(secret, "HmacSHA256"));

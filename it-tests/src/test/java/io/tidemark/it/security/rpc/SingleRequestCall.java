@@ -16,8 +16,8 @@ import java.util.concurrent.TimeUnit;
 final class SingleRequestCall<R> extends ClientCall.Listener<R> {
   private final ClientCall<?, R> call;
   private final boolean firstOnly;
-  private final List<R> replies = new ArrayList<>();
-  private final CompletableFuture<Status> ended = new CompletableFuture<>();
+  private final List<R> responses = new ArrayList<>();
+  private final CompletableFuture<Status> closed = new CompletableFuture<>();
 
   private SingleRequestCall(ClientCall<?, R> call, boolean firstOnly) {
     this.call = call;
@@ -29,16 +29,16 @@ final class SingleRequestCall<R> extends ClientCall.Listener<R> {
    *
    * @throws io.grpc.StatusRuntimeException if it didn't end well
    */
-  static <Q, R> List<R> whole(Channel channel, MethodDescriptor<Q, R> method, Q request) {
-    return hold(channel, method, request, false);
+  static <Q, R> List<R> allResponses(Channel channel, MethodDescriptor<Q, R> method, Q request) {
+    return execute(channel, method, request, false);
   }
 
   /** The first reply of a call that would go on; it is cancelled then. */
-  static <Q, R> R opening(Channel channel, MethodDescriptor<Q, R> method, Q request) {
-    return hold(channel, method, request, true).get(0);
+  static <Q, R> R firstResponse(Channel channel, MethodDescriptor<Q, R> method, Q request) {
+    return execute(channel, method, request, true).get(0);
   }
 
-  private static <Q, R> List<R> hold(
+  private static <Q, R> List<R> execute(
       Channel channel, MethodDescriptor<Q, R> method, Q request, boolean firstOnly) {
     ClientCall<Q, R> call =
         channel.newCall(
@@ -46,29 +46,29 @@ final class SingleRequestCall<R> extends ClientCall.Listener<R> {
             CallOptions.DEFAULT
                 .withExecutor(MoreExecutors.directExecutor())
                 .withDeadlineAfter(60, TimeUnit.SECONDS));
-    SingleRequestCall<R> conversation = new SingleRequestCall<>(call, firstOnly);
-    call.start(conversation, new Metadata());
+    SingleRequestCall<R> listener = new SingleRequestCall<>(call, firstOnly);
+    call.start(listener, new Metadata());
     call.request(firstOnly ? 1 : Integer.MAX_VALUE);
     call.sendMessage(request);
     call.halfClose();
-    Status status = conversation.ended.join();
+    Status status = listener.closed.join();
     if (!status.isOk()) {
       throw status.asRuntimeException();
     }
-    return conversation.replies;
+    return listener.responses;
   }
 
   @Override
-  public void onMessage(R reply) {
-    replies.add(reply);
+  public void onMessage(R response) {
+    responses.add(response);
     if (firstOnly) {
-      ended.complete(Status.OK);
+      closed.complete(Status.OK);
       call.cancel("heard", null);
     }
   }
 
   @Override
   public void onClose(Status status, Metadata trailers) {
-    ended.complete(status);
+    closed.complete(status);
   }
 }

@@ -27,7 +27,7 @@ import java.util.List;
 
 /** What a member holds, as root is told. */
 final class StoreStateReader {
-  private static final ByteString END = bytes("\0");
+  private static final ByteString OPEN_END = bytes("\0");
 
   private final Channel channel;
 
@@ -39,9 +39,9 @@ final class StoreStateReader {
    * All that can be told at one moment.
    *
    * @param hash of all keys with their history
-   * @param others what the user {@code enough} may not change
+   * @param protectedState what the user {@code enough} may not change
    */
-  record StoreState(long revision, int hash, List<Long> leases, ProtectedState others) {}
+  record StoreState(long revision, int hash, List<Long> leases, ProtectedState protectedState) {}
 
   /**
    * What the user {@code enough} may not change.
@@ -51,7 +51,7 @@ final class StoreStateReader {
   record ProtectedState(String keys, String auth, String members, String alarms) {}
 
   /** Puts keys around those of the user and turns authentication on. */
-  static StoreStateReader begin(Channel channel) {
+  static StoreStateReader setUp(Channel channel) {
     var lease =
         LeaseGrpc.newBlockingStub(channel)
             .leaseGrant(LeaseGrantRequest.newBuilder().setID(8).setTTL(100_000).build());
@@ -78,12 +78,12 @@ final class StoreStateReader {
     return TestUsers.login(channel, user);
   }
 
-  private Channel as(String user) {
-    return TestUsers.with(channel, login(user));
+  private Channel channelAs(String user) {
+    return TestUsers.withToken(channel, login(user));
   }
 
-  StoreState told() {
-    Channel root = as("root");
+  StoreState read() {
+    Channel root = channelAs("root");
     var hash = MaintenanceGrpc.newBlockingStub(root).hash(HashRequest.getDefaultInstance());
     List<Long> leases =
         LeaseGrpc.newBlockingStub(root)
@@ -93,14 +93,15 @@ final class StoreStateReader {
             .map(LeaseStatus::getID)
             .sorted()
             .toList();
-    return new StoreState(hash.getHeader().getRevision(), hash.getHash(), leases, others(root));
+    return new StoreState(
+        hash.getHeader().getRevision(), hash.getHash(), leases, readProtectedState(root));
   }
 
-  private static ProtectedState others(Channel root) {
+  private static ProtectedState readProtectedState(Channel root) {
     AuthGrpc.AuthBlockingStub auth = AuthGrpc.newBlockingStub(root);
     AuthStatusResponse status = auth.authStatus(AuthStatusRequest.getDefaultInstance());
     return new ProtectedState(
-        range(root, bytes("\0"), bytes("k")) + range(root, bytes("m"), END),
+        range(root, bytes("\0"), bytes("k")) + range(root, bytes("m"), OPEN_END),
         status.getEnabled()
             + " "
             + status.getAuthRevision()
@@ -125,7 +126,7 @@ final class StoreStateReader {
 
   /** Writes and reads. */
   void assertServes() {
-    Channel root = as("root");
+    Channel root = channelAs("root");
     put(root, "served", 0);
     assertEquals(
         "kept",

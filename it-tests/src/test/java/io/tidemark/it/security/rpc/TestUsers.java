@@ -1,6 +1,6 @@
 package io.tidemark.it.security.rpc;
 
-import static io.tidemark.it.security.rpc.RpcCases.OURS;
+import static io.tidemark.it.security.rpc.RpcCases.LEASE_ID;
 import static io.tidemark.it.security.rpc.RpcCases.bytes;
 
 import io.grpc.Channel;
@@ -35,10 +35,10 @@ final class TestUsers {
   static void setUp(Channel channel) {
     var lease =
         LeaseGrpc.newBlockingStub(channel)
-            .leaseGrant(LeaseGrantRequest.newBuilder().setID(OURS).setTTL(100_000).build());
+            .leaseGrant(LeaseGrantRequest.newBuilder().setID(LEASE_ID).setTTL(100_000).build());
     var attached =
         KVGrpc.newBlockingStub(channel)
-            .put(PutRequest.newBuilder().setKey(bytes("kleased")).setLease(OURS).build());
+            .put(PutRequest.newBuilder().setKey(bytes("kleased")).setLease(LEASE_ID).build());
     AuthGrpc.AuthBlockingStub auth = AuthGrpc.newBlockingStub(channel);
     for (String user : List.of("root", "enough", "other", "ended")) {
       var unused =
@@ -51,13 +51,13 @@ final class TestUsers {
     grant(auth, "just", Permission.Type.READWRITE, "k", "m");
     grant(auth, "just", Permission.Type.READ, "y", "\0");
     grant(auth, "elsewhere", Permission.Type.READWRITE, "a", "k");
-    for (Map.Entry<String, String> held :
+    for (Map.Entry<String, String> userRole :
         Map.of("root", "root", "enough", "just", "other", "elsewhere").entrySet()) {
       var unused =
           auth.userGrantRole(
               AuthUserGrantRoleRequest.newBuilder()
-                  .setUser(held.getKey())
-                  .setRole(held.getValue())
+                  .setUser(userRole.getKey())
+                  .setRole(userRole.getValue())
                   .build());
     }
   }
@@ -77,7 +77,7 @@ final class TestUsers {
   }
 
   /** A channel whose calls carry a token. */
-  static Channel with(Channel channel, String token) {
+  static Channel withToken(Channel channel, String token) {
     Metadata headers = new Metadata();
     headers.put(TOKEN, token);
     return ClientInterceptors.intercept(
