@@ -26,7 +26,7 @@ import org.junit.jupiter.params.provider.CsvSource;
  * member, and nothing else. The long tier writes at full rate.
  */
 @ResourceIntensive
-class CrashRecoveryIT {
+class KillRecoveryIT {
   private static final Duration MAX_RECOVERY_TIME = Duration.ofSeconds(5);
 
   /** The gate runs beside other things: there only a member that hangs is too late. */
