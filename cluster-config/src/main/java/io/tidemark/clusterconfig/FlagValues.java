@@ -82,10 +82,8 @@ final class FlagValues {
     return assignment == null ? "default" : assignment.source();
   }
 
-  /** Whether a flag was given another value than its default; used for flags without effect. */
-  boolean differsFromDefault(Flag flag) {
-    Assignment assignment = assignments.get(flag.name());
-    return assignment != null && !assignment.value().equals(flag.defaultValue());
+  boolean differsFromDefault(String name) {
+    return !string(name).equals(defaultOf(name));
   }
 
   String string(String name) {

@@ -79,7 +79,7 @@ final class FlagValuesLoader {
 
   private void reportUnsupportedFlags() {
     for (Flag flag : FlagRegistry.INSTANCE.all()) {
-      if (!flags.differsFromDefault(flag)) {
+      if (!flags.differsFromDefault(flag.name())) {
         continue;
       }
       switch (flag.support()) {

@@ -11,12 +11,12 @@ import io.tidemark.clusterconfig.model.RaftConfig;
 import io.tidemark.clusterconfig.model.SecurityConfig;
 import io.tidemark.clusterconfig.model.TlsInfo;
 import io.tidemark.clusterconfig.types.GoDuration;
+import io.tidemark.clusterconfig.types.HostPort;
 import io.tidemark.clusterconfig.types.Urls;
 import java.net.URI;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -51,13 +51,25 @@ final class MemberConfigFactory {
 
   private MemberConfig config() {
     String name = flags.string("name");
+    List<URI> listenClient = flags.urls("listen-client-urls");
+    List<URI> listenPeer = flags.urls("listen-peer-urls");
+    Map<String, List<URI>> cluster =
+        Urls.parseInitialCluster(flags.string("initial-cluster"), malformedClusterEntries);
+    List<URI> advertisePeer = flags.urls("initial-advertise-peer-urls");
+    if (!advertisePeer.equals(cluster.get(name))) {
+      advertisePeer = withDefaultHost("initial-advertise-peer-urls", advertisePeer, listenPeer);
+    }
+    if (flags.string("initial-cluster").isEmpty()) {
+      cluster = Map.of(name, advertisePeer);
+    }
     MemberUrls urls =
         new MemberUrls(
-            flags.urls("listen-client-urls"),
+            listenClient,
             flags.urls("listen-client-http-urls"),
-            flags.urls("advertise-client-urls"),
-            flags.urls("listen-peer-urls"),
-            flags.urls("initial-advertise-peer-urls"),
+            withDefaultHost(
+                "advertise-client-urls", flags.urls("advertise-client-urls"), listenClient),
+            listenPeer,
+            advertisePeer,
             flags.urls("listen-metrics-urls"));
     DiscoveryConfig discovery = DiscoveryConfig.read(flags);
     return new MemberConfig(
@@ -65,7 +77,7 @@ final class MemberConfigFactory {
         dataDir(name),
         flags.path("wal-dir"),
         urls,
-        bootstrap(name, urls.advertisePeer(), discovery),
+        bootstrap(cluster, discovery),
         discovery,
         raft(),
         limits(),
@@ -78,6 +90,19 @@ final class MemberConfigFactory {
         security(),
         http(),
         logging());
+  }
+
+  /** As in etcd, a member that listens on 0.0.0.0 advertises the host's address by default. */
+  private List<URI> withDefaultHost(String flag, List<URI> advertised, List<URI> listen) {
+    Optional<URI> wildcard =
+        listen.stream().filter(url -> HostPort.of(url).host().equals("0.0.0.0")).findFirst();
+    if (wildcard.isEmpty() || flags.differsFromDefault(flag)) {
+      return advertised;
+    }
+    String listener = wildcard.get().toString();
+    return DefaultHost.find()
+        .map(host -> List.of(URI.create(listener.replace("0.0.0.0", host))))
+        .orElse(advertised);
   }
 
   private Path dataDir(String name) {
@@ -112,14 +137,7 @@ final class MemberConfigFactory {
   }
 
   private BootstrapConfig bootstrap(
-      String name, List<URI> advertisePeer, @Nullable DiscoveryConfig discovery) {
-    Map<String, List<URI>> cluster = new LinkedHashMap<>();
-    String text = flags.string("initial-cluster");
-    if (text.isEmpty()) {
-      cluster.put(name, advertisePeer);
-    } else {
-      cluster.putAll(Urls.parseInitialCluster(text, malformedClusterEntries));
-    }
+      Map<String, List<URI>> cluster, @Nullable DiscoveryConfig discovery) {
     return new BootstrapConfig(
         cluster,
         flags.enumValue("initial-cluster-state", BootstrapConfig.ClusterState.class),

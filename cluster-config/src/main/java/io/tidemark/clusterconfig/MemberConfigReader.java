@@ -7,8 +7,9 @@ import java.util.Map;
  * beats the default; with {@code --config-file} (or {@code ETCD_CONFIG_FILE}) the file alone
  * counts.
  *
- * <p>Any thread. Blocks only for reading the configuration file. Never throws for what the user
- * typed: problems are collected in {@link ConfigResult.Invalid}.
+ * <p>Any thread. Blocks on the configuration file, and on DNS for up to 30 s if this member's entry
+ * of {@code --initial-cluster} and its advertised peer URLs name different hosts. Never throws for
+ * what the user typed: problems are collected in {@link ConfigResult.Invalid}.
  */
 public final class MemberConfigReader {
   private MemberConfigReader() {}

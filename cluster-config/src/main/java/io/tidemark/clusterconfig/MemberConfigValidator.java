@@ -5,8 +5,10 @@ import io.tidemark.clusterconfig.model.MemberUrls;
 import io.tidemark.clusterconfig.model.SecurityConfig;
 import io.tidemark.clusterconfig.model.TlsInfo;
 import io.tidemark.clusterconfig.types.HostPort;
+import io.tidemark.clusterconfig.types.PeerUrlMatcher;
 import io.tidemark.clusterconfig.types.Urls;
 import java.net.URI;
+import java.time.Duration;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -35,10 +37,10 @@ final class MemberConfigValidator {
   void validate(List<String> malformedClusterEntries) {
     checkTiming();
     checkUrls();
-    checkCluster(malformedClusterEntries);
     checkBootstrapMethod();
     checkTls();
     checkV2Deprecation();
+    checkCluster(malformedClusterEntries);
   }
 
   /** The flag has no effect, but {@code not-yet} would ask for a v2 API. */
@@ -151,6 +153,24 @@ final class MemberConfigValidator {
               + "\" in the initial cluster configuration");
       return;
     }
+    if (config.isInitialized()) {
+      checkAdvertisedPeerUrls(localUrls, Duration.ZERO, report);
+    } else if (config.bootstrap().state() == BootstrapConfig.ClusterState.EXISTING) {
+      // As in etcd: the URLs given to `member add` count, and the join compares those.
+      checkAdvertisedPeerUrls(localUrls, Duration.ZERO, flags::addWarning);
+    } else {
+      Duration timeout =
+          flags.errors().isEmpty() ? PeerUrlMatcher.FIRST_START_TIMEOUT : Duration.ZERO;
+      checkAdvertisedPeerUrls(localUrls, timeout, report);
+    }
+  }
+
+  private void checkAdvertisedPeerUrls(
+      List<URI> localUrls, Duration dnsTimeout, Consumer<String> report) {
+    PeerUrlMatcher matcher = new PeerUrlMatcher(dnsTimeout);
+    if (matcher.matches(localUrls, config.urls().advertisePeer())) {
+      return;
+    }
     Set<URI> listed = new TreeSet<>(localUrls);
     Set<URI> advertised = new TreeSet<>(config.urls().advertisePeer());
     Set<URI> unadvertised = new TreeSet<>(listed);
@@ -160,7 +180,8 @@ final class MemberConfigValidator {
           "--initial-cluster has "
               + formatMember(config.name(), unadvertised)
               + " but missing from --initial-advertise-peer-urls="
-              + joinUrls(advertised));
+              + joinUrls(advertised)
+              + matcher.describeFailures());
     }
     Set<URI> unlisted = new TreeSet<>(advertised);
     unlisted.removeAll(listed);
@@ -169,7 +190,7 @@ final class MemberConfigValidator {
           "--initial-advertise-peer-urls has "
               + joinUrls(unlisted)
               + " but missing from --initial-cluster="
-              + formatCluster(cluster));
+              + formatCluster(config.bootstrap().initialCluster()));
     }
   }
 

@@ -4,6 +4,7 @@ import io.tidemark.clusterconfig.MemberConfig;
 import io.tidemark.clusterconfig.model.TlsInfo;
 import io.tidemark.clusterconfig.tls.TlsConfig;
 import io.tidemark.clusterconfig.types.MemberIds;
+import io.tidemark.clusterconfig.types.PeerUrlMatcher;
 import io.tidemark.clusterconfig.types.Urls;
 import io.tidemark.mvcc.model.MvccLimits;
 import io.tidemark.raftcore.config.BackgroundTasksConfig;
@@ -26,7 +27,6 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
-import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /** What the parts of a member are told, out of its one configuration. Pure. */
@@ -48,9 +48,12 @@ final class MemberConfigMapper {
   private static RaftMemberConfig raftConfig(MemberConfig config, @Nullable TlsConfig peerTls) {
     Map<String, List<URI>> cluster = new LinkedHashMap<>(config.bootstrap().initialCluster());
     List<URI> advertised = config.urls().advertisePeer();
-    // After the first start, --initial-cluster may omit this member or list an old address.
-    if (!Set.copyOf(advertised)
-        .equals(Set.copyOf(cluster.getOrDefault(config.name(), List.of())))) {
+    // At the first start the entry counts, since all initial members derive the same ids from it.
+    // Later, --initial-cluster may omit this member or list an old address.
+    List<URI> listed = cluster.get(config.name());
+    if (listed == null
+        || (config.isInitialized()
+            && !new PeerUrlMatcher(Duration.ZERO).matches(listed, advertised))) {
       cluster.put(config.name(), advertised);
     }
     String token = config.bootstrap().token();
@@ -160,7 +163,6 @@ final class MemberConfigMapper {
     String scheme = config.urls().listenPeer().get(0).getScheme();
     List<URI> urls = new ArrayList<>(config.urls().listenPeer());
     if (!config.isInitialized()) {
-      urls.addAll(config.urls().advertisePeer());
       config.bootstrap().initialCluster().values().forEach(urls::addAll);
     }
     urls.stream()

@@ -14,11 +14,14 @@ import io.tidemark.api.etcdserverpb.MemberAddRequest;
 import io.tidemark.api.etcdserverpb.PutRequest;
 import io.tidemark.api.etcdserverpb.ResponseHeader;
 import io.tidemark.clusterconfig.MemberConfig;
+import io.tidemark.clusterconfig.types.MemberIds;
 import io.tidemark.raftcore.bootstrap.ClusterBootstrap;
 import io.tidemark.server.testing.SingleMemberCluster;
 import java.io.IOException;
+import java.net.URI;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.OptionalLong;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.LinkedBlockingQueue;
@@ -126,6 +129,34 @@ final class InitialClusterFlagsTest {
       assertEquals(joined.get().getClusterId(), after.getClusterId());
       assertEquals(3, after.getRevision());
       assertWarnings(CLUSTER_IGNORED);
+    }
+  }
+
+  @Test
+  void peerUrlsAreComparedAfterNameResolution() throws Exception {
+    String firstAddress = peerUrl(SingleMemberCluster.config(data, List.of()));
+    String firstName = firstAddress.replace("127.0.0.1", "localhost");
+    MemberConfig first =
+        SingleMemberCluster.config(
+            "first",
+            firstAddress,
+            data.resolve("first"),
+            List.of(),
+            "--initial-cluster=first=" + firstName);
+    // The id follows from the entry, which is all that the other initial members know.
+    assertEquals(
+        MemberIds.memberId(List.of(URI.create(firstName)), "etcd-cluster", OptionalLong.empty()),
+        putThrough(first).getMemberId());
+
+    MemberConfig second =
+        SingleMemberCluster.joiningConfig(
+            "second", data.resolve("second"), "first=" + firstAddress);
+    try (SingleMemberCluster leader = SingleMemberCluster.start(first)) {
+      assertWarnings();
+      String secondName = peerUrl(second).replace("127.0.0.1", "localhost");
+      MemberAddRequest add = MemberAddRequest.newBuilder().addPeerURLs(secondName).build();
+      long id = ClusterGrpc.newBlockingStub(leader.channel).memberAdd(add).getMember().getID();
+      assertEquals(id, putThrough(second).getMemberId());
     }
   }
 

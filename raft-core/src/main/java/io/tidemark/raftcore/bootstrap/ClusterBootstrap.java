@@ -1,6 +1,7 @@
 package io.tidemark.raftcore.bootstrap;
 
 import io.tidemark.api.etcdserverpb.Member;
+import io.tidemark.clusterconfig.types.PeerUrlMatcher;
 import io.tidemark.raftcore.config.PeerAddressMapper;
 import io.tidemark.raftcore.config.PeerInfo;
 import io.tidemark.raftcore.config.RaftMemberConfig;
@@ -26,6 +27,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.BiPredicate;
 import java.util.stream.Collectors;
 import org.apache.ratis.thirdparty.io.grpc.ManagedChannel;
 import org.apache.ratis.thirdparty.io.grpc.Status;
@@ -157,10 +159,14 @@ public final class ClusterBootstrap {
 
   private RaftMemberConfig joinExistingCluster() throws IOException {
     List<DescribeClusterResponse> responses = fetchCluster();
+    PeerUrlMatcher matcher = new PeerUrlMatcher(PeerUrlMatcher.FIRST_START_TIMEOUT);
     // One that has just restarted may know a table from before this member was added.
     DescribeClusterResponse cluster =
-        responses.stream().filter(this::containsLocalMember).findFirst().orElse(responses.get(0));
-    Member self = findLocalMember(cluster);
+        responses.stream()
+            .filter(response -> matchMembers(response, matcher).containsKey(configured.name()))
+            .findFirst()
+            .orElse(responses.get(0));
+    Member self = findLocalMember(cluster, matcher);
     LOG.atInfo()
         .addKeyValue("name", configured.name())
         .addKeyValue("cluster-id", Long.toHexString(cluster.clusterId()))
@@ -222,47 +228,47 @@ public final class ClusterBootstrap {
         + (cause == null ? "" : ": " + RecoveryAdvice.rootCauseMessage(cause));
   }
 
-  private boolean containsLocalMember(DescribeClusterResponse cluster) {
-    return cluster.members().stream().anyMatch(this::isLocalMember);
-  }
-
-  private boolean isLocalMember(Member member) {
-    return findInitialClusterEntry(member)
-        .filter(entry -> entry.name().equals(configured.name()))
-        .isPresent();
-  }
-
   /**
    * This member's row, by its peer URLs; each other row must have its entry in the initial cluster.
    * What matters most comes first: a member that forgot its log is told so, whatever else is wrong.
    */
-  private Member findLocalMember(DescribeClusterResponse cluster) throws IOException {
-    Member self = null;
-    for (Member member : cluster.members()) {
-      if (isLocalMember(member)) {
-        failIfAlreadyBootstrapped(member);
-        self = member;
-      }
+  private Member findLocalMember(DescribeClusterResponse cluster, PeerUrlMatcher matcher)
+      throws IOException {
+    Map<String, Member> matched = matchMembers(cluster, matcher);
+    Member self = matched.get(configured.name());
+    if (self != null) {
+      failIfAlreadyBootstrapped(self);
     }
     if (cluster.members().size() != configured.initialMembers().size()) {
       throw peerUrlMismatch(cluster, "member count is unequal");
     }
-    if (self == null
-        || cluster.members().stream().anyMatch(m -> findInitialClusterEntry(m).isEmpty())) {
-      throw peerUrlMismatch(cluster, "unmatched member while checking PeerURLs");
+    if (self == null || matched.size() != cluster.members().size()) {
+      throw peerUrlMismatch(
+          cluster, "unmatched member while checking PeerURLs" + matcher.describeFailures());
     }
     return self;
   }
 
-  /** The entry of the initial cluster that has a member's peer URLs. */
-  private Optional<PeerInfo> findInitialClusterEntry(Member member) {
-    Set<String> urls = Set.copyOf(member.getPeerURLsList());
-    return configured.initialMembers().stream()
-        .filter(
-            entry ->
-                urls.equals(
-                    entry.peerUrls().stream().map(URI::toString).collect(Collectors.toSet())))
-        .findFirst();
+  /**
+   * Pairs the names in the initial cluster with members, by peer URLs. Equal URLs are paired first,
+   * so that the name of a member that is down need not resolve.
+   */
+  private Map<String, Member> matchMembers(
+      DescribeClusterResponse cluster, PeerUrlMatcher matcher) {
+    Map<String, Member> matched = new LinkedHashMap<>();
+    List<BiPredicate<List<URI>, List<URI>>> comparisons =
+        List.of((a, b) -> Set.copyOf(a).equals(Set.copyOf(b)), matcher::matches);
+    for (BiPredicate<List<URI>, List<URI>> comparison : comparisons) {
+      for (Member member : cluster.members()) {
+        List<URI> urls = member.getPeerURLsList().stream().map(URI::create).toList();
+        configured.initialMembers().stream()
+            .filter(entry -> !matched.containsKey(entry.name()) && !matched.containsValue(member))
+            .filter(entry -> comparison.test(entry.peerUrls(), urls))
+            .findFirst()
+            .ifPresent(entry -> matched.put(entry.name(), member));
+      }
+    }
+    return matched;
   }
 
   private static IOException peerUrlMismatch(DescribeClusterResponse cluster, String reason) {
