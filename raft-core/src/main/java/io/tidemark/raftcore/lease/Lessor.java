@@ -30,8 +30,9 @@ import org.jspecify.annotations.Nullable;
  * The leader's work for leases: puts renewals, its clock and expired leases into the log, in
  * entries of their own that pass by everything the proposer has waiting.
  *
- * <p>One entry is on its way at a time; it holds what came together meanwhile. So an expiry is
- * always judged on a table that holds every renewal this leader has logged, and renewals go first.
+ * <p>At most one entry is in flight. A renewal is proposed at once if there is none, and otherwise
+ * joins the next entry, so commit latency bounds the entry rate. An expiry is therefore always
+ * evaluated against a table that holds every renewal this leader has logged, and renewals go first.
  * On a member that doesn't lead it only looks whether it does. All state belongs to the lease
  * thread; {@link #renew} and {@link #onApplied} may be called from any.
  */
@@ -41,9 +42,6 @@ public final class Lessor {
 
   /** The longest time between two words of the clock while there are leases. */
   private static final long CLOCK_CHECKPOINT_MILLIS = 1000;
-
-  /** Entries for renewals leave at most this often: more only cost, as each is answered in time. */
-  private static final long RENEWAL_LINGER_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
 
   /** Some milliseconds on the apply thread. */
   private static final int MAX_RENEWALS_PER_ENTRY = 2048;
@@ -90,7 +88,6 @@ public final class Lessor {
   private long term = NOT_LEADER;
   private long sequence;
   private @Nullable InFlightEntry inFlight;
-  private long lastSentNanos;
 
   /** When the last entry with expiries was due; it may have left a little later. */
   private long lastExpiryNanos;
@@ -269,18 +266,11 @@ public final class Lessor {
     boolean clockDue =
         now - lastLoggedClock >= CLOCK_CHECKPOINT_MILLIS && state.leases().size() > 0;
     boolean full = unloggedGrants.size() >= MAX_RENEWALS_PER_ENTRY;
-    if (expiries.isEmpty() && !clockDue && !full) {
-      if (renewalQueue.isEmpty()) {
-        if (moreExpired && untilNextExpiry > 0) {
-          schedulePoll(untilNextExpiry);
-        }
-        return;
+    if (expiries.isEmpty() && !clockDue && !full && renewalQueue.isEmpty()) {
+      if (moreExpired && untilNextExpiry > 0) {
+        schedulePoll(untilNextExpiry);
       }
-      long wait = lastSentNanos + RENEWAL_LINGER_NANOS - nanos;
-      if (wait > 0) {
-        schedulePoll(wait);
-        return;
-      }
+      return;
     }
     if (!expiries.isEmpty()) {
       // Who comes late goes on by the plan, or a busy machine would slow the crowd down.
@@ -288,10 +278,10 @@ public final class Lessor {
       lastExpiryNanos = onSchedule ? lastExpiryNanos + EXPIRY_INTERVAL_NANOS : nanos;
       moreExpired = expiries.size() >= MAX_EXPIRIES_PER_ENTRY;
     }
-    submitEntry(nanos, expiries);
+    submitEntry(expiries);
   }
 
-  private void submitEntry(long nanos, List<LeaseExpiry> expiries) {
+  private void submitEntry(List<LeaseExpiry> expiries) {
     List<RenewalQueue.RenewalBatch> batches = renewalQueue.take(MAX_RENEWALS_PER_ENTRY);
     long clockMillis = clock.now(); // after them: no renewal is later than its entry
     List<Renewal> all = new ArrayList<>();
@@ -309,7 +299,6 @@ public final class Lessor {
       Failpoint.BEFORE_RENEW.hit();
     }
     inFlight = sent;
-    lastSentNanos = nanos;
     lastLoggedClock = clockMillis;
     ByteString entry =
         EntryCodec.encode(

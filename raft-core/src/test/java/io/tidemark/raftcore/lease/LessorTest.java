@@ -94,6 +94,22 @@ class LessorTest {
         arrival, Objects.requireNonNull(harness().stateMachine.leases().find(5)).renewedAt());
   }
 
+  /** The harness's clock stands still, so a renewal that waited for a timer would not complete. */
+  @Test
+  void sequentialRenewalsTakeOneCommitEach() {
+    harness().setLeaderTerm(1);
+    harness().grant(5, 60);
+    harness().commitAll();
+    for (int i = 0; i < 10; i++) {
+      CompletableFuture<long[]> response = harness().lessor.renew(new long[] {5});
+      harness().runTasks();
+      assertEquals(1, harness().submitted.size());
+      harness().commit(harness().submitted.remove());
+      assertArrayEquals(new long[] {60}, response.getNow(new long[0]));
+    }
+    assertEquals(0, harness().submitted.size());
+  }
+
   @Test
   void batchesRenewalsWhileEntryIsInFlight() {
     harness().setLeaderTerm(1);
@@ -106,8 +122,7 @@ class LessorTest {
     harness().runTasks();
     assertEquals(1, harness().submitted.size());
     harness().commit(harness().submitted.remove());
-    assertEquals(0, harness().submitted.size(), "not before 20 ms have passed");
-    harness().stall(20);
+    assertEquals(1, harness().submitted.size(), "the next entry follows the commit at once");
     LeaseRenewals renewals =
         assertInstanceOf(Command.RenewLeases.class, harness().submitted.element().commands().get(0))
             .renewals();
@@ -250,8 +265,7 @@ class LessorTest {
     harness().lessor.renew(new long[] {5});
     harness().commitAll();
     harness().lessor.renew(new long[] {5});
-    harness().runTasks();
-    assertEquals(0, harness().submitted.size(), "a look is due in 20 ms");
+    assertEquals(0, harness().submitted.size(), "the poll is queued but has not run");
     harness().advanceWithoutTick(3000);
     LessorHarness.SubmittedEntry renewal = harness().submitted.remove();
     assertEquals(List.of(), renewal.expiries());
