@@ -4,6 +4,7 @@ import io.grpc.Channel;
 import io.grpc.ClientInterceptors;
 import io.grpc.ManagedChannel;
 import io.grpc.NameResolverRegistry;
+import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.grpc.netty.NettyChannelBuilder;
 import io.grpc.stub.AbstractStub;
@@ -12,8 +13,11 @@ import io.tidemark.api.errors.EtcdError;
 import io.tidemark.ctl.cli.CommandException;
 import io.tidemark.ctl.cli.GoFormat;
 import java.time.Duration;
+import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -28,6 +32,8 @@ public final class ClusterConnection implements AutoCloseable {
 
   /** Who is refused so soon with a new token isn't refused for its age. */
   private static final long IMMEDIATE_REJECTION_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+  private static final long RETRY_BACKOFF_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
 
   private final ManagedChannel managedChannel;
   private final @Nullable TokenAuthInterceptor authInterceptor;
@@ -112,12 +118,59 @@ public final class ClusterConnection implements AutoCloseable {
       } catch (StatusRuntimeException error) {
         boolean rejectedImmediately = System.nanoTime() - startNanos < IMMEDIATE_REJECTION_NANOS;
         if (authInterceptor == null
-            || !TokenAuthInterceptor.isTokenRejected(error)
+            || !TokenAuthInterceptor.isTokenRejected(error.getStatus().getDescription())
             || (refreshed && rejectedImmediately)) {
           throw error;
         }
         authInterceptor.refreshToken();
       }
+    }
+  }
+
+  /**
+   * Makes an idempotent call for a command that may outlive a member: like {@link
+   * #callWithTokenRefresh}, and again after each transient failure, such as a broken connection.
+   *
+   * @param shouldRetry evaluated after each transient failure, which is thrown if it returns false
+   */
+  public <T> T callWithRetry(BooleanSupplier shouldRetry, Supplier<T> call) {
+    while (true) {
+      try {
+        return callWithTokenRefresh(call);
+      } catch (StatusRuntimeException error) {
+        if (!isTransient(error.getStatus())
+            || managedChannel.isShutdown()
+            || Thread.currentThread().isInterrupted()
+            || !shouldRetry.getAsBoolean()) {
+          throw error;
+        }
+      }
+      // gRPC's own backoff grows to two minutes, which is longer than most leases last.
+      managedChannel.resetConnectBackoff();
+      LockSupport.parkNanos(RETRY_BACKOFF_NANOS);
+    }
+  }
+
+  private static boolean isTransient(Status status) {
+    return switch (status.getCode()) {
+      // A stream that the server resets ends with CANCELLED or INTERNAL.
+      case UNAVAILABLE, DEADLINE_EXCEEDED, CANCELLED, INTERNAL -> true;
+      // The Lock and Election services report every error with this code, as etcd's do.
+      case UNKNOWN ->
+          Arrays.stream(EtcdError.values())
+              .filter(error -> error.code() == Status.Code.UNAVAILABLE.value())
+              .anyMatch(error -> error.message().equals(status.getDescription()));
+      default -> false;
+    };
+  }
+
+  /**
+   * Turns the cancel reason of a watch into the error that makes {@link #callWithTokenRefresh}
+   * authenticate again, if the reason is the token. Returns normally otherwise.
+   */
+  public void throwIfTokenRejected(String cancelReason) {
+    if (authInterceptor != null && TokenAuthInterceptor.isTokenRejected(cancelReason)) {
+      throw Status.UNAUTHENTICATED.withDescription(cancelReason).asRuntimeException();
     }
   }
 

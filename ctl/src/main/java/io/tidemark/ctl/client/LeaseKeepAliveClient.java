@@ -19,10 +19,11 @@ public final class LeaseKeepAliveClient {
     return clusterConnection.callWithTokenRefresh(() -> send(newStub(clusterConnection), id));
   }
 
-  /** The same, and no longer than until {@code deadline}. */
+  /** Like {@link #keepAliveOnce}, but retries transient failures until {@code deadline}. */
   public static LeaseKeepAliveResponse keepAliveBefore(
       Deadline deadline, ClusterConnection clusterConnection, long id) {
-    return clusterConnection.callWithTokenRefresh(
+    return clusterConnection.callWithRetry(
+        () -> !deadline.isExpired(),
         () -> {
           LeaseBlockingV2Stub stub = newStub(clusterConnection);
           Deadline timeout = Objects.requireNonNull(stub.getCallOptions().getDeadline());

@@ -7,12 +7,12 @@ import io.grpc.ClientInterceptor;
 import io.grpc.ForwardingClientCall;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
-import io.grpc.StatusRuntimeException;
 import io.tidemark.api.errors.EtcdError;
 import io.tidemark.api.etcdserverpb.AuthGrpc;
 import io.tidemark.api.etcdserverpb.AuthenticateRequest;
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A user's token, sent with each call. It ends by its age, and a signed one with any change of
@@ -42,11 +42,15 @@ final class TokenAuthInterceptor implements ClientInterceptor {
         .getToken();
   }
 
-  /** Whether a call was refused for its token, which another one may put right. */
-  static boolean isTokenRejected(StatusRuntimeException error) {
-    String text = error.getStatus().getDescription();
-    return EtcdError.INVALID_AUTH_TOKEN.message().equals(text)
-        || EtcdError.AUTH_OLD_REVISION.message().equals(text);
+  /**
+   * Whether an error calls for a new token.
+   *
+   * @param text a status description, or a watch's cancel reason, which ends with one
+   */
+  static boolean isTokenRejected(@Nullable String text) {
+    return text != null
+        && (text.endsWith(EtcdError.INVALID_AUTH_TOKEN.message())
+            || text.endsWith(EtcdError.AUTH_OLD_REVISION.message()));
   }
 
   /** Gets another token, for the calls that begin from now on. */

@@ -23,6 +23,7 @@ import io.tidemark.api.etcdserverpb.LeaseKeepAliveResponse;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -81,6 +82,21 @@ class ClusterConnectionTest {
               () -> LeaseKeepAliveClient.keepAliveOnce(clusterConnection, 7));
       assertEquals(EtcdError.PERMISSION_DENIED.message(), error.getStatus().getDescription());
       assertEquals(1, authService.issuedCount);
+    }
+  }
+
+  @Test
+  void retriesWhileTheMemberIsDownUntilToldToStop() throws InterruptedException {
+    try (ClusterConnection clusterConnection = open()) {
+      server.shutdownNow().awaitTermination();
+      AtomicInteger failures = new AtomicInteger();
+      assertThrows(
+          StatusRuntimeException.class,
+          () ->
+              clusterConnection.callWithRetry(
+                  () -> failures.incrementAndGet() < 2,
+                  () -> LeaseKeepAliveClient.keepAliveOnce(clusterConnection, 7)));
+      assertEquals(2, failures.get());
     }
   }
 

@@ -15,17 +15,13 @@ import io.tidemark.ctl.output.Printer;
 import io.tidemark.ctl.output.TablePrinter;
 import java.util.List;
 import java.util.concurrent.Callable;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.LockSupport;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code watch KEY [RANGE_END]}: prints events until interrupted. */
+/** {@code watch KEY [RANGE_END]}: prints events until interrupted, across member restarts. */
 @Command(name = "watch", description = "Watch a key or a range of keys.")
 public final class WatchCommand implements Callable<Integer> {
-  private static final long RETRY_BACKOFF_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
-
   private final CliContext context;
 
   @Parameters(arity = "0..*", paramLabel = "KEY [RANGE_END]")
@@ -46,12 +42,18 @@ public final class WatchCommand implements Callable<Integer> {
   @Option(names = "--progress-notify", description = "Ask for progress notices when idle.")
   boolean progressNotify;
 
+  /** The start revision of the next stream; 0 for the current revision. */
+  private long nextRevision;
+
+  /** Whether a member has accepted the watch. Until then, failures are reported, not retried. */
+  private boolean created;
+
   public WatchCommand(CliContext context) {
     this.context = context;
   }
 
   @Override
-  public Integer call() throws InterruptedException {
+  public Integer call() {
     WatchCreateRequest create = buildRequest();
     Printer printer = context.printer();
     if (printer instanceof TablePrinter) {
@@ -59,52 +61,53 @@ public final class WatchCommand implements Callable<Integer> {
           CommandException.BAD_FEATURE, "table not supported as output format");
     }
     try (ClusterConnection clusterConnection = context.connect()) {
-      long nextRevision = revision;
-      while (true) {
-        nextRevision =
-            watchUntilDisconnected(
-                clusterConnection,
-                create.toBuilder().setStartRevision(nextRevision).build(),
-                printer);
-        // The member went away: go on with the next one, from where this one ended.
-        LockSupport.parkNanos(RETRY_BACKOFF_NANOS);
-      }
+      nextRevision = revision;
+      throw reportCanceled(
+          clusterConnection.callWithRetry(
+              () -> created, () -> watchUntilCanceled(clusterConnection, create, printer)));
     }
   }
 
-  /** Prints until the connection breaks; the result is the revision to go on from. */
-  private long watchUntilDisconnected(
-      ClusterConnection clusterConnection, WatchCreateRequest create, Printer printer)
-      throws InterruptedException {
-    long nextRevision = create.getStartRevision();
-    boolean created = false;
+  /** Opens one stream at {@link #nextRevision} and prints it; returns the canceled response. */
+  private WatchResponse watchUntilCanceled(
+      ClusterConnection clusterConnection, WatchCreateRequest create, Printer printer) {
     BlockingClientCall<WatchRequest, WatchResponse> call =
         WatchGrpc.newBlockingV2Stub(clusterConnection.channel()).watch();
     try {
-      call.write(WatchRequest.newBuilder().setCreateRequest(create).build());
-      while (true) {
-        WatchResponse response = call.read();
-        if (response == null) {
-          return nextRevision;
-        }
+      call.write(
+          WatchRequest.newBuilder()
+              .setCreateRequest(create.toBuilder().setStartRevision(nextRevision))
+              .build());
+      for (WatchResponse response = call.read(); response != null; response = call.read()) {
         if (response.getCanceled()) {
-          throw reportCanceled(response);
+          clusterConnection.throwIfTokenRejected(response.getCancelReason());
+          return response;
         }
         if (response.getCreated()) {
           created = true;
           nextRevision = nextRevision > 0 ? nextRevision : response.getHeader().getRevision() + 1;
-          continue;
+        } else {
+          printer.watch(response);
+          nextRevision = Math.max(nextRevision, lastRevision(response) + 1);
         }
-        printer.watch(response);
-        nextRevision = Math.max(nextRevision, response.getHeader().getRevision() + 1);
       }
+      throw Status.UNAVAILABLE.withDescription("the watch stream was closed").asRuntimeException();
     } catch (StatusException e) {
-      boolean disconnected = e.getStatus().getCode() == Status.Code.UNAVAILABLE;
-      if (disconnected && (created || nextRevision > revision)) {
-        return nextRevision;
-      }
       throw e.getStatus().asRuntimeException();
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      throw Status.CANCELLED.withDescription("interrupted").asRuntimeException();
+    } finally {
+      call.cancel("done", null);
     }
+  }
+
+  /** While a watch catches up, etcd's header revision is ahead of the events delivered so far. */
+  private static long lastRevision(WatchResponse response) {
+    int count = response.getEventsCount();
+    return count == 0
+        ? response.getHeader().getRevision()
+        : response.getEvents(count - 1).getKv().getModRevision();
   }
 
   private CommandException reportCanceled(WatchResponse response) {

@@ -35,6 +35,9 @@ public final class ElectCommand implements Callable<Integer> {
       description = "Print who leads, and go on doing so.")
   boolean listen;
 
+  /** The mod revision of the leader key that {@code --listen} printed last. */
+  private long printedRevision;
+
   public ElectCommand(CliContext context) {
     this.context = context;
   }
@@ -63,22 +66,42 @@ public final class ElectCommand implements Callable<Integer> {
   }
 
   private void observe(ClusterConnection clusterConnection, Printer printer) {
+    // Observe sends nothing while there is no leader, so a wrong endpoint would be retried forever.
+    var unused =
+        clusterConnection
+            .withCommandTimeout(KVGrpc.newBlockingStub(clusterConnection.channel()))
+            .range(
+                RangeRequest.newBuilder()
+                    .setKey(ByteString.copyFromUtf8(args.get(0) + "/"))
+                    .build());
+    throw clusterConnection.callWithRetry(
+        () -> true, () -> printLeaders(clusterConnection, printer));
+  }
+
+  /** Prints until the stream ends; returns the error to report if the server completes it. */
+  private CommandException printLeaders(ClusterConnection clusterConnection, Printer printer) {
     Iterator<LeaderResponse> leaders =
         ElectionGrpc.newBlockingStub(clusterConnection.channel())
             .observe(LeaderRequest.newBuilder().setName(name()).build());
     while (leaders.hasNext()) {
       LeaderResponse leader = leaders.next();
+      if (leader.getKv().getModRevision() <= printedRevision) {
+        continue; // every new stream starts with the current leader
+      }
+      printedRevision = leader.getKv().getModRevision();
       printer.range(
           RangeResponse.newBuilder().setHeader(leader.getHeader()).addKvs(leader.getKv()).build());
       context.out().flush();
     }
+    return new CommandException(CommandException.ERROR, "elect: observer lost");
   }
 
   private void campaign(ClusterConnection clusterConnection, Printer printer)
       throws InterruptedException {
     try (LeaseSession lease = LeaseSession.grant(clusterConnection, TTL_SECONDS)) {
       CampaignResponse elected =
-          clusterConnection.callWithTokenRefresh(
+          clusterConnection.callWithRetry(
+              lease::isAlive,
               () ->
                   ElectionGrpc.newBlockingStub(clusterConnection.channel())
                       .campaign(
@@ -88,7 +111,8 @@ public final class ElectCommand implements Callable<Integer> {
                               .setValue(ByteString.copyFromUtf8(args.get(1)))
                               .build()));
       printer.range(
-          clusterConnection.callWithTokenRefresh(
+          clusterConnection.callWithRetry(
+              lease::isAlive,
               () ->
                   clusterConnection
                       .withCommandTimeout(KVGrpc.newBlockingStub(clusterConnection.channel()))

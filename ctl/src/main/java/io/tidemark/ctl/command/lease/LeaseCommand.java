@@ -1,5 +1,6 @@
 package io.tidemark.ctl.command.lease;
 
+import io.grpc.Deadline;
 import io.grpc.StatusRuntimeException;
 import io.tidemark.api.etcdserverpb.LeaseGrantRequest;
 import io.tidemark.api.etcdserverpb.LeaseGrpc;
@@ -196,23 +197,29 @@ public final class LeaseCommand {
               requireSingleArg(args, "lease keep-alive command needs lease ID as argument"));
       LeasePrinter printer = context.leasePrinter();
       try (ClusterConnection clusterConnection = context.connect()) {
-        while (true) {
-          LeaseKeepAliveResponse response =
-              LeaseKeepAliveClient.keepAliveOnce(clusterConnection, id);
-          if (response.getTTL() <= 0) {
-            if (once) {
-              throw new CommandException(CommandException.BAD_CONNECTION, NOT_FOUND);
-            }
-            context.out().print("lease " + LeasePrinter.formatId(id) + " expired or revoked.\n");
-            return 0;
-          }
+        LeaseKeepAliveResponse response = LeaseKeepAliveClient.keepAliveOnce(clusterConnection, id);
+        while (response.getTTL() > 0) {
           printer.keepAlive(response);
           if (once) {
             return 0;
           }
+          Deadline expiry = Deadline.after(response.getTTL(), TimeUnit.SECONDS);
           LockSupport.parkNanos(TimeUnit.SECONDS.toNanos(response.getTTL()) / 3);
+          try {
+            response = LeaseKeepAliveClient.keepAliveBefore(expiry, clusterConnection, id);
+          } catch (StatusRuntimeException e) {
+            if (!expiry.isExpired()) {
+              throw e;
+            }
+            break; // like etcdctl, give the lease up when no member responded within its TTL
+          }
         }
       }
+      if (once) {
+        throw new CommandException(CommandException.BAD_CONNECTION, NOT_FOUND);
+      }
+      context.out().print("lease " + LeasePrinter.formatId(id) + " expired or revoked.\n");
+      return 0;
     }
   }
 }

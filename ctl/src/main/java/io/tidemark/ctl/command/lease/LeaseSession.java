@@ -68,6 +68,11 @@ final class LeaseSession implements AutoCloseable {
     return started;
   }
 
+  /** Whether the lease was still held at its last renewal, and its TTL has not passed since. */
+  boolean isAlive() {
+    return lost.getCount() > 0;
+  }
+
   /** Waits until the lease is lost. */
   void awaitLoss() throws InterruptedException {
     lost.await();
@@ -135,7 +140,7 @@ final class LeaseSession implements AutoCloseable {
 
   private void revoke() {
     revoked.countDown();
-    if (lost.getCount() == 0) {
+    if (!isAlive()) {
       return; // whoever didn't answer renewals would hold the news up
     }
     try {

@@ -46,7 +46,8 @@ public final class LockCommand implements Callable<Integer> {
     try (ClusterConnection clusterConnection = context.connect();
         LeaseSession lease = LeaseSession.grant(clusterConnection, ttl)) {
       LockResponse lockResponse =
-          clusterConnection.callWithTokenRefresh(
+          clusterConnection.callWithRetry(
+              lease::isAlive,
               () ->
                   LockGrpc.newBlockingStub(clusterConnection.channel())
                       .lock(
@@ -55,7 +56,8 @@ public final class LockCommand implements Callable<Integer> {
                               .setLease(lease.id())
                               .build()));
       RangeResponse key =
-          clusterConnection.callWithTokenRefresh(
+          clusterConnection.callWithRetry(
+              lease::isAlive,
               () ->
                   clusterConnection
                       .withCommandTimeout(KVGrpc.newBlockingStub(clusterConnection.channel()))

@@ -16,8 +16,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * One member as {@code top} looks at it again and again. Its connection is kept for as long as it
- * is good: after a failure, which a token that has ended is too, the next look opens another. Used
- * by one thread at a time.
+ * is good: after a failure, the next sample opens another. Used by one thread at a time.
  */
 final class TopSampler implements AutoCloseable {
   private final CliContext context;
@@ -56,9 +55,11 @@ final class TopSampler implements AutoCloseable {
     ClusterConnection current =
         clusterConnection == null ? context.connect(clientEndpoint) : clusterConnection;
     clusterConnection = current;
-    return current
-        .withCommandTimeout(MaintenanceGrpc.newBlockingStub(current.channel()))
-        .status(StatusRequest.getDefaultInstance());
+    return current.callWithTokenRefresh(
+        () ->
+            current
+                .withCommandTimeout(MaintenanceGrpc.newBlockingStub(current.channel()))
+                .status(StatusRequest.getDefaultInstance()));
   }
 
   @Override
