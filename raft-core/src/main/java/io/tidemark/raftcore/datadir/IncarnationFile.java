@@ -2,7 +2,6 @@ package io.tidemark.raftcore.datadir;
 
 import io.tidemark.raftcore.snapshot.DurableFiles;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 
@@ -31,7 +30,7 @@ public final class IncarnationFile {
   }
 
   private static long read(Path file) throws IOException {
-    String text = Files.readString(file, StandardCharsets.UTF_8).strip();
+    String text = TextFiles.readLines(file).get(0).strip();
     try {
       return Long.parseLong(text);
     } catch (NumberFormatException e) {

@@ -3,8 +3,6 @@ package io.tidemark.raftcore.datadir;
 import io.tidemark.raftcore.config.PeerInfo;
 import io.tidemark.raftcore.snapshot.DurableFiles;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 
@@ -31,8 +29,8 @@ public final class InitialClusterFile {
    */
   public static List<PeerInfo> read(Path directory) throws IOException {
     Path file = directory.resolve(FILE_NAME);
-    List<String> lines = Files.readAllLines(file, StandardCharsets.UTF_8);
-    if (lines.isEmpty() || !lines.get(0).equals(VERSION)) {
+    List<String> lines = TextFiles.readLines(file);
+    if (!lines.get(0).equals(VERSION)) {
       throw new IOException(file + " has a format that this program doesn't know");
     }
     return PeerListCodec.parse(file, lines.subList(1, lines.size()));

@@ -4,7 +4,6 @@ import io.tidemark.raftcore.config.PeerInfo;
 import io.tidemark.raftcore.config.RaftMemberConfig;
 import io.tidemark.raftcore.snapshot.DurableFiles;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
@@ -88,7 +87,7 @@ public final class MemberIdentityFile {
   }
 
   private static Ids parse(Path file) throws IOException {
-    String[] fields = Files.readString(file, StandardCharsets.UTF_8).strip().split(" ", -1);
+    String[] fields = TextFiles.readLines(file).get(0).strip().split(" ", -1);
     if (fields.length != 3 || !fields[0].equals(VERSION)) {
       throw new IOException(
           file + " has format '" + fields[0] + "', this program knows '" + VERSION + "'");

@@ -4,7 +4,6 @@ import io.tidemark.raftcore.config.PeerInfo;
 import io.tidemark.raftcore.snapshot.DurableFiles;
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -43,8 +42,8 @@ public final class MembersFile {
   }
 
   private static Content read(Path file) throws IOException {
-    List<String> lines = Files.readAllLines(file, StandardCharsets.UTF_8);
-    String[] fields = lines.isEmpty() ? new String[0] : lines.get(0).split(" ", -1);
+    List<String> lines = TextFiles.readLines(file);
+    String[] fields = lines.get(0).split(" ", -1);
     if (fields.length != 2 || !fields[0].equals(VERSION)) {
       throw new IOException(file + " has a format that this program doesn't know");
     }

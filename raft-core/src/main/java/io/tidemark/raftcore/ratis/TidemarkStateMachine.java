@@ -7,7 +7,6 @@ import io.tidemark.raftcore.apply.LocalReplica;
 import io.tidemark.raftcore.failpoint.Failpoint;
 import io.tidemark.raftcore.ratis.log.LogRecovery;
 import io.tidemark.raftcore.ratis.log.RaftEventListener;
-import io.tidemark.raftcore.ratis.log.TornWriteRepair;
 import io.tidemark.raftcore.ratis.rpc.ShadedByteStrings;
 import io.tidemark.raftcore.snapshot.SnapshotStorage;
 import io.tidemark.statemachine.AppliedEntry;
@@ -70,7 +69,7 @@ final class TidemarkStateMachine extends BaseStateMachine {
   private volatile @Nullable Thread logWorker;
 
   private volatile Runnable beforeFlush = () -> {};
-  private volatile Runnable beforeLeaderChange = () -> {};
+  private volatile Runnable fsyncMetadata = () -> {};
   private volatile LongConsumer beforeTruncate = firstIndex -> {};
 
   /** Thread: apply. */
@@ -113,9 +112,12 @@ final class TidemarkStateMachine extends BaseStateMachine {
     beforeTruncate = action;
   }
 
-  /** Runs this from now on before the member sends or takes the first entry of a leadership. */
+  /**
+   * Sets what makes Ratis's term, vote and configuration durable. It runs before the member sends
+   * or takes the first entry of a term, and before a configuration counts as applied.
+   */
   void beforeEachLeaderChange(Runnable action) {
-    beforeLeaderChange = action;
+    fsyncMetadata = action;
   }
 
   /** From now on Ratis's closing is wanted. */
@@ -131,10 +133,7 @@ final class TidemarkStateMachine extends BaseStateMachine {
     storage.init(raftStorage);
     storage.publishAtStart(replica, stagingDir);
     AppliedPosition position = replica.applied();
-    LogRecovery.checkNoGap(raftStorage, position.index());
-    TornWriteRepair.repair(raftStorage, position.index());
-    LogRecovery.deleteIfBehindStore(raftStorage, position.index());
-    LogRecovery.deleteAppliedSegments(raftStorage, position.index(), retainedLogBytes);
+    LogRecovery.recover(raftStorage, position.index(), retainedLogBytes);
     setLastAppliedTermIndex(TermIndex.valueOf(position.term(), position.index()));
     transitionToRunning();
   }
@@ -198,6 +197,8 @@ final class TidemarkStateMachine extends BaseStateMachine {
       return;
     }
     try {
+      // Ratis has just renamed its configuration file, which must be as durable as the store.
+      fsyncMetadata.run();
       replica.advance(term, index);
       setLastAppliedTermIndex(TermIndex.valueOf(term, index));
       listener.onAdvanced(index);
@@ -248,7 +249,7 @@ final class TidemarkStateMachine extends BaseStateMachine {
 
   @Override
   public void notifyLeaderChanged(RaftGroupMemberId member, RaftPeerId leader) {
-    beforeLeaderChange.run();
+    fsyncMetadata.run();
     events.onLeadershipChanged();
   }
 

@@ -26,6 +26,10 @@ public final class StoreDirectory {
   private static final Logger LOG = LoggerFactory.getLogger(StoreDirectory.class);
   private static final String CURRENT = "CURRENT";
   private static final String STORE_PREFIX = "store-";
+
+  /** Marks a store that was filled from a backup: no log can rebuild it from an empty one. */
+  private static final String RESTORED_MARKER = "restored";
+
   private static final CompactionFailpoints FAILPOINTS = new CompactionFailpoints();
 
   private final Path root;
@@ -54,6 +58,7 @@ public final class StoreDirectory {
     SnapshotFiles.delete(root);
     Files.createDirectories(root);
     writeCurrent(root, 1);
+    DurableFiles.writeAtomically(root.resolve(RESTORED_MARKER), "1\n");
     return root.resolve(STORE_PREFIX + 1);
   }
 
@@ -74,6 +79,10 @@ public final class StoreDirectory {
           MvccStore.openWithoutAutoCompaction(currentPath(), limits, member, FAILPOINTS);
       List<SnapshotFiles.SnapshotDir> received = SnapshotFiles.list(snapshots);
       if (received.isEmpty() || received.get(0).position().index() <= store.applied().index()) {
+        if (store.applied().index() < 0 && Files.exists(root.resolve(RESTORED_MARKER))) {
+          store.close();
+          throw new CorruptDataException("the store was restored from a backup, but is empty");
+        }
         return store;
       }
       LOG.atInfo()

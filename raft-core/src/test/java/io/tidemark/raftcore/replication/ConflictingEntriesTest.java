@@ -11,6 +11,9 @@ import io.tidemark.raftcore.ratis.RatisNode;
 import io.tidemark.raftcore.snapshot.ClusterSnapshotTest;
 import io.tidemark.raftcore.testing.FakeRaftPeer;
 import io.tidemark.raftcore.testing.TestCluster;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -48,6 +51,22 @@ final class ConflictingEntriesTest {
       assertEquals(4, disk.next.resend(4).getMatchIndex());
       assertEquals(4, disk.next.commit(4).getMatchIndex());
       assertEquals(4, follower.status().commitIndex());
+    }
+  }
+
+  /** Otherwise a crash right after the truncation would look like a loss of fsynced entries. */
+  @Test
+  void durableIndexIsLoweredBeforeTheLogIsTruncated() throws Exception {
+    try (StalledDisk disk = new StalledDisk(NO_ELECTION)) {
+      CompletableFuture<AppendEntriesReplyProto> reply = disk.replaceTail(9);
+      assertEquals(1, disk.durableIndex());
+
+      disk.resume();
+      assertEquals(4, reply.get().getMatchIndex());
+      assertEquals(4, disk.durableIndex());
+      disk.cluster.abort(0);
+      disk.cluster.start(0);
+      assertEquals(4, disk.durableIndex());
     }
   }
 
@@ -143,6 +162,16 @@ final class ConflictingEntriesTest {
       CompletableFuture<AppendEntriesReplyProto> first = next.append(1, 2, 4);
       TestCluster.await("the new entries", () -> next.hasEntry(4));
       return first;
+    }
+
+    long durableIndex() throws IOException {
+      Path file =
+          cluster
+              .directoryOf(0)
+              .resolve("member/raft")
+              .resolve(RatisNode.group(cluster.initialMemberConfig(0).clusterId()).toString())
+              .resolve("current/durable-index");
+      return ByteBuffer.wrap(Files.readAllBytes(file)).getLong(1);
     }
 
     void resume() {

@@ -55,12 +55,7 @@ public final class DivisionLog implements SnapshotMetrics.LogStats {
    */
   public void open(Opener opener) throws IOException {
     long persistedTerm = readPersistedTerm();
-    try {
-      opener.run();
-    } catch (IOException | RuntimeException e) {
-      throwIfCorrupt(e);
-      throw e;
-    }
+    opener.run();
     RaftLog log = division.getRaftLog();
     TermIndex last = log.getLastEntryTermIndex();
     while (last != null && last.getTerm() > persistedTerm) {
@@ -83,18 +78,6 @@ public final class DivisionLog implements SnapshotMetrics.LogStats {
   @Override
   public long writtenBytes() {
     return writtenBytes.sum();
-  }
-
-  /** The types of Ratis's exceptions don't tell a damaged log from any other failure to start. */
-  private void throwIfCorrupt(Exception failure) throws CorruptDataException {
-    try {
-      LogRecovery.verify(logDir);
-    } catch (CorruptDataException corrupt) {
-      corrupt.addSuppressed(failure);
-      throw corrupt;
-    } catch (IOException unreadable) {
-      failure.addSuppressed(unreadable);
-    }
   }
 
   @Override
@@ -128,6 +111,10 @@ public final class DivisionLog implements SnapshotMetrics.LogStats {
     try (Reader reader = Files.newBufferedReader(meta)) {
       properties.load(reader);
     }
-    return Long.parseLong(properties.getProperty("term", "-1"));
+    String term = properties.getProperty("term", "");
+    if (!term.matches("\\d{1,18}") || !properties.containsKey("votedFor")) {
+      throw new CorruptDataException(meta + " lacks the term or the vote");
+    }
+    return Long.parseLong(term);
   }
 }

@@ -17,13 +17,13 @@ import org.slf4j.LoggerFactory;
 /**
  * A file with the index up to which the Raft log was fsynced. A torn write and later damage to an
  * acknowledged entry can leave the same bytes in the log; only a record made after the fsync tells
- * them apart.
+ * them apart, and shows that the end of the log is missing.
  *
  * <p>The index is written after each fsync of the log and before the entries are acknowledged. It
  * is not fsynced itself, which would double the latency of a write. So it is exact after a process
  * crash, and after a power failure it is a lower bound, as old as the kernel's last writeback.
  *
- * <p>Thread-safe, by its own monitor. Blocks on the disk; called by the log worker.
+ * <p>Thread-safe, by its own monitor. Blocks on the disk.
  */
 public final class DurableIndexFile implements AutoCloseable {
   static final String FILE_NAME = "durable-index";
@@ -73,12 +73,19 @@ public final class DurableIndexFile implements AutoCloseable {
     write(index, false);
   }
 
-  /**
-   * Records an index that may be lower, and fsyncs it. Otherwise an older, higher index could
-   * survive a power failure and vouch for the torn entries that replace truncated ones.
-   */
-  public synchronized void reset(long index) throws IOException {
+  /** Records an index that may be lower, and fsyncs it. */
+  synchronized void reset(long index) throws IOException {
     write(index, true);
+  }
+
+  /**
+   * Makes sure that no higher index is on disk. Call before the log is truncated: after a crash, a
+   * higher index would make the truncated entries look lost.
+   */
+  public synchronized void lowerTo(long index) throws IOException {
+    if (read() > index) {
+      reset(index);
+    }
   }
 
   @GuardedBy("this")

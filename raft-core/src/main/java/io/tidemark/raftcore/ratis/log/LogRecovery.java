@@ -4,14 +4,16 @@ import io.tidemark.raftcore.snapshot.CorruptDataException;
 import io.tidemark.raftcore.snapshot.DurableFiles;
 import java.io.IOException;
 import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
-import java.util.Comparator;
 import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
+import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.server.raftlog.segmented.LogSegmentPath;
 import org.apache.ratis.server.storage.RaftStorage;
+import org.apache.ratis.thirdparty.com.google.protobuf.InvalidProtocolBufferException;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -26,7 +28,47 @@ public final class LogRecovery {
   private static final Pattern ANY_SEGMENT =
       Pattern.compile("log_(?:inprogress_)?(\\d+)(?:-\\d+)?");
 
+  /** The applied index of a store that was restored from a backup and has no log yet. */
+  private static final long RESTORED_INDEX = 1;
+
   private LogRecovery() {}
+
+  /**
+   * Checks that the log and the store together hold every entry that was fsynced, repairs what a
+   * crash may leave, and deletes the segments that are not needed. Reads the rest of the log.
+   *
+   * @param appliedIndex the store's position; negative if it has none
+   * @param retainedBytes see {@link #deleteAppliedSegments}
+   * @throws CorruptDataException if a check fails
+   */
+  public static void recover(RaftStorage storage, long appliedIndex, long retainedBytes)
+      throws IOException {
+    checkConfiguration(storage, appliedIndex);
+    long lastIndex = TornWriteRepair.repair(storage, appliedIndex);
+    deleteIfBehindStore(storage, lastIndex, appliedIndex);
+    checkNoGap(storage, appliedIndex);
+    deleteAppliedSegments(storage, appliedIndex, retainedBytes);
+    checkOlderSegments(storage);
+  }
+
+  /**
+   * Ratis saves each configuration that it applies, and silently falls back to the initial members
+   * if it cannot read the file. A member that began alone would then elect itself.
+   */
+  private static void checkConfiguration(RaftStorage storage, long appliedIndex)
+      throws IOException {
+    if (appliedIndex <= RESTORED_INDEX) {
+      return;
+    }
+    Path file = storage.getStorageDir().getCurrentDir().toPath().resolve("raft-meta.conf");
+    try {
+      if (!LogEntryProto.parseFrom(Files.readAllBytes(file)).hasConfigurationEntry()) {
+        throw new CorruptDataException(file + " holds no cluster configuration");
+      }
+    } catch (NoSuchFileException | InvalidProtocolBufferException e) {
+      throw new CorruptDataException(file + " is missing or invalid");
+    }
+  }
 
   /** The index of a segment's first entry, by its name. */
   static long firstIndex(Path segment) {
@@ -37,9 +79,10 @@ public final class LogRecovery {
     return Long.parseLong(name.group(1));
   }
 
-  /** Whether it is being written. */
-  static boolean isOpen(Path segment) {
-    return !CLOSED_SEGMENT.matcher(segment.getFileName().toString()).matches();
+  /** The index of a closed segment's last entry, by its name; -1 for the open segment. */
+  static long lastIndexByName(Path segment) {
+    Matcher closed = CLOSED_SEGMENT.matcher(segment.getFileName().toString());
+    return closed.matches() ? Long.parseLong(closed.group(2)) : -1;
   }
 
   /**
@@ -60,12 +103,12 @@ public final class LogRecovery {
   }
 
   /**
-   * Refuses a log that begins after the entry that the store needs next: files of the log or of the
-   * store are missing, and what was in them would be passed over.
+   * Refuses a log that begins after the entry that the store needs next, or lacks a segment: files
+   * of the log or of the store are missing, and what was in them would be passed over.
    *
    * @param appliedIndex the store's position; negative if it has none
    */
-  public static void checkNoGap(RaftStorage storage, long appliedIndex) throws IOException {
+  private static void checkNoGap(RaftStorage storage, long appliedIndex) throws IOException {
     List<LogSegmentPath> segments = LogSegmentPath.getLogSegmentPaths(storage);
     long first = segments.stream().mapToLong(s -> firstIndex(s.getPath())).min().orElse(0);
     if (first > appliedIndex + 1) {
@@ -75,38 +118,27 @@ public final class LogRecovery {
                   + " are missing",
               first, appliedIndex));
     }
+    for (int i = 1; i < segments.size(); i++) {
+      Path previous = segments.get(i - 1).getPath();
+      Path next = segments.get(i).getPath();
+      if (firstIndex(next) > lastIndexByName(previous) + 1) {
+        throw new CorruptDataException(
+            "log entries are missing between " + previous + " and " + next);
+      }
+    }
   }
 
   /**
-   * Checks the closed segments' checksums, and that no entry is missing between segments. Reads the
-   * whole log.
-   *
-   * @param logDir the directory with the segments
-   * @throws CorruptDataException if a check fails
+   * Checks the checksums of all segments but the newest. Ratis would accept a short segment, and
+   * delete an empty one.
    */
-  static void verify(Path logDir) throws IOException {
-    List<Path> segments;
-    try (Stream<Path> files = Files.list(logDir)) {
-      segments =
-          files
-              .filter(file -> ANY_SEGMENT.matcher(file.getFileName().toString()).matches())
-              .sorted(Comparator.comparingLong(LogRecovery::firstIndex))
-              .toList();
-    }
-    for (int i = 0; i < segments.size(); i++) {
-      Path segment = segments.get(i);
-      Matcher closed = CLOSED_SEGMENT.matcher(segment.getFileName().toString());
-      if (!closed.matches()) {
-        continue;
-      }
+  private static void checkOlderSegments(RaftStorage storage) throws IOException {
+    List<LogSegmentPath> segments = LogSegmentPath.getLogSegmentPaths(storage);
+    for (int i = 0; i + 1 < segments.size(); i++) {
+      Path segment = segments.get(i).getPath();
       SegmentScan scan = SegmentScan.of(Files.readAllBytes(segment), firstIndex(segment));
-      if (scan.tail() != SegmentScan.Tail.EMPTY
-          || scan.lastIndex() < Long.parseLong(closed.group(2))) {
+      if (scan.tail() != SegmentScan.Tail.EMPTY || scan.lastIndex() < lastIndexByName(segment)) {
         throw new CorruptDataException(scan.describe(segment));
-      }
-      if (i + 1 < segments.size() && firstIndex(segments.get(i + 1)) > scan.lastIndex() + 1) {
-        throw new CorruptDataException(
-            "log entries are missing between " + segment + " and " + segments.get(i + 1));
       }
     }
   }
@@ -114,19 +146,12 @@ public final class LogRecovery {
   /**
    * Deletes the log if the store contains all of it and more: a member died after it took in a
    * snapshot and before its log worker had dropped the log. Ratis would keep the open segment, and
-   * then refuse every entry for the gap before it, for ever. Blocks on the disk for reading one
-   * segment at most.
-   *
-   * @param appliedIndex the store's position
+   * then refuse every entry for the gap before it, for ever.
    */
-  public static void deleteIfBehindStore(RaftStorage storage, long appliedIndex)
+  private static void deleteIfBehindStore(RaftStorage storage, long last, long appliedIndex)
       throws IOException {
     List<LogSegmentPath> segments = LogSegmentPath.getLogSegmentPaths(storage);
-    if (segments.isEmpty()) {
-      return;
-    }
-    long last = lastIndex(segments);
-    if (last >= appliedIndex) {
+    if (segments.isEmpty() || last >= appliedIndex) {
       return;
     }
     LOG.atInfo()
@@ -143,8 +168,8 @@ public final class LogRecovery {
    *
    * @param appliedIndex the store's position
    */
-  public static void deleteAppliedSegments(
-      RaftStorage storage, long appliedIndex, long retainedBytes) throws IOException {
+  static void deleteAppliedSegments(RaftStorage storage, long appliedIndex, long retainedBytes)
+      throws IOException {
     List<LogSegmentPath> segments = LogSegmentPath.getLogSegmentPaths(storage);
     int deletableCount = segments.size();
     for (long newerBytes = 0; deletableCount > 0; deletableCount--) {
@@ -171,25 +196,5 @@ public final class LogRecovery {
     if (!segments.isEmpty()) {
       DurableFiles.fsyncDirectory(storage.getStorageDir().getCurrentDir().toPath());
     }
-  }
-
-  private static long lastIndex(List<LogSegmentPath> segments) throws IOException {
-    for (int i = segments.size() - 1; i >= 0; i--) {
-      Path segment = segments.get(i).getPath();
-      Matcher closed = CLOSED_SEGMENT.matcher(segment.getFileName().toString());
-      long last =
-          closed.matches() ? Long.parseLong(closed.group(2)) : lastIndexInOpenSegment(segment);
-      if (last >= 0) {
-        return last;
-      }
-    }
-    return -1;
-  }
-
-  /** Negative if there is no entry. {@link TornWriteRepair} has checked the segment before. */
-  private static long lastIndexInOpenSegment(Path openSegment) throws IOException {
-    long first = firstIndex(openSegment);
-    SegmentScan scan = SegmentScan.of(Files.readAllBytes(openSegment), first);
-    return scan.lastIndex() < first ? -1 : scan.lastIndex();
   }
 }

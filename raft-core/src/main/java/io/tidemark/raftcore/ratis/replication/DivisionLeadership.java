@@ -9,6 +9,7 @@ import org.apache.ratis.protocol.RaftPeer;
 import org.apache.ratis.server.DivisionInfo;
 import org.apache.ratis.server.RaftConfiguration;
 import org.apache.ratis.server.RaftServer;
+import org.apache.ratis.server.protocol.TermIndex;
 
 /** The leadership of a Ratis division. */
 public final class DivisionLeadership implements LeadershipView {
@@ -33,10 +34,21 @@ public final class DivisionLeadership implements LeadershipView {
     return info.isAlive() && info.isLeader();
   }
 
-  /** Whether this member has a vote and follows the leader of that term. */
+  /**
+   * Whether this member has a vote, follows the leader of that term, and has an entry of that term.
+   * The leader's requests then cause neither a change of term nor a truncation, which both fsync.
+   */
   public boolean isFollowerInTerm(long term) {
     DivisionInfo info = division.getInfo();
-    return info.isFollower() && info.getLeaderId() != null && info.getCurrentTerm() == term;
+    if (!info.isFollower() || info.getLeaderId() == null || info.getCurrentTerm() != term) {
+      return false;
+    }
+    try {
+      TermIndex last = division.getRaftLog().getLastEntryTermIndex();
+      return last != null && last.getTerm() == term;
+    } catch (IllegalStateException logClosed) {
+      return false;
+    }
   }
 
   /** This member's id as Ratis knows it. */

@@ -26,7 +26,8 @@ import org.jspecify.annotations.Nullable;
  * following anybody yet: it may have to wait for the end of its own election, which waits for the
  * network threads of the others, and these for theirs. The first message of a new leader goes there
  * too, since its term is fsynced. A stream belongs to one term, so it is handled inline once one of
- * its messages has shown that this is the member's current term.
+ * its messages has shown that this is the member's current term, and the log has an entry of that
+ * term: until then the log may be truncated, which fsyncs the durable index.
  */
 public final class InlineCallExecutorSupplier
     implements ServerCallExecutorSupplier, ServerInterceptor {

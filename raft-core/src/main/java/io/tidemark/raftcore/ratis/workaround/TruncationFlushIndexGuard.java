@@ -73,11 +73,37 @@ public final class TruncationFlushIndexGuard {
     }
   }
 
-  /** A cut is about to be queued. Thread: appending, under the log's lock. */
+  /**
+   * A truncation is about to be queued. Blocks on an fsync. Thread: appending, under the log's
+   * lock; never an event loop, which appends only to a log that already matches the leader's.
+   */
   public synchronized void onTruncateQueued(long firstIndex) {
     install(); // entries may come before the start has returned
     pendingTruncations.add(firstIndex);
     firstStaleIndex = Math.min(firstStaleIndex, firstIndex);
+    lowerDurableIndex(firstIndex - 1);
+  }
+
+  /** Synchronized so that a flush cannot undo what {@link #onTruncateQueued} has lowered. */
+  private synchronized void advanceDurableIndex(long index) {
+    try {
+      durableIndex.advance(Math.min(index, firstStaleIndex - 1));
+    } catch (IOException e) {
+      throw reportFatal(e);
+    }
+  }
+
+  private void lowerDurableIndex(long index) {
+    try {
+      durableIndex.lowerTo(index);
+    } catch (IOException e) {
+      throw reportFatal(e);
+    }
+  }
+
+  private UncheckedIOException reportFatal(IOException e) {
+    events.onFatalError("writing the log", e);
+    return new UncheckedIOException(e);
   }
 
   private synchronized void onTruncateDone() {
@@ -137,11 +163,7 @@ public final class TruncationFlushIndexGuard {
     @Override
     public boolean updateIncreasingly(long index, Consumer<Object> log) {
       if (index > flushed.get()) {
-        try {
-          durableIndex.advance(index); // first: the flush index lets entries be acknowledged
-        } catch (IOException e) {
-          throw reportFatal(e);
-        }
+        advanceDurableIndex(index); // first: the flush index lets entries be acknowledged
       }
       flushTracker.onFlushFinished();
       return flushed.updateIncreasingly(index, log);
@@ -150,21 +172,10 @@ public final class TruncationFlushIndexGuard {
     /** The end of a cut; or of a snapshot's install, during which none waits. */
     @Override
     public boolean setUnconditionally(long index, Consumer<Object> log) {
-      if (index < flushed.get()) {
-        try {
-          durableIndex.reset(index);
-        } catch (IOException e) {
-          throw reportFatal(e);
-        }
-      }
+      lowerDurableIndex(index);
       boolean changed = flushed.setUnconditionally(index, log);
       onTruncateDone();
       return changed;
-    }
-
-    private UncheckedIOException reportFatal(IOException e) {
-      events.onFatalError("writing the log", e);
-      return new UncheckedIOException(e);
     }
   }
 }

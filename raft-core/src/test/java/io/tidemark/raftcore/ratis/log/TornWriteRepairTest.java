@@ -5,11 +5,13 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import io.tidemark.raftcore.snapshot.CorruptDataException;
+import io.tidemark.raftcore.testing.EmptyRaftStorage;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.HexFormat;
+import org.apache.ratis.server.storage.RaftStorage;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -117,8 +119,26 @@ class TornWriteRepairTest {
   }
 
   @Test
-  void crashBetweenRaftsTruncationAndLoweringTheDurableIndex() throws IOException {
-    assertUnchanged(Arrays.copyOf(intact, lastRecordStart), LAST);
+  void rejectsLogThatEndsAtARecordBeforeTheDurableIndex() throws IOException {
+    byte[] shorter = Arrays.copyOf(intact, lastRecordStart);
+    assertRejected(shorter, LAST - 1, LAST);
+    assertArrayEquals(shorter, repair(shorter, LAST, LAST));
+  }
+
+  @Test
+  void reopensSegmentAfterCrashBetweenTruncationAndRename() throws IOException {
+    try (RaftStorage storage = EmptyRaftStorage.createIn(directory)) {
+      Path logDir = storage.getStorageDir().getCurrentDir().toPath();
+      byte[] truncated = Arrays.copyOf(intact, lastRecordStart);
+      Files.write(logDir.resolve("log_7-9"), truncated);
+      try (DurableIndexFile durable = new DurableIndexFile(logDir)) {
+        durable.advance(LAST);
+        assertThrows(CorruptDataException.class, () -> TornWriteRepair.repair(storage, FIRST));
+        durable.lowerTo(LAST - 1);
+      }
+      assertEquals(LAST - 1, TornWriteRepair.repair(storage, FIRST));
+      assertArrayEquals(truncated, Files.readAllBytes(logDir.resolve("log_inprogress_7")));
+    }
   }
 
   @Test

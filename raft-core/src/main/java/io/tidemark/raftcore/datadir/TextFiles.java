@@ -1,0 +1,26 @@
+package io.tidemark.raftcore.datadir;
+
+import io.tidemark.raftcore.snapshot.CorruptDataException;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+
+/** Reads the small text files of a data directory, each of which ends with a line feed. */
+final class TextFiles {
+  private TextFiles() {}
+
+  /**
+   * Returns at least one line.
+   *
+   * @throws IOException with the remedy, if the file is truncated
+   */
+  static List<String> readLines(Path file) throws IOException {
+    String text = Files.readString(file);
+    if (!text.endsWith("\n")) {
+      throw RecoveryAdvice.openFailure(
+          "the member's metadata", file, new CorruptDataException("the file is truncated"));
+    }
+    return text.lines().toList();
+  }
+}
