@@ -2,10 +2,13 @@ package io.tidemark.clusterconfig;
 
 import java.io.IOException;
 import java.io.Reader;
+import java.math.BigDecimal;
 import java.nio.file.Files;
 import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
 import java.util.Collection;
+import java.util.Iterator;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.stream.Collectors;
@@ -60,7 +63,9 @@ final class ConfigFileParser {
   void parse() {
     Object root;
     try (Reader reader = Files.newBufferedReader(Path.of(file))) {
-      root = new Yaml(new TimestampAsStringConstructor()).load(reader);
+      Iterator<Object> documents =
+          new Yaml(new TimestampAsStringConstructor()).loadAll(reader).iterator();
+      root = documents.hasNext() ? documents.next() : null;
     } catch (IOException | InvalidPathException e) {
       flags.addError("cannot read configuration file " + file + ": " + e);
       return;
@@ -75,7 +80,12 @@ final class ConfigFileParser {
       flags.addError("error parsing configuration file " + file + ": not a mapping");
       return;
     }
-    entries.forEach((key, value) -> parseTopLevelKey(String.valueOf(key), value));
+    entries.forEach((key, value) -> parseTopLevelKey(lowerCase(key), value));
+  }
+
+  /** Go matches keys without regard to case. */
+  private static String lowerCase(Object key) {
+    return String.valueOf(key).toLowerCase(Locale.ROOT);
   }
 
   private void parseTopLevelKey(String key, @Nullable Object value) {
@@ -85,7 +95,8 @@ final class ConfigFileParser {
       parseSecurityBlock(key, value, "peer-", PEER_KEYS);
     } else if (key.equals("discovery-config")) {
       parseDiscovery(key, value);
-    } else {
+    } else if (!key.equals("initial-cluster")
+        || !FlagRegistry.ETCD_DEFAULT_INITIAL_CLUSTER.equals(value)) {
       assign(key, key, value);
     }
   }
@@ -98,7 +109,7 @@ final class ConfigFileParser {
       String name = path.endsWith(".auth.token") ? path : "discovery-" + key;
       assign(path, key.startsWith("discovery-") ? key : name, value);
     } else if (value instanceof Map<?, ?> entries) {
-      entries.forEach((key, setting) -> parseDiscovery(path + "." + key, setting));
+      entries.forEach((key, setting) -> parseDiscovery(path + "." + lowerCase(key), setting));
     } else if (value != null) {
       flags.addError(path + " in " + file + ": not a mapping");
     }
@@ -115,7 +126,7 @@ final class ConfigFileParser {
     }
     entries.forEach(
         (inner, setting) -> {
-          String key = String.valueOf(inner);
+          String key = lowerCase(inner);
           assign(block + "." + key, names.getOrDefault(key, prefix + key), setting);
         });
   }
@@ -126,7 +137,8 @@ final class ConfigFileParser {
       flags.addHint("unrecognized key in " + file + ": " + displayKey);
       return;
     }
-    if (value == null) {
+    // The current name wins over the one with "experimental-".
+    if (value == null || (!name.equals(flag.name()) && flags.isSet(flag.name()))) {
       return;
     }
     if (value instanceof Map) {
@@ -146,7 +158,16 @@ final class ConfigFileParser {
     if (value instanceof Number number && flag.kind() == Flag.Kind.DURATION) {
       return number.longValue() + "ns";
     }
-    return String.valueOf(value);
+    if (value instanceof Double number && Double.isFinite(number)) {
+      // Helm renders large integers as 8.589934592e+09.
+      return BigDecimal.valueOf(number).stripTrailingZeros().toPlainString();
+    }
+    String text = String.valueOf(value);
+    if (flag.kind() == Flag.Kind.BOOL && text.matches("[yYnN]")) {
+      // Booleans in YAML 1.1 and for etcd, but not for SnakeYAML.
+      return String.valueOf(text.equalsIgnoreCase("y"));
+    }
+    return text;
   }
 
   /** A name or token that looks like a date would otherwise be reformatted, by time zone. */

@@ -17,6 +17,7 @@ final class FeatureGates {
 
   private static final Set<String> IGNORED_GATES =
       Set.of(
+          "AllBeta",
           "StopGRPCServiceOnDefrag",
           "LeaseCheckpoint",
           "LeaseCheckpointPersist",
@@ -51,6 +52,8 @@ final class FeatureGates {
     String flag = FLAG_BY_GATE.get(name);
     if (flag != null) {
       byFlag.put(flag, enabled.get());
+    } else if (name.equals("AllAlpha")) {
+      FLAG_BY_GATE.values().forEach(alpha -> byFlag.putIfAbsent(alpha, enabled.get()));
     } else if (IGNORED_GATES.contains(name)) {
       flags.addWarning("feature gate " + name + " is accepted but has no effect");
     } else {
@@ -65,7 +68,7 @@ final class FeatureGates {
       return flags.bool(flag);
     }
     if (flags.isSet(flag)) {
-      flags.addError("cannot specify both --feature-gates and --" + flag);
+      flags.addWarning("--feature-gates overrides --" + flag);
     }
     return gate;
   }

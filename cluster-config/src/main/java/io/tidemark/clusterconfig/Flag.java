@@ -1,6 +1,7 @@
 package io.tidemark.clusterconfig;
 
 import java.util.Locale;
+import java.util.Set;
 
 /**
  * One flag of the command line.
@@ -12,6 +13,8 @@ import java.util.Locale;
  * @param usage one line of help
  */
 record Flag(String name, Kind kind, String defaultValue, Support support, String usage) {
+  private static final Set<String> EMPTY_IS_DEFAULT =
+      Set.of("auto-compaction-retention", "log-format", "log-level", "metrics", "tls-min-version");
 
   /** Shapes of values. */
   enum Kind {
@@ -37,6 +40,11 @@ record Flag(String name, Kind kind, String defaultValue, Support support, String
     REJECTED,
     /** There is nothing here that it could set: a warning when it is set. */
     IGNORED
+  }
+
+  /** Whether etcd reads an empty value as the default. */
+  boolean isEmptyTheDefault() {
+    return kind == Kind.URLS || EMPTY_IS_DEFAULT.contains(name);
   }
 
   /** The name of the environment variable. */

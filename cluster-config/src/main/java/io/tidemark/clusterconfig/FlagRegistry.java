@@ -7,11 +7,34 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /** All flags by name, in the order of the help text. Immutable. */
 final class FlagRegistry {
   static final FlagRegistry INSTANCE = new FlagRegistry();
+
+  /** The value of {@code --initial-cluster} that etcd cannot tell from an absent one. */
+  static final String ETCD_DEFAULT_INITIAL_CLUSTER = "default=http://localhost:2380";
+
+  /** Flags of early etcd releases that etcd 3.7 still skips. A value needs an equals sign. */
+  static final Set<String> OBSOLETE_FLAGS =
+      Set.of(
+          "cluster-active-size",
+          "cluster-remove-delay",
+          "cluster-sync-interval",
+          "config",
+          "force",
+          "max-result-buffer",
+          "max-retry-attempts",
+          "peer-election-timeout",
+          "peer-heartbeat-interval",
+          "retry-interval",
+          "snapshot",
+          "test.coverprofile",
+          "test.outputdir",
+          "v",
+          "vv");
 
   private static final String EXPERIMENTAL_PREFIX = "experimental-";
 

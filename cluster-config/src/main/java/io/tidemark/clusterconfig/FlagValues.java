@@ -2,6 +2,7 @@ package io.tidemark.clusterconfig;
 
 import io.tidemark.clusterconfig.types.GoDuration;
 import io.tidemark.clusterconfig.types.Urls;
+import java.math.BigInteger;
 import java.net.URI;
 import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
@@ -13,6 +14,8 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -22,10 +25,14 @@ import org.jspecify.annotations.Nullable;
  * the other problems too. Confined to the start-up thread.
  */
 final class FlagValues {
+  /** An integer literal of Go, in lower case: sign, base prefix, digits. */
+  private static final Pattern INTEGER = Pattern.compile("([+-]?)(0x|0b|0o|0|)((?:_?[0-9a-f])+)");
+
   private final Map<String, Assignment> assignments = new LinkedHashMap<>();
   private final List<String> errors = new ArrayList<>();
   private final List<String> warnings = new ArrayList<>();
   private final List<String> hints = new ArrayList<>();
+  private boolean fromFile;
 
   /**
    * A value given by the user.
@@ -64,12 +71,22 @@ final class FlagValues {
   }
 
   void assign(String name, String value, String source) {
-    assignments.put(name, new Assignment(value, source));
+    boolean isDefault = value.isBlank() && flag(name).isEmptyTheDefault();
+    assignments.put(name, new Assignment(isDefault ? defaultOf(name) : value, source));
     // The JVM replaces the bytes of arguments and variables that it cannot decode.
     if (value.indexOf('\uFFFD') >= 0) {
       addInvalidValue(
           name, "not valid UTF-8, or the JVM's locale is not UTF-8 (set LC_ALL=C.UTF-8)");
     }
+  }
+
+  /** Records that the values come from a file, to which etcd applies fewer checks. */
+  void setFromFile() {
+    fromFile = true;
+  }
+
+  boolean isFromFile() {
+    return fromFile;
   }
 
   boolean isSet(String name) {
@@ -130,28 +147,72 @@ final class FlagValues {
   }
 
   long longInRange(String name, long min, long max) {
-    String text = string(name);
-    try {
-      long value = Long.decode(text);
-      if (value >= min && value <= max) {
-        return value;
-      }
-      addInvalidValue(name, "value out of range [" + min + ", " + max + "]");
-    } catch (NumberFormatException e) {
-      addInvalidValue(name, "parse error");
+    BigInteger value = integer(name);
+    if (value.bitLength() < Long.SIZE && value.longValue() >= min && value.longValue() <= max) {
+      return value.longValue();
     }
-    return Long.decode(defaultOf(name));
+    addInvalidValue(name, "value out of range [" + min + ", " + max + "]");
+    return Long.parseLong(defaultOf(name));
   }
 
+  /** A number from 0 for which anything above {@code max} is as good as {@code max}. */
+  long cappedAt(String name, long max) {
+    BigInteger value = parseInteger(string(name)).orElse(BigInteger.ZERO);
+    return value.compareTo(BigInteger.valueOf(max)) > 0 ? max : longInRange(name, 0, max);
+  }
+
+  /** Like {@link #cappedAt}, for a flag where 0 selects the default. */
+  long cappedOrDefault(String name, long max) {
+    long value = cappedAt(name, max);
+    return value == 0 ? Long.parseLong(defaultOf(name)) : value;
+  }
+
+  private BigInteger integer(String name) {
+    Optional<BigInteger> value = parseInteger(string(name));
+    if (value.isEmpty()) {
+      addInvalidValue(name, "parse error");
+    }
+    return value.orElseGet(() -> new BigInteger(defaultOf(name)));
+  }
+
+  private static Optional<BigInteger> parseInteger(String text) {
+    Matcher literal = INTEGER.matcher(text.toLowerCase(Locale.ROOT));
+    if (!literal.matches()) {
+      return Optional.empty();
+    }
+    int radix =
+        switch (literal.group(2)) {
+          case "0x" -> 16;
+          case "0o", "0" -> 8;
+          case "0b" -> 2;
+          default -> 10;
+        };
+    try {
+      return Optional.of(
+          new BigInteger(literal.group(1) + literal.group(3).replace("_", ""), radix));
+    } catch (NumberFormatException e) {
+      return Optional.empty();
+    }
+  }
+
+  /** As in etcd, a negative duration has the effect of zero. */
   Duration duration(String name) {
     Optional<Duration> value = GoDuration.parse(string(name));
     if (value.isEmpty()) {
       addInvalidValue(name, "parse error");
-    } else if (value.get().isNegative()) {
-      addInvalidValue(name, "must not be negative");
-      value = Optional.empty();
+      return defaultDuration(name);
     }
-    return value.orElseGet(() -> GoDuration.parse(defaultOf(name)).orElse(Duration.ZERO));
+    return value.get().isNegative() ? Duration.ZERO : value.get();
+  }
+
+  /** Like {@link #duration}, for a flag where zero selects the default. */
+  Duration durationOrDefault(String name) {
+    Duration value = duration(name);
+    return value.isZero() ? defaultDuration(name) : value;
+  }
+
+  private static Duration defaultDuration(String name) {
+    return GoDuration.parse(defaultOf(name)).orElseThrow();
   }
 
   /** Comma-separated texts, blanks dropped. */
@@ -171,7 +232,11 @@ final class FlagValues {
 
   /** One of the constants of an enum, spelled in lower case. */
   <E extends Enum<E>> E enumValue(String name, Class<E> type) {
-    String text = string(name);
+    return enumValue(name, string(name), type);
+  }
+
+  /** A constant that is derived from the flag's value. */
+  <E extends Enum<E>> E enumValue(String name, String text, Class<E> type) {
     for (E constant : type.getEnumConstants()) {
       if (constant.name().toLowerCase(Locale.ROOT).equals(text)) {
         return constant;
@@ -197,10 +262,14 @@ final class FlagValues {
   }
 
   private static String defaultOf(String name) {
+    return flag(name).defaultValue();
+  }
+
+  private static Flag flag(String name) {
     Flag flag = FlagRegistry.INSTANCE.find(name);
     if (flag == null) {
       throw new IllegalArgumentException("no such flag: " + name);
     }
-    return flag.defaultValue();
+    return flag;
   }
 }

@@ -24,6 +24,7 @@ final class FlagValuesLoader {
       readEnvironment(env);
       readArgs();
     } else {
+      flags.setFromFile();
       new ConfigFileParser(file, flags).parse();
       if (args.values().keySet().stream().anyMatch(name -> !name.equals("config-file"))) {
         flags.addWarning(
@@ -49,7 +50,10 @@ final class FlagValuesLoader {
               }
               Flag flag = known.get(variable.replace("ETCD_EXPERIMENTAL_", "ETCD_"));
               if (flag != null) {
-                flags.assign(flag.name(), value, variable);
+                // The current name wins over the one with EXPERIMENTAL_.
+                if (variable.equals(flag.envVarName()) || !flags.isSet(flag.name())) {
+                  flags.assign(flag.name(), value, variable);
+                }
               } else if (!NON_FLAG_ENV_VARS.contains(variable)) {
                 flags.addWarning("unrecognized environment variable: " + variable + "=" + value);
               }
@@ -62,6 +66,7 @@ final class FlagValuesLoader {
             (typedName, value) -> {
               Flag flag = FlagRegistry.INSTANCE.find(typedName);
               if (flag == null) {
+                flags.addWarning("--" + typedName + " is obsolete and has no effect");
                 return;
               }
               if (flags.isSet(flag.name()) && flags.source(flag.name()).equals(flag.envVarName())) {

@@ -10,7 +10,6 @@ import io.tidemark.clusterconfig.model.MemberUrls;
 import io.tidemark.clusterconfig.model.RaftConfig;
 import io.tidemark.clusterconfig.model.SecurityConfig;
 import io.tidemark.clusterconfig.model.TlsInfo;
-import io.tidemark.clusterconfig.types.GoDuration;
 import io.tidemark.clusterconfig.types.HostPort;
 import io.tidemark.clusterconfig.types.Urls;
 import java.net.URI;
@@ -18,20 +17,26 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
 
 /** Turns settings into records and has them checked. */
 final class MemberConfigFactory {
-  private static final Duration DEFAULT_PROGRESS_NOTIFY_INTERVAL = Duration.ofMinutes(10);
   private static final Duration MIN_PROGRESS_NOTIFY_INTERVAL = Duration.ofMillis(100);
   private static final long DEFAULT_QUOTA_BYTES = 2_147_483_648L;
-  private static final int DEFAULT_COMPACTION_BATCH_LIMIT = 500;
   private static final int MAX_COMPACTION_BATCH_LIMIT = 1_000_000; // a batch is built in the heap
   private static final long MIN_STORE_MEMORY_BYTES = 16L * 1024 * 1024;
-  private static final long DEFAULT_SNAPSHOT_COUNT = 10_000;
   private static final long MAX_UINT32 = 4_294_967_295L;
+  private static final int MAX_CERT_VALIDITY_YEARS = 1000;
+  private static final int MIN_BCRYPT_COST = 4;
+  private static final int MAX_BCRYPT_COST = 31;
+  private static final int DEFAULT_BCRYPT_COST = 10;
+  private static final long MAX_RETENTION_HOURS = Duration.ofNanos(Long.MAX_VALUE).toHours();
+  private static final Map<String, String> LOG_LEVEL_ALIASES =
+      Map.of("warning", "warn", "dpanic", "panic");
 
   private final FlagValues flags;
   private final List<String> malformedClusterEntries = new ArrayList<>();
@@ -53,13 +58,16 @@ final class MemberConfigFactory {
     String name = flags.string("name");
     List<URI> listenClient = flags.urls("listen-client-urls");
     List<URI> listenPeer = flags.urls("listen-peer-urls");
-    Map<String, List<URI>> cluster =
-        Urls.parseInitialCluster(flags.string("initial-cluster"), malformedClusterEntries);
+    String clusterText = flags.string("initial-cluster");
+    if (clusterText.equals(FlagRegistry.ETCD_DEFAULT_INITIAL_CLUSTER) && !name.equals("default")) {
+      clusterText = ""; // As in etcd: sample files keep this value when the name is changed.
+    }
+    Map<String, List<URI>> cluster = Urls.parseInitialCluster(clusterText, malformedClusterEntries);
     List<URI> advertisePeer = flags.urls("initial-advertise-peer-urls");
     if (!advertisePeer.equals(cluster.get(name))) {
       advertisePeer = withDefaultHost("initial-advertise-peer-urls", advertisePeer, listenPeer);
     }
-    if (flags.string("initial-cluster").isEmpty()) {
+    if (clusterText.isEmpty()) {
       cluster = Map.of(name, advertisePeer);
     }
     MemberUrls urls =
@@ -129,8 +137,10 @@ final class MemberConfigFactory {
   private LoggingConfig logging() {
     List<String> outputs =
         flags.list("log-outputs").stream().map(this::logOutput).distinct().toList();
+    String level = flags.string("log-level").toLowerCase(Locale.ROOT);
     return new LoggingConfig(
-        flags.enumValue("log-level", LoggingConfig.Level.class),
+        flags.enumValue(
+            "log-level", LOG_LEVEL_ALIASES.getOrDefault(level, level), LoggingConfig.Level.class),
         flags.enumValue("log-format", LoggingConfig.Format.class),
         outputs,
         LogRotationConfig.read(flags, outputs));
@@ -148,7 +158,6 @@ final class MemberConfigFactory {
   }
 
   private RaftConfig raft() {
-    long snapshotCount = flags.longInRange("snapshot-count", 0, Long.MAX_VALUE);
     boolean unsafeNoFsync = flags.bool("unsafe-no-fsync");
     if (unsafeNoFsync) {
       flags.addWarning("--unsafe-no-fsync is set: a power failure can lose acknowledged writes");
@@ -156,34 +165,31 @@ final class MemberConfigFactory {
     return new RaftConfig(
         flags.intInRange("heartbeat-interval", 0, Integer.MAX_VALUE),
         flags.intInRange("election-timeout", 0, Integer.MAX_VALUE),
-        snapshotCount == 0 ? DEFAULT_SNAPSHOT_COUNT : snapshotCount,
-        flags.longInRange("snapshot-catchup-entries", 0, Long.MAX_VALUE),
+        flags.cappedOrDefault("snapshot-count", Long.MAX_VALUE),
+        flags.cappedAt("snapshot-catchup-entries", Long.MAX_VALUE),
         unsafeNoFsync);
   }
 
   private MemberLimits limits() {
     long quota = flags.longInRange("quota-backend-bytes", Long.MIN_VALUE, Long.MAX_VALUE);
-    int batchLimit = flags.intInRange("compaction-batch-limit", 0, MAX_COMPACTION_BATCH_LIMIT);
+    long streams = flags.longInRange("max-concurrent-streams", 0, MAX_UINT32);
     return new MemberLimits(
         quota == 0 ? DEFAULT_QUOTA_BYTES : Math.max(quota, -1),
         flags.longInRange("store-memory-bytes", MIN_STORE_MEMORY_BYTES, Long.MAX_VALUE),
-        batchLimit == 0 ? DEFAULT_COMPACTION_BATCH_LIMIT : batchLimit,
+        (int) flags.cappedOrDefault("compaction-batch-limit", MAX_COMPACTION_BATCH_LIMIT),
         flags.duration("compaction-sleep-interval"),
-        flags.intInRange("max-txn-ops", 0, Integer.MAX_VALUE),
+        (int) flags.cappedAt("max-txn-ops", Integer.MAX_VALUE),
         flags.intInRange("max-request-bytes", 1, MemberLimits.MAX_REQUEST_BYTES_LIMIT),
-        flags.longInRange("max-concurrent-streams", 1, MAX_UINT32),
-        flags.intInRange("max-learners", 0, Integer.MAX_VALUE),
+        streams == 0 ? MAX_UINT32 : streams,
+        (int) flags.cappedAt("max-learners", Integer.MAX_VALUE),
         progressInterval(),
         flags.duration("warning-apply-duration"),
-        flags.duration("warning-unary-request-duration"));
+        flags.durationOrDefault("warning-unary-request-duration"));
   }
 
   /** As in etcd: too short a pause is made longer, and none is the usual one. */
   private Duration progressInterval() {
-    Duration configured = flags.duration("watch-progress-notify-interval");
-    if (configured.isZero()) {
-      return DEFAULT_PROGRESS_NOTIFY_INTERVAL;
-    }
+    Duration configured = flags.durationOrDefault("watch-progress-notify-interval");
     if (configured.compareTo(MIN_PROGRESS_NOTIFY_INTERVAL) < 0) {
       flags.addWarning("--watch-progress-notify-interval is too short, 100ms is used");
       return MIN_PROGRESS_NOTIFY_INTERVAL;
@@ -195,18 +201,26 @@ final class MemberConfigFactory {
     AutoCompactionConfig.Mode mode =
         flags.enumValue("auto-compaction-mode", AutoCompactionConfig.Mode.class);
     String retention = flags.string("auto-compaction-retention");
-    long revisions = 0;
-    Duration period = Duration.ZERO;
-    if (mode == AutoCompactionConfig.Mode.REVISION) {
-      // Unlike the numeric flags, this one is decimal even with a leading zero.
-      revisions =
-          retention.matches("\\d{1,18}")
-              ? Long.parseLong(retention)
-              : flags.longInRange("auto-compaction-retention", 0, Long.MAX_VALUE);
-    } else if (!retention.isEmpty()) {
-      period = parseRetentionPeriod(retention);
+    // Unlike the numeric flags, this one is decimal even with a leading zero.
+    OptionalLong number =
+        retention.matches("\\+?\\d{1,18}")
+            ? OptionalLong.of(Long.parseLong(retention))
+            : OptionalLong.empty();
+    if (mode == AutoCompactionConfig.Mode.PERIODIC) {
+      Duration period =
+          number.isPresent()
+              ? Duration.ofHours(Math.min(number.getAsLong(), MAX_RETENTION_HOURS))
+              : flags.duration("auto-compaction-retention");
+      return new AutoCompactionConfig(mode, 0, period);
     }
-    return new AutoCompactionConfig(mode, revisions, period);
+    long revisions = number.orElseGet(() -> flags.duration("auto-compaction-retention").toNanos());
+    if (number.isEmpty() && revisions > 0) {
+      flags.addWarning(
+          "--auto-compaction-retention=%s keeps %s revisions; for a duration, set"
+                  .formatted(retention, revisions)
+              + " --auto-compaction-mode=periodic");
+    }
+    return new AutoCompactionConfig(mode, revisions, Duration.ZERO);
   }
 
   private CorruptionCheckConfig corruption() {
@@ -218,17 +232,6 @@ final class MemberConfigFactory {
         gates.isEnabled("compact-hash-check-enabled") ? afterCompaction : Duration.ZERO);
   }
 
-  private Duration parseRetentionPeriod(String retention) {
-    Optional<Duration> period =
-        retention.matches("\\d{1,6}")
-            ? Optional.of(Duration.ofHours(Long.parseLong(retention)))
-            : GoDuration.parse(retention);
-    if (period.isEmpty() || period.get().isNegative()) {
-      flags.addInvalidValue("auto-compaction-retention", "neither hours nor a duration");
-    }
-    return period.orElse(Duration.ZERO);
-  }
-
   private SecurityConfig security() {
     return new SecurityConfig(
         tls("", "client-"),
@@ -236,10 +239,21 @@ final class MemberConfigFactory {
         flags.list("cipher-suites"),
         flags.string("tls-min-version"),
         flags.string("tls-max-version"),
-        flags.intInRange("self-signed-cert-validity", 1, 1000),
+        (int) flags.cappedOrDefault("self-signed-cert-validity", MAX_CERT_VALIDITY_YEARS),
         flags.string("auth-token"),
-        Duration.ofSeconds(flags.longInRange("auth-token-ttl", 1, Integer.MAX_VALUE)),
-        flags.intInRange("bcrypt-cost", 4, 31));
+        Duration.ofSeconds(flags.cappedOrDefault("auth-token-ttl", Integer.MAX_VALUE)),
+        bcryptCost());
+  }
+
+  private int bcryptCost() {
+    int cost = (int) flags.cappedAt("bcrypt-cost", Integer.MAX_VALUE);
+    if (cost >= MIN_BCRYPT_COST && cost <= MAX_BCRYPT_COST) {
+      return cost;
+    }
+    flags.addWarning(
+        "--bcrypt-cost is outside [%s, %s]; using %s"
+            .formatted(MIN_BCRYPT_COST, MAX_BCRYPT_COST, DEFAULT_BCRYPT_COST));
+    return DEFAULT_BCRYPT_COST;
   }
 
   /** The client side spells some of its flags without a prefix, some with {@code client-}. */
@@ -261,7 +275,7 @@ final class MemberConfigFactory {
   private HttpConfig http() {
     String metrics = flags.string("metrics");
     if (!metrics.equals("basic") && !metrics.equals("extensive")) {
-      flags.addInvalidValue("metrics", "must be one of basic, extensive");
+      flags.addWarning("--metrics is neither basic nor extensive; using basic");
     }
     return new HttpConfig(
         flags.list("cors"),

@@ -35,6 +35,10 @@ final class MemberConfigValidator {
 
   /** Runs all checks, given what could not be parsed in {@code --initial-cluster}. */
   void validate(List<String> malformedClusterEntries) {
+    if (config.name().isEmpty()) {
+      // An empty name marks a member that was added but has not started.
+      flags.addError("--name must not be empty");
+    }
     checkTiming();
     checkUrls();
     checkBootstrapMethod();
@@ -46,7 +50,7 @@ final class MemberConfigValidator {
   /** The flag has no effect, but {@code not-yet} would ask for a v2 API. */
   private void checkV2Deprecation() {
     String stage = flags.string("v2-deprecation");
-    if (!V2_DEPRECATION_STAGES.contains(stage)) {
+    if (!flags.isFromFile() && !V2_DEPRECATION_STAGES.contains(stage)) {
       flags.addInvalidValue(
           "v2-deprecation", "invalid value \"" + stage + "\"; there is no v2 API, remove the flag");
     }
@@ -96,12 +100,9 @@ final class MemberConfigValidator {
                 + url);
       }
     }
-    checkNotEmpty("listen-client-urls");
-    checkNotEmpty("listen-peer-urls");
-    checkNotEmpty("initial-advertise-peer-urls");
-    boolean advertised = !urls.advertiseClient().isEmpty();
-    if (flags.isSet("listen-client-urls")
-        && (!flags.isSet("advertise-client-urls") || !advertised)) {
+    if (!flags.isFromFile()
+        && flags.isSet("listen-client-urls")
+        && !flags.isSet("advertise-client-urls")) {
       flags.addError(
           "--advertise-client-urls is required when --listen-client-urls is set explicitly");
     }
@@ -120,12 +121,6 @@ final class MemberConfigValidator {
       if (!Urls.isUnix(url) && HostPort.of(url).host().isEmpty()) {
         flags.addInvalidValue(flag, "unexpected empty host (" + url + ")");
       }
-    }
-  }
-
-  private void checkNotEmpty(String flag) {
-    if (flags.string(flag).isBlank()) {
-      flags.addError("--" + flag + " must not be empty");
     }
   }
 

@@ -50,7 +50,9 @@ record ParsedArgs(
         continue;
       }
       Flag flag = FlagRegistry.INSTANCE.find(name);
-      if (flag == null) {
+      if (FlagRegistry.OBSOLETE_FLAGS.contains(name)) {
+        values.put(name, "");
+      } else if (flag == null) {
         errors.add("flag provided but not defined: -" + name);
         // What follows without a dash was meant as its value.
         at = equals < 0 && at < args.length && !args[at].startsWith("-") ? at + 1 : at;

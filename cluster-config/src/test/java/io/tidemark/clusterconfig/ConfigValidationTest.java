@@ -39,7 +39,7 @@ class ConfigValidationTest {
     assertEquals(
         List.of(
             "invalid value \"4294967296\" for flag -max-concurrent-streams:"
-                + " value out of range [1, 4294967295]"),
+                + " value out of range [0, 4294967295]"),
         ConfigTestUtils.errors("--max-concurrent-streams=4294967296"));
     assertEquals(
         List.of(
@@ -52,10 +52,6 @@ class ConfigValidationTest {
     assertEquals(
         List.of("invalid value \"X=true\" for flag -feature-gates: unrecognized feature gate: X"),
         ConfigTestUtils.errors("--feature-gates=X=true"));
-    assertEquals(
-        List.of("cannot specify both --feature-gates and --initial-corrupt-check"),
-        ConfigTestUtils.errors(
-            "--feature-gates=InitialCorruptCheck=true", "--initial-corrupt-check"));
   }
 
   @Test
@@ -101,9 +97,6 @@ class ConfigValidationTest {
             "invalid value \"http://:1\" for flag -advertise-client-urls:"
                 + " unexpected empty host (http://:1)"),
         ConfigTestUtils.errors("--advertise-client-urls=http://:1"));
-    assertEquals(
-        List.of("--listen-peer-urls must not be empty"),
-        ConfigTestUtils.errors("--listen-peer-urls="));
   }
 
   @Test

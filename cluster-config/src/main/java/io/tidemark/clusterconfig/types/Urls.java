@@ -6,6 +6,7 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
@@ -38,7 +39,9 @@ public final class Urls {
   private static @Nullable URI parseOne(String text, List<String> errors) {
     URI url;
     try {
-      url = new URI(text);
+      // Go reads the scheme in any case.
+      int colon = Math.max(0, text.indexOf(':'));
+      url = new URI(text.substring(0, colon).toLowerCase(Locale.ROOT) + text.substring(colon));
     } catch (URISyntaxException e) {
       errors.add("parse \"" + text + "\": " + e.getReason());
       return null;
