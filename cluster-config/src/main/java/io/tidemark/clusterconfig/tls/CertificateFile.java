@@ -1,8 +1,10 @@
 package io.tidemark.clusterconfig.tls;
 
+import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.math.BigInteger;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
@@ -12,25 +14,50 @@ import java.security.cert.CertificateFactory;
 import java.security.cert.X509CRL;
 import java.security.cert.X509CRLEntry;
 import java.security.cert.X509Certificate;
+import java.util.ArrayList;
+import java.util.Base64;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Set;
+import java.util.regex.Pattern;
 
-/** Reads certificates, and lists of revoked ones, from PEM or DER files. Blocks on them. */
+/** Reads certificates and certificate revocation lists. Blocks on the files. */
 public final class CertificateFile {
+  private static final Pattern PEM_BLOCK =
+      Pattern.compile("-----BEGIN ((?:X509 )?CERTIFICATE)-----([^-]*)-----END \\1-----");
+
   private CertificateFile() {}
 
-  /** All certificates of a file in their order; at least one. */
+  /**
+   * All certificates of a PEM file in their order; at least one. Other blocks, such as the private
+   * key, and text between the blocks are skipped.
+   */
   public static X509Certificate[] read(Path file) throws IOException, CertificateException {
-    try (InputStream in = Files.newInputStream(file)) {
-      X509Certificate[] chain =
-          CertificateFactory.getInstance("X.509")
-              .generateCertificates(in)
-              .toArray(new X509Certificate[0]);
-      if (chain.length == 0) {
-        throw new CertificateException("no certificate in " + file);
+    List<X509Certificate> certificates = new ArrayList<>();
+    for (String block : pemBlocks(file)) {
+      try {
+        certificates.add(parse(block));
+      } catch (CertificateException | IllegalArgumentException e) {
+        throw new CertificateException(
+            "malformed certificate in " + file + ": " + e.getMessage(), e);
       }
-      return chain;
     }
+    if (certificates.isEmpty()) {
+      throw new CertificateException("no certificate in " + file + "; it must be in PEM format");
+    }
+    return certificates.toArray(new X509Certificate[0]);
+  }
+
+  /** The Base64 text of each certificate. */
+  static List<String> pemBlocks(Path file) throws IOException {
+    String text = new String(Files.readAllBytes(file), StandardCharsets.ISO_8859_1);
+    return PEM_BLOCK.matcher(text).results().map(block -> block.group(2)).toList();
+  }
+
+  static X509Certificate parse(String base64) throws CertificateException {
+    return (X509Certificate)
+        CertificateFactory.getInstance("X.509")
+            .generateCertificate(new ByteArrayInputStream(Base64.getMimeDecoder().decode(base64)));
   }
 
   /** Serial numbers of all certificates that a file's lists revoke. */

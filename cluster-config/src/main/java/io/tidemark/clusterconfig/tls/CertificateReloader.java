@@ -8,7 +8,6 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.attribute.FileTime;
 import java.security.GeneralSecurityException;
-import java.security.KeyStore;
 import java.security.PrivateKey;
 import java.security.cert.X509Certificate;
 import java.util.ArrayList;
@@ -18,11 +17,8 @@ import java.util.Set;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
-import javax.net.ssl.TrustManager;
-import javax.net.ssl.TrustManagerFactory;
 import javax.net.ssl.X509ExtendedKeyManager;
 import javax.net.ssl.X509ExtendedTrustManager;
-import org.jspecify.annotations.Nullable;
 
 /**
  * The certificates of one port as their files are now, so that they can be renewed, and others
@@ -156,37 +152,16 @@ public final class CertificateReloader implements AutoCloseable {
     Path crlFile = files.crlFile();
     Set<BigInteger> revoked =
         crlFile == null ? Set.of() : CertificateFile.readRevokedSerials(crlFile);
+    Path caFile = files.trustedCaFile();
+    List<X509Certificate> cas = caFile == null ? List.of() : List.of(CertificateFile.read(caFile));
     return new ReloadingTrustManager.Policy(
-        files.autoTls() && files.trustedCaFile() == null
-            ? new InsecureTrustManager()
-            : createTrustManager(files.trustedCaFile()),
+        caFile == null && files.autoTls()
+            ? null
+            : new CertificateVerifier(caFile == null ? SystemRoots.read(System.getenv()) : cas),
+        cas,
         revoked,
         files.allowedCommonNames(),
         files.allowedHostnames());
-  }
-
-  /** Without a file: the authorities that this machine trusts. */
-  private static X509ExtendedTrustManager createTrustManager(@Nullable Path file)
-      throws IOException, GeneralSecurityException {
-    TrustManagerFactory factory =
-        TrustManagerFactory.getInstance(TrustManagerFactory.getDefaultAlgorithm());
-    factory.init(file == null ? null : createTrustStore(CertificateFile.read(file)));
-    for (TrustManager manager : factory.getTrustManagers()) {
-      if (manager instanceof X509ExtendedTrustManager extended) {
-        return extended;
-      }
-    }
-    throw new GeneralSecurityException("this JDK checks no certificates");
-  }
-
-  private static KeyStore createTrustStore(X509Certificate[] trustedCas)
-      throws IOException, GeneralSecurityException {
-    KeyStore store = KeyStore.getInstance(KeyStore.getDefaultType());
-    store.load(null, null);
-    for (int i = 0; i < trustedCas.length; i++) {
-      store.setCertificateEntry("authority-" + i, trustedCas[i]);
-    }
-    return store;
   }
 
   private List<FileTime> readModifiedTimes() throws IOException {

@@ -2,10 +2,7 @@ package io.tidemark.clusterconfig.tls;
 
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
-import java.security.cert.CertPathBuilderException;
-import java.security.cert.CertPathValidatorException;
 import java.security.cert.CertificateException;
-import java.security.cert.PKIXReason;
 import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -50,20 +47,11 @@ public enum HandshakeFailureLogger {
         .log(message);
   }
 
-  /** The two most common causes have Go's text, which runbooks search for. */
+  /** The most common causes have Go's text, which runbooks search for. */
   private static String describe(Throwable cause) {
     String text = String.valueOf(cause.getMessage());
     if (text.contains("Empty client certificate chain")) {
       return "tls: client didn't provide a certificate";
-    }
-    for (Throwable inner = cause; inner != null; inner = inner.getCause()) {
-      if (inner instanceof CertPathBuilderException
-          || (inner instanceof CertPathValidatorException invalid
-              && (invalid.getReason() == PKIXReason.NO_TRUST_ANCHOR
-                  || invalid.getReason()
-                      == CertPathValidatorException.BasicReason.INVALID_SIGNATURE))) {
-        return "tls: failed to verify certificate: x509: certificate signed by unknown authority";
-      }
     }
     // Newer JDKs put the alert in front of the message of the certificate check.
     return "tls: "

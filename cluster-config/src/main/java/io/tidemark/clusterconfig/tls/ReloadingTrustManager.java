@@ -1,5 +1,6 @@
 package io.tidemark.clusterconfig.tls;
 
+import io.tidemark.clusterconfig.tls.CertificateVerifier.Usage;
 import java.math.BigInteger;
 import java.net.Socket;
 import java.security.cert.CertificateException;
@@ -7,24 +8,28 @@ import java.security.cert.X509Certificate;
 import java.util.List;
 import java.util.Set;
 import javax.net.ssl.SSLEngine;
+import javax.net.ssl.SSLSocket;
 import javax.net.ssl.X509ExtendedTrustManager;
+import org.jspecify.annotations.Nullable;
 
 /**
- * Whom a port believes: certificates that its authorities signed, that are not revoked and carry an
- * allowed name. The rules may be replaced at any time; each check uses those of its moment.
- * Thread-safe.
+ * Accepts certificates that chain to a trusted CA, are not revoked and have an allowed name; a
+ * server's must also match the host that was dialed. The policy may be replaced at any time, and
+ * each check uses one policy throughout. Thread-safe.
  */
 final class ReloadingTrustManager extends X509ExtendedTrustManager {
   /**
-   * The rules.
+   * What a certificate is checked against.
    *
-   * @param delegate the check of the signatures
+   * @param verifier verifies the chain; null skips that and the host name check, for auto TLS
+   * @param acceptedIssuers the CAs that a certificate request names
    * @param revokedSerials serial numbers
    * @param allowedCommonNames one of them must be the subject's; empty = any
    * @param allowedHostnames one of them must be an alternative name; empty = any
    */
   record Policy(
-      X509ExtendedTrustManager delegate,
+      @Nullable CertificateVerifier verifier,
+      List<X509Certificate> acceptedIssuers,
       Set<BigInteger> revokedSerials,
       List<String> allowedCommonNames,
       List<String> allowedHostnames) {}
@@ -42,55 +47,62 @@ final class ReloadingTrustManager extends X509ExtendedTrustManager {
   @Override
   public void checkClientTrusted(X509Certificate[] chain, String type, SSLEngine engine)
       throws CertificateException {
-    Policy current = policy;
-    current.delegate().checkClientTrusted(chain, type, engine);
-    check(chain, current);
+    checkClientTrusted(chain, type);
   }
 
   @Override
   public void checkClientTrusted(X509Certificate[] chain, String type, Socket socket)
       throws CertificateException {
-    Policy current = policy;
-    current.delegate().checkClientTrusted(chain, type, socket);
-    check(chain, current);
+    checkClientTrusted(chain, type);
   }
 
   @Override
   public void checkClientTrusted(X509Certificate[] chain, String type) throws CertificateException {
-    Policy current = policy;
-    current.delegate().checkClientTrusted(chain, type);
-    check(chain, current);
+    check(chain, Usage.CLIENT_AUTH, null, policy);
   }
 
   @Override
   public void checkServerTrusted(X509Certificate[] chain, String type, SSLEngine engine)
       throws CertificateException {
-    Policy current = policy;
-    current.delegate().checkServerTrusted(chain, type, engine);
-    check(chain, current);
+    check(chain, Usage.SERVER_AUTH, dialedHost(engine.getPeerHost()), policy);
   }
 
   @Override
   public void checkServerTrusted(X509Certificate[] chain, String type, Socket socket)
       throws CertificateException {
-    Policy current = policy;
-    current.delegate().checkServerTrusted(chain, type, socket);
-    check(chain, current);
+    String host = dialedHost(((SSLSocket) socket).getHandshakeSession().getPeerHost());
+    check(chain, Usage.SERVER_AUTH, host, policy);
   }
 
   @Override
   public void checkServerTrusted(X509Certificate[] chain, String type) throws CertificateException {
-    Policy current = policy;
-    current.delegate().checkServerTrusted(chain, type);
-    check(chain, current);
+    check(chain, Usage.SERVER_AUTH, null, policy);
   }
 
   @Override
   public X509Certificate[] getAcceptedIssuers() {
-    return policy.delegate().getAcceptedIssuers();
+    return policy.acceptedIssuers().toArray(new X509Certificate[0]);
   }
 
-  private static void check(X509Certificate[] chain, Policy policy) throws CertificateException {
+  /**
+   * gRPC leaves the port on a host that {@link java.net.URI} cannot parse, such as {@code etcd_1}.
+   * An unknown host matches no certificate.
+   */
+  private static String dialedHost(@Nullable String peerHost) {
+    return peerHost == null ? "" : peerHost.replaceFirst("^([^:]+):\\d+$", "$1");
+  }
+
+  private static void check(
+      X509Certificate[] chain, Usage usage, @Nullable String host, Policy policy)
+      throws CertificateException {
+    CertificateVerifier verifier = policy.verifier();
+    if (verifier != null) {
+      verifier.verify(chain, usage);
+      if (host != null && !SubjectNames.matchesHost(chain[0], host)) {
+        throw CertificateVerifier.failure(
+            "certificate is not valid for " + host + "; add it to the subject alternative names");
+      }
+    }
     for (X509Certificate certificate : chain) {
       if (policy.revokedSerials().contains(certificate.getSerialNumber())) {
         throw new CertificateException(

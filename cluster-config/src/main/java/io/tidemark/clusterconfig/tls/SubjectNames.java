@@ -2,12 +2,10 @@ package io.tidemark.clusterconfig.tls;
 
 import java.net.InetAddress;
 import java.net.UnknownHostException;
-import java.security.cert.CertificateParsingException;
 import java.security.cert.X509Certificate;
-import java.util.Collection;
 import java.util.List;
-import java.util.Locale;
 import java.util.Optional;
+import java.util.regex.Pattern;
 import javax.naming.NamingException;
 import javax.naming.directory.Attribute;
 import javax.naming.ldap.LdapName;
@@ -16,8 +14,8 @@ import javax.security.auth.x500.X500Principal;
 
 /** Whom a certificate speaks for. */
 public final class SubjectNames {
-  private static final int SAN_DNS_NAME = 2;
-  private static final int SAN_IP_ADDRESS = 7;
+  private static final String OCTET = "(25[0-5]|2[0-4]\\d|1?\\d?\\d)";
+  private static final Pattern IPV4 = Pattern.compile(OCTET + "(\\." + OCTET + "){3}");
 
   private SubjectNames() {}
 
@@ -49,46 +47,25 @@ public final class SubjectNames {
   }
 
   /**
-   * Whether one of its alternative names is this host name or address. As in Go, the common name
-   * doesn't count, and a star stands for one whole first label.
+   * Whether a subject alternative name matches this host name or IP address. As in Go, the common
+   * name does not count. No name is resolved.
    */
   static boolean matchesHost(X509Certificate certificate, String host) {
     try {
-      Collection<List<?>> names = certificate.getSubjectAlternativeNames();
-      return names != null && names.stream().anyMatch(name -> matches(name, host));
-    } catch (CertificateParsingException e) {
+      List<GeneralName> names = GeneralName.subjectAltNames(certificate);
+      if (!isIpLiteral(host)) {
+        return names.stream().anyMatch(name -> name.matchesDnsName(host));
+      }
+      // In brackets, a malformed IPv6 address is an error instead of a name to resolve.
+      String literal = host.contains(":") && !host.startsWith("[") ? "[" + host + "]" : host;
+      byte[] address = InetAddress.getByName(literal).getAddress();
+      return names.stream().anyMatch(name -> name.matchesAddress(address));
+    } catch (IllegalArgumentException | UnknownHostException malformed) {
       return false;
     }
   }
 
-  private static boolean matches(List<?> name, String host) {
-    return switch ((Integer) name.get(0)) {
-      case SAN_DNS_NAME -> matchesDns((String) name.get(1), host);
-      case SAN_IP_ADDRESS -> isIpLiteral(host) && isSameAddress((String) name.get(1), host);
-      default -> false;
-    };
-  }
-
-  private static boolean matchesDns(String pattern, String host) {
-    String lowerPattern = pattern.toLowerCase(Locale.ROOT);
-    String lowerHost = host.toLowerCase(Locale.ROOT);
-    int dot = lowerHost.indexOf('.');
-    return lowerPattern.equals(lowerHost)
-        || (lowerPattern.startsWith("*.")
-            && dot > 0
-            && lowerPattern.substring(1).equals(lowerHost.substring(dot)));
-  }
-
-  /** Only literals: no name is looked up. */
-  private static boolean isIpLiteral(String host) {
-    return host.indexOf(':') >= 0 || host.matches("[0-9.]+");
-  }
-
-  private static boolean isSameAddress(String one, String other) {
-    try {
-      return InetAddress.getByName(one).equals(InetAddress.getByName(other));
-    } catch (UnknownHostException e) {
-      return false;
-    }
+  static boolean isIpLiteral(String host) {
+    return host.contains(":") || IPV4.matcher(host).matches();
   }
 }

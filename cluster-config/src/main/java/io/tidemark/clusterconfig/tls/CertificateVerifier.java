@@ -1,0 +1,275 @@
+package io.tidemark.clusterconfig.tls;
+
+import java.io.IOException;
+import java.security.AlgorithmParameters;
+import java.security.GeneralSecurityException;
+import java.security.PublicKey;
+import java.security.cert.CertPathValidator;
+import java.security.cert.CertificateException;
+import java.security.cert.CertificateFactory;
+import java.security.cert.PKIXParameters;
+import java.security.cert.TrustAnchor;
+import java.security.cert.X509Certificate;
+import java.security.interfaces.ECPublicKey;
+import java.security.interfaces.EdECPublicKey;
+import java.security.interfaces.RSAPublicKey;
+import java.security.spec.MGF1ParameterSpec;
+import java.security.spec.PSSParameterSpec;
+import java.time.Instant;
+import java.util.Arrays;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.stream.Stream;
+
+/**
+ * Verifies certificate chains by the rules of Go's {@code x509.Certificate.Verify}, so that the
+ * same certificates are accepted as by etcd.
+ *
+ * <p>The JDK's trust manager cannot be configured to do that. It treats a root as a bare key and
+ * ignores its validity, usages and constraints; it accepts SHA-1; it rejects a leaf for its key
+ * usage and a host name for an underscore; and its rules depend on the JDK's version. Signatures
+ * and certificate policies are still checked by the JDK. Thread-safe; never blocks.
+ */
+final class CertificateVerifier {
+  /** The extended key usage that a chain must allow. */
+  enum Usage {
+    SERVER_AUTH("1.3.6.1.5.5.7.3.1"),
+    CLIENT_AUTH("1.3.6.1.5.5.7.3.2");
+
+    private final String oid;
+
+    Usage(String oid) {
+      this.oid = oid;
+    }
+  }
+
+  private static final String ANY_USAGE_OID = "2.5.29.37.0";
+  private static final String NAME_CONSTRAINTS_OID = "2.5.29.30";
+  private static final String POLICY_CONSTRAINTS_OID = "2.5.29.36";
+  private static final int KEY_CERT_SIGN = 5;
+
+  /** Bounds the work for a chain that an unauthenticated client made up; Go's limit. */
+  private static final int MAX_SIGNATURE_CHECKS = 100;
+
+  private static final Set<String> UNDERSTOOD_EXTENSIONS =
+      Set.of(
+          "2.5.29.15", // keyUsage
+          "2.5.29.19", // basicConstraints
+          "2.5.29.31", // cRLDistributionPoints
+          "2.5.29.32", // certificatePolicies
+          "2.5.29.33", // policyMappings
+          "2.5.29.37", // extKeyUsage
+          "2.5.29.54", // inhibitAnyPolicy
+          POLICY_CONSTRAINTS_OID);
+
+  private static final Set<String> SIGNATURE_ALGORITHMS =
+      Set.of(
+          "SHA256withRSA",
+          "SHA384withRSA",
+          "SHA512withRSA",
+          "SHA256withECDSA",
+          "SHA384withECDSA",
+          "SHA512withECDSA",
+          "Ed25519");
+
+  /** RSASSA-PSS is accepted only with a salt as long as the hash. */
+  private static final Map<String, Integer> PSS_SALT_BYTES =
+      Map.of("SHA-256", 32, "SHA-384", 48, "SHA-512", 64);
+
+  private final List<X509Certificate> roots;
+
+  CertificateVerifier(Collection<X509Certificate> roots) {
+    this.roots = List.copyOf(roots);
+  }
+
+  /**
+   * Succeeds if any valid path leads from the first certificate to a root.
+   *
+   * @param presented the leaf, then possible intermediates in any order
+   * @throws CertificateException with the reason why the last candidate path is invalid
+   */
+  void verify(X509Certificate[] presented, Usage usage) throws CertificateException {
+    PathSearch search = new PathSearch(List.of(presented).subList(1, presented.length), usage);
+    if (!search.extend(List.of(), presented[0], roots.contains(presented[0]))) {
+      throw failure(search.reason);
+    }
+  }
+
+  /** Has the prefix of Go's errors, which runbooks search for. */
+  static CertificateException failure(String reason) {
+    return new CertificateException("failed to verify certificate: x509: " + reason);
+  }
+
+  /** A depth-first search from the leaf towards the roots. Thread: the handshake's. */
+  private final class PathSearch {
+    private final List<X509Certificate> intermediates;
+    private final Usage usage;
+    private int signatureChecks;
+    private String reason = "certificate signed by unknown authority";
+
+    PathSearch(List<X509Certificate> intermediates, Usage usage) {
+      this.intermediates = intermediates;
+      this.usage = usage;
+    }
+
+    /** Whether {@code path}, which starts at the leaf, can be completed by way of {@code next}. */
+    boolean extend(List<X509Certificate> path, X509Certificate next, boolean isRoot) {
+      List<X509Certificate> longer = Stream.concat(path.stream(), Stream.of(next)).toList();
+      try {
+        checkCertificate(next, usage);
+        if (!path.isEmpty()) {
+          checkIssuer(next, isRoot, path);
+        }
+        if (isRoot) {
+          checkPolicies(path, next);
+          return true;
+        }
+        checkSignatureAlgorithm(next);
+      } catch (GeneralSecurityException | IOException | IllegalArgumentException e) {
+        reason = e.getMessage() + " (subject \"" + next.getSubjectX500Principal() + "\")";
+        return false;
+      }
+      return roots.stream().anyMatch(ca -> hasSigned(ca, next) && extend(longer, ca, true))
+          || intermediates.stream()
+              .anyMatch(
+                  ca -> !longer.contains(ca) && hasSigned(ca, next) && extend(longer, ca, false));
+    }
+
+    private boolean hasSigned(X509Certificate issuer, X509Certificate certificate) {
+      // Go compares the encoded names; X500Principal.equals ignores case and string types.
+      if (!Arrays.equals(
+              issuer.getSubjectX500Principal().getEncoded(),
+              certificate.getIssuerX500Principal().getEncoded())
+          || ++signatureChecks > MAX_SIGNATURE_CHECKS
+          || !isSupported(issuer.getPublicKey())) {
+        return false;
+      }
+      try {
+        certificate.verify(issuer.getPublicKey());
+        return true;
+      } catch (GeneralSecurityException otherKey) {
+        return false;
+      }
+    }
+  }
+
+  /** The rules for every certificate of a path, from the leaf to the root. */
+  private static void checkCertificate(X509Certificate certificate, Usage usage)
+      throws CertificateException {
+    Instant now = Instant.now();
+    Instant notBefore = certificate.getNotBefore().toInstant();
+    Instant notAfter = certificate.getNotAfter().toInstant();
+    require(
+        !now.isBefore(notBefore) && !now.isAfter(notAfter),
+        "certificate has expired or is not yet valid: valid from " + notBefore + " to " + notAfter);
+    require(certificate.getSerialNumber().signum() >= 0, "negative serial number");
+    require(
+        isSupported(certificate.getPublicKey()),
+        "unsupported key; use RSA with 1024 to 8192 bits, ECDSA or Ed25519");
+    for (String oid :
+        Objects.requireNonNullElse(certificate.getCriticalExtensionOIDs(), Set.<String>of())) {
+      require(isUnderstood(certificate, oid), "unhandled critical extension " + oid);
+    }
+    List<String> usages = certificate.getExtendedKeyUsage();
+    require(
+        usages == null || usages.contains(usage.oid) || usages.contains(ANY_USAGE_OID),
+        "certificate specifies an incompatible key usage: extended key usage lacks " + usage);
+  }
+
+  private static boolean isUnderstood(X509Certificate certificate, String oid) {
+    return switch (oid) {
+      case GeneralName.SUBJECT_ALT_NAME_OID -> !GeneralName.subjectAltNames(certificate).isEmpty();
+      case NAME_CONSTRAINTS_OID ->
+          Stream.of(true, false)
+              .flatMap(permitted -> subtrees(certificate, permitted).stream())
+              .allMatch(GeneralName::isSupported);
+      default -> UNDERSTOOD_EXTENSIONS.contains(oid);
+    };
+  }
+
+  /** The rules for a CA, given the certificates below it. */
+  private static void checkIssuer(X509Certificate ca, boolean isRoot, List<X509Certificate> path)
+      throws CertificateException {
+    // A version 1 certificate has no extensions, so only the operator can declare it a CA.
+    int maxIntermediates =
+        isRoot && ca.getVersion() < 3 ? Integer.MAX_VALUE : ca.getBasicConstraints();
+    boolean[] keyUsage = ca.getKeyUsage();
+    require(
+        maxIntermediates >= 0 && (keyUsage == null || keyUsage[KEY_CERT_SIGN]),
+        "certificate is not authorized to sign other certificates: needs CA:TRUE and keyCertSign");
+    require(
+        path.size() - 1 <= maxIntermediates, "too many intermediates for path length constraint");
+    if (ca.getExtensionValue(NAME_CONSTRAINTS_OID) == null) {
+      return;
+    }
+    List<GeneralName> permitted = subtrees(ca, true);
+    List<GeneralName> excluded = subtrees(ca, false);
+    for (X509Certificate certificate : path) {
+      for (GeneralName name : GeneralName.subjectAltNames(certificate)) {
+        List<GeneralName> applicable = permitted.stream().filter(name::hasSameType).toList();
+        require(
+            (applicable.isEmpty() || applicable.stream().anyMatch(name::isWithin))
+                && excluded.stream().filter(name::hasSameType).noneMatch(name::overlaps),
+            "name \"" + name + "\" is outside the name constraints of its CA");
+      }
+    }
+  }
+
+  /** NameConstraints is { [0] permitted, [1] excluded }; a subtree starts with its base. */
+  private static List<GeneralName> subtrees(X509Certificate ca, boolean permitted) {
+    return Der.extension(ca, NAME_CONSTRAINTS_OID).stream()
+        .filter(field -> (field.tag() == Der.FIELD_0) == permitted)
+        .flatMap(field -> field.children().stream())
+        .map(subtree -> new GeneralName(subtree.first()))
+        .toList();
+  }
+
+  /** Policies can invalidate a path only if a certificate constrains them (RFC 5280, 6.1). */
+  private static void checkPolicies(List<X509Certificate> path, X509Certificate root)
+      throws GeneralSecurityException {
+    if (path.stream().anyMatch(each -> each.getExtensionValue(POLICY_CONSTRAINTS_OID) != null)) {
+      PKIXParameters parameters = new PKIXParameters(Set.of(new TrustAnchor(root, null)));
+      parameters.setRevocationEnabled(false);
+      parameters.setPolicyQualifiersRejected(false);
+      CertPathValidator.getInstance("PKIX")
+          .validate(CertificateFactory.getInstance("X.509").generateCertPath(path), parameters);
+    }
+  }
+
+  private static void checkSignatureAlgorithm(X509Certificate certificate)
+      throws GeneralSecurityException, IOException {
+    String algorithm = certificate.getSigAlgName();
+    boolean accepted = SIGNATURE_ALGORITHMS.contains(algorithm);
+    if (algorithm.equals("RSASSA-PSS") && certificate.getSigAlgParams() != null) {
+      AlgorithmParameters parameters = AlgorithmParameters.getInstance(algorithm);
+      parameters.init(certificate.getSigAlgParams());
+      PSSParameterSpec pss = parameters.getParameterSpec(PSSParameterSpec.class);
+      accepted =
+          pss.getSaltLength() == PSS_SALT_BYTES.getOrDefault(pss.getDigestAlgorithm(), -1)
+              && pss.getMGFParameters() instanceof MGF1ParameterSpec mask
+              && mask.getDigestAlgorithm().equals(pss.getDigestAlgorithm());
+    }
+    require(
+        accepted,
+        "insecure or unsupported signature algorithm " + algorithm + "; reissue it with SHA-256");
+  }
+
+  private static boolean isSupported(PublicKey key) {
+    if (key instanceof RSAPublicKey rsa) {
+      int bits = rsa.getModulus().bitLength();
+      return key.getAlgorithm().equals("RSA") && bits >= 1024 && bits <= 8192;
+    }
+    return key instanceof ECPublicKey
+        || (key instanceof EdECPublicKey edwards
+            && edwards.getParams().getName().equals("Ed25519"));
+  }
+
+  private static void require(boolean condition, String reason) throws CertificateException {
+    if (!condition) {
+      throw new CertificateException(reason);
+    }
+  }
+}

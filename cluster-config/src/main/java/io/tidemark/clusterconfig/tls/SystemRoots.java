@@ -1,0 +1,74 @@
+package io.tidemark.clusterconfig.tls;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.cert.CertificateException;
+import java.security.cert.X509Certificate;
+import java.util.ArrayList;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.Stream;
+
+/**
+ * The CAs of the operating system, found as Go's {@code x509.SystemCertPool} finds them on Linux.
+ * The JDK's {@code cacerts} is not used: it lacks the CAs that an operator installs in the system.
+ */
+final class SystemRoots {
+  /** The first that exists is read, unless {@code SSL_CERT_FILE} names another. */
+  private static final List<String> BUNDLES =
+      List.of(
+          "/etc/ssl/certs/ca-certificates.crt",
+          "/etc/pki/tls/certs/ca-bundle.crt",
+          "/etc/ssl/ca-bundle.pem",
+          "/etc/pki/tls/cacert.pem",
+          "/etc/pki/ca-trust/extracted/pem/tls-ca-bundle.pem",
+          "/etc/ssl/cert.pem");
+
+  /** All files in them are read, unless {@code SSL_CERT_DIR} names others. */
+  private static final String DIRECTORIES = "/etc/ssl/certs:/etc/pki/tls/certs";
+
+  private SystemRoots() {}
+
+  /** Blocks on the files. Whatever is unreadable or malformed is skipped. */
+  static List<X509Certificate> read(Map<String, String> environment) {
+    Set<String> blocks = new LinkedHashSet<>();
+    for (Path file : files(environment)) {
+      try {
+        blocks.addAll(CertificateFile.pemBlocks(file));
+      } catch (IOException unreadable) {
+        // The directories also hold subdirectories and private keys.
+      }
+    }
+    List<X509Certificate> roots = new ArrayList<>();
+    for (String block : blocks) {
+      try {
+        roots.add(CertificateFile.parse(block));
+      } catch (CertificateException | IllegalArgumentException malformed) {
+        // One bad certificate must not disable the others.
+      }
+    }
+    return roots;
+  }
+
+  private static List<Path> files(Map<String, String> environment) {
+    String bundle = environment.getOrDefault("SSL_CERT_FILE", "");
+    String directories = environment.getOrDefault("SSL_CERT_DIR", "");
+    List<Path> files = new ArrayList<>();
+    (bundle.isEmpty() ? BUNDLES : List.of(bundle))
+        .stream().map(Path::of).filter(Files::isReadable).findFirst().ifPresent(files::add);
+    for (String directory : (directories.isEmpty() ? DIRECTORIES : directories).split(":", -1)) {
+      // An empty entry must not stand for the working directory.
+      if (!directory.isEmpty()) {
+        try (Stream<Path> entries = Files.list(Path.of(directory))) {
+          entries.filter(Files::isRegularFile).forEach(files::add);
+        } catch (IOException absent) {
+          // Each distribution has only some of the directories.
+        }
+      }
+    }
+    return files;
+  }
+}

@@ -1,0 +1,22 @@
+package io.tidemark.it.security.tls;
+
+import io.tidemark.it.process.Product;
+
+/** The expected result of a row. The last two are listed in {@code docs/compatibility.md}. */
+enum Expected {
+  ACCEPTED,
+  REJECTED,
+  /** etcd's peer port compares the client's address with its certificate. */
+  REJECTED_BY_ETCD_PEER_PORT_ONLY,
+  /** Tidemark's client port honors a CA file together with auto TLS. */
+  REJECTED_BY_TIDEMARK_CLIENT_PORT_ONLY;
+
+  boolean isAccepted(Product product, boolean peerPort) {
+    return switch (this) {
+      case ACCEPTED -> true;
+      case REJECTED -> false;
+      case REJECTED_BY_ETCD_PEER_PORT_ONLY -> !(product == Product.ETCD && peerPort);
+      case REJECTED_BY_TIDEMARK_CLIENT_PORT_ONLY -> !(product == Product.TIDEMARK && !peerPort);
+    };
+  }
+}
