@@ -48,7 +48,7 @@ public final class MethodRegistry extends HandlerRegistry {
    * @param callFilter asked before a call gets to its handler
    * @param grpcMetrics counts the calls
    * @param slowCallLogger hears how long they took
-   * @param readiness the transport and the gateway start no call before it is open
+   * @param readiness no call reaches its handler before this gate is open
    */
   public MethodRegistry(
       int maxMessageBytes,
@@ -102,7 +102,10 @@ public final class MethodRegistry extends HandlerRegistry {
     MethodDescriptor<RawRequest, CompositeMessage> descriptor =
         method.toBuilder(requestMarshaller, responseMarshaller).build();
     grpcMetrics.register(descriptor);
-    byName.put(descriptor.getFullMethodName(), ServerMethodDefinition.create(descriptor, handler));
+    byName.put(
+        descriptor.getFullMethodName(),
+        ServerMethodDefinition.create(
+            descriptor, (call, headers) -> readiness.interceptCall(call, headers, handler)));
     return this;
   }
 

@@ -7,7 +7,6 @@ import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelOutboundBuffer;
 import io.netty.channel.ChannelPromise;
 import io.netty.handler.codec.http2.Http2ConnectionHandler;
-import io.netty.handler.codec.http2.Http2StreamChannel;
 import io.netty.util.AttributeKey;
 import io.tidemark.server.transport.limits.ByteSemaphore;
 import io.tidemark.server.transport.limits.SendProgressTracker;
@@ -54,7 +53,7 @@ final class ClientConnection extends ChannelDuplexHandler {
 
   /** The handler of a connection, or of the connection that an HTTP/2 stream belongs to. */
   static ClientConnection of(Channel channel) {
-    return (channel instanceof Http2StreamChannel ? channel.parent() : channel).attr(KEY).get();
+    return (channel instanceof HttpStreamChannel ? channel.parent() : channel).attr(KEY).get();
   }
 
   /** Admission for the requests of one HTTP/2 stream or HTTP/1.1 connection. */
@@ -64,15 +63,15 @@ final class ClientConnection extends ChannelDuplexHandler {
   }
 
   /** Measures the progress of responses for each stream, of a connection that has none yet. */
-  SendProgressTracker trackSendProgress(Http2ConnectionHandler http2, boolean grpc) {
-    progressTracker = SendProgressTracker.install(http2, grpc, this::writtenBytes);
+  SendProgressTracker trackSendProgress(Http2ConnectionHandler http2) {
+    progressTracker = SendProgressTracker.install(http2, this::writtenBytes);
     return progressTracker;
   }
 
   /** The progress of the responses on this connection's own channel or on one of its streams. */
   LongSupplier sendProgress(Channel callChannel) {
-    return progressTracker != null && callChannel instanceof Http2StreamChannel stream
-        ? progressTracker.forStream(stream.stream().id())
+    return progressTracker != null && callChannel instanceof HttpStreamChannel stream
+        ? progressTracker.forStream(stream.streamId())
         : this::writtenBytes;
   }
 

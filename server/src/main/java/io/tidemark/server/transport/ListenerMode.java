@@ -2,7 +2,7 @@ package io.tidemark.server.transport;
 
 /** What an address takes. */
 enum ListenerMode {
-  /** gRPC and pages side by side; the first bytes of a connection decide. */
+  /** gRPC and HTTP; each request is routed by its content type. */
   BOTH,
   /** gRPC; whoever sends something else hears so in gRPC's way, or is cut off. */
   GRPC,

@@ -8,25 +8,18 @@ import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandler;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
-import io.netty.channel.ChannelInitializer;
 import io.netty.channel.ChannelOption;
 import io.netty.channel.ChannelPipeline;
 import io.netty.channel.group.ChannelGroup;
 import io.netty.handler.codec.http.HttpDecoderConfig;
 import io.netty.handler.codec.http.HttpObjectAggregator;
 import io.netty.handler.codec.http.HttpServerCodec;
-import io.netty.handler.codec.http2.Http2FrameCodec;
-import io.netty.handler.codec.http2.Http2FrameCodecBuilder;
-import io.netty.handler.codec.http2.Http2MultiplexHandler;
-import io.netty.handler.codec.http2.Http2StreamFrameToHttpObjectCodec;
 import io.netty.handler.ssl.OptionalSslHandler;
 import io.netty.handler.ssl.SslContext;
 import io.netty.handler.ssl.SslHandler;
 import io.netty.util.AsciiString;
-import io.netty.util.ReferenceCountUtil;
 import io.tidemark.server.http.HttpHandler;
 import io.tidemark.server.rpc.CallAttributes;
-import io.tidemark.server.transport.limits.ConnectionLimiter;
 import io.tidemark.server.transport.limits.Http2StreamLimiter;
 import io.tidemark.server.transport.limits.SendProgressTracker;
 import io.tidemark.server.transport.tls.ServerTlsContext;
@@ -36,13 +29,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Gives a new connection the pipeline that its first bytes ask for. grpc-netty hands over its
- * connection handler; it gets into the pipeline only when the connection turns out to be gRPC.
+ * Builds the pipeline of a new connection. grpc-netty's handler owns every HTTP/2 connection, whose
+ * streams {@link Http2StreamRouter} routes; it stays out of HTTP/1.1 connections.
  */
 final class MultiProtocolNegotiator implements InternalProtocolNegotiator.ProtocolNegotiator {
   private static final Logger LOG = LoggerFactory.getLogger(MultiProtocolNegotiator.class);
-
-  private static final String FRAME_CODEC_NAME = "http2-frames";
 
   private final @Nullable ServerTlsContext tls;
 
@@ -97,31 +88,14 @@ final class MultiProtocolNegotiator implements InternalProtocolNegotiator.Protoc
     return config.timeouts();
   }
 
-  /** Gives the connection the pipeline for what it speaks, as far as this address takes it. */
+  /** Replaces the handler of {@code ctx} with the handlers for the detected HTTP version. */
   void configurePipeline(
-      ProtocolDetector.Protocol protocol,
-      ChannelHandlerContext ctx,
-      GrpcHttp2ConnectionHandler grpc) {
-    if (protocol == ProtocolDetector.Protocol.UNDECIDED) {
-      return;
-    }
-    switch (mode) {
-      // grpc-netty has an answer of its own for everything else.
-      case GRPC -> configureGrpc(ctx, grpc);
-      case HTTP -> {
-        if (protocol == ProtocolDetector.Protocol.HTTP1) {
-          configureHttp1(ctx);
-        } else {
-          configureHttp2(ctx);
-        }
-      }
-      case BOTH -> {
-        switch (protocol) {
-          case HTTP1 -> configureHttp1(ctx);
-          case HTTP2 -> configureHttp2(ctx);
-          case GRPC, UNDECIDED -> configureGrpc(ctx, grpc);
-        }
-      }
+      boolean http2, ChannelHandlerContext ctx, GrpcHttp2ConnectionHandler grpc) {
+    // A gRPC-only listener rejects HTTP/1.1 with a GOAWAY frame.
+    if (http2 || mode == ListenerMode.GRPC) {
+      configureHttp2(ctx, grpc);
+    } else {
+      configureHttp1(ctx);
     }
   }
 
@@ -146,38 +120,19 @@ final class MultiProtocolNegotiator implements InternalProtocolNegotiator.Protoc
     pipeline.remove(ctx.handler());
   }
 
-  private void configureHttp2(ChannelHandlerContext ctx) {
-    ChannelPipeline pipeline = ctx.pipeline();
-    // The multiplexer looks for the codec when it is added.
-    Http2FrameCodec frameCodec = Http2FrameCodecBuilder.forServer().build();
-    ClientConnection.of(ctx.channel()).trackSendProgress(frameCodec, false);
-    Http2StreamLimiter.install(frameCodec, limiters.callMemory(), false);
-    pipeline.addAfter(ctx.name(), FRAME_CODEC_NAME, frameCodec);
-    // Connection frames that the multiplexer leaves over must not reach grpc-netty's last handler,
-    // which takes them for an error.
-    pipeline.addAfter(FRAME_CODEC_NAME, null, new DiscardFramesHandler());
-    pipeline.addAfter(
-        FRAME_CODEC_NAME, null, new Http2MultiplexHandler(new HttpStreamInitializer()));
-    GrpcFlowControl.openConnectionWindow(pipeline.context(frameCodec), frameCodec);
-    pipeline.remove(ctx.handler());
-  }
-
-  private void configureGrpc(ChannelHandlerContext ctx, GrpcHttp2ConnectionHandler grpc) {
-    if (ConnectionLimiter.isOverflow(ctx.channel())) {
-      var unused = ctx.close();
-      return;
-    }
+  private void configureHttp2(ChannelHandlerContext ctx, GrpcHttp2ConnectionHandler grpc) {
     ChannelPipeline pipeline = ctx.pipeline();
     Attributes.Builder attributes = callAttributes(ctx.channel());
     SslHandler ssl = pipeline.get(SslHandler.class);
     if (ssl != null) {
       attributes.set(Grpc.TRANSPORT_ATTR_SSL_SESSION, ssl.engine().getSession());
     }
-    SendProgressTracker progress = ClientConnection.of(ctx.channel()).trackSendProgress(grpc, true);
+    SendProgressTracker progress = ClientConnection.of(ctx.channel()).trackSendProgress(grpc);
     attributes.set(CallAttributes.SEND_PROGRESS, progress::forCall);
     GrpcFlowControl.install(grpc, TransportServer.maxInboundMessageSize(config.maxMessageBytes()));
-    // The handler has to be in the pipeline before it hears that negotiation is over.
-    Http2StreamLimiter.install(grpc, limiters.callMemory(), true);
+    Http2StreamRouter router = Http2StreamRouter.install(grpc, mode, this::configureHttpStream);
+    Http2StreamLimiter.install(grpc, limiters.callMemory(), router::isGrpc);
+    // The handler has to be in the pipeline before it is told that negotiation is complete.
     pipeline.addAfter(ctx.name(), null, grpc);
     pipeline.addAfter(ctx.name(), null, new OutOfMemoryHandler());
     if (ssl == null) { // TLS gathers them itself
@@ -186,6 +141,17 @@ final class MultiProtocolNegotiator implements InternalProtocolNegotiator.Protoc
     grpc.handleProtocolNegotiationCompleted(attributes.build(), null);
     GrpcFlowControl.openConnectionWindow(pipeline.context(grpc), grpc);
     pipeline.remove(ctx.handler());
+  }
+
+  private void configureHttpStream(Channel stream) {
+    HttpRequestLimiter requestLimiter = newRequestLimiter(stream);
+    stream
+        .pipeline()
+        .addLast(
+            requestLimiter,
+            new HttpObjectAggregator(maxBodyBytes()),
+            HttpConnectionHandler.http2Stream(
+                httpHandler, accessPolicy(stream.parent()), limiters.callMemory(), requestLimiter));
   }
 
   /**
@@ -262,24 +228,6 @@ final class MultiProtocolNegotiator implements InternalProtocolNegotiator.Protoc
     }
   }
 
-  private final class HttpStreamInitializer extends ChannelInitializer<Channel> {
-    @Override
-    protected void initChannel(Channel stream) {
-      HttpRequestLimiter requestLimiter = newRequestLimiter(stream);
-      stream
-          .pipeline()
-          .addLast(
-              new Http2StreamFrameToHttpObjectCodec(true),
-              requestLimiter,
-              new HttpObjectAggregator(maxBodyBytes()),
-              HttpConnectionHandler.http2Stream(
-                  httpHandler,
-                  accessPolicy(stream.parent()),
-                  limiters.callMemory(),
-                  requestLimiter));
-    }
-  }
-
   /**
    * Ends a connection for whose bytes there is no buffer: grpc-netty would tell the client why, in
    * words about this process.
@@ -293,19 +241,6 @@ final class MultiProtocolNegotiator implements InternalProtocolNegotiator.Protoc
       } else {
         ctx.fireExceptionCaught(cause);
       }
-    }
-  }
-
-  private static final class DiscardFramesHandler extends ChannelInboundHandlerAdapter {
-    @Override
-    public void channelRead(ChannelHandlerContext ctx, Object frame) {
-      ReferenceCountUtil.release(frame);
-    }
-
-    @Override
-    public void exceptionCaught(ChannelHandlerContext ctx, Throwable cause) {
-      LOG.debug("HTTP/2 connection given up", cause);
-      var unused = ctx.close();
     }
   }
 }

@@ -1,11 +1,13 @@
 package io.tidemark.server.transport;
 
+import static io.netty.handler.codec.http2.Http2CodecUtil.FRAME_HEADER_LENGTH;
+
 import io.grpc.netty.GrpcHttp2ConnectionHandler;
 import io.netty.buffer.ByteBuf;
-import io.netty.buffer.Unpooled;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.handler.codec.ByteToMessageDecoder;
+import io.netty.handler.codec.http2.Http2FrameTypes;
 import io.netty.handler.ssl.NotSslRecordException;
 import io.netty.handler.ssl.SslHandshakeCompletionEvent;
 import io.netty.util.concurrent.Future;
@@ -18,37 +20,28 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Looks at the first bytes of a connection without consuming them and picks its pipeline.
+ * Tells HTTP/2 from HTTP/1.1 by the first bytes of a connection, without consuming them. A request
+ * to upgrade to h2c is served as HTTP/1.1, which the protocol allows.
  *
- * <ol>
- *   <li>Anything but an HTTP/2 preface is HTTP/1.1; a request to upgrade to h2c among it is
- *       answered as plain HTTP/1.1, which the protocol allows.
- *   <li>After a preface the first HEADERS frame decides: content type {@code application/grpc*} is
- *       gRPC, anything else a page. Clients may wait for our SETTINGS before they send a request,
- *       so an empty one goes out at once.
- *   <li>A PING, or no request for {@link TransportConfig.Timeouts#firstRequest}, makes it gRPC:
- *       only gRPC clients keep idle connections.
- * </ol>
- *
- * <p>While the {@link ReadinessGate} is closed, a gRPC client gets no SETTINGS frame, as from a
- * starting etcd. Its connection stays in the connecting state, so its load balancer sends requests
- * to other members. HTTP probes do not wait for SETTINGS and are served.
+ * <p>While the {@link ReadinessGate} is closed, an HTTP/2 client gets no SETTINGS frame before its
+ * first request. gRPC clients wait for that frame, as with a starting etcd, so their load balancers
+ * use other members; HTTP probes do not wait. This protects no data: the gate checks each call.
  *
  * <p>Thread: the connection's event loop.
  */
 final class ProtocolDetectionHandler extends ByteToMessageDecoder {
   private static final Logger LOG = LoggerFactory.getLogger(ProtocolDetectionHandler.class);
-  private static final byte[] EMPTY_SETTINGS = {0, 0, 0, 4, 0, 0, 0, 0, 0};
+  private static final int PREFACE_START = 'P' << 16 | 'R' << 8 | 'I';
+  private static final int PREFACE_BYTES = 24;
 
-  /** Twice the initial flow control window, which is all that a client may send before SETTINGS. */
-  private static final int MAX_BUFFERED_BYTES = 128 * 1024;
+  /** Far more than the frames that clients send before their first request. */
+  private static final int MAX_BUFFERED_BYTES = 16 * 1024;
 
   private final MultiProtocolNegotiator negotiator;
   private final GrpcHttp2ConnectionHandler grpc;
   private final ReadinessGate readiness;
   private @Nullable Runnable readinessWaiter;
   private @Nullable Future<?> timer;
-  private boolean prefaceSeen;
 
   ProtocolDetectionHandler(
       MultiProtocolNegotiator negotiator,
@@ -61,7 +54,8 @@ final class ProtocolDetectionHandler extends ByteToMessageDecoder {
 
   @Override
   public void handlerAdded(ChannelHandlerContext ctx) {
-    scheduleTimeout(ctx, negotiator.timeouts().handshake().toMillis(), () -> closeConnection(ctx));
+    long millis = negotiator.timeouts().handshake().toMillis();
+    timer = ctx.executor().schedule(() -> closeConnection(ctx), millis, TimeUnit.MILLISECONDS);
   }
 
   @Override
@@ -70,30 +64,30 @@ final class ProtocolDetectionHandler extends ByteToMessageDecoder {
   }
 
   private void detect(ChannelHandlerContext ctx, ByteBuf in) {
-    ProtocolDetector.Protocol protocol = ProtocolDetector.detect(in);
-    if (protocol == ProtocolDetector.Protocol.HTTP1) {
-      negotiator.configurePipeline(protocol, ctx, grpc);
+    if (in.readableBytes() < 3) {
       return;
     }
-    if (protocol != ProtocolDetector.Protocol.HTTP2 && !readiness.isOpen()) {
-      awaitReadiness(ctx, in);
-      return;
+    boolean http2 = in.getUnsignedMedium(in.readerIndex()) == PREFACE_START;
+    if (!http2 || readiness.isOpen() || hasRequest(in)) {
+      negotiator.configurePipeline(http2, ctx, grpc);
+    } else {
+      awaitReadiness(ctx);
     }
-    if (ProtocolDetector.startsWithHttp2Preface(in) && !prefaceSeen) {
-      prefaceSeen = true;
-      var unused = ctx.writeAndFlush(Unpooled.wrappedBuffer(EMPTY_SETTINGS));
-      scheduleTimeout(
-          ctx,
-          negotiator.timeouts().firstRequest().toMillis(),
-          () -> negotiator.configurePipeline(ProtocolDetector.Protocol.GRPC, ctx, grpc));
-    }
-    negotiator.configurePipeline(protocol, ctx, grpc);
   }
 
-  private void awaitReadiness(ChannelHandlerContext ctx, ByteBuf in) {
-    if (in.readableBytes() > MAX_BUFFERED_BYTES) {
-      closeConnection(ctx);
-    } else if (readinessWaiter == null) {
+  private static boolean hasRequest(ByteBuf in) {
+    for (int frame = in.readerIndex() + PREFACE_BYTES;
+        frame + FRAME_HEADER_LENGTH <= in.writerIndex();
+        frame += FRAME_HEADER_LENGTH + in.getUnsignedMedium(frame)) {
+      if (in.getByte(frame + 3) == Http2FrameTypes.HEADERS) {
+        return true;
+      }
+    }
+    return in.readableBytes() > MAX_BUFFERED_BYTES;
+  }
+
+  private void awaitReadiness(ChannelHandlerContext ctx) {
+    if (readinessWaiter == null) {
       Runnable resume =
           () -> {
             if (!ctx.isRemoved() && ctx.channel().isActive()) {
@@ -141,21 +135,5 @@ final class ProtocolDetectionHandler extends ByteToMessageDecoder {
 
   private static void closeConnection(ChannelHandlerContext ctx) {
     var unused = ctx.close();
-  }
-
-  private void scheduleTimeout(ChannelHandlerContext ctx, long millis, Runnable onTimeout) {
-    if (timer != null) {
-      timer.cancel(false);
-    }
-    timer =
-        ctx.executor()
-            .schedule(
-                () -> {
-                  if (!ctx.isRemoved() && ctx.channel().isActive()) {
-                    onTimeout.run();
-                  }
-                },
-                millis,
-                TimeUnit.MILLISECONDS);
   }
 }

@@ -79,20 +79,13 @@ public record TransportConfig(
    * How long clients may take.
    *
    * @param handshake limit for TLS handshake and first bytes together
-   * @param firstRequest how long an HTTP/2 connection without a request stays undecided; then it is
-   *     taken for gRPC
    * @param request limit for one HTTP request, head and body, unless the body comes fast enough;
    *     what the answer takes doesn't count
    * @param idle how long HTTP/1.1 connections may stay without a request
    */
-  public record Timeouts(
-      Duration handshake, Duration firstRequest, Duration request, Duration idle) {
+  public record Timeouts(Duration handshake, Duration request, Duration idle) {
     public static Timeouts defaults() {
-      return new Timeouts(
-          Duration.ofSeconds(30),
-          Duration.ofSeconds(2),
-          Duration.ofSeconds(30),
-          Duration.ofMinutes(5));
+      return new Timeouts(Duration.ofSeconds(30), Duration.ofSeconds(30), Duration.ofMinutes(5));
     }
   }
 }

@@ -55,7 +55,11 @@ final class Http2FrameClient implements AutoCloseable {
 
   /** Connects and says hello: preface and empty SETTINGS. */
   static Http2FrameClient connect(TestTransportServer server) throws Exception {
-    Http2FrameClient client = new Http2FrameClient(server.connect("h2"));
+    return connect(server.connect("h2"));
+  }
+
+  static Http2FrameClient connect(Socket socket) throws IOException {
+    Http2FrameClient client = new Http2FrameClient(socket);
     client.socket.getOutputStream().write(PREFACE);
     client.write(SETTINGS, 0, 0, new byte[0]);
     return client;

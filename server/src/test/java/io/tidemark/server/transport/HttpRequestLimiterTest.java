@@ -33,7 +33,7 @@ final class HttpRequestLimiterTest {
     server =
         TestTransportServer.open(
             TestTransportServer.limits(1 << 30, MAX_INBOUND_BYTES, 1000),
-            new TransportConfig.Timeouts(NEVER, Duration.ofSeconds(2), request, idle));
+            new TransportConfig.Timeouts(NEVER, request, idle));
   }
 
   @AfterEach

@@ -218,15 +218,11 @@ final class HttpTransportTest {
     }
   }
 
-  /** Nothing is lost when a client stays silent after its preface until it is taken for gRPC. */
   @Test
-  void silentHttp2ClientBecomesGrpc() throws Exception {
+  void firstSettingsAreFinal() throws Exception {
     try (Http2FrameClient client = Http2FrameClient.connect(server)) {
-      assertEquals(0, client.read().payload().size());
-      // grpc's own SETTINGS carry values
-      Http2FrameClient.Frame second = client.read();
-      assertEquals(Http2FrameClient.SETTINGS, second.type());
-      assertTrue(second.payload().size() > 0);
+      assertTrue(client.read().payload().size() > 0);
+      assertEquals(Http2FrameClient.ACK, client.read(Http2FrameClient.SETTINGS).flags());
     }
   }
 }

@@ -219,12 +219,16 @@ final class TestTransportServer implements AutoCloseable {
    * @param protocol what a TLS client says that it speaks
    */
   Socket connect(String protocol) throws Exception {
+    return connect(wire, port(), protocol);
+  }
+
+  static Socket connect(Wire wire, int port, String protocol) throws Exception {
     InetAddress host = InetAddress.getLoopbackAddress();
     if (wire == Wire.PLAIN) {
-      return new Socket(host, port());
+      return new Socket(host, port);
     }
     SSLSocket socket =
-        (SSLSocket) TestTlsFiles.clientContext().getSocketFactory().createSocket(host, port());
+        (SSLSocket) TestTlsFiles.clientContext().getSocketFactory().createSocket(host, port);
     SSLParameters parameters = socket.getSSLParameters();
     parameters.setApplicationProtocols(new String[] {protocol});
     socket.setSSLParameters(parameters);

@@ -7,16 +7,13 @@ import io.tidemark.server.http.HttpHandler;
 import io.tidemark.server.http.HttpRouter;
 import io.tidemark.server.http.ServerHttpRequest;
 import io.tidemark.server.http.ServerHttpResponse;
-import io.tidemark.server.rpc.CallAttributes;
 import io.tidemark.server.rpc.CompositeMessage;
 import io.tidemark.server.rpc.MethodRegistry;
 import io.tidemark.server.rpc.RawRequest;
-import io.tidemark.server.rpc.ReadinessGate;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
-import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -24,7 +21,6 @@ import org.jspecify.annotations.Nullable;
  * under {@code /console/api/}. Any event loop.
  */
 public final class GatewayHandler implements HttpHandler {
-  private static final long READY_TIMEOUT_SECONDS = 7;
   private static final GatewayRoutes ETCD_ROUTES = GatewayRoutes.etcdRoutes();
   private static final Map<String, GatewayRoutes> ROUTES_BY_PREFIX =
       Map.of(
@@ -67,34 +63,6 @@ public final class GatewayHandler implements HttpHandler {
       return errorResponse(
           Status.UNIMPLEMENTED.withDescription("Method not found: " + gatewayRoute.method()));
     }
-    return methodRegistry.readiness().isOpen()
-        ? call(gatewayRoute, method, request)
-        : callWhenReady(gatewayRoute, method, request);
-  }
-
-  /** Waits for a starting member, for as long as a write waits for a leader. */
-  private CompletionStage<ServerHttpResponse> callWhenReady(
-      GatewayRoute gatewayRoute,
-      ServerMethodDefinition<RawRequest, CompositeMessage> method,
-      ServerHttpRequest request) {
-    CompletableFuture<Boolean> ready = new CompletableFuture<>();
-    Runnable waiter = () -> ready.complete(true);
-    methodRegistry.readiness().whenOpen(waiter);
-    return ready
-        .completeOnTimeout(false, READY_TIMEOUT_SECONDS, TimeUnit.SECONDS)
-        .whenComplete((open, failure) -> methodRegistry.readiness().cancel(waiter))
-        .thenComposeAsync(
-            open ->
-                open
-                    ? call(gatewayRoute, method, request)
-                    : errorResponse(Status.UNAVAILABLE.withDescription(ReadinessGate.NOT_READY)),
-            CallAttributes.eventLoop(request.context().attributes()));
-  }
-
-  private CompletionStage<ServerHttpResponse> call(
-      GatewayRoute gatewayRoute,
-      ServerMethodDefinition<RawRequest, CompositeMessage> method,
-      ServerHttpRequest request) {
     try {
       JsonRequestReader requestReader =
           new JsonRequestReader(gatewayRoute, request.body(), methodRegistry.maxMessageBytes());

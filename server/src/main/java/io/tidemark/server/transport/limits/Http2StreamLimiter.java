@@ -15,6 +15,7 @@ import io.tidemark.api.errors.EtcdError;
 import java.util.HashSet;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.Predicate;
 
 /**
  * Counts what the streams of one HTTP/2 connection hold, from their headers until the connection
@@ -33,27 +34,27 @@ public final class Http2StreamLimiter extends Http2FrameListenerDecorator {
 
   private final Http2ConnectionHandler http2;
   private final CallMemoryLimiter callMemory;
-  private final boolean grpc;
+  private final Predicate<Http2Headers> isGrpc;
   private final Http2Connection.PropertyKey acquiredBytesKey;
   private final Set<Integer> probeStreamIds = new HashSet<>();
 
   private Http2StreamLimiter(
-      Http2ConnectionHandler http2, CallMemoryLimiter callMemory, boolean grpc) {
+      Http2ConnectionHandler http2, CallMemoryLimiter callMemory, Predicate<Http2Headers> isGrpc) {
     super(http2.decoder().frameListener());
     this.http2 = http2;
     this.callMemory = callMemory;
-    this.grpc = grpc;
+    this.isGrpc = isGrpc;
     this.acquiredBytesKey = http2.connection().newKey();
   }
 
   /**
    * Counts the streams of a connection that has none yet.
    *
-   * @param grpc whether refusals are gRPC's or those of a page
+   * @param isGrpc whether a request is rejected with a gRPC status or with an HTTP status
    */
   public static void install(
-      Http2ConnectionHandler http2, CallMemoryLimiter callMemory, boolean grpc) {
-    Http2StreamLimiter limiter = new Http2StreamLimiter(http2, callMemory, grpc);
+      Http2ConnectionHandler http2, CallMemoryLimiter callMemory, Predicate<Http2Headers> isGrpc) {
+    Http2StreamLimiter limiter = new Http2StreamLimiter(http2, callMemory, isGrpc);
     http2.decoder().frameListener(limiter);
     http2
         .connection()
@@ -119,6 +120,7 @@ public final class Http2StreamLimiter extends Http2FrameListenerDecorator {
       stream.setProperty(acquiredBytesKey, before == null ? bytes : before + bytes);
       return true;
     }
+    boolean grpc = isGrpc.test(headers);
     CharSequence path = headers.path();
     boolean probe =
         !grpc && before == null && path != null && CallMemoryLimiter.isProbe(path, bytes);
@@ -128,7 +130,7 @@ public final class Http2StreamLimiter extends Http2FrameListenerDecorator {
       return true;
     }
     if (before == null) {
-      rejectStream(ctx, streamId);
+      rejectStream(ctx, streamId, grpc);
     } else {
       reset(ctx, streamId, Http2Error.ENHANCE_YOUR_CALM);
     }
@@ -145,7 +147,7 @@ public final class Http2StreamLimiter extends Http2FrameListenerDecorator {
     }
   }
 
-  private void rejectStream(ChannelHandlerContext ctx, int streamId) {
+  private void rejectStream(ChannelHandlerContext ctx, int streamId, boolean grpc) {
     var written =
         http2
             .encoder()

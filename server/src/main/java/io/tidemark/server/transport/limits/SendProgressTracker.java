@@ -28,25 +28,22 @@ public final class SendProgressTracker extends Http2FrameListenerDecorator {
       Metadata.Key.of(STREAM_HEADER.toString(), Metadata.ASCII_STRING_MARSHALLER);
 
   private final Http2ConnectionHandler http2;
-  private final boolean grpc;
   private final LongSupplier writtenBytes;
 
   /** The sum of a stream's window increments. */
   private final Http2Connection.PropertyKey creditKey;
 
-  private SendProgressTracker(
-      Http2ConnectionHandler http2, boolean grpc, LongSupplier writtenBytes) {
+  private SendProgressTracker(Http2ConnectionHandler http2, LongSupplier writtenBytes) {
     super(http2.decoder().frameListener());
     this.http2 = http2;
-    this.grpc = grpc;
     this.writtenBytes = writtenBytes;
     this.creditKey = http2.connection().newKey();
   }
 
   /** Observes a connection that has no streams yet and has written {@code writtenBytes}. */
   public static SendProgressTracker install(
-      Http2ConnectionHandler http2, boolean grpc, LongSupplier writtenBytes) {
-    SendProgressTracker progress = new SendProgressTracker(http2, grpc, writtenBytes);
+      Http2ConnectionHandler http2, LongSupplier writtenBytes) {
+    SendProgressTracker progress = new SendProgressTracker(http2, writtenBytes);
     http2.decoder().frameListener(progress);
     return progress;
   }
@@ -105,9 +102,7 @@ public final class SendProgressTracker extends Http2FrameListenerDecorator {
       int padding,
       boolean endOfStream)
       throws Http2Exception {
-    if (grpc) {
-      headers.add(STREAM_HEADER, AsciiString.of(Integer.toString(streamId)));
-    }
+    headers.add(STREAM_HEADER, AsciiString.of(Integer.toString(streamId)));
     super.onHeadersRead(
         ctx, streamId, headers, dependency, weight, exclusive, padding, endOfStream);
   }

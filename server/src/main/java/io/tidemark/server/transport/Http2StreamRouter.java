@@ -1,0 +1,141 @@
+package io.tidemark.server.transport;
+
+import io.netty.buffer.ByteBuf;
+import io.netty.channel.Channel;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.handler.codec.http.HttpHeaderNames;
+import io.netty.handler.codec.http2.DefaultHttp2DataFrame;
+import io.netty.handler.codec.http2.DefaultHttp2Headers;
+import io.netty.handler.codec.http2.DefaultHttp2HeadersFrame;
+import io.netty.handler.codec.http2.Http2Connection;
+import io.netty.handler.codec.http2.Http2ConnectionAdapter;
+import io.netty.handler.codec.http2.Http2ConnectionHandler;
+import io.netty.handler.codec.http2.Http2Error;
+import io.netty.handler.codec.http2.Http2Exception;
+import io.netty.handler.codec.http2.Http2FrameListenerDecorator;
+import io.netty.handler.codec.http2.Http2Headers;
+import io.netty.handler.codec.http2.Http2Stream;
+import io.netty.util.AsciiString;
+import io.tidemark.server.transport.limits.ConnectionLimiter;
+import java.util.function.Consumer;
+
+/**
+ * Routes each stream of an HTTP/2 connection by its content type, so that a proxy can send gRPC
+ * calls and HTTP requests over one connection. gRPC frames pass through unchanged to grpc-netty,
+ * which owns the connection. Any other stream gets an {@link HttpStreamChannel}.
+ *
+ * <p>Thread: the connection's event loop.
+ */
+final class Http2StreamRouter extends Http2FrameListenerDecorator {
+  private static final AsciiString GRPC_CONTENT_TYPE = AsciiString.cached("application/grpc");
+
+  private final Http2ConnectionHandler http2;
+  private final ListenerMode mode;
+  private final Consumer<Channel> httpInitializer;
+  private final Http2Connection.PropertyKey channelKey;
+
+  private Http2StreamRouter(
+      Http2ConnectionHandler http2, ListenerMode mode, Consumer<Channel> httpInitializer) {
+    super(http2.decoder().frameListener());
+    this.http2 = http2;
+    this.mode = mode;
+    this.httpInitializer = httpInitializer;
+    this.channelKey = http2.connection().newKey();
+  }
+
+  /**
+   * Routes the streams of a connection that has none yet.
+   *
+   * @param httpInitializer adds the handlers to the channel of an HTTP request
+   */
+  static Http2StreamRouter install(
+      Http2ConnectionHandler http2, ListenerMode mode, Consumer<Channel> httpInitializer) {
+    Http2StreamRouter router = new Http2StreamRouter(http2, mode, httpInitializer);
+    http2.decoder().frameListener(router);
+    http2
+        .connection()
+        .addListener(
+            new Http2ConnectionAdapter() {
+              @Override
+              public void onStreamClosed(Http2Stream stream) {
+                HttpStreamChannel channel = stream.removeProperty(router.channelKey);
+                if (channel != null) {
+                  var unused = channel.close();
+                }
+              }
+            });
+    return router;
+  }
+
+  /**
+   * Whether a request goes to gRPC. The rule is that of etcd's TLS listener and is case-sensitive;
+   * gRPC itself then rejects suffixes that do not start with {@code +} or {@code ;}.
+   */
+  boolean isGrpc(Http2Headers headers) {
+    CharSequence contentType = headers.get(HttpHeaderNames.CONTENT_TYPE);
+    return mode != ListenerMode.HTTP
+        && contentType != null
+        && AsciiString.contains(contentType, GRPC_CONTENT_TYPE);
+  }
+
+  /** Netty's decoder calls this overload for every HEADERS frame. */
+  @Override
+  public void onHeadersRead(
+      ChannelHandlerContext ctx,
+      int streamId,
+      Http2Headers headers,
+      int dependency,
+      short weight,
+      boolean exclusive,
+      int padding,
+      boolean endOfStream)
+      throws Http2Exception {
+    Http2Stream stream = http2.connection().stream(streamId);
+    HttpStreamChannel channel = stream.getProperty(channelKey);
+    if (channel != null) {
+      channel.receive(new DefaultHttp2HeadersFrame(headers, endOfStream));
+    } else if (headers.method() == null) {
+      throw Http2Exception.streamError(
+          streamId, Http2Error.PROTOCOL_ERROR, "missing :method, or trailers in a gRPC request");
+    } else if (!isGrpc(headers)) {
+      startHttpRequest(ctx, stream, headers, endOfStream);
+    } else if (ConnectionLimiter.isOverflow(ctx.channel())) {
+      // Not through the pipeline: HTTP/2 would wait for open streams.
+      ctx.channel().unsafe().close(ctx.channel().voidPromise());
+    } else {
+      super.onHeadersRead(
+          ctx, streamId, headers, dependency, weight, exclusive, padding, endOfStream);
+    }
+  }
+
+  private void startHttpRequest(
+      ChannelHandlerContext ctx, Http2Stream stream, Http2Headers headers, boolean endOfStream) {
+    if (mode == ListenerMode.GRPC) {
+      Http2Headers rejection =
+          new DefaultHttp2Headers()
+              .status("415")
+              .add(HttpHeaderNames.CONTENT_TYPE, GRPC_CONTENT_TYPE)
+              .add("grpc-status", "3")
+              .add("grpc-message", "invalid gRPC request content-type: use application/grpc");
+      var unused =
+          http2.encoder().writeHeaders(ctx, stream.id(), rejection, 0, true, ctx.newPromise());
+      return;
+    }
+    HttpStreamChannel channel = HttpStreamChannel.open(ctx, http2, stream);
+    stream.setProperty(channelKey, channel);
+    httpInitializer.accept(channel);
+    channel.receive(new DefaultHttp2HeadersFrame(headers, endOfStream));
+  }
+
+  @Override
+  public int onDataRead(
+      ChannelHandlerContext ctx, int streamId, ByteBuf data, int padding, boolean endOfStream)
+      throws Http2Exception {
+    HttpStreamChannel channel = http2.connection().stream(streamId).getProperty(channelKey);
+    if (channel == null) {
+      return super.onDataRead(ctx, streamId, data, padding, endOfStream);
+    }
+    channel.receive(new DefaultHttp2DataFrame(data.retain(), endOfStream));
+    return 0; // the channel replenishes the window when its pipeline reads
+  }
+}
