@@ -227,9 +227,9 @@ final class DiscoveryTest {
     Path file = data.resolve("ca.pem");
     assertRejected(
         config("a", A, "--discovery-cacert=" + file),
-        "cannot load the TLS files: java.nio.file.NoSuchFileException: "
+        "cannot load the TLS files: cannot read "
             + file
-            + "; check --discovery-cacert, --discovery-cert and --discovery-key");
+            + ": no such file; check --discovery-cacert, --discovery-cert and --discovery-key");
   }
 
   @Test

@@ -5,10 +5,10 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.math.BigInteger;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.security.cert.CRL;
+import java.security.cert.CRLException;
 import java.security.cert.CertificateException;
 import java.security.cert.CertificateFactory;
 import java.security.cert.X509CRL;
@@ -50,7 +50,7 @@ public final class CertificateFile {
 
   /** The Base64 text of each certificate. */
   static List<String> pemBlocks(Path file) throws IOException {
-    String text = new String(Files.readAllBytes(file), StandardCharsets.ISO_8859_1);
+    String text = new String(TlsFile.read(file), StandardCharsets.ISO_8859_1);
     return PEM_BLOCK.matcher(text).results().map(block -> block.group(2)).toList();
   }
 
@@ -64,13 +64,15 @@ public final class CertificateFile {
   static Set<BigInteger> readRevokedSerials(Path file)
       throws IOException, GeneralSecurityException {
     Set<BigInteger> serials = new HashSet<>();
-    try (InputStream in = Files.newInputStream(file)) {
+    try (InputStream in = new ByteArrayInputStream(TlsFile.read(file))) {
       for (CRL crl : CertificateFactory.getInstance("X.509").generateCRLs(in)) {
         Set<? extends X509CRLEntry> entries = ((X509CRL) crl).getRevokedCertificates();
         if (entries != null) {
           entries.forEach(entry -> serials.add(entry.getSerialNumber()));
         }
       }
+    } catch (CRLException e) {
+      throw new CRLException("malformed CRL in " + file + ": " + e.getMessage(), e);
     }
     return serials;
   }

@@ -3,12 +3,9 @@ package io.tidemark.clusterconfig.tls;
 import io.tidemark.clusterconfig.model.TlsInfo;
 import java.io.IOException;
 import java.math.BigInteger;
-import java.nio.file.Files;
-import java.nio.file.NoSuchFileException;
+import java.nio.ByteBuffer;
 import java.nio.file.Path;
-import java.nio.file.attribute.FileTime;
 import java.security.GeneralSecurityException;
-import java.security.PrivateKey;
 import java.security.cert.X509Certificate;
 import java.util.ArrayList;
 import java.util.List;
@@ -19,21 +16,23 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import javax.net.ssl.X509ExtendedKeyManager;
 import javax.net.ssl.X509ExtendedTrustManager;
+import org.jspecify.annotations.Nullable;
 
 /**
- * The certificates of one port as their files are now, so that they can be renewed, and others
- * revoked, without a restart. A thread of its own looks at the files every two seconds; when the
- * new ones can't be read (they may be half written), handshakes go on with the last good ones.
+ * Keeps the certificates, CAs and CRL of one port in step with their files, so that they can be
+ * replaced without a restart. A thread of its own polls the contents of the files every two
+ * seconds. While they are unusable (they may be half written, or not readable yet), handshakes use
+ * the last good ones and every poll tries again.
  *
  * <p>The managers are thread-safe and never block.
  */
 public final class CertificateReloader implements AutoCloseable {
-  /** Who wants to know of renewals. Thread: the one that looks. */
+  /** Is notified of reloads. Thread: the poller. */
   public interface Listener {
-    /** What the files hold is in use. */
+    /** The new contents of the files are in use. */
     void onReloaded();
 
-    /** The files can't be used; what was in use stays. */
+    /** The files are unusable; not repeated while the reason stays the same. */
     void onReloadFailed(String reason);
   }
 
@@ -45,8 +44,11 @@ public final class CertificateReloader implements AutoCloseable {
   private final ReloadingTrustManager trustManager;
   private final ScheduledThreadPoolExecutor scheduler;
 
-  /** What was loaded, or tried, last. Thread: watcher. */
-  private List<FileTime> lastModifiedTimes;
+  /** The contents of the files at the last successful load. Thread: the poller. */
+  private List<ByteBuffer> loadedContents;
+
+  /** Why the last poll failed, so that a lasting cause is reported once. Thread: the poller. */
+  private @Nullable String lastFailure;
 
   /**
    * Reads the files; blocks on them.
@@ -59,8 +61,8 @@ public final class CertificateReloader implements AutoCloseable {
     this.files = files;
     this.listener = listener;
     try {
-      this.lastModifiedTimes = readModifiedTimes();
-      ReloadingKeyManager.KeyMaterial server = loadServerKeyMaterial();
+      this.loadedContents = readContents();
+      KeyMaterial server = loadServerKeyMaterial();
       this.keyManager = new ReloadingKeyManager(server, loadClientKeyMaterial(server));
       this.trustManager = new ReloadingTrustManager(loadTrustPolicy());
     } catch (GeneralSecurityException e) {
@@ -104,47 +106,40 @@ public final class CertificateReloader implements AutoCloseable {
     scheduler.shutdownNow();
   }
 
-  /** Thread: watcher. */
+  /** Thread: the poller. */
   void reloadIfChanged() {
     try {
-      List<FileTime> now = readModifiedTimes();
-      if (now.equals(lastModifiedTimes)) {
+      List<ByteBuffer> contents = readContents();
+      if (contents.equals(loadedContents) && lastFailure == null) {
         return;
       }
-      lastModifiedTimes = now;
-      ReloadingKeyManager.KeyMaterial server = loadServerKeyMaterial();
-      ReloadingKeyManager.KeyMaterial client = loadClientKeyMaterial(server);
+      KeyMaterial server = loadServerKeyMaterial();
+      KeyMaterial client = loadClientKeyMaterial(server);
       trustManager.update(loadTrustPolicy());
       keyManager.update(server, client);
+      loadedContents = contents;
+      lastFailure = null;
       listener.onReloaded();
     } catch (IOException | GeneralSecurityException | RuntimeException e) {
-      listener.onReloadFailed(String.valueOf(e.getMessage()));
+      String reason = String.valueOf(e.getMessage());
+      if (!reason.equals(lastFailure)) {
+        lastFailure = reason;
+        listener.onReloadFailed(reason);
+      }
     }
   }
 
-  private ReloadingKeyManager.KeyMaterial loadServerKeyMaterial()
-      throws IOException, GeneralSecurityException {
-    return loadKeyMaterial(
+  private KeyMaterial loadServerKeyMaterial() throws IOException, GeneralSecurityException {
+    return KeyMaterial.read(
         Objects.requireNonNull(files.certFile(), "certificate"),
         Objects.requireNonNull(files.keyFile(), "key"));
   }
 
-  private ReloadingKeyManager.KeyMaterial loadClientKeyMaterial(
-      ReloadingKeyManager.KeyMaterial server) throws IOException, GeneralSecurityException {
+  private KeyMaterial loadClientKeyMaterial(KeyMaterial server)
+      throws IOException, GeneralSecurityException {
     Path certificate = files.clientCertFile();
     Path key = files.clientKeyFile();
-    return certificate == null || key == null ? server : loadKeyMaterial(certificate, key);
-  }
-
-  private static ReloadingKeyManager.KeyMaterial loadKeyMaterial(Path certificate, Path key)
-      throws IOException, GeneralSecurityException {
-    PrivateKey privateKey = PrivateKeyFile.read(key);
-    X509Certificate[] chain = CertificateFile.read(certificate);
-    // Both files are renewed one after the other, and may be looked at in between.
-    if (!KeyPairValidator.matches(privateKey, chain[0].getPublicKey())) {
-      throw new GeneralSecurityException(key + " isn't the key of " + certificate);
-    }
-    return new ReloadingKeyManager.KeyMaterial(privateKey, chain);
+    return certificate == null || key == null ? server : KeyMaterial.read(certificate, key);
   }
 
   private ReloadingTrustManager.Policy loadTrustPolicy()
@@ -164,7 +159,8 @@ public final class CertificateReloader implements AutoCloseable {
         files.allowedHostnames());
   }
 
-  private List<FileTime> readModifiedTimes() throws IOException {
+  /** Modification times would miss a file that is replaced with its time preserved. */
+  private List<ByteBuffer> readContents() throws IOException {
     List<Path> paths =
         Stream.of(
                 files.certFile(),
@@ -175,14 +171,10 @@ public final class CertificateReloader implements AutoCloseable {
                 files.crlFile())
             .filter(Objects::nonNull)
             .toList();
-    List<FileTime> times = new ArrayList<>();
+    List<ByteBuffer> contents = new ArrayList<>();
     for (Path path : paths) {
-      try {
-        times.add(Files.getLastModifiedTime(path));
-      } catch (NoSuchFileException beingReplaced) {
-        times.add(FileTime.fromMillis(0));
-      }
+      contents.add(ByteBuffer.wrap(TlsFile.read(path)));
     }
-    return times;
+    return contents;
   }
 }

@@ -2,7 +2,6 @@ package io.tidemark.clusterconfig.tls;
 
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.security.KeyFactory;
@@ -38,7 +37,7 @@ public final class PrivateKeyFile {
 
   /** Blocks on the file. */
   public static PrivateKey read(Path file) throws IOException, GeneralSecurityException {
-    return parse(Files.readString(file, StandardCharsets.ISO_8859_1), file.toString());
+    return parse(new String(TlsFile.read(file), StandardCharsets.ISO_8859_1), file.toString());
   }
 
   static PrivateKey parse(String pem, String source) throws GeneralSecurityException {

@@ -16,9 +16,6 @@ import org.jspecify.annotations.Nullable;
  * carries a generation, and the generation before stays for handshakes under way. Thread-safe.
  */
 final class ReloadingKeyManager extends X509ExtendedKeyManager {
-  /** A private key and the chain that begins with its certificate. */
-  record KeyMaterial(PrivateKey key, X509Certificate[] chain) {}
-
   private record Generation(long number, KeyMaterial server, KeyMaterial client) {}
 
   private static final String SERVER_ALIAS_PREFIX = "serving-";
@@ -48,6 +45,13 @@ final class ReloadingKeyManager extends X509ExtendedKeyManager {
   @Override
   public @Nullable String chooseEngineClientAlias(
       String[] keyTypes, Principal @Nullable [] issuers, SSLEngine engine) {
+    return chooseClientAlias(keyTypes, issuers, null);
+  }
+
+  /** As in etcd, the certificate is presented whichever CAs the server names. */
+  @Override
+  public @Nullable String chooseClientAlias(
+      String[] keyTypes, Principal @Nullable [] issuers, @Nullable Socket socket) {
     Generation now = current;
     return Arrays.stream(keyTypes).anyMatch(type -> matchesKeyType(now.client(), type))
         ? CLIENT_ALIAS_PREFIX + now.number()
@@ -58,12 +62,6 @@ final class ReloadingKeyManager extends X509ExtendedKeyManager {
   @Override
   public @Nullable String chooseServerAlias(
       String keyType, Principal @Nullable [] issuers, Socket socket) {
-    return null;
-  }
-
-  @Override
-  public @Nullable String chooseClientAlias(
-      String[] keyTypes, Principal @Nullable [] issuers, Socket socket) {
     return null;
   }
 

@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import io.tidemark.clusterconfig.model.TlsInfo;
 import java.io.IOException;
+import java.nio.file.AccessDeniedException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
@@ -95,6 +96,50 @@ class CertificateReloaderTest {
           directory.resolve("shown.key") + " isn't the key of " + directory.resolve("shown.crt");
       assertEquals(List.of("kept: " + mixed, "renewed"), events);
     }
+  }
+
+  @Test
+  void retriesFailedReloadAlthoughModificationTimesAreUnchanged() throws Exception {
+    try (CertificateReloader reloader = open(null, List.of(), List.of())) {
+      install("renewed.crt", "shown.crt");
+      // A directory is unreadable even for root, who ignores permissions.
+      Path key = directory.resolve("shown.key");
+      Files.delete(key);
+      reloader.reloadIfChanged();
+      Files.createDirectory(key);
+      touch("shown.key");
+      reloader.reloadIfChanged();
+      reloader.reloadIfChanged();
+      FileTime time = Files.getLastModifiedTime(key);
+      install("renewed.key", "shown.key");
+      Files.setLastModifiedTime(key, time);
+      reloader.reloadIfChanged();
+      reloader.reloadIfChanged();
+      assertEquals(
+          certificate("renewed.crt"),
+          reloader.keyManager().getCertificateChain(alias(reloader))[0]);
+      String failure = "kept: cannot read " + key + ": ";
+      assertEquals(
+          List.of(failure + "no such file", failure + "Is a directory", "renewed"), events);
+    }
+  }
+
+  @Test
+  void reloadsFilesThatAreReplacedWithTheirTimesPreserved() throws Exception {
+    try (CertificateReloader reloader = open(null, List.of(), List.of())) {
+      modifiedMillis = 1_000;
+      install("renewed.crt", "shown.crt");
+      install("renewed.key", "shown.key");
+      reloader.reloadIfChanged();
+      assertEquals(List.of("renewed"), events);
+    }
+  }
+
+  @Test
+  void namesMissingPermissionAndItsRemedy() {
+    assertEquals(
+        "permission denied; make it readable for user " + System.getProperty("user.name"),
+        TlsFile.describe(new AccessDeniedException("shown.key")));
   }
 
   @Test

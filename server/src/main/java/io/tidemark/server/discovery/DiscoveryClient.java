@@ -126,7 +126,7 @@ final class DiscoveryClient implements AutoCloseable {
     } catch (IOException | GeneralSecurityException e) {
       throw new IOException(
           "discovery: cannot load the TLS files: "
-              + e
+              + e.getMessage()
               + "; check --discovery-cacert, --discovery-cert and --discovery-key",
           e);
     }
