@@ -482,7 +482,8 @@
         <artifactId>maven-failsafe-plugin</artifactId>
         <version>3.5.4</version>
         <configuration>
-          <argLine>${test.jvm.args} @{coverage.agent} -Dit.fork=${surefire.forkNumber}</argLine>
+          <!-- Without server_name, the TLS servers of tests can be dialed by a name with an underscore. -->
+          <argLine>${test.jvm.args} @{coverage.agent} -Dit.fork=${surefire.forkNumber} -Djdk.tls.server.disableExtensions=server_name</argLine>
           <forkCount>${it.forks}</forkCount>
           <runOrder>alphabetical</runOrder>
           <trimStackTrace>false</trimStackTrace>

@@ -91,6 +91,8 @@ public final class Main {
     setDefault(RATIS_NETTY_PREFIX + "eventLoopThreads", (cores + 1) / 2);
     // With a parallelism of 1, CompletableFuture starts a thread for each task.
     setDefault("java.util.concurrent.ForkJoinPool.common.parallelism", Math.max(2, cores));
+    // The JDK fails a handshake whose SNI has an underscore, and a member has no use for SNI.
+    setDefault("jdk.tls.server.disableExtensions", "server_name");
     shortenDnsCaches();
   }
 

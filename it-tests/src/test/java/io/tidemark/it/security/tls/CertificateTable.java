@@ -69,6 +69,9 @@ final class CertificateTable {
   private void addPaths() {
     row("valid leaf", ACCEPTED, leaf());
     row("no certificate", REJECTED);
+    TlsEndpoint valid = TlsEndpoint.presenting(leaf().issuedBy(root));
+    clients.add(new ClientRow("SNI of another host", ACCEPTED, valid.withSni("other.test")));
+    clients.add(new ClientRow("SNI with an underscore", ACCEPTED, valid.withSni("etcd_1")));
     row("unknown CA", REJECTED, leaf().issuedBy(ca().selfSigned()));
     TestCertificate impostor = ca().subject(root.subject().toString()).selfSigned();
     row("name of a trusted CA, other key", REJECTED, leaf().issuedBy(impostor), impostor);
@@ -277,6 +280,9 @@ final class CertificateTable {
     peer("name in another case", ACCEPTED, "a.test", leaf().names(dns("A.Test")));
     peer("other name", REJECTED, "a.test", leaf().names(dns("b.test")));
     peer("name in the CN only", REJECTED, "a.test", leaf().onlyNames().subject("CN=a.test"));
+    peer("underscore", ACCEPTED, "etcd_1", leaf().names(dns("etcd_1")));
+    peer("underscore in a domain", ACCEPTED, "etcd_1.a.test", leaf().names(dns("*.a.test")));
+    peer("other name with an underscore", REJECTED, "etcd_1", leaf().names(dns("etcd_2")));
     peer("trailing dot", ACCEPTED, "a.test.", leaf().names(dns("a.test")));
     peer("wildcard", ACCEPTED, "x.a.test", leaf().names(dns("*.a.test")));
     peer("wildcard for two labels", REJECTED, "x.a.test", leaf().names(dns("*.test")));

@@ -38,6 +38,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 @Tag("security")
 class TlsDifferentialIT {
   private static final Duration TIMEOUT = Duration.ofSeconds(60);
+  private static final String DISABLED_EXTENSIONS = "jdk.tls.server.disableExtensions";
   private static final CertificateTable TABLE = new CertificateTable();
 
   enum Target {
@@ -63,6 +64,9 @@ class TlsDifferentialIT {
   @ParameterizedTest
   @EnumSource(names = {"ETCD", "TIDEMARK"})
   void verifiesCertificatesOfDialedPeers(Target target) throws Exception {
+    assumeTrue(
+        target != Target.ETCD || System.getProperty(DISABLED_EXTENSIONS) != null,
+        "etcd sends SNI with an underscore; needs -D" + DISABLED_EXTENSIONS + "=server_name");
     Map<Integer, FakePeer> peers = new LinkedHashMap<>();
     Map<PeerRow, FakePeer> peerOfRow = new LinkedHashMap<>();
     MemberSpec spec = specWithBundle();

@@ -13,10 +13,12 @@ import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.util.List;
 import javax.net.ssl.KeyManager;
+import javax.net.ssl.SNIServerName;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLParameters;
 import javax.net.ssl.SSLSocket;
 import javax.net.ssl.SSLSocketFactory;
+import javax.net.ssl.StandardConstants;
 import javax.net.ssl.X509ExtendedKeyManager;
 import org.jspecify.annotations.Nullable;
 
@@ -27,8 +29,10 @@ import org.jspecify.annotations.Nullable;
  * @param chain the leaf first; empty for no certificate
  * @param protocol the only TLS version that it offers
  * @param cipherSuites the suites that it offers; empty for the JDK's defaults
+ * @param sni the server name that it sends as a client; empty for none
  */
-record TlsEndpoint(List<TestCertificate> chain, String protocol, List<String> cipherSuites) {
+record TlsEndpoint(
+    List<TestCertificate> chain, String protocol, List<String> cipherSuites, String sni) {
   static final String TLS_1_2 = "TLSv1.2";
   static final String TLS_1_3 = "TLSv1.3";
   static final int TIMEOUT_MILLIS = (int) TimeoutScale.scale(Duration.ofSeconds(30)).toMillis();
@@ -38,12 +42,16 @@ record TlsEndpoint(List<TestCertificate> chain, String protocol, List<String> ci
       "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n\0\0\0\4\0\0\0\0\0".getBytes(StandardCharsets.US_ASCII);
 
   static TlsEndpoint presenting(TestCertificate... chain) {
-    return new TlsEndpoint(List.of(chain), TLS_1_3, List.of());
+    return new TlsEndpoint(List.of(chain), TLS_1_3, List.of(), "");
   }
 
   /** The same endpoint limited to TLS 1.2, and to these suites if there are any. */
   TlsEndpoint overTls12(String... suites) {
-    return new TlsEndpoint(chain, TLS_1_2, List.of(suites));
+    return new TlsEndpoint(chain, TLS_1_2, List.of(suites), sni);
+  }
+
+  TlsEndpoint withSni(String name) {
+    return new TlsEndpoint(chain, protocol, cipherSuites, name);
   }
 
   /**
@@ -82,6 +90,12 @@ record TlsEndpoint(List<TestCertificate> chain, String protocol, List<String> ci
     parameters.setApplicationProtocols(new String[] {"h2", "http/1.1"});
     if (!cipherSuites.isEmpty()) {
       parameters.setCipherSuites(cipherSuites.toArray(String[]::new));
+    }
+    if (!sni.isEmpty()) {
+      // SNIHostName would reject the names that Go sends unchecked.
+      byte[] name = sni.getBytes(StandardCharsets.US_ASCII);
+      parameters.setServerNames(
+          List.of(new SNIServerName(StandardConstants.SNI_HOST_NAME, name) {}));
     }
     socket.setSSLParameters(parameters);
     return socket;
