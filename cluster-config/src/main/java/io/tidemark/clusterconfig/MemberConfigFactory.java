@@ -258,6 +258,20 @@ final class MemberConfigFactory {
 
   /** The client side spells some of its flags without a prefix, some with {@code client-}. */
   private TlsInfo tls(String prefix, String side) {
+    boolean autoTls = flags.bool(prefix + "auto-tls") && flags.path(prefix + "cert-file") == null;
+    boolean hasCa = flags.path(prefix + "trusted-ca-file") != null;
+    // With auto TLS, etcd drops all other TLS flags of that side: no CA has signed the certificates
+    // of the peers. A CA for clients can be honored, so it is.
+    if (autoTls && (side.equals("peer-") || !hasCa)) {
+      if (hasCa || flags.bool(prefix + "client-cert-auth")) {
+        flags.addWarning(
+            ("--%1$sauto-tls is set, so client certificates are not verified on that port; to verify"
+                    + " them, use --%1$scert-file, --%1$skey-file and --%1$strusted-ca-file instead")
+                .formatted(prefix));
+      }
+      return new TlsInfo(
+          null, null, null, null, null, false, true, null, List.of(), List.of(), false);
+    }
     return new TlsInfo(
         flags.path(prefix + "cert-file"),
         flags.path(prefix + "key-file"),
@@ -265,7 +279,7 @@ final class MemberConfigFactory {
         flags.path(prefix + "client-key-file"),
         flags.path(prefix + "trusted-ca-file"),
         flags.bool(prefix + "client-cert-auth"),
-        flags.bool(prefix + "auto-tls") && flags.path(prefix + "cert-file") == null,
+        autoTls,
         flags.path(side + "crl-file"),
         flags.list(side + "cert-allowed-cn"),
         flags.list(side + "cert-allowed-hostname"),

@@ -249,8 +249,9 @@ final class MemberConfigValidator {
           missingCertOrKeyMessage(prefix + "client-cert-file", prefix + "client-key-file"));
     }
     if (tls.clientCertAuth() && tls.trustedCaFile() == null) {
-      flags.addError(
-          "--" + prefix + "client-cert-auth is set but --" + prefix + "trusted-ca-file is missing");
+      flags.addWarning(
+          "--%1$sclient-cert-auth is set without --%1$strusted-ca-file, so every CA of the system is trusted"
+              .formatted(prefix));
     }
     if (!tls.allowedCommonNames().isEmpty() && !tls.allowedHostnames().isEmpty()) {
       flags.addError(

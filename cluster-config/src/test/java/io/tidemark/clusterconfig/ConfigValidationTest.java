@@ -155,8 +155,14 @@ class ConfigValidationTest {
         List.of("--cert-file and --key-file must both be present[key: , cert: c.pem]"),
         ConfigTestUtils.errors("--cert-file=c.pem"));
     assertEquals(
-        List.of("--peer-client-cert-auth is set but --peer-trusted-ca-file is missing"),
-        ConfigTestUtils.errors("--peer-client-cert-auth"));
+        List.of(
+            "--peer-client-cert-auth is set without --peer-trusted-ca-file, so every CA of the"
+                + " system is trusted"),
+        ConfigTestUtils.warnings(Map.of(), "--peer-client-cert-auth"));
+    assertEquals(
+        "--peer-auto-tls is set, so client certificates are not verified on that port; to verify"
+            + " them, use --peer-cert-file, --peer-key-file and --peer-trusted-ca-file instead",
+        ConfigTestUtils.warnings(Map.of(), "--peer-auto-tls", "--peer-client-cert-auth").get(0));
     assertEquals(
         List.of(
             "TLS key/cert (--cert-file, --key-file) must be provided for client url"
