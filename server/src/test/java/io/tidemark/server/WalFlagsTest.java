@@ -87,6 +87,22 @@ final class WalFlagsTest {
   }
 
   @Test
+  void directoryNamesMayContainAnyPunctuation() throws Exception {
+    String name = "a, b ${user.name} %41 #;=:*?[]{}'\"\\";
+    data = home.resolve(name + " data");
+    wal = home.resolve(name + " wal");
+    for (int run = 1; run <= 2; run++) {
+      try (SingleMemberCluster server = start("--wal-dir=" + wal)) {
+        put(server);
+        assertEquals(run, version(server));
+      }
+    }
+    try (Stream<Path> children = Files.list(home)) {
+      assertEquals(List.of(data, wal), children.sorted().toList());
+    }
+  }
+
+  @Test
   void unsafeNoFsyncSkipsTheFsyncOfEachWrite() throws Exception {
     assertEquals(0, segmentFsyncs("--unsafe-no-fsync"));
     assertTrue(segmentFsyncs("--unsafe-no-fsync=false") >= PUTS);

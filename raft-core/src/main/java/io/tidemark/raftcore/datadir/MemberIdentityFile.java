@@ -9,6 +9,8 @@ import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.List;
 import java.util.Optional;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Says in a data directory which member of which cluster it belongs to. A founder's ids follow from
@@ -16,6 +18,7 @@ import java.util.Optional;
  * could vote twice. After the first start, every member takes its ids from here.
  */
 public final class MemberIdentityFile {
+  private static final Logger LOG = LoggerFactory.getLogger(MemberIdentityFile.class);
   private static final String FILE = "owner";
   private static final String VERSION = "1";
 
@@ -25,9 +28,9 @@ public final class MemberIdentityFile {
   public record Ids(long memberId, long clusterId) {}
 
   /**
-   * Makes sure that a directory belongs to a member, and marks it as that member's if it is new.
-   * From then on nobody else on the machine can look into it: it holds hashes of passwords. Nothing
-   * is changed if it is another one's.
+   * Makes sure that a directory belongs to a member, and marks it as that member's if it is new. It
+   * is closed to other users, since it holds hashes of passwords. Nothing is changed if it is
+   * another one's.
    *
    * @param directory exists
    * @throws IOException if the directory is another member's, or can't be read or written
@@ -62,11 +65,23 @@ public final class MemberIdentityFile {
         directory.resolve(FILE), format(config.memberId(), config.clusterId()));
   }
 
-  static void restrictPermissions(Path directory) throws IOException {
+  /**
+   * Sets mode 0700, unless it is 0770: Kubernetes' {@code fsGroup} shares a volume that way between
+   * user ids. As in etcd, wrong permissions do not stop a start.
+   */
+  static void restrictPermissions(Path directory) {
     try {
-      Files.setPosixFilePermissions(directory, PosixFilePermissions.fromString("rwx------"));
+      String mode = PosixFilePermissions.toString(Files.getPosixFilePermissions(directory));
+      if (!mode.equals("rwx------") && !mode.equals("rwxrwx---")) {
+        Files.setPosixFilePermissions(directory, PosixFilePermissions.fromString("rwx------"));
+      }
     } catch (UnsupportedOperationException noSuchPermissions) {
-      // The file system has its own idea of who may look.
+      // The file system has no POSIX permissions.
+    } catch (IOException e) {
+      LOG.atWarn()
+          .addKeyValue("path", directory)
+          .addKeyValue("error", e.toString())
+          .log("failed to restrict the permissions of a directory; the recommended mode is 0700");
     }
   }
 

@@ -98,6 +98,20 @@ class MemberIdentityFileTest {
     runOnce(own);
   }
 
+  /** Only the owner may change a mode, and under {@code fsGroup} that can be another user. */
+  @Test
+  void aRestartKeepsGroupAccessButNotAccessForAllUsers() throws Exception {
+    RaftMemberConfig own = config(0xC1, 0xA1, 1);
+    MemberIdentityFile.verifyOrCreate(directory, own);
+    for (List<String> modes :
+        List.of(List.of("rwxrwx---", "rwxrwx---"), List.of("rwxr-xr-x", "rwx------"))) {
+      Files.setPosixFilePermissions(directory, PosixFilePermissions.fromString(modes.get(0)));
+      MemberIdentityFile.verifyOrCreate(directory, own);
+      assertEquals(
+          modes.get(1), PosixFilePermissions.toString(Files.getPosixFilePermissions(directory)));
+    }
+  }
+
   @Test
   void rejectsNewerFormat() throws Exception {
     Files.createDirectories(directory.resolve("member"));

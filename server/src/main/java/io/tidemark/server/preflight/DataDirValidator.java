@@ -42,6 +42,13 @@ public final class DataDirValidator {
   public static void validate(MemberConfig config) throws IOException {
     Path dataDir = config.dataDir().toAbsolutePath();
     Path member = dataDir.resolve("member");
+    if (dataDir.toString().codePoints().anyMatch(Character::isSupplementaryCodePoint)) {
+      // RocksDB's JNI layer passes paths as modified UTF-8, which encodes these differently.
+      throw invalidDataDir(
+          dataDir,
+          "has a character beyond U+FFFF in its path, which RocksDB cannot open",
+          "Use another path, or a symbolic link to this one.");
+    }
     for (Path root : List.of(member, dataDir)) {
       for (String name : ETCD_DIRECTORIES) {
         if (listEntries(root.resolve(name)).stream().anyMatch(DataDirValidator::mayBeEtcdFile)) {

@@ -3,6 +3,7 @@ package io.tidemark.raftcore.ratis.config;
 import io.tidemark.clusterconfig.types.HostPort;
 import io.tidemark.raftcore.config.RaftLimits;
 import io.tidemark.raftcore.config.RaftMemberConfig;
+import java.io.File;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -41,8 +42,16 @@ public final class RatisProperties {
    * @param soleVoter whether there is no other voter to wait for at the start
    */
   public static RaftProperties of(RaftMemberConfig config, Path storageDir, boolean soleVoter) {
-    RaftProperties p = new RaftProperties();
-    RaftServerConfigKeys.setStorageDir(p, List.of(storageDir.toFile()));
+    // As text, Ratis would split the path at commas and expand ${...} in it.
+    RaftProperties p =
+        new RaftProperties() {
+          @Override
+          public List<File> getFiles(String name, List<File> defaultValue) {
+            return name.equals(RaftServerConfigKeys.STORAGE_DIR_KEY)
+                ? List.of(storageDir.toAbsolutePath().toFile())
+                : super.getFiles(name, defaultValue);
+          }
+        };
     configureTimeouts(p, config.electionTimeout(), soleVoter);
     configureLog(p, config);
     configureReplication(p, config);
