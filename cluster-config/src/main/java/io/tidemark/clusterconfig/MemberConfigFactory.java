@@ -83,7 +83,7 @@ final class MemberConfigFactory {
     return new MemberConfig(
         name,
         dataDir(name),
-        flags.path("wal-dir"),
+        directory("wal-dir"),
         urls,
         bootstrap(cluster, discovery),
         discovery,
@@ -114,10 +114,16 @@ final class MemberConfigFactory {
   }
 
   private Path dataDir(String name) {
-    Path configured = flags.path("data-dir");
+    Path configured = directory("data-dir");
     Path directory = configured != null ? configured : flags.path("name", name + ".etcd");
     // Null only after a problem was recorded, and then the configuration is not used.
     return directory != null ? directory : Path.of("");
+  }
+
+  /** As in Go, "a/../b" is "b" even if "a" does not exist. */
+  private @Nullable Path directory(String flag) {
+    Path path = flags.path(flag);
+    return path == null || path.normalize().toString().isEmpty() ? path : path.normalize();
   }
 
   /** etcd's outputs include the journal and {@code file://} URLs. */

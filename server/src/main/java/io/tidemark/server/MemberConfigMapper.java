@@ -1,6 +1,7 @@
 package io.tidemark.server;
 
 import io.tidemark.clusterconfig.MemberConfig;
+import io.tidemark.clusterconfig.model.MemberUrls;
 import io.tidemark.clusterconfig.model.TlsInfo;
 import io.tidemark.clusterconfig.tls.TlsConfig;
 import io.tidemark.clusterconfig.types.MemberIds;
@@ -27,6 +28,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** What the parts of a member are told, out of its one configuration. Pure. */
@@ -99,11 +101,17 @@ final class MemberConfigMapper {
   }
 
   static TransportConfig transportConfig(MemberConfig config) {
+    MemberUrls urls = config.urls();
+    // As in etcd, the files need not exist if no URL uses them.
+    boolean usesTls =
+        Stream.of(urls.listenClient(), urls.listenClientHttp(), urls.listenMetrics())
+            .flatMap(List::stream)
+            .anyMatch(Urls::isTls);
     return new TransportConfig(
         config.name(),
         config.urls().listenClient(),
         config.urls().listenClientHttp(),
-        tls(config.security().client(), clientFixturesDir(config), config),
+        usesTls ? tls(config.security().client(), clientFixturesDir(config), config) : null,
         maxMessageBytes(config),
         (int) Math.min(Integer.MAX_VALUE, config.limits().maxConcurrentStreams()),
         new TransportConfig.Keepalive(

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.clusterconfig.ConfigResult;
+import io.tidemark.clusterconfig.MemberConfig;
 import io.tidemark.it.process.PortAllocator;
 import io.tidemark.it.process.Product;
 import io.tidemark.server.Member;
@@ -31,6 +32,11 @@ import org.junit.jupiter.params.provider.MethodSource;
  */
 final class SettingsTableTest {
   private static final Pattern FLAG = Pattern.compile("--[a-z0-9-]+");
+  private static final Map<String, String> ANY_PORTS =
+      Map.of(
+          "listen-client-urls", "http://127.0.0.1:0",
+          "advertise-client-urls", "http://127.0.0.1:0",
+          "listen-peer-urls", "http://127.0.0.1:0");
 
   private static Map<String, String> placeholders = Map.of();
 
@@ -49,8 +55,12 @@ final class SettingsTableTest {
     String actual;
     if (row.outcome().tidemarkStarts()) {
       actual = assertInstanceOf(ConfigResult.Valid.class, result, result::toString).toString();
-    } else if (result instanceof ConfigResult.Valid valid) {
-      actual = assertThrows(Exception.class, () -> Member.start(valid.config()).close()).toString();
+    } else if (result instanceof ConfigResult.Valid) {
+      // Only a start rejects these, and it may bind its ports first.
+      ConfigResult onFreePorts =
+          row.replace(withFreePorts()).invocation(directory, ANY_PORTS).readConfig();
+      MemberConfig config = assertInstanceOf(ConfigResult.Valid.class, onFreePorts).config();
+      actual = assertThrows(Exception.class, () -> Member.start(config).close()).toString();
     } else {
       actual = assertInstanceOf(ConfigResult.Invalid.class, result).errors().toString();
     }
@@ -65,11 +75,8 @@ final class SettingsTableTest {
   @ParameterizedTest(name = "{0}")
   @MethodSource("startedRows")
   void starts(SettingsRow template) throws Exception {
-    Map<String, String> withPorts = new HashMap<>(placeholders);
-    for (int port = 2379; port <= 2382; port++) {
-      withPorts.put(":" + port, ":" + PortAllocator.allocate());
-    }
-    ConfigResult result = template.replace(withPorts).invocation(directory, Map.of()).readConfig();
+    ConfigResult result =
+        template.replace(withFreePorts()).invocation(directory, Map.of()).readConfig();
     try (Member member =
         Member.start(assertInstanceOf(ConfigResult.Valid.class, result).config())) {
       member.ready().get();
@@ -102,6 +109,14 @@ final class SettingsTableTest {
             .filter(row -> row.outcome() == SettingsRow.Outcome.STRICT)
             .filter(row -> flags(row.settings()).limit(1).noneMatch(documented::contains))
             .toList());
+  }
+
+  private static Map<String, String> withFreePorts() {
+    Map<String, String> all = new HashMap<>(placeholders);
+    for (int port = 2379; port <= 2382; port++) {
+      all.put(":" + port, ":" + PortAllocator.allocate());
+    }
+    return all;
   }
 
   private static Stream<String> flags(String text) {

@@ -73,7 +73,7 @@ final class JwtTokenProvider implements TokenProvider {
 
   /** Whether the flag asks for this kind; anything else has to be {@code simple}. */
   static boolean isSelected(String flag) {
-    if (flag.equals("simple") || flag.isEmpty()) {
+    if (flag.equals("simple") || flag.startsWith("simple,") || flag.isEmpty()) {
       return false;
     }
     if (flag.equals(TOKEN_TYPE) || flag.startsWith(TOKEN_TYPE + ",")) {
