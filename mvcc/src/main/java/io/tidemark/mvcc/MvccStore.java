@@ -18,6 +18,7 @@ import io.tidemark.mvcc.schema.ColumnFamily;
 import io.tidemark.mvcc.schema.CompactionState;
 import io.tidemark.mvcc.schema.CountIndexConfig;
 import io.tidemark.mvcc.schema.StoreState;
+import io.tidemark.mvcc.txn.DeferredDeletionRunner;
 import io.tidemark.mvcc.txn.RecentWriteCache;
 import io.tidemark.mvcc.txn.TxnBatchWriter;
 import io.tidemark.mvcc.upgrade.StorageFormat;
@@ -45,6 +46,8 @@ public final class MvccStore implements AutoCloseable {
   // An empty store isn't of size zero: clients divide by it.
   private static final long EMPTY_STORE_BYTES = 16 * 1024;
 
+  private static final long DELETION_BATCH_BYTES = 1 << 20;
+
   private final Path directory;
   private final RocksDbBackend backend;
   private final ReadOptions applyReadOptions;
@@ -54,6 +57,9 @@ public final class MvccStore implements AutoCloseable {
   private final CountRollupBuilder rollupBuilder;
   private final AtomicLong openViews = new AtomicLong();
   private final Object lifecycleLock = new Object();
+
+  /** Held while RocksDB is ahead of {@link #state} because deferred deletions are running. */
+  private final Object deletionLock = new Object();
 
   @GuardedBy("lifecycleLock")
   private @Nullable SharedSnapshot sharedSnapshot;
@@ -69,6 +75,9 @@ public final class MvccStore implements AutoCloseable {
   private final RecentWriteCache recentWrites = new RecentWriteCache();
   private final SerializedWriteBatch writeBatch = new SerializedWriteBatch(4096);
   private @Nullable WriteTxn activeTxn;
+  private long maxSupersededBytes = WriteTxn.MAX_SUPERSEDED_BYTES;
+  private long deletionBatchBytes = DELETION_BATCH_BYTES;
+  private Runnable onDeletionBatch = () -> {};
 
   private MvccStore(
       Path directory,
@@ -104,7 +113,8 @@ public final class MvccStore implements AutoCloseable {
 
   /**
    * Opens the store in {@code directory}, which is made if it isn't there, and starts its threads.
-   * Blocks on the disk for a time that doesn't depend on the number of keys.
+   * Blocks on the disk for a time that doesn't depend on the number of keys, unless it has to
+   * finish a large deletion.
    *
    * @param memberName names the threads: {@code tidemark-<member>-<role>}
    */
@@ -158,6 +168,7 @@ public final class MvccStore implements AutoCloseable {
     try {
       StorageFormat.checkOrUpgrade(backend, directory);
       MvccStore store = new MvccStore(directory, backend, limits, memberName, listener);
+      store.state = store.runDeferredDeletions(store.state);
       store.compactor.start(store.state.compactRevision());
       store.flushScheduler.start();
       store.rollupBuilder.start();
@@ -210,7 +221,12 @@ public final class MvccStore implements AutoCloseable {
   public WriteTxn begin(long term, long index) {
     checkNextIndex(index);
     WriteTxn txn =
-        new WriteTxn(this, new StoreReader(backend, null, applyReadOptions, state), term, index);
+        new WriteTxn(
+            this,
+            new StoreReader(backend, null, applyReadOptions, state),
+            term,
+            index,
+            maxSupersededBytes);
     activeTxn = txn;
     return txn;
   }
@@ -221,7 +237,7 @@ public final class MvccStore implements AutoCloseable {
     StoreState now = state;
     StoreState next =
         new StoreState(term, index, now.revision(), now.compactRevision(), now.writtenBytes());
-    write(next, newBatchWriter(), 0);
+    write(next, newBatchWriter(), 0, false);
   }
 
   /** Brings everything committed so far to disk. Blocks. */
@@ -241,7 +257,10 @@ public final class MvccStore implements AutoCloseable {
           flushScheduler.flush();
           backend.checkpoint(target);
         });
-    return positionOf(target);
+    synchronized (deletionLock) {
+      // A copy made during a deferred deletion is complete, but its position is not applied yet.
+      return positionOf(target);
+    }
   }
 
   /** The position inside a copy that {@link #checkpoint} made; leaves the copy as it is. */
@@ -363,13 +382,18 @@ public final class MvccStore implements AutoCloseable {
     }
   }
 
-  void commit(WriteTxn txn, StoreState next, TxnBatchWriter writer, int commands) {
+  void commit(
+      WriteTxn txn,
+      StoreState next,
+      TxnBatchWriter writer,
+      int commands,
+      boolean hasDeferredDeletions) {
     if (activeTxn != txn) {
       throw new IllegalStateException("another entry is under way");
     }
     activeTxn = null;
     boolean compacted = next.compactRevision() != state.compactRevision();
-    write(next, writer, commands);
+    write(next, writer, commands, hasDeferredDeletions);
     if (compacted) {
       compactor.schedule(next.compactRevision());
     }
@@ -381,17 +405,40 @@ public final class MvccStore implements AutoCloseable {
     }
   }
 
-  private void write(StoreState next, TxnBatchWriter writer, int commands) {
+  private void write(
+      StoreState next, TxnBatchWriter writer, int commands, boolean hasDeferredDeletions) {
     Throwable previousFailure = failure;
     if (previousFailure != null) {
       throw new StorageException("the store has failed before", previousFailure);
     }
-    long bytes = writer.write(next);
-    state = next;
-    flushScheduler.recordWrite(bytes, commands);
-    if (writer.hasKeySetChanged()) {
+    if (hasDeferredDeletions) {
+      // New views share this snapshot until the state changes, so none sees a partial deletion.
+      // After a failure it stays open for the same reason.
+      ReadView before = view();
+      synchronized (deletionLock) {
+        flushScheduler.recordWrite(writer.write(next), commands);
+        state = runDeferredDeletions(next);
+      }
+      before.close();
+    } else {
+      long bytes = writer.write(next);
+      state = next;
+      flushScheduler.recordWrite(bytes, commands);
+    }
+    if (hasDeferredDeletions || writer.hasKeySetChanged()) {
       rollupBuilder.onRevisionAdvanced(next.revision());
     }
+  }
+
+  private StoreState runDeferredDeletions(StoreState committed) {
+    return new DeferredDeletionRunner(backend, bucketWriter, recentWrites, deletionBatchBytes)
+        .run(
+            committed,
+            bytes -> {
+              flushScheduler.recordWrite(bytes, 0);
+              flushScheduler.flushIfBehind();
+              onDeletionBatch.run();
+            });
   }
 
   private void checkNextIndex(long index) {
@@ -451,6 +498,13 @@ public final class MvccStore implements AutoCloseable {
   /** Thread: apply. */
   RecentWriteCache recentWrites() {
     return recentWrites;
+  }
+
+  /** For tests: defers deletions early, runs them in small batches, and reports each batch. */
+  void setDeletionLimits(long supersededBytes, long batchBytes, Runnable onBatch) {
+    maxSupersededBytes = supersededBytes;
+    deletionBatchBytes = batchBytes;
+    onDeletionBatch = onBatch;
   }
 
   /** For tests. */

@@ -26,6 +26,7 @@ import io.tidemark.mvcc.read.StoreReader;
 import io.tidemark.mvcc.schema.VersionedValue;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BiConsumer;
+import java.util.function.BiPredicate;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -72,6 +73,18 @@ public final class ReadView implements AutoCloseable {
   /** From now on all answers to range queries may take so many bytes together. */
   public void limitResponseBytes(long bytes) {
     remainingResponseBytes = bytes;
+  }
+
+  /**
+   * Accounts for a part of the response that the caller builds itself.
+   *
+   * @throws ResponseTooLargeException if it exceeds {@link #limitResponseBytes}
+   */
+  public void reserveResponseBytes(long bytes) {
+    if (bytes > remainingResponseBytes) {
+      throw new ResponseTooLargeException(remainingResponseBytes);
+    }
+    remainingResponseBytes -= bytes;
   }
 
   /**
@@ -176,7 +189,19 @@ public final class ReadView implements AutoCloseable {
   /** Visits the rows whose key begins with {@code prefix}, ascending. */
   public void tableScan(
       SystemTable table, ByteString prefix, BiConsumer<ByteString, ByteString> visitor) {
-    checkedReader().tableScan(table, prefix, Long.MAX_VALUE, visitor);
+    tableScanWhile(
+        table,
+        prefix,
+        (key, value) -> {
+          visitor.accept(key, value);
+          return true;
+        });
+  }
+
+  /** Like {@link #tableScan}, until the visitor returns false. Returns whether it never did. */
+  public boolean tableScanWhile(
+      SystemTable table, ByteString prefix, BiPredicate<ByteString, ByteString> visitor) {
+    return checkedReader().tableScan(table, prefix, visitor);
   }
 
   /** Hashes what is logically there at {@code revision}. Reads the whole store: for tests. */

@@ -1,19 +1,23 @@
 package io.tidemark.mvcc;
 
 import com.google.protobuf.ByteString;
+import com.google.protobuf.UnsafeByteOperations;
 import io.tidemark.api.mvccpb.KeyValue;
 import io.tidemark.mvcc.model.KeyRange;
+import io.tidemark.mvcc.model.LeaseAttachments;
 import io.tidemark.mvcc.model.RangeQuery;
 import io.tidemark.mvcc.model.RangeResult;
 import io.tidemark.mvcc.model.ResponseTooLargeException;
 import io.tidemark.mvcc.model.RevisionBatch;
 import io.tidemark.mvcc.model.RevisionException;
 import io.tidemark.mvcc.model.SystemTable;
+import io.tidemark.mvcc.read.KeyValueCursor;
 import io.tidemark.mvcc.read.RangeExecutor;
 import io.tidemark.mvcc.read.StoreReader;
 import io.tidemark.mvcc.schema.StoreState;
 import io.tidemark.mvcc.schema.VersionChain;
 import io.tidemark.mvcc.schema.VersionedValue;
+import io.tidemark.mvcc.txn.DeferredDeletion;
 import io.tidemark.mvcc.txn.KeyOverlay;
 import io.tidemark.mvcc.txn.RevisionBatchFactory;
 import io.tidemark.mvcc.txn.SystemTableOverlay;
@@ -22,7 +26,6 @@ import io.tidemark.mvcc.txn.WriteEvent;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
-import java.util.Objects;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
@@ -32,11 +35,21 @@ import org.jspecify.annotations.Nullable;
  * One log entry in the making. It carries any number of commands; what a command changed shares one
  * new revision. Reads see everything done in the entry so far.
  *
+ * <p>The memory of an entry does not grow with the number of keys that it deletes. Once the entry
+ * {@linkplain #isFull() is full}, further deletions are recorded as {@link DeferredDeletion}s, and
+ * the running command must be its last.
+ *
  * <p>Nothing is visible outside, or kept, before {@link #commit()}. Closing without a commit
  * discards the entry. Thread: apply.
  */
 public final class WriteTxn implements AutoCloseable {
+  /**
+   * See {@link #isFull()}. It decides which commands an entry applies, so it is not configurable.
+   */
+  static final long MAX_SUPERSEDED_BYTES = 16L << 20;
+
   private final MvccStore store;
+  private final long maxSupersededBytes;
   private final StoreState baseState;
   private final long term;
   private final long index;
@@ -45,12 +58,19 @@ public final class WriteTxn implements AutoCloseable {
   private final List<WriteEvent> commandEvents = new ArrayList<>();
   private final List<WriteEvent> finishedEvents = new ArrayList<>();
   private final List<RevisionBatch> batches = new ArrayList<>();
-  private long replacedBytes;
+  private final List<DeferredDeletion> deferred = new ArrayList<>();
+
+  /** Encloses the keys of {@link #deferred}; null if the running command has deferred nothing. */
+  private @Nullable KeyRange deferredSpan;
+
+  private long supersededBytes;
+  private int nextSub;
   private int commands;
   private boolean done;
 
-  WriteTxn(MvccStore store, StoreReader base, long term, long index) {
+  WriteTxn(MvccStore store, StoreReader base, long term, long index, long maxSupersededBytes) {
     this.store = store;
+    this.maxSupersededBytes = maxSupersededBytes;
     this.baseState = base.state();
     this.term = term;
     this.index = index;
@@ -95,67 +115,119 @@ public final class WriteTxn implements AutoCloseable {
     keys.forEach(range, revision, visitor);
   }
 
-  /** Bytes of the values that the entry has replaced so far; they are written again as history. */
-  public long replacedBytes() {
-    return replacedBytes;
+  /**
+   * Whether the versions that the entry has replaced or deleted take 16 MiB or more. No further
+   * command may be started then. The result depends only on the store's content and the commands.
+   */
+  public boolean isFull() {
+    return supersededBytes >= maxSupersededBytes;
   }
 
   /** Writes a pair for the running command and returns the one it replaced, null if none. */
   public @Nullable KeyValue put(ByteString key, ByteString value, long lease) {
-    ensureOpen();
+    ensureKeysWritable();
     VersionChain chain = keys.chain(key);
     VersionedValue old = chain.newest();
+    if (old != null && keys.isDeferred(key)) {
+      throw new IllegalStateException("the put was not announced to the preceding deleteRange");
+    }
     long main = keys.revision() + 1;
     long createRevision = old == null ? main : old.createRevision();
     long version = old == null ? 1 : old.version() + 1;
     recordWrite(
         key,
         chain,
-        new VersionedValue(
-            main, commandEvents.size(), createRevision, version, lease, value, false));
+        new VersionedValue(main, nextSub, createRevision, version, lease, value, false));
     return old == null ? null : keys.withValue(key, old).toKeyValue(key);
   }
 
-  /**
-   * Deletes what is in {@code range} for the running command and returns how many keys that were.
-   *
-   * @param deleted shown each pair, ascending; its value may be missing
-   */
+  /** Deletes a range from which the running command puts no key afterwards. */
   public int deleteRange(KeyRange range, Consumer<KeyValue> deleted) {
-    ensureOpen();
-    List<ByteString> found = keys.loadRange(range);
-    long main = keys.revision() + 1;
-    for (ByteString key : found) {
-      VersionChain chain = keys.chain(key);
-      VersionedValue old = Objects.requireNonNull(chain.newest());
-      recordWrite(key, chain, VersionedValue.newTombstone(main, commandEvents.size()));
-      deleted.accept(old.toKeyValueUnchecked(key));
+    return deleteRange(range, key -> false, deleted);
+  }
+
+  /**
+   * Deletes the keys of {@code range} for the running command and returns their number.
+   *
+   * @param putLater true for the keys that the running command may put afterwards, whose deletion
+   *     cannot be deferred
+   * @param deleted receives each deleted pair in ascending order
+   */
+  public int deleteRange(
+      KeyRange range, Predicate<ByteString> putLater, Consumer<KeyValue> deleted) {
+    ensureKeysWritable();
+    if (range.isEmpty()) {
+      return 0;
     }
-    return found.size();
+    Deleter deleter = new Deleter(range.key(), 0);
+    try (KeyValueCursor cursor = keys.cursor(range, KeyOverlay.LATEST)) {
+      while (cursor.next()) {
+        ByteString key = UnsafeByteOperations.unsafeWrap(cursor.key);
+        deleted.accept(cursor.toVersion().toKeyValue(key));
+        if (canDefer(key) && !putLater.test(key)) {
+          deleter.defer(key);
+        } else {
+          deleter.delete(key, keys.chain(key, cursor));
+        }
+      }
+    }
+    int count = deleter.finish();
+    if (!deferred.isEmpty()) {
+      keys.addDeferredRange(range);
+    }
+    return count;
+  }
+
+  /**
+   * Deletes the keys that are attached to {@code lease} and returns their number. The running
+   * command must not read or write keys afterwards.
+   */
+  public int deleteAttachedKeys(long lease) {
+    ensureKeysWritable();
+    Deleter deleter = new Deleter(ByteString.EMPTY, lease);
+    allAttachedKeysMatch(
+        lease,
+        key -> {
+          if (canDefer(key)) {
+            deleter.defer(key);
+          } else {
+            deleter.delete(key, keys.chain(key));
+          }
+          return true;
+        });
+    return deleter.finish();
+  }
+
+  /** Tests the keys that are attached to {@code lease} in ascending order, until one fails. */
+  public boolean allAttachedKeysMatch(long lease, Predicate<ByteString> predicate) {
+    return tables.scan(
+        SystemTable.LEASE_KEY,
+        LeaseAttachments.prefix(lease),
+        (rowKey, empty) -> predicate.test(LeaseAttachments.attachedKey(rowKey)));
   }
 
   /** Deletes a pair for the running command, if it is there. */
   public void delete(ByteString key) {
-    ensureOpen();
-    VersionChain chain = keys.chain(key);
-    if (chain.newest() != null) {
-      recordWrite(
-          key, chain, VersionedValue.newTombstone(keys.revision() + 1, commandEvents.size()));
+    ensureKeysWritable();
+    if (!keys.isDeferred(key)) {
+      recordDeletion(key, keys.chain(key));
     }
   }
 
   /** Whether the running command has changed something. */
   public boolean hasChanges() {
-    return !commandEvents.isEmpty();
+    return nextSub > 0;
   }
 
   /** Ends the running command, which takes a revision if it changed something. */
   public long finishCommand() {
     ensureOpen();
     commands++;
-    if (!commandEvents.isEmpty()) {
+    if (hasChanges()) {
       keys.incrementRevision();
-      batches.add(RevisionBatchFactory.create(keys.revision(), commandEvents));
+      batches.add(RevisionBatchFactory.create(keys.revision(), commandEvents, deferredSpan));
+      deferredSpan = null;
+      nextSub = 0;
       finishedEvents.addAll(commandEvents);
       commandEvents.clear();
     }
@@ -202,13 +274,13 @@ public final class WriteTxn implements AutoCloseable {
   /** Visits the rows whose key begins with {@code prefix}, ascending. */
   public void tableScan(
       SystemTable table, ByteString prefix, BiConsumer<ByteString, ByteString> visitor) {
-    tables.scan(table, prefix, Integer.MAX_VALUE, visitor);
-  }
-
-  /** As above, but no more than {@code max} of them, so that few have to be read. */
-  public void tableScan(
-      SystemTable table, ByteString prefix, int max, BiConsumer<ByteString, ByteString> visitor) {
-    tables.scan(table, prefix, max, visitor);
+    tables.scan(
+        table,
+        prefix,
+        (key, value) -> {
+          visitor.accept(key, value);
+          return true;
+        });
   }
 
   /**
@@ -225,6 +297,7 @@ public final class WriteTxn implements AutoCloseable {
     writer.writeLatestVersions(keys.changed());
     writer.writeCounts(store.bucketWriter(), keys.changed());
     tables.writeTo(writer);
+    deferred.forEach(writer::writeDeferredDeletion);
     StoreState newState =
         new StoreState(
             term,
@@ -233,7 +306,7 @@ public final class WriteTxn implements AutoCloseable {
             keys.compactRevision(),
             baseState.writtenBytes() + writer.addedBytes());
     done = true;
-    store.commit(this, newState, writer, commands);
+    store.commit(this, newState, writer, commands, !deferred.isEmpty());
     store.recentWrites().update(keys.changed());
     return List.copyOf(batches);
   }
@@ -244,12 +317,89 @@ public final class WriteTxn implements AutoCloseable {
     store.discard(this);
   }
 
+  private boolean canDefer(ByteString key) {
+    return isFull() && !keys.isChanged(key);
+  }
+
+  private void recordDeletion(ByteString key, VersionChain chain) {
+    if (chain.newest() != null) {
+      recordWrite(key, chain, VersionedValue.newTombstone(keys.revision() + 1, nextSub));
+    }
+  }
+
   private void recordWrite(ByteString key, VersionChain chain, VersionedValue version) {
+
+    VersionedValue newest = chain.newest();
+    long oldLease = newest == null ? 0 : newest.lease();
+    if (oldLease != 0 && oldLease != version.lease()) {
+      tables.delete(SystemTable.LEASE_KEY, LeaseAttachments.encode(oldLease, key));
+    }
+    if (version.lease() != 0 && oldLease != version.lease()) {
+      tables.put(
+          SystemTable.LEASE_KEY, LeaseAttachments.encode(version.lease(), key), ByteString.EMPTY);
+    }
     VersionedValue old = chain.visibleAt(version.modRevision() - 1);
     boolean supersedes = old != null && !chain.isChangedAt(version.modRevision());
-    replacedBytes += supersedes && old != null ? old.valueBytes() : 0;
-    commandEvents.add(new WriteEvent(key, version, old, supersedes));
+    WriteEvent event = new WriteEvent(key, version, old, supersedes);
+    supersededBytes += event.supersededBytes();
+    commandEvents.add(event);
+    nextSub++;
     keys.add(key, chain, version);
+  }
+
+  /** Deletes keys in ascending order, and collects consecutive deferred ones into one record. */
+  private final class Deleter {
+    private final long lease;
+    private final int firstSub = nextSub;
+
+    /** The last key that was not deferred, which the entry holds anyway. */
+    private ByteString from;
+
+    private int deferredKeys;
+    private @Nullable ByteString lowestDeferred;
+    private ByteString highestDeferred = ByteString.EMPTY;
+
+    Deleter(ByteString from, long lease) {
+      this.from = from;
+      this.lease = lease;
+    }
+
+    void defer(ByteString key) {
+      lowestDeferred = lowestDeferred == null ? key : lowestDeferred;
+      highestDeferred = key;
+      deferredKeys++;
+      nextSub++;
+    }
+
+    void delete(ByteString key, VersionChain chain) {
+      recordDeferredKeys();
+      recordDeletion(key, chain);
+      from = key;
+    }
+
+    /** Returns the number of deleted keys. */
+    int finish() {
+      recordDeferredKeys();
+      if (lowestDeferred != null) {
+        KeyRange span = KeyRange.enclosing(List.of(lowestDeferred, highestDeferred), key -> key);
+        deferredSpan = deferredSpan == null ? span : deferredSpan.span(span);
+      }
+      return nextSub - firstSub;
+    }
+
+    private void recordDeferredKeys() {
+      if (deferredKeys > 0) {
+        deferred.add(new DeferredDeletion(from, lease, nextSub - deferredKeys, deferredKeys));
+        deferredKeys = 0;
+      }
+    }
+  }
+
+  private void ensureKeysWritable() {
+    ensureOpen();
+    if (!deferred.isEmpty() && !hasChanges()) {
+      throw new IllegalStateException("no command may write keys after a deferred deletion");
+    }
   }
 
   private void ensureOpen() {

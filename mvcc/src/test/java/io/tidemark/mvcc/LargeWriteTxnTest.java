@@ -67,7 +67,8 @@ class LargeWriteTxnTest {
       assertEquals(before.get(0), batch.put(key(0), utf8("new"), 0));
       batch.finishCommand();
       List<ByteString> deleted = new ArrayList<>();
-      assertEquals(KEYS, batch.deleteRange(KeyRange.ALL, kv -> deleted.add(kv.getKey())));
+      assertEquals(
+          KEYS, batch.deleteRange(KeyRange.ALL, key -> true, kv -> deleted.add(kv.getKey())));
       assertEquals(before.stream().map(KeyValue::getKey).toList(), deleted);
       assertNull(batch.get(key(KEYS - 1)));
       batch.finishCommand();

@@ -99,9 +99,9 @@ final class AlgorithmicComplexityTest {
           new PermissionChecker(
               state,
               new AuthInfo("alice", state.revision()),
-              lease -> {
+              (lease, predicate) -> {
                 scanned.add(lease);
-                return List.of(TestRequests.bytes("k"));
+                return predicate.test(TestRequests.bytes("k"));
               });
       TxnRequest txn =
           nested(100, i -> op(put("k" + i, "").toBuilder().setLease(7 + i % 2).build()));

@@ -18,11 +18,12 @@ import io.tidemark.api.etcdserverpb.PutRequest;
 import io.tidemark.api.mvccpb.KeyValue;
 import io.tidemark.mvcc.ReadView;
 import io.tidemark.mvcc.model.Change;
+import io.tidemark.mvcc.model.KeyRange;
+import io.tidemark.mvcc.model.LeaseAttachments;
 import io.tidemark.mvcc.model.RevisionBatch;
 import io.tidemark.mvcc.model.SystemTable;
 import io.tidemark.statemachine.command.Command;
 import io.tidemark.statemachine.command.CommandResult;
-import io.tidemark.statemachine.kv.ApplyBudget;
 import io.tidemark.statemachine.lease.Lease;
 import io.tidemark.statemachine.lease.LeaseChanges;
 import io.tidemark.statemachine.lease.LeaseExpiry;
@@ -35,8 +36,9 @@ import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 final class LeaseApplyTest {
   private final StateMachineFixture fixture = new StateMachineFixture();
@@ -99,7 +101,7 @@ final class LeaseApplyTest {
           batch.put(bytes("restored"), bytes("v"), 7);
           batch.tablePut(
               SystemTable.LEASE_KEY,
-              LeaseSchema.encodeAttachment(7, bytes("restored")),
+              LeaseAttachments.encode(7, bytes("restored")),
               ByteString.EMPTY);
           batch.tablePut(SystemTable.META, LeaseSchema.RESTORED_KEY, ByteString.EMPTY);
         });
@@ -290,30 +292,27 @@ final class LeaseApplyTest {
     return rows;
   }
 
-  /** So many deletions in one entry would be more than a member's memory. */
-  @Test
-  @Tag("long")
-  void leaseWithTooManyKeysExpiresOverSeveralEntries() {
-    fixture.apply(grant(1, 60), renew(1, new Renewal(1, 1)));
+  /** More keys than an entry deletes by itself, so that most deletions are deferred. */
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void largeLeaseEndsInOneRevision(boolean byExpiry) {
+    fixture.apply(grant(1, 60), grant(2, 60), renew(1, new Renewal(1, 1)));
     List<Command> puts = new ArrayList<>();
-    for (int key = 0; key <= ApplyBudget.MAX_DELETED_KEYS; key++) {
-      puts.add(new Command.Put(leased("key" + key, 1)));
-      if (puts.size() == 10_000 || key == ApplyBudget.MAX_DELETED_KEYS) {
-        fixture.apply(puts);
-        puts.clear();
-      }
+    for (int key = 0; key < 3_000; key++) {
+      puts.add(new Command.Put(leased(key + "k".repeat(4_000), key % 1_000 == 999 ? 2 : 1)));
     }
-    assertEquals(EtcdError.REQUEST_TOO_LARGE, fixture.applyExpectingError(revoke(1)));
-    CommandResult part = fixture.apply(expire(60_001, 1, 1)).results().get(0);
-    assertEquals(EtcdError.TOO_MANY_REQUESTS, StateMachineFixture.error(part));
-    assertEquals(400_001, keys(1).size());
-    CommandResult renewed = fixture.apply(renew(60_002, new Renewal(1, 60_002))).results().get(0);
-    assertEquals(
-        ByteString.copyFrom(new byte[Long.BYTES]), ((CommandResult.Success) renewed).response());
-    fixture.reopen();
-    CommandResult remainder = fixture.apply(expire(60_003, 1, Lease.EXPIRING)).results().get(0);
-    assertEquals(fixture.store().revision(), ((CommandResult.Success) remainder).revision());
+    fixture.apply(puts);
+    Command end = byExpiry ? expire(60_001, 1, 1) : revoke(1);
+    List<CommandResult> results =
+        fixture.apply(new Command.Put(leased("z", 1)), end, grant(1, 60)).results();
+    assertEquals(3_003, ((CommandResult.Success) results.get(1)).revision());
+    assertEquals(EtcdError.TOO_MANY_REQUESTS, StateMachineFixture.error(results.get(2)));
     assertEquals(List.of(), keys(1));
+    assertEquals(3, keys(2).size());
     assertNull(fixture.stateMachine().leases().find(1));
+    try (ReadView view = fixture.store().view()) {
+      assertEquals(3_001, view.count(KeyRange.ALL, 3_002));
+      assertEquals(3, view.count(KeyRange.ALL, 3_003));
+    }
   }
 }

@@ -18,6 +18,7 @@ import static io.tidemark.statemachine.testing.TestRequests.txn;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 
+import com.google.protobuf.ByteString;
 import io.tidemark.api.authpb.Permission;
 import io.tidemark.api.errors.EtcdError;
 import io.tidemark.api.etcdserverpb.Compare;
@@ -45,13 +46,14 @@ import org.junit.jupiter.api.Test;
  */
 final class PermissionCheckerTest {
   private static final LeaseKeyLookup LEASES =
-      lease ->
-          switch ((int) lease) {
-            case 1 -> List.of(bytes("b"), bytes("c"));
-            case 2 -> List.of(bytes("a"));
-            case 3 -> List.of(bytes("z"));
-            default -> List.of();
-          };
+      (lease, predicate) ->
+          (switch ((int) lease) {
+                case 1 -> List.of(bytes("b"), bytes("c"));
+                case 2 -> List.of(bytes("a"));
+                case 3 -> List.of(bytes("z"));
+                default -> List.<ByteString>of();
+              })
+              .stream().allMatch(predicate);
 
   private final StateMachineFixture fixture = new StateMachineFixture();
 

@@ -15,6 +15,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.api.errors.EtcdError;
+import io.tidemark.api.etcdserverpb.DeleteRangeRequest;
 import io.tidemark.api.etcdserverpb.PutRequest;
 import io.tidemark.api.etcdserverpb.RangeRequest;
 import io.tidemark.api.etcdserverpb.RequestOp;
@@ -99,18 +100,59 @@ final class TxnApplyTest {
 
   /** All answers of an entry are kept until it is committed. */
   @Test
-  void prevKvsOfOneEntryShareResponseBudget() {
+  void commandsOfOneEntryShareResponseBudget() {
     String large = "v".repeat(1 << 20);
     fixture.put("k", large);
-    PutRequest request = put("k", large).toBuilder().setPrevKv(true).build();
-    List<CommandResult> results =
-        fixture.apply(Collections.nCopies(66, new Command.Put(request))).results();
-    assertEquals(66, fixture.store().revision());
-    for (int i = 0; i < 64; i++) {
+    Command request = new Command.Txn(txn(op(put("other", "")), op(range("k"))));
+    List<CommandResult> results = fixture.apply(Collections.nCopies(65, request)).results();
+    assertEquals(65, fixture.store().revision());
+    for (int i = 0; i < 63; i++) {
       assertEquals(i + 3, ((CommandResult.Success) results.get(i)).revision());
     }
+    assertEquals(EtcdError.TOO_MANY_REQUESTS, StateMachineFixture.error(results.get(63)));
     assertEquals(EtcdError.TOO_MANY_REQUESTS, StateMachineFixture.error(results.get(64)));
-    assertEquals(EtcdError.TOO_MANY_REQUESTS, StateMachineFixture.error(results.get(65)));
+  }
+
+  /** Replaced values are written to the history by the same batch. */
+  @Test
+  void entryEndsAfterReplacing16MiB() {
+    String large = "v".repeat(1 << 20);
+    fixture.put("k", large);
+    List<CommandResult> results =
+        fixture.apply(Collections.nCopies(17, new Command.Put(put("k", large)))).results();
+    assertEquals(18, ((CommandResult.Success) results.get(15)).revision());
+    assertEquals(EtcdError.TOO_MANY_REQUESTS, StateMachineFixture.error(results.get(16)));
+  }
+
+  /** etcd's duplicate key check allows a put into the range of an open-ended deletion. */
+  @Test
+  void transactionReadsAndPutsAfterDeferredDeletion() {
+    for (int key = 10; key < 30; key++) {
+      fixture.put("k" + key, "v".repeat(1 << 20));
+    }
+    TxnRequest request =
+        txn(
+            op(delete("k", OPEN_END)),
+            op(txn(op(put("k27", "again")))),
+            op(range("k", OPEN_END)),
+            op(delete("k28")));
+    List<CommandResult> results =
+        fixture.apply(new Command.Txn(request), new Command.Put(put("k29", ""))).results();
+    TxnResponse response = StateMachineFixture.parse(results.get(0), TxnResponse::parseFrom);
+    assertEquals(20, response.getResponses(0).getResponseDeleteRange().getDeleted());
+    KeyValue again =
+        KeyValue.newBuilder()
+            .setKey(bytes("k27"))
+            .setValue(bytes("again"))
+            .setCreateRevision(22)
+            .setModRevision(22)
+            .setVersion(1)
+            .build();
+    assertEquals(List.of(again), response.getResponses(2).getResponseRange().getKvsList());
+    assertEquals(0, response.getResponses(3).getResponseDeleteRange().getDeleted());
+    assertEquals(EtcdError.TOO_MANY_REQUESTS, StateMachineFixture.error(results.get(1)));
+    DeleteRangeRequest rest = delete("k", OPEN_END).toBuilder().setPrevKv(true).build();
+    assertEquals(List.of(again), fixture.delete(rest).getPrevKvsList());
   }
 
   @Test

@@ -1,5 +1,6 @@
 package io.tidemark.watch;
 
+import io.tidemark.mvcc.history.RevisionFragment;
 import io.tidemark.mvcc.model.RevisionBatch;
 import io.tidemark.watch.history.RevisionRing;
 import io.tidemark.watch.history.WatchHistory;
@@ -26,6 +27,8 @@ import org.jspecify.annotations.Nullable;
  * <p>The stretch ends at a revision border when any watcher's list is full, when enough was read,
  * or at the newest revision. It is then covered for all watchers of the group alike.
  *
+ * <p>A task for a {@linkplain Watcher#isStreaming() streaming} watcher reads one fragment instead.
+ *
  * <p>Thread: made and read by the dispatcher; {@link #run()} by whoever it is handed to. Touches no
  * watcher.
  */
@@ -42,6 +45,7 @@ final class CatchUpTask {
   private final List<EventBatch> eventBatches = new ArrayList<>();
   private final WatcherGroup<Watcher> group = new WatcherGroup<>();
   private final Map<WatcherSet<Watcher>, EventBatch> eventBatchBySet = new HashMap<>();
+  private int nextSub;
   private long scannedRevisions;
   private long scannedBytes;
   private long matches;
@@ -57,6 +61,7 @@ final class CatchUpTask {
     this.limits = dependencies.limits();
     this.counters = dependencies.counters();
     this.minRevs = watchers.stream().mapToLong(Watcher::minRev).toArray();
+    this.nextSub = watchers.get(0).nextSub;
   }
 
   List<Watcher> watchers() {
@@ -66,6 +71,11 @@ final class CatchUpTask {
   /** Everything up to here is in the lists. */
   long lastRevision() {
     return lastRevision;
+  }
+
+  /** After a fragment: the value for {@link Watcher#nextSub}. */
+  int nextSub() {
+    return nextSub;
   }
 
   /** Watchers with a cursor below this revision came too late; 0 when there is none. */
@@ -79,8 +89,8 @@ final class CatchUpTask {
   }
 
   /**
-   * Whether the watcher can never go on: it alone, with those that want the same, wants more of its
-   * next revision than the member can hold.
+   * Whether the watcher, even without those of other ranges, matches more of its next revision than
+   * the member can hold.
    */
   boolean exceedsMemoryLimit(int watcherIndex) {
     return eventBatchBySet.size() == 1 && minRevs[watcherIndex] <= oversizedRevision;
@@ -117,7 +127,7 @@ final class CatchUpTask {
   void run() {
     try {
       long from = prepare();
-      if (ring.get(from) != null) {
+      if (nextSub == Watcher.NOT_STREAMING && ring.get(from) != null) {
         readRing(from);
       } else {
         readStore(from);
@@ -170,6 +180,14 @@ final class CatchUpTask {
         return;
       }
       lastRevision = first - 1;
+      if (nextSub != Watcher.NOT_STREAMING) {
+        RevisionFragment fragment =
+            snapshot.readFragment(first, nextSub, group, limits.fragmentBytes());
+        tryAddRevision(fragment.batch()); // The first revision of a single watcher always fits.
+        lastRevision = first;
+        nextSub = fragment.nextSub() == 0 ? Watcher.NOT_STREAMING : fragment.nextSub();
+        return;
+      }
       try (WatchHistory.BatchIterator batchIterator = snapshot.readFrom(first, group)) {
         RevisionBatch batch = batchIterator.next();
         if (batch != null && !batch.isLoaded()) {

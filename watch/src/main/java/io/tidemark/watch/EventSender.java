@@ -27,13 +27,26 @@ final class EventSender {
     EncodedEvent last = events.get(events.size() - 1);
     WatchInvariants.checkAtLeast(events.get(0).revision(), watcher.minRev(), "I2: event too old");
     WatchInvariants.checkAtLeast(headerRevision, last.revision(), "I6: header behind its events");
-    if (!watcher
-        .stream
-        .sendQueue()
-        .offer(watcher.queue(), toFragments(watcher, events, headerRevision))) {
+    return offer(watcher, toFragments(watcher, events, headerRevision), events.size());
+  }
+
+  /**
+   * Queues one fragment of the revision that the watcher is streaming.
+   *
+   * @param more whether another fragment follows
+   * @return false when the stream's queue is full; then nothing was queued
+   */
+  boolean trySendFragment(Watcher watcher, List<EncodedEvent> events, boolean more) {
+    WatchMessage.Events fragment =
+        new WatchMessage.Events(watcher.id, watcher.minRev(), events, more);
+    return offer(watcher, List.of(fragment), events.size());
+  }
+
+  private boolean offer(Watcher watcher, List<WatchMessage.Events> messages, int events) {
+    if (!watcher.stream.sendQueue().offer(watcher.queue(), messages)) {
       return false;
     }
-    counters.events.add(events.size());
+    counters.events.add(events);
     watcher.eventsSinceTick = true;
     return true;
   }

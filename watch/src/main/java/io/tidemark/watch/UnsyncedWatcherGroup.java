@@ -28,6 +28,9 @@ final class UnsyncedWatcherGroup {
     all.add(watcher);
     if (ready) {
       readyQueue.add(watcher);
+    }
+    // A streaming watcher is in the middle of a revision, so it shares a task with no other.
+    if (ready && !watcher.isStreaming()) {
       readyByMinRev
           .computeIfAbsent(watcher.minRev(), minRev -> new LinkedHashSet<>(2))
           .add(watcher);
@@ -83,6 +86,12 @@ final class UnsyncedWatcherGroup {
       removeReady(watcher);
     }
     return chosen;
+  }
+
+  /** Takes the watcher that {@link #peekReady} returned, which is streaming, out of the queue. */
+  List<Watcher> chooseStreaming(Watcher watcher) {
+    readyQueue.remove(watcher);
+    return List.of(watcher);
   }
 
   private void removeReady(Watcher watcher) {

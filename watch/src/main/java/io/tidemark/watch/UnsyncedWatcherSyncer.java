@@ -91,7 +91,10 @@ final class UnsyncedWatcherSyncer {
       long minRev = first.minRev();
       long lowest = Math.max(1, minRev - TASK_REVISION_WINDOW);
       CatchUpTask task =
-          newTask(unsynced.choose(lowest, minRev + TASK_REVISION_WINDOW, MAX_WATCHERS_PER_SYNC));
+          newTask(
+              first.isStreaming()
+                  ? unsynced.chooseStreaming(first)
+                  : unsynced.choose(lowest, minRev + TASK_REVISION_WINDOW, MAX_WATCHERS_PER_SYNC));
       submit(task);
       started++;
     }
@@ -144,12 +147,39 @@ final class UnsyncedWatcherSyncer {
       if (watcher.catchUpTask != task) {
         continue; // it ended meanwhile, or reads on
       }
-      if (task.exceedsMemoryLimit(i)) {
-        registry.cancelWithReason(watcher, WatcherRegistry.RESPONSE_TOO_LARGE);
+      if (watcher.isStreaming()) {
+        completeFragment(watcher, task.events(i), task.nextSub());
+      } else if (task.exceedsMemoryLimit(i)) {
+        startStreaming(watcher, task.oversizedRevision());
       } else {
         complete(watcher, task.events(i), task.lastRevision());
       }
     }
+  }
+
+  /** A revision that does not fit into memory is read and sent one fragment at a time. */
+  private void startStreaming(Watcher watcher, long revision) {
+    if (!watcher.spec.fragment() && !watcher.stream.unrequestedFragmentsAllowed) {
+      registry.cancelWithReason(watcher, WatcherRegistry.RESPONSE_TOO_LARGE);
+      return;
+    }
+    // A watcher that is ahead of the notifier becomes synced, and returns when the notifier
+    // arrives.
+    if (revision <= registry.notifiedRevision()) {
+      watcher.nextSub = 0;
+    }
+    registry.placeWatcher(watcher, revision);
+  }
+
+  private void completeFragment(Watcher watcher, List<EncodedEvent> events, int nextSub) {
+    long revision = watcher.minRev();
+    boolean more = nextSub != Watcher.NOT_STREAMING;
+    if (!sender.trySendFragment(watcher, events, more)) {
+      registry.markVictim(watcher, revision);
+      return;
+    }
+    watcher.nextSub = nextSub;
+    registry.placeWatcher(watcher, more ? revision : revision + 1);
   }
 
   private void complete(Watcher watcher, List<EncodedEvent> events, long lastRevision) {

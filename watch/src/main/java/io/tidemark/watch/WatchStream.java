@@ -38,6 +38,8 @@ public final class WatchStream implements AutoCloseable {
 
   final WatchAuthorizer authorizer;
 
+  volatile boolean unrequestedFragmentsAllowed;
+
   /** The next progress tick, if one is planned. Thread: dispatcher. */
   ProgressNotifier.@Nullable Tick progressTick;
 
@@ -69,6 +71,15 @@ public final class WatchStream implements AutoCloseable {
     this.dispatcher = dispatcher;
     this.sendQueue = new WatchSendQueue(limits, onOutbound, this::onDrained);
     counters.streams.incrementAndGet();
+  }
+
+  /**
+   * Declares that the client reassembles fragments even for watchers that did not ask for them.
+   * Such a watcher then receives a revision that does not fit into memory in fragments, instead of
+   * being canceled. Call it before the first request.
+   */
+  public void allowUnrequestedFragments() {
+    unrequestedFragmentsAllowed = true;
   }
 
   /** Asks for a watcher. Answered by created, or refused; never ends the stream. */

@@ -17,6 +17,8 @@ final class Watcher {
   /** Heap cost besides the keys: that of an idle one, and its places in line when it lags. */
   private static final int OVERHEAD_BYTES = 450;
 
+  static final int NOT_STREAMING = -1;
+
   final WatchStream stream;
   final long id;
   final WatchSpec spec;
@@ -32,6 +34,13 @@ final class Watcher {
    * well: nobody visits all watchers on each revision.
    */
   private long minRev;
+
+  /**
+   * While the revision {@link #minRev} is streamed in fragments, the sub-revision at which the next
+   * one starts; otherwise {@link #NOT_STREAMING}. Changes only while a catch-up task has the
+   * watcher.
+   */
+  int nextSub = NOT_STREAMING;
 
   /** Progress may be reported from this revision on. */
   private long minProgressRevision;
@@ -107,6 +116,10 @@ final class Watcher {
         state != WatcherState.ENDED || !registered, "I7: watcher %s came back", id);
     registered = true;
     state = to;
+  }
+
+  boolean isStreaming() {
+    return nextSub != NOT_STREAMING;
   }
 
   boolean isNew() {

@@ -94,7 +94,9 @@ final class WatcherRegistry {
   /** The stream drained: its waiting watchers get in line. */
   void moveVictims(StreamWatchers watchers) {
     for (Watcher watcher : watchers.victims()) {
-      transition(watcher, WatcherState.UNSYNCED, watcher.minRev());
+      if (!watcher.stream.sendQueue().awaitsOtherWatcher(watcher.queue())) {
+        transition(watcher, WatcherState.UNSYNCED, watcher.minRev());
+      }
     }
   }
 

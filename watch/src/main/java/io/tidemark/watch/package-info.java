@@ -11,6 +11,9 @@
  * queue or from the budget that all streams share. {@code WatcherRegistry} makes every state
  * transition.
  *
+ * <p>A revision that is too large for the heap is <em>streamed</em>: the watcher stays unsynced and
+ * reads one fragment per catch-up task, and its stream sends nothing else until the last fragment.
+ *
  * <h2>Threads</h2>
  *
  * <ul>

@@ -5,6 +5,7 @@ import io.tidemark.api.mvccpb.Event;
 import io.tidemark.api.mvccpb.KeyValue;
 import io.tidemark.checker.EventLog;
 import io.tidemark.mvcc.history.EventFilter;
+import io.tidemark.mvcc.history.RevisionFragment;
 import io.tidemark.mvcc.model.Change;
 import io.tidemark.mvcc.model.KeyComparator;
 import io.tidemark.mvcc.model.KeyRange;
@@ -151,6 +152,26 @@ final class InMemoryWatchHistory implements WatchHistory {
         return read(first, at, filter);
       }
 
+      /** At most two changes, so that small revisions have many fragments. */
+      @Override
+      public RevisionFragment readFragment(
+          long main, int fromSub, EventFilter filter, long maxBytes) {
+        if (main < compactedAt || main > at) {
+          throw new IllegalStateException("fragment of " + main + " of " + compactedAt + ".." + at);
+        }
+        List<Change> all = batches.get((int) main - 2).changes();
+        List<Change> changes = new ArrayList<>();
+        int sub = fromSub;
+        for (; sub < all.size(); sub++) {
+          List<Change> matched = filterChanges(main, all.subList(sub, sub + 1), filter);
+          if (changes.size() + matched.size() > 2) {
+            break;
+          }
+          changes.addAll(matched);
+        }
+        return new RevisionFragment(new RevisionBatch(main, changes, 64), sub % all.size());
+      }
+
       @Override
       public void close() {
         openSnapshots--;
@@ -159,23 +180,28 @@ final class InMemoryWatchHistory implements WatchHistory {
   }
 
   private RevisionBatch applyFilter(RevisionBatch batch, EventFilter filter) {
-    List<Change> changes = new ArrayList<>();
+    List<Change> changes = filterChanges(batch.revision(), batch.changes(), filter);
     long valueBytes = 0;
-    for (Change change : batch.changes()) {
-      ByteString key = change.current().getKey();
-      boolean deletion = change.deletion();
-      if (filter.matches(key, deletion)) {
-        boolean prevKvRetained = batch.revision() > compactRevision;
-        KeyValue previous =
-            prevKvRetained && filter.needsPrevKv(key, deletion) ? change.previous() : null;
-        valueBytes += change.current().getValue().size();
-        valueBytes += previous == null ? 0 : previous.getValue().size();
-        changes.add(new Change(deletion, change.current(), previous));
-      }
+    for (Change change : changes) {
+      valueBytes += change.current().getValue().size();
+      valueBytes += change.previous() == null ? 0 : change.previous().getValue().size();
     }
     return valueBytes > maxValueBytes
         ? RevisionBatch.notLoaded(batch.revision(), KeyRange.ALL)
         : new RevisionBatch(batch.revision(), changes, batch.bytes());
+  }
+
+  private List<Change> filterChanges(long main, List<Change> all, EventFilter filter) {
+    List<Change> changes = new ArrayList<>();
+    for (Change change : all) {
+      ByteString key = change.current().getKey();
+      boolean deletion = change.deletion();
+      if (filter.matches(key, deletion)) {
+        boolean withPrevKv = main > compactRevision && filter.needsPrevKv(key, deletion);
+        changes.add(new Change(deletion, change.current(), withPrevKv ? change.previous() : null));
+      }
+    }
+    return changes;
   }
 
   private static boolean touches(RevisionBatch batch, KeyRange span) {

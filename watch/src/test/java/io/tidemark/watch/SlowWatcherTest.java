@@ -414,6 +414,38 @@ final class SlowWatcherTest {
     assertEquals(List.of("canceled 1 @13"), stream.readAll());
   }
 
+  /** The fragments of a revision are adjacent, whatever else the stream has to send. */
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void oversizedRevisionIsStreamedToClientsThatReassembleFragments(boolean requested) {
+    WatchTestHarness harness = withRing(300);
+    VerifyingWatchClient stream = harness.newClient();
+    if (!requested) {
+      stream.stream().allowUnrequestedFragments();
+    }
+    KeyRange all = WatchTestHarness.range("a", "y");
+    stream.create(new WatchSpec(all, 0, 0, false, false, false, false, requested));
+    stream.create(WatchTestHarness.watch(WatchTestHarness.key("z"), 0));
+    harness.runAndRead();
+    harness.model.maxValueBytes = 150;
+    InMemoryWatchHistory.Op[] puts = new InMemoryWatchHistory.Op[5];
+    Arrays.setAll(puts, i -> new InMemoryWatchHistory.Op("a" + i, "x".repeat(100)));
+    harness.write(puts);
+    while (stream.stream().sendQueue().bytes() == 0) {
+      harness.stepCatchUpWorker();
+      harness.stepDispatcher();
+    }
+    assertEquals(List.of("piece 0 x2"), stream.readAll());
+    harness.put("z", "1");
+    stream.create(WatchTestHarness.watch(B, 0));
+    harness.stepDispatcher();
+    assertEquals(List.of(), stream.readAll());
+    harness.runUntilIdle();
+    assertEquals(List.of("piece 0 x2", "events 0 @2 x5", "created 2 @3"), stream.readAll());
+    harness.checkComplete();
+    assertEquals(1, stream.watcher(1).events.size());
+  }
+
   /** Of the revisions before it, some are left out by the history and some come empty. */
   @ParameterizedTest
   @ValueSource(ints = {1, 3, 4, 12})

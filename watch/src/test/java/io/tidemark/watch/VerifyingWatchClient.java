@@ -208,7 +208,8 @@ final class VerifyingWatchClient implements WatchMessage.Visitor<String> {
 
   @Override
   public String compacted(WatchMessage.Compacted message) {
-    checkNoFragmentPending(-1);
+    checkNoFragmentPending(message.watchId());
+    fragmentedWatchId = -1;
     ObservedWatcher watcher = activeWatcher(message.watchId());
     assertTrue(
         watcher.nextRevision < message.compactRevision(),
@@ -223,7 +224,8 @@ final class VerifyingWatchClient implements WatchMessage.Visitor<String> {
 
   @Override
   public String failed(WatchMessage.Failed message) {
-    checkNoFragmentPending(-1);
+    checkNoFragmentPending(message.watchId());
+    fragmentedWatchId = -1;
     activeWatcher(message.watchId()).compactRevision = Long.MAX_VALUE;
     recorder.failed(message);
     return "failed " + message.watchId() + " @" + message.revision() + " " + message.reason();
@@ -238,7 +240,9 @@ final class VerifyingWatchClient implements WatchMessage.Visitor<String> {
       watcher.fragments.add(parse(event));
     }
     if (message.fragment()) {
-      assertTrue(watcher.spec.fragment(), "a piece nobody asked for");
+      assertTrue(
+          watcher.spec.fragment() || stream.unrequestedFragmentsAllowed,
+          "a piece nobody asked for");
       fragmentedWatchId = id;
       return "piece " + id + " x" + message.events().size();
     }

@@ -25,22 +25,30 @@ final class WatchSimulationTest {
   @Test
   @Tag("simulation")
   void watchGuaranteesHoldUnderRandomSchedules() {
-    simulate(Integer.getInteger("watch.seeds", 300));
+    simulate(Integer.getInteger("watch.seeds", 300), Long.MAX_VALUE);
+  }
+
+  /** Many revisions are too large to be read at once, so they are streamed in fragments. */
+  @Test
+  @Tag("simulation")
+  void watchGuaranteesHoldWithStreamedRevisions() {
+    simulate(Integer.getInteger("watch.seeds", 60), 60);
   }
 
   @Test
   @Tag("long")
   void watchGuaranteesHoldForThreeMillionSteps() {
-    simulate(3_000_000 / STEPS);
+    simulate(3_000_000 / STEPS, Long.MAX_VALUE);
+    simulate(1_000_000 / STEPS, 60);
   }
 
-  private static void simulate(int seeds) {
+  private static void simulate(int seeds, long maxValueBytes) {
     Long fixedSeed = Long.getLong("watch.seed");
     for (long seed = fixedSeed == null ? 1 : fixedSeed;
         seed <= (fixedSeed == null ? seeds : fixedSeed);
         seed++) {
       try {
-        new Simulation(seed).simulate();
+        new Simulation(seed, maxValueBytes).simulate();
       } catch (AssertionError | RuntimeException failure) {
         throw new AssertionError("-Dwatch.seed=" + seed, failure);
       }
@@ -54,10 +62,11 @@ final class WatchSimulationTest {
     private final List<VerifyingWatchClient> clients = new ArrayList<>();
     private final int readPercent;
 
-    Simulation(long seed) {
+    Simulation(long seed, long maxValueBytes) {
       this.random = new Random(seed);
       this.workload = new RandomWatchWorkload(random);
       this.harness = new WatchTestHarness(workload.limits());
+      harness.model.maxValueBytes = maxValueBytes;
       this.readPercent = 5 + random.nextInt(60);
     }
 
@@ -185,7 +194,11 @@ final class WatchSimulationTest {
 
     private void openStream() {
       if (clients.size() < 5) {
-        clients.add(harness.newClient());
+        VerifyingWatchClient client = harness.newClient();
+        if (clients.size() != 1) {
+          client.stream().allowUnrequestedFragments();
+        }
+        clients.add(client);
       }
     }
 

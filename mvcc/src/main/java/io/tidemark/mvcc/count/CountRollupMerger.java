@@ -21,7 +21,8 @@ import org.jspecify.annotations.Nullable;
  * as fit; runs are few and may be large, so they are merged.
  */
 final class CountRollupMerger {
-  private static final int MAX_COLLECTED_KEYS = 65_536;
+  private static final int MAX_COLLECTED_BYTES = 8 << 20;
+  private static final int ENTRY_OVERHEAD_BYTES = 64;
 
   private final RocksDbBackend backend;
   private final int level;
@@ -56,6 +57,7 @@ final class CountRollupMerger {
   private byte @Nullable [] collect(byte[] from, ObjIntConsumer<byte[]> sink) {
     NavigableMap<byte[], Integer> deltas = new TreeMap<>(Arrays::compareUnsigned);
     byte[] bound = null;
+    long bytes = 0;
     try (RowIterator iterator =
         openIterator(0, first, first + backend.countIndexConfig().revisionsPerRollup(1))) {
       for (; iterator.isValid() && !stopped.getAsBoolean(); iterator.next()) {
@@ -66,9 +68,13 @@ final class CountRollupMerger {
             continue;
           }
           int delta = row.delta();
-          deltas.merge(row.key(), delta, (sum, more) -> sum + more == 0 ? null : sum + more);
-          if (deltas.size() > MAX_COLLECTED_KEYS) {
+          byte[] key = row.key();
+          int sizeBefore = deltas.size();
+          deltas.merge(key, delta, (sum, more) -> sum + more == 0 ? null : sum + more);
+          bytes += (long) (deltas.size() - sizeBefore) * (ENTRY_OVERHEAD_BYTES + key.length);
+          while (bytes > MAX_COLLECTED_BYTES && deltas.size() > 1) {
             bound = deltas.pollLastEntry().getKey();
+            bytes -= ENTRY_OVERHEAD_BYTES + bound.length;
           }
         } while (row.next());
       }

@@ -80,9 +80,6 @@ public final class HistoryCursor implements AutoCloseable {
   private long position;
   private long readBytes;
 
-  /** Heap that the wanted rows of the revision take, with what is sent of them. */
-  private long heapBytes;
-
   private boolean closed;
 
   private HistoryCursor(
@@ -130,14 +127,30 @@ public final class HistoryCursor implements AutoCloseable {
       return false;
     }
     long main = KeyCodec.mainRevision(rowKey);
-    readRows(main);
     position = main + 1;
-    batch =
-        heapBytes > options.maxBytes()
-            ? RevisionBatch.notLoaded(main, KeyRange.ALL)
-            : RevisionBatchFactory.create(
-                main, matched.isEmpty() ? List.of() : changes(matched), readBytes);
+    if (readRows(main, false)) {
+      batch = toBatch(main);
+    } else {
+      batch = RevisionBatch.notLoaded(main, KeyRange.ALL);
+      iterator.seek(KeyCodec.revKey(position, 0));
+    }
     return true;
+  }
+
+  /**
+   * Reads the matching changes of the cursor's first revision from {@code fromSub} on, as many as
+   * fit into {@link ScanOptions#maxBytes} but at least one. Not to be mixed with {@link #next()}.
+   */
+  public RevisionFragment readFragment(int fromSub) {
+    iterator.seek(KeyCodec.revKey(position, fromSub));
+    readKey();
+    boolean last = readRows(position, true);
+    return new RevisionFragment(toBatch(position), last ? 0 : KeyCodec.subRevision(rowKey));
+  }
+
+  private RevisionBatch toBatch(long main) {
+    return RevisionBatchFactory.create(
+        main, matched.isEmpty() ? List.of() : changes(matched), readBytes);
   }
 
   /**
@@ -165,37 +178,33 @@ public final class HistoryCursor implements AutoCloseable {
   }
 
   /**
-   * Reads the rows of {@code main} from where the scan stands. Once they take too much, the others
-   * are passed over.
+   * Reads the matching rows of {@code main} from the iterator's position on.
+   *
+   * @return false if it stopped at a row that exceeds {@link ScanOptions#maxBytes}
    */
-  private void readRows(long main) {
+  private boolean readRows(long main, boolean atLeastOne) {
     matched.clear();
-    heapBytes = 0;
-    while (valid && KeyCodec.mainRevision(rowKey) == main) {
-      if (heapBytes <= options.maxBytes()) {
-        int rowBytes = iterator.value(rowPrefix);
-        readBytes += rowBytes;
-        byte[] start =
-            RevisionRow.valueOffset(rowPrefix) <= ROW_PREFIX_BYTES ? rowPrefix : iterator.value();
-        if (options.filter().matches(RevisionRow.key(start), RevisionRow.isTombstone(start))) {
-          add(RevisionRow.decode(rowKey, iterator.value()), rowBytes);
-        }
+    long heapBytes = 0;
+    for (; valid && KeyCodec.mainRevision(rowKey) == main; iterator.next(), readKey()) {
+      int rowBytes = iterator.value(rowPrefix);
+      readBytes += rowBytes;
+      byte[] start =
+          RevisionRow.valueOffset(rowPrefix) <= ROW_PREFIX_BYTES ? rowPrefix : iterator.value();
+      if (!options.filter().matches(RevisionRow.key(start), RevisionRow.isTombstone(start))) {
+        continue;
       }
-      iterator.next();
-      readKey();
-    }
-  }
-
-  private void add(RevisionRow row, int rowBytes) {
-    boolean previous = needsPrevKv(row);
-    long bytes = (long) rowBytes + (previous ? row.prevRowBytes() : 0);
-    heapBytes +=
-        CHANGE_OVERHEAD_BYTES + (bytes < LARGE_ARRAY_BYTES ? HEAP_COPIES : 2 * HEAP_COPIES) * bytes;
-    if (heapBytes > options.maxBytes()) {
-      matched.clear();
-    } else {
+      RevisionRow row = RevisionRow.decode(rowKey, iterator.value());
+      boolean previous = needsPrevKv(row);
+      long bytes = (long) rowBytes + (previous ? row.prevRowBytes() : 0);
+      heapBytes +=
+          CHANGE_OVERHEAD_BYTES
+              + (bytes < LARGE_ARRAY_BYTES ? HEAP_COPIES : 2 * HEAP_COPIES) * bytes;
+      if (heapBytes > options.maxBytes() && !(atLeastOne && matched.isEmpty())) {
+        return false;
+      }
       matched.add(new MatchedRow(row, previous));
     }
+    return true;
   }
 
   private void readKey() {

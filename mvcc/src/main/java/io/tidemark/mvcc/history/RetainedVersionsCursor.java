@@ -98,17 +98,25 @@ final class RetainedVersionsCursor implements AutoCloseable {
     boolean compacted = from < firstUncompactedRevision;
     long stop = compacted ? firstUncompactedRevision : end;
     Set<VersionRef> found = new TreeSet<>(REF_ORDER);
+    int rows = 0;
     try (RowIterator iterator =
         openIterator(compacted ? ColumnFamily.SETTLED : ColumnFamily.REV, stop)) {
       for (; iterator.isValid(); iterator.next()) {
         byte[] row = iterator.key();
         long main = KeyCodec.mainRevision(row);
-        if (found.size() >= SCAN_BATCH_ROWS && main >= from) {
+        if (rows >= SCAN_BATCH_ROWS && main >= from) {
           return found;
         }
-        ByteString key =
-            compacted ? KeyCodec.settledUserKey(row) : RevisionRow.copyOfKey(iterator.value());
-        found.add(new VersionRef(main, key));
+        if (compacted) {
+          found.add(new VersionRef(main, KeyCodec.settledUserKey(row)));
+        } else {
+          // One revision may hold millions of tombstones, and none of them is a retained version.
+          byte[] value = iterator.value();
+          if (!RevisionRow.isTombstone(value)) {
+            found.add(new VersionRef(main, RevisionRow.copyOfKey(value)));
+          }
+        }
+        rows++;
         from = main + 1;
       }
     }

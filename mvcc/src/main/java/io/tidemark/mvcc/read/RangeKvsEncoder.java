@@ -21,7 +21,8 @@ final class RangeKvsEncoder {
   private static final int LEASE_TAG = 0x30;
   private static final int MAX_OVERHEAD_BYTES = 64;
   private static final int INITIAL_CAPACITY = 512;
-  private static final int CHUNK_BYTES = 1024 * 1024;
+  // Far below a G1 region (1 MiB on small heaps): a humongous array wastes up to its own size.
+  private static final int CHUNK_BYTES = 32 * 1024;
   private static final long MAX_PROTOBUF_BYTES = 1L << 30;
 
   private final long maxBytes;

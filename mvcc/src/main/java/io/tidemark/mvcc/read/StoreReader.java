@@ -12,7 +12,7 @@ import io.tidemark.mvcc.schema.ColumnFamily;
 import io.tidemark.mvcc.schema.KeyCodec;
 import io.tidemark.mvcc.schema.StoreState;
 import io.tidemark.mvcc.schema.VersionedValue;
-import java.util.function.BiConsumer;
+import java.util.function.BiPredicate;
 import org.jspecify.annotations.Nullable;
 import org.rocksdb.ReadOptions;
 import org.rocksdb.Snapshot;
@@ -112,19 +112,24 @@ public record StoreReader(
     return value == null ? null : UnsafeByteOperations.unsafeWrap(value);
   }
 
-  public void tableScan(
-      SystemTable table, ByteString prefix, long max, BiConsumer<ByteString, ByteString> visitor) {
+  /**
+   * Visits the rows whose key begins with {@code prefix} in ascending order, until the visitor
+   * returns false.
+   *
+   * @return whether the visitor accepted every row
+   */
+  public boolean tableScan(
+      SystemTable table, ByteString prefix, BiPredicate<ByteString, ByteString> visitor) {
     byte[] from = KeyCodec.tableKey(table, prefix);
     byte[] end = KeyCodec.prefixEnd(from);
     try (RowIterator iterator = backend.newIterator(ColumnFamily.SYS, snapshot, from, end, true)) {
-      for (long remaining = max;
-          remaining > 0 && iterator.isValid();
-          iterator.next(), remaining--) {
-        byte[] key = iterator.key();
-        visitor.accept(
-            UnsafeByteOperations.unsafeWrap(key, 1, key.length - 1),
-            UnsafeByteOperations.unsafeWrap(iterator.value()));
+      for (; iterator.isValid(); iterator.next()) {
+        ByteString key = KeyCodec.tableRowKey(UnsafeByteOperations.unsafeWrap(iterator.key()));
+        if (!visitor.test(key, UnsafeByteOperations.unsafeWrap(iterator.value()))) {
+          return false;
+        }
       }
+      return true;
     }
   }
 }

@@ -86,6 +86,16 @@ public final class FlushScheduler implements AutoCloseable {
     flush(backend::flushAllowingStall);
   }
 
+  /** Backpressure for a bulk writer: blocks on a flush if the background flushes are behind. */
+  public void flushIfBehind() {
+    synchronized (lock) {
+      if (!isBehind()) {
+        return;
+      }
+    }
+    flush();
+  }
+
   private void flush(Runnable flushAction) {
     long claimedBytes;
     synchronized (lock) {

@@ -116,6 +116,11 @@ public final class KeyCodec {
     return out;
   }
 
+  /** The inverse of {@link #tableKey}. */
+  public static ByteString tableRowKey(ByteString tableKey) {
+    return tableKey.substring(1);
+  }
+
   /** Lower bound of the keys that come after all those with a prefix; it holds a byte below ff. */
   public static byte[] prefixEnd(byte[] prefix) {
     int last = prefix.length - 1;

@@ -1,7 +1,6 @@
 package io.tidemark.mvcc.txn;
 
 import com.google.protobuf.ByteString;
-import com.google.protobuf.UnsafeByteOperations;
 import io.tidemark.mvcc.model.CompactedException;
 import io.tidemark.mvcc.model.FutureRevisionException;
 import io.tidemark.mvcc.model.KeyComparator;
@@ -15,7 +14,6 @@ import io.tidemark.mvcc.schema.VersionChain;
 import io.tidemark.mvcc.schema.VersionedValue;
 import java.util.ArrayList;
 import java.util.Collection;
-import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
@@ -50,6 +48,9 @@ public final class KeyOverlay implements RevisionReader {
    * range would have to skip. Built for the first range: most entries have none.
    */
   private @Nullable NavigableMap<ByteString, VersionChain> effective;
+
+  /** The ranges of deferred deletions. The store still has their keys, which reads must skip. */
+  private @Nullable KeyRangeSet deferredRanges;
 
   private long cachedValueBytes;
   private long revision;
@@ -91,22 +92,28 @@ public final class KeyOverlay implements RevisionReader {
     }
   }
 
-  /** The keys that are in {@code range} now. What the store has of them is known then. */
-  public List<ByteString> loadRange(KeyRange range) {
-    List<ByteString> found = new ArrayList<>();
-    if (range.isEmpty()) {
-      return found;
+  /** Like {@link #chain(ByteString)}, without a read, for the key that {@code cursor} is at. */
+  public VersionChain chain(ByteString key, KeyValueCursor cursor) {
+    return cache.computeIfAbsent(
+        key, absent -> new VersionChain(applyCacheLimit(cursor.toVersion())));
+  }
+
+  /** Whether the entry has written {@code key}. */
+  public boolean isChanged(ByteString key) {
+    return changed.containsKey(key);
+  }
+
+  /** Hides the stored keys of {@code range} from reads at {@link #LATEST}. */
+  public void addDeferredRange(KeyRange range) {
+    if (deferredRanges == null) {
+      deferredRanges = new KeyRangeSet();
     }
-    try (KeyValueCursor cursor = cursor(range, LATEST)) {
-      while (cursor.next()) {
-        ByteString key = UnsafeByteOperations.unsafeWrap(cursor.key);
-        if (!cache.containsKey(key)) {
-          cache.put(key, new VersionChain(applyCacheLimit(cursor.toVersion())));
-        }
-        found.add(key);
-      }
-    }
-    return found;
+    deferredRanges.add(range);
+  }
+
+  /** Whether a deferred deletion removes {@code key}, if the store has it. */
+  public boolean isDeferred(ByteString key) {
+    return deferredRanges != null && deferredRanges.contains(key) && !isChanged(key);
   }
 
   private @Nullable VersionedValue applyCacheLimit(@Nullable VersionedValue stored) {
@@ -184,6 +191,9 @@ public final class KeyOverlay implements RevisionReader {
     if (isCommitted(resolved)) {
       return base.find(key, resolved);
     }
+    if (resolved == LATEST && isDeferred(key)) {
+      return null;
+    }
     VersionedValue visible = chain(key).visibleAt(resolved);
     return visible == null ? null : withValue(key, visible);
   }
@@ -193,9 +203,14 @@ public final class KeyOverlay implements RevisionReader {
     if (range.isSingle()) {
       return new SingleKeyCursor(range.key(), find(range.key(), resolved));
     }
-    KeyValueCursor stored = base.cursor(range, Math.min(resolved, base.state().revision()));
-    Map<ByteString, VersionChain> writes =
-        isCommitted(resolved) ? Map.of() : writesInRange(range, resolved);
+    if (isCommitted(resolved)) {
+      return base.cursor(range, resolved);
+    }
+    KeyValueCursor stored =
+        deferredRanges == null || resolved != LATEST
+            ? base.cursor(range, base.state().revision())
+            : new ConcatenatedCursor(base, deferredRanges.complementIn(range));
+    NavigableMap<ByteString, VersionChain> writes = writesInRange(range, resolved);
     return writes.isEmpty() ? stored : new OverlayCursor(stored, writes, resolved);
   }
 
@@ -207,14 +222,19 @@ public final class KeyOverlay implements RevisionReader {
     if (range.isSingle()) {
       return find(range.key(), resolved) == null ? 0 : 1;
     }
-    long count = base.count(range, Math.min(resolved, base.state().revision()));
     if (isCommitted(resolved)) {
-      return count;
+      return base.count(range, resolved);
     }
-    Iterator<VersionChain> chains = writesInRange(range, resolved).values().iterator();
-    while (chains.hasNext()) {
-      VersionChain chain = chains.next();
-      count += (chain.visibleAt(resolved) == null ? 0 : 1) - (chain.base() == null ? 0 : 1);
+    KeyRangeSet hidden = resolved == LATEST ? deferredRanges : null;
+    long count = 0;
+    for (KeyRange part : hidden == null ? List.of(range) : hidden.complementIn(range)) {
+      count += base.count(part, base.state().revision());
+    }
+    for (Map.Entry<ByteString, VersionChain> write : writesInRange(range, resolved).entrySet()) {
+      VersionChain chain = write.getValue();
+      boolean counted =
+          chain.base() != null && (hidden == null || !hidden.contains(write.getKey()));
+      count += (chain.visibleAt(resolved) == null ? 0 : 1) - (counted ? 1 : 0);
     }
     return count;
   }
@@ -223,7 +243,7 @@ public final class KeyOverlay implements RevisionReader {
     return resolved <= base.state().revision();
   }
 
-  private Map<ByteString, VersionChain> writesInRange(KeyRange range, long resolved) {
+  private NavigableMap<ByteString, VersionChain> writesInRange(KeyRange range, long resolved) {
     NavigableMap<ByteString, VersionChain> writes = resolved == LATEST ? effective() : changed;
     return range.isUnbounded()
         ? writes.tailMap(range.key(), true)

@@ -5,23 +5,25 @@ import io.tidemark.mvcc.read.KeyValueCursor;
 import io.tidemark.mvcc.schema.VersionChain;
 import io.tidemark.mvcc.schema.VersionedValue;
 import java.util.Arrays;
-import java.util.Iterator;
 import java.util.Map;
+import java.util.NavigableMap;
 import org.jspecify.annotations.Nullable;
 
 /** Merges an entry's own versions, which win, with the store's newest ones. Thread: apply. */
 final class OverlayCursor extends KeyValueCursor {
   private final KeyValueCursor stored;
-  private final Iterator<Map.Entry<ByteString, VersionChain>> writes;
+  private final NavigableMap<ByteString, VersionChain> writes;
   private final long revision;
   private Map.@Nullable Entry<ByteString, VersionChain> writeEntry;
   private byte[] writeKey = {};
   private boolean hasStored;
   private boolean started;
 
-  OverlayCursor(KeyValueCursor stored, Map<ByteString, VersionChain> writes, long revision) {
+  /** The caller may write the current key while it iterates. */
+  OverlayCursor(
+      KeyValueCursor stored, NavigableMap<ByteString, VersionChain> writes, long revision) {
     this.stored = stored;
-    this.writes = writes.entrySet().iterator();
+    this.writes = writes;
     this.revision = revision;
   }
 
@@ -63,7 +65,7 @@ final class OverlayCursor extends KeyValueCursor {
   }
 
   private void nextWrite() {
-    writeEntry = writes.hasNext() ? writes.next() : null;
+    writeEntry = writeEntry == null ? writes.firstEntry() : writes.higherEntry(writeEntry.getKey());
     if (writeEntry != null) {
       writeKey = writeEntry.getKey().toByteArray();
     }

@@ -19,7 +19,18 @@ public final class RevisionBatchFactory {
 
   private RevisionBatchFactory() {}
 
-  public static RevisionBatch create(long revision, List<WriteEvent> events) {
+  /**
+   * @param deferredSpan encloses the keys of the revision's deferred deletions; null if it has none
+   */
+  public static RevisionBatch create(
+      long revision, List<WriteEvent> events, @Nullable KeyRange deferredSpan) {
+    if (deferredSpan != null) {
+      KeyRange span =
+          events.isEmpty()
+              ? deferredSpan
+              : deferredSpan.span(KeyRange.enclosing(events, WriteEvent::key));
+      return RevisionBatch.notLoaded(revision, span);
+    }
     List<Change> changes = new ArrayList<>(Math.min(events.size(), MAX_CHANGES));
     for (WriteEvent event : events) {
       if (events.size() > MAX_CHANGES || !event.isLoaded()) {

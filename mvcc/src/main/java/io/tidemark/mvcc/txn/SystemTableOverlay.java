@@ -5,14 +5,12 @@ import io.tidemark.mvcc.model.KeyComparator;
 import io.tidemark.mvcc.model.SystemTable;
 import io.tidemark.mvcc.read.StoreReader;
 import io.tidemark.mvcc.schema.KeyCodec;
-import java.util.ArrayList;
 import java.util.EnumMap;
-import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Optional;
 import java.util.TreeMap;
-import java.util.function.BiConsumer;
+import java.util.function.BiPredicate;
 import org.jspecify.annotations.Nullable;
 
 /** The system tables as an entry sees them: its own rows over the store's. Thread: apply. */
@@ -38,28 +36,35 @@ public final class SystemTableOverlay {
     rows(table).put(key, Optional.empty());
   }
 
-  /** Visits the first rows whose key begins with {@code prefix}, ascending. */
-  public void scan(
-      SystemTable table, ByteString prefix, int max, BiConsumer<ByteString, ByteString> visitor) {
-    List<Map.Entry<ByteString, Optional<ByteString>>> writes = new ArrayList<>();
-    for (Map.Entry<ByteString, Optional<ByteString>> row :
-        rows(table).tailMap(prefix, true).entrySet()) {
-      if (!row.getKey().startsWith(prefix)) {
-        break;
+  /**
+   * Like {@link StoreReader#tableScan}, with the entry's own rows. The visitor may change the
+   * table; the scan does not see those changes.
+   */
+  public boolean scan(
+      SystemTable table, ByteString prefix, BiPredicate<ByteString, ByteString> visitor) {
+    NavigableMap<ByteString, Optional<ByteString>> writes = sortedMap();
+    rows(table).tailMap(prefix, true).entrySet().stream()
+        .takeWhile(row -> row.getKey().startsWith(prefix))
+        .forEach(row -> writes.put(row.getKey(), row.getValue()));
+    return base.tableScan(
+            table,
+            prefix,
+            (key, stored) ->
+                writes.containsKey(key)
+                    ? drain(writes.headMap(key, true), visitor)
+                    : drain(writes.headMap(key, false), visitor) && visitor.test(key, stored))
+        && drain(writes, visitor);
+  }
+
+  private static boolean drain(
+      NavigableMap<ByteString, Optional<ByteString>> writes,
+      BiPredicate<ByteString, ByteString> visitor) {
+    for (var row = writes.pollFirstEntry(); row != null; row = writes.pollFirstEntry()) {
+      if (row.getValue().isPresent() && !visitor.test(row.getKey(), row.getValue().get())) {
+        return false;
       }
-      writes.add(row);
     }
-    NavigableMap<ByteString, ByteString> merged = sortedMap();
-    // Each own row may hide one of the store's.
-    base.tableScan(table, prefix, (long) max + writes.size(), merged::put);
-    for (Map.Entry<ByteString, Optional<ByteString>> row : writes) {
-      row.getValue()
-          .ifPresentOrElse(
-              present -> merged.put(row.getKey(), present), () -> merged.remove(row.getKey()));
-    }
-    merged.entrySet().stream()
-        .limit(max)
-        .forEach(row -> visitor.accept(row.getKey(), row.getValue()));
+    return true;
   }
 
   public void writeTo(TxnBatchWriter rows) {

@@ -123,6 +123,16 @@ public final class TxnBatchWriter {
     batch.delete(settledId, KeyCodec.settledKey(main, key));
   }
 
+  /** Writes the row of a deferred deletion, or removes it if no keys are left. */
+  public void writeDeferredDeletion(DeferredDeletion deletion) {
+    int metaId = backend.columnFamilyId(ColumnFamily.META);
+    if (deletion.count() == 0) {
+      batch.delete(metaId, deletion.rowKey());
+    } else {
+      batch.put(metaId, deletion.rowKey(), deletion.encode());
+    }
+  }
+
   public void putCompactionState(CompactionState state) {
     batch.put(backend.columnFamilyId(ColumnFamily.META), CompactionState.key(), state.encode());
   }

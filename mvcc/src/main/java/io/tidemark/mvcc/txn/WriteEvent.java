@@ -16,6 +16,18 @@ import org.jspecify.annotations.Nullable;
 public record WriteEvent(
     ByteString key, VersionedValue version, @Nullable VersionedValue previous, boolean supersedes) {
 
+  /** Heap that the deletion of a key takes until its batch is written, besides key and value. */
+  private static final int DELETION_OVERHEAD_BYTES = 768;
+
+  /**
+   * Estimates the memory that this event takes beyond what its request holds: the superseded value,
+   * and for a deletion also the key and the bookkeeping. Every member computes the same number.
+   */
+  public long supersededBytes() {
+    return (supersedes && previous != null ? previous.valueBytes() : 0)
+        + (version.tombstone() ? DELETION_OVERHEAD_BYTES + 2L * key.size() : 0);
+  }
+
   Change toChange() {
     VersionedValue visible = visiblePrevious();
     KeyValue prevKv = visible == null ? null : visible.toKeyValue(key);

@@ -64,7 +64,7 @@ public final class CommandApplier implements Command.Visitor<CommandResult> {
     this.kvView = new WriteTxnKvView(txn, Long.MAX_VALUE);
     this.boundedView = new WriteTxnKvView(txn, ApplyBudget.MAX_RESPONSE_BYTES);
     this.leases = leases;
-    this.leaseApplier = new LeaseApplier(term, txn, leases, kvView, budget, counters);
+    this.leaseApplier = new LeaseApplier(term, leases, kvView, counters);
     this.auth = auth;
     this.alarms = alarms;
     this.members = new MemberApplier(txn);
@@ -73,7 +73,7 @@ public final class CommandApplier implements Command.Visitor<CommandResult> {
 
   /** Applies one command and seals its revision. */
   public CommandResult apply(Command command) {
-    if (txn.replacedBytes() > ApplyBudget.MAX_REPLACED_BYTES) {
+    if (txn.isFull()) {
       return rejected(EtcdError.TOO_MANY_REQUESTS); // it needs an entry of its own
     }
     CommandResult result = applyAs(AuthInfo.ANONYMOUS, command);
@@ -86,7 +86,8 @@ public final class CommandApplier implements Command.Visitor<CommandResult> {
     if (auth.state().isEnabled()) {
       Optional<EtcdError> authError =
           command.accept(
-              new CommandAuthorizer(new PermissionChecker(auth.state(), authInfo, leases::keys)));
+              new CommandAuthorizer(
+                  new PermissionChecker(auth.state(), authInfo, leases::allKeysMatch)));
       if (authError.isPresent()) {
         return rejected(authError.get());
       }
@@ -152,7 +153,7 @@ public final class CommandApplier implements Command.Visitor<CommandResult> {
       return rejected(error);
     }
     counters.countTxn(command.request(), plan, /* readOnly= */ false);
-    List<ByteString> operations = plan.execute(kvApplier);
+    List<ByteString> operations = kvApplier.execute(plan);
     return success(ResponseEncoder.txn(kvView.revision(), plan.succeeded(), operations));
   }
 
@@ -270,7 +271,7 @@ public final class CommandApplier implements Command.Visitor<CommandResult> {
     if (previous == null) {
       return needsExistingKey ? EtcdError.KEY_NOT_FOUND : null;
     }
-    return request.getPrevKv() ? budget.tryReserve(0, previous.getValue().size()) : null;
+    return request.getPrevKv() ? budget.tryReserve(previous.getValue().size()) : null;
   }
 
   private CommandResult success(ByteString response) {

@@ -6,14 +6,17 @@ import io.tidemark.api.etcdserverpb.PutRequest;
 import io.tidemark.api.etcdserverpb.RangeRequest;
 import io.tidemark.api.mvccpb.KeyValue;
 import io.tidemark.mvcc.WriteTxn;
+import io.tidemark.mvcc.model.KeyComparator;
 import io.tidemark.mvcc.model.KeyRange;
 import io.tidemark.statemachine.kv.KvView;
 import io.tidemark.statemachine.kv.RangeEvaluator;
 import io.tidemark.statemachine.kv.ResponseEncoder;
 import io.tidemark.statemachine.kv.TxnPlan;
 import io.tidemark.statemachine.lease.LeaseTxn;
-import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Carries out operations that have passed every check, and gives each one's serialized ResponseOp.
@@ -24,10 +27,25 @@ final class KvApplier implements TxnPlan.Step.Visitor<ByteString> {
   private final KvView kvView;
   private final LeaseTxn leases;
 
+  /** The transaction that is being executed, if any. */
+  private @Nullable TxnPlan running;
+
+  /** The keys that it puts; only a large deletion needs them. */
+  private @Nullable Set<ByteString> putKeys;
+
   KvApplier(WriteTxn txn, KvView kvView, LeaseTxn leases) {
     this.txn = txn;
     this.kvView = kvView;
     this.leases = leases;
+  }
+
+  /** Executes a transaction and returns the serialized ResponseOp of each step. */
+  List<ByteString> execute(TxnPlan plan) {
+    running = plan;
+    List<ByteString> responses = plan.execute(this);
+    running = null;
+    putKeys = null;
+    return responses;
   }
 
   @Override
@@ -70,11 +88,38 @@ final class KvApplier implements TxnPlan.Step.Visitor<ByteString> {
   /** Deletes, and gives the serialized DeleteRangeResponse. */
   ByteString applyDeleteRange(DeleteRangeRequest request) {
     KeyRange range = new KeyRange(request.getKey(), request.getRangeEnd());
-    List<KeyValue> previous = new ArrayList<>();
-    if (request.getPrevKv()) {
-      kvView.forEach(range, previous::add);
-    }
-    int deleted = txn.deleteRange(range, kv -> leases.reattachKey(kv.getKey(), kv.getLease(), 0));
+    ResponseEncoder.PrevKvs previous = new ResponseEncoder.PrevKvs();
+    int deleted =
+        txn.deleteRange(
+            range,
+            this::isPutByRunningTxn,
+            kv -> {
+              leases.reattachKey(kv.getKey(), kv.getLease(), 0);
+              if (request.getPrevKv()) {
+                previous.add(kv);
+              }
+            });
     return ResponseEncoder.deleteRange(kvView.revision(), deleted, previous);
+  }
+
+  private boolean isPutByRunningTxn(ByteString key) {
+    if (running == null) {
+      return false;
+    }
+    if (putKeys == null) {
+      putKeys = new TreeSet<>(KeyComparator::compare);
+      collectPutKeys(running, putKeys);
+    }
+    return putKeys.contains(key);
+  }
+
+  private static void collectPutKeys(TxnPlan plan, Set<ByteString> keys) {
+    for (TxnPlan.Step step : plan.steps()) {
+      if (step instanceof TxnPlan.Step.Put put) {
+        keys.add(put.request().getKey());
+      } else if (step instanceof TxnPlan.Step.Nested nested) {
+        collectPutKeys(nested.plan(), keys);
+      }
+    }
   }
 }

@@ -12,6 +12,9 @@ import io.tidemark.api.etcdserverpb.TxnRequest;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -129,7 +132,7 @@ public final class PermissionChecker {
     EtcdError authError = checkAuthenticated();
     return authError != null || checkAdmin() == null
         ? authError
-        : checkKeys(leaseKeys.allKeys(), false);
+        : checkKeys(leaseKeys::allKeysMatch, false);
   }
 
   /** Ending a lease or keeping it alive, which is the end or the life of its keys. */
@@ -156,17 +159,19 @@ public final class PermissionChecker {
   }
 
   private @Nullable EtcdError checkAttachedKeys(long lease, boolean writing) {
-    return checkAdmin() == null ? null : checkKeys(leaseKeys.keysOf(lease), writing);
+    return checkAdmin() == null
+        ? null
+        : checkKeys(predicate -> leaseKeys.allKeysMatch(lease, predicate), writing);
   }
 
-  private @Nullable EtcdError checkKeys(Iterable<ByteString> keys, boolean writing) {
-    for (ByteString key : keys) {
-      EtcdError error = checkKeyRange(key, ByteString.EMPTY, writing);
-      if (error != null) {
-        return error;
-      }
-    }
-    return null;
+  private @Nullable EtcdError checkKeys(Consumer<Predicate<ByteString>> scan, boolean writing) {
+    AtomicReference<@Nullable EtcdError> error = new AtomicReference<>();
+    scan.accept(
+        key -> {
+          error.set(checkKeyRange(key, ByteString.EMPTY, writing));
+          return error.get() == null;
+        });
+    return error.get();
   }
 
   private @Nullable EtcdError checkKeyRange(ByteString key, ByteString rangeEnd, boolean writing) {

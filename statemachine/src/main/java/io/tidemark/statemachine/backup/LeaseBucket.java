@@ -8,6 +8,7 @@ import com.google.protobuf.UnsafeByteOperations;
 import com.google.protobuf.WireFormat;
 import io.tidemark.mvcc.BulkLoader;
 import io.tidemark.mvcc.ReadView;
+import io.tidemark.mvcc.model.LeaseAttachments;
 import io.tidemark.mvcc.model.SystemTable;
 import io.tidemark.statemachine.backup.bbolt.CorruptFileException;
 import io.tidemark.statemachine.lease.Lease;
@@ -87,11 +88,10 @@ final class LeaseBucket implements BucketCodec {
   /** Keeps the rows of the keys that leases hold. */
   static void reattachKey(BulkLoader loader, ByteString key, long from, long to) {
     if (from != 0) {
-      loader.tableDelete(SystemTable.LEASE_KEY, LeaseSchema.encodeAttachment(from, key));
+      loader.tableDelete(SystemTable.LEASE_KEY, LeaseAttachments.encode(from, key));
     }
     if (to != 0) {
-      loader.tablePut(
-          SystemTable.LEASE_KEY, LeaseSchema.encodeAttachment(to, key), ByteString.EMPTY);
+      loader.tablePut(SystemTable.LEASE_KEY, LeaseAttachments.encode(to, key), ByteString.EMPTY);
     }
   }
 }

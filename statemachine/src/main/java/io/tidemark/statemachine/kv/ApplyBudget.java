@@ -12,33 +12,29 @@ import org.jspecify.annotations.Nullable;
  * apply.
  */
 public final class ApplyBudget {
-  /** That many deletions take some 200 MB. */
-  public static final int MAX_DELETED_KEYS = 500_000;
 
   /** Of everything that is answered. */
   public static final long MAX_RESPONSE_BYTES = 64L * 1024 * 1024;
 
   /**
-   * Of values that are replaced or deleted: they become history in the same write, and take twice
-   * as much memory until that is done.
+   * Of the values that one transaction replaces by puts: they become history in the same write, and
+   * take twice as much memory until that is done.
    */
   public static final long MAX_REPLACED_BYTES = 512L * 1024 * 1024;
 
   /** So many values are never more than that, at the usual size of a request. */
   public static final int SIZE_CHECK_KEY_THRESHOLD = 300;
 
-  private long deletedKeys;
   private long responseBytes;
 
   /** Takes room for a command. Null if there was some, else the reason for refusing it. */
-  public @Nullable EtcdError tryReserve(long keys, long bytes) {
-    if (keys > MAX_DELETED_KEYS || bytes > MAX_RESPONSE_BYTES) {
+  public @Nullable EtcdError tryReserve(long bytes) {
+    if (bytes > MAX_RESPONSE_BYTES) {
       return EtcdError.REQUEST_TOO_LARGE;
     }
-    if (deletedKeys + keys > MAX_DELETED_KEYS || responseBytes + bytes > MAX_RESPONSE_BYTES) {
+    if (responseBytes + bytes > MAX_RESPONSE_BYTES) {
       return EtcdError.TOO_MANY_REQUESTS;
     }
-    deletedKeys += keys;
     responseBytes += bytes;
     return null;
   }

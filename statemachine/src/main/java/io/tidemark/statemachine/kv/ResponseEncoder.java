@@ -45,10 +45,33 @@ public final class ResponseEncoder {
    *
    * @param previous the deleted pairs to tell; empty if they were not asked for
    */
-  public static ByteString deleteRange(long revision, long deleted, List<KeyValue> previous) {
-    DeleteRangeResponse body =
-        DeleteRangeResponse.newBuilder().setDeleted(deleted).addAllPrevKvs(previous).build();
-    return header(revision).concat(body.toByteString());
+  public static ByteString deleteRange(long revision, long deleted, PrevKvs previous) {
+    return header(revision)
+        .concat(DeleteRangeResponse.newBuilder().setDeleted(deleted).build().toByteString())
+        .concat(previous.toByteString());
+  }
+
+  /** Serializes the {@code prev_kvs} of a DeleteRangeResponse in chunks. Not thread-safe. */
+  public static final class PrevKvs {
+    private static final int CHUNK_BYTES = 32 * 1024;
+
+    private final DeleteRangeResponse.Builder chunk = DeleteRangeResponse.newBuilder();
+    private int chunkBytes;
+    private ByteString serialized = ByteString.EMPTY;
+
+    public void add(KeyValue kv) {
+      chunk.addPrevKvs(kv);
+      chunkBytes += kv.getSerializedSize();
+      if (chunkBytes >= CHUNK_BYTES) {
+        serialized = toByteString();
+        chunk.clear();
+        chunkBytes = 0;
+      }
+    }
+
+    private ByteString toByteString() {
+      return serialized.concat(chunk.build().toByteString());
+    }
   }
 
   /** A serialized RangeResponse. */

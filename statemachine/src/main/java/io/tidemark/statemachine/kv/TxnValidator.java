@@ -31,6 +31,9 @@ public final class TxnValidator implements TxnPlan.Step.Visitor<Boolean> {
    */
   static final long MAX_SCANNED_KEYS = 4_000_000;
 
+  /** The cost of counting the keys between two deleted ranges, in scanned keys. */
+  private static final long GAP_SCAN_COST = 16;
+
   private final KvView before;
   private final LongPredicate leaseExists;
 
@@ -39,7 +42,7 @@ public final class TxnValidator implements TxnPlan.Step.Visitor<Boolean> {
 
   private long scannedKeys;
   private long replacedBytes;
-  private long deletedKeys;
+  private long deletes;
   private long responseBytes;
   private long putBytes;
   private final NavigableMap<ByteString, Long> putBytesByKey =
@@ -69,9 +72,7 @@ public final class TxnValidator implements TxnPlan.Step.Visitor<Boolean> {
     validator.nested(plan);
     return validator.error != null
         ? validator.error
-        : budget.tryReserve(
-            validator.deletedKeys,
-            validator.responseBytes + validator.rangeReads * validator.putBytes);
+        : budget.tryReserve(validator.responseBytes + validator.rangeReads * validator.putBytes);
   }
 
   @Override
@@ -106,17 +107,18 @@ public final class TxnValidator implements TxnPlan.Step.Visitor<Boolean> {
     if (range.isUnbounded() && !isDeleted(range.key())) {
       widestOpenEndedDelete = range;
     }
-    deletedKeys += range.isSingle() ? 1 : before.range(RangeQuery.count(range)).count();
-    error = deletedKeys > ApplyBudget.MAX_DELETED_KEYS ? EtcdError.REQUEST_TOO_LARGE : null;
-    checkReplacedBytes(range, deletedKeys);
-    return error == null && (!request.getPrevKv() || checkResponseSize(RangeQuery.of(range, 0)));
+    deletes++;
+    return (!request.getPrevKv() || checkResponseSize(RangeQuery.of(range, 0)));
   }
 
   private boolean checkScanLimit(RangeQuery query) {
     if (query.requiresFullScan()) {
       scannedKeys += before.range(RangeQuery.count(query.range())).count();
-      error = scannedKeys > MAX_SCANNED_KEYS ? EtcdError.REQUEST_TOO_LARGE : null;
     }
+    if (!query.range().isSingle()) {
+      scannedKeys += deletes * GAP_SCAN_COST;
+    }
+    error = scannedKeys > MAX_SCANNED_KEYS ? EtcdError.REQUEST_TOO_LARGE : null;
     return error == null;
   }
 

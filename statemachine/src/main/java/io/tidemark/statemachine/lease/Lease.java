@@ -4,8 +4,8 @@ package io.tidemark.statemachine.lease;
  * A lease as the log knows it.
  *
  * @param ttlSeconds the granted time to live
- * @param renewedAt time of the last renewal in milliseconds of the lease clock, {@link #NOT_LOGGED}
- *     or {@link #EXPIRING}
+ * @param renewedAt time of the last renewal in milliseconds of the lease clock, or {@link
+ *     #NOT_LOGGED}
  */
 public record Lease(long ttlSeconds, long renewedAt) {
   /**
@@ -14,11 +14,8 @@ public record Lease(long ttlSeconds, long renewedAt) {
    */
   public static final long NOT_LOGGED = -1;
 
-  /** The lease is over, and some of its keys are deleted already. */
-  public static final long EXPIRING = -2;
-
   public Lease {
-    if (ttlSeconds <= 0 || renewedAt < EXPIRING) {
+    if (ttlSeconds <= 0 || renewedAt < NOT_LOGGED) {
       throw new IllegalArgumentException("ttl " + ttlSeconds + ", renewed at " + renewedAt);
     }
   }
@@ -28,15 +25,9 @@ public record Lease(long ttlSeconds, long renewedAt) {
     return renewedAt != NOT_LOGGED;
   }
 
-  public boolean isExpiring() {
-    return renewedAt == EXPIRING;
-  }
-
   /** Milliseconds left at a time of the lease clock; not positive when it is over. */
   public long remainingMillis(long clock) {
-    if (isExpiring()) {
-      return 0;
-    }
+
     return (hasLoggedRenewal() ? renewedAt - clock : 0) + ttlSeconds * 1000;
   }
 }

@@ -2,15 +2,20 @@ package io.tidemark.statemachine.lease;
 
 import com.google.protobuf.ByteString;
 import io.tidemark.mvcc.ReadView;
+import io.tidemark.mvcc.model.LeaseAttachments;
 import io.tidemark.mvcc.model.SystemTable;
 import io.tidemark.statemachine.auth.LeaseKeyLookup;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.BiConsumer;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /** Leases as a view shows them. Thread: the one that holds the view; blocks on disk. */
 public final class LeaseReader {
+  /** Heap for a listed key, besides its bytes as they are read and as they are sent. */
+  private static final int KEY_OVERHEAD_BYTES = 96;
+
   private LeaseReader() {}
 
   /** The lease, or null if there is none. */
@@ -19,13 +24,16 @@ public final class LeaseReader {
     return row == null ? null : LeaseSchema.decodeLease(row);
   }
 
-  /** The keys that a lease holds, ascending. */
+  /** The keys that a lease holds, ascending. They count against the view's response limit. */
   public static List<ByteString> keys(ReadView view, long id) {
     List<ByteString> keys = new ArrayList<>();
-    view.tableScan(
-        SystemTable.LEASE_KEY,
-        LeaseSchema.encodeId(id),
-        (attachment, emptyValue) -> keys.add(LeaseSchema.decodeAttachedKey(attachment)));
+    keyLookup(view)
+        .allKeysMatch(
+            id,
+            key -> {
+              view.reserveResponseBytes(KEY_OVERHEAD_BYTES + 2L * key.size());
+              return keys.add(key);
+            });
     return keys;
   }
 
@@ -33,17 +41,20 @@ public final class LeaseReader {
   public static LeaseKeyLookup keyLookup(ReadView view) {
     return new LeaseKeyLookup() {
       @Override
-      public List<ByteString> keysOf(long lease) {
-        return keys(view, lease);
+      public boolean allKeysMatch(long lease, Predicate<ByteString> predicate) {
+        return scan(LeaseAttachments.prefix(lease), predicate);
       }
 
       @Override
-      public List<ByteString> allKeys() {
-        List<ByteString> keys = new ArrayList<>();
-        view.tableScan(
+      public boolean allKeysMatch(Predicate<ByteString> predicate) {
+        return scan(ByteString.EMPTY, predicate);
+      }
+
+      private boolean scan(ByteString prefix, Predicate<ByteString> predicate) {
+        return view.tableScanWhile(
             SystemTable.LEASE_KEY,
-            (attachment, emptyValue) -> keys.add(LeaseSchema.decodeAttachedKey(attachment)));
-        return keys;
+            prefix,
+            (rowKey, empty) -> predicate.test(LeaseAttachments.attachedKey(rowKey)));
       }
     };
   }

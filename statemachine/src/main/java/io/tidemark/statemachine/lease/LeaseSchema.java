@@ -7,8 +7,7 @@ import java.nio.ByteBuffer;
 /**
  * The rows of leases, as {@code docs/format.md} describes them.
  *
- * <p>{@code LEASE}: id to TTL and renewal. {@code LEASE_KEY}: id and key to nothing, so that the
- * keys of a lease are neighbours in their own order. {@code META}: the newest logged clock.
+ * <p>{@code LEASE}: id to TTL and renewal. {@code META}: the newest logged clock.
  */
 public final class LeaseSchema {
   static final ByteString CLOCK_KEY = ByteString.copyFromUtf8("lease_clock");
@@ -43,15 +42,6 @@ public final class LeaseSchema {
 
   static long decodeClock(ByteString row) {
     return row.asReadOnlyByteBuffer().getLong();
-  }
-
-  /** The key of the row that says that a lease holds a key. */
-  public static ByteString encodeAttachment(long id, ByteString key) {
-    return encodeLongs(id).concat(key);
-  }
-
-  static ByteString decodeAttachedKey(ByteString attachment) {
-    return attachment.substring(Long.BYTES);
   }
 
   private static ByteString encodeLongs(long... numbers) {

@@ -8,6 +8,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -45,24 +46,16 @@ public final class LeaseTxn {
   /** Makes a lease that isn't there yet. */
   public void grant(long id, long ttlSeconds) {
     set(id, new Lease(ttlSeconds, Lease.NOT_LOGGED));
-    if (!table.isRestored() || keys(id, 1).isEmpty()) {
+    if (!table.isRestored() || allKeysMatch(id, key -> false)) {
       singleKeyCache.onGrant(id);
     }
     granted.add(id);
   }
 
-  /** What is left of the lease goes in later entries; nothing renews it any more. */
-  public void markExpiring(long id) {
-    Lease lease = find(id);
-    if (lease != null) {
-      set(id, new Lease(lease.ttlSeconds(), Lease.EXPIRING));
-    }
-  }
-
   /** Notes a renewal; an older one than is known changes nothing. Null if there is no lease. */
   public @Nullable Lease renew(long id, long renewedAt) {
     Lease lease = find(id);
-    if (lease == null || lease.isExpiring()) {
+    if (lease == null) {
       return null;
     }
     if (lease.renewedAt() >= renewedAt) {
@@ -81,46 +74,40 @@ public final class LeaseTxn {
     }
   }
 
-  /** The keys that the lease holds now, ascending. */
-  public List<ByteString> keys(long id) {
-    return keys(id, Integer.MAX_VALUE);
+  /** Tests the keys that are attached to the lease in ascending order, until one fails. */
+  public boolean allKeysMatch(long id, Predicate<ByteString> predicate) {
+    List<ByteString> cached = singleKeyCache.get(id);
+    return cached != null
+        ? cached.stream().allMatch(predicate)
+        : txn.allAttachedKeysMatch(id, predicate);
   }
 
-  /** As above, but no more than {@code max} of them. */
-  public List<ByteString> keys(long id, int max) {
+  /** Removes a lease, deletes its keys and returns their number. */
+  public int revoke(long id, boolean byExpiry) {
     List<ByteString> cached = singleKeyCache.get(id);
     if (cached != null) {
-      return cached;
+      cached.forEach(txn::delete);
     }
-    List<ByteString> keys = new ArrayList<>();
-    txn.tableScan(
-        SystemTable.LEASE_KEY,
-        LeaseSchema.encodeId(id),
-        max,
-        (attachment, emptyValue) -> keys.add(LeaseSchema.decodeAttachedKey(attachment)));
-    return keys;
-  }
-
-  /** Ends a lease that holds no keys any more. */
-  public void revoke(long id, boolean byExpiry) {
+    int deleted = cached != null ? cached.size() : txn.deleteAttachedKeys(id);
     pendingChanges.put(id, Optional.empty());
     txn.tableDelete(SystemTable.LEASE, LeaseSchema.encodeId(id));
     singleKeyCache.onRevoke(id);
     revoked++;
     expired += byExpiry ? 1 : 0;
+    return deleted;
   }
 
-  /** A key now belongs to another lease; 0 stands for none. */
+  /** Records that a put or a deletion has moved a key to another lease; 0 stands for none. */
   public void reattachKey(ByteString key, long from, long to) {
     if (from == to) {
       return;
     }
     if (from != 0) {
-      txn.tableDelete(SystemTable.LEASE_KEY, LeaseSchema.encodeAttachment(from, key));
+
       singleKeyCache.onDetach(from, key);
     }
     if (to != 0) {
-      txn.tablePut(SystemTable.LEASE_KEY, LeaseSchema.encodeAttachment(to, key), ByteString.EMPTY);
+
       singleKeyCache.onAttach(to, key);
     }
   }

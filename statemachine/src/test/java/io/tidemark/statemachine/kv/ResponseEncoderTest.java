@@ -39,12 +39,16 @@ final class ResponseEncoderTest {
   @Test
   void deleteRange() {
     DeleteRangeResponse.Builder expected = DeleteRangeResponse.newBuilder().setHeader(header(5));
-    assertEquals(expected.build().toByteString(), ResponseEncoder.deleteRange(5, 0, List.of()));
+    ResponseEncoder.PrevKvs previous = new ResponseEncoder.PrevKvs();
+    assertEquals(expected.build().toByteString(), ResponseEncoder.deleteRange(5, 0, previous));
     expected.setDeleted(2);
-    assertEquals(expected.build().toByteString(), ResponseEncoder.deleteRange(5, 2, List.of()));
-    expected.addPrevKvs(KV).addPrevKvs(KV);
-    assertEquals(
-        expected.build().toByteString(), ResponseEncoder.deleteRange(5, 2, List.of(KV, KV)));
+    assertEquals(expected.build().toByteString(), ResponseEncoder.deleteRange(5, 2, previous));
+    for (int i = 0; i < 10_000; i++) { // Several chunks.
+      KeyValue kv = KV.toBuilder().setVersion(i).build();
+      expected.addPrevKvs(kv);
+      previous.add(kv);
+    }
+    assertEquals(expected.build().toByteString(), ResponseEncoder.deleteRange(5, 2, previous));
   }
 
   @Test

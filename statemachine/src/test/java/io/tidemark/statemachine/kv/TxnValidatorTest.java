@@ -53,31 +53,23 @@ final class TxnValidatorTest {
     }
   }
 
-  private static @Nullable EtcdError validate(long keys, int ranges, ApplyBudget budget) {
-    TxnPlan.Step delete =
-        new TxnPlan.Step.DeleteRange(TestRequests.delete("a", TestRequests.OPEN_END));
-    TxnPlan nested = new TxnPlan(true, Collections.nCopies(ranges, delete));
-    TxnPlan plan = new TxnPlan(true, List.of(new TxnPlan.Step.Nested(nested)));
-    return TxnValidator.validate(plan, new FakeKvView(keys), lease -> true, budget);
-  }
+  private static final TxnPlan.Step DELETE_ALL =
+      new TxnPlan.Step.DeleteRange(TestRequests.delete("a", TestRequests.OPEN_END));
 
   @Test
-  void limitsDeletedKeysPerTxn() {
-    int max = ApplyBudget.MAX_DELETED_KEYS;
-    assertNull(validate(max, 1, new ApplyBudget()));
-    assertEquals(EtcdError.REQUEST_TOO_LARGE, validate(max + 1, 1, new ApplyBudget()));
-    assertNull(validate(max / 2, 2, new ApplyBudget()));
-    assertEquals(EtcdError.REQUEST_TOO_LARGE, validate(max / 2 + 1, 2, new ApplyBudget()));
+  void doesNotLimitDeletedKeys() {
+    assertNull(validate(new FakeKvView(Integer.MAX_VALUE), Collections.nCopies(128, DELETE_ALL)));
   }
 
-  /** Commands that came at the same time share an entry; who comes again has another one. */
+  /** Each range may have to be counted in as many parts as there were deletions before it. */
   @Test
-  void limitsDeletedKeysPerEntry() {
-    int max = ApplyBudget.MAX_DELETED_KEYS;
-    ApplyBudget budget = new ApplyBudget();
-    assertNull(validate(max - 10, 1, budget));
-    assertEquals(EtcdError.TOO_MANY_REQUESTS, validate(11, 1, budget));
-    assertNull(validate(10, 1, budget));
+  void limitsRangesAfterDeletions() {
+    List<TxnPlan.Step> steps = new ArrayList<>(Collections.nCopies(500, DELETE_ALL));
+    TxnPlan.Step range = new TxnPlan.Step.Range(TestRequests.range("a", TestRequests.OPEN_END));
+    steps.addAll(Collections.nCopies(500, range));
+    assertNull(validate(new FakeKvView(0), steps));
+    steps.add(range);
+    assertEquals(EtcdError.REQUEST_TOO_LARGE, validate(new FakeKvView(0), steps));
   }
 
   /** What is replaced becomes history in the same write. */
@@ -90,11 +82,6 @@ final class TxnValidatorTest {
     assertNull(validate(new FakeKvView(1), puts));
     puts.add(new TxnPlan.Step.Put(TestRequests.put("one more", "")));
     assertEquals(EtcdError.REQUEST_TOO_LARGE, validate(new FakeKvView(1), puts));
-    TxnPlan.Step delete =
-        new TxnPlan.Step.DeleteRange(TestRequests.delete("a", TestRequests.OPEN_END));
-    puts.set(836, delete);
-    assertNull(validate(new FakeKvView(300), puts));
-    assertEquals(EtcdError.REQUEST_TOO_LARGE, validate(new FakeKvView(2000), puts));
   }
 
   /** An answer may be empty, and still keep all others waiting. */

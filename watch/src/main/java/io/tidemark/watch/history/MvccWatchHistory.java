@@ -3,6 +3,7 @@ package io.tidemark.watch.history;
 import io.tidemark.mvcc.ReadView;
 import io.tidemark.mvcc.history.EventFilter;
 import io.tidemark.mvcc.history.HistoryCursor;
+import io.tidemark.mvcc.history.RevisionFragment;
 import io.tidemark.mvcc.model.RevisionBatch;
 import org.jspecify.annotations.Nullable;
 
@@ -46,6 +47,14 @@ public final class MvccWatchHistory implements WatchHistory {
     @Override
     public BatchIterator readFrom(long revision, EventFilter filter) {
       return new CursorBatchIterator(view.history(revision, filter, MAX_REVISION_BYTES));
+    }
+
+    @Override
+    public RevisionFragment readFragment(
+        long revision, int fromSub, EventFilter filter, long maxBytes) {
+      try (HistoryCursor cursor = view.history(revision, filter, maxBytes)) {
+        return cursor.readFragment(fromSub);
+      }
     }
 
     @Override

@@ -1,6 +1,7 @@
 package io.tidemark.watch.history;
 
 import io.tidemark.mvcc.history.EventFilter;
+import io.tidemark.mvcc.history.RevisionFragment;
 import io.tidemark.mvcc.model.RevisionBatch;
 import org.jspecify.annotations.Nullable;
 
@@ -29,6 +30,12 @@ public interface WatchHistory {
      * wanted changes.
      */
     BatchIterator readFrom(long revision, EventFilter filter);
+
+    /**
+     * Reads the matching changes of {@code revision} from the sub-revision {@code fromSub} on: as
+     * many as take {@code maxBytes} of heap, but at least one.
+     */
+    RevisionFragment readFragment(long revision, int fromSub, EventFilter filter, long maxBytes);
 
     @Override
     void close();

@@ -30,8 +30,16 @@ final class EventLane {
   /** Queues that hold something, to know each one's fair share. */
   private int nonEmptyQueues;
 
-  /** The rest of a split list must follow before anything else. */
-  private boolean sendingFragments;
+  /**
+   * The watcher whose last sent message was a fragment; clients require the rest to follow next.
+   */
+  private @Nullable WatcherQueue sendingFragments;
+
+  /**
+   * The watcher whose last queued message is a fragment. No other events are queued meanwhile: they
+   * could not be sent, and would hold the memory that the next fragment needs.
+   */
+  private @Nullable WatcherQueue queuingFragments;
 
   /** The watcher whose large list was refused: it is the next to be queued, whoever comes first. */
   private @Nullable WatcherQueue reservedFor;
@@ -54,24 +62,38 @@ final class EventLane {
     return bytes;
   }
 
-  /** No messages; there may be barriers. */
+  /** No message that the consumer could take; there may be barriers. */
   boolean hasNoMessages() {
-    return items == 0;
+    return items == 0 || (sendingFragments != null && sendingFragments.head == null);
+  }
+
+  boolean isHeldByOther(WatcherQueue queue) {
+    return queuingFragments != null && queuingFragments != queue;
   }
 
   /** The next message has to come from here. */
   boolean isSendingFragments() {
-    return sendingFragments;
+    return sendingFragments != null;
   }
 
   /**
    * Whether a list may be queued now.
    *
+   * @param incomplete whether the list ends with a fragment, whose rest is offered later
    * @param consumerWaiting whether the stream's owner has found nothing to take
    */
   boolean admits(
-      WatcherQueue queue, long batchBytes, int additionalEvents, boolean consumerWaiting) {
-    if (reservedFor != null && reservedFor != queue) {
+      WatcherQueue queue,
+      long batchBytes,
+      int additionalEvents,
+      boolean incomplete,
+      boolean consumerWaiting) {
+    if (isHeldByOther(queue) || (reservedFor != null && reservedFor != queue)) {
+      return false;
+    }
+    if (incomplete && queuingFragments == null && items > 0) {
+      reservedFor = queue; // The first fragment waits for an empty lane.
+      reservedBytes = maxBytes;
       return false;
     }
     if (fits(queue, batchBytes, additionalEvents, consumerWaiting)) {
@@ -85,7 +107,7 @@ final class EventLane {
 
   /** Whether those that were refused may try again. */
   boolean hasDrained() {
-    return items == 0
+    return hasNoMessages()
         || (reservedFor == null
             ? bytes <= maxBytes / 2
             : bytes + reservedBytes <= maxBytes / 4 * 3);
@@ -93,7 +115,7 @@ final class EventLane {
 
   private boolean fits(
       WatcherQueue queue, long batchBytes, int additionalEvents, boolean consumerWaiting) {
-    if (items == 0) {
+    if (hasNoMessages()) {
       // A list larger than every bound must pass some time: into a full server when it's read.
       // An owner takes a tiny one at once, but may have to leave any other here.
       return budget.fits(batchBytes, additionalEvents)
@@ -116,8 +138,17 @@ final class EventLane {
     if (queue.head == null) {
       nonEmptyQueues++;
     }
+    if (isFragment(message)) {
+      queuingFragments = queue;
+    } else if (queuingFragments == queue) {
+      queuingFragments = null;
+    }
     if (queue.add(new Item(message, size, count, open))) {
-      open.roundRobin.addLast(queue);
+      if (queue == sendingFragments) {
+        open.roundRobin.addFirst(queue);
+      } else {
+        open.roundRobin.addLast(queue);
+      }
     }
     open.items++;
     items++;
@@ -157,6 +188,9 @@ final class EventLane {
 
   /** The next message, or null when there is none or {@code hasCapacity} refuses its bytes. */
   @Nullable WatchMessage next(LongPredicate hasCapacity) {
+    if (sendingFragments != null && sendingFragments.head == null) {
+      return null; // The next fragment is still being read.
+    }
     while (true) {
       LaneSegment first = progressBarriers.firstSegment();
       WatcherQueue queue = first.roundRobin.peekFirst();
@@ -176,7 +210,7 @@ final class EventLane {
         continue;
       }
       boolean coalesce =
-          !sendingFragments && canCoalesce(item, 0) && canCoalesce(item.next, item.bytes);
+          sendingFragments == null && canCoalesce(item, 0) && canCoalesce(item.next, item.bytes);
       if (coalesce && hasCapacity.test(maxCoalescedBytes)) {
         return take(first, queue, item, true);
       }
@@ -187,7 +221,7 @@ final class EventLane {
   private WatchMessage take(
       LaneSegment laneSegment, WatcherQueue queue, Item item, boolean coalesce) {
     remove(queue, item);
-    sendingFragments = item.message instanceof WatchMessage.Events batch && batch.fragment();
+    sendingFragments = isFragment(item.message) ? queue : null;
     long takenBytes = item.bytes;
     WatchMessage message = item.message;
     Item next = queue.headIn(laneSegment);
@@ -202,8 +236,12 @@ final class EventLane {
       }
       message = WatchMessage.Events.coalesce(batches);
     }
-    laneSegment.onMessageSent(queue, takenBytes, !sendingFragments);
+    laneSegment.onMessageSent(queue, takenBytes, sendingFragments == null);
     return message;
+  }
+
+  private static boolean isFragment(WatchMessage message) {
+    return message instanceof WatchMessage.Events batch && batch.fragment();
   }
 
   /** Whether an item is a whole list and small enough to go out with what is taken already. */
@@ -219,11 +257,14 @@ final class EventLane {
     if (reservedFor == queue) {
       reservedFor = null;
     }
+    if (sendingFragments == queue) {
+      sendingFragments = null;
+    }
+    if (queuingFragments == queue) {
+      queuingFragments = null;
+    }
     if (queue.head == null) {
       return;
-    }
-    if (sendingFragments && progressBarriers.firstSegment().roundRobin.peekFirst() == queue) {
-      sendingFragments = false;
     }
     nonEmptyQueues--;
     for (Item item = queue.head; item != null; item = item.next) {
@@ -240,6 +281,8 @@ final class EventLane {
     bytes = 0;
     events = 0;
     items = 0;
+    sendingFragments = null;
+    queuingFragments = null;
     progressBarriers.clear();
   }
 

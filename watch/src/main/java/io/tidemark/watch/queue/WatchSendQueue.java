@@ -112,7 +112,8 @@ public final class WatchSendQueue {
   }
 
   /**
-   * Queues one list for a watcher, in several pieces when it is split.
+   * Queues one list for a watcher, in several pieces when it is split. If the last piece is a
+   * fragment too, the queue accepts no events of other watchers until the rest has been offered.
    *
    * @return false when the queue is full; nothing was queued, and the drained callback comes once
    *     it has drained
@@ -129,7 +130,8 @@ public final class WatchSendQueue {
       if (closed) {
         return true;
       }
-      if (!lane.admits(queue, batchBytes, batchEvents, consumerWaiting)) {
+      boolean incomplete = fragments.get(fragments.size() - 1).fragment();
+      if (!lane.admits(queue, batchBytes, batchEvents, incomplete, consumerWaiting)) {
         victimWaiting = true;
         return false;
       }
@@ -235,6 +237,16 @@ public final class WatchSendQueue {
     boolean full = !closed && !lane.hasNoMessages() && (hasOwnBacklog || !budget.fits(0, 0));
     victimWaiting |= full;
     return full;
+  }
+
+  /**
+   * Whether another watcher has queued only part of a revision, so that this one would be rejected;
+   * if so, the drained callback comes.
+   */
+  public synchronized boolean awaitsOtherWatcher(WatcherQueue queue) {
+    boolean held = lane.isHeldByOther(queue);
+    victimWaiting |= held;
+    return held;
   }
 
   public synchronized int controlMessageCount() {

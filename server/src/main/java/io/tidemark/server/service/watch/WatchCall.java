@@ -37,6 +37,13 @@ final class WatchCall extends ServerCall.Listener<RawRequest>
   private static final ByteString FIRST_KEY = ByteString.copyFrom(new byte[] {0});
   private static final long RECHECK_INTERVAL_MILLIS = 10;
 
+  /**
+   * Sent by etcd's Go client, which reassembles fragments whether or not it asked for them. Another
+   * client might take a fragment for a whole revision, and lose events when it resumes after it.
+   */
+  private static final Metadata.Key<String> CLIENT_API_VERSION =
+      Metadata.Key.of("client-api-version", Metadata.ASCII_STRING_MARSHALLER);
+
   private final ServerCall<RawRequest, CompositeMessage> call;
   private final StreamAuthorizer authorizer;
   private final WatchService service;
@@ -67,6 +74,9 @@ final class WatchCall extends ServerCall.Listener<RawRequest>
     this.eventLoop = eventLoop;
     this.scheduler = scheduler;
     this.stream = service.openStream(call.getAttributes(), authorizer, this::scheduleSend);
+    if (headers.containsKey(CLIENT_API_VERSION)) {
+      stream.allowUnrequestedFragments();
+    }
     this.budgetAccount =
         service
             .budget()

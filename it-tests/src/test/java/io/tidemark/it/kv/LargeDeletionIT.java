@@ -1,0 +1,206 @@
+package io.tidemark.it.kv;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import com.google.protobuf.ByteString;
+import io.grpc.Metadata;
+import io.grpc.stub.MetadataUtils;
+import io.grpc.stub.StreamObserver;
+import io.tidemark.api.etcdserverpb.DeleteRangeRequest;
+import io.tidemark.api.etcdserverpb.DeleteRangeResponse;
+import io.tidemark.api.etcdserverpb.KVGrpc;
+import io.tidemark.api.etcdserverpb.LeaseGrantRequest;
+import io.tidemark.api.etcdserverpb.LeaseGrpc;
+import io.tidemark.api.etcdserverpb.LeaseRevokeRequest;
+import io.tidemark.api.etcdserverpb.PutRequest;
+import io.tidemark.api.etcdserverpb.RangeRequest;
+import io.tidemark.api.etcdserverpb.RequestOp;
+import io.tidemark.api.etcdserverpb.TxnRequest;
+import io.tidemark.api.etcdserverpb.WatchCreateRequest;
+import io.tidemark.api.etcdserverpb.WatchGrpc;
+import io.tidemark.api.etcdserverpb.WatchRequest;
+import io.tidemark.api.etcdserverpb.WatchResponse;
+import io.tidemark.api.mvccpb.Event;
+import io.tidemark.it.client.MemberClient;
+import io.tidemark.it.harness.ClusterSpec;
+import io.tidemark.it.harness.ProcessCluster;
+import io.tidemark.it.process.MemberProcess;
+import io.tidemark.it.support.ClustersExtension;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** A member with the smallest supported heap deletes any number of keys in one revision. */
+class LargeDeletionIT {
+  private static final Duration TIMEOUT = Duration.ofMinutes(3);
+  private static final long LEASE = 7;
+  private static final int KEY_BYTES = 64;
+  private static final ByteString PREFIX = ByteString.copyFromUtf8("k");
+  private static final ByteString PREFIX_END = ByteString.copyFromUtf8("l");
+
+  enum Deletion {
+    RANGE,
+    RANGE_WITH_PREV_KV,
+    LEASE_REVOKE
+  }
+
+  @RegisterExtension final ClustersExtension clusters = ClustersExtension.perTest();
+
+  /** 240 MB of values. */
+  @Tag("kv")
+  @Test
+  void deletesMoreThanFitsIntoTheHeap() throws Exception {
+    deletesInOneRevision(Deletion.RANGE, 20_000, 12_000);
+  }
+
+  /** The responses with previous values are just below their limit of 64 MiB. */
+  @Tag("long")
+  @ParameterizedTest
+  @CsvSource({
+    "RANGE, 1000000, 64",
+    "LEASE_REVOKE, 1000000, 64",
+    "RANGE, 600, 1100000",
+    "RANGE_WITH_PREV_KV, 700000, 8",
+    "RANGE_WITH_PREV_KV, 60, 1100000"
+  })
+  void deletesInOneRevision(Deletion deletion, int keys, int valueBytes) throws Exception {
+    ProcessCluster cluster =
+        clusters.register(
+            ClusterSpec.of(1)
+                .flags("--max-txn-ops=5000")
+                .start(
+                    spec ->
+                        spec.withEnvironment(
+                            Map.of("TIDEMARK_JVM_FLAGS", MemberProcess.JVM_FLAGS + " -Xmx192m"))));
+    MemberClient client = cluster.client(0).withTimeout(TIMEOUT);
+    long revision =
+        load(client, deletion == Deletion.LEASE_REVOKE ? LEASE : 0, keys, valueBytes) + 1;
+
+    WatchCreateRequest request =
+        WatchCreateRequest.newBuilder()
+            .setKey(PREFIX)
+            .setRangeEnd(PREFIX_END)
+            .setStartRevision(revision)
+            .setPrevKv(true)
+            .build();
+    Metadata goClient = new Metadata();
+    goClient.put(Metadata.Key.of("client-api-version", Metadata.ASCII_STRING_MARSHALLER), "3.7");
+    List<CompletableFuture<String>> watches =
+        List.of(
+            watch(client, request.toBuilder().setFragment(true).build(), new Metadata()),
+            watch(client, request, goClient),
+            watch(client, request, new Metadata()));
+
+    if (deletion == Deletion.LEASE_REVOKE) {
+      LeaseGrpc.newBlockingStub(client.channel())
+          .leaseRevoke(LeaseRevokeRequest.newBuilder().setID(LEASE).build());
+    } else {
+      boolean prevKv = deletion == Deletion.RANGE_WITH_PREV_KV;
+      DeleteRangeResponse response =
+          KVGrpc.newBlockingStub(client.channel())
+              .withMaxInboundMessageSize(Integer.MAX_VALUE)
+              .deleteRange(
+                  DeleteRangeRequest.newBuilder()
+                      .setKey(PREFIX)
+                      .setRangeEnd(PREFIX_END)
+                      .setPrevKv(prevKv)
+                      .build());
+      assertEquals(keys, response.getDeleted());
+      assertEquals(prevKv ? keys : 0, response.getPrevKvsCount());
+    }
+
+    String delivered = keys + " deletions with " + (long) keys * valueBytes + " bytes";
+    assertEquals(delivered, watches.get(0).get(TIMEOUT.toSeconds(), TimeUnit.SECONDS));
+    assertEquals(delivered, watches.get(1).get(TIMEOUT.toSeconds(), TimeUnit.SECONDS));
+    assertEquals(
+        "etcdserver: response is too large",
+        watches.get(2).get(TIMEOUT.toSeconds(), TimeUnit.SECONDS));
+
+    cluster.kill(0);
+    cluster.restart(0);
+    assertEquals(keys, count(client, revision - 1));
+    assertEquals(0, count(client, revision));
+    assertEquals(revision + 1, client.put("after", "").orThrow().getHeader().getRevision());
+  }
+
+  private static long count(MemberClient client, long revision) {
+    RangeRequest.Builder request = RangeRequest.newBuilder().setKey(PREFIX).setRangeEnd(PREFIX_END);
+    return client
+        .range(request.setRevision(revision).setCountOnly(true).build())
+        .orThrow()
+        .getCount();
+  }
+
+  /** Returns the revision of the last put. */
+  private static long load(MemberClient client, long lease, int keys, int valueBytes) {
+    LeaseGrpc.newBlockingStub(client.channel())
+        .leaseGrant(LeaseGrantRequest.newBuilder().setID(LEASE).setTTL(3_600).build());
+    PutRequest.Builder put =
+        PutRequest.newBuilder().setLease(lease).setValue(ByteString.copyFrom(new byte[valueBytes]));
+    int keysPerTxn = Math.min(5_000, 1_400_000 / (KEY_BYTES + valueBytes + 16));
+    long revision = 0;
+    for (int first = 0; first < keys; first += keysPerTxn) {
+      TxnRequest.Builder txn = TxnRequest.newBuilder();
+      for (int i = first; i < Math.min(keys, first + keysPerTxn); i++) {
+        txn.addSuccess(RequestOp.newBuilder().setRequestPut(put.setKey(key(i))));
+      }
+      revision = client.txn(txn.build()).orThrow().getHeader().getRevision();
+    }
+    return revision;
+  }
+
+  private static ByteString key(int number) {
+    String digits = Integer.toString(number);
+    return ByteString.copyFromUtf8("k" + "0".repeat(KEY_BYTES - 1 - digits.length()) + digits);
+  }
+
+  /** Completes with a summary of the first revision, or with the reason for a cancellation. */
+  private static CompletableFuture<String> watch(
+      MemberClient client, WatchCreateRequest request, Metadata headers) {
+    CompletableFuture<String> result = new CompletableFuture<>();
+    StreamObserver<WatchResponse> responses =
+        new StreamObserver<>() {
+          private int events;
+          private long prevBytes;
+
+          @Override
+          public void onNext(WatchResponse response) {
+            for (Event event : response.getEventsList()) {
+              assertEquals(Event.EventType.DELETE, event.getType());
+              assertEquals(key(events++), event.getKv().getKey());
+              assertEquals(request.getStartRevision(), event.getKv().getModRevision());
+              assertTrue(event.hasPrevKv());
+              prevBytes += event.getPrevKv().getValue().size();
+            }
+            if (response.getCanceled()) {
+              result.complete(response.getCancelReason());
+            } else if (!response.getCreated() && !response.getFragment()) {
+              result.complete(events + " deletions with " + prevBytes + " bytes");
+            }
+          }
+
+          @Override
+          public void onError(Throwable error) {
+            result.completeExceptionally(error);
+          }
+
+          @Override
+          public void onCompleted() {
+            result.complete("stream ended");
+          }
+        };
+    WatchGrpc.newStub(client.channel())
+        .withInterceptors(MetadataUtils.newAttachHeadersInterceptor(headers))
+        .watch(responses)
+        .onNext(WatchRequest.newBuilder().setCreateRequest(request).build());
+    return result;
+  }
+}

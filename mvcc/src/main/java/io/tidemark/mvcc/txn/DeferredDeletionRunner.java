@@ -1,0 +1,148 @@
+package io.tidemark.mvcc.txn;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.UnsafeByteOperations;
+import io.tidemark.mvcc.count.CountBucketWriter;
+import io.tidemark.mvcc.model.KeyComparator;
+import io.tidemark.mvcc.model.LeaseAttachments;
+import io.tidemark.mvcc.model.StorageException;
+import io.tidemark.mvcc.model.SystemTable;
+import io.tidemark.mvcc.rocksdb.RocksDbBackend;
+import io.tidemark.mvcc.rocksdb.RowIterator;
+import io.tidemark.mvcc.rocksdb.SerializedWriteBatch;
+import io.tidemark.mvcc.schema.ColumnFamily;
+import io.tidemark.mvcc.schema.KeyCodec;
+import io.tidemark.mvcc.schema.StoreState;
+import io.tidemark.mvcc.schema.VersionChain;
+import io.tidemark.mvcc.schema.VersionedValue;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.NavigableMap;
+import java.util.TreeMap;
+import java.util.function.LongConsumer;
+
+/**
+ * Expands the {@link DeferredDeletion}s of a store into ordinary rows, in write batches of bounded
+ * size. Like physical compaction, it carries out what an entry has already committed, and each
+ * batch records the progress, so the work resumes after a crash or in a checkpoint. Unlike physical
+ * compaction, it must finish before the revision is read or the next entry is applied.
+ *
+ * <p>Thread: apply, or the thread that opens the store.
+ */
+public final class DeferredDeletionRunner {
+  private final RocksDbBackend backend;
+  private final CountBucketWriter bucketWriter;
+  private final RecentWriteCache recentWrites;
+  private final long maxBatchBytes;
+  private final SerializedWriteBatch batch = new SerializedWriteBatch(0);
+
+  /**
+   * @param maxBatchBytes the heap that one batch may take; it holds at least one key
+   */
+  public DeferredDeletionRunner(
+      RocksDbBackend backend,
+      CountBucketWriter bucketWriter,
+      RecentWriteCache recentWrites,
+      long maxBatchBytes) {
+    this.backend = backend;
+    this.bucketWriter = bucketWriter;
+    this.recentWrites = recentWrites;
+    this.maxBatchBytes = maxBatchBytes;
+  }
+
+  /**
+   * Finishes all deferred deletions.
+   *
+   * @param committed the state that the store holds
+   * @param onBatchWritten receives the size in bytes of each batch; may block to apply backpressure
+   * @return the new state, which differs only in its size
+   */
+  public StoreState run(StoreState committed, LongConsumer onBatchWritten) {
+    StoreState state = committed;
+    byte[] from = DeferredDeletion.ROW_PREFIX.toByteArray();
+    byte[] end = KeyCodec.prefixEnd(from);
+    while (true) {
+      DeferredDeletion deletion;
+      try (RowIterator rows = backend.newIterator(ColumnFamily.META, null, from, end, false)) {
+        if (!rows.isValid()) {
+          return state;
+        }
+        from = rows.key();
+        deletion = DeferredDeletion.decode(from, rows.value());
+      }
+      TxnBatchWriter writer = new TxnBatchWriter(backend, batch);
+      NavigableMap<ByteString, VersionChain> deleted =
+          deleteNextKeys(deletion, state.revision(), writer);
+      state =
+          new StoreState(
+              state.term(),
+              state.index(),
+              state.revision(),
+              state.compactRevision(),
+              state.writtenBytes() + writer.addedBytes());
+      onBatchWritten.accept(writer.write(state));
+      recentWrites.update(deleted);
+    }
+  }
+
+  private NavigableMap<ByteString, VersionChain> deleteNextKeys(
+      DeferredDeletion deletion, long revision, TxnBatchWriter writer) {
+    NavigableMap<ByteString, VersionChain> deleted = new TreeMap<>(KeyComparator::compare);
+    List<WriteEvent> events = new ArrayList<>();
+    boolean byLease = deletion.lease() != 0;
+    long bytes = 0;
+    try (RowIterator rows = openKeys(deletion)) {
+      for (; events.size() < deletion.count() && bytes < maxBatchBytes; rows.next()) {
+        if (!rows.isValid()) {
+          throw new StorageException("a key of a deferred deletion is missing");
+        }
+        ByteString key = UnsafeByteOperations.unsafeWrap(rows.key());
+        key = byLease ? LeaseAttachments.attachedKey(KeyCodec.tableRowKey(key)) : key;
+        byte[] row = byLease ? backend.get(ColumnFamily.CUR, key.toByteArray()) : rows.value();
+        if (row == null) {
+          throw new StorageException("a key that is attached to a lease is missing");
+        }
+        VersionedValue old = VersionedValue.decodeCurRow(row);
+        if (old.modRevision() == revision) {
+          continue; // The transaction put this key after its deletion.
+        }
+        VersionedValue tombstone =
+            VersionedValue.newTombstone(revision, deletion.sub() + events.size());
+        VersionChain chain = new VersionChain(old);
+        chain.add(tombstone);
+        deleted.put(key, chain);
+        WriteEvent event = new WriteEvent(key, tombstone, old, true);
+        events.add(event);
+        bytes += event.supersededBytes();
+        if (old.lease() != 0) {
+          writer.tableDelete(attachmentRow(old.lease(), key));
+        }
+      }
+    }
+    writer.writeEvents(events);
+    writer.writeLatestVersions(deleted);
+    writer.writeCounts(bucketWriter, deleted);
+    writer.writeDeferredDeletion(
+        new DeferredDeletion(
+            deleted.lastKey(),
+            deletion.lease(),
+            deletion.sub() + events.size(),
+            deletion.count() - events.size()));
+    return deleted;
+  }
+
+  private RowIterator openKeys(DeferredDeletion deletion) {
+    long lease = deletion.lease();
+    if (lease == 0) {
+      return backend.newIterator(
+          ColumnFamily.CUR, null, deletion.from().toByteArray(), null, false);
+    }
+    byte[] end = KeyCodec.prefixEnd(attachmentRow(lease, ByteString.EMPTY));
+    return backend.newIterator(
+        ColumnFamily.SYS, null, attachmentRow(lease, deletion.from()), end, false);
+  }
+
+  private static byte[] attachmentRow(long lease, ByteString key) {
+    return KeyCodec.tableKey(SystemTable.LEASE_KEY, LeaseAttachments.encode(lease, key));
+  }
+}
