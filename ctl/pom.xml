@@ -19,6 +19,10 @@
     </dependency>
     <dependency>
       <groupId>io.tidemark</groupId>
+      <artifactId>tidemark-cluster-config</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.tidemark</groupId>
       <artifactId>tidemark-server</artifactId>
     </dependency>
     <dependency>

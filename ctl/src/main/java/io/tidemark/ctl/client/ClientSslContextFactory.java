@@ -6,11 +6,12 @@ import io.netty.handler.ssl.SslContext;
 import io.netty.handler.ssl.SslContextBuilder;
 import io.netty.handler.ssl.SslProvider;
 import io.netty.handler.ssl.util.InsecureTrustManagerFactory;
+import io.tidemark.clusterconfig.tls.ClientTls;
 import io.tidemark.ctl.cli.CommandException;
-import java.io.File;
 import java.io.IOException;
+import java.nio.file.Path;
+import java.security.GeneralSecurityException;
 import javax.net.ssl.SSLContext;
-import javax.net.ssl.SSLException;
 
 /** TLS as the global options want it, for calls and for pages. */
 final class ClientSslContextFactory {
@@ -32,27 +33,16 @@ final class ClientSslContextFactory {
     try {
       if (options.insecureSkipTlsVerify) {
         builder.trustManager(InsecureTrustManagerFactory.INSTANCE);
-      } else if (!options.caCert.isEmpty()) {
-        builder.trustManager(new File(options.caCert));
+      } else {
+        builder.trustManager(
+            ClientTls.trustManager(options.caCert.isEmpty() ? null : Path.of(options.caCert)));
       }
       if (!options.cert.isEmpty()) {
-        builder.keyManager(
-            PemFileReader.readPrivateKey(options.key),
-            PemFileReader.readCertificates(options.cert));
+        builder.keyManager(ClientTls.keyManager(Path.of(options.cert), Path.of(options.key)));
       }
       return builder.build();
-    } catch (SSLException | IllegalArgumentException e) {
-      throw CommandException.badArguments("cannot use the TLS files: " + rootCauseMessage(e));
-    } catch (IOException e) {
-      throw CommandException.badArguments("cannot read the TLS files: " + e);
+    } catch (IOException | GeneralSecurityException | IllegalArgumentException e) {
+      throw CommandException.badArguments("cannot use the TLS files: " + e.getMessage());
     }
-  }
-
-  private static String rootCauseMessage(Throwable failure) {
-    Throwable root = failure;
-    while (root.getCause() != null) {
-      root = root.getCause();
-    }
-    return String.valueOf(root.getMessage());
   }
 }

@@ -38,7 +38,9 @@ final class ModuleDependenciesTest {
   static final ArchRule SERVER_DEPENDENCIES =
       dependsOnlyOn("server", "raftcore", "statemachine", "watch", "clusterconfig", "mvcc", "api");
 
-  @ArchTest static final ArchRule CTL_DEPENDENCIES = dependsOnlyOn("ctl", "api", "server");
+  @ArchTest
+  static final ArchRule CTL_DEPENDENCIES =
+      dependsOnlyOn("ctl", "api", "server", "clusterconfig.tls");
 
   @ArchTest
   static final ArchRule TESTKIT_DEPENDENCIES =

@@ -33,9 +33,7 @@ import io.tidemark.api.etcdserverpb.WatchGrpc;
 import io.tidemark.api.etcdserverpb.WatchRequest;
 import io.tidemark.api.etcdserverpb.WatchResponse;
 import io.tidemark.clusterconfig.DiscoveryConfig;
-import io.tidemark.clusterconfig.tls.CertificateFile;
-import io.tidemark.clusterconfig.tls.KeyPairValidator;
-import io.tidemark.clusterconfig.tls.PrivateKeyFile;
+import io.tidemark.clusterconfig.tls.ClientTls;
 import io.tidemark.clusterconfig.types.HostPort;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -44,8 +42,6 @@ import java.net.URI;
 import java.net.UnknownHostException;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
-import java.security.PrivateKey;
-import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
@@ -111,16 +107,11 @@ final class DiscoveryClient implements AutoCloseable {
     try {
       if (config.skipTlsVerify()) {
         builder.trustManager(InsecureTrustManagerFactory.INSTANCE);
-      } else if (caFile != null) {
-        builder.trustManager(CertificateFile.read(caFile));
+      } else {
+        builder.trustManager(ClientTls.trustManager(caFile));
       }
       if (certFile != null && keyFile != null) {
-        X509Certificate[] chain = CertificateFile.read(certFile);
-        PrivateKey key = PrivateKeyFile.read(keyFile);
-        if (!KeyPairValidator.matches(key, chain[0].getPublicKey())) {
-          throw new GeneralSecurityException(keyFile + " is not the key of " + certFile);
-        }
-        builder.keyManager(key, chain);
+        builder.keyManager(ClientTls.keyManager(certFile, keyFile));
       }
       return builder.build();
     } catch (IOException | GeneralSecurityException e) {

@@ -1,0 +1,37 @@
+package io.tidemark.clusterconfig.tls;
+
+import java.io.IOException;
+import java.nio.file.Path;
+import java.security.GeneralSecurityException;
+import java.util.List;
+import java.util.Set;
+import javax.net.ssl.X509ExtendedKeyManager;
+import javax.net.ssl.X509ExtendedTrustManager;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Key and trust managers for a short-lived client, with the same rules as a member's ports. The
+ * files are read once; the methods block on them.
+ */
+public final class ClientTls {
+  private ClientTls() {}
+
+  /** Presents the chain in {@code certFile}, whichever CAs the server names. */
+  public static X509ExtendedKeyManager keyManager(Path certFile, Path keyFile)
+      throws IOException, GeneralSecurityException {
+    KeyMaterial material = KeyMaterial.read(certFile, keyFile);
+    return new ReloadingKeyManager(material, material);
+  }
+
+  /** Verifies the server's chain and host name; without a file, against the system's CAs. */
+  public static X509ExtendedTrustManager trustManager(@Nullable Path caFile)
+      throws IOException, GeneralSecurityException {
+    CertificateVerifier verifier =
+        new CertificateVerifier(
+            caFile == null
+                ? SystemRoots.read(System.getenv())
+                : List.of(CertificateFile.read(caFile)));
+    return new ReloadingTrustManager(
+        new ReloadingTrustManager.Policy(verifier, List.of(), Set.of(), List.of(), List.of()));
+  }
+}
