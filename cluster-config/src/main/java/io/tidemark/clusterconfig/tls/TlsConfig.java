@@ -5,8 +5,12 @@ import io.tidemark.clusterconfig.model.TlsInfo;
 import java.security.GeneralSecurityException;
 import java.security.NoSuchAlgorithmException;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
+import java.util.stream.Stream;
 import javax.net.ssl.SSLContext;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * TLS of one port.
@@ -14,19 +18,50 @@ import javax.net.ssl.SSLContext;
  * @param files what it shows, and what it demands of the other side
  * @param protocols accepted versions in Java's spelling, the best first
  * @param cipherSuites accepted suites of TLS 1.2 in the spelling of the standards, or of etcd's
- *     flag; empty for the platform's choice. As in Go, those of TLS 1.3 are not chosen
+ *     flag; empty for Go's defaults. As in Go, those of TLS 1.3 are not chosen
  */
 public record TlsConfig(TlsInfo files, List<String> protocols, List<String> cipherSuites) {
+  private static final Logger LOG = LoggerFactory.getLogger(TlsConfig.class);
   private static final List<String> VERSIONS = List.of("TLSv1.3", "TLSv1.2");
   private static final List<String> TLS_1_3_CIPHER_SUITES =
       List.of("TLS_AES_128_GCM_SHA256", "TLS_AES_256_GCM_SHA384", "TLS_CHACHA20_POLY1305_SHA256");
+
+  /** What Go enables for TLS 1.2 by default. */
+  private static final List<String> DEFAULT_CIPHER_SUITES =
+      List.of(
+          "TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256",
+          "TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256",
+          "TLS_ECDHE_ECDSA_WITH_AES_256_GCM_SHA384",
+          "TLS_ECDHE_RSA_WITH_AES_256_GCM_SHA384",
+          "TLS_ECDHE_ECDSA_WITH_CHACHA20_POLY1305_SHA256",
+          "TLS_ECDHE_RSA_WITH_CHACHA20_POLY1305_SHA256",
+          "TLS_ECDHE_ECDSA_WITH_AES_128_CBC_SHA",
+          "TLS_ECDHE_RSA_WITH_AES_128_CBC_SHA",
+          "TLS_ECDHE_ECDSA_WITH_AES_256_CBC_SHA",
+          "TLS_ECDHE_RSA_WITH_AES_256_CBC_SHA");
+
+  /** What Go enables only on request: {@code tls.InsecureCipherSuites}. */
+  private static final List<String> LEGACY_CIPHER_SUITES =
+      List.of(
+          "TLS_RSA_WITH_RC4_128_SHA",
+          "TLS_RSA_WITH_3DES_EDE_CBC_SHA",
+          "TLS_RSA_WITH_AES_128_CBC_SHA",
+          "TLS_RSA_WITH_AES_256_CBC_SHA",
+          "TLS_RSA_WITH_AES_128_CBC_SHA256",
+          "TLS_RSA_WITH_AES_128_GCM_SHA256",
+          "TLS_RSA_WITH_AES_256_GCM_SHA384",
+          "TLS_ECDHE_ECDSA_WITH_RC4_128_SHA",
+          "TLS_ECDHE_RSA_WITH_RC4_128_SHA",
+          "TLS_ECDHE_RSA_WITH_3DES_EDE_CBC_SHA",
+          "TLS_ECDHE_ECDSA_WITH_AES_128_CBC_SHA256",
+          "TLS_ECDHE_RSA_WITH_AES_128_CBC_SHA256");
 
   public TlsConfig {
     protocols = List.copyOf(protocols);
     cipherSuites = List.copyOf(cipherSuites);
   }
 
-  /** All versions that are still safe, with the platform's suites. */
+  /** All versions that are still safe, with Go's default suites. */
   public TlsConfig(TlsInfo files) {
     this(files, VERSIONS, List.of());
   }
@@ -50,24 +85,37 @@ public record TlsConfig(TlsInfo files, List<String> protocols, List<String> ciph
   }
 
   /**
-   * What to enable; empty for the platform's choice.
+   * The suites to enable, in the order of preference. Logs a warning for each configured suite that
+   * Go knows and this JDK has disabled.
    *
-   * @throws GeneralSecurityException naming a suite that isn't known
+   * @throws GeneralSecurityException if Go does not know a suite, or if no handshake could succeed
    */
   public List<String> enabledCipherSuites() throws GeneralSecurityException {
-    if (cipherSuites.isEmpty()) {
-      return List.of();
-    }
-    List<String> known = supportedCipherSuites();
-    List<String> enabled = new ArrayList<>(TLS_1_3_CIPHER_SUITES);
-    for (String suite : cipherSuites) {
+    List<String> supported = supportedCipherSuites();
+    List<String> enabled = new ArrayList<>();
+    for (String suite : cipherSuites.isEmpty() ? DEFAULT_CIPHER_SUITES : cipherSuites) {
       String ianaName = toIanaName(suite);
-      if (!known.contains(ianaName)) {
+      if (Stream.of(TLS_1_3_CIPHER_SUITES, DEFAULT_CIPHER_SUITES, LEGACY_CIPHER_SUITES)
+          .noneMatch(known -> known.contains(ianaName))) {
         throw new GeneralSecurityException("unknown cipher suite " + suite);
       }
-      enabled.add(ianaName);
+      if (supported.contains(ianaName)) {
+        enabled.add(ianaName);
+      } else if (!cipherSuites.isEmpty()) {
+        LOG.atWarn()
+            .addKeyValue("cipher-suite", suite)
+            .log("skipped a cipher suite that this JDK has disabled");
+      }
     }
-    return enabled;
+    enabled.removeAll(TLS_1_3_CIPHER_SUITES);
+    if (enabled.isEmpty() && !protocols.contains("TLSv1.3")) {
+      throw new GeneralSecurityException(
+          "this JDK supports none of --cipher-suites for TLS 1.2; add an ECDHE suite with GCM");
+    }
+    // Go ignores the configured order. HTTP/2 forbids the others (RFC 9113, 9.2.2), so they go
+    // last.
+    enabled.sort(Comparator.comparing(name -> !name.matches("TLS_ECDHE_.*_(GCM|POLY1305)_.*")));
+    return Stream.concat(TLS_1_3_CIPHER_SUITES.stream(), enabled.stream()).distinct().toList();
   }
 
   /** Go named two suites before the standard did, and without their hash. */

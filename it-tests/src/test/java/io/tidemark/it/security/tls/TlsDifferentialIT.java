@@ -2,10 +2,12 @@ package io.tidemark.it.security.tls;
 
 import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.tidemark.it.harness.ClusterSpec;
 import io.tidemark.it.process.EtcdBinaries;
+import io.tidemark.it.process.ExternalCommand;
 import io.tidemark.it.process.MemberProcess;
 import io.tidemark.it.process.MemberSpec;
 import io.tidemark.it.process.PortAllocator;
@@ -23,6 +25,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.function.IntFunction;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -123,6 +126,90 @@ class TlsDifferentialIT {
         TABLE.clients.stream()
             .map(row -> new ClientRow(row.name(), row.expected(), row.client().overTls12()))
             .toList());
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  @Tag("long")
+  void honorsFlags(Target target) throws Exception {
+    for (FlagTable.Configuration configuration : new FlagTable(directory).configurations) {
+      MemberSpec spec =
+          spec()
+              .withFlags(configuration.flags().toArray(String[]::new))
+              // A cluster of one elects itself sooner.
+              .withFlags("--heartbeat-interval=20", "--election-timeout=200")
+              .withEnvironment(configuration.environment());
+      try (MemberProcess member = newMember(target, spec)) {
+        member.start();
+        if (configuration.clients().isEmpty()) {
+          assertEquals(
+              1,
+              assertDoesNotThrow(() -> member.awaitExit(TIMEOUT), configuration.name()),
+              configuration.name());
+        } else {
+          assertDoesNotThrow(() -> member.awaitReadyLine(TIMEOUT), configuration.name());
+          probe(target, spec, configuration.clients());
+        }
+      }
+    }
+    assertEquals(List.of(), differences);
+  }
+
+  /**
+   * Members and command-line client, with names that {@link java.net.URI} and the JDK's TLS reject.
+   */
+  @Test
+  @Tag("long")
+  void formsClusterOfHostsWithUnderscores() throws Exception {
+    TestCertificate own =
+        TestCertificate.leaf()
+            .onlyNames(TestCertificate.dns("etcd_1"), TestCertificate.dns("etcd_2"))
+            .issuedBy(TABLE.root);
+    Path combined = write("combined.pem", own.pem() + own.keyPem());
+    String hosts = " -Djdk.net.hosts.file=" + write("hosts", "127.0.0.1 localhost etcd_1 etcd_2\n");
+    Map<String, String> environment =
+        Map.of(
+            "SSL_CERT_FILE",
+            write("ca.pem", TABLE.root.pem()).toString(),
+            "JAVA_TOOL_OPTIONS",
+            hosts);
+    List<MemberSpec> specs = List.of(spec(), spec());
+    String cluster =
+        "m1=https://etcd_1:%d,m2=https://etcd_2:%d"
+            .formatted(specs.get(0).peerPort(), specs.get(1).peerPort());
+    IntFunction<MemberSpec> member =
+        n ->
+            specs
+                .get(n - 1)
+                .withFlags(
+                    "--name=m" + n, "--initial-cluster=" + cluster, "--initial-cluster-token=t")
+                .withFlags(
+                    "--initial-advertise-peer-urls=https://etcd_"
+                        + n
+                        + ":"
+                        + specs.get(n - 1).peerPort())
+                .withFlags(
+                    onBothPorts(
+                        "cert-file=" + combined, "key-file=" + combined, "client-cert-auth"))
+                .withEnvironment(environment);
+    try (MemberProcess first = newMember(Target.TIDEMARK, member.apply(1));
+        MemberProcess second = newMember(Target.TIDEMARK, member.apply(2))) {
+      first.start();
+      second.start();
+      second.awaitReadyLine(TIMEOUT);
+      ExternalCommand put =
+          ExternalCommand.of(Product.script("tidemarkctl").toString(), "put", "key", "value")
+              .withArgs("--cert=" + combined, "--key=" + combined)
+              .env(environment);
+      int port = second.spec().clientPort();
+      ExternalCommand.Result named =
+          put.withArgs("--endpoints=https://etcd_2:" + port).run(TIMEOUT);
+      assertEquals("OK\n", named.out(), named::describe);
+      ExternalCommand.Result other =
+          put.withArgs("--endpoints=https://localhost:" + port).run(TIMEOUT);
+      assertEquals(2, other.exitCode(), other::describe);
+      assertTrue(other.err().contains("certificate is not valid for localhost"), other::describe);
+    }
   }
 
   private void verifyClients(Target target, List<ClientRow> rows) throws Exception {

@@ -14,7 +14,6 @@ import io.tidemark.clusterconfig.tls.LoggingReloadListener;
 import io.tidemark.clusterconfig.tls.TlsConfig;
 import java.io.IOException;
 import java.security.GeneralSecurityException;
-import java.util.List;
 
 /** TLS of the client port: one context whose certificates follow their files. Thread-safe. */
 public final class ServerTlsContext implements AutoCloseable {
@@ -54,6 +53,7 @@ public final class ServerTlsContext implements AutoCloseable {
         SslContextBuilder.forServer(certificates.keyManager())
             .sslProvider(SslProvider.JDK)
             .protocols(config.protocols())
+            .ciphers(config.enabledCipherSuites())
             .applicationProtocolConfig(
                 new ApplicationProtocolConfig(
                     Protocol.ALPN,
@@ -61,10 +61,6 @@ public final class ServerTlsContext implements AutoCloseable {
                     SelectedListenerFailureBehavior.ACCEPT,
                     ApplicationProtocolNames.HTTP_2,
                     ApplicationProtocolNames.HTTP_1_1));
-    List<String> suites = config.enabledCipherSuites();
-    if (!suites.isEmpty()) {
-      builder.ciphers(suites);
-    }
     if (certificates.requiresClientCert()) {
       // A resumed session would not be checked again, whatever was revoked since.
       builder
