@@ -321,6 +321,18 @@ public final class RaftMember implements AutoCloseable {
     return core.node.leader() != null;
   }
 
+  /**
+   * Whether this member knows a leader, or is between two leaders of a leadership transfer.
+   *
+   * <p>A transfer is told from a failure by the age of the last contact with a leader: after a
+   * failure no member campaigns before an election timeout has passed. Any thread; does not block.
+   */
+  public boolean hasLeaderOrTransferInProgress() {
+    return hasLeader()
+        || (core.node.leaderCommitTracker().observedWithin(core.config.electionTimeout())
+            && !core.node.leadershipTransfers().lostQuorumInCurrentTerm());
+  }
+
   /** The Raft term that this member knows. */
   public long term() {
     return core.node.term();

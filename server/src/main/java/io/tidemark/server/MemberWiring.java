@@ -202,7 +202,7 @@ final class MemberWiring {
     AuthenticationManager authManager =
         AuthenticationManager.open(config.name(), MemberConfigMapper.authConfig(config), replica);
     closer.add("password threads", authManager);
-    RequireLeaderCheck requireLeader = new RequireLeaderCheck(raft::hasLeader);
+    RequireLeaderCheck requireLeader = new RequireLeaderCheck(raft::hasLeaderOrTransferInProgress);
     Authorizer authorizer = new Authorizer(requireLeader, authManager.authenticator(), replica);
     ReadHandler readHandler =
         new ReadHandler(

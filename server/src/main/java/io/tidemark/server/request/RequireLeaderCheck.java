@@ -5,7 +5,13 @@ import io.tidemark.api.errors.EtcdError;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
-/** What is checked before anything else about a call. Any thread. */
+/**
+ * Rejects calls with {@code hasleader} metadata while this member has no leader. Any thread.
+ *
+ * <p>The gap between the two leaders of a leadership transfer does not count. Clients of a stopping
+ * leader reopen their streams on other members at exactly that time, and etcd's client ends a watch
+ * for good when it is rejected with "no leader".
+ */
 public final class RequireLeaderCheck {
   private static final Metadata.Key<String> HAS_LEADER =
       Metadata.Key.of("hasleader", Metadata.ASCII_STRING_MARSHALLER);
@@ -16,7 +22,7 @@ public final class RequireLeaderCheck {
     this.hasLeader = hasLeader;
   }
 
-  /** Whether this member knows a leader right now. */
+  /** Whether this member knows a leader, or a leadership transfer is in progress. */
   public boolean hasLeader() {
     return hasLeader.getAsBoolean();
   }

@@ -49,6 +49,9 @@ public final class LeadershipTransferManager {
   /** Ratis refuses another one while one is under way, which must not be mistaken for that. */
   private final AtomicBoolean transferring = new AtomicBoolean();
 
+  /** The last term in which this member stepped down for lack of a quorum. Written by the timer. */
+  private volatile long quorumLostTerm = -1;
+
   public LeadershipTransferManager(
       RaftServer server,
       RaftServer.Division division,
@@ -85,7 +88,13 @@ public final class LeadershipTransferManager {
         .addKeyValue("timeout", GoDuration.formatMillis(timeout.toNanos()))
         .log("{} stepped down to follower since quorum is not active", leadership.peerId());
     quorumTimer.onQuorumLost(now);
+    quorumLostTerm = leadership.term();
     var unused = submitTransfer(null, STEP_DOWN_TIMEOUT);
+  }
+
+  /** Whether this member led the current term until {@link #checkQuorum} made it step down. */
+  public boolean lostQuorumInCurrentTerm() {
+    return quorumLostTerm == leadership.term();
   }
 
   /**

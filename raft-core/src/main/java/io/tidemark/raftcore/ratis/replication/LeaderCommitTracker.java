@@ -45,6 +45,12 @@ public final class LeaderCommitTracker {
     return current;
   }
 
+  /** Whether {@link #observe} has seen a leader, possibly this member, within {@code period}. */
+  public boolean observedWithin(Duration period) {
+    Observation observation = last;
+    return observation.commitIndex() >= 0 && observation.age().compareTo(period) < 0;
+  }
+
   private @Nullable Observation observeAsFollower(long now) {
     DivisionInfo info = division.getInfo();
     RaftPeerId leader = info.getLeaderId();
