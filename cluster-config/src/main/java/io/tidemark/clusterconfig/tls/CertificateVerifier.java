@@ -50,6 +50,10 @@ final class CertificateVerifier {
   private static final String NAME_CONSTRAINTS_OID = "2.5.29.30";
   private static final String POLICY_CONSTRAINTS_OID = "2.5.29.36";
   private static final int KEY_CERT_SIGN = 5;
+  private static final int MIN_RSA_BITS = 1024;
+
+  /** The limit of Go's {@code crypto/tls}, which does not apply to roots. */
+  private static final int MAX_PRESENTED_RSA_BITS = 8192;
 
   /** Bounds the work for a chain that an unauthenticated client made up; Go's limit. */
   private static final int MAX_SIGNATURE_CHECKS = 100;
@@ -128,6 +132,10 @@ final class CertificateVerifier {
           return true;
         }
         checkSignatureAlgorithm(next);
+        require(
+            !(next.getPublicKey() instanceof RSAPublicKey rsa)
+                || rsa.getModulus().bitLength() <= MAX_PRESENTED_RSA_BITS,
+            "RSA key is larger than " + MAX_PRESENTED_RSA_BITS + " bits");
       } catch (GeneralSecurityException | IOException | IllegalArgumentException e) {
         reason = e.getMessage() + " (subject \"" + next.getSubjectX500Principal() + "\")";
         return false;
@@ -168,7 +176,7 @@ final class CertificateVerifier {
     require(certificate.getSerialNumber().signum() >= 0, "negative serial number");
     require(
         isSupported(certificate.getPublicKey()),
-        "unsupported key; use RSA with 1024 to 8192 bits, ECDSA or Ed25519");
+        "unsupported key; use RSA with at least 1024 bits, ECDSA or Ed25519");
     for (String oid :
         Objects.requireNonNullElse(certificate.getCriticalExtensionOIDs(), Set.<String>of())) {
       require(isUnderstood(certificate, oid), "unhandled critical extension " + oid);
@@ -259,8 +267,7 @@ final class CertificateVerifier {
 
   private static boolean isSupported(PublicKey key) {
     if (key instanceof RSAPublicKey rsa) {
-      int bits = rsa.getModulus().bitLength();
-      return key.getAlgorithm().equals("RSA") && bits >= 1024 && bits <= 8192;
+      return key.getAlgorithm().equals("RSA") && rsa.getModulus().bitLength() >= MIN_RSA_BITS;
     }
     return key instanceof ECPublicKey
         || (key instanceof EdECPublicKey edwards
