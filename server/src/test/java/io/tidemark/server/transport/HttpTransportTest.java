@@ -8,6 +8,8 @@ import com.google.protobuf.BytesValue;
 import io.grpc.CallOptions;
 import io.grpc.ManagedChannel;
 import io.grpc.stub.ClientCalls;
+import io.netty.handler.codec.http2.DefaultHttp2Headers;
+import io.tidemark.server.http.ServerHttpResponse;
 import io.tidemark.server.transport.TestTransportServer.Wire;
 import java.io.OutputStream;
 import java.net.Socket;
@@ -216,6 +218,50 @@ final class HttpTransportTest {
           block);
       assertEquals("hello []", client.read(Http2FrameClient.DATA).payload().toStringUtf8());
     }
+  }
+
+  @Test
+  void responseToAResetHttp2StreamLeavesTheConnectionUsable() throws Exception {
+    try (Http2FrameClient client = Http2FrameClient.connect(server)) {
+      getOverHttp2(client, 1, "/slow");
+      var late = server.pendingHttpResponses.take();
+      client.write(Http2FrameClient.RST_STREAM, 0, 1, new byte[] {0, 0, 0, 8});
+      client.ping(1);
+      client.read(Http2FrameClient.PING);
+      late.complete(ServerHttpResponse.text(200, "late"));
+      getOverHttp2(client, 3, "/hello");
+      assertEquals("hello []", client.read(Http2FrameClient.DATA).payload().toStringUtf8());
+    }
+    server.close();
+    assertEquals(0, server.transport.limiters().callMemory().usedBytes());
+  }
+
+  @Test
+  void http2ResponseLargerThanTheWindowArrivesWhole() throws Exception {
+    try (Http2FrameClient client = Http2FrameClient.connect(server)) {
+      getOverHttp2(client, 1, "/slow");
+      server.pendingHttpResponses.take().complete(ServerHttpResponse.text(200, "x".repeat(99_999)));
+      int received = 0;
+      while (received < 65_535) {
+        received += client.read(Http2FrameClient.DATA).payload().size();
+      }
+      assertEquals(65_535, received);
+      client.write(Http2FrameClient.WINDOW_UPDATE, 0, 0, new byte[] {0, 1, 0, 0});
+      client.write(Http2FrameClient.WINDOW_UPDATE, 0, 1, new byte[] {0, 1, 0, 0});
+      Http2FrameClient.Frame data;
+      do {
+        data = client.read(Http2FrameClient.DATA);
+        received += data.payload().size();
+      } while (data.flags() != Http2FrameClient.END_STREAM);
+      assertEquals(99_999, received);
+    }
+  }
+
+  private static void getOverHttp2(Http2FrameClient client, int stream, String path)
+      throws Exception {
+    client.openStream(
+        stream, new DefaultHttp2Headers().method("GET").scheme("http").authority("a").path(path));
+    client.write(Http2FrameClient.DATA, Http2FrameClient.END_STREAM, stream, new byte[0]);
   }
 
   @Test
