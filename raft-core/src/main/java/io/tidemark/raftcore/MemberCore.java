@@ -49,6 +49,7 @@ import java.time.Duration;
 import java.util.UUID;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -85,6 +86,7 @@ final class MemberCore implements ApplyListener, RaftEventListener {
   final StatusReporter statusReporter = new StatusReporter(this);
 
   private final PeerTransport transport;
+  private final @Nullable WalDirectory wal;
   private final ReverseStreamDialer reverseDialer;
   private final FatalErrorHandler errorHandler;
   private final SnapshotStorage snapshots = new SnapshotStorage();
@@ -127,13 +129,16 @@ final class MemberCore implements ApplyListener, RaftEventListener {
     Path member = config.dataDirectory().resolve("member");
     Path raft = member.resolve("raft");
     Path stagingDir = member.resolve("checkpoint");
-    // Both before anything else is touched: what is made here stays usable under other flags.
+    // Whatever a wrong flag can fail comes first: the identity file binds all later starts.
     StorageOpener.probePeerPort(config);
+    this.transport = resources.register(new PeerTransport(config));
+    this.wal = WalDirectory.lock(config);
+    if (wal != null) {
+      resources.register(wal);
+    }
     Files.createDirectories(raft);
     MemberIdentityFile.verifyOrCreate(member, config);
-    WalDirectory.attach(config);
     Path snapshotDir = raft.resolve(RatisNode.group(config.clusterId()).toString()).resolve("sm");
-    this.transport = resources.register(new PeerTransport(config));
     this.executors =
         resources.register(
             new MemberExecutors(config.name(), e -> onFatalError("working in the background", e)));
@@ -145,6 +150,9 @@ final class MemberCore implements ApplyListener, RaftEventListener {
                     member.resolve("kv"), snapshotDir, config.mvccLimits(), config.name()),
                 config.initialCluster(),
                 metrics));
+    if (wal != null) {
+      wal.link(); // only now that the store's lock shows that no member runs in this directory
+    }
     this.watchableStore =
         resources.register(
             new WatchableStore(
@@ -419,6 +427,9 @@ final class MemberCore implements ApplyListener, RaftEventListener {
     executors.close();
     if (applyStopped) {
       closeStore.accept(replica);
+      if (wal != null) {
+        wal.close();
+      }
     } // else an apply may still run on its files
   }
 

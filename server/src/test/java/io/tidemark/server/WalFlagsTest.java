@@ -72,6 +72,48 @@ final class WalFlagsTest {
   }
 
   @Test
+  void aCopyOfTheDataDirectoryCannotUseTheLogOfARunningMember() throws Exception {
+    Path copy = home.resolve("copy");
+    try (SingleMemberCluster server = start("--wal-dir=" + wal)) {
+      put(server);
+    }
+    assertEquals(
+        0, new ProcessBuilder("cp", "-a", data.toString(), copy.toString()).start().waitFor());
+    try (SingleMemberCluster server = start("--wal-dir=" + wal)) {
+      for (String force : List.of("--force-new-cluster=false", "--force-new-cluster")) {
+        IOException rejection =
+            assertThrows(
+                IOException.class,
+                () -> SingleMemberCluster.start(copy, "--wal-dir=" + wal, force).close());
+        assertTrue(
+            String.valueOf(rejection.getMessage()).contains("is locked by a running member"),
+            rejection::toString);
+      }
+      // A member with other ids has a subdirectory of its own.
+      try (SingleMemberCluster other =
+          SingleMemberCluster.start(home.resolve("other"), "--wal-dir=" + wal)) {
+        put(other);
+      }
+      put(server);
+      server.member.abort();
+    }
+
+    // While the original is stopped, the copy is the same member with an older store.
+    try (SingleMemberCluster server = SingleMemberCluster.start(copy, "--wal-dir=" + wal)) {
+      assertEquals(2, version(server));
+      put(server);
+      assertRejected("is locked by a running member", "--wal-dir=" + wal);
+    }
+    try (SingleMemberCluster server = start("--wal-dir=" + wal)) {
+      assertEquals(3, version(server));
+    }
+
+    // That drops the log, whose entries are then only in the original's store.
+    start("--wal-dir=" + wal, "--force-new-cluster").close();
+    assertRejected("entries between them are missing", "--wal-dir=" + wal, "--data-dir=" + copy);
+  }
+
+  @Test
   void anExistingRaftLogIsMovedByTheCommandInTheError() throws Exception {
     wal = data.resolve("wal"); // must not be taken for etcd's
     try (SingleMemberCluster server = start()) {

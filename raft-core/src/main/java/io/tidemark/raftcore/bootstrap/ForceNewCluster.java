@@ -7,8 +7,10 @@ import io.tidemark.raftcore.apply.LocalReplica;
 import io.tidemark.raftcore.config.PeerInfo;
 import io.tidemark.raftcore.config.RaftMemberConfig;
 import io.tidemark.raftcore.datadir.MemberIdentityFile;
+import io.tidemark.raftcore.datadir.StorageOpener;
 import io.tidemark.raftcore.datadir.WalDirectory;
 import io.tidemark.raftcore.ratis.OfflineLog;
+import io.tidemark.raftcore.ratis.transport.PeerTransport;
 import io.tidemark.statemachine.member.InitialCluster;
 import io.tidemark.statemachine.member.MemberTable;
 import java.io.IOException;
@@ -48,17 +50,24 @@ public final class ForceNewCluster {
       return Optional.empty();
     }
     RaftMemberConfig config = singleMemberConfig(configured, storedIds.get());
-    WalDirectory.attach(config);
     // The store may be older than the log's first entry, which founds the cluster.
     InitialCluster initialCluster =
         MemberIdentityFile.storedConfig(directory, storedIds.get(), configured).initialCluster();
     Path raft = directory.resolve("raft");
     long cluster = config.clusterId();
-    try (OfflineLog log = OfflineLog.open(raft, cluster)) {
-      LocalReplica replica =
-          LogReplayer.openStore(directory, initialCluster, config.mvccLimits(), config.name());
-      AppliedPosition position = replayAndRemovePeers(log, config, replica);
-      log.resetToSingleMember(position, config.memberId());
+    try (WalDirectory wal = WalDirectory.lock(config)) {
+      if (wal != null) {
+        wal.link();
+      }
+      try (OfflineLog log = OfflineLog.open(raft, cluster)) {
+        // The change can't be undone, so the start that follows must not fail for a wrong flag.
+        StorageOpener.probePeerPort(config);
+        new PeerTransport(config).close();
+        LocalReplica replica =
+            LogReplayer.openStore(directory, initialCluster, config.mvccLimits(), config.name());
+        AppliedPosition position = replayAndRemovePeers(log, config, replica);
+        log.resetToSingleMember(position, config.memberId());
+      }
     }
     MemberIdentityFile.write(directory, config);
     return Optional.of(config);

@@ -8,6 +8,7 @@ import io.tidemark.raftcore.config.RaftMemberConfig;
 import io.tidemark.raftcore.datadir.InitialClusterFile;
 import io.tidemark.raftcore.datadir.MemberIdentityFile;
 import io.tidemark.raftcore.datadir.StorageOpener;
+import io.tidemark.raftcore.datadir.WalDirectory;
 import io.tidemark.raftcore.ratis.OfflineLog;
 import io.tidemark.raftcore.ratis.RatisNode;
 import io.tidemark.raftcore.snapshot.SnapshotFiles;
@@ -65,7 +66,10 @@ public final class OfflineBackup {
     Path scratch = Files.createTempDirectory(scratchParent, "tidemark-backup");
     try {
       Path copy = scratch.resolve("member");
-      try (FileChannel unused = lock(member, clusterId)) {
+      Path group = member.resolve("raft").resolve(RatisNode.group(clusterId).toString());
+      try (FileChannel unused = lock(group.resolve("in_use.lock"), member);
+          FileChannel unusedToo =
+              lock(group.resolve("current").resolve(WalDirectory.LOCK_FILE), member)) {
         copy(member, copy);
       }
       return replayAndWrite(copy, initialCluster, out);
@@ -89,13 +93,8 @@ public final class OfflineBackup {
     }
   }
 
-  /** Takes a shared lock on the file that a running member locks; a clean stop deletes the file. */
-  private static @Nullable FileChannel lock(Path member, long clusterId) throws IOException {
-    Path file =
-        member
-            .resolve("raft")
-            .resolve(RatisNode.group(clusterId).toString())
-            .resolve("in_use.lock");
+  /** Takes a shared lock on a file that a running member locks, if the file exists. */
+  private static @Nullable FileChannel lock(Path file, Path member) throws IOException {
     if (Files.notExists(file)) {
       return null;
     }

@@ -4,9 +4,15 @@ import io.tidemark.raftcore.config.RaftMemberConfig;
 import io.tidemark.raftcore.ratis.RatisNode;
 import io.tidemark.raftcore.snapshot.DurableFiles;
 import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Implements {@code --wal-dir}. Ratis keeps the log, term and vote in {@code current}, beside the
@@ -15,22 +21,46 @@ import java.nio.file.Path;
  * the cluster and the member.
  *
  * <p>A member that started with an empty or another log could vote twice in a term and lose
- * acknowledged writes, so every mismatch is rejected. Thread: the one that starts the member.
+ * acknowledged writes, so every mismatch is rejected. Ratis's own lock is in the data directory,
+ * and a copy of that links to the same log, so the log has a lock of its own.
+ *
+ * <p>Used by the thread that starts the member, and closed once by any thread. Blocks on the disk.
  */
-public final class WalDirectory {
+public final class WalDirectory implements AutoCloseable {
+  /** The file beside the log segments that a member locks while it uses them. */
+  public static final String LOCK_FILE = "wal.lock";
+
   private static final String RAFT_META_FILE = "raft-meta";
 
   /** What Ratis writes when it formats its storage; formatting would also delete the link. */
   private static final String INITIAL_META = "term=0\nvotedFor=\n";
 
-  private WalDirectory() {}
+  /**
+   * The logs that this process has locked. Closing any descriptor of a file releases the process's
+   * POSIX locks on it, so a second member in this JVM must not even open the lock file.
+   */
+  private static final Set<Path> LOCKED = ConcurrentHashMap.newKeySet();
+
+  private final Path current;
+  private final Path target;
+  private final Path realTarget;
+  private final FileChannel lock;
+
+  private WalDirectory(Path current, Path target, Path realTarget, FileChannel lock) {
+    this.current = current;
+    this.target = target;
+    this.realTarget = realTarget;
+    this.lock = lock;
+  }
 
   /**
-   * Checks that the log is where the settings say, and creates or updates the link to it.
+   * Checks that the log is where the settings say, and locks it. Does not change the data
+   * directory.
    *
-   * @throws IOException if the log is elsewhere; nothing has been changed then
+   * @return null without {@code --wal-dir}
+   * @throws IOException if the log is elsewhere or in use, or its directory can't be written
    */
-  public static void attach(RaftMemberConfig config) throws IOException {
+  public static @Nullable WalDirectory lock(RaftMemberConfig config) throws IOException {
     Path member = config.dataDirectory().resolve("member");
     Path group = member.resolve("raft").resolve(RatisNode.group(config.clusterId()).toString());
     Path current = group.resolve("current");
@@ -42,7 +72,7 @@ public final class WalDirectory {
             "the Raft log of this member is outside its data directory; start it with --wal-dir="
                 + linked.getParent());
       }
-      return;
+      return null;
     }
 
     Path target =
@@ -70,15 +100,50 @@ public final class WalDirectory {
               .formatted(wal, target, config.dataDirectory()));
     }
 
+    Path realTarget = Files.createDirectories(target).toRealPath();
+    if (LOCKED.add(realTarget)) {
+      FileChannel lock = null;
+      try {
+        lock = tryLock(target.resolve(LOCK_FILE));
+        if (lock != null) {
+          return new WalDirectory(current, target, realTarget, lock);
+        }
+      } finally {
+        if (lock == null) {
+          LOCKED.remove(realTarget);
+        }
+      }
+    }
+    throw new IOException(
+        ("the Raft log in %s is locked by a running member; stop that member, or give a copy of its"
+                + " data directory a copy of its --wal-dir too")
+            .formatted(target));
+  }
+
+  private static @Nullable FileChannel tryLock(Path file) throws IOException {
+    FileChannel channel =
+        FileChannel.open(file, StandardOpenOption.CREATE, StandardOpenOption.WRITE);
+    boolean locked = false;
+    try {
+      locked = channel.tryLock() != null;
+      return locked ? channel : null;
+    } finally {
+      if (!locked) {
+        channel.close();
+      }
+    }
+  }
+
+  /** Creates or updates the data directory's link to the log, and an empty log if there is none. */
+  public void link() throws IOException {
     // The link comes first: after a crash it shows that the new log is this data directory's.
-    if (!target.equals(linked)) {
-      Files.createDirectories(group);
+    if (!Files.isSymbolicLink(current) || !target.equals(Files.readSymbolicLink(current))) {
+      Path group = Files.createDirectories(current.getParent());
       Files.deleteIfExists(current);
       Files.createSymbolicLink(current, target);
       DurableFiles.fsyncDirectory(group);
     }
-    if (!hasLog) {
-      Files.createDirectories(target);
+    if (!Files.exists(target.resolve(RAFT_META_FILE))) {
       DurableFiles.writeAtomically(target.resolve(RAFT_META_FILE), INITIAL_META);
       for (Path parent = target.getParent(); parent != null; parent = parent.getParent()) {
         if (Files.isWritable(parent)) {
@@ -88,5 +153,17 @@ public final class WalDirectory {
     }
     // Log entries contain keys, values and password hashes.
     MemberIdentityFile.restrictPermissions(target);
+  }
+
+  /** Releases the lock. */
+  @Override
+  public void close() {
+    try {
+      lock.close();
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    } finally {
+      LOCKED.remove(realTarget);
+    }
   }
 }
