@@ -11,6 +11,7 @@ import io.tidemark.raftcore.bootstrap.ClusterBootstrap;
 import io.tidemark.raftcore.bootstrap.ForceNewCluster;
 import io.tidemark.raftcore.config.MemberEnvironment;
 import io.tidemark.raftcore.config.RaftMemberConfig;
+import io.tidemark.raftcore.datadir.StorageOpener;
 import io.tidemark.server.discovery.Discovery;
 import io.tidemark.server.http.HttpRouter;
 import io.tidemark.server.http.console.ConsoleAssetHandler;
@@ -66,6 +67,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.ExecutionException;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -84,19 +86,18 @@ final class MemberWiring {
   private final MemberConfig config;
   private final TidemarkVersion version;
   private final MemberEnvironment environment;
-  private final RaftMemberConfig raftConfig;
   private final TransportConfig transportConfig;
   private final ResourceCloser closer = new ResourceCloser();
   private final ReadinessGate readiness = new ReadinessGate();
+
+  /** Set before the first connection is accepted. */
+  private volatile BooleanSupplier isLearner = () -> false;
 
   // Read by the metrics endpoint.
   private volatile @Nullable TransportServer transport;
   private volatile @Nullable TransportServer metricsTransport;
 
-  /**
-   * Blocks on asking the other members: for seconds, for a minute if none responds to a join, or
-   * until all have registered with the discovery service.
-   */
+  /** With discovery, blocks until all members have registered. */
   MemberWiring(MemberConfig initialConfig, TidemarkVersion version, MemberEnvironment environment)
       throws IOException {
     this.version = version;
@@ -105,8 +106,6 @@ final class MemberWiring {
     DataDirValidator.validate(initialConfig);
     this.config = discover(initialConfig);
     ensureSelfSignedCertificates();
-    this.raftConfig = resolveRaftConfig();
-    StartupLog.logIdentity(raftConfig);
     this.transportConfig = MemberConfigMapper.transportConfig(config);
   }
 
@@ -127,8 +126,10 @@ final class MemberWiring {
             discovery, config.name(), config.urls().advertisePeer(), DISCOVERY_RETRY_TIMEOUT));
   }
 
-  private RaftMemberConfig resolveRaftConfig() throws IOException {
-    RaftMemberConfig configured = MemberConfigMapper.raftConfig(config);
+  /**
+   * Blocks on asking the other members: for seconds, or for a minute if none responds to a join.
+   */
+  private RaftMemberConfig resolveRaftConfig(RaftMemberConfig configured) throws IOException {
     if (config.bootstrap().forceNewCluster()) {
       Optional<RaftMemberConfig> singleMember = ForceNewCluster.apply(configured);
       if (singleMember.isPresent()) {
@@ -193,12 +194,38 @@ final class MemberWiring {
     closer.add("read threads", readExecutors);
     // Closed after the replica, so that the last writes are still answered.
     closer.add("client port", this::closeTransport);
+
+    // As in etcd, ports and key files are acquired before the data directory is written. A start
+    // that fails for a wrong flag then leaves no state that overrides the corrected flags.
+    RaftMemberConfig configured = MemberConfigMapper.raftConfig(config);
+    StorageOpener.probePeerPort(configured);
+    AuthenticationManager.validate(MemberConfigMapper.authConfig(config));
+    SlowCallLogger slowCallLogger =
+        new SlowCallLogger(
+            config.limits().warningUnaryRequestDuration(), config.limits().warningApplyDuration());
+    MethodRegistry methodRegistry =
+        new MethodRegistry(
+            transportConfig.maxMessageBytes(),
+            new LearnerCallFilter(() -> isLearner.getAsBoolean()),
+            new GrpcServerMetrics(metrics, config.http().extensiveMetrics()),
+            slowCallLogger,
+            readiness);
+    HttpRouter probeRouter = new HttpRouter();
+    HttpRouter clientRouter = new HttpRouter().add("/", probeRouter);
+    TransportServer server = TransportServer.listen(transportConfig, methodRegistry, clientRouter);
+    transport = server;
+    TransportServer metricsServer = listenForMetrics(probeRouter);
+    metricsTransport = metricsServer;
+
+    RaftMemberConfig raftConfig = resolveRaftConfig(configured);
+    StartupLog.logIdentity(raftConfig);
     RaftMember raft = RaftMember.start(raftConfig, environment, termination, metrics);
     closer.add("replica", () -> raft.stop(SHUTDOWN_TIMEOUT));
     if (config.corruption().initialCheck()) {
       runInitialCorruptCheck(raft);
     }
     Replica replica = new RaftReplica(raft);
+    isLearner = replica::isLearner;
     AuthenticationManager authManager =
         AuthenticationManager.open(config.name(), MemberConfigMapper.authConfig(config), replica);
     closer.add("password threads", authManager);
@@ -210,38 +237,34 @@ final class MemberWiring {
     ResponseHeaders responseHeaders =
         new ResponseHeaders(raftConfig.clusterId(), raftConfig.memberId(), raft::term);
     WriteHandler writeHandler = new WriteHandler(replica, authorizer, responseHeaders);
-    SlowCallLogger slowCallLogger =
-        new SlowCallLogger(
-            config.limits().warningUnaryRequestDuration(), config.limits().warningApplyDuration());
-    MethodRegistry methodRegistry =
-        createServices(
-            replica,
-            authorizer,
-            readHandler,
-            writeHandler,
-            readExecutors,
-            responseHeaders,
-            metrics,
-            slowCallLogger);
+    registerServices(
+        methodRegistry,
+        raftConfig,
+        replica,
+        authorizer,
+        readHandler,
+        writeHandler,
+        readExecutors,
+        responseHeaders,
+        metrics);
     new AuthService(
             authorizer, readHandler, writeHandler, readExecutors, responseHeaders, authManager)
         .register(methodRegistry);
     new HealthService(servingState).register(methodRegistry);
-    HttpRouter probeRouter =
-        createProbeRouter(
-            metrics,
-            replica,
-            new RaftGauges(raft, slowCallLogger),
-            new ReplicaHealthChecks(replica, requireLeader, readHandler, readExecutors));
-    TransportServer server =
-        TransportServer.open(
-            transportConfig,
-            methodRegistry,
-            createClientRouter(probeRouter, replica, requireLeader, methodRegistry, readExecutors)
-                .addGet(
-                    "/debug/vars", new DebugVarsHandler(StartupLog.effectiveFlags(config), raft)));
-    transport = server;
-    openMetricsPort(probeRouter);
+    addProbeRoutes(
+        probeRouter,
+        metrics,
+        replica,
+        new RaftGauges(raft, slowCallLogger),
+        new ReplicaHealthChecks(replica, requireLeader, readHandler, readExecutors));
+    addClientRoutes(clientRouter, replica, requireLeader, methodRegistry, readExecutors);
+    clientRouter.addGet(
+        "/debug/vars", new DebugVarsHandler(StartupLog.effectiveFlags(config), raft));
+    server.startAccepting();
+    if (metricsServer != null) {
+      metricsServer.startAccepting();
+      closer.add("metrics port", metricsServer);
+    }
     StartupLog.logListeners(config.urls());
     closer.add("accepting", server::drain);
     return new Member(
@@ -273,22 +296,16 @@ final class MemberWiring {
     }
   }
 
-  private MethodRegistry createServices(
+  private void registerServices(
+      MethodRegistry methodRegistry,
+      RaftMemberConfig raftConfig,
       Replica replica,
       Authorizer authorizer,
       ReadHandler readHandler,
       WriteHandler writeHandler,
       ReadExecutors readExecutors,
       ResponseHeaders responseHeaders,
-      MetricRegistry metrics,
-      SlowCallLogger slowCallLogger) {
-    MethodRegistry methodRegistry =
-        new MethodRegistry(
-            transportConfig.maxMessageBytes(),
-            new LearnerCallFilter(replica::isLearner),
-            new GrpcServerMetrics(metrics, config.http().extensiveMetrics()),
-            slowCallLogger,
-            readiness);
+      MetricRegistry metrics) {
     int maxRequestBytes = config.limits().maxRequestBytes();
     AdmissionValidator validator =
         new AdmissionValidator(new RequestLimits(config.limits().maxTxnOps(), maxRequestBytes));
@@ -375,28 +392,25 @@ final class MemberWiring {
         new SnapshotRpcHandler(config.name(), authorizer, replica, version.cluster(), metrics);
     closer.add("backups", snapshotHandler);
     snapshotHandler.register(methodRegistry);
-    return methodRegistry;
   }
 
   /** Addresses for those who only look after members; they reach no data. */
-  private void openMetricsPort(HttpRouter probeRouter) throws IOException {
+  private @Nullable TransportServer listenForMetrics(HttpRouter probeRouter) throws IOException {
     List<URI> urls = config.urls().listenMetrics();
-    if (!urls.isEmpty()) {
-      MethodRegistry noMethods = new MethodRegistry(transportConfig.maxMessageBytes());
-      TransportServer server =
-          TransportServer.open(transportConfig.forMetricsUrls(urls), noMethods, probeRouter);
-      metricsTransport = server;
-      closer.add("metrics port", server);
+    if (urls.isEmpty()) {
+      return null;
     }
+    MethodRegistry noMethods = new MethodRegistry(transportConfig.maxMessageBytes());
+    return TransportServer.listen(transportConfig.forMetricsUrls(urls), noMethods, probeRouter);
   }
 
   /** What probes and dashboards ask for. */
-  private HttpRouter createProbeRouter(
+  private void addProbeRoutes(
+      HttpRouter router,
       MetricRegistry metrics,
       Replica replica,
       RaftGauges raftGauges,
       ReplicaHealthChecks healthChecks) {
-    HttpRouter router = new HttpRouter();
     new HealthHandler(healthChecks, metrics).register(router);
     MemberGauges gauges =
         new MemberGauges(replica, version, config.limits().quotaBackendBytes(), readiness::isOpen);
@@ -411,7 +425,7 @@ final class MemberWiring {
         };
     MetricsHandler handler = new MetricsHandler(config.name(), metrics, collector);
     closer.add("metrics thread", handler);
-    return router.addGet("/metrics", handler);
+    router.addGet("/metrics", handler);
   }
 
   /** Those of etcd's feature gates that have an effect here. */
@@ -431,13 +445,12 @@ final class MemberWiring {
         transport == null ? 0 : (double) transport.rejectedConnections());
   }
 
-  private HttpRouter createClientRouter(
-      HttpRouter probeRouter,
+  private void addClientRoutes(
+      HttpRouter router,
       Replica replica,
       RequireLeaderCheck requireLeader,
       MethodRegistry methodRegistry,
       ReadExecutors readExecutors) {
-    HttpRouter router = new HttpRouter().add("/", probeRouter);
     if (config.http().gateway()) {
       new GatewayHandler(methodRegistry, readExecutors.scans()).register(router);
       new ConsoleAssetHandler().register(router);
@@ -448,7 +461,7 @@ final class MemberWiring {
       pprof.register(router);
       LOG.atInfo().addKeyValue("path", "/debug/pprof").log("pprof is enabled");
     }
-    return router
+    router
         .addGet(
             "/version",
             new VersionHandler(version.server(), version.cluster(), requireLeader::hasLeader))
@@ -458,6 +471,9 @@ final class MemberWiring {
   private void closeTransport() {
     if (transport != null) {
       transport.close();
+    }
+    if (metricsTransport != null) {
+      metricsTransport.close();
     }
   }
 }

@@ -29,6 +29,7 @@ import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
@@ -53,6 +54,10 @@ public final class TransportServer implements AutoCloseable {
 
   private final TransportEventLoops eventLoops;
   private final List<Server> servers = new ArrayList<>();
+
+  /** Added on the acceptor's event loop. */
+  private final List<ServerChannel> listenerChannels = new CopyOnWriteArrayList<>();
+
   private final ChannelGroup connections =
       new DefaultChannelGroup(GlobalEventExecutor.INSTANCE, true);
 
@@ -78,6 +83,18 @@ public final class TransportServer implements AutoCloseable {
    * @throws IOException when a URL can't be bound or the TLS files can't be read
    */
   public static TransportServer open(
+      TransportConfig config, MethodRegistry methodRegistry, HttpHandler httpHandler)
+      throws IOException {
+    TransportServer transport = listen(config, methodRegistry, httpHandler);
+    transport.startAccepting();
+    return transport;
+  }
+
+  /**
+   * As {@link #open}, but connections wait in the listen backlog until {@link #startAccepting}.
+   * Until then the calling thread may add methods and HTTP handlers.
+   */
+  public static TransportServer listen(
       TransportConfig config, MethodRegistry methodRegistry, HttpHandler httpHandler)
       throws IOException {
     TransportServer transport =
@@ -125,6 +142,11 @@ public final class TransportServer implements AutoCloseable {
       transport.close();
       throw e;
     }
+  }
+
+  /** Starts to accept connections. Called once, by the thread that bound the ports. */
+  public void startAccepting() {
+    listenerChannels.forEach(listener -> listener.config().setAutoRead(true));
   }
 
   /** Bytes that network buffers of this process may take in all. */
@@ -242,6 +264,8 @@ public final class TransportServer implements AutoCloseable {
 
   private ServerChannel withConnectionLimiter(ServerChannel listener) {
     listener.pipeline().addFirst(limiter);
+    listener.config().setAutoRead(false);
+    listenerChannels.add(listener);
     return listener;
   }
 

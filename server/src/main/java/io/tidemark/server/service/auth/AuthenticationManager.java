@@ -48,6 +48,13 @@ public final class AuthenticationManager implements AutoCloseable {
     this.replica = replica;
   }
 
+  /** Fails as {@link #open} would, but needs no replica. */
+  public static void validate(Config config) throws IOException {
+    if (JwtTokenProvider.isSelected(config.token())) {
+      var unused = JwtTokenProvider.open(config.token());
+    }
+  }
+
   /**
    * Reads key files and starts listening to the logins of the log.
    *
