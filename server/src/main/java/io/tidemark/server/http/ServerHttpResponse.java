@@ -2,6 +2,7 @@ package io.tidemark.server.http;
 
 import com.google.protobuf.ByteString;
 import java.util.Map;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -42,6 +43,13 @@ public record ServerHttpResponse(
   /** JSON values, one a line, as they come. */
   public static ServerHttpResponse jsonLines(StreamingBody streamingBody) {
     return new ServerHttpResponse(200, JSON, ByteString.EMPTY, Map.of(), streamingBody);
+  }
+
+  /** Accepts an upgrade request. The transport starts the body of a 101 with a WebSocket. */
+  public static ServerHttpResponse webSocket(
+      Map<String, String> headers, Consumer<WebSocket> onOpen) {
+    return new ServerHttpResponse(
+        101, JSON, ByteString.EMPTY, headers, sink -> onOpen.accept((WebSocket) sink));
   }
 
   /** The answer to a method that the page does not take. */

@@ -1,6 +1,7 @@
 package io.tidemark.server.transport;
 
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
@@ -32,6 +33,18 @@ public record HttpAccessPolicy(Set<String> origins, Set<String> hosts) {
       return ANY;
     }
     return origin != null && origins.contains(origin) ? origin : null;
+  }
+
+  /**
+   * Browsers do not apply CORS to a WebSocket, so the server checks the origin of an upgrade
+   * request (RFC 6455, section 10.2). The names in {@code headers} are in lower case.
+   */
+  boolean isUpgradeAllowed(Map<String, String> headers) {
+    String origin = headers.get("origin");
+    return origin == null
+        || !headers.containsKey("sec-websocket-key")
+        || allowedOrigin(origin) != null
+        || origin.endsWith("://" + headers.get("host"));
   }
 
   /** Whether plain HTTP is served under the name in that Host header, port or not. */

@@ -29,6 +29,7 @@ import io.tidemark.server.http.HttpRequestContext;
 import io.tidemark.server.http.ServerHttpRequest;
 import io.tidemark.server.http.ServerHttpResponse;
 import io.tidemark.server.http.StreamingBody;
+import io.tidemark.server.http.WebSocket;
 import io.tidemark.server.transport.limits.CallMemoryLimiter;
 import io.tidemark.server.transport.limits.ConnectionLimiter;
 import java.nio.charset.StandardCharsets;
@@ -68,6 +69,7 @@ final class HttpConnectionHandler extends SimpleChannelInboundHandler<FullHttpRe
   private final ArrayDeque<PendingRequest> pending = new ArrayDeque<>();
   private final boolean hostRequired;
   private boolean busy;
+  private boolean upgraded;
 
   /** What the requests here are counted with. */
   private long heldBytes;
@@ -169,6 +171,10 @@ final class HttpConnectionHandler extends SimpleChannelInboundHandler<FullHttpRe
         var response =
             CompletableFuture.completedFuture(HttpErrorResponses.misdirectedRequest(host));
         return new PendingRequest(() -> response, context, bytes, keepAlive, chunked, false, null);
+      }
+      if (!accessPolicy.isUpgradeAllowed(serverRequest.headers())) {
+        release(bytes);
+        return rejected(ServerHttpResponse.text(403, "origin is not allowed: add it to --cors\n"));
       }
       String origin = accessPolicy.allowedOrigin(serverRequest.headers().get("origin"));
       return new PendingRequest(
@@ -290,11 +296,29 @@ final class HttpConnectionHandler extends SimpleChannelInboundHandler<FullHttpRe
     boolean keepAlive = request.keepAlive() && (streamingBody == null || request.chunked());
     if (streamingBody == null) {
       completeAfterWrite(write(ctx, request, response, keepAlive), ctx, request, keepAlive);
+    } else if (response.status() == HttpResponseStatus.SWITCHING_PROTOCOLS.code()) {
+      streamingBody.start(upgrade(ctx, request, response));
     } else {
       writeHead(ctx, request, response, keepAlive);
       streamingBody.start(
           new StreamingBodySink(ctx, last -> completeAfterWrite(last, ctx, request, keepAlive)));
     }
+  }
+
+  /** For HTTP/1.1 only: the HTTP/2 decoder rejects requests with an Upgrade header. */
+  private WebSocket upgrade(
+      ChannelHandlerContext ctx, PendingRequest request, ServerHttpResponse response) {
+    upgraded = true;
+    FullHttpResponse head =
+        new DefaultFullHttpResponse(HttpVersion.HTTP_1_1, HttpResponseStatus.SWITCHING_PROTOCOLS);
+    response.headers().forEach(head.headers()::set);
+    var unused = ctx.writeAndFlush(head);
+    return requestLimiter.upgrade(
+        ctx.pipeline(),
+        closeFrame -> {
+          request.context().markDisconnected();
+          completeAfterWrite(closeFrame, ctx, request, false);
+        });
   }
 
   /** Goes on when the last of an answer is written: those that nobody reads would pile up. */
@@ -319,7 +343,7 @@ final class HttpConnectionHandler extends SimpleChannelInboundHandler<FullHttpRe
     }
     outputShutdown = true;
     pending.clear();
-    if (request.rejected() && !inputShutdown) {
+    if ((request.rejected() || upgraded) && !inputShutdown) {
       lingeringClose(ctx);
     } else {
       var unused = ctx.close();

@@ -3,9 +3,11 @@ package io.tidemark.server.transport;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.ChannelDuplexHandler;
+import io.netty.channel.ChannelFuture;
 import io.netty.channel.ChannelHandler;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
+import io.netty.channel.ChannelPipeline;
 import io.netty.handler.codec.DecoderResult;
 import io.netty.handler.codec.http.DefaultFullHttpRequest;
 import io.netty.handler.codec.http.FullHttpRequest;
@@ -18,8 +20,10 @@ import io.netty.handler.codec.http.HttpVersion;
 import io.netty.handler.codec.http.LastHttpContent;
 import io.netty.util.ReferenceCountUtil;
 import io.netty.util.concurrent.Future;
+import io.tidemark.server.http.WebSocket;
 import io.tidemark.server.transport.limits.InboundBytesLimiter;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -92,6 +96,12 @@ final class HttpRequestLimiter extends ChannelDuplexHandler implements RequestAd
   ChannelHandler rawBytesCounter() {
     countsRawBytes = true;
     return new RawBytesCounter();
+  }
+
+  /** Hands an upgraded connection over to the WebSocket codec, with the same limits. */
+  WebSocket upgrade(ChannelPipeline pipeline, Consumer<ChannelFuture> onClose) {
+    pipeline.remove(RawBytesCounter.class);
+    return new WebSocketConnection(pipeline, maxBodyBytes, timeouts.request(), budget, onClose);
   }
 
   /** An answer is on its way. */

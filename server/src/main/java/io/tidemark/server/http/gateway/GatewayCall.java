@@ -142,7 +142,7 @@ final class GatewayCall extends ServerCall<RawRequest, CompositeMessage> impleme
   }
 
   /** Hands over as many requests as the handler wants. */
-  private void deliverRequests() {
+  void deliverRequests() {
     if (delivering) {
       return;
     }
@@ -151,6 +151,9 @@ final class GatewayCall extends ServerCall<RawRequest, CompositeMessage> impleme
       while (requestedMessages.get() > 0 && !ended && !halfClosed) {
         RawRequest next = requestReader.next();
         if (next == null) {
+          if (!requestReader.isExhausted()) {
+            return;
+          }
           halfClosed = true;
           listener.onHalfClose();
         } else {

@@ -1,5 +1,6 @@
 package io.tidemark.server.http.gateway;
 
+import com.google.protobuf.ByteString;
 import io.grpc.Metadata;
 import io.grpc.ServerMethodDefinition;
 import io.grpc.Status;
@@ -7,6 +8,9 @@ import io.tidemark.server.http.HttpHandler;
 import io.tidemark.server.http.HttpRouter;
 import io.tidemark.server.http.ServerHttpRequest;
 import io.tidemark.server.http.ServerHttpResponse;
+import io.tidemark.server.http.StreamingBody;
+import io.tidemark.server.http.WebSocket;
+import io.tidemark.server.rpc.CallAttributes;
 import io.tidemark.server.rpc.CompositeMessage;
 import io.tidemark.server.rpc.MethodRegistry;
 import io.tidemark.server.rpc.RawRequest;
@@ -50,6 +54,43 @@ public final class GatewayHandler implements HttpHandler {
 
   @Override
   public CompletionStage<ServerHttpResponse> handle(ServerHttpRequest request) {
+    if (request.path().startsWith("/v3") && WebSocketHandshake.isRequested(request.headers())) {
+      return CompletableFuture.completedFuture(
+          WebSocketHandshake.respond(request, socket -> serveWebSocket(request, socket)));
+    }
+    return call(request, null);
+  }
+
+  /**
+   * Runs the call as a POST whose body is the client's messages; each line is sent as a message.
+   */
+  private void serveWebSocket(ServerHttpRequest upgrade, WebSocket socket) {
+    ServerHttpRequest post =
+        new ServerHttpRequest(
+            "POST",
+            upgrade.path(),
+            upgrade.query(),
+            WebSocketHandshake.callHeaders(upgrade.headers()),
+            ByteString.EMPTY,
+            upgrade.context());
+    var unused =
+        call(post, socket)
+            .exceptionally(failure -> JsonErrors.unaryError(Status.INTERNAL))
+            .thenAcceptAsync(
+                response -> {
+                  StreamingBody lines = response.streamingBody();
+                  if (lines != null) {
+                    lines.start(socket);
+                  } else {
+                    socket.write(response.body(), () -> {});
+                    socket.end();
+                  }
+                },
+                CallAttributes.eventLoop(upgrade.context().attributes()));
+  }
+
+  private CompletionStage<ServerHttpResponse> call(
+      ServerHttpRequest request, @Nullable WebSocket socket) {
     GatewayRoute gatewayRoute = findRoute(request.path());
     if (gatewayRoute == null) {
       return errorResponse(Status.NOT_FOUND.withDescription("Not Found"));
@@ -65,7 +106,8 @@ public final class GatewayHandler implements HttpHandler {
     }
     try {
       JsonRequestReader requestReader =
-          new JsonRequestReader(gatewayRoute, request.body(), methodRegistry.maxMessageBytes());
+          new JsonRequestReader(
+              gatewayRoute, request.body(), socket, methodRegistry.maxMessageBytes());
       long timeout = GatewayHeaders.timeoutNanos(request.headers());
       GatewayCall call =
           new GatewayCall(
@@ -74,6 +116,9 @@ public final class GatewayHandler implements HttpHandler {
               request.context(),
               requestReader,
               encodeExecutor);
+      if (socket != null) {
+        socket.onMessage(call::deliverRequests);
+      }
       Metadata headers = GatewayHeaders.toMetadata(request.headers());
       call.setMetrics(methodRegistry.grpcMetrics().startCall(gatewayRoute.method(), headers));
       call.start(method.getServerCallHandler(), headers, timeout);

@@ -1,0 +1,260 @@
+package io.tidemark.server.transport;
+
+import com.google.protobuf.ByteString;
+import io.netty.buffer.ByteBuf;
+import io.netty.channel.ChannelFuture;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelInboundHandlerAdapter;
+import io.netty.channel.ChannelPipeline;
+import io.netty.handler.codec.http.HttpServerCodec;
+import io.netty.handler.codec.http.websocketx.CloseWebSocketFrame;
+import io.netty.handler.codec.http.websocketx.CorruptedWebSocketFrameException;
+import io.netty.handler.codec.http.websocketx.PingWebSocketFrame;
+import io.netty.handler.codec.http.websocketx.PongWebSocketFrame;
+import io.netty.handler.codec.http.websocketx.TextWebSocketFrame;
+import io.netty.handler.codec.http.websocketx.WebSocket13FrameDecoder;
+import io.netty.handler.codec.http.websocketx.WebSocket13FrameEncoder;
+import io.netty.handler.codec.http.websocketx.WebSocketCloseStatus;
+import io.netty.handler.codec.http.websocketx.WebSocketDecoderConfig;
+import io.netty.handler.codec.http.websocketx.WebSocketFrame;
+import io.netty.handler.flush.FlushConsolidationHandler;
+import io.netty.util.ReferenceCountUtil;
+import io.netty.util.concurrent.Future;
+import io.tidemark.server.http.WebSocket;
+import io.tidemark.server.transport.limits.InboundBytesLimiter;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.Queue;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The frames of an upgraded HTTP/1.1 connection.
+ *
+ * <p>A message has the limits of an HTTP request: its size (else close code 1009), the time from
+ * its first byte to its last (1008), and the budget for inbound bytes (1013). Nothing is read while
+ * messages wait for {@link #poll}, so the queue holds what one read has brought.
+ *
+ * <p>Thread: the connection's event loop.
+ */
+final class WebSocketConnection extends ChannelInboundHandlerAdapter implements WebSocket {
+  private final ChannelHandlerContext ctx;
+  private final int maxMessageBytes;
+  private final Duration messageTimeout;
+  private final Consumer<ChannelFuture> onClose;
+  private final InboundBytesLimiter incompleteBytes;
+  private final InboundBytesLimiter completeBytes;
+  private final Queue<ByteString> messages = new ArrayDeque<>();
+  private long queuedBytes;
+  private Runnable messageListener = () -> {};
+
+  /** The fragments of the current message; null between messages. */
+  private @Nullable ByteString fragments;
+
+  private @Nullable ByteString unansweredPing;
+  private boolean pongInFlight;
+  private @Nullable Future<?> timer;
+  private boolean closed;
+
+  /**
+   * Replaces the HTTP codec of a connection whose 101 response has been written.
+   *
+   * @param onClose receives the write of the Close frame, and closes the connection after it
+   */
+  WebSocketConnection(
+      ChannelPipeline pipeline,
+      int maxMessageBytes,
+      Duration messageTimeout,
+      InboundBytesLimiter.Budget budget,
+      Consumer<ChannelFuture> onClose) {
+    this.maxMessageBytes = maxMessageBytes;
+    this.messageTimeout = messageTimeout;
+    this.onClose = onClose;
+    this.incompleteBytes = budget.newLimiter();
+    this.completeBytes = budget.newLimiter();
+    WebSocketDecoderConfig config =
+        WebSocketDecoderConfig.newBuilder()
+            .maxFramePayloadLength(maxMessageBytes)
+            .closeOnProtocolViolation(false)
+            .build();
+    String codec = pipeline.context(HttpServerCodec.class).name();
+    pipeline
+        .addAfter(codec, null, this)
+        .addAfter(codec, null, new WebSocket13FrameDecoder(config))
+        .addAfter(codec, null, new WebSocket13FrameEncoder(false))
+        .addAfter(codec, null, new FlushConsolidationHandler(256, true))
+        .addAfter(codec, null, new ByteCounter());
+    this.ctx = pipeline.context(this);
+    pipeline.remove(codec);
+    ctx.channel().config().setAutoRead(true);
+  }
+
+  @Override
+  public void channelRead(ChannelHandlerContext context, Object message) {
+    try {
+      if (!closed) {
+        onFrame((WebSocketFrame) message);
+      }
+    } finally {
+      ReferenceCountUtil.release(message);
+    }
+  }
+
+  private void onFrame(WebSocketFrame frame) {
+    ByteString payload = ByteString.copyFrom(frame.content().nioBuffer());
+    if (frame instanceof CloseWebSocketFrame close) {
+      close(close.retainedDuplicate());
+    } else if (frame instanceof PingWebSocketFrame) {
+      unansweredPing = payload;
+      sendPong();
+    } else if (!(frame instanceof PongWebSocketFrame)) {
+      fragments = fragments == null ? payload : fragments.concat(payload);
+      if (fragments.size() > maxMessageBytes) {
+        close(WebSocketCloseStatus.MESSAGE_TOO_BIG);
+      } else if (frame.isFinalFragment()) {
+        enqueue(fragments);
+      }
+    }
+    if (fragments == null) {
+      endMessage();
+    }
+  }
+
+  private void enqueue(ByteString message) {
+    endMessage();
+    if (!completeBytes.record(message.size())) {
+      close(WebSocketCloseStatus.TRY_AGAIN_LATER);
+      return;
+    }
+    messages.add(message);
+    queuedBytes += message.size();
+    messageListener.run();
+    if (!messages.isEmpty()) {
+      ctx.channel().config().setAutoRead(false);
+    }
+  }
+
+  private void endMessage() {
+    fragments = null;
+    incompleteBytes.release();
+    if (timer != null) {
+      timer.cancel(false);
+      timer = null;
+    }
+  }
+
+  /** One Pong at a time, for the latest Ping (RFC 6455, 5.5.3): unread ones would pile up. */
+  private void sendPong() {
+    ByteString ping = unansweredPing;
+    if (ping == null || pongInFlight || closed) {
+      return;
+    }
+    unansweredPing = null;
+    pongInFlight = true;
+    ctx.writeAndFlush(new PongWebSocketFrame(StreamingBodySink.wrap(ping)))
+        .addListener(
+            written -> {
+              pongInFlight = false;
+              sendPong();
+            });
+  }
+
+  @Override
+  public @Nullable ByteString poll() {
+    completeBytes.release(); // the previous message has been processed
+    ByteString message = messages.poll();
+    if (message != null) {
+      completeBytes.record(queuedBytes);
+      queuedBytes -= message.size();
+    }
+    if (messages.isEmpty() && !closed) {
+      ctx.channel().config().setAutoRead(true);
+    }
+    return message;
+  }
+
+  @Override
+  public void onMessage(Runnable action) {
+    messageListener = action;
+  }
+
+  @Override
+  public void write(ByteString line, Runnable onWritten) {
+    if (closed) {
+      onWritten.run();
+      return;
+    }
+    int length = line.size();
+    ByteString text = line.byteAt(length - 1) == '\n' ? line.substring(0, length - 1) : line;
+    ctx.writeAndFlush(new TextWebSocketFrame(StreamingBodySink.wrap(text)))
+        .addListener(written -> onWritten.run());
+  }
+
+  @Override
+  public void end() {
+    close(WebSocketCloseStatus.NORMAL_CLOSURE);
+  }
+
+  private void close(WebSocketCloseStatus status) {
+    if (!closed) {
+      close(new CloseWebSocketFrame(status));
+    }
+  }
+
+  private void close(CloseWebSocketFrame frame) {
+    discardInput();
+    // The decoder's buffer is no longer counted, and the client may never take the Close frame.
+    ctx.pipeline().remove(WebSocket13FrameDecoder.class);
+    onClose.accept(ctx.writeAndFlush(frame));
+  }
+
+  private void discardInput() {
+    closed = true;
+    endMessage();
+    messages.clear();
+    completeBytes.release();
+  }
+
+  @Override
+  public void channelInactive(ChannelHandlerContext context) {
+    discardInput();
+    context.fireChannelInactive();
+  }
+
+  @Override
+  public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
+    if (cause instanceof CorruptedWebSocketFrameException violation) {
+      close(violation.closeStatus());
+    } else {
+      context.fireExceptionCaught(cause);
+    }
+  }
+
+  private void onMessageTimeout() {
+    timer = null;
+    if (messages.isEmpty()) { // otherwise the server has stopped reading
+      close(WebSocketCloseStatus.POLICY_VIOLATION);
+    }
+  }
+
+  /** Stands before the decoder, which buffers a frame until it is complete. */
+  private final class ByteCounter extends ChannelInboundHandlerAdapter {
+    @Override
+    public void channelRead(ChannelHandlerContext context, Object bytes) {
+      if (!closed && !incompleteBytes.record(((ByteBuf) bytes).readableBytes())) {
+        close(WebSocketCloseStatus.TRY_AGAIN_LATER);
+      }
+      if (closed) {
+        ReferenceCountUtil.release(bytes);
+        return;
+      }
+      if (timer == null) {
+        Runnable onTimeout = WebSocketConnection.this::onMessageTimeout;
+        timer =
+            context.executor().schedule(onTimeout, messageTimeout.toNanos(), TimeUnit.NANOSECONDS);
+      }
+      context.fireChannelRead(bytes);
+    }
+  }
+}

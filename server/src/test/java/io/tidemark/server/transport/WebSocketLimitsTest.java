@@ -1,0 +1,142 @@
+package io.tidemark.server.transport;
+
+import static io.tidemark.server.testing.RawWebSocket.BINARY;
+import static io.tidemark.server.testing.RawWebSocket.CONTINUATION;
+import static io.tidemark.server.testing.RawWebSocket.FINAL;
+import static io.tidemark.server.testing.RawWebSocket.PING;
+import static io.tidemark.server.testing.RawWebSocket.TEXT;
+import static io.tidemark.server.testing.RawWebSocket.frame;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import com.google.protobuf.ByteString;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelOutboundHandlerAdapter;
+import io.netty.channel.ChannelPromise;
+import io.netty.channel.embedded.EmbeddedChannel;
+import io.netty.handler.codec.http.HttpServerCodec;
+import io.netty.handler.codec.http.websocketx.CloseWebSocketFrame;
+import io.netty.util.ReferenceCountUtil;
+import io.tidemark.server.transport.limits.InboundBytesLimiter;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+
+/** What a WebSocket client can make a member hold. The client here never reads. */
+final class WebSocketLimitsTest {
+  private static final int MAX_MESSAGE_BYTES = 1000;
+
+  private final InboundBytesLimiter.Budget budget = new InboundBytesLimiter.Budget(10_000);
+  private final EmbeddedChannel channel = new EmbeddedChannel(new HttpServerCodec());
+  private final WebSocketConnection socket =
+      new WebSocketConnection(
+          channel.pipeline(), MAX_MESSAGE_BYTES, Duration.ofSeconds(30), budget, written -> {});
+  private final List<String> written = new ArrayList<>();
+
+  WebSocketLimitsTest() {
+    channel.freezeTime();
+    channel
+        .pipeline()
+        .addBefore(
+            channel.pipeline().context(socket).name(),
+            null,
+            new ChannelOutboundHandlerAdapter() {
+              @Override
+              public void write(ChannelHandlerContext ctx, Object frame, ChannelPromise promise) {
+                written.add(
+                    frame instanceof CloseWebSocketFrame close
+                        ? "close " + close.statusCode()
+                        : frame.getClass().getSimpleName());
+                ReferenceCountUtil.release(frame);
+              }
+            });
+  }
+
+  @AfterEach
+  void everythingIsReleased() {
+    assertFalse(channel.finishAndReleaseAll());
+    assertEquals(0, budget.usedBytes());
+  }
+
+  private void receive(byte[] bytes) {
+    channel.writeInbound(channel.alloc().buffer().writeBytes(bytes));
+  }
+
+  private void advance(int seconds) {
+    channel.advanceTimeBy(seconds, TimeUnit.SECONDS);
+    channel.runPendingTasks();
+  }
+
+  private void assertClosed(int code) {
+    assertEquals(List.of("close " + code), written);
+    assertEquals(0, budget.usedBytes());
+  }
+
+  @Test
+  void readingPausesWhileMessagesWait() {
+    receive(frame(FINAL | TEXT, "a"));
+    receive(frame(FINAL | TEXT, "b"));
+    advance(3600);
+    assertEquals(ByteString.copyFromUtf8("a"), socket.poll());
+    assertFalse(channel.config().isAutoRead());
+    assertEquals(ByteString.copyFromUtf8("b"), socket.poll());
+    assertTrue(channel.config().isAutoRead());
+    assertEquals(513, budget.usedBytes());
+    assertNull(socket.poll());
+    assertEquals(0, budget.usedBytes());
+    assertEquals(List.of(), written);
+  }
+
+  @Test
+  void pingsOfAClientThatDoesNotReadHoldOnePong() {
+    for (int i = 0; i < 100; i++) {
+      receive(frame(FINAL | PING, "p"));
+    }
+    advance(3600);
+    assertEquals(List.of("PongWebSocketFrame"), written);
+    assertEquals(0, budget.usedBytes());
+  }
+
+  @Test
+  void oversizedFrameIsRejectedByItsHeader() {
+    receive(Arrays.copyOf(frame(FINAL | BINARY, "x".repeat(MAX_MESSAGE_BYTES + 1)), 8));
+    assertClosed(1009);
+  }
+
+  @Test
+  void oversizedFragmentedMessageIsRejected() {
+    receive(frame(TEXT, "x".repeat(MAX_MESSAGE_BYTES)));
+    receive(frame(CONTINUATION, "x"));
+    assertClosed(1009);
+  }
+
+  @Test
+  void endlessFragmentsExhaustTheBudget() {
+    receive(frame(TEXT, ""));
+    for (int i = 0; i < 100; i++) {
+      receive(frame(CONTINUATION, ""));
+    }
+    assertClosed(1013);
+  }
+
+  @Test
+  void incompleteMessageTimesOut() {
+    receive(Arrays.copyOf(frame(FINAL | TEXT, "abc"), 7));
+    advance(29);
+    assertEquals(List.of(), written);
+    advance(1);
+    assertClosed(1008);
+  }
+
+  @Test
+  void unmaskedFrameIsAProtocolError() {
+    receive(new byte[] {(byte) (FINAL | TEXT), 1, 'a'});
+    assertClosed(1002);
+  }
+}
