@@ -140,27 +140,27 @@ public final class ReadinessGate implements ServerInterceptor {
                       return;
                     }
                     if (isAdmitted) {
-                      context.run(() -> start(call, handler));
+                      context.run(() -> start(handler.get()));
                     } else {
                       reject(call);
                     }
                   },
-                  CallAttributes.eventLoop(call.getAttributes()));
+                  CallAttributes.eventLoop(call.getAttributes()))
+              .exceptionally(
+                  failure -> {
+                    LOG.error("request failed with an internal error", failure);
+                    call.close(Status.fromThrowable(failure), new Metadata());
+                    return null;
+                  });
     }
 
-    private void start(ServerCall<Q, ?> call, Supplier<ServerCall.Listener<Q>> handler) {
+    private void start(ServerCall.Listener<Q> listener) {
       try {
-        ServerCall.Listener<Q> listener = handler.get();
-        try {
-          while (!events.isEmpty()) {
-            events.remove().accept(listener);
-          }
-        } finally {
-          delegate = listener;
+        while (!events.isEmpty()) {
+          events.remove().accept(listener);
         }
-      } catch (RuntimeException e) {
-        LOG.error("request failed with an internal error", e);
-        call.close(Status.fromThrowable(e), new Metadata());
+      } finally {
+        delegate = listener;
       }
     }
 

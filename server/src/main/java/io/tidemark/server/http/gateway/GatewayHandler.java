@@ -19,12 +19,15 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Everything under {@code /v3/}, and under the older {@code /v3beta/}; and what the console asks,
  * under {@code /console/api/}. Any event loop.
  */
 public final class GatewayHandler implements HttpHandler {
+  private static final Logger LOG = LoggerFactory.getLogger(GatewayHandler.class);
   private static final GatewayRoutes ETCD_ROUTES = GatewayRoutes.etcdRoutes();
   private static final Map<String, GatewayRoutes> ROUTES_BY_PREFIX =
       Map.of(
@@ -73,9 +76,9 @@ public final class GatewayHandler implements HttpHandler {
             WebSocketHandshake.callHeaders(upgrade.headers()),
             ByteString.EMPTY,
             upgrade.context());
+    Executor eventLoop = CallAttributes.eventLoop(upgrade.context().attributes());
     var unused =
         call(post, socket)
-            .exceptionally(failure -> JsonErrors.unaryError(Status.INTERNAL))
             .thenAcceptAsync(
                 response -> {
                   StreamingBody lines = response.streamingBody();
@@ -86,7 +89,13 @@ public final class GatewayHandler implements HttpHandler {
                     socket.end();
                   }
                 },
-                CallAttributes.eventLoop(upgrade.context().attributes()));
+                eventLoop)
+            .exceptionally(
+                failure -> {
+                  LOG.warn("HTTP request failed", failure);
+                  eventLoop.execute(socket::end);
+                  return null;
+                });
   }
 
   private CompletionStage<ServerHttpResponse> call(
