@@ -166,7 +166,7 @@ final class MemberCore implements ApplyListener, RaftEventListener {
     String self = RatisNode.peerId(config.memberId());
     PeerRpcHandler peerHandler = new PeerRpcHandler(this);
     ReverseStreamRegistry reverseStreams =
-        new ReverseStreamRegistry(group, self, config.electionTimeout());
+        new ReverseStreamRegistry(group, self, this::isKnownMember, config.electionTimeout());
     this.node =
         new RatisNode(
             config,
@@ -442,6 +442,10 @@ final class MemberCore implements ApplyListener, RaftEventListener {
     proposer.tick();
     readIndexBatcher.tick();
     keepAliveBatcher.tick();
+  }
+
+  private boolean isKnownMember(String peerId) {
+    return node.addressBook().contains(peerId);
   }
 
   private void maintainReverseStreams() {

@@ -12,6 +12,8 @@ import io.tidemark.raftcore.peer.SubmitResult;
 import io.tidemark.statemachine.command.EntryFormatException;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -24,9 +26,13 @@ final class PeerRpcHandler implements PeerHandler {
   /** A member that joins should hear of its own addition, but a lost quorum mustn't keep it. */
   private static final long LINEARIZABLE_WAIT_SECONDS = 2;
 
+  /** Any client may call Describe. Requests beyond this number fail at once. */
+  private static final int MAX_PENDING_DESCRIBES = 1024;
+
   private static final Logger LOG = LoggerFactory.getLogger(PeerRpcHandler.class);
 
   private final MemberCore core;
+  private final Semaphore describePermits = new Semaphore(MAX_PENDING_DESCRIBES);
 
   PeerRpcHandler(MemberCore core) {
     this.core = core;
@@ -73,16 +79,24 @@ final class PeerRpcHandler implements PeerHandler {
 
   @Override
   public CompletableFuture<DescribeClusterResponse> describe(DescribeClusterRequest request) {
-    if (!request.linearizable()) {
-      return CompletableFuture.supplyAsync(
-          () -> core.membership.describe(request.memberId()), core.executors.completion);
+    if (!describePermits.tryAcquire()) {
+      return CompletableFuture.failedFuture(
+          new RejectedExecutionException("too many pending Describe requests"));
     }
-    CompletableFuture<Void> caughtUp = new CompletableFuture<>();
-    Futures.logFailure(core.readIndexBatcher.readBarrier().thenRun(() -> caughtUp.complete(null)));
-    return caughtUp
-        .completeOnTimeout(null, LINEARIZABLE_WAIT_SECONDS, TimeUnit.SECONDS)
-        .thenApplyAsync(
-            any -> core.membership.describe(request.memberId()), core.executors.completion);
+    // Only half of the permits may wait for a read barrier; the rest is for the members' probes.
+    CompletableFuture<?> barrier =
+        request.linearizable() && describePermits.availablePermits() > MAX_PENDING_DESCRIBES / 2
+            ? core.readIndexBatcher.readBarrier()
+            : CompletableFuture.completedFuture(null);
+    CompletableFuture<DescribeClusterResponse> response =
+        barrier
+            .copy()
+            .completeOnTimeout(null, LINEARIZABLE_WAIT_SECONDS, TimeUnit.SECONDS)
+            .thenApplyAsync(
+                any -> core.membership.describe(request.memberId()), core.executors.completion);
+    Futures.whenComplete(
+        CompletableFuture.allOf(barrier, response), (any, failure) -> describePermits.release());
+    return response;
   }
 
   @Override

@@ -12,13 +12,17 @@ import java.util.concurrent.atomic.LongAdder;
  * the start. Without what HTTP/2 and TLS add. Thread-safe.
  */
 public final class PeerMetrics {
+  /** Bounds their memory. A peer opens three connections, so this is ample for any cluster. */
+  private static final int MAX_CONNECTIONS = 128;
+
   private final Map<String, Peer> peers = new ConcurrentHashMap<>();
   private final LongAdder lateHeartbeats = new LongAdder();
   private final BucketHistogram snapshotFsyncSeconds = BucketHistogram.exponential(0.001, 2, 14);
   private final BucketHistogram snapshotSaveSeconds = BucketHistogram.exponential(0.1, 2, 10);
 
   private final ConnectionQuota connections =
-      new ConnectionQuota("peer", FileDescriptorLimits.ofProcess().peerConnections());
+      new ConnectionQuota(
+          "peer", Math.min(MAX_CONNECTIONS, FileDescriptorLimits.ofProcess().peerConnections()));
 
   /** The quota of the connections that the peer port accepts. */
   public ConnectionQuota connectionQuota() {

@@ -28,7 +28,7 @@ public interface PeerHandler {
   /** What this member says of itself. Never completes exceptionally. */
   CompletableFuture<MemberFigures> memberStats();
 
-  /** What this member says of its cluster. Never completes exceptionally. */
+  /** What this member says of its cluster; exceptional when too many requests are pending. */
   CompletableFuture<DescribeClusterResponse> describe(DescribeClusterRequest request);
 
   /** Whether a member's Raft messages are refused: it was removed and nobody counts on it. */

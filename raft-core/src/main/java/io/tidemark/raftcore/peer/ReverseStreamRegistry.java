@@ -9,6 +9,7 @@ import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Predicate;
 import org.apache.ratis.thirdparty.io.grpc.ServerServiceDefinition;
 import org.apache.ratis.thirdparty.io.grpc.Status;
 import org.apache.ratis.thirdparty.io.grpc.stub.ServerCallStreamObserver;
@@ -25,8 +26,9 @@ import org.jspecify.annotations.Nullable;
  * election. {@link ReverseStreamDialer} is the other end. Each method has its own stream, so a read
  * or a keep-alive never queues behind a large proposal.
  *
- * <p>Bound: a stream holds the requests that their callers have in flight. Policy: it is closed if
- * a request times out while the transport takes no data. Thread-safe; never blocks.
+ * <p>Bound: one stream for each known member and method, which holds the requests that their
+ * callers have in flight. Policy: it is closed if a request times out while the transport takes no
+ * data. Thread-safe; never blocks.
  */
 public final class ReverseStreamRegistry {
   /** A stream whose pings stop for so many election timeouts is presumed dead. */
@@ -34,6 +36,7 @@ public final class ReverseStreamRegistry {
 
   private final PeerRpcMethods methods;
   private final String self;
+  private final Predicate<String> isKnownMember;
   private final long idleTimeoutNanos;
   private final Map<Key, Stream> streams = new ConcurrentHashMap<>();
 
@@ -45,10 +48,13 @@ public final class ReverseStreamRegistry {
    * No streams yet.
    *
    * @param self this member's peer id
+   * @param isKnownMember whether a peer id may register streams; must not block
    */
-  public ReverseStreamRegistry(UUID group, String self, Duration electionTimeout) {
+  public ReverseStreamRegistry(
+      UUID group, String self, Predicate<String> isKnownMember, Duration electionTimeout) {
     this.methods = new PeerRpcMethods(group);
     this.self = self;
+    this.isKnownMember = isKnownMember;
     this.idleTimeoutNanos = electionTimeout.multipliedBy(IDLE_ELECTION_TIMEOUTS).toNanos();
   }
 
@@ -135,6 +141,11 @@ public final class ReverseStreamRegistry {
         close(Status.FAILED_PRECONDITION.withDescription("this is member " + self));
         return;
       }
+      if (!isKnownMember.test(sender)) {
+        // A member that was just added tries again until this one has applied the change.
+        close(Status.FAILED_PRECONDITION.withDescription("the sender is not a known member"));
+        return;
+      }
       lastPingNanos = System.nanoTime();
       Stream previous;
       synchronized (this) {
@@ -173,7 +184,7 @@ public final class ReverseStreamRegistry {
           return;
         }
         closed = true;
-        streams.values().remove(this);
+        streams.values().removeIf(stream -> stream == this);
         lost = List.copyOf(inFlight.values());
         inFlight.clear();
         out.onError(status.asRuntimeException());

@@ -10,11 +10,12 @@ import io.tidemark.raftcore.ratis.election.VoteFsyncInterceptor;
 import io.tidemark.raftcore.ratis.election.VoteLogInterceptor;
 import io.tidemark.raftcore.ratis.replication.DurableMatchIndexInterceptor;
 import io.tidemark.raftcore.ratis.rpc.PeerTrafficInterceptor;
-import io.tidemark.raftcore.ratis.rpc.RecipientInterceptor;
+import io.tidemark.raftcore.ratis.rpc.RaftHeaderInterceptor;
 import io.tidemark.raftcore.ratis.rpc.TermFenceInterceptor;
 import io.tidemark.raftcore.ratis.snapshot.SnapshotMetricsInterceptor;
 import io.tidemark.raftcore.ratis.snapshot.SnapshotReceiver;
 import io.tidemark.raftcore.ratis.transport.InlineCallExecutorSupplier;
+import io.tidemark.raftcore.ratis.transport.PeerAddressBook;
 import io.tidemark.raftcore.ratis.transport.PeerConnectionLimiter;
 import io.tidemark.raftcore.ratis.transport.PeerTransport;
 import io.tidemark.raftcore.ratis.workaround.CommitNotificationInterceptor;
@@ -24,6 +25,7 @@ import java.net.SocketAddress;
 import java.net.URI;
 import java.util.EnumSet;
 import java.util.List;
+import java.util.UUID;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.TimeUnit;
@@ -55,10 +57,10 @@ final class PeerServer implements GrpcServices.Customizer, AutoCloseable {
 
   private final List<URI> urls;
   private final boolean unix;
-  private final PeerTransport transport;
+  private final PeerConnectionLimiter connectionLimiter;
   private final PeerMetrics peerMetrics;
   private final RemovedMemberInterceptor removedMembers;
-  private final RecipientInterceptor recipient;
+  private final RaftHeaderInterceptor headerValidator;
   private final PreVoteThrottle preVoteThrottle;
   private final SnapshotReceiver snapshotReceiver;
   private final VoteFsyncInterceptor voteFsync;
@@ -66,8 +68,7 @@ final class PeerServer implements GrpcServices.Customizer, AutoCloseable {
       new CommitNotificationInterceptor();
   private final DurableMatchIndexInterceptor durableMatchIndex = new DurableMatchIndexInterceptor();
   private final TermFenceInterceptor termFence = new TermFenceInterceptor();
-  private final EventLoopGroup bossGroup;
-  private final EventLoopGroup workerGroup;
+  private final EventLoopGroup eventLoop;
   private final ExecutorService blockingExecutor;
   private volatile List<ServerServiceDefinition> services = List.of();
   private volatile LongPredicate isFollowerInTerm = term -> false;
@@ -78,19 +79,22 @@ final class PeerServer implements GrpcServices.Customizer, AutoCloseable {
       SnapshotReceiver snapshotReceiver,
       VoteFsyncInterceptor voteFsync,
       PeerTransport transport,
+      PeerAddressBook addressBook,
       PeerMetrics peerMetrics,
       LongPredicate removedMembers) {
     this.urls = config.listenPeerUrls();
     this.unix = config.listensOnUnixSockets();
-    this.transport = transport;
+    UUID group = RatisNode.group(config.clusterId());
+    this.connectionLimiter =
+        new PeerConnectionLimiter(
+            transport.serverNegotiator(), peerMetrics.connectionQuota(), group);
     this.peerMetrics = peerMetrics;
     this.removedMembers = new RemovedMemberInterceptor(id, removedMembers);
-    this.recipient = new RecipientInterceptor(id);
+    this.headerValidator = new RaftHeaderInterceptor(group, id, addressBook::contains);
     this.preVoteThrottle = new PreVoteThrottle(config.electionTimeout());
     this.snapshotReceiver = snapshotReceiver;
     this.voteFsync = voteFsync;
-    this.bossGroup = NettyUtils.newEventLoopGroup("tidemark-" + id + "-peer-accept", 1, true);
-    this.workerGroup = NettyUtils.newEventLoopGroup("tidemark-" + id + "-peer-io", 1, true);
+    this.eventLoop = NettyUtils.newEventLoopGroup("tidemark-" + id + "-peer-io", 1, true);
     this.blockingExecutor = InlineCallExecutorSupplier.newCachedPool("tidemark-" + id + "-peer");
   }
 
@@ -104,9 +108,9 @@ final class PeerServer implements GrpcServices.Customizer, AutoCloseable {
     return unix;
   }
 
-  /** The one thread that reads and writes all calls that come. */
+  /** The one thread that accepts, reads and writes all incoming connections. */
   Executor eventLoop() {
-    return workerGroup;
+    return eventLoop;
   }
 
   /** The division whose calls these are has started. */
@@ -140,10 +144,9 @@ final class PeerServer implements GrpcServices.Customizer, AutoCloseable {
     InlineCallExecutorSupplier inlineCalls =
         new InlineCallExecutorSupplier(term -> isFollowerInTerm.test(term), blockingExecutor);
     builder.executor(blockingExecutor).callExecutor(inlineCalls);
-    // The last one comes first: what is refused was received all the same.
+    // The last interceptor runs first. The others may keep state for each sender that it admits.
     return withEventLoops(
-        transport
-            .configureTls(builder)
+        builder
             .intercept(durableMatchIndex)
             .intercept(commitNotifications)
             .intercept(inlineCalls)
@@ -154,16 +157,15 @@ final class PeerServer implements GrpcServices.Customizer, AutoCloseable {
             .intercept(new VoteLogInterceptor())
             .intercept(new SnapshotMetricsInterceptor(peerMetrics))
             .intercept(removedMembers)
-            .intercept(recipient)
-            .intercept(new PeerTrafficInterceptor(peerMetrics)),
+            .intercept(new PeerTrafficInterceptor(peerMetrics))
+            .intercept(headerValidator),
         unix);
   }
 
   /** Ends the threads soon: Ratis has closed its servers, but late calls may still finish. */
   @Override
   public void close() {
-    var unused = bossGroup.shutdownGracefully(200, 2000, TimeUnit.MILLISECONDS);
-    var unused2 = workerGroup.shutdownGracefully(200, 2000, TimeUnit.MILLISECONDS);
+    var unused = eventLoop.shutdownGracefully(200, 2000, TimeUnit.MILLISECONDS);
     blockingExecutor.shutdown();
   }
 
@@ -192,21 +194,16 @@ final class PeerServer implements GrpcServices.Customizer, AutoCloseable {
   }
 
   private ServerChannel newTcpListener() {
-    return bossGroup instanceof EpollEventLoopGroup
+    return eventLoop instanceof EpollEventLoopGroup
         ? new EpollServerSocketChannel()
         : new NioServerSocketChannel();
   }
 
-  private ServerChannel newListener(boolean unixSocket) {
-    ServerChannel listener = unixSocket ? new EpollServerDomainSocketChannel() : newTcpListener();
-    listener.pipeline().addFirst(new PeerConnectionLimiter(peerMetrics.connectionQuota()));
-    return listener;
-  }
-
   private NettyServerBuilder withEventLoops(NettyServerBuilder builder, boolean unixSocket) {
     return builder
-        .channelFactory(() -> newListener(unixSocket))
-        .bossEventLoopGroup(bossGroup)
-        .workerEventLoopGroup(workerGroup);
+        .channelFactory(unixSocket ? EpollServerDomainSocketChannel::new : this::newTcpListener)
+        .protocolNegotiator(connectionLimiter)
+        .bossEventLoopGroup(eventLoop)
+        .workerEventLoopGroup(eventLoop);
   }
 }

@@ -156,6 +156,7 @@ public final class RatisNode implements LeaderLog {
         new VoteFsyncInterceptor(
             groupDirectory.resolve(RaftStorageDirectory.CURRENT_DIR_NAME), events);
     stateMachine.beforeEachLeaderChange(voteFsync::fsync);
+    this.addressBook = new PeerAddressBook(id, addressMapper);
     this.peerServer =
         new PeerServer(
             id,
@@ -163,13 +164,13 @@ public final class RatisNode implements LeaderLog {
             snapshotReceiver,
             voteFsync,
             transport,
+            addressBook,
             peerMetrics,
             peerHandler::rejectsMessagesFrom);
     peerServer.setServices(
         PeerService.define(groupUuid, peerHandler),
         PeerService.defineClusterService(peerHandler),
         reverseStreams.service());
-    this.addressBook = new PeerAddressBook(id, addressMapper);
     for (PeerInfo initialMember : config.initialMembers()) {
       addressBook.put(peerId(initialMember.id()), initialMember.peerUrls());
     }

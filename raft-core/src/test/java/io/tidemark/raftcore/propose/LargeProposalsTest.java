@@ -129,7 +129,10 @@ class LargeProposalsTest {
               RatisNode.group(config.clusterId()),
               any -> NettyChannelBuilder.forAddress("127.0.0.1", port).usePlaintext().build(),
               new ReverseStreamRegistry(
-                  RatisNode.group(config.clusterId()), "test", TestCluster.ELECTION_TIMEOUT),
+                  RatisNode.group(config.clusterId()),
+                  "test",
+                  sender -> false,
+                  TestCluster.ELECTION_TIMEOUT),
               new PeerMetrics())) {
         for (ByteString entry : invalid) {
           assertEquals(

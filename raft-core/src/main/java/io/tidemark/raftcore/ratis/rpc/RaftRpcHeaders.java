@@ -3,6 +3,7 @@ package io.tidemark.raftcore.ratis.rpc;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto;
 import org.apache.ratis.proto.RaftProtos.RaftRpcRequestProto;
+import org.apache.ratis.proto.RaftProtos.ReadIndexRequestProto;
 import org.apache.ratis.proto.RaftProtos.RequestVoteRequestProto;
 import org.apache.ratis.proto.RaftProtos.StartLeaderElectionRequestProto;
 import org.jspecify.annotations.Nullable;
@@ -17,18 +18,16 @@ public final class RaftRpcHeaders {
     return header == null ? null : header.getRequestorId().toStringUtf8();
   }
 
-  /** The Ratis id of the member that the message is addressed to; null as for {@link #senderOf}. */
-  static @Nullable String recipientOf(@Nullable Object message) {
-    RaftRpcRequestProto header = header(message);
-    return header == null ? null : header.getReplyId().toStringUtf8();
-  }
-
-  private static @Nullable RaftRpcRequestProto header(@Nullable Object message) {
+  /** The header of a request; null as for {@link #senderOf}. */
+  static @Nullable RaftRpcRequestProto header(@Nullable Object message) {
     if (message instanceof AppendEntriesRequestProto append) {
       return append.getServerRequest();
     }
     if (message instanceof RequestVoteRequestProto vote) {
       return vote.getServerRequest();
+    }
+    if (message instanceof ReadIndexRequestProto readIndex) {
+      return readIndex.getServerRequest();
     }
     if (message instanceof StartLeaderElectionRequestProto start) {
       return start.getServerRequest();

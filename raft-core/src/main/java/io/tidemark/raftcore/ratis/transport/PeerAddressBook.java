@@ -67,7 +67,8 @@ public final class PeerAddressBook implements AutoCloseable {
     return !known.isEmpty() && known.stream().allMatch(Urls::isUnix);
   }
 
-  boolean contains(String memberId) {
+  /** Whether this member knows the ID as that of a current or former member. */
+  public boolean contains(String memberId) {
     return urls.containsKey(memberId);
   }
 

@@ -1,27 +1,243 @@
 package io.tidemark.raftcore.ratis.transport;
 
 import io.tidemark.raftcore.metrics.ConnectionQuota;
+import java.net.InetSocketAddress;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashSet;
+import java.util.Map;
+import java.util.Set;
+import java.util.UUID;
+import org.apache.ratis.protocol.RaftGroupId;
+import org.apache.ratis.thirdparty.io.grpc.netty.GrpcHttp2ConnectionHandler;
+import org.apache.ratis.thirdparty.io.grpc.netty.InternalProtocolNegotiator.ProtocolNegotiator;
+import org.apache.ratis.thirdparty.io.netty.buffer.ByteBuf;
+import org.apache.ratis.thirdparty.io.netty.buffer.ByteBufUtil;
+import org.apache.ratis.thirdparty.io.netty.buffer.Unpooled;
 import org.apache.ratis.thirdparty.io.netty.channel.Channel;
+import org.apache.ratis.thirdparty.io.netty.channel.ChannelHandler;
 import org.apache.ratis.thirdparty.io.netty.channel.ChannelHandlerContext;
 import org.apache.ratis.thirdparty.io.netty.channel.ChannelInboundHandlerAdapter;
+import org.apache.ratis.thirdparty.io.netty.handler.codec.http2.Http2Exception;
+import org.apache.ratis.thirdparty.io.netty.handler.codec.http2.Http2FrameListenerDecorator;
+import org.apache.ratis.thirdparty.io.netty.handler.codec.http2.Http2Headers;
+import org.apache.ratis.thirdparty.io.netty.util.AsciiString;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
-/** Closes accepted peer connections beyond the quota. Thread: the listener's event loop. */
-public final class PeerConnectionLimiter extends ChannelInboundHandlerAdapter {
+/**
+ * Bounds what the connections to the peer port hold, so that other clients cannot displace members.
+ *
+ * <p>A connection is <em>unidentified</em> until it sends the ID of this Raft group. Members do so
+ * at once: the ID is in the service name of Tidemark's RPCs, and in the first field of Ratis's
+ * requests. This is not authentication; only client certificates provide that.
+ *
+ * <p>An unidentified connection is closed when it exceeds a small number of bytes or streams, or
+ * does not read its responses. A new connection is never rejected, because it may be a candidate's:
+ * when the quota is exhausted, another connection is evicted.
+ *
+ * <p>Thread: the peer port's event loop. It must also be the one that accepts, so that an evicted
+ * connection has released its file descriptor before the next one is accepted.
+ */
+public final class PeerConnectionLimiter implements ProtocolNegotiator {
+  private static final Logger LOG = LoggerFactory.getLogger(PeerConnectionLimiter.class);
+
+  /** Enough for a TLS handshake and the first HTTP/2 frames. */
+  private static final int MAX_UNIDENTIFIED_BYTES = 64 << 10;
+
+  /** Added for each frame, since gRPC keeps objects even for a frame of one byte. */
+  private static final int FRAME_OVERHEAD_BYTES = 128;
+
+  private static final int MAX_UNIDENTIFIED_STREAMS = 32;
+  private static final int MAX_STREAMS = 4096;
+
+  private final ProtocolNegotiator delegate;
   private final ConnectionQuota quota;
+  private final String groupName;
+  private final ByteBuf groupBytes;
+  private final Set<Connection> identified = new HashSet<>();
 
-  public PeerConnectionLimiter(ConnectionQuota quota) {
+  /** Oldest first. */
+  private final Set<Connection> unidentified = new LinkedHashSet<>();
+
+  /**
+   * Creates the limiter of one member.
+   *
+   * @param delegate negotiates TLS or plaintext
+   */
+  public PeerConnectionLimiter(ProtocolNegotiator delegate, ConnectionQuota quota, UUID group) {
+    this.delegate = delegate;
     this.quota = quota;
+    this.groupName = group.toString();
+    this.groupBytes =
+        Unpooled.wrappedBuffer(RaftGroupId.valueOf(group).toByteString().toByteArray());
   }
 
   @Override
-  public void channelRead(ChannelHandlerContext ctx, Object accepted) {
-    Channel connection = (Channel) accepted;
-    if (quota.tryAcquire()) {
-      var unused = connection.closeFuture().addListener(closed -> quota.release());
-      ctx.fireChannelRead(connection);
-    } else {
-      quota.recordRejection(connection.remoteAddress());
-      connection.unsafe().closeForcibly(); // it has no event loop yet
+  public AsciiString scheme() {
+    return delegate.scheme();
+  }
+
+  @Override
+  public ChannelHandler newHandler(GrpcHttp2ConnectionHandler grpc) {
+    return new ChannelInboundHandlerAdapter() {
+      @Override
+      public void handlerAdded(ChannelHandlerContext ctx) {
+        Connection connection = new Connection(ctx.channel());
+        grpc.decoder().frameListener(new FrameInspector(grpc, connection));
+        ctx.pipeline().addFirst(connection).replace(this, null, delegate.newHandler(grpc));
+        admit(connection);
+      }
+    };
+  }
+
+  @Override
+  public void close() {
+    delegate.close();
+  }
+
+  private void admit(Connection connection) {
+    while (!quota.tryAcquire()) {
+      Connection victim = selectVictim();
+      quota.recordRejection(victim.channel.remoteAddress());
+      victim.close();
+    }
+    unidentified.add(connection);
+    var unused = connection.channel.closeFuture().addListener(closed -> connection.release());
+  }
+
+  /**
+   * Selects the oldest unidentified connection of the host that has the most, so that a flood does
+   * not interrupt the handshake of a member on another host. Identified connections can be
+   * half-open leftovers, so they yield once they hold three quarters of the quota.
+   */
+  private Connection selectVictim() {
+    if (identified.size() > 3 * unidentified.size()) {
+      return Collections.min(identified, Comparator.comparingLong(c -> c.lastReadNanos));
+    }
+    Map<Object, Integer> perHost = new HashMap<>();
+    unidentified.forEach(c -> perHost.merge(c.host, 1, Integer::sum));
+    return Collections.max(unidentified, Comparator.comparing(c -> perHost.get(c.host)));
+  }
+
+  /** The first handler of a connection's pipeline; it sees the bytes before TLS does. */
+  private final class Connection extends ChannelInboundHandlerAdapter {
+    private final Channel channel;
+    private final Object host;
+    private boolean isIdentified;
+    private long receivedBytes;
+    private long lastReadNanos;
+
+    Connection(Channel channel) {
+      this.channel = channel;
+      this.host =
+          channel.remoteAddress() instanceof InetSocketAddress inet ? inet.getAddress() : "unix";
+    }
+
+    @Override
+    public void channelRead(ChannelHandlerContext ctx, Object message) {
+      int bytes = ((ByteBuf) message).readableBytes();
+      lastReadNanos = System.nanoTime();
+      ctx.fireChannelRead(message); // first, because these bytes may identify the connection
+      charge(bytes);
+    }
+
+    @Override
+    public void channelWritabilityChanged(ChannelHandlerContext ctx) {
+      if (!isIdentified && !channel.isWritable()) {
+        reject("the client does not read its responses");
+      }
+      ctx.fireChannelWritabilityChanged();
+    }
+
+    void identify() {
+      isIdentified = true;
+      if (unidentified.remove(this)) {
+        identified.add(this);
+      }
+    }
+
+    void charge(int bytes) {
+      receivedBytes += bytes;
+      if (!isIdentified && receivedBytes > MAX_UNIDENTIFIED_BYTES) {
+        reject("too much data without this cluster's ID");
+      }
+    }
+
+    void reject(String reason) {
+      if (channel.isOpen()) {
+        LOG.atWarn()
+            .addKeyValue("remote-addr", channel.remoteAddress())
+            .addKeyValue("error", reason)
+            .log("closed connection on peer endpoint; only members should connect to this port");
+        close();
+      }
+    }
+
+    /** Bypasses the pipeline, where HTTP/2 and TLS would wait for the client. */
+    void close() {
+      channel.unsafe().close(channel.voidPromise());
+      release();
+    }
+
+    void release() {
+      if (unidentified.remove(this) || identified.remove(this)) {
+        quota.release();
+      }
+    }
+  }
+
+  /** Drops the frames that were read together with the one that exceeded a limit. */
+  private final class FrameInspector extends Http2FrameListenerDecorator {
+    private final GrpcHttp2ConnectionHandler grpc;
+    private final Connection connection;
+
+    FrameInspector(GrpcHttp2ConnectionHandler grpc, Connection connection) {
+      super(grpc.decoder().frameListener());
+      this.grpc = grpc;
+      this.connection = connection;
+    }
+
+    /** Netty's decoder calls this overload for every HEADERS frame. */
+    @Override
+    public void onHeadersRead(
+        ChannelHandlerContext ctx,
+        int streamId,
+        Http2Headers headers,
+        int dependency,
+        short weight,
+        boolean exclusive,
+        int padding,
+        boolean endOfStream)
+        throws Http2Exception {
+      if (!connection.isIdentified && String.valueOf(headers.path()).contains(groupName)) {
+        connection.identify();
+      }
+      connection.charge(FRAME_OVERHEAD_BYTES);
+      int maxStreams = connection.isIdentified ? MAX_STREAMS : MAX_UNIDENTIFIED_STREAMS;
+      if (grpc.connection().numActiveStreams() > maxStreams) {
+        connection.reject("more than " + maxStreams + " concurrent streams");
+      }
+      if (ctx.channel().isOpen()) {
+        super.onHeadersRead(
+            ctx, streamId, headers, dependency, weight, exclusive, padding, endOfStream);
+      }
+    }
+
+    @Override
+    public int onDataRead(
+        ChannelHandlerContext ctx, int streamId, ByteBuf data, int padding, boolean endOfStream)
+        throws Http2Exception {
+      // A leader's first request can be megabytes long, so this cannot wait until it is parsed.
+      if (!connection.isIdentified && ByteBufUtil.indexOf(groupBytes, data) >= 0) {
+        connection.identify();
+      }
+      connection.charge(FRAME_OVERHEAD_BYTES);
+      return ctx.channel().isOpen()
+          ? super.onDataRead(ctx, streamId, data, padding, endOfStream)
+          : 0;
     }
   }
 }

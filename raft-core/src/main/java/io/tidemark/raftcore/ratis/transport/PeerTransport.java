@@ -15,8 +15,9 @@ import org.apache.ratis.grpc.GrpcTlsConfig;
 import org.apache.ratis.grpc.GrpcUtil;
 import org.apache.ratis.thirdparty.io.grpc.ManagedChannel;
 import org.apache.ratis.thirdparty.io.grpc.netty.GrpcSslContexts;
+import org.apache.ratis.thirdparty.io.grpc.netty.InternalProtocolNegotiator.ProtocolNegotiator;
+import org.apache.ratis.thirdparty.io.grpc.netty.InternalProtocolNegotiators;
 import org.apache.ratis.thirdparty.io.grpc.netty.NettyChannelBuilder;
-import org.apache.ratis.thirdparty.io.grpc.netty.NettyServerBuilder;
 import org.apache.ratis.thirdparty.io.netty.handler.ssl.ClientAuth;
 import org.apache.ratis.thirdparty.io.netty.handler.ssl.SslContext;
 import org.apache.ratis.thirdparty.io.netty.handler.ssl.SslContextBuilder;
@@ -71,11 +72,11 @@ public final class PeerTransport implements AutoCloseable {
     return tlsContexts == null ? null : tlsContexts.ratisConfig();
   }
 
-  /** Puts a server that is being built under TLS, if that is how members talk. */
-  public NettyServerBuilder configureTls(NettyServerBuilder builder) {
+  /** Negotiates TLS or plaintext on incoming connections. */
+  public ProtocolNegotiator serverNegotiator() {
     return tlsContexts == null
-        ? builder
-        : builder.protocolNegotiator(new PeerTlsNegotiator(tlsContexts.serverContext()));
+        ? InternalProtocolNegotiators.serverPlaintext()
+        : new PeerTlsNegotiator(tlsContexts.serverContext());
   }
 
   @Override
