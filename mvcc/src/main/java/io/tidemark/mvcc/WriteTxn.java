@@ -163,8 +163,9 @@ public final class WriteTxn implements AutoCloseable {
     try (KeyValueCursor cursor = keys.cursor(range, KeyOverlay.LATEST)) {
       while (cursor.next()) {
         ByteString key = UnsafeByteOperations.unsafeWrap(cursor.key);
-        deleted.accept(cursor.toVersion().toKeyValue(key));
-        if (canDefer(key) && !putLater.test(key)) {
+        KeyValue kv = cursor.toVersion().toKeyValue(key);
+        deleted.accept(kv);
+        if (isFull() && kv.getModRevision() <= baseState.revision() && !putLater.test(key)) {
           deleter.defer(key);
         } else {
           deleter.delete(key, keys.chain(key, cursor));
@@ -188,7 +189,7 @@ public final class WriteTxn implements AutoCloseable {
     allAttachedKeysMatch(
         lease,
         key -> {
-          if (canDefer(key)) {
+          if (isFull() && !keys.isChanged(key)) {
             deleter.defer(key);
           } else {
             deleter.delete(key, keys.chain(key));
@@ -294,8 +295,8 @@ public final class WriteTxn implements AutoCloseable {
     }
     TxnBatchWriter writer = store.newBatchWriter();
     writer.writeEvents(finishedEvents);
-    writer.writeLatestVersions(keys.changed());
-    writer.writeCounts(store.bucketWriter(), keys.changed());
+    writer.writeLatestVersions(keys.changed().entrySet());
+    writer.writeCounts(store.bucketWriter(), keys.changed().entrySet());
     tables.writeTo(writer);
     deferred.forEach(writer::writeDeferredDeletion);
     StoreState newState =
@@ -315,10 +316,6 @@ public final class WriteTxn implements AutoCloseable {
   public void close() {
     done = true;
     store.discard(this);
-  }
-
-  private boolean canDefer(ByteString key) {
-    return isFull() && !keys.isChanged(key);
   }
 
   private void recordDeletion(ByteString key, VersionChain chain) {

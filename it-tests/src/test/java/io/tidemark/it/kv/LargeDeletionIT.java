@@ -5,8 +5,10 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
 import io.grpc.Metadata;
+import io.grpc.StatusRuntimeException;
 import io.grpc.stub.MetadataUtils;
 import io.grpc.stub.StreamObserver;
+import io.tidemark.api.errors.EtcdError;
 import io.tidemark.api.etcdserverpb.DeleteRangeRequest;
 import io.tidemark.api.etcdserverpb.DeleteRangeResponse;
 import io.tidemark.api.etcdserverpb.KVGrpc;
@@ -54,11 +56,11 @@ class LargeDeletionIT {
 
   @RegisterExtension final ClustersExtension clusters = ClustersExtension.perTest();
 
-  /** 240 MB of values. */
+  /** 60 MB of values, which with their copies are more than a watch may load at once. */
   @Tag("kv")
   @Test
-  void deletesMoreThanFitsIntoTheHeap() throws Exception {
-    deletesInOneRevision(Deletion.RANGE, 20_000, 12_000);
+  void defersDeletionAndStreamsItsEvents() throws Exception {
+    deletesInOneRevision(Deletion.RANGE, 5_000, 12_000);
   }
 
   /** The responses with previous values are just below their limit of 64 MiB. */
@@ -79,7 +81,9 @@ class LargeDeletionIT {
                 .start(
                     spec ->
                         spec.withEnvironment(
-                            Map.of("TIDEMARK_JVM_FLAGS", MemberProcess.JVM_FLAGS + " -Xmx192m"))));
+                            Map.of(
+                                "TIDEMARK_JVM_FLAGS",
+                                (keys < 100_000 ? MemberProcess.JVM_FLAGS : "") + " -Xmx192m"))));
     MemberClient client = cluster.client(0).withTimeout(TIMEOUT);
     long revision =
         load(client, deletion == Deletion.LEASE_REVOKE ? LEASE : 0, keys, valueBytes) + 1;
@@ -99,22 +103,13 @@ class LargeDeletionIT {
             watch(client, request, goClient),
             watch(client, request, new Metadata()));
 
-    if (deletion == Deletion.LEASE_REVOKE) {
-      LeaseGrpc.newBlockingStub(client.channel())
-          .leaseRevoke(LeaseRevokeRequest.newBuilder().setID(LEASE).build());
-    } else {
-      boolean prevKv = deletion == Deletion.RANGE_WITH_PREV_KV;
-      DeleteRangeResponse response =
-          KVGrpc.newBlockingStub(client.channel())
-              .withMaxInboundMessageSize(Integer.MAX_VALUE)
-              .deleteRange(
-                  DeleteRangeRequest.newBuilder()
-                      .setKey(PREFIX)
-                      .setRangeEnd(PREFIX_END)
-                      .setPrevKv(prevKv)
-                      .build());
-      assertEquals(keys, response.getDeleted());
-      assertEquals(prevKv ? keys : 0, response.getPrevKvsCount());
+    try {
+      delete(client, deletion, keys);
+    } catch (StatusRuntimeException e) {
+      // As in etcd, a million keys can outlast the request timeout. The outcome is checked below.
+      if (keys < 500_000 || !EtcdError.TIMEOUT.message().equals(e.getStatus().getDescription())) {
+        throw e;
+      }
     }
 
     String delivered = keys + " deletions with " + (long) keys * valueBytes + " bytes";
@@ -129,6 +124,23 @@ class LargeDeletionIT {
     assertEquals(keys, count(client, revision - 1));
     assertEquals(0, count(client, revision));
     assertEquals(revision + 1, client.put("after", "").orThrow().getHeader().getRevision());
+  }
+
+  private static void delete(MemberClient client, Deletion deletion, int keys) {
+    if (deletion == Deletion.LEASE_REVOKE) {
+      LeaseGrpc.newBlockingStub(client.channel())
+          .leaseRevoke(LeaseRevokeRequest.newBuilder().setID(LEASE).build());
+      return;
+    }
+    boolean prevKv = deletion == Deletion.RANGE_WITH_PREV_KV;
+    DeleteRangeRequest.Builder request =
+        DeleteRangeRequest.newBuilder().setKey(PREFIX).setRangeEnd(PREFIX_END).setPrevKv(prevKv);
+    DeleteRangeResponse response =
+        KVGrpc.newBlockingStub(client.channel())
+            .withMaxInboundMessageSize(Integer.MAX_VALUE)
+            .deleteRange(request.build());
+    assertEquals(keys, response.getDeleted());
+    assertEquals(prevKv ? keys : 0, response.getPrevKvsCount());
   }
 
   private static long count(MemberClient client, long revision) {

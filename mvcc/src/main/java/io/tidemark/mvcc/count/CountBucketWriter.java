@@ -10,7 +10,6 @@ import io.tidemark.mvcc.schema.ColumnFamily;
 import io.tidemark.mvcc.schema.CountIndexConfig;
 import io.tidemark.mvcc.schema.VersionChain;
 import java.util.Map;
-import java.util.NavigableMap;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -35,12 +34,13 @@ public final class CountBucketWriter {
     this.groups = new CountSpanCache(backend, CountKeyCodec.GROUP);
   }
 
-  /** Adds the rows that go with the keys an entry made or removed. */
-  public void update(NavigableMap<ByteString, VersionChain> changed, SerializedWriteBatch batch) {
+  /** Adds the rows that go with the keys an entry made or removed, given in ascending order. */
+  public void update(
+      Iterable<Map.Entry<ByteString, VersionChain>> changed, SerializedWriteBatch batch) {
     buckets.clearIfFull();
     groups.clearIfFull();
     Updater updater = new Updater(batch);
-    for (Map.Entry<ByteString, VersionChain> entry : changed.entrySet()) {
+    for (Map.Entry<ByteString, VersionChain> entry : changed) {
       VersionChain chain = entry.getValue();
       int delta = (chain.newest() == null ? 0 : 1) - (chain.base() == null ? 0 : 1);
       if (delta != 0) {

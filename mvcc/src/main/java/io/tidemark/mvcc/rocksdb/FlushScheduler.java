@@ -86,14 +86,21 @@ public final class FlushScheduler implements AutoCloseable {
     flush(backend::flushAllowingStall);
   }
 
-  /** Backpressure for a bulk writer: blocks on a flush if the background flushes are behind. */
+  /** Backpressure for a bulk writer: blocks while the flushes are behind. */
   public void flushIfBehind() {
     synchronized (lock) {
+      try {
+        while (isBehind() && flushingBytes > 0) {
+          lock.wait();
+        }
+      } catch (InterruptedException e) {
+        Thread.currentThread().interrupt();
+      }
       if (!isBehind()) {
         return;
       }
     }
-    flush();
+    flush(); // The background thread has not started, or has failed.
   }
 
   private void flush(Runnable flushAction) {
@@ -109,6 +116,7 @@ public final class FlushScheduler implements AutoCloseable {
     } finally {
       synchronized (lock) {
         flushingBytes -= claimedBytes;
+        lock.notifyAll();
       }
     }
   }

@@ -3,7 +3,6 @@ package io.tidemark.mvcc.txn;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
 import io.tidemark.mvcc.count.CountBucketWriter;
-import io.tidemark.mvcc.model.KeyComparator;
 import io.tidemark.mvcc.model.LeaseAttachments;
 import io.tidemark.mvcc.model.StorageException;
 import io.tidemark.mvcc.model.SystemTable;
@@ -17,8 +16,7 @@ import io.tidemark.mvcc.schema.VersionChain;
 import io.tidemark.mvcc.schema.VersionedValue;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.NavigableMap;
-import java.util.TreeMap;
+import java.util.Map;
 import java.util.function.LongConsumer;
 
 /**
@@ -71,8 +69,7 @@ public final class DeferredDeletionRunner {
         deletion = DeferredDeletion.decode(from, rows.value());
       }
       TxnBatchWriter writer = new TxnBatchWriter(backend, batch);
-      NavigableMap<ByteString, VersionChain> deleted =
-          deleteNextKeys(deletion, state.revision(), writer);
+      deleteNextKeys(deletion, state.revision(), writer);
       state =
           new StoreState(
               state.term(),
@@ -81,13 +78,11 @@ public final class DeferredDeletionRunner {
               state.compactRevision(),
               state.writtenBytes() + writer.addedBytes());
       onBatchWritten.accept(writer.write(state));
-      recentWrites.update(deleted);
     }
   }
 
-  private NavigableMap<ByteString, VersionChain> deleteNextKeys(
-      DeferredDeletion deletion, long revision, TxnBatchWriter writer) {
-    NavigableMap<ByteString, VersionChain> deleted = new TreeMap<>(KeyComparator::compare);
+  private void deleteNextKeys(DeferredDeletion deletion, long revision, TxnBatchWriter writer) {
+    List<Map.Entry<ByteString, VersionChain>> deleted = new ArrayList<>();
     List<WriteEvent> events = new ArrayList<>();
     boolean byLease = deletion.lease() != 0;
     long bytes = 0;
@@ -110,7 +105,8 @@ public final class DeferredDeletionRunner {
             VersionedValue.newTombstone(revision, deletion.sub() + events.size());
         VersionChain chain = new VersionChain(old);
         chain.add(tombstone);
-        deleted.put(key, chain);
+        deleted.add(Map.entry(key, chain));
+        recentWrites.update(key, null);
         WriteEvent event = new WriteEvent(key, tombstone, old, true);
         events.add(event);
         bytes += event.supersededBytes();
@@ -119,16 +115,15 @@ public final class DeferredDeletionRunner {
         }
       }
     }
-    writer.writeEvents(events);
+    writer.writeSortedDeletions(events);
     writer.writeLatestVersions(deleted);
     writer.writeCounts(bucketWriter, deleted);
     writer.writeDeferredDeletion(
         new DeferredDeletion(
-            deleted.lastKey(),
+            events.get(events.size() - 1).key(),
             deletion.lease(),
             deletion.sub() + events.size(),
             deletion.count() - events.size()));
-    return deleted;
   }
 
   private RowIterator openKeys(DeferredDeletion deletion) {

@@ -79,7 +79,7 @@ public final class RecentWriteCache {
     changed.forEach((key, chain) -> update(key, chain.newest()));
   }
 
-  private void update(ByteString key, @Nullable VersionedValue newest) {
+  void update(ByteString key, @Nullable VersionedValue newest) {
     int slot = slotOf(key);
     if (slot != NONE) {
       if (newest != null && overwrite(positions[slot], key, newest)) {

@@ -2,6 +2,7 @@ package io.tidemark.mvcc.txn;
 
 import com.google.protobuf.ByteString;
 import io.tidemark.mvcc.count.CountBucketWriter;
+import io.tidemark.mvcc.count.CountRollupRowWriter;
 import io.tidemark.mvcc.count.KeyCountDeltas;
 import io.tidemark.mvcc.model.StorageException;
 import io.tidemark.mvcc.rocksdb.OffHeapWriteBatch;
@@ -16,7 +17,7 @@ import io.tidemark.mvcc.schema.VersionChain;
 import io.tidemark.mvcc.schema.VersionedValue;
 import java.util.List;
 import java.util.Map;
-import java.util.NavigableMap;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /** Turns what an entry did into rows of one write batch, and accounts for their size. */
@@ -86,8 +87,21 @@ public final class TxnBatchWriter {
     deltas.finish();
   }
 
-  public void writeLatestVersions(Map<ByteString, VersionChain> changed) {
-    for (Map.Entry<ByteString, VersionChain> entry : changed.entrySet()) {
+  /** Like {@link #writeEvents} for deletions of distinct stored keys, which are already sorted. */
+  void writeSortedDeletions(List<WriteEvent> deletions) {
+    CountRollupRowWriter counts =
+        new CountRollupRowWriter(0, (key, row) -> batch.put(countId, key, row));
+    for (WriteEvent event : deletions) {
+      long revision = event.version().modRevision();
+      counts.add(revision, event.key().toByteArray(), -1);
+      putHistRow(event.key(), Objects.requireNonNull(event.previous()), revision);
+      putRevRow(event);
+    }
+    counts.finish();
+  }
+
+  public void writeLatestVersions(Iterable<Map.Entry<ByteString, VersionChain>> changed) {
+    for (Map.Entry<ByteString, VersionChain> entry : changed) {
       ByteString key = entry.getKey();
       VersionedValue base = entry.getValue().base();
       VersionedValue newest = entry.getValue().newest();
@@ -108,9 +122,9 @@ public final class TxnBatchWriter {
     }
   }
 
-  /** The numbers of keys after the entry. */
+  /** The numbers of keys after the entry; {@code changed} is in ascending key order. */
   public void writeCounts(
-      CountBucketWriter buckets, NavigableMap<ByteString, VersionChain> changed) {
+      CountBucketWriter buckets, Iterable<Map.Entry<ByteString, VersionChain>> changed) {
     buckets.update(changed, batch);
   }
 

@@ -15,6 +15,7 @@ import io.tidemark.statemachine.kv.TxnPlan;
 import io.tidemark.statemachine.lease.LeaseTxn;
 import java.util.List;
 import java.util.Set;
+import java.util.SortedSet;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
@@ -31,7 +32,7 @@ final class KvApplier implements TxnPlan.Step.Visitor<ByteString> {
   private @Nullable TxnPlan running;
 
   /** The keys that it puts; only a large deletion needs them. */
-  private @Nullable Set<ByteString> putKeys;
+  private @Nullable SortedSet<ByteString> putKeys;
 
   KvApplier(WriteTxn txn, KvView kvView, LeaseTxn leases) {
     this.txn = txn;
