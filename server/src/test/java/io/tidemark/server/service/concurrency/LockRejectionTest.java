@@ -48,10 +48,29 @@ final class LockRejectionTest {
 
   private void assertRejected(EtcdError error, Executable call) {
     long index = server.member.raft().status().appliedIndex();
+    assertError(error, call);
+    assertEquals(index, server.member.raft().status().appliedIndex());
+  }
+
+  private static void assertError(EtcdError error, Executable call) {
     Status status = assertThrows(StatusRuntimeException.class, call).getStatus();
     assertEquals(Status.Code.UNKNOWN, status.getCode(), status::toString);
     assertEquals(error.message(), status.getDescription());
-    assertEquals(index, server.member.raft().status().appliedIndex());
+  }
+
+  /** Without leases, nothing else is appended to the log. */
+  @Test
+  void rejectsInvalidatedToken() {
+    server.enableAuth();
+    Channel old = server.asRoot("r");
+    var changed =
+        AuthGrpc.newBlockingStub(old)
+            .userChangePassword(
+                AuthUserChangePasswordRequest.newBuilder()
+                    .setName("root")
+                    .setPassword("s")
+                    .build());
+    assertRejected(EtcdError.INVALID_AUTH_TOKEN, () -> LockGrpc.newBlockingStub(old).lock(lock(1)));
   }
 
   private static LockRequest lock(int nameBytes) {
@@ -111,7 +130,8 @@ final class LockRejectionTest {
                     .setName("root")
                     .setPassword("s")
                     .build());
-    assertRejected(EtcdError.INVALID_AUTH_TOKEN, () -> owner.lock(lock(1)));
+    // The applied index says nothing here: the lease clock and the waiter's cleanup advance it.
+    assertError(EtcdError.INVALID_AUTH_TOKEN, () -> owner.lock(lock(1)));
     waiting.cancel(true); // unless it has ended for its token
     LockGrpc.LockBlockingStub next = LockGrpc.newBlockingStub(server.asRoot("s"));
     var unlocked = next.unlock(UnlockRequest.newBuilder().setKey(held).build());
