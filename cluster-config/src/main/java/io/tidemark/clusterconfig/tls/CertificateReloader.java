@@ -47,7 +47,7 @@ public final class CertificateReloader implements AutoCloseable {
   /** The contents of the files at the last successful load. Thread: the poller. */
   private List<ByteBuffer> loadedContents;
 
-  /** Why the last poll failed, so that a lasting cause is reported once. Thread: the poller. */
+  /** Why the last poll failed, so that a persistent cause is reported once. Thread: the poller. */
   private @Nullable String lastFailure;
 
   /**

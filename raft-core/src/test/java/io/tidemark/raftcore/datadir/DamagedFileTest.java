@@ -88,7 +88,9 @@ final class DamagedFileTest {
   Stream<DynamicTest> filesOfTheLog() throws Exception {
     return Stream.concat(
         rows(Layout.ONE_SEGMENT, file -> file.endsWith("log_inprogress_0")),
-        rows(Layout.SNAPSHOT, file -> file.getParent().endsWith("current")));
+        rows(
+            Layout.SNAPSHOT,
+            file -> file.endsWith(Path.of("current").resolve(file.getFileName()))));
   }
 
   @Tag("long")
