@@ -122,7 +122,8 @@ public final class OfflineBackup {
           Path first = firstByName.putIfAbsent(source.getFileName(), source);
           boolean copied = first != null && Files.isSameFile(first, source);
           linkOrCopy(copied ? to.resolve(from.relativize(first)) : source, target);
-        } else {
+        } else if (!source.toString().endsWith(".lock")) {
+          // Closing any descriptor of a lock file would release this process's POSIX lock on it.
           Files.copy(source, target);
         }
       }

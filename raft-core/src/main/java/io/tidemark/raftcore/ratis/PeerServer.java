@@ -32,6 +32,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.LongPredicate;
 import org.apache.ratis.grpc.server.GrpcServices;
 import org.apache.ratis.server.RaftServer;
+import org.apache.ratis.thirdparty.io.grpc.DecompressorRegistry;
 import org.apache.ratis.thirdparty.io.grpc.Server;
 import org.apache.ratis.thirdparty.io.grpc.ServerServiceDefinition;
 import org.apache.ratis.thirdparty.io.grpc.netty.NettyServerBuilder;
@@ -140,6 +141,8 @@ final class PeerServer implements GrpcServices.Customizer, AutoCloseable {
     for (URI url : urls.subList(1, urls.size())) { // the builder has the first one
       builder.addListenAddress(address(url));
     }
+    // Members never compress, and the limits of a connection count the bytes on the wire.
+    builder.decompressorRegistry(DecompressorRegistry.emptyInstance());
     services.forEach(builder::addService);
     InlineCallExecutorSupplier inlineCalls =
         new InlineCallExecutorSupplier(term -> isFollowerInTerm.test(term), blockingExecutor);

@@ -16,6 +16,7 @@ import java.io.OutputStream;
 import java.net.InetAddress;
 import java.net.Socket;
 import java.net.SocketException;
+import java.net.SocketTimeoutException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -42,6 +43,7 @@ import org.apache.ratis.thirdparty.io.grpc.StatusRuntimeException;
 import org.apache.ratis.thirdparty.io.grpc.netty.NettyChannelBuilder;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.function.Executable;
@@ -128,6 +130,32 @@ final class PeerPortLimitsTest {
     assertClosedBy(repeat(8000, i -> frame(SETTINGS, 0, new byte[0])));
     assertClosedBy(repeat(4097, i -> headers(2 * i + 1, reverseMethod())));
     assertAcceptsEntries();
+  }
+
+  @Test
+  void compressedRequestsAreRejected() {
+    RequestVoteRequestProto request =
+        RequestVoteRequestProto.newBuilder().setServerRequest(header(group, id(1), id(0))).build();
+    Executable call = () -> stub().withCompression("gzip").requestVote(request);
+    Status status = assertThrows(StatusRuntimeException.class, call).getStatus();
+    assertEquals(Status.Code.UNIMPLEMENTED, status.getCode());
+  }
+
+  @Test
+  @Tag("long")
+  void staleConnectionsOfManyHostsYieldBeforeHandshakesOfOneHost() throws Exception {
+    Socket oldest = connectHttp2();
+    for (int i = 1; i < MAX_CONNECTIONS; i++) {
+      handshake(connect("127.0.1." + i));
+    }
+    oldest.setSoTimeout(5100); // Below the quota, even a stale connection stays open.
+    assertThrows(SocketTimeoutException.class, () -> awaitClosed(oldest));
+    List<Socket> member = List.of(connect("127.0.0.2"), connect("127.0.0.2"));
+    handshake(connect("127.0.0.3"));
+    for (Socket socket : member) {
+      handshake(socket);
+    }
+    awaitClosed(oldest);
   }
 
   @Test
@@ -286,7 +314,7 @@ final class PeerPortLimitsTest {
     awaitClosed(socket);
   }
 
-  /** Throws a {@link java.net.SocketTimeoutException} if the connection stays open. */
+  /** Throws a {@link SocketTimeoutException} if the connection stays open. */
   private static void awaitClosed(Socket socket) throws IOException {
     try {
       socket.getInputStream().transferTo(OutputStream.nullOutputStream());

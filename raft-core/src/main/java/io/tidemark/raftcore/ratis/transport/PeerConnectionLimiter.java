@@ -10,6 +10,7 @@ import java.util.LinkedHashSet;
 import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
+import java.util.concurrent.TimeUnit;
 import org.apache.ratis.protocol.RaftGroupId;
 import org.apache.ratis.thirdparty.io.grpc.netty.GrpcHttp2ConnectionHandler;
 import org.apache.ratis.thirdparty.io.grpc.netty.InternalProtocolNegotiator.ProtocolNegotiator;
@@ -52,6 +53,9 @@ public final class PeerConnectionLimiter implements ProtocolNegotiator {
 
   private static final int MAX_UNIDENTIFIED_STREAMS = 32;
   private static final int MAX_STREAMS = 4096;
+
+  /** A member has completed its handshake and identified itself well within this time. */
+  private static final long STALE_NANOS = TimeUnit.SECONDS.toNanos(5);
 
   private final ProtocolNegotiator delegate;
   private final ConnectionQuota quota;
@@ -109,13 +113,18 @@ public final class PeerConnectionLimiter implements ProtocolNegotiator {
   }
 
   /**
-   * Selects the oldest unidentified connection of the host that has the most, so that a flood does
-   * not interrupt the handshake of a member on another host. Identified connections can be
-   * half-open leftovers, so they yield once they hold three quarters of the quota.
+   * Selects the oldest unidentified connection if it is stale, or else the oldest of the host that
+   * has the most, so that a flood does not interrupt the handshake of a member on another host.
+   * Identified connections can be half-open leftovers, so they yield once they hold three quarters
+   * of the quota.
    */
   private Connection selectVictim() {
     if (identified.size() > 3 * unidentified.size()) {
       return Collections.min(identified, Comparator.comparingLong(c -> c.lastReadNanos));
+    }
+    Connection oldest = unidentified.iterator().next();
+    if (System.nanoTime() - oldest.acceptedNanos > STALE_NANOS) {
+      return oldest;
     }
     Map<Object, Integer> perHost = new HashMap<>();
     unidentified.forEach(c -> perHost.merge(c.host, 1, Integer::sum));
@@ -126,6 +135,7 @@ public final class PeerConnectionLimiter implements ProtocolNegotiator {
   private final class Connection extends ChannelInboundHandlerAdapter {
     private final Channel channel;
     private final Object host;
+    private final long acceptedNanos = System.nanoTime();
     private boolean isIdentified;
     private long receivedBytes;
     private long lastReadNanos;

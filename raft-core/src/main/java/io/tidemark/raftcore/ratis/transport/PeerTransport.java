@@ -111,10 +111,8 @@ public final class PeerTransport implements AutoCloseable {
               .setTrustManager(certificates.trustManager())
               .setMutualTls(true) // shown to whoever asks
               .setSslProvider(SslProvider.JDK)
-              .setProtocols(tls.protocols());
-      if (!suites.isEmpty()) {
-        ratisConfig.setCipherSuites(suites);
-      }
+              .setProtocols(tls.protocols())
+              .setCipherSuites(suites);
       GrpcTlsConfig config = ratisConfig.build();
       return new TlsContexts(
           certificates,
@@ -132,10 +130,8 @@ public final class PeerTransport implements AutoCloseable {
     SslContextBuilder builder =
         GrpcSslContexts.configure(
                 SslContextBuilder.forServer(certificates.keyManager()), SslProvider.JDK)
-            .protocols(tls.protocols());
-    if (!suites.isEmpty()) {
-      builder.ciphers(suites);
-    }
+            .protocols(tls.protocols())
+            .ciphers(suites);
     if (certificates.requiresClientCert()) {
       // A resumed session would not be checked again, whatever was revoked since.
       builder
