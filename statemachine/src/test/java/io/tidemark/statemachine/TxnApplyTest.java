@@ -104,13 +104,25 @@ final class TxnApplyTest {
     String large = "v".repeat(1 << 20);
     fixture.put("k", large);
     Command request = new Command.Txn(txn(op(put("other", "")), op(range("k"))));
-    List<CommandResult> results = fixture.apply(Collections.nCopies(65, request)).results();
-    assertEquals(65, fixture.store().revision());
-    for (int i = 0; i < 63; i++) {
+    List<CommandResult> results = fixture.apply(Collections.nCopies(33, request)).results();
+    assertEquals(33, fixture.store().revision());
+    for (int i = 0; i < 31; i++) {
       assertEquals(i + 3, ((CommandResult.Success) results.get(i)).revision());
     }
-    assertEquals(EtcdError.TOO_MANY_REQUESTS, StateMachineFixture.error(results.get(63)));
-    assertEquals(EtcdError.TOO_MANY_REQUESTS, StateMachineFixture.error(results.get(64)));
+    assertEquals(EtcdError.TOO_MANY_REQUESTS, StateMachineFixture.error(results.get(31)));
+    assertEquals(EtcdError.TOO_MANY_REQUESTS, StateMachineFixture.error(results.get(32)));
+  }
+
+  /** The request is tiny, but its puts hold the stored values. */
+  @Test
+  void limitsValuesKeptByIgnoreValue() {
+    TxnRequest.Builder request = TxnRequest.newBuilder();
+    for (int key = 0; key < 18; key++) {
+      fixture.put("k" + key, "v".repeat(1 << 20));
+      request.addSuccess(op(put("k" + key, "").toBuilder().setIgnoreValue(true).build()));
+    }
+    assertEquals(EtcdError.REQUEST_TOO_LARGE, txnError(request.build()));
+    assertEquals(17, fixture.txn(request.removeSuccess(0).build()).getResponsesCount());
   }
 
   /** Replaced values are written to the history by the same batch. */

@@ -34,6 +34,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.function.IntFunction;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -63,27 +64,18 @@ class LargeDeletionIT {
     deletesInOneRevision(Deletion.RANGE, 5_000, 12_000);
   }
 
-  /** The responses with previous values are just below their limit of 64 MiB. */
+  /** The responses with previous values are just below their limit of 32 MiB. */
   @Tag("long")
   @ParameterizedTest
   @CsvSource({
     "RANGE, 1000000, 64",
     "LEASE_REVOKE, 1000000, 64",
     "RANGE, 600, 1100000",
-    "RANGE_WITH_PREV_KV, 700000, 8",
-    "RANGE_WITH_PREV_KV, 60, 1100000"
+    "RANGE_WITH_PREV_KV, 350000, 8",
+    "RANGE_WITH_PREV_KV, 30, 1100000"
   })
   void deletesInOneRevision(Deletion deletion, int keys, int valueBytes) throws Exception {
-    ProcessCluster cluster =
-        clusters.register(
-            ClusterSpec.of(1)
-                .flags("--max-txn-ops=5000")
-                .start(
-                    spec ->
-                        spec.withEnvironment(
-                            Map.of(
-                                "TIDEMARK_JVM_FLAGS",
-                                (keys < 100_000 ? MemberProcess.JVM_FLAGS : "") + " -Xmx192m"))));
+    ProcessCluster cluster = start(keys < 100_000 ? MemberProcess.JVM_FLAGS : "");
     MemberClient client = cluster.client(0).withTimeout(TIMEOUT);
     long revision =
         load(client, deletion == Deletion.LEASE_REVOKE ? LEASE : 0, keys, valueBytes) + 1;
@@ -107,7 +99,7 @@ class LargeDeletionIT {
       delete(client, deletion, keys);
     } catch (StatusRuntimeException e) {
       // As in etcd, a million keys can outlast the request timeout. The outcome is checked below.
-      if (keys < 500_000 || !EtcdError.TIMEOUT.message().equals(e.getStatus().getDescription())) {
+      if (keys < 300_000 || !EtcdError.TIMEOUT.message().equals(e.getStatus().getDescription())) {
         throw e;
       }
     }
@@ -124,6 +116,58 @@ class LargeDeletionIT {
     assertEquals(keys, count(client, revision - 1));
     assertEquals(0, count(client, revision));
     assertEquals(revision + 1, client.put("after", "").orThrow().getHeader().getRevision());
+  }
+
+  /** Small transactions that make the member load large stored values. */
+  @Tag("long")
+  @Test
+  void transactionsOverLargeValuesFitIntoTheHeap() {
+    MemberClient client = start("").client(0).withTimeout(TIMEOUT);
+    load(client, 0, 256, 1_100_000);
+    KVGrpc.KVBlockingStub kv =
+        KVGrpc.newBlockingStub(client.channel()).withMaxInboundMessageSize(Integer.MAX_VALUE);
+    String tooLarge = EtcdError.REQUEST_TOO_LARGE.message();
+    RangeRequest.Builder range = RangeRequest.newBuilder().setKey(PREFIX);
+    assertEquals("OK", txn(kv, 1, i -> op().setRequestRange(range.setRangeEnd(key(30)))));
+    range.setSortTarget(RangeRequest.SortTarget.VALUE).setSortOrder(RangeRequest.SortOrder.DESCEND);
+    assertEquals(tooLarge, txn(kv, 1, i -> op().setRequestRange(range.setRangeEnd(key(30)))));
+    assertEquals("OK", txn(kv, 1, i -> op().setRequestRange(range.setRangeEnd(key(15)))));
+    PutRequest.Builder keep = PutRequest.newBuilder().setIgnoreValue(true);
+    assertEquals(tooLarge, txn(kv, 128, i -> op().setRequestPut(keep.setKey(key(i)))));
+    assertEquals("OK", txn(kv, 16, i -> op().setRequestPut(keep.setKey(key(i)))));
+    PutRequest.Builder put = PutRequest.newBuilder().setPrevKv(true);
+    assertEquals("OK", txn(kv, 30, i -> op().setRequestPut(put.setKey(key(i)))));
+    put.setPrevKv(false);
+    assertEquals("OK", txn(kv, 128, i -> op().setRequestPut(put.setKey(key(i)))));
+    DeleteRangeRequest.Builder delete = DeleteRangeRequest.newBuilder();
+    assertEquals("OK", txn(kv, 128, i -> op().setRequestDeleteRange(delete.setKey(key(128 + i)))));
+    assertEquals(128, count(client, 0));
+  }
+
+  private static RequestOp.Builder op() {
+    return RequestOp.newBuilder();
+  }
+
+  private static String txn(KVGrpc.KVBlockingStub kv, int ops, IntFunction<RequestOp.Builder> op) {
+    TxnRequest.Builder txn = TxnRequest.newBuilder();
+    txn.addSuccess(op().setRequestPut(PutRequest.newBuilder().setKey(PREFIX_END)));
+    for (int i = 0; i < ops; i++) {
+      txn.addSuccess(op.apply(i));
+    }
+    try {
+      kv.txn(txn.build());
+      return "OK";
+    } catch (StatusRuntimeException e) {
+      return String.valueOf(e.getStatus().getDescription());
+    }
+  }
+
+  private ProcessCluster start(String jvmFlags) {
+    Map<String, String> environment = Map.of("TIDEMARK_JVM_FLAGS", jvmFlags + " -Xmx192m");
+    return clusters.register(
+        ClusterSpec.of(1)
+            .flags("--max-txn-ops=5000")
+            .start(spec -> spec.withEnvironment(environment)));
   }
 
   private static void delete(MemberClient client, Deletion deletion, int keys) {

@@ -3,6 +3,7 @@ package io.tidemark.mvcc.read;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.CodedOutputStream;
 import com.google.protobuf.UnsafeByteOperations;
+import io.tidemark.mvcc.model.ChunkedBytes;
 import io.tidemark.mvcc.model.ResponseTooLargeException;
 import java.util.Arrays;
 
@@ -21,8 +22,7 @@ final class RangeKvsEncoder {
   private static final int LEASE_TAG = 0x30;
   private static final int MAX_OVERHEAD_BYTES = 64;
   private static final int INITIAL_CAPACITY = 512;
-  // Far below a G1 region (1 MiB on small heaps): a humongous array wastes up to its own size.
-  private static final int CHUNK_BYTES = 32 * 1024;
+
   private static final long MAX_PROTOBUF_BYTES = 1L << 30;
 
   private final long maxBytes;
@@ -70,7 +70,10 @@ final class RangeKvsEncoder {
 
   /** Hands the bytes over; nothing may be appended afterwards. */
   ByteString finish() {
-    return size == 0 ? chunks : chunks.concat(UnsafeByteOperations.unsafeWrap(buffer, 0, size));
+    return size == 0
+        ? chunks
+        : chunks.concat(
+            ChunkedBytes.splitIfHumongous(UnsafeByteOperations.unsafeWrap(buffer, 0, size)));
   }
 
   // Absent means zero or empty on the wire: such fields are left out.
@@ -112,9 +115,9 @@ final class RangeKvsEncoder {
     if (size + bytes <= buffer.length) {
       return;
     }
-    if (size >= CHUNK_BYTES) {
+    if (size >= ChunkedBytes.CHUNK_BYTES) {
       chunks = finish();
-      buffer = new byte[Math.max(bytes, CHUNK_BYTES)];
+      buffer = new byte[Math.max(bytes, ChunkedBytes.CHUNK_BYTES)];
       size = 0;
     } else {
       buffer = Arrays.copyOf(buffer, Math.max(size + bytes, 2 * buffer.length));

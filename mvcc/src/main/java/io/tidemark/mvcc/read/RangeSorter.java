@@ -53,11 +53,13 @@ final class RangeSorter {
   /** Appends the rows in order and returns their number. */
   int drain() {
     List<KeyValueCursor> rows = new ArrayList<>(heap);
-    rows.sort(order);
-    for (KeyValueCursor row : rows) {
-      out.append(row, withValues);
+    heap.clear();
+    rows.sort(order.reversed());
+    int size = rows.size();
+    while (!rows.isEmpty()) {
+      out.append(rows.remove(rows.size() - 1), withValues); // Frees each row as the response grows.
     }
-    return rows.size();
+    return size;
   }
 
   private static Comparator<KeyValueCursor> comparatorFor(SortTarget target) {

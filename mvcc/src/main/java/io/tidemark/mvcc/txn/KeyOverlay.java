@@ -31,10 +31,11 @@ public final class KeyOverlay implements RevisionReader {
   /** Resolved revision that sees the running command's own writes. */
   public static final long LATEST = Long.MAX_VALUE;
 
-  private static final int PREFETCH_BATCH_SIZE = 64;
+  /** The values of a batch are all in the heap at once, and each may be 1/128 of it. */
+  private static final int PREFETCH_BATCH_SIZE = 16;
 
   /** Stored values that an entry keeps at hand; it reads others again when it needs them. */
-  private static final long MAX_CACHED_VALUE_BYTES = 16L * 1024 * 1024;
+  private static final long MAX_CACHED_VALUE_BYTES = 8L * 1024 * 1024;
 
   private final StoreReader base;
   private final RecentWriteCache recentWrites;
@@ -78,7 +79,9 @@ public final class KeyOverlay implements RevisionReader {
         stored.add(key.toByteArray());
       }
     }
-    for (int from = 0; from < stored.size(); from += PREFETCH_BATCH_SIZE) {
+    for (int from = 0;
+        from < stored.size() && cachedValueBytes <= MAX_CACHED_VALUE_BYTES;
+        from += PREFETCH_BATCH_SIZE) {
       int end = Math.min(from + PREFETCH_BATCH_SIZE, stored.size());
       List<byte @Nullable []> rows =
           base.backend().multiGet(ColumnFamily.CUR, stored.subList(from, end));

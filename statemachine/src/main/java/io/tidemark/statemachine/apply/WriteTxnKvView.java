@@ -41,7 +41,8 @@ final class WriteTxnKvView implements KvView {
 
   @Override
   public RangeResult range(RangeQuery query) {
-    return txn.range(query, maxResponseBytes);
+    // Sorting holds the rows as they were read, and a large one can take twice its size.
+    return txn.range(query, query.isInKeyOrder() ? maxResponseBytes : maxResponseBytes / 2);
   }
 
   @Override

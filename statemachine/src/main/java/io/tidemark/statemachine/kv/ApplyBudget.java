@@ -13,8 +13,8 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ApplyBudget {
 
-  /** Of everything that is answered. */
-  public static final long MAX_RESPONSE_BYTES = 64L * 1024 * 1024;
+  /** Of all responses. The smallest heap, 192 MiB, also holds the Raft log cache and the batch. */
+  public static final long MAX_RESPONSE_BYTES = 32L * 1024 * 1024;
 
   /**
    * Of the values that one transaction replaces by puts: they become history in the same write, and
@@ -24,6 +24,11 @@ public final class ApplyBudget {
 
   /** So many values are never more than that, at the usual size of a request. */
   public static final int SIZE_CHECK_KEY_THRESHOLD = 300;
+
+  /**
+   * Of the values that one transaction keeps by {@code ignore_value}; it holds them on the heap.
+   */
+  public static final long MAX_KEPT_VALUE_BYTES = 16L * 1024 * 1024;
 
   private long responseBytes;
 

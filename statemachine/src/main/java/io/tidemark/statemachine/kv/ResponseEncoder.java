@@ -10,6 +10,7 @@ import io.tidemark.api.etcdserverpb.ResponseHeader;
 import io.tidemark.api.etcdserverpb.ResponseOp;
 import io.tidemark.api.etcdserverpb.TxnResponse;
 import io.tidemark.api.mvccpb.KeyValue;
+import io.tidemark.mvcc.model.ChunkedBytes;
 import io.tidemark.mvcc.model.RangeResult;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -37,7 +38,10 @@ public final class ResponseEncoder {
     ByteString header = header(revision);
     return previous == null
         ? header
-        : header.concat(field(PutResponse.PREV_KV_FIELD_NUMBER, previous.toByteString()));
+        : header.concat(
+            field(
+                PutResponse.PREV_KV_FIELD_NUMBER,
+                ChunkedBytes.splitIfHumongous(previous.toByteString())));
   }
 
   /**
@@ -53,7 +57,6 @@ public final class ResponseEncoder {
 
   /** Serializes the {@code prev_kvs} of a DeleteRangeResponse in chunks. Not thread-safe. */
   public static final class PrevKvs {
-    private static final int CHUNK_BYTES = 32 * 1024;
 
     private final DeleteRangeResponse.Builder chunk = DeleteRangeResponse.newBuilder();
     private int chunkBytes;
@@ -62,7 +65,7 @@ public final class ResponseEncoder {
     public void add(KeyValue kv) {
       chunk.addPrevKvs(kv);
       chunkBytes += kv.getSerializedSize();
-      if (chunkBytes >= CHUNK_BYTES) {
+      if (chunkBytes >= ChunkedBytes.CHUNK_BYTES) {
         serialized = toByteString();
         chunk.clear();
         chunkBytes = 0;
@@ -70,7 +73,7 @@ public final class ResponseEncoder {
     }
 
     private ByteString toByteString() {
-      return serialized.concat(chunk.build().toByteString());
+      return serialized.concat(ChunkedBytes.splitIfHumongous(chunk.build().toByteString()));
     }
   }
 

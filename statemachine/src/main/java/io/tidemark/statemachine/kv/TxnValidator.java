@@ -42,6 +42,7 @@ public final class TxnValidator implements TxnPlan.Step.Visitor<Boolean> {
 
   private long scannedKeys;
   private long replacedBytes;
+  private long keptValueBytes;
   private long deletes;
   private long responseBytes;
   private long putBytes;
@@ -92,6 +93,12 @@ public final class TxnValidator implements TxnPlan.Step.Visitor<Boolean> {
       error = EtcdError.KEY_NOT_FOUND;
     }
     KeyRange key = KeyRange.single(request.getKey());
+    if (error == null && request.getIgnoreValue()) {
+      // Checked before the addition, so that one value of any size can be kept.
+      error =
+          keptValueBytes > ApplyBudget.MAX_KEPT_VALUE_BYTES ? EtcdError.REQUEST_TOO_LARGE : null;
+      keptValueBytes += before.valueBytes(key, Long.MAX_VALUE);
+    }
     checkReplacedBytes(key, putBytesByKey.size() + 1);
     boolean fits =
         error == null && (!request.getPrevKv() || checkResponseSize(RangeQuery.of(key, 0)));
