@@ -43,6 +43,7 @@ import org.apache.ratis.thirdparty.io.grpc.StatusRuntimeException;
 import org.apache.ratis.thirdparty.io.grpc.netty.NettyChannelBuilder;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.function.Executable;
@@ -138,6 +139,23 @@ final class PeerPortLimitsTest {
     Executable call = () -> stub().withCompression("gzip").requestVote(request);
     Status status = assertThrows(StatusRuntimeException.class, call).getStatus();
     assertEquals(Status.Code.UNIMPLEMENTED, status.getCode());
+  }
+
+  @Test
+  @Tag("long")
+  void staleConnectionsOfManyHostsYieldBeforeHandshakesOfOneHost() throws Exception {
+    Socket oldest = connectHttp2();
+    for (int i = 1; i < MAX_CONNECTIONS; i++) {
+      handshake(connect("127.0.1." + i));
+    }
+    oldest.setSoTimeout(5100); // Below the quota, even a stale connection stays open.
+    assertThrows(SocketTimeoutException.class, () -> awaitClosed(oldest));
+    List<Socket> member = List.of(connect("127.0.0.2"), connect("127.0.0.2"));
+    handshake(connect("127.0.0.3"));
+    for (Socket socket : member) {
+      handshake(socket);
+    }
+    awaitClosed(oldest);
   }
 
   @Test
