@@ -52,8 +52,11 @@ final class CertificateVerifier {
   private static final int KEY_CERT_SIGN = 5;
   private static final int MIN_RSA_BITS = 1024;
 
-  /** The limit of Go's {@code crypto/tls}, which does not apply to roots. */
+  /** The limit of Go's {@code crypto/tls}, which applies to every certificate that a peer sends. */
   private static final int MAX_PRESENTED_RSA_BITS = 8192;
+
+  /** The limit of Go's {@code crypto/rsa}; the cost of a verification grows with the exponent. */
+  private static final int MAX_RSA_EXPONENT_BITS = 31;
 
   /** Bounds the work for a chain that an unauthenticated client made up; Go's limit. */
   private static final int MAX_SIGNATURE_CHECKS = 100;
@@ -96,6 +99,12 @@ final class CertificateVerifier {
    * @throws CertificateException with the reason why the last candidate path is invalid
    */
   void verify(X509Certificate[] presented, Usage usage) throws CertificateException {
+    for (X509Certificate certificate : presented) { // before any of these keys is used
+      if (certificate.getPublicKey() instanceof RSAPublicKey rsa
+          && rsa.getModulus().bitLength() > MAX_PRESENTED_RSA_BITS) {
+        throw failure("RSA key is larger than " + MAX_PRESENTED_RSA_BITS + " bits");
+      }
+    }
     PathSearch search = new PathSearch(List.of(presented).subList(1, presented.length), usage);
     if (!search.extend(List.of(), presented[0], roots.contains(presented[0]))) {
       throw failure(search.reason);
@@ -132,10 +141,6 @@ final class CertificateVerifier {
           return true;
         }
         checkSignatureAlgorithm(next);
-        require(
-            !(next.getPublicKey() instanceof RSAPublicKey rsa)
-                || rsa.getModulus().bitLength() <= MAX_PRESENTED_RSA_BITS,
-            "RSA key is larger than " + MAX_PRESENTED_RSA_BITS + " bits");
       } catch (GeneralSecurityException | IOException | IllegalArgumentException e) {
         reason = e.getMessage() + " (subject \"" + next.getSubjectX500Principal() + "\")";
         return false;
@@ -176,7 +181,8 @@ final class CertificateVerifier {
     require(certificate.getSerialNumber().signum() >= 0, "negative serial number");
     require(
         isSupported(certificate.getPublicKey()),
-        "unsupported key; use RSA with at least 1024 bits, ECDSA or Ed25519");
+        "unsupported key; use ECDSA, Ed25519, or RSA with at least 1024 bits and an odd exponent"
+            + " below 2^31");
     for (String oid :
         Objects.requireNonNullElse(certificate.getCriticalExtensionOIDs(), Set.<String>of())) {
       require(isUnderstood(certificate, oid), "unhandled critical extension " + oid);
@@ -267,7 +273,10 @@ final class CertificateVerifier {
 
   private static boolean isSupported(PublicKey key) {
     if (key instanceof RSAPublicKey rsa) {
-      return key.getAlgorithm().equals("RSA") && rsa.getModulus().bitLength() >= MIN_RSA_BITS;
+      return key.getAlgorithm().equals("RSA")
+          && rsa.getModulus().bitLength() >= MIN_RSA_BITS
+          && rsa.getPublicExponent().testBit(0)
+          && rsa.getPublicExponent().bitLength() <= MAX_RSA_EXPONENT_BITS;
     }
     return key instanceof ECPublicKey
         || (key instanceof EdECPublicKey edwards
