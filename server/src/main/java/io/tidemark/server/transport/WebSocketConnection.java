@@ -46,6 +46,7 @@ final class WebSocketConnection extends ChannelInboundHandlerAdapter implements 
   private final InboundBytesLimiter incompleteBytes;
   private final InboundBytesLimiter completeBytes;
   private final Queue<ByteString> messages = new ArrayDeque<>();
+  private final FrameDecoder decoder;
   private long queuedBytes;
   private Runnable messageListener = () -> {};
 
@@ -78,10 +79,11 @@ final class WebSocketConnection extends ChannelInboundHandlerAdapter implements 
             .maxFramePayloadLength(maxMessageBytes)
             .closeOnProtocolViolation(false)
             .build();
+    this.decoder = new FrameDecoder(config);
     String codec = pipeline.context(HttpServerCodec.class).name();
     pipeline
         .addAfter(codec, null, this)
-        .addAfter(codec, null, new WebSocket13FrameDecoder(config))
+        .addAfter(codec, null, decoder)
         .addAfter(codec, null, new WebSocket13FrameEncoder(false))
         .addAfter(codec, null, new FlushConsolidationHandler(256, true))
         .addAfter(codec, null, new ByteCounter());
@@ -205,7 +207,7 @@ final class WebSocketConnection extends ChannelInboundHandlerAdapter implements 
   private void close(CloseWebSocketFrame frame) {
     discardInput();
     // The decoder's buffer is no longer counted, and the client may never take the Close frame.
-    ctx.pipeline().remove(WebSocket13FrameDecoder.class);
+    ctx.pipeline().remove(decoder);
     onClose.accept(ctx.writeAndFlush(frame));
   }
 
@@ -238,23 +240,43 @@ final class WebSocketConnection extends ChannelInboundHandlerAdapter implements 
     }
   }
 
+  /** Frees the buffers of a decoded frame at once; Netty's default keeps their capacity. */
+  private static final class FrameDecoder extends WebSocket13FrameDecoder {
+    FrameDecoder(WebSocketDecoderConfig config) {
+      super(config);
+      setCumulator(COMPOSITE_CUMULATOR);
+      setDiscardAfterReads(1);
+    }
+
+    int bufferedBytes() {
+      return actualReadableBytes();
+    }
+  }
+
   /** Stands before the decoder, which buffers a frame until it is complete. */
   private final class ByteCounter extends ChannelInboundHandlerAdapter {
     @Override
     public void channelRead(ChannelHandlerContext context, Object bytes) {
-      if (!closed && !incompleteBytes.record(((ByteBuf) bytes).readableBytes())) {
-        close(WebSocketCloseStatus.TRY_AGAIN_LATER);
-      }
+      count(context, ((ByteBuf) bytes).readableBytes());
       if (closed) {
         ReferenceCountUtil.release(bytes);
         return;
       }
-      if (timer == null) {
+      context.fireChannelRead(bytes);
+      if (timer == null && decoder.bufferedBytes() > 0) { // a message ended, and the next began
+        count(context, decoder.bufferedBytes());
+      }
+    }
+
+    private void count(ChannelHandlerContext context, int bytes) {
+      if (!closed && !incompleteBytes.record(bytes)) {
+        close(WebSocketCloseStatus.TRY_AGAIN_LATER);
+      }
+      if (!closed && timer == null) {
         Runnable onTimeout = WebSocketConnection.this::onMessageTimeout;
         timer =
             context.executor().schedule(onTimeout, messageTimeout.toNanos(), TimeUnit.NANOSECONDS);
       }
-      context.fireChannelRead(bytes);
     }
   }
 }

@@ -12,6 +12,8 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.Unpooled;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelOutboundHandlerAdapter;
 import io.netty.channel.ChannelPromise;
@@ -131,6 +133,20 @@ final class WebSocketLimitsTest {
     advance(29);
     assertEquals(List.of(), written);
     advance(1);
+    assertClosed(1008);
+  }
+
+  @Test
+  void startOfTheNextFrameIsCountedAndTimedAndDoesNotRetainThePreviousFrame() {
+    byte[] large = frame(FINAL | TEXT, "x".repeat(MAX_MESSAGE_BYTES));
+    ByteBuf start = Unpooled.buffer().writeBytes(large, 0, large.length - 1);
+    channel.writeInbound(start);
+    channel.writeInbound(Unpooled.buffer().writeByte('x').writeBytes(large, 0, 9));
+    assertEquals(0, start.refCnt());
+    assertEquals(ByteString.copyFromUtf8("x".repeat(MAX_MESSAGE_BYTES)), socket.poll());
+    assertNull(socket.poll());
+    assertEquals(513, budget.usedBytes());
+    advance(30);
     assertClosed(1008);
   }
 
