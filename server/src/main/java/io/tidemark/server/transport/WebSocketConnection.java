@@ -72,8 +72,8 @@ final class WebSocketConnection extends ChannelInboundHandlerAdapter implements 
     this.maxMessageBytes = maxMessageBytes;
     this.messageTimeout = messageTimeout;
     this.onClose = onClose;
-    this.incompleteBytes = budget.newLimiter();
-    this.completeBytes = budget.newLimiter();
+    this.incompleteBytes = budget.newWebSocketLimiter();
+    this.completeBytes = budget.newWebSocketLimiter();
     WebSocketDecoderConfig config =
         WebSocketDecoderConfig.newBuilder()
             .maxFramePayloadLength(maxMessageBytes)

@@ -151,6 +151,17 @@ final class WebSocketLimitsTest {
   }
 
   @Test
+  void webSocketsShareAQuarterOfTheBudget() {
+    InboundBytesLimiter other = budget.newWebSocketLimiter();
+    assertTrue(other.record(15_000 / 4 - 512)); // the limit for small messages
+    receive(frame(FINAL | TEXT, "a"));
+    other.release();
+    assertClosed(1013);
+    assertTrue(other.record(15_000 / 4 - 512));
+    other.release();
+  }
+
+  @Test
   void unmaskedFrameIsAProtocolError() {
     receive(new byte[] {(byte) (FINAL | TEXT), 1, 'a'});
     assertClosed(1002);

@@ -22,11 +22,13 @@ public final class InboundBytesLimiter extends ServerStreamTracer {
   private static final int FRAME_OVERHEAD_BYTES = 512;
 
   private final Budget budget;
+  private final boolean webSocket;
   private long bytes;
   private boolean retained;
   private @Nullable Runnable onOverflow;
 
-  private InboundBytesLimiter(Budget budget) {
+  private InboundBytesLimiter(Budget budget, boolean webSocket) {
+    this.webSocket = webSocket;
     this.budget = budget;
   }
 
@@ -56,9 +58,10 @@ public final class InboundBytesLimiter extends ServerStreamTracer {
   public boolean record(long addedBytes) {
     long cost = addedBytes + FRAME_OVERHEAD_BYTES;
     bytes += cost;
-    long total = budget.bytes.addAndGet(cost);
-    return total
-        <= (bytes > Budget.SMALL_MESSAGE_BYTES ? budget.maxBytes : budget.maxBytesForSmallMessages);
+    long limit =
+        bytes > Budget.SMALL_MESSAGE_BYTES ? budget.maxBytes : budget.maxBytesForSmallMessages;
+    boolean withinShare = !webSocket || budget.webSocketBytes.addAndGet(cost) <= limit / 4;
+    return budget.bytes.addAndGet(cost) <= limit && withinShare;
   }
 
   @Override
@@ -86,6 +89,9 @@ public final class InboundBytesLimiter extends ServerStreamTracer {
   /** The message is handed over or given up: its pieces are gone. */
   public void release() {
     budget.bytes.addAndGet(-bytes);
+    if (webSocket) {
+      budget.webSocketBytes.addAndGet(-bytes);
+    }
     bytes = 0;
   }
 
@@ -101,6 +107,7 @@ public final class InboundBytesLimiter extends ServerStreamTracer {
     private final long maxBytes;
     private final long maxBytesForSmallMessages;
     private final AtomicLong bytes = new AtomicLong();
+    private final AtomicLong webSocketBytes = new AtomicLong();
 
     /** A budget of so many bytes. */
     public Budget(long maxBytes) {
@@ -110,7 +117,12 @@ public final class InboundBytesLimiter extends ServerStreamTracer {
 
     /** For a message that doesn't come in a gRPC call. */
     public InboundBytesLimiter newLimiter() {
-      return new InboundBytesLimiter(this);
+      return new InboundBytesLimiter(this, false);
+    }
+
+    /** WebSockets bypass request admission, so together they get a quarter of the budget. */
+    public InboundBytesLimiter newWebSocketLimiter() {
+      return new InboundBytesLimiter(this, true);
     }
 
     /** Whether so much more could come now; nothing is set aside for it. */
@@ -125,7 +137,7 @@ public final class InboundBytesLimiter extends ServerStreamTracer {
 
     @Override
     public ServerStreamTracer newServerStreamTracer(String fullMethodName, Metadata headers) {
-      return new InboundBytesLimiter(this);
+      return new InboundBytesLimiter(this, false);
     }
   }
 }
