@@ -183,22 +183,21 @@ public final class ReadView implements AutoCloseable {
 
   /** Visits a table's rows in ascending key order. */
   public void tableScan(SystemTable table, BiConsumer<ByteString, ByteString> visitor) {
-    tableScan(table, ByteString.EMPTY, visitor);
-  }
-
-  /** Visits the rows whose key begins with {@code prefix}, ascending. */
-  public void tableScan(
-      SystemTable table, ByteString prefix, BiConsumer<ByteString, ByteString> visitor) {
     tableScanWhile(
         table,
-        prefix,
+        ByteString.EMPTY,
         (key, value) -> {
           visitor.accept(key, value);
           return true;
         });
   }
 
-  /** Like {@link #tableScan}, until the visitor returns false. Returns whether it never did. */
+  /**
+   * Visits the rows whose key begins with {@code prefix} in ascending order, until the visitor
+   * returns false.
+   *
+   * @return whether the visitor accepted every row
+   */
   public boolean tableScanWhile(
       SystemTable table, ByteString prefix, BiPredicate<ByteString, ByteString> visitor) {
     return checkedReader().tableScan(table, prefix, visitor);

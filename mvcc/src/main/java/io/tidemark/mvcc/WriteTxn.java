@@ -269,15 +269,9 @@ public final class WriteTxn implements AutoCloseable {
 
   /** Visits a table's rows in ascending key order. */
   public void tableScan(SystemTable table, BiConsumer<ByteString, ByteString> visitor) {
-    tableScan(table, ByteString.EMPTY, visitor);
-  }
-
-  /** Visits the rows whose key begins with {@code prefix}, ascending. */
-  public void tableScan(
-      SystemTable table, ByteString prefix, BiConsumer<ByteString, ByteString> visitor) {
     tables.scan(
         table,
-        prefix,
+        ByteString.EMPTY,
         (key, value) -> {
           visitor.accept(key, value);
           return true;
