@@ -18,22 +18,24 @@ import org.apache.ratis.thirdparty.io.grpc.Status;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Lets this member stand for election though somebody else keeps asking for votes.
+ * Keeps a peer that sends PreVote requests continuously from suppressing this member's elections.
  *
- * <p>Ratis waits for another whole election timeout after each pre-vote that it grants. A member
- * that can send but hears nothing asks for ever, and the others never stand: a cluster whose leader
- * was cut off that way had none for 14 s. (etcd waits anew only after real votes.) So a candidate
- * that was granted two pre-votes of one term and still asks isn't answered for two of the longest
- * randomized timeouts, within which this member campaigns itself.
+ * <p>Ratis resets its election timer after each pre-vote that it grants (etcd does so only after a
+ * real vote). A member that can send but not receive requests pre-votes forever, so the other
+ * members never campaign. After granting a candidate two pre-votes in one term, this interceptor
+ * therefore aborts its requests for twice the maximum randomized election timeout, which is long
+ * enough for this member to campaign.
  *
- * <p>Thread-safe; the state is under this object's lock.
+ * <p>Thread-safe; the state is guarded by this object's lock.
  */
 public final class PreVoteThrottle implements ServerInterceptor {
-  /** The first answer may have come too late, from a busy member. */
+  /** Allows one retry, because the first grant may have reached the candidate too late. */
   private static final int MAX_GRANTS_PER_TERM = 2;
 
   private static final Status THROTTLED =
-      Status.ABORTED.withDescription("was granted votes before, and didn't take them");
+      Status.ABORTED.withDescription(
+          "pre-vote rejected: the candidate was already granted pre-votes in this term and"
+              + " did not start an election");
 
   private final long throttleNanos;
 
@@ -68,17 +70,17 @@ public final class PreVoteThrottle implements ServerInterceptor {
   }
 
   @Override
-  public <Q, A> ServerCall.Listener<Q> interceptCall(
-      ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
+  public <ReqT, RespT> ServerCall.Listener<ReqT> interceptCall(
+      ServerCall<ReqT, RespT> call, Metadata headers, ServerCallHandler<ReqT, RespT> next) {
     if (!RequestVoteCall.isRequestVote(call)) {
       return next.startCall(call, headers);
     }
     AtomicReference<@Nullable RequestVoteRequestProto> preVote = new AtomicReference<>();
-    AbortableServerCall<Q, A> abortable =
+    AbortableServerCall<ReqT, RespT> abortable =
         new AbortableServerCall<>(new RequestVoteCall<>(call, () -> onGranted(preVote.get())));
     return abortable.new AbortableListener(next, headers) {
       @Override
-      public void onMessage(Q message) {
+      public void onMessage(ReqT message) {
         if (message instanceof RequestVoteRequestProto vote && vote.getPreVote()) {
           preVote.set(vote);
           if (isThrottled(candidate(vote), vote.getCandidateTerm(), System.nanoTime())) {

@@ -5,23 +5,28 @@ import java.util.Deque;
 import org.apache.ratis.metrics.Timekeeper;
 
 /**
- * The requests with entries that a follower has been sent and not answered yet, and whether another
- * may follow. They are answered in order.
+ * Tracks the AppendEntries requests that are in flight to one follower and limits how many may be
+ * sent, like etcd-raft's {@code tracker.Inflights}. The follower responds in order.
  *
- * <p>Until the follower has taken one, and again after it refused one, only one is under way: those
- * behind it would be refused, too. Bound: requests and bytes; policy: entries wait in the log.
- * Guarded by the {@link ReplicationStream}.
+ * <p>Until the follower has acknowledged a request, and again after a rejection, only one request
+ * is in flight, because the requests behind it would be rejected too. The window is bounded in
+ * requests and in bytes; when it is full, entries wait in the log.
+ *
+ * <p>Guarded by the owning {@link ReplicationStream}.
  */
 final class Inflights {
-  /** What even a cold follower on a busy machine takes in, writes down and answers in a second. */
+  /**
+   * A lower bound on the rate at which a follower receives and fsyncs entries, even with a cold
+   * JVM.
+   */
   static final long MIN_FOLLOWER_BYTES_PER_SECOND = 4 << 20;
 
   static final int MAX_REQUESTS = 8;
 
-  /** The request that passes it is the last one. */
+  /** A soft limit: the request that exceeds it is still sent. */
   static final long MAX_BYTES = 8 << 20;
 
-  /** One of them; {@code timer} runs from its sending. */
+  /** An unacknowledged request; {@code timer} measures the time since it was sent. */
   record Request(long callId, long firstIndex, long bytes, Timekeeper.Context timer) {}
 
   private final Deque<Request> requests = new ArrayDeque<>();
@@ -32,6 +37,7 @@ final class Inflights {
     return requests.isEmpty();
   }
 
+  /** Returns whether another request may be sent. */
   boolean hasCapacity() {
     return requests.size() < (pipelining ? MAX_REQUESTS : 1) && bytes < MAX_BYTES;
   }
@@ -41,7 +47,7 @@ final class Inflights {
     bytes += request.bytes();
   }
 
-  /** The follower has the entries of that request. Nothing changes if it was given up before. */
+  /** Removes an acknowledged request. Ignores a request that an earlier rejection has discarded. */
   void onAck(long callId) {
     Request oldest = requests.peekFirst();
     if (oldest != null && oldest.callId() == callId) {
@@ -52,7 +58,11 @@ final class Inflights {
     }
   }
 
-  /** Gives all up; returns the first index of the refused request, or -1 if it had no entries. */
+  /**
+   * Discards all requests in flight after a rejection.
+   *
+   * @return the first index of the rejected request, or -1 if it carried no entries
+   */
   long onReject(long callId) {
     Request oldest = requests.peekFirst();
     requests.clear();
@@ -61,7 +71,7 @@ final class Inflights {
     return oldest != null && oldest.callId() == callId ? oldest.firstIndex() : -1;
   }
 
-  /** How much longer than others this follower may be silent: it has entries to take in. */
+  /** Returns the time to add to the response timeout, in milliseconds, for the bytes in flight. */
   long extraTimeoutMillis() {
     return bytes * 1000 / MIN_FOLLOWER_BYTES_PER_SECOND;
   }
