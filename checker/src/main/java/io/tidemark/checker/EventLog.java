@@ -15,8 +15,10 @@ import java.util.Optional;
 import java.util.TreeMap;
 
 /**
- * What a store says happened from its first revision on: the events of a watch on everything from
- * revision 1, with previous pairs. Immutable.
+ * The complete event history of a store, as delivered by a watch on all keys from revision 1 with
+ * {@code prev_kv} set. The checkers use it as the reference for the store's state at any revision.
+ *
+ * <p>Immutable.
  */
 public final class EventLog {
   private static final long FIRST_WRITE_REVISION = 2;
@@ -62,7 +64,7 @@ public final class EventLog {
       history.put(kv.getModRevision(), Optional.of(kv));
     }
     if (event.hasPrevKv() && !Optional.of(event.getPrevKv()).equals(before)) {
-      addViolation(WRONG_FIELDS, "previous pair should be " + before + ": " + event);
+      addViolation(WRONG_FIELDS, "prev_kv should be " + before + ": " + event);
     }
   }
 
@@ -75,27 +77,27 @@ public final class EventLog {
     violations.add(new Violation(kind, detail));
   }
 
-  /** What is wrong with the log by itself. */
+  /** Returns the inconsistencies within the log itself: revision gaps and wrong event fields. */
   public List<Violation> violations() {
     return List.copyOf(violations);
   }
 
-  /** All events in order. */
+  /** Returns all events in revision order. */
   public List<Event> events() {
     return events;
   }
 
-  /** The events of one revision, in order; none when nothing was changed then. */
+  /** Returns the events of one revision in order, or an empty list if the log has none. */
   public List<Event> eventsAt(long revision) {
     return byRevision.getOrDefault(revision, List.of());
   }
 
-  /** The newest revision; 1 when nothing ever happened. */
+  /** Returns the latest revision, or 1 if the log is empty. */
   public long lastRevision() {
     return byRevision.isEmpty() ? FIRST_WRITE_REVISION - 1 : byRevision.lastKey();
   }
 
-  /** A key's pair as of a revision. */
+  /** Returns the key-value pair of a key at a revision, or empty if the key did not exist. */
   public Optional<KeyValue> stateAt(String key, long revision) {
     NavigableMap<Long, Optional<KeyValue>> history =
         versionsByKey.get(ByteString.copyFromUtf8(key));
@@ -105,7 +107,7 @@ public final class EventLog {
   }
 
   /**
-   * The key-value pairs of a range as of a revision, sorted by key.
+   * Returns the key-value pairs of a range at a revision, sorted by key.
    *
    * @param end exclusive, and not before {@code key}; empty for {@code key} alone
    */
@@ -121,7 +123,7 @@ public final class EventLog {
         .toList();
   }
 
-  /** All pairs as of the newest revision, by key. */
+  /** Returns all key-value pairs at the latest revision. */
   public Map<ByteString, KeyValue> finalState() {
     Map<ByteString, KeyValue> all = new HashMap<>();
     versionsByKey.forEach(

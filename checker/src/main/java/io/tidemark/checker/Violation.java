@@ -1,90 +1,99 @@
 package io.tidemark.checker;
 
 /**
- * A promise that a history breaks.
+ * A violation of a consistency guarantee, found in a recorded history.
  *
- * @param kind which promise
- * @param detail what shows it
- * @param key that it is about; empty if it isn't about one
- * @param revision that it is about; 0 if it isn't about one
+ * @param kind the guarantee that was violated
+ * @param detail the evidence, in human-readable form
+ * @param key the affected key, or empty if the violation is not specific to a key
+ * @param revision the affected revision, or 0 if the violation is not specific to a revision
  */
 public record Violation(Kind kind, String detail, String key, long revision) {
-  /** One that is about no key or revision in particular. */
+  /** Creates a violation that is not specific to a key or revision. */
   public Violation(Kind kind, String detail) {
     this(kind, detail, "", 0);
   }
 
-  /** Which promise. */
+  /** The kinds of anomaly that the checkers detect. A bookmark is a watch progress notification. */
   public enum Kind {
     /** The event log skips or repeats a revision. */
     REVISION_GAP,
-    /** An event's version, create revision or previous pair isn't what replay gives. */
+    /** An event's version, create revision or {@code prev_kv} differs from a replay of the log. */
     WRONG_FIELDS,
-    /** An acknowledged change isn't in the log. */
+    /** An acknowledged write is missing from the event log. */
     LOST_WRITE,
-    /** One attempt has two events. */
+    /** One write was applied twice. */
     APPLIED_TWICE,
-    /** A refused attempt has an event. */
+    /** A write that was reported as failed appears in the event log. */
     REJECTED_TOOK_EFFECT,
-    /** No attempt asked for this event. */
+    /** An event does not correspond to any operation in the history. */
     UNEXPLAINED_EVENT,
-    /** A change has a revision not above one that was seen before it began. */
+    /**
+     * Real-time order is violated: a write's revision is not greater than a revision that was
+     * observed before the write was invoked.
+     */
     ORDER,
-    /** An answer is older than something that was known before it began. */
+    /**
+     * Stale read: a response is older than a revision that was observed before the operation was
+     * invoked.
+     */
     STALE,
-    /** A member responds with a lower revision than it has responded with before. */
+    /** A member's response has a lower revision than an earlier response from the same member. */
     REVISION_REGRESSED,
-    /** An answer shows a revision that was written only after it ended. */
+    /** A response reflects a write that was invoked only after the operation had completed. */
     FUTURE,
-    /** A read shows another pair than the log has at its revision. */
+    /** A read returned key-value pairs that differ from the event log at its revision. */
     WRONG_READ,
-    /** A change shows another previous pair than the log has. */
+    /** A write returned a {@code prev_kv} that differs from the event log. */
     WRONG_PREVIOUS,
-    /** A transaction took the branch that the state at its revision contradicts. */
+    /** A transaction took a branch that contradicts the state at its revision. */
     WRONG_BRANCH,
     /** The events at a transaction's revision are not exactly its writes. */
     NOT_ATOMIC,
     /** A read succeeded at a compacted revision, or failed at one that was not compacted. */
     WRONG_COMPACTION,
-    /** A watch delivers one event twice. */
+    /** A watch delivered the same event twice. */
     DUPLICATE_EVENT,
-    /** A watch delivers an older event after a newer one. */
+    /** A watch delivered an older event after a newer one. */
     EVENT_ORDER,
-    /** A watch skips an event. */
+    /** A watch skipped an event. */
     MISSING_EVENT,
-    /** A watch on an open stream never reaches a revision that its member has applied. */
+    /** A watch on an open stream never reached a revision that its member had applied. */
     SILENT_WATCH,
-    /** A watch delivers what is not in its range or not in the log. */
+    /** A watch delivered an event that is outside its key range or not in the event log. */
     UNEXPECTED_EVENT,
-    /** Two lists share a revision. */
+    /** The events of one revision were split across two watch responses. */
     SPLIT_REVISION,
-    /** A list's header is below its last event. */
+    /** A watch response's header revision is lower than the revision of its last event. */
     HEADER_BELOW_EVENT,
-    /** An event comes after a bookmark that covers it. */
+    /** An event arrived after a progress notification that covered its revision. */
     AFTER_BOOKMARK,
-    /** A bookmark is below an earlier one. */
+    /** A progress notification has a lower revision than an earlier one. */
     BOOKMARK_BACKWARDS,
-    /** A watch is cancelled for a compaction that took nothing of what it was to deliver. */
-    CANCELLED_IN_VAIN,
-    /** Something comes after the watch was cancelled. */
+    /** A watch was canceled as compacted although its next revision had not been compacted. */
+    SPURIOUS_COMPACTION_CANCEL,
+    /** A response arrived after the watch was canceled. */
     AFTER_CANCEL,
-    /** Something comes before the watch was created. */
+    /** A response arrived before the watch's created response, or the watch was never created. */
     BEFORE_CREATED,
-    /** A bookmark on a watch that starts later, or an event before its start. */
+    /** An event or a progress notification precedes the watch's start revision. */
     BEFORE_START,
-    /** Two members tell of one revision, or of the state in the end, in different ways. */
+    /** Two members disagree on the events of a revision or on the final state. */
     MEMBERS_DIFFER,
-    /** A lock has two holders, or one that isn't in its queue. */
+    /**
+     * Mutual exclusion is violated: a lock had two holders, or a holder whose key was not in the
+     * wait queue.
+     */
     TWO_HOLDERS,
-    /** A lease ended before its time to live had passed since an answered renewal was sent. */
+    /** A lease expired less than one TTL after its last acknowledged keep-alive was sent. */
     LEASE_EARLY,
-    /** A lease outlived its time though nothing was wrong with the cluster. */
+    /** A lease expired too late although the cluster was healthy. */
     LEASE_LATE,
     /** Members disagree on a lease, or a lease and its keys disagree. */
     LEASES_DIFFER,
-    /** A backup is damaged, or not of a state that its member had meanwhile. */
+    /** A backup is corrupt, or its revision is not one that the member had during the backup. */
     WRONG_BACKUP,
-    /** A list of members lacks a change that was acknowledged. */
+    /** A member list does not reflect an acknowledged membership change. */
     WRONG_MEMBERS
   }
 }

@@ -5,12 +5,12 @@ import static io.tidemark.checker.Violation.Kind.AFTER_CANCEL;
 import static io.tidemark.checker.Violation.Kind.BEFORE_CREATED;
 import static io.tidemark.checker.Violation.Kind.BEFORE_START;
 import static io.tidemark.checker.Violation.Kind.BOOKMARK_BACKWARDS;
-import static io.tidemark.checker.Violation.Kind.CANCELLED_IN_VAIN;
 import static io.tidemark.checker.Violation.Kind.DUPLICATE_EVENT;
 import static io.tidemark.checker.Violation.Kind.EVENT_ORDER;
 import static io.tidemark.checker.Violation.Kind.HEADER_BELOW_EVENT;
 import static io.tidemark.checker.Violation.Kind.MISSING_EVENT;
 import static io.tidemark.checker.Violation.Kind.SPLIT_REVISION;
+import static io.tidemark.checker.Violation.Kind.SPURIOUS_COMPACTION_CANCEL;
 import static io.tidemark.checker.Violation.Kind.UNEXPECTED_EVENT;
 
 import com.google.protobuf.ByteString;
@@ -23,11 +23,14 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * Judges what one watch delivered against the store's event log: each matching event once, in
- * order, whole revisions, none missing, bookmarks true. Unfragmented watches only.
+ * Checks the responses of one watch against the store's event log. Verifies etcd's watch
+ * guarantees: events are unique, ordered, reliable (no gaps) and atomic per revision, and no event
+ * follows a progress notification (bookmark) that covers it.
+ *
+ * <p>Fragmented watch responses are not supported.
  */
 public final class WatchChecker {
-  /** A watch id that stands for all active watches of the stream. */
+  /** The watch ID of a progress notification that applies to all active watchers on the stream. */
   private static final long ALL_WATCHERS_ID = -1;
 
   private final EventLog log;
@@ -47,12 +50,13 @@ public final class WatchChecker {
   }
 
   /**
-   * Everything that is wrong; empty means the watch is fine.
+   * Returns all violations by one watch, or an empty list if its responses are valid.
    *
-   * @param request how the watch was created
-   * @param watchId the id it was given
-   * @param responses everything that came on its stream, in order
-   * @param until the watch must have delivered everything up to this revision
+   * @param request the request that created the watch
+   * @param watchId the ID assigned to the watch
+   * @param responses all responses received on the watch's stream, in order
+   * @param until the revision up to which the watch must have delivered all events, unless it was
+   *     canceled
    */
   public static List<Violation> check(
       EventLog log,
@@ -91,7 +95,7 @@ public final class WatchChecker {
       canceled = true;
       long next = Math.max(start, Math.max(lastRevision, bookmark) + 1);
       if (response.getCompactRevision() > 0 && response.getCompactRevision() <= next) {
-        addViolation(CANCELLED_IN_VAIN, response);
+        addViolation(SPURIOUS_COMPACTION_CANCEL, response);
       }
     } else if (response.getEventsCount() == 0) {
       acceptBookmark(response);

@@ -2,7 +2,7 @@
  * Checks the responses of a watch against the event log of the store, using only etcd's wire
  * messages, so that simulations and tests with real processes apply the same rules.
  *
- * <p>The checks are pure functions. Used by tests only.
+ * <p>The checks are pure functions. Only tests use this package.
  */
 @NullMarked
 package io.tidemark.checker;

@@ -1,9 +1,9 @@
 /**
- * Tools for tests against real processes: the driver that starts members, per-link proxies, the
- * history recorder and its checkers.
+ * The integration test framework: a harness that runs members as real processes, per-link proxies,
+ * a nemesis, workloads that record histories, and the checkers for those histories.
  *
- * <p>Test cases stand under {@code src/test}. Nothing may depend on this module. Each recorder and
- * proxy names its own threads.
+ * <p>The tests are under {@code src/test}. No other module may depend on this one. Each recorder
+ * and proxy names its own threads.
  */
 @NullMarked
 package io.tidemark.it;

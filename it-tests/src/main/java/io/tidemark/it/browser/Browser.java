@@ -20,7 +20,7 @@ import java.util.Objects;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/** A headless Chromium with a profile of its own. Closing kills it. */
+/** A headless Chromium process with a private profile. {@link #close} kills the process. */
 public final class Browser implements AutoCloseable {
   private static final Duration START_TIMEOUT = Duration.ofSeconds(60);
   private static final List<String> EXECUTABLE_NAMES =
@@ -34,15 +34,15 @@ public final class Browser implements AutoCloseable {
     this.port = port;
   }
 
-  /** Whether there is one on this machine. */
+  /** Returns whether a Chromium or Chrome executable is on the {@code PATH}. */
   public static boolean isInstalled() {
     return findExecutable().isPresent();
   }
 
   /**
-   * Starts one.
+   * Starts the browser and blocks until its DevTools port is known.
    *
-   * @param directory for its profile and log
+   * @param directory the directory for the browser's profile and log
    */
   public static Browser start(Path directory) {
     Path profile = directory.resolve("profile");
@@ -50,7 +50,8 @@ public final class Browser implements AutoCloseable {
         ExternalCommand.of(findExecutable().orElseThrow())
             .withArgs(
                 "--headless=new",
-                // It visits pages of this test only; and root can't have the sandbox.
+                // The sandbox is unavailable to root, and the browser loads only the test's own
+                // pages.
                 "--no-sandbox",
                 "--disable-gpu",
                 "--disable-background-networking",
@@ -65,11 +66,11 @@ public final class Browser implements AutoCloseable {
                 "about:blank")
             .start(directory.resolve("browser.log"));
     Path portFile = profile.resolve("DevToolsActivePort");
-    int port = Await.value("the browser's port", START_TIMEOUT, () -> readPort(portFile));
+    int port = Await.value("the browser's DevTools port", START_TIMEOUT, () -> readPort(portFile));
     return new Browser(running, port);
   }
 
-  /** A new page of this size; nothing is loaded yet. */
+  /** Attaches to the browser's first tab and sets its viewport size in CSS pixels. */
   public BrowserPage openPage(int width, int height) {
     try {
       HttpResponse<String> response =

@@ -15,7 +15,7 @@ import java.util.Base64;
 import java.util.List;
 import java.util.stream.Stream;
 
-/** One page, as somebody at the keyboard sees it. */
+/** Drives one browser tab as a user would: navigates, clicks, types and reads visible text. */
 public final class BrowserPage implements AutoCloseable {
   private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
@@ -29,7 +29,11 @@ public final class BrowserPage implements AutoCloseable {
     resize(width, height, 1);
   }
 
-  /** Another size of the window, in pixels of the style sheet; `scale` is for pictures. */
+  /**
+   * Sets the viewport size in CSS pixels.
+   *
+   * @param scale the device scale factor, which determines the resolution of screenshots
+   */
   public void resize(int width, int height, double scale) {
     JsonObject metrics = new JsonObject();
     metrics.addProperty("width", width);
@@ -39,7 +43,7 @@ public final class BrowserPage implements AutoCloseable {
     devTools.call("Emulation.setDeviceMetricsOverride", metrics);
   }
 
-  /** What the system says about colours. */
+  /** Emulates the {@code prefers-color-scheme} media feature ({@code light} or {@code dark}). */
   public void setColorScheme(String scheme) {
     JsonObject feature = new JsonObject();
     feature.addProperty("name", "prefers-color-scheme");
@@ -60,7 +64,7 @@ public final class BrowserPage implements AutoCloseable {
     }
   }
 
-  /** The value of an expression; promises are waited for. */
+  /** Evaluates a JavaScript expression and returns its value, awaiting it if it is a promise. */
   public JsonElement evaluate(String expression) {
     JsonObject request = new JsonObject();
     request.addProperty("expression", expression);
@@ -74,7 +78,7 @@ public final class BrowserPage implements AutoCloseable {
     return value == null ? new JsonPrimitive("undefined") : value;
   }
 
-  /** The visible text of every element that a selector finds, without blanks around its lines. */
+  /** Returns the text of every visible element that matches a selector, with each line trimmed. */
   public List<String> texts(String selector) {
     List<String> texts = new ArrayList<>();
     evaluate(
@@ -88,7 +92,7 @@ public final class BrowserPage implements AutoCloseable {
     return texts;
   }
 
-  /** Waits until an expression is true. */
+  /** Waits until a JavaScript expression is truthy. */
   public void await(String description, String expression) {
     try {
       Await.until(
@@ -96,22 +100,22 @@ public final class BrowserPage implements AutoCloseable {
     } catch (AssertionError e) {
       e.addSuppressed(
           new AssertionError(
-              "the page says:\n" + evaluate("document.body.innerText") + "\n" + consoleErrors()));
+              "page text:\n" + evaluate("document.body.innerText") + "\n" + consoleErrors()));
       throw e;
     }
   }
 
-  /** Waits until the texts of what a selector finds are these. */
+  /** Waits until the visible elements that match a selector have exactly the expected texts. */
   public void awaitTexts(String selector, String... expected) {
     try {
       Await.until(selector, TIMEOUT, () -> texts(selector).equals(List.of(expected)));
     } catch (AssertionError e) {
       throw new AssertionError(
-          selector + " says " + texts(selector) + " and not " + List.of(expected), e);
+          selector + " has texts " + texts(selector) + ", expected " + List.of(expected), e);
     }
   }
 
-  /** Waits until some element that a selector finds holds a text. */
+  /** Waits until the text of a visible element that matches a selector contains {@code part}. */
   public void awaitText(String selector, String part) {
     try {
       Await.until(
@@ -119,18 +123,19 @@ public final class BrowserPage implements AutoCloseable {
           TIMEOUT,
           () -> texts(selector).stream().anyMatch(text -> text.contains(part)));
     } catch (AssertionError e) {
-      throw new AssertionError(selector + " says " + texts(selector) + ", without " + part, e);
+      throw new AssertionError(
+          selector + " has texts " + texts(selector) + ", none of which contains " + part, e);
     }
   }
 
-  /** Clicks what a selector finds, once it is there. */
+  /** Waits for an element that matches a selector and clicks it. */
   public void click(String selector) {
     String quoted = new JsonPrimitive(selector).toString();
     await(selector, "document.querySelector(" + quoted + ")");
     var unused = evaluate("document.querySelector(" + quoted + ").click()");
   }
 
-  /** Presses a key of the keyboard and lets it go. */
+  /** Presses and releases a key. */
   public void press(String key) {
     for (String type : List.of("keyDown", "keyUp")) {
       JsonObject event = new JsonObject();
@@ -150,7 +155,7 @@ public final class BrowserPage implements AutoCloseable {
     }
   }
 
-  /** Types into what has the focus. */
+  /** Inserts text into the focused element. */
   public void type(String text) {
     JsonObject inserted = new JsonObject();
     inserted.addProperty("text", text);
@@ -158,18 +163,18 @@ public final class BrowserPage implements AutoCloseable {
   }
 
   /**
-   * How many milliseconds of the page's own clock pass from an action until a condition holds.
+   * Returns the time in milliseconds, on the page's clock, from an action until a condition holds.
    *
-   * @param action a statement
-   * @param condition an expression, looked at every few milliseconds
+   * @param action a JavaScript statement
+   * @param condition a JavaScript expression, polled every 4 ms
    */
   public double measureMillis(String action, String condition) {
     return evaluate(
             "new Promise(done => { const began = performance.now(); "
                 + action
-                + "; const look = () => ("
+                + "; const poll = () => ("
                 + condition
-                + ") ? done(performance.now() - began) : setTimeout(look, 4); look(); })")
+                + ") ? done(performance.now() - began) : setTimeout(poll, 4); poll(); })")
         .getAsDouble();
   }
 
@@ -185,7 +190,10 @@ public final class BrowserPage implements AutoCloseable {
     }
   }
 
-  /** What the page threw, and what the browser had to say: refusals by the policy, for example. */
+  /**
+   * Returns the page's uncaught exceptions and the browser's log entries, such as Content Security
+   * Policy violations. Network errors are excluded.
+   */
   public List<String> consoleErrors() {
     return Stream.concat(
             devTools.events("Runtime.exceptionThrown").stream()

@@ -19,8 +19,10 @@ import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
- * One connection of the debugging protocol: numbered requests with their answers, and events.
- * Requests come from one thread; answers arrive on the socket's.
+ * A Chrome DevTools Protocol client on one WebSocket. Matches responses to requests by ID and
+ * collects events.
+ *
+ * <p>Requests must be sent from a single thread; responses arrive on the WebSocket's thread.
  */
 final class DevToolsClient implements AutoCloseable {
   private static final Duration TIMEOUT = Duration.ofSeconds(30);
@@ -39,7 +41,7 @@ final class DevToolsClient implements AutoCloseable {
             .join();
   }
 
-  /** Sends a request and waits for what it gives. */
+  /** Sends a request and blocks until its result arrives. */
   JsonObject call(String method, JsonObject parameters) {
     int id = ids.incrementAndGet();
     CompletableFuture<JsonObject> response = new CompletableFuture<>();
@@ -56,7 +58,7 @@ final class DevToolsClient implements AutoCloseable {
     return message.getAsJsonObject("result");
   }
 
-  /** What the browser told unasked, of this kind. */
+  /** Returns the parameters of all events received so far with the given method name. */
   List<JsonObject> events(String method) {
     return events.stream()
         .filter(event -> event.get("method").getAsString().equals(method))
@@ -68,7 +70,7 @@ final class DevToolsClient implements AutoCloseable {
     try {
       return response.get(TimeoutScale.scale(TIMEOUT).toNanos(), TimeUnit.NANOSECONDS);
     } catch (TimeoutException | ExecutionException e) {
-      throw new AssertionError("the browser did not answer " + method, e);
+      throw new AssertionError("no response from the browser to " + method, e);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       throw new AssertionError("interrupted while waiting for " + method, e);
@@ -92,7 +94,7 @@ final class DevToolsClient implements AutoCloseable {
     }
   }
 
-  /** Messages come in pieces. */
+  /** Reassembles fragmented WebSocket messages. */
   private final class MessageListener implements WebSocket.Listener {
     private final StringBuilder buffer = new StringBuilder();
 

@@ -1,8 +1,9 @@
 /**
- * A headless browser that tests drive: one process, pages in it, spoken to over its debugging
- * protocol with what the JDK has.
+ * Drives a headless Chromium through the Chrome DevTools Protocol, using the JDK's HTTP and
+ * WebSocket clients.
  *
- * <p>Knows nothing of members. Calls block; a page belongs to one thread.
+ * <p>This package does not depend on the cluster harness. Calls block, and each page is confined to
+ * one thread.
  */
 @NullMarked
 package io.tidemark.it.browser;

@@ -6,16 +6,16 @@ import java.time.Duration;
 import java.util.List;
 
 /**
- * What a run is to be.
+ * The parameters of a chaos run.
  *
- * @param duration for faults; load and judgement take a little longer
- * @param seed of the schedule and all clients
- * @param members 3 or 5
- * @param kinds the faults to choose from
- * @param maxFaults ends the run early after so many
- * @param writesBetweenFaults acknowledged changes before each fault
+ * @param duration how long faults are injected; the workload and the checkers run somewhat longer
+ * @param seed the random seed of the fault schedule and of all clients
+ * @param members the cluster size, 3 or 5
+ * @param kinds the fault kinds to choose from
+ * @param maxFaults the number of faults after which the run ends early
+ * @param writesBetweenFaults the number of acknowledged writes to wait for before each fault
  * @param thinkTime the mean pause of a key-value client between two requests
- * @param directory for members' files and results; made if missing
+ * @param directory the directory for member logs and results; created if missing
  */
 public record ChaosConfig(
     Duration duration,
@@ -26,7 +26,7 @@ public record ChaosConfig(
     int writesBetweenFaults,
     Duration thinkTime,
     Path directory) {
-  /** The think time of a run that has the machine to itself. */
+  /** The think time for a run that does not share the machine with other tests. */
   public static final Duration FULL_LOAD_THINK_TIME = Duration.ofMillis(8);
 
   public ChaosConfig {
@@ -36,7 +36,10 @@ public record ChaosConfig(
     }
   }
 
-  /** Flags of every member. Two cores are few for five members: they get a longer election. */
+  /**
+   * Returns the flags for every member. Five members compete for CPU on a two-core machine, so they
+   * get a longer election timeout.
+   */
   List<String> memberFlags() {
     return members == 3
         ? List.of("--snapshot-count=300")

@@ -10,34 +10,35 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The command line.
+ * The parsed command line of {@code scripts/chaos}.
  *
- * @param plan of the run
- * @param recheck a recording to judge again, instead of a run
- * @param soak whether to look at what members hold, which then are never ended
- * @param help whether only to say what there is
+ * @param config the parameters of the run
+ * @param recheck a recorded history to check instead of starting a run, or null
+ * @param soak whether to check for resource leaks, using only faults that keep all processes alive
+ * @param help whether to print the usage text and exit
  */
-record ChaosFlags(ChaosConfig plan, @Nullable Path recheck, boolean soak, boolean help) {
+record ChaosFlags(ChaosConfig config, @Nullable Path recheck, boolean soak, boolean help) {
   static final String USAGE =
       """
       Usage: scripts/chaos [--minutes M] [--seed S] [--members 3|5] [--faults KIND,...] [--soak] [--out DIR]
              scripts/chaos --recheck FILE [--out DIR]
 
-      Starts a cluster of real members with a proxy on every link, loads it with clients on all members
-      (keys, transactions, watches, locks, leases, compactions, backups, changes of members), breaks it by
-      a schedule that follows from the seed, heals it after each fault, and judges everything that the
-      clients were told. A fault that did nothing fails the run, as does a cluster that isn't ready within
-      30 s of healing.
-      The last line is the verdict; the exit code is 0 only when it is PASSED.
+      Starts a cluster of member processes with a proxy on every peer link and runs workloads on
+      all members (keys, transactions, watches, locks, leases, compactions, backups, membership
+      changes). A nemesis injects faults on a schedule derived from the seed and heals each one.
+      The recorded history is then checked for consistency violations. The run also fails if a
+      fault has no effect, or if the cluster is not ready within 30 s of healing. The last line
+      of output is the result; the exit code is 0 only if it is PASSED.
 
-        --minutes M      time for faults (2)
-        --seed S         of the schedule and all clients (another one each time)
-        --members N      3 or 5 (3)
-        --faults KIND,.. of these kinds only: %s
-        --soak           only faults that leave all processes alive; memory, threads, open files and disk
-                         have to stay as they are (for half an hour and more)
-        --out DIR        report.html, result.json, history.jsonl.gz and logs (target/chaos/seed-S)
-        --recheck FILE   judges a history again; results go to its directory
+        --minutes M      how long to inject faults, in minutes (default: 2)
+        --seed S         random seed of the fault schedule and all clients (default: random)
+        --members N      cluster size, 3 or 5 (default: 3)
+        --faults KIND,.. fault kinds to inject, from: %s
+        --soak           inject only faults that keep all processes alive, and fail if memory,
+                         threads, open files or disk usage grow (run for 30 minutes or more)
+        --out DIR        directory for report.html, result.json, history.jsonl.gz and logs
+                         (default: target/chaos/seed-S)
+        --recheck FILE   check a recorded history again; results are written to its directory
       """
           .formatted(
               Arrays.stream(FaultKind.values())
@@ -64,7 +65,7 @@ record ChaosFlags(ChaosConfig plan, @Nullable Path recheck, boolean soak, boolea
         continue;
       }
       if (parts.length == 1 && ++i == arguments.length) {
-        throw new IllegalArgumentException("a value is missing after " + parts[0]);
+        throw new IllegalArgumentException("missing value for " + parts[0]);
       }
       String value = parts.length == 2 ? parts[1] : arguments[i];
       switch (parts[0]) {

@@ -16,13 +16,16 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.function.Consumer;
 
-/** {@code scripts/chaos}. Exit codes: 0 nothing is wrong, 1 something is, 2 wrong flags. */
+/**
+ * The entry point of {@code scripts/chaos}. Exits with 0 if the run passed, 1 if it failed, and 2
+ * on invalid flags.
+ */
 public final class ChaosMain {
   private static final int MAX_PRINTED_VIOLATIONS = 10;
 
   private ChaosMain() {}
 
-  /** Runs it; see {@link ChaosFlags#USAGE}. */
+  /** Runs the command; see {@link ChaosFlags#USAGE}. */
   public static void main(String[] arguments) throws Exception {
     System.exit(run(arguments));
   }
@@ -41,16 +44,16 @@ public final class ChaosMain {
     }
     if (flags.recheck() != null) {
       RunRecording runRecording = RecordingFile.read(flags.recheck());
-      return checkAndReport(runRecording, flags.plan().directory()) ? 0 : 1;
+      return checkAndReport(runRecording, flags.config().directory()) ? 0 : 1;
     }
-    ChaosConfig plan = flags.plan();
-    Files.createDirectories(plan.directory());
+    ChaosConfig config = flags.config();
+    Files.createDirectories(config.directory());
     System.out.printf(
         "seed %d, %d members, %d s, faults %s%n",
-        plan.seed(),
-        plan.members(),
-        plan.duration().toSeconds(),
-        plan.kinds().stream().map(FaultKind::flagName).toList());
+        config.seed(),
+        config.members(),
+        config.duration().toSeconds(),
+        config.kinds().stream().map(FaultKind::flagName).toList());
     List<String> unavailable =
         Arrays.stream(FaultKind.values())
             .filter(kind -> !kind.isAvailable())
@@ -63,26 +66,29 @@ public final class ChaosMain {
     RunRecording runRecording;
     try {
       Consumer<ProcessCluster> onHealed = flags.soak() ? leakDetector::sample : cluster -> {};
-      runRecording = new ChaosRunner(plan, System.out::println, onHealed).run();
+      runRecording = new ChaosRunner(config, System.out::println, onHealed).run();
     } catch (AssertionError | RuntimeException failure) {
       failure.printStackTrace(System.out);
       System.out.println(
-          "FAILED: seed " + plan.seed() + ": the run broke off: " + firstMessageLine(failure));
+          "FAILED: seed " + config.seed() + ": run aborted: " + firstMessageLine(failure));
       return 1;
     }
-    Path history = plan.directory().resolve("history.jsonl.gz");
+    Path history = config.directory().resolve("history.jsonl.gz");
     RecordingFile.write(history, runRecording);
     System.out.println("history: " + history);
     boolean noLeaks = !flags.soak() || reportLeaks(leakDetector);
-    return checkAndReport(runRecording, plan.directory()) && noLeaks ? 0 : 1;
+    return checkAndReport(runRecording, config.directory()) && noLeaks ? 0 : 1;
   }
 
   private static boolean reportLeaks(ResourceLeakChecker leakDetector) {
     List<String> lines = new ArrayList<>();
     boolean noLeaks = leakDetector.check(lines);
-    System.out.println("held, in the three thirds of the run:");
+    System.out.println("median resource usage in each third of the run:");
     lines.forEach(System.out::println);
-    System.out.println(noLeaks ? "nothing grew" : "FAILED: see what grew");
+    System.out.println(
+        noLeaks
+            ? "no resource leaks detected"
+            : "FAILED: resource leak detected; see the rows marked GREW");
     return noLeaks;
   }
 

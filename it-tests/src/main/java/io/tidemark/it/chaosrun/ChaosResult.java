@@ -11,26 +11,26 @@ import io.tidemark.it.recording.WatchRecording;
 import java.util.List;
 
 /**
- * What a run comes to, in numbers.
+ * The summary statistics of a chaos run.
  *
- * @param seed of the run
- * @param faults that took effect
- * @param idle faults that did nothing
- * @param unready faults after which the members weren't ready in time
- * @param operations attempts on keys
- * @param acknowledged changes among them that were acknowledged
- * @param unknown attempts that nobody knows the outcome of
- * @param comparisons conditional transactions that got a response
- * @param comparisonsSucceeded those that succeeded
- * @param watches streams
- * @param holds of the lock
- * @param leases short ones
- * @param changes of members that were acknowledged
- * @param changesFailed those that weren't
- * @param backups whole ones
- * @param backupsFailed those that weren't answered to the end
- * @param revisions the newest revision
- * @param violations of any promise
+ * @param seed the random seed of the run
+ * @param faults faults that took effect
+ * @param idle faults that had no effect
+ * @param unready faults from which the cluster did not recover in time
+ * @param operations key-value operations invoked
+ * @param acknowledged acknowledged writes among those operations
+ * @param unknown operations with an indeterminate outcome
+ * @param comparisons conditional transactions that received a response
+ * @param comparisonsSucceeded conditional transactions that succeeded
+ * @param watches watch streams opened by the watch workload
+ * @param holds lock acquisitions
+ * @param leases short-lived leases
+ * @param changes acknowledged membership changes
+ * @param changesFailed failed membership requests
+ * @param backups completed backups
+ * @param backupsFailed backups that did not complete
+ * @param revisions the final revision
+ * @param violations consistency violations of any kind
  */
 public record ChaosResult(
     long seed,
@@ -51,7 +51,7 @@ public record ChaosResult(
     long backupsFailed,
     long revisions,
     int violations) {
-  /** Counts. */
+  /** Computes the statistics of a recorded run. */
   public static ChaosResult of(RunRecording runRecording, List<Violation> violations) {
     List<FaultRecord> faults = runRecording.faults();
     List<KvResult.Success> comparisons =
@@ -91,18 +91,21 @@ public record ChaosResult(
         violations.size());
   }
 
-  /** Whether all is well. */
+  /**
+   * Returns true if there were no violations, every fault took effect, and the cluster recovered
+   * from each in time.
+   */
   public boolean passed() {
     return violations == 0 && idle == 0 && unready == 0;
   }
 
-  /** One line that says it all. */
+  /** Returns a one-line summary that starts with {@code PASSED} or {@code FAILED}. */
   public String summary() {
     return String.format(
-        "%s: seed %d: %d faults took effect, %d did nothing, %d not recovered in time; %d operations"
-            + " (%d acknowledged changes, %d unknown), %d compare-and-swaps (%d succeeded),"
-            + " %d watch streams, %d lock holds, %d leases,"
-            + " %d changes of members (%d more failed), %d backups (%d more failed), revision %d; %d violations",
+        "%s: seed %d: %d faults took effect, %d had no effect, %d not recovered in time; %d"
+            + " operations (%d acknowledged writes, %d indeterminate), %d compare-and-swaps (%d"
+            + " succeeded), %d watch streams, %d lock holds, %d leases, %d membership changes (%d"
+            + " more failed), %d backups (%d more failed), revision %d; %d violations",
         passed() ? "PASSED" : "FAILED",
         seed,
         faults,

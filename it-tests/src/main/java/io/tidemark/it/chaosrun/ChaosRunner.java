@@ -16,74 +16,80 @@ import java.util.List;
 import java.util.Set;
 import java.util.function.Consumer;
 
-/** Starts a cluster, loads it, breaks it by schedule, and records what happened. Blocks. */
+/**
+ * Executes one chaos run: starts a cluster and the workloads, has the nemesis inject the scheduled
+ * faults, and records the history.
+ */
 public final class ChaosRunner {
   private static final Duration WRITE_PROGRESS_TIMEOUT = Duration.ofMinutes(2);
 
-  private final ChaosConfig plan;
+  private final ChaosConfig config;
   private final Consumer<String> progress;
   private final Consumer<ProcessCluster> onHealed;
 
   /**
-   * A run to be.
+   * Creates a runner.
    *
-   * @param progress told a line for each fault
+   * @param progress receives one line of text after each fault
    */
-  public ChaosRunner(ChaosConfig plan, Consumer<String> progress) {
-    this(plan, progress, cluster -> {});
+  public ChaosRunner(ChaosConfig config, Consumer<String> progress) {
+    this(config, progress, cluster -> {});
   }
 
   /**
-   * The same with somebody who looks at the cluster each time that it is well again.
+   * Creates a runner with a callback that is invoked each time the cluster has recovered from a
+   * fault.
    *
    * @param onHealed may block
    */
-  ChaosRunner(ChaosConfig plan, Consumer<String> progress, Consumer<ProcessCluster> onHealed) {
-    this.plan = plan;
+  ChaosRunner(ChaosConfig config, Consumer<String> progress, Consumer<ProcessCluster> onHealed) {
+    this.config = config;
     this.progress = progress;
     this.onHealed = onHealed;
   }
 
   /**
-   * Runs it.
+   * Executes the run and blocks until it has finished.
    *
-   * @throws AssertionError when the cluster is so broken that nothing can be recorded
+   * @throws AssertionError if the cluster is too unhealthy to complete the recording
    */
   public RunRecording run() {
     ClusterSpec clusterSpec =
-        ClusterSpec.of(plan.members())
+        ClusterSpec.of(config.members())
             .withPeerProxies()
-            .flags(plan.memberFlags().toArray(new String[0]));
-    if (plan.kinds().contains(FaultKind.DISK_FULL)) {
+            .flags(config.memberFlags().toArray(new String[0]));
+    if (config.kinds().contains(FaultKind.DISK_FULL)) {
       clusterSpec = clusterSpec.smallDisks(Set.of(Nemesis.SMALL_DISK_MEMBER));
     }
-    if (plan.kinds().contains(FaultKind.CLOCK_JUMP)) {
+    if (config.kinds().contains(FaultKind.CLOCK_JUMP)) {
       clusterSpec = clusterSpec.withFakeClocks();
     }
-    if (plan.kinds().contains(FaultKind.POWER_LOSS)
-        || plan.kinds().contains(FaultKind.POWER_OUTAGE)) {
+    if (config.kinds().contains(FaultKind.POWER_LOSS)
+        || config.kinds().contains(FaultKind.POWER_OUTAGE)) {
       clusterSpec = clusterSpec.withPowerLoss();
     }
     try (ProcessCluster cluster = clusterSpec.start();
-        ChaosWorkload chaosWorkload = new ChaosWorkload(cluster, plan.seed(), plan.thinkTime())) {
+        ChaosWorkload chaosWorkload =
+            new ChaosWorkload(cluster, config.seed(), config.thinkTime())) {
       try {
         return record(cluster, chaosWorkload);
       } finally {
-        cluster.copyLogsTo(plan.directory());
+        cluster.copyLogsTo(config.directory());
       }
     }
   }
 
   private RunRecording record(ProcessCluster cluster, ChaosWorkload chaosWorkload) {
-    FaultSchedule faultSchedule = new FaultSchedule(plan.kinds(), plan.seed());
+    FaultSchedule faultSchedule = new FaultSchedule(config.kinds(), config.seed());
     Nemesis nemesis = new Nemesis(cluster);
     List<FaultRecord> faults = new ArrayList<>();
     long startNanos = System.nanoTime();
-    while (faults.size() < plan.maxFaults()
-        && System.nanoTime() - startNanos < plan.duration().toNanos()) {
-      chaosWorkload.kvWorkload().awaitChanges(plan.writesBetweenFaults(), WRITE_PROGRESS_TIMEOUT);
+    while (faults.size() < config.maxFaults()
+        && System.nanoTime() - startNanos < config.duration().toNanos()) {
+      chaosWorkload.kvWorkload().awaitChanges(config.writesBetweenFaults(), WRITE_PROGRESS_TIMEOUT);
       ScheduledFault scheduledFault = faultSchedule.next();
-      // One that joins must name all members, and those stay.
+      // A joining member must list all current members, so the membership must not change
+      // meanwhile.
       FaultRecord fault =
           scheduledFault.kind() == FaultKind.REPLACE
               ? chaosWorkload
@@ -97,7 +103,7 @@ public final class ChaosRunner {
       }
       onHealed.accept(cluster);
     }
-    chaosWorkload.kvWorkload().awaitChanges(plan.writesBetweenFaults(), WRITE_PROGRESS_TIMEOUT);
+    chaosWorkload.kvWorkload().awaitChanges(config.writesBetweenFaults(), WRITE_PROGRESS_TIMEOUT);
     ChaosWorkload.Result result = chaosWorkload.stop();
     List<MemberState> states = new ArrayList<>();
     List<MemberLeaseState> leaseStates = new ArrayList<>();
@@ -106,8 +112,8 @@ public final class ChaosRunner {
       leaseStates.addAll(MemberLeaseState.of(member, cluster.client(member)));
     }
     return new RunRecording(
-        plan.seed(),
-        plan.members(),
+        config.seed(),
+        config.members(),
         startNanos,
         System.nanoTime(),
         result.operations(),
@@ -130,7 +136,7 @@ public final class ChaosRunner {
         fault.readyNanos() == 0
             ? "NOT READY in time"
             : "ready " + fault.recoveryMillis() + " ms after healing";
-    String evidence = fault.isEffective() ? fault.evidence() : "DID NOTHING";
+    String evidence = fault.isEffective() ? fault.evidence() : "NO EFFECT";
     return fault.scheduled() + "  " + fault.members() + ": " + evidence + detected + ", " + ready;
   }
 }

@@ -27,7 +27,10 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.locks.LockSupport;
 
-/** All clients of a run, on all members. One thread starts and stops it. */
+/**
+ * The combined workloads of a chaos run, with clients on all members. Must be started and stopped
+ * by a single thread.
+ */
 final class ChaosWorkload implements AutoCloseable {
   private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(2);
   private static final int KEY_CLIENTS = 12;
@@ -49,7 +52,7 @@ final class ChaosWorkload implements AutoCloseable {
   private final BackupWorkload backups;
   private final LeaderPoller leaders;
 
-  /** What came of it. */
+  /** The histories recorded by all workloads. */
   record Result(
       List<KvOperation> operations,
       List<WatchRecording> watchRecordings,
@@ -84,12 +87,12 @@ final class ChaosWorkload implements AutoCloseable {
     this.leaders = new LeaderPoller(members);
   }
 
-  /** The newest revision that anybody has told of. */
+  /** Returns the highest revision that any member's event log recorder has received. */
   private long maxObservedRevision() {
     return eventRecorders.stream().mapToLong(EventLogRecorder::lastRevision).max().orElse(0);
   }
 
-  /** The newest revision that a majority has told of. */
+  /** Returns the highest revision that the recorders of a majority of members have received. */
   private long majorityObservedRevision() {
     return eventRecorders.stream()
         .mapToLong(EventLogRecorder::lastRevision)
@@ -107,7 +110,10 @@ final class ChaosWorkload implements AutoCloseable {
     return membership;
   }
 
-  /** Stops all clients, waits until short leases are over and all accounts are complete. */
+  /**
+   * Stops all clients, then waits until the short-lived leases have expired and every member's
+   * event log is complete.
+   */
   Result stop() {
     List<KvOperation> operations = kvWorkload.stop();
     // Early, so that the short leases expire while the other clients stop.
@@ -133,7 +139,7 @@ final class ChaosWorkload implements AutoCloseable {
         last);
   }
 
-  /** Those that don't end in time are found by their judge. */
+  /** Returns normally on timeout, because {@code LeaseChecker} reports leases that expire late. */
   private void awaitShortLeasesExpired() {
     long deadline = System.nanoTime() + TimeoutScale.scale(LEASE_EXPIRY_TIMEOUT).toNanos();
     while (System.nanoTime() < deadline) {

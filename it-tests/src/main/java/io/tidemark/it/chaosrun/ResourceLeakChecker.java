@@ -16,21 +16,26 @@ import java.util.Locale;
 import java.util.Map;
 
 /**
- * What members that are never ended hold, taken again and again during a run. It is flat when the
- * last third of the run needs no more than the second; the first is for getting warm. One thread.
+ * Detects resource leaks in a soak run by sampling the usage of members that are never restarted. A
+ * resource leaks if its median in the last third of the run exceeds the median in the second third
+ * by more than a tolerance; the first third is warm-up.
+ *
+ * <p>Not thread-safe.
  */
 final class ResourceLeakChecker {
   private static final Duration GC_TIMEOUT = Duration.ofSeconds(30);
 
-  /** What may grow without being a leak: a hundredth of it, and this much. */
+  /** The sampled resources. Each may grow by 1% plus its {@code slack} without being reported. */
   private enum Resource {
-    /** Bytes after a full collection. */
+    /** Heap bytes in use after a full GC. */
     HEAP(6L << 20),
-    /** Bytes of memory in all, heap and everything else. */
+    /** Resident set size in bytes. */
     RESIDENT(24L << 20),
     THREADS(4),
     FILES(12),
-    /** Bytes of the data directory; log and store go up and down by their thresholds. */
+    /**
+     * Data directory size in bytes, which fluctuates as the Raft log and the store are compacted.
+     */
     DISK(32L << 20);
 
     final long slack;
@@ -42,7 +47,7 @@ final class ResourceLeakChecker {
 
   private final List<List<Map<Resource, Long>>> samplesByMember = new ArrayList<>();
 
-  /** Looks at every member; each collects its garbage first. Blocks for some seconds. */
+  /** Forces a full GC on each member and samples its resource usage. Blocks for several seconds. */
   void sample(ProcessCluster cluster) {
     for (int member = 0; member < cluster.size(); member++) {
       if (samplesByMember.size() <= member) {
@@ -51,7 +56,8 @@ final class ResourceLeakChecker {
       collectGarbage(cluster.member(member));
       MemberMetrics metrics = cluster.metrics(member);
       Map<Resource, Long> usage = new EnumMap<>(Resource.class);
-      // Both have a bound of their own, which half an hour may not reach.
+      // Exclude the watch ring and the store's memory: both are bounded, but may still be filling
+      // up after half an hour.
       long ring = metrics.get("tidemark_watch_ring_bytes");
       long store = metrics.get("tidemark_store_memory_bytes");
       usage.put(Resource.HEAP, metrics.get("jvm_memory_used_bytes{area=\"heap\"}") - ring);
@@ -69,18 +75,22 @@ final class ResourceLeakChecker {
       String jcmd = java.resolveSibling("jcmd").toString();
       ExternalCommand.of(jcmd, Long.toString(member.pid()), "GC.run").run(GC_TIMEOUT);
     } catch (IOException e) {
-      throw new UncheckedIOException("no JDK to be found for " + member.spec().name(), e);
+      throw new UncheckedIOException("failed to locate the JDK of " + member.spec().name(), e);
     }
   }
 
-  /** A line for each member and thing held, with what grew marked; tells whether nothing did. */
+  /**
+   * Appends one report line per member and resource to {@code lines}.
+   *
+   * @return true if no resource leaked; false if one did or there are too few samples
+   */
   boolean check(List<String> lines) {
     boolean noLeaks = true;
     for (int member = 0; member < samplesByMember.size(); member++) {
       List<Map<Resource, Long>> samples = samplesByMember.get(member);
       int third = samples.size() / 3;
       if (third == 0) {
-        lines.add("too short to tell what grows");
+        lines.add("too few samples to detect leaks");
         return false;
       }
       for (Resource resource : Resource.values()) {

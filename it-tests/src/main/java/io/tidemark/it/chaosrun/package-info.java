@@ -1,8 +1,9 @@
 /**
- * One run of chaos from the command line to the verdict: load, faults by schedule, judgement,
- * files.
+ * Runs a Jepsen-style chaos test from start to finish: parses the command line, runs the workloads
+ * and the nemesis, checks the history, and writes the reports.
  *
- * <p>{@code scripts/chaos} starts it; the gate runs a short form of it in its own JVM.
+ * <p>{@code scripts/chaos} is the entry point; the integration tests run a short version in their
+ * own JVM.
  */
 @NullMarked
 package io.tidemark.it.chaosrun;

@@ -11,9 +11,10 @@ import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
- * What a watch can't tell any more: a compaction at a revision keeps the events of that revision,
- * but not what they replaced, so a watch that reads them later brings them without the previous
- * pair. Anywhere else a previous pair that is missing is wrong.
+ * Accounts for events that lack {@code prev_kv} because of a compaction. Compacting at a revision
+ * keeps that revision's events but removes the versions they replaced, so a watcher that reads the
+ * events later receives them without {@code prev_kv}. At any other revision a missing {@code
+ * prev_kv} is a violation.
  */
 final class CompactedPrevKvs {
   private final Set<Long> compactRevisions;
@@ -23,7 +24,10 @@ final class CompactedPrevKvs {
         compactRevisions.stream().map(CompactionRecord::revision).collect(Collectors.toSet());
   }
 
-  /** Whether the second may stand for the first, for want of its past. */
+  /**
+   * Returns whether {@code received} is at a compact revision and equals {@code full} except for a
+   * missing {@code prev_kv}.
+   */
   boolean matchesWithoutPrevKv(Event full, Event received) {
     return compactRevisions.contains(received.getKv().getModRevision())
         && full.hasPrevKv()
@@ -31,7 +35,7 @@ final class CompactedPrevKvs {
         && full.toBuilder().clearPrevKv().build().equals(received);
   }
 
-  /** As above, event by event. */
+  /** Returns whether the lists are equal, ignoring any {@code prev_kv} lost to a compaction. */
   boolean matchesWithoutPrevKv(List<Event> full, List<Event> received) {
     if (full.size() != received.size()) {
       return false;
@@ -45,7 +49,10 @@ final class CompactedPrevKvs {
     return true;
   }
 
-  /** The answers of one watch, with the pairs that couldn't be told any more. */
+  /**
+   * Returns a stream's responses with each {@code prev_kv} lost to a compaction restored from the
+   * event log.
+   */
   List<WatchResponse> restorePrevKvs(EventLog log, WatchRecording watchRecording, boolean prevKv) {
     if (!prevKv) {
       return watchRecording.responses();

@@ -6,7 +6,7 @@ import io.tidemark.it.nemesis.FaultRecord;
 import io.tidemark.it.nemesis.ScheduledFault;
 import java.time.Duration;
 
-/** Faults as JSON objects. */
+/** Converts a {@link FaultRecord} to and from JSON. */
 final class FaultJsonCodec {
   private FaultJsonCodec() {}
 

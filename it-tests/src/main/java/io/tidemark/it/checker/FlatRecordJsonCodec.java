@@ -5,7 +5,10 @@ import com.google.gson.JsonObject;
 import java.lang.reflect.RecordComponent;
 import java.util.Arrays;
 
-/** Records of numbers and texts as JSON objects. */
+/**
+ * Converts records of {@code int}, {@code long} and {@code String} components to and from JSON by
+ * reflection. The component names are the JSON field names.
+ */
 final class FlatRecordJsonCodec {
   private FlatRecordJsonCodec() {}
 

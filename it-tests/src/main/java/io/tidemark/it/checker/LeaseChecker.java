@@ -13,13 +13,16 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Judges leases: none ends, or is denied, before its time to live has passed since its last
- * answered renewal was sent; none much later than that, unless a fault was on meanwhile: then its
- * time counts from when all members were ready again, as a renewal may have waited in one of them.
- * A wall clock that jumps is no such fault: nothing of a lease may depend on it.
+ * Checks that leases expire neither early nor late.
+ *
+ * <p>A lease must not expire, or be reported as not found, less than one TTL after its last
+ * acknowledged keep-alive was sent. It must expire within a bounded delay after its deadline. If a
+ * fault overlaps that period, the TTL counts from when all members were ready again, because a
+ * keep-alive may have been queued in a member. Clock jumps do not extend the deadline, because
+ * lease expiry must not depend on the wall clock.
  */
 public final class LeaseChecker {
-  /** The clock's interval in the log, an election, and two seconds. */
+  /** The lease clock's logging interval (1 s), one election (3 s) and a margin (2 s). */
   private static final Duration MAX_EXPIRY_DELAY =
       TimeoutScale.scale(Duration.ofSeconds(1 + 3 + 2));
 
@@ -47,7 +50,7 @@ public final class LeaseChecker {
     }
   }
 
-  /** Everything that is wrong. Keys of leases are used once. */
+  /** Returns all lease expiry violations. Each lease must have a unique key. */
   public static List<Violation> check(
       MergedEventLog mergedLog,
       List<LeaseLifetimeRecord> leases,
@@ -56,7 +59,9 @@ public final class LeaseChecker {
     return check(mergedLog, leases, faults, endedNanos, MAX_EXPIRY_DELAY);
   }
 
-  /** The same with another bound for being late. */
+  /**
+   * Returns all lease expiry violations, allowing a lease to expire {@code maxExpiryDelay} late.
+   */
   static List<Violation> check(
       MergedEventLog mergedLog,
       List<LeaseLifetimeRecord> leases,
@@ -78,18 +83,18 @@ public final class LeaseChecker {
           new Violation(
               Violation.Kind.LEASE_EARLY,
               lease
-                  + " ended "
+                  + " expired "
                   + Duration.ofNanos(deletedNanos - lease.lastRenewalSentNanos())
-                  + " after its last answered renewal was sent"));
+                  + " after its last acknowledged keep-alive was sent"));
     }
     if (lease.deniedNanos() != 0 && lease.deniedNanos() - lease.lastRenewalSentNanos() < ttl) {
       violations.add(
           new Violation(
               Violation.Kind.LEASE_EARLY,
               lease
-                  + " was denied "
+                  + " was reported as not found "
                   + Duration.ofNanos(lease.deniedNanos() - lease.lastRenewalSentNanos())
-                  + " after its last answered renewal was sent"));
+                  + " after its last acknowledged keep-alive was sent"));
     }
     long dueNanos = lease.lastTryNanos() + ttl;
     for (FaultRecord fault : delayingFaults) {
@@ -104,9 +109,9 @@ public final class LeaseChecker {
           new Violation(
               Violation.Kind.LEASE_LATE,
               lease
-                  + (expired ? " ended " : " was there still ")
+                  + (expired ? " expired " : " still existed ")
                   + Duration.ofNanos(deletedNanos - dueNanos)
-                  + " after it was due"));
+                  + " after its deadline"));
     }
   }
 }

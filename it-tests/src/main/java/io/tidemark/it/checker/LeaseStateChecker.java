@@ -24,7 +24,7 @@ final class LeaseStateChecker {
     this.members = members;
   }
 
-  /** Returns all violations; none means that the members agree. */
+  /** Returns all violations, or an empty list if the members agree. */
   static List<Violation> check(List<MemberState> members, List<MemberLeaseState> leases) {
     Map<Long, List<MemberLeaseState>> byId = new TreeMap<>();
     leases.forEach(lease -> byId.computeIfAbsent(lease.id(), id -> new ArrayList<>()).add(lease));
@@ -40,7 +40,7 @@ final class LeaseStateChecker {
     return checker.violations;
   }
 
-  /** Takes what the members report of one lease. */
+  /** Compares the members' views of one lease. */
   private void compare(List<MemberLeaseState> copies) {
     if (copies.size() != members.size()) {
       report("only some members have the lease: " + copies);
@@ -63,7 +63,10 @@ final class LeaseStateChecker {
     }
   }
 
-  /** Whether the earliest possible expiry of one is clearly after the latest of the other. */
+  /**
+   * Returns whether the earliest possible expiry of {@code one} is more than {@link #MAX_CLOCK_LAG}
+   * after the latest possible expiry of {@code other}.
+   */
   private static boolean outlives(MemberLeaseState one, MemberLeaseState other) {
     Duration earliest = Duration.ofNanos(one.beganNanos()).plusSeconds(one.remainingTtlSeconds());
     Duration latest =

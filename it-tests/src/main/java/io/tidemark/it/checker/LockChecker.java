@@ -14,17 +14,20 @@ import java.util.Optional;
 import java.util.TreeMap;
 
 /**
- * Judges who held a lock, by revision: at the revision of its turn a holder's key was in the queue,
- * and every key that had come before it was gone; no two held it at once. And by time: nobody was
- * told that a holder's key is gone before he gave it up. Near-linear.
+ * Checks that a lock provides mutual exclusion.
+ *
+ * <p>In revision order: when a client acquires the lock, its key must be in the wait queue, all
+ * older keys must have been deleted, and no other client may hold the lock. In real time: the
+ * deletion of a holder's key must not be observed before the holder releases the lock. Runs in O(n
+ * log n).
  */
 public final class LockChecker {
-  /** A key's stay in the queue; deleted is exclusive. */
+  /** The revisions during which a key was in the wait queue; {@code deleted} is exclusive. */
   private record KeyLifetime(long created, long deleted) {}
 
   private final Map<String, NavigableMap<Long, KeyLifetime>> byKey = new HashMap<>();
 
-  /** By when everything that was created up to a revision had been deleted. */
+  /** Maps a create revision to the revision by which all keys created up to then were deleted. */
   private final NavigableMap<Long, Long> deletedByRevision = new TreeMap<>();
 
   private LockChecker(EventLog log, String prefix) {
@@ -56,7 +59,7 @@ public final class LockChecker {
     deletedByRevision.merge(created, deleted, Math::max);
   }
 
-  /** Everything that is wrong; the lock's keys begin with {@code prefix}. */
+  /** Returns all mutual exclusion violations of the lock whose keys start with {@code prefix}. */
   public static List<Violation> check(
       MergedEventLog mergedLog, String prefix, List<LockHoldRecord> holds) {
     LockChecker checker = new LockChecker(mergedLog.log(), prefix);
@@ -66,22 +69,30 @@ public final class LockChecker {
         holds.stream().sorted(Comparator.comparingLong(LockHoldRecord::fromRevision)).toList()) {
       Optional<KeyLifetime> lifetime = checker.lifetimeOf(lockHoldRecord);
       if (lifetime.isEmpty()) {
-        violations.add(violation(lockHoldRecord + " wasn't in the queue at its turn"));
+        violations.add(
+            violation(lockHoldRecord + " acquired the lock without a key in the wait queue"));
         continue;
       }
       Map.Entry<Long, Long> before = checker.deletedByRevision.lowerEntry(lifetime.get().created());
       if (before != null && before.getValue() > lockHoldRecord.fromRevision()) {
-        violations.add(violation(lockHoldRecord + " before those were gone that had come first"));
+        violations.add(
+            violation(lockHoldRecord + " acquired the lock before all older keys were deleted"));
       }
       if (lockHoldRecord.fromRevision() < releasedRevision) {
         violations.add(
-            violation(lockHoldRecord + " while another held it until " + releasedRevision));
+            violation(
+                lockHoldRecord
+                    + " acquired the lock while another client held it until revision "
+                    + releasedRevision));
       }
       Long deletionSeenNanos = mergedLog.firstSeenNanos().get(lifetime.get().deleted());
       if (deletionSeenNanos != null && deletionSeenNanos - lockHoldRecord.endedNanos() < 0) {
         violations.add(
             violation(
-                lockHoldRecord + " lost its key at " + lifetime.get().deleted() + " meanwhile"));
+                lockHoldRecord
+                    + " lost its key at revision "
+                    + lifetime.get().deleted()
+                    + " while holding the lock"));
       }
       releasedRevision = Math.max(releasedRevision, lifetime.get().deleted());
     }

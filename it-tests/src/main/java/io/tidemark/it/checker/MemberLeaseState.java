@@ -13,15 +13,16 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * One lease as one member reports it at the end of a run. Times are of this JVM's monotonic clock.
+ * One lease as reported by one member at the end of a run. Times are {@link System#nanoTime}
+ * values.
  *
- * @param member the member's number
- * @param id the lease's ID
- * @param grantedTtlSeconds the TTL that it was granted with
- * @param remainingTtlSeconds the TTL that was left, rounded down
+ * @param member the member's index
+ * @param id the lease ID
+ * @param grantedTtlSeconds the TTL that the lease was granted with
+ * @param remainingTtlSeconds the remaining TTL, rounded down
  * @param keys the attached keys, sorted and separated by spaces
- * @param beganNanos just before the {@code LeaseTimeToLive} request
- * @param endedNanos just after its response
+ * @param beganNanos the time just before the {@code LeaseTimeToLive} request
+ * @param endedNanos the time just after its response
  */
 public record MemberLeaseState(
     int member,
@@ -31,12 +32,12 @@ public record MemberLeaseState(
     String keys,
     long beganNanos,
     long endedNanos) {
-  /** Reads all leases of a member while no client changes any. Blocks. */
+  /** Reads all leases of a member. No client may modify leases concurrently. Blocks. */
   public static List<MemberLeaseState> of(int member, MemberClient client) {
     return ids(client).stream().map(id -> of(member, client, id)).toList();
   }
 
-  /** The IDs of a member's leases, once it has applied all that is committed. Blocks. */
+  /** Returns the IDs of a member's leases after it has applied all committed entries. Blocks. */
   public static List<Long> ids(MemberClient client) {
     // LeaseLeases is serializable: a linearizable read first makes the member catch up.
     Await.until(
@@ -67,7 +68,7 @@ public record MemberLeaseState(
         endNanos);
   }
 
-  /** Keys in the form of {@link #keys}. */
+  /** Formats keys as in {@link #keys}. */
   static String joinKeys(Stream<ByteString> keys) {
     return keys.map(ByteString::toStringUtf8).sorted().collect(Collectors.joining(" "));
   }

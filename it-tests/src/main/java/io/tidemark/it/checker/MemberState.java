@@ -13,13 +13,13 @@ import java.util.Locale;
 import java.util.stream.Collectors;
 
 /**
- * What one member held in the end.
+ * The state of one member at the end of a run.
  *
- * @param revision as of which
- * @param compactRevision up to which its history was compacted
- * @param hash over its keys and history
- * @param memberList of the cluster's members, a line for each
- * @param kvs all of them
+ * @param revision the revision at which the state was read
+ * @param compactRevision the member's compact revision
+ * @param hash the {@code HashKV} result at {@code revision}
+ * @param memberList the member's view of the cluster membership, one line per member
+ * @param kvs all key-value pairs
  */
 public record MemberState(
     int member,
@@ -35,7 +35,7 @@ public record MemberState(
     kvs = List.copyOf(kvs);
   }
 
-  /** Asks a member of a cluster that is quiet. Blocks. */
+  /** Waits until a member of an idle cluster has applied {@code revision}, then reads its state. */
   public static MemberState of(int member, MemberClient client, long revision) {
     Await.until(
         "revision " + revision + " on member " + member,

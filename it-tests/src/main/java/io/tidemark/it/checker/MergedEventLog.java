@@ -12,16 +12,16 @@ import java.util.NavigableMap;
 import java.util.TreeMap;
 
 /**
- * Everything that happened, put together from what each member told: the first account of a
- * revision counts, and every other must be the same.
+ * The cluster's event log, merged from the event logs recorded on each member. The first recording
+ * of a revision is the reference, and all others must equal it.
  *
- * @param log all events
- * @param firstSeenNanos when somebody first heard of each revision
- * @param violations where members told different things
+ * @param log the merged events
+ * @param firstSeenNanos for each revision, the time at which any recorder first received it
+ * @param violations the revisions on which members disagree
  */
 public record MergedEventLog(
     EventLog log, Map<Long, Long> firstSeenNanos, List<Violation> violations) {
-  /** Puts it together. */
+  /** Merges the recordings of a run without compactions. */
   public static MergedEventLog of(List<WatchRecording> watchRecordings) {
     return of(watchRecordings, new CompactedPrevKvs(List.of()));
   }
@@ -38,7 +38,7 @@ public record MergedEventLog(
                 (revision, received) -> {
                   List<Event> before = events.putIfAbsent(revision, received);
                   if (before != null && compactedPrevKvs.matchesWithoutPrevKv(received, before)) {
-                    events.put(revision, received); // the one that knows more
+                    events.put(revision, received); // Keep the copy that has prev_kv.
                   } else if (before != null
                       && !compactedPrevKvs.matchesWithoutPrevKv(before, received)) {
                     violations.add(

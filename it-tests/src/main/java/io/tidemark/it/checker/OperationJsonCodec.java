@@ -13,7 +13,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
-/** Attempts on keys as JSON objects that people can read. */
+/** Converts a {@link KvOperation} to and from human-readable JSON. */
 final class OperationJsonCodec {
   private OperationJsonCodec() {}
 
@@ -23,12 +23,12 @@ final class OperationJsonCodec {
     json.addProperty("began", kvOperation.startNanos());
     json.addProperty("ended", kvOperation.endNanos());
     json.addProperty("key", kvOperation.request().key());
-    kvOperation.request().accept(new ActionWriter(json));
-    kvOperation.result().accept(new OutcomeWriter(json));
+    kvOperation.request().accept(new RequestWriter(json));
+    kvOperation.result().accept(new ResultWriter(json));
     return json;
   }
 
-  private record ActionWriter(JsonObject json) implements KvRequest.Visitor<String> {
+  private record RequestWriter(JsonObject json) implements KvRequest.Visitor<String> {
     @Override
     public String put(KvRequest.Put put) {
       json.addProperty("value", put.value());
@@ -55,7 +55,7 @@ final class OperationJsonCodec {
     }
 
     @Override
-    public String decode(KvRequest.Read read) {
+    public String read(KvRequest.Read read) {
       json.addProperty("end", read.range().end());
       json.addProperty("limit", read.limit());
       json.addProperty("at", read.revision());
@@ -68,7 +68,7 @@ final class OperationJsonCodec {
     }
   }
 
-  private record OutcomeWriter(JsonObject json) implements KvResult.Visitor<String> {
+  private record ResultWriter(JsonObject json) implements KvResult.Visitor<String> {
     @Override
     public String success(KvResult.Success success) {
       json.addProperty("member", success.memberId());
@@ -127,7 +127,7 @@ final class OperationJsonCodec {
               json.get("limit").getAsInt(),
               json.get("at").getAsLong(),
               name.equals("local-read"));
-      default -> throw new IllegalArgumentException("no action " + name);
+      default -> throw new IllegalArgumentException("unknown action " + name);
     };
   }
 

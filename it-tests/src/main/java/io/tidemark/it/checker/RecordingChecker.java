@@ -16,14 +16,14 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
-/** All judges of a recording. */
+/** Runs all checkers on a recorded run, like Jepsen's {@code checker/compose}. */
 public final class RecordingChecker {
-  /** All keys that operations touch begin with this. */
+  /** The prefix of all keys that the key-value workload uses. */
   public static final String KEY_PREFIX = "key";
 
   private RecordingChecker() {}
 
-  /** Everything that is wrong with a recording; empty means that nothing is. */
+  /** Returns all violations in a recording, or an empty list if the history is valid. */
   public static List<Violation> check(RunRecording runRecording) {
     CompactedPrevKvs compactedPrevKvs = new CompactedPrevKvs(runRecording.compactions());
     MergedEventLog mergedLog = MergedEventLog.of(runRecording.watchRecordings(), compactedPrevKvs);
@@ -76,14 +76,17 @@ public final class RecordingChecker {
               + watchRecording.member()
               + " had applied revision "
               + watchRecording.expectedRevision()
-              + ", but sent neither its events nor progress for "
+              + ", but sent neither the events nor a progress notification for "
               + request;
       violations.add(new Violation(Violation.Kind.SILENT_WATCH, detail));
     }
     return violations;
   }
 
-  /** A backup is of what its member had applied at some moment while it was taken. */
+  /**
+   * Checks that no backup is corrupt, and that each is at a revision that its member had applied at
+   * some point during the backup.
+   */
   private static List<Violation> checkBackups(List<BackupRecord> backups) {
     return backups.stream()
         .filter(
@@ -103,7 +106,7 @@ public final class RecordingChecker {
         .toList();
   }
 
-  /** In the end every member has the same table: as many rows as there are members. */
+  /** Checks that all members have the same final member list, with one entry per member. */
   private static List<Violation> checkMemberLists(List<MemberState> states) {
     return states.stream()
         .filter(
@@ -112,7 +115,7 @@ public final class RecordingChecker {
                     || state.memberList().lines().count() != states.size())
         .map(
             state ->
-                membersDiffer("m" + state.member() + " has the members\n" + state.memberList()))
+                membersDiffer("m" + state.member() + " has the member list\n" + state.memberList()))
         .toList();
   }
 
@@ -125,9 +128,9 @@ public final class RecordingChecker {
             membersDiffer(
                 "m"
                     + state.member()
-                    + " is at "
+                    + " is at revision "
                     + state.revision()
-                    + ", events end at "
+                    + ", but the event log ends at "
                     + log.lastRevision()));
       }
       if (state.compactRevision() == first.compactRevision()
@@ -150,11 +153,11 @@ public final class RecordingChecker {
             membersDiffer(
                 "m"
                     + state.member()
-                    + " holds "
+                    + " has a final state of "
                     + actual.size()
-                    + " pairs, not the "
+                    + " keys that differs from the "
                     + log.finalState().size()
-                    + " that its events give"));
+                    + " keys obtained by replaying the event log"));
       }
     }
     return violations;

@@ -34,8 +34,8 @@ import java.util.zip.GZIPInputStream;
 import java.util.zip.GZIPOutputStream;
 
 /**
- * A recording as a gzipped file of JSON lines, each with a {@code type}; messages of the wire are
- * in base64. What is read back equals what was written.
+ * Reads and writes a {@link RunRecording} as gzipped JSON Lines. Each line has a {@code type}
+ * field, and protobuf messages are Base64-encoded. The round trip is lossless.
  */
 public final class RecordingFile {
   private static final int VERSION = 3;
@@ -56,7 +56,7 @@ public final class RecordingFile {
 
   private RecordingFile() {}
 
-  /** Writes a recording; replaces the file. */
+  /** Writes a recording, overwriting the file if it exists. */
   public static void write(Path file, RunRecording runRecording) throws IOException {
     try (Writer out =
         new BufferedWriter(
@@ -143,7 +143,7 @@ public final class RecordingFile {
   /**
    * Reads a recording.
    *
-   * @throws IOException also when it isn't one
+   * @throws IOException if the file cannot be read, is malformed, or has an unsupported version
    */
   public static RunRecording read(Path file) throws IOException {
     RecordingFile recording = new RecordingFile();
@@ -155,7 +155,8 @@ public final class RecordingFile {
         recording.readRecord(GSON.fromJson(line, JsonObject.class));
       }
     } catch (RuntimeException malformed) {
-      throw new IOException(file + " is no recording: " + malformed.getMessage(), malformed);
+      throw new IOException(
+          file + " is not a valid recording: " + malformed.getMessage(), malformed);
     }
     return recording.toRecording();
   }
@@ -177,13 +178,13 @@ public final class RecordingFile {
       case "state" -> states.add(decodeMemberState(json));
       case "lease-state" ->
           leaseStates.add(FlatRecordJsonCodec.decode(json, MemberLeaseState.class));
-      default -> throw new IOException("a line of type " + type);
+      default -> throw new IOException("unknown record type " + type);
     }
   }
 
   private RunRecording toRecording() throws IOException {
     if (!run.has("version") || run.get("version").getAsInt() != VERSION) {
-      throw new IOException("not a recording of version " + VERSION);
+      throw new IOException("unsupported recording version; expected " + VERSION);
     }
     return new RunRecording(
         run.get("seed").getAsLong(),

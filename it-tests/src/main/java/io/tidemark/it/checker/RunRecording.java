@@ -12,23 +12,24 @@ import io.tidemark.it.recording.WatchRecording;
 import java.util.List;
 
 /**
- * Everything that a run recorded and that its judges need. Times are of one JVM's monotonic clock.
+ * The complete history of a chaos run, which is the input of the checkers. Times are {@link
+ * System#nanoTime} values from one JVM.
  *
- * @param seed of the schedule and of all clients
- * @param members how many there were
- * @param startNanos when the load began
- * @param endNanos when it had ended
- * @param operations attempts on keys
- * @param watchRecordings watch streams
- * @param lockHolds who held the lock
- * @param leases short leases
- * @param compactions all that were requested
- * @param memberChanges attempts to change the members
- * @param backups attempts to take one
- * @param leaderSamples whom members took for the leader
- * @param faults what was done to the cluster
- * @param finalStates what the members held in the end
- * @param leaseStates the leases of each member in the end
+ * @param seed the random seed of the fault schedule and all clients
+ * @param members the cluster size
+ * @param startNanos the start time of the workload
+ * @param endNanos the end time of the workload
+ * @param operations the key-value operations
+ * @param watchRecordings the recorded watch streams
+ * @param lockHolds the lock acquisitions
+ * @param leases the short-lived leases
+ * @param compactions all compaction requests
+ * @param memberChanges all membership requests
+ * @param backups all backup attempts
+ * @param leaderSamples the leader as reported by the members over time
+ * @param faults the injected faults
+ * @param finalStates the final state of each member
+ * @param leaseStates the final leases of each member
  */
 public record RunRecording(
     long seed,

@@ -1,8 +1,8 @@
 /**
- * The recording of a chaos run, its file format, and the checkers of keys, watches, locks, leases
+ * The recording of a chaos run, its file format, and the checkers for keys, watches, locks, leases
  * and final member state.
  *
- * <p>Judges are pure. Used by tests and by {@code scripts/chaos}.
+ * <p>The checkers are pure functions. Tests and {@code scripts/chaos} use them.
  */
 @NullMarked
 package io.tidemark.it.checker;

@@ -2,9 +2,9 @@ package io.tidemark.it.client;
 
 import io.grpc.Status;
 
-/** How one call ended: with an answer, or with a status. */
+/** The result of a unary gRPC call: either a response or an error status. */
 public sealed interface CallResult<T> {
-  /** The answer. */
+  /** A call that returned a response. */
   record Success<T>(T response) implements CallResult<T> {
     @Override
     public <R> R accept(Visitor<T, R> visitor) {
@@ -12,7 +12,7 @@ public sealed interface CallResult<T> {
     }
   }
 
-  /** The status instead of an answer. */
+  /** A call that failed with a gRPC status. */
   record Failure<T>(Status status) implements CallResult<T> {
     @Override
     public <R> R accept(Visitor<T, R> visitor) {
@@ -22,14 +22,16 @@ public sealed interface CallResult<T> {
 
   <R> R accept(Visitor<T, R> visitor);
 
-  /** One method per kind of end. */
+  /** A visitor over the two kinds of result. */
   interface Visitor<T, R> {
     R onSuccess(T response);
 
     R onFailure(Status status);
   }
 
-  /** The answer, or an assertion error that shows the status. */
+  /**
+   * Returns the response, or throws an {@link AssertionError} with the status if the call failed.
+   */
   default T orThrow() {
     return accept(
         new Visitor<>() {
@@ -40,12 +42,12 @@ public sealed interface CallResult<T> {
 
           @Override
           public T onFailure(Status status) {
-            throw new AssertionError("refused: " + status);
+            throw new AssertionError("call failed: " + status);
           }
         });
   }
 
-  /** Whether there was an answer. */
+  /** Returns whether the call returned a response. */
   default boolean isSuccess() {
     return accept(
         new Visitor<>() {
@@ -61,7 +63,9 @@ public sealed interface CallResult<T> {
         });
   }
 
-  /** {@code CODE text} of the status, or {@code OK} and the answer. */
+  /**
+   * Returns the status code and description of a failure, or {@code OK} followed by the response.
+   */
   default String describe() {
     return accept(
         new Visitor<>() {

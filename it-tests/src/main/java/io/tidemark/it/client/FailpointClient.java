@@ -6,18 +6,18 @@ import java.net.URI;
 import java.nio.charset.StandardCharsets;
 
 /**
- * The fault points of one member, as gofail serves them. Blocks.
+ * A blocking client for a member's gofail-compatible failpoint HTTP endpoint.
  *
- * @param url where the member listens for them
+ * @param url the base URL of the endpoint
  */
 public record FailpointClient(URI url) {
   private static final int TIMEOUT_MILLIS = 5_000;
 
   /**
-   * Sets what a point does.
+   * Activates a failpoint.
    *
-   * @param terms in gofail's words
-   * @throws IOException when the member doesn't answer, or refuses
+   * @param terms the action in gofail syntax, such as {@code 1*print}
+   * @throws IOException if the member is unreachable or rejects the request
    */
   public void set(String point, String terms) throws IOException {
     HttpURLConnection http = (HttpURLConnection) url.resolve("/" + point).toURL().openConnection();
@@ -30,7 +30,8 @@ public record FailpointClient(URI url) {
     }
     try {
       if (http.getResponseCode() != HttpURLConnection.HTTP_NO_CONTENT) {
-        throw new IOException(point + " can't be set: " + http.getResponseCode());
+        throw new IOException(
+            "failed to set failpoint " + point + ": HTTP " + http.getResponseCode());
       }
     } finally {
       http.disconnect();

@@ -46,13 +46,18 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
 /**
- * One channel to one member. Every call is one attempt that blocks until it ends or its deadline
- * passes. Any thread; calls run side by side.
+ * A blocking gRPC client for one member. Calls are never retried; each blocks until it completes or
+ * its deadline expires.
+ *
+ * <p>Thread-safe.
  */
 public final class MemberClient implements AutoCloseable {
   private static final int MAX_MESSAGE_BYTES = 256 << 20;
 
-  /** Longer than the server's own limit of 7 s, so that the server's answer is the one seen. */
+  /**
+   * Longer than the server's 7 s request timeout, so that tests see the server's error instead of a
+   * client-side deadline.
+   */
   public static final Duration DEFAULT_TIMEOUT = Duration.ofSeconds(15);
 
   private final ManagedChannel channel;
@@ -65,7 +70,7 @@ public final class MemberClient implements AutoCloseable {
     this.timeout = timeout;
   }
 
-  /** A client of the member at this loopback port. Connects when first used. */
+  /** Creates a client for the member at a loopback port. The channel connects lazily. */
   public static MemberClient connect(int port) {
     ManagedChannel channel =
         NettyChannelBuilder.forAddress("127.0.0.1", port)
@@ -76,17 +81,25 @@ public final class MemberClient implements AutoCloseable {
     return new MemberClient(channel, channel, DEFAULT_TIMEOUT);
   }
 
-  /** The same channel with another deadline; closing either closes both. */
+  /**
+   * Returns a client with a different call timeout. Both share a channel; closing one closes both.
+   */
   public MemberClient withTimeout(Duration newTimeout) {
     return new MemberClient(channel, interceptedChannel, newTimeout);
   }
 
-  /** The same channel with a token on every call; closing either closes both. */
+  /**
+   * Returns a client that sends an auth token with every call. Both share a channel; closing one
+   * closes both.
+   */
   public MemberClient withToken(String token) {
     return withHeader("token", token);
   }
 
-  /** The same channel, whose calls fail when the member knows no leader. */
+  /**
+   * Returns a client on the same channel whose calls fail if the member has no leader, like etcd's
+   * {@code WithRequireLeader}.
+   */
   public MemberClient requireLeader() {
     return withHeader("hasleader", "true");
   }
@@ -100,13 +113,13 @@ public final class MemberClient implements AutoCloseable {
         timeout);
   }
 
-  /** Users and roles. */
+  /** Returns a stub for the Auth service, whose deadline starts now. */
   public AuthGrpc.AuthBlockingStub auth() {
     return AuthGrpc.newBlockingStub(interceptedChannel)
         .withDeadlineAfter(timeout.toNanos(), TimeUnit.NANOSECONDS);
   }
 
-  /** Logs in and gives the same client with the token. */
+  /** Authenticates and returns a client on the same channel that sends the resulting token. */
   public MemberClient login(String user, String password) {
     return withToken(
         auth()
@@ -115,7 +128,7 @@ public final class MemberClient implements AutoCloseable {
             .getToken());
   }
 
-  /** Dials now if a broken connection is waiting for its next try. */
+  /** Makes a disconnected channel reconnect immediately instead of waiting for its backoff. */
   public void resetConnectBackoff() {
     channel.resetConnectBackoff();
   }
@@ -136,12 +149,12 @@ public final class MemberClient implements AutoCloseable {
     return callOnce(() -> kv().range(request));
   }
 
-  /** One key, linearizable. */
+  /** Performs a linearizable read of one key. */
   public CallResult<RangeResponse> get(String key) {
     return range(RangeRequest.newBuilder().setKey(ByteString.copyFromUtf8(key)).build());
   }
 
-  /** One key from the member's own state. */
+  /** Performs a serializable read of one key from the member's local store. */
   public CallResult<RangeResponse> getSerializable(String key) {
     return range(
         RangeRequest.newBuilder()
@@ -207,14 +220,14 @@ public final class MemberClient implements AutoCloseable {
         () -> cluster().memberList(MemberListRequest.newBuilder().setLinearizable(true).build()));
   }
 
-  /** Opens one watch stream. */
+  /** Opens a watch stream. */
   public WatchProbe watch() {
     WatchProbe probe = new WatchProbe();
     probe.attach(WatchGrpc.newStub(interceptedChannel).watch(probe));
     return probe;
   }
 
-  /** The channel, for calls that have no method here. */
+  /** Returns the underlying channel, for RPCs that this class does not wrap. */
   public ManagedChannel channel() {
     return channel;
   }

@@ -7,7 +7,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.HashMap;
 import java.util.Map;
 
-/** A member's {@code /metrics} at one moment. Immutable. */
+/** An immutable snapshot of a member's {@code /metrics} endpoint. */
 public final class MemberMetrics {
   private static final int TIMEOUT_MILLIS = 5_000;
 
@@ -18,9 +18,9 @@ public final class MemberMetrics {
   }
 
   /**
-   * Asks a member. Blocks.
+   * Scrapes a member's metrics. Blocks.
    *
-   * @throws IOException when it doesn't answer
+   * @throws IOException if the request fails or times out
    */
   public static MemberMetrics of(URI clientUrl) throws IOException {
     HttpURLConnection http =
@@ -44,7 +44,11 @@ public final class MemberMetrics {
     samples.put(line.substring(0, separator), Double.valueOf(line.substring(separator + 1)));
   }
 
-  /** The sample of that name, with labels if it has any. */
+  /**
+   * Returns a sample's value, truncated to a {@code long}.
+   *
+   * @param sample the metric name including any labels, exactly as exposed
+   */
   public long get(String sample) {
     Double value = samples.get(sample);
     if (value == null) {

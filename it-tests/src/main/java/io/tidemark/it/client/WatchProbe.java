@@ -23,12 +23,14 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One watch stream and everything that came down it, in order. Requests may be sent from any
- * thread; waiting blocks the caller until an answer satisfies it.
+ * A watch stream for tests that records all responses in order.
+ *
+ * <p>Thread-safe. The {@code await} methods block until a matching response arrives, and throw
+ * {@link AssertionError} on timeout.
  */
 public final class WatchProbe
     implements ClientResponseObserver<WatchRequest, WatchResponse>, AutoCloseable {
-  /** How long an answer of a healthy member may take on a loaded machine. */
+  /** How long to wait for a response from a healthy member on a loaded machine. */
   public static final Duration DEFAULT_TIMEOUT = Duration.ofSeconds(30);
 
   @GuardedBy("this")
@@ -55,12 +57,12 @@ public final class WatchProbe
     return send(WatchRequest.newBuilder().setCreateRequest(request).build());
   }
 
-  /** A watch on a key or range; end empty = single key. */
+  /** Creates a watch on a key range, or on a single key if {@code rangeEnd} is empty. */
   public WatchProbe create(String key, String rangeEnd, long startRevision) {
     return create(request(key, rangeEnd, startRevision).build());
   }
 
-  /** A create request to add flags to. */
+  /** Returns a builder for a create request, to which the caller can add options. */
   public static WatchCreateRequest.Builder request(
       String key, String rangeEnd, long startRevision) {
     return WatchCreateRequest.newBuilder()
@@ -83,7 +85,7 @@ public final class WatchProbe
             .build());
   }
 
-  /** Sends END_STREAM; answers keep coming. */
+  /** Half-closes the stream (HTTP/2 END_STREAM); the server continues to send responses. */
   public void halfClose() {
     StreamObserver<WatchRequest> stream = requests;
     if (stream != null) {
@@ -120,17 +122,17 @@ public final class WatchProbe
     notifyAll();
   }
 
-  /** Everything that came so far. */
+  /** Returns all responses received so far. */
   public synchronized List<WatchResponse> responses() {
     return List.copyOf(responses);
   }
 
-  /** Whether the stream has ended. */
+  /** Returns whether the stream has terminated. */
   public synchronized boolean hasEnded() {
     return endStatus != null;
   }
 
-  /** Events of one watch so far. */
+  /** Returns the events that one watch has received so far. */
   public List<Event> events(long watchId) {
     return responses().stream()
         .filter(response -> response.getWatchId() == watchId)
@@ -138,7 +140,7 @@ public final class WatchProbe
         .toList();
   }
 
-  /** The first response, old or new, that is wanted. */
+  /** Returns the first response that matches the predicate, waiting if none has arrived yet. */
   public WatchResponse await(String description, Predicate<WatchResponse> predicate) {
     return awaitState(
         description,
@@ -146,15 +148,15 @@ public final class WatchProbe
         DEFAULT_TIMEOUT);
   }
 
-  /** The {@code n}-th created answer, from 0. */
+  /** Waits for the {@code n}-th created response, counting from 0, and returns it. */
   public WatchResponse awaitCreated(int n) {
     return awaitState(
-        "created answer " + n,
+        "created response " + n,
         all -> all.stream().filter(WatchResponse::getCreated).skip(n).findFirst().orElse(null),
         DEFAULT_TIMEOUT);
   }
 
-  /** Exactly the first {@code count} events of a watch. */
+  /** Waits for the first {@code count} events of a watch and returns exactly those. */
   public List<Event> awaitEvents(long watchId, int count) {
     awaitState(
         count + " events of watch " + watchId,
@@ -180,7 +182,7 @@ public final class WatchProbe
                     .anyMatch(event -> event.getKv().getModRevision() >= revision));
   }
 
-  /** The status that the stream ends with. */
+  /** Waits for the stream to terminate and returns its status. */
   public synchronized Status awaitEnd(Duration timeout) {
     long deadline = System.nanoTime() + TimeoutScale.scale(timeout).toNanos();
     while (endStatus == null) {
@@ -189,7 +191,10 @@ public final class WatchProbe
     return endStatus;
   }
 
-  /** What {@code query} finds in all responses, as soon as it finds something. */
+  /**
+   * Applies {@code query} to the received responses until it returns a non-null value, and returns
+   * that value.
+   */
   public synchronized <T> T awaitState(
       String description, Function<List<WatchResponse>, @Nullable T> query, Duration timeout) {
     long deadline = System.nanoTime() + TimeoutScale.scale(timeout).toNanos();
@@ -199,7 +204,8 @@ public final class WatchProbe
         return found;
       }
       if (endStatus != null) {
-        throw new AssertionError("stream ended with " + endStatus + " before: " + description);
+        throw new AssertionError(
+            "stream ended with " + endStatus + " while waiting for " + description);
       }
       waitUntil(deadline, description);
     }
@@ -209,7 +215,7 @@ public final class WatchProbe
   private void waitUntil(long deadline, String description) {
     long remainingNanos = deadline - System.nanoTime();
     if (remainingNanos <= 0) {
-      throw new AssertionError("did not come: " + description + "; got " + summary());
+      throw new AssertionError("timed out waiting for " + description + "; received " + summary());
     }
     try {
       TimeUnit.NANOSECONDS.timedWait(this, remainingNanos);
@@ -229,7 +235,7 @@ public final class WatchProbe
   public void close() {
     ClientCallStreamObserver<WatchRequest> stream = call;
     if (stream != null) {
-      stream.cancel("test over", null);
+      stream.cancel("closed by the test", null);
     }
   }
 }

@@ -1,9 +1,9 @@
 /**
- * A bare gRPC client for one member: one attempt per call, nothing retried, every answer kept as it
- * came.
+ * Minimal test clients for a single member. They never retry, and return responses unmodified and
+ * unchecked.
  *
- * <p>Judges nothing. Used by {@code harness}, {@code history} and tests. Callbacks run on gRPC's
- * threads; recorded answers may be read from any thread.
+ * <p>Used by {@code harness}, {@code history} and tests. Callbacks run on gRPC's threads; recorded
+ * responses may be read from any thread.
  */
 @NullMarked
 package io.tidemark.it.client;

@@ -12,18 +12,19 @@ import java.util.Set;
 import java.util.function.UnaryOperator;
 
 /**
- * What a cluster is to look like. Each method gives a changed copy.
+ * An immutable specification of a test cluster. Each configuration method returns a modified copy.
  *
- * @param members how many
- * @param product what they run
- * @param flags further flags of every member
- * @param proxied whether proxies stand between members (ours only: etcd has no hook for it)
- * @param peerScheme of the URLs between members
- * @param jdks members that run on a JDK of their own
- * @param smallDisks members whose data directory is a small file system of its own
- * @param fakeClocks whether each member has a clock that can be set
- * @param powerLoss whether each member has a switch that takes its power
- * @param snapshot file that every member is restored from before its first start
+ * @param members the cluster size
+ * @param product the server that the members run
+ * @param flags additional flags for every member
+ * @param proxied whether peer traffic goes through proxies (Tidemark only; etcd has no hook for
+ *     this)
+ * @param peerScheme the scheme of the peer URLs
+ * @param jdks the JDK home, by member index, of members that do not use the default JDK
+ * @param smallDisks the members whose data directory is on its own small tmpfs
+ * @param fakeClocks whether each member has an adjustable wall clock
+ * @param powerLoss whether power loss can be simulated for each member
+ * @param snapshot the snapshot file that every member is restored from before its first start
  */
 public record ClusterSpec(
     int members,
@@ -42,12 +43,12 @@ public record ClusterSpec(
     smallDisks = Set.copyOf(smallDisks);
   }
 
-  /** Members of the product under test with default flags. */
+  /** Returns a spec for the product under test with default flags. */
   public static ClusterSpec of(int members) {
     return of(members, Product.underTest());
   }
 
-  /** Members of this product with default flags. */
+  /** Returns a spec for the given product with default flags. */
   public static ClusterSpec of(int members, Product product) {
     return new ClusterSpec(
         members,
@@ -78,7 +79,7 @@ public record ClusterSpec(
         snapshot);
   }
 
-  /** The same with a proxy on every link. */
+  /** Returns a copy with a proxy on every peer link. */
   public ClusterSpec withPeerProxies() {
     return new ClusterSpec(
         members,
@@ -93,7 +94,7 @@ public record ClusterSpec(
         snapshot);
   }
 
-  /** The same with members that talk under TLS; the flags say with which certificates. */
+  /** Returns a copy with {@code https} peer URLs. The certificates must be supplied as flags. */
   public ClusterSpec withPeerTls() {
     return new ClusterSpec(
         members,
@@ -108,7 +109,7 @@ public record ClusterSpec(
         snapshot);
   }
 
-  /** The same with one member on another JDK. */
+  /** Returns a copy in which one member runs on the given JDK. */
   public ClusterSpec withJdk(int member, Path home) {
     Map<Integer, Path> all = new HashMap<>(jdks);
     all.put(member, home);
@@ -125,7 +126,7 @@ public record ClusterSpec(
         snapshot);
   }
 
-  /** The same with a small disk for some members; needs the right to mount. */
+  /** Returns a copy in which the given members have a small disk. Requires permission to mount. */
   public ClusterSpec smallDisks(Set<Integer> memberIndexes) {
     return new ClusterSpec(
         members,
@@ -140,19 +141,25 @@ public record ClusterSpec(
         snapshot);
   }
 
-  /** The same with a clock of its own for every member; needs {@link MemberClock#isAvailable}. */
+  /**
+   * Returns a copy with an adjustable wall clock for every member. Requires {@link
+   * MemberClock#isAvailable}.
+   */
   public ClusterSpec withFakeClocks() {
     return new ClusterSpec(
         members, product, flags, proxied, peerScheme, jdks, smallDisks, true, powerLoss, snapshot);
   }
 
-  /** The same with a switch for every member; needs {@link PowerLossSimulator#isAvailable}. */
+  /**
+   * Returns a copy with power loss simulation for every member. Requires {@link
+   * PowerLossSimulator#isAvailable}.
+   */
   public ClusterSpec withPowerLoss() {
     return new ClusterSpec(
         members, product, flags, proxied, peerScheme, jdks, smallDisks, fakeClocks, true, snapshot);
   }
 
-  /** The same, restored from a snapshot file. */
+  /** Returns a copy whose members are restored from a snapshot file. */
   public ClusterSpec restoredFrom(Path file) {
     return new ClusterSpec(
         members,
@@ -167,22 +174,25 @@ public record ClusterSpec(
         Optional.of(file));
   }
 
-  /** Starts it and waits until every member serves. */
+  /** Starts the cluster and waits until every member serves requests. */
   public ProcessCluster start() {
     return start(UnaryOperator.identity());
   }
 
-  /** As {@link #start()}, with each member's spec adjusted first, in the order of the members. */
+  /**
+   * Starts the cluster like {@link #start()}, first applying {@code adjust} to each member's spec
+   * in index order.
+   */
   public ProcessCluster start(UnaryOperator<MemberSpec> adjust) {
     return ProcessCluster.start(this, adjust);
   }
 
-  /** The home of an installed JDK of this feature version. */
+  /** Returns the home of an installed JDK with the given feature version, if there is one. */
   public static Optional<Path> installedJdk(int feature) {
     return InstalledJdks.find(feature);
   }
 
-  /** The home of the JDK that {@code scripts/tidemark} takes by itself. */
+  /** Returns the home of the JDK that {@code scripts/tidemark} selects by default. */
   public static Path newestJdk() {
     return InstalledJdks.newest();
   }

@@ -14,8 +14,8 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * What a member's files tell from outside, while it runs or after it died. Read-only; whatever
- * moves during a look counts as not there.
+ * Inspects the data directory of a running or stopped member. Read-only; files that are moved or
+ * deleted during a scan are treated as absent.
  */
 public final class DataDirInspector {
   private static final Pattern SEGMENT = Pattern.compile("log_(?:inprogress_)?(\\d+)(?:-\\d+)?");
@@ -31,12 +31,15 @@ public final class DataDirInspector {
     this.storesDir = member.resolve("kv");
   }
 
-  /** The directory of one member. */
+  /** Returns an inspector for the data directory of one member. */
   public static DataDirInspector of(ProcessCluster cluster, int member) {
     return new DataDirInspector(cluster.member(member).spec().dataDir().resolve("member"));
   }
 
-  /** Number of the live store. A member replaces its store only when it takes in a snapshot. */
+  /**
+   * Returns the number of the current store, which changes only when the member installs a
+   * snapshot.
+   */
   public int currentStoreNumber() {
     try {
       return storeNumber(Files.readString(storesDir.resolve("CURRENT"), StandardCharsets.UTF_8));
@@ -45,7 +48,9 @@ public final class DataDirInspector {
     }
   }
 
-  /** The highest number of a store that is there, live or in the making; 0 when there is none. */
+  /**
+   * Returns the highest store number on disk, including an incomplete store, or 0 if there is none.
+   */
   public int highestStoreNumber() {
     return names(storesDir).stream()
         .filter(name -> name.startsWith("store-"))
@@ -54,7 +59,9 @@ public final class DataDirInspector {
         .orElse(0);
   }
 
-  /** What the log still begins with; what is older the member has only as a snapshot. */
+  /**
+   * Returns the first index in the Raft log segments; older entries are covered only by a snapshot.
+   */
   public long firstLogIndex() {
     try (Stream<Path> files = Files.walk(raftDir)) {
       return files
@@ -68,13 +75,15 @@ public final class DataDirInspector {
     }
   }
 
-  /** Whether files of a snapshot from another member have begun to come. */
+  /** Returns whether files of an incoming snapshot are present. */
   public boolean isReceivingSnapshot() {
     return names(raftDir).stream()
         .anyMatch(group -> !names(raftDir.resolve(group + "/tmp")).isEmpty());
   }
 
-  /** The index of the newest complete snapshot, the member's own or a received one; 0 for none. */
+  /**
+   * Returns the index of the latest complete snapshot, local or received, or 0 if there is none.
+   */
   public long latestSnapshotIndex() {
     return names(raftDir).stream()
         .flatMap(group -> names(raftDir.resolve(group + "/sm")).stream())
@@ -85,7 +94,7 @@ public final class DataDirInspector {
         .orElse(0);
   }
 
-  /** Size of all files; one with several names counts as often. */
+  /** Returns the total size of all files, counting each hard link separately. */
   public long sizeBytes() {
     long[] bytes = new long[1];
     try {

@@ -11,7 +11,10 @@ import java.time.Duration;
 import java.util.Optional;
 import java.util.stream.Stream;
 
-/** Finds JDKs in the usual place by the version in their {@code release} file, or as we start. */
+/**
+ * Locates installed JDKs, either under {@code /usr/lib/jvm} by the version in their {@code release}
+ * file, or in the same way as the launcher script.
+ */
 final class InstalledJdks {
   private static final Path JVM_DIR = Path.of("/usr/lib/jvm");
 
@@ -32,14 +35,17 @@ final class InstalledJdks {
     }
   }
 
-  /** Asks the function that {@code scripts/tidemark} uses, so that both always agree. */
+  /**
+   * Returns the default JDK by calling the shell function that {@code scripts/tidemark} uses, so
+   * that the two always agree.
+   */
   static Path newest() {
     Result found =
         ExternalCommand.of("bash", "-c", ". \"$0\"; find_jdk; printf %s \"$JDK\"")
             .withArgs(Product.script("common.sh").toString())
             .run(Duration.ofSeconds(20));
     if (found.exitCode() != 0) {
-      throw new IllegalStateException("no JDK: " + found.describe());
+      throw new IllegalStateException("failed to find a JDK: " + found.describe());
     }
     return Path.of(found.out());
   }

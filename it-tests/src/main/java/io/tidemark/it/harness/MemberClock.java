@@ -22,12 +22,14 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * A member's wall clock, ahead of or behind this machine's; its monotonic clock is left alone. A
- * library of Debian's package {@code faketime}, loaded before all others, looks for the difference
- * in a file once a second. One thread changes it.
+ * Skews a member's wall clock without affecting its monotonic clock. The member preloads
+ * libfaketime (Debian package {@code faketime}), which rereads the offset from a file once a
+ * second.
+ *
+ * <p>Not thread-safe.
  */
 public final class MemberClock {
-  /** Where a library's directory is; Debian has one for each architecture. */
+  /** The library search roots. Debian uses a subdirectory per architecture. */
   private static final List<Path> LIBRARY_ROOTS =
       List.of(Path.of("/usr/lib"), Path.of("/usr/lib64"), Path.of("/usr/local/lib"));
 
@@ -46,10 +48,10 @@ public final class MemberClock {
   }
 
   /**
-   * One that is right.
+   * Creates a clock with no offset.
    *
-   * @param file tells the member the difference
-   * @param port for the member's fault points, through which it is asked for the time
+   * @param file the file from which libfaketime reads the offset
+   * @param port the member's failpoint port, which {@link #observedOffset} uses
    */
   static MemberClock create(Path file, int port) {
     MemberClock clock = new MemberClock(file, port);
@@ -57,7 +59,7 @@ public final class MemberClock {
     return clock;
   }
 
-  /** Whether the library is there. */
+  /** Returns whether libfaketime is installed. */
   public static boolean isAvailable() {
     return findLibrary().isPresent();
   }
@@ -83,14 +85,15 @@ public final class MemberClock {
   }
 
   /**
-   * What the member's process needs in its environment, beside the library. With the library's own
-   * idea of how to wait by the monotonic clock, each wait of a JVM would end at once.
+   * Returns the environment variables that the member needs in addition to {@code LD_PRELOAD}.
+   * libfaketime's monotonic fix is disabled because it makes every timed wait in the JVM return
+   * immediately.
    */
   Map<String, String> environment() {
     return Map.of(
         "FAKETIME_TIMESTAMP_FILE",
         file.toString(),
-        "FAKETIME_CACHE_DURATION", // seconds; looking at the file each time took half a core
+        "FAKETIME_CACHE_DURATION", // in seconds; rereading on every call is too slow
         "1",
         "FAKETIME_DONT_FAKE_MONOTONIC",
         "1",
@@ -103,7 +106,8 @@ public final class MemberClock {
   }
 
   /**
-   * Within a second the member's clock differs by this much, in whole seconds; behind if negative.
+   * Sets the clock offset, in whole seconds; negative values set the clock back. Takes effect
+   * within a second.
    */
   public void setOffset(Duration offset) {
     Path next = file.resolveSibling(file.getFileName() + ".next");
@@ -116,8 +120,10 @@ public final class MemberClock {
   }
 
   /**
-   * How far the time in a line that the member prints is from this machine's; empty if it prints
-   * none within 10 s. It prints one when it next applies an entry. Blocks.
+   * Measures the member's actual clock offset from the timestamp of a log line, which a failpoint
+   * prints when the member applies its next entry. Blocks.
+   *
+   * @return the offset, or empty if the member is unreachable or logs no such line within 10 s
    */
   public Optional<Duration> observedOffset(MemberProcess member) {
     Set<String> before = timestamps(member).collect(Collectors.toSet());

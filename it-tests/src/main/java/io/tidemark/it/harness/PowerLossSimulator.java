@@ -15,9 +15,11 @@ import java.util.Objects;
 import java.util.Random;
 
 /**
- * Takes the power from one member: it is gone, and so is all that it wrote and hadn't synced. A
- * library of ours, loaded before all others, keeps a journal of what that is; see {@code
- * powerloss.c}. Needs gcc. One thread uses it.
+ * Simulates a power failure of one member: kills the process and discards all writes that it had
+ * not fsynced. The member preloads a library that journals its writes and fsyncs; see {@code
+ * powerloss.c}. Requires gcc.
+ *
+ * <p>Not thread-safe.
  */
 public final class PowerLossSimulator {
   private static final String SOURCE = "powerloss.c";
@@ -38,12 +40,12 @@ public final class PowerLossSimulator {
     this.stallFile = directory.resolve(member + ".stall");
   }
 
-  /** Whether the library can be made here. */
+  /** Returns whether the library can be compiled on this machine. */
   public static boolean isAvailable() {
     return Compiler.AVAILABLE;
   }
 
-  /** Tried once: several kinds of faults ask. */
+  /** A lazy holder, so that the trial compilation runs only once for all fault kinds. */
   private static final class Compiler {
     private static final boolean AVAILABLE = canCompile();
   }
@@ -63,11 +65,11 @@ public final class PowerLossSimulator {
     }
   }
 
-  /** Makes the library in a directory, for all members there. */
+  /** Compiles the library into a cluster's directory and returns its path. */
   static Path library(Path directory) {
     try {
       if (!compile(directory)) {
-        throw new IOException("gcc can't make " + SOURCE);
+        throw new IOException("gcc failed to compile " + SOURCE);
       }
       return directory.resolve("powerloss.so");
     } catch (IOException e) {
@@ -93,7 +95,7 @@ public final class PowerLossSimulator {
     }
   }
 
-  /** The switch of one member of a cluster in a directory. */
+  /** Returns the simulator for one member of the cluster in {@code directory}. */
   static PowerLossSimulator of(Path library, Path directory, String member) {
     return new PowerLossSimulator(library, directory, member);
   }
@@ -102,7 +104,7 @@ public final class PowerLossSimulator {
     return library;
   }
 
-  /** What the member's process needs in its environment, beside the library. */
+  /** Returns the environment variables that the member needs in addition to {@code LD_PRELOAD}. */
   Map<String, String> environment() {
     return Map.of(
         "POWERLOSS_DIR",
@@ -113,7 +115,7 @@ public final class PowerLossSimulator {
         stallFile.toString());
   }
 
-  /** From now on no sync ends, so that more and more isn't safe. */
+  /** Makes every subsequent fsync of the member hang, so that unsynced writes accumulate. */
   public void stallFsyncs() {
     try {
       Files.createFile(stallFile);
@@ -123,9 +125,9 @@ public final class PowerLossSimulator {
   }
 
   /**
-   * Kills the member and takes away what it hadn't synced. It can be started again then.
+   * Kills the member and discards its unsynced writes. The member can be restarted afterwards.
    *
-   * @param random chooses the sectors of the log that reached the disk nevertheless
+   * @param random selects the unsynced Raft log sectors that survive, simulating a torn write
    */
   public UnsyncedWrites.Loss powerOff(MemberProcess process, Random random) {
     long pid = process.pid();
@@ -142,12 +144,15 @@ public final class PowerLossSimulator {
     }
   }
 
-  /** That of this process, and those of earlier ones that nobody took the power from. */
+  /**
+   * Deletes the member's journals, including those of earlier processes that exited without a power
+   * loss.
+   */
   private void deleteJournals() throws IOException {
     try (DirectoryStream<Path> all =
         Files.newDirectoryStream(directory, member + JOURNAL_SUFFIX + ".*")) {
-      for (Path one : all) {
-        Files.delete(one);
+      for (Path journal : all) {
+        Files.delete(journal);
       }
     }
   }

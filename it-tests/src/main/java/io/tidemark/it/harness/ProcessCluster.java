@@ -30,8 +30,9 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Members as processes, numbered from 0, in a directory of their own. Closing kills them all,
- * whatever state they are in, and deletes the directory.
+ * A test cluster whose members run as separate processes in a temporary directory, like {@code
+ * EtcdProcessCluster} in etcd's e2e framework. Members are indexed from 0. {@link #close} kills all
+ * members and deletes the directory.
  */
 public final class ProcessCluster implements AutoCloseable {
   private static final Duration READY_TIMEOUT = Duration.ofSeconds(60);
@@ -82,7 +83,7 @@ public final class ProcessCluster implements AutoCloseable {
     }
   }
 
-  /** Starts all members and waits until each serves. */
+  /** Starts all members and waits until each serves requests. */
   static ProcessCluster start(ClusterSpec clusterSpec, UnaryOperator<MemberSpec> adjust) {
     ProcessCluster cluster = new ProcessCluster(clusterSpec);
     RunningClusters.add(cluster);
@@ -121,66 +122,72 @@ public final class ProcessCluster implements AutoCloseable {
     return List.copyOf(clients);
   }
 
-  /** {@code host:port} of one member, for clients. */
+  /** Returns a member's client endpoint as {@code host:port}. */
   public String endpoint(int index) {
     return members.get(index).spec().endpoint();
   }
 
-  /** All endpoints, comma-separated. */
+  /** Returns all client endpoints, comma-separated. */
   public String endpoints() {
     return members.stream().map(m -> m.spec().endpoint()).collect(Collectors.joining(","));
   }
 
-  /** Where members keep their data and logs; tests may put files here. */
+  /** Returns the directory of the members' data and logs. Tests may create files in it. */
   public Path directory() {
     return directory;
   }
 
-  /** A member's metrics now. */
+  /** Scrapes a member's metrics. */
   public MemberMetrics metrics(int index) {
     try {
       return MemberMetrics.of(members.get(index).spec().clientUrl());
     } catch (IOException e) {
-      throw new UncheckedIOException("metrics of " + name(index), e);
+      throw new UncheckedIOException("failed to scrape the metrics of " + name(index), e);
     }
   }
 
-  /** The proxies between members, when the plan asked for them. */
+  /** Returns the proxies between members. Requires {@link ClusterSpec#withPeerProxies}. */
   public PeerLinks links() {
     if (links == null) {
-      throw new IllegalStateException("this cluster was planned without links");
+      throw new IllegalStateException(
+          "cluster has no peer proxies; use ClusterSpec.withPeerProxies()");
     }
     return links;
   }
 
-  /** A founder's clock, when the plan asked for them. */
+  /** Returns the clock of an initial member. Requires {@link ClusterSpec#withFakeClocks}. */
   public MemberClock clock(int index) {
     if (!clusterSpec.fakeClocks()) {
-      throw new IllegalStateException("this cluster was planned without clocks");
+      throw new IllegalStateException(
+          "cluster has no fake clocks; use ClusterSpec.withFakeClocks()");
     }
     return clocks.get(index);
   }
 
-  /** A founder's switch, when the plan asked for them. */
+  /**
+   * Returns the power loss simulator of an initial member. Requires {@link
+   * ClusterSpec#withPowerLoss}.
+   */
   public PowerLossSimulator powerLossSimulator(int index) {
     if (!clusterSpec.powerLoss()) {
-      throw new IllegalStateException("this cluster was planned without power switches");
+      throw new IllegalStateException(
+          "cluster has no power loss simulators; use ClusterSpec.withPowerLoss()");
     }
     return powerSimulators.get(index);
   }
 
-  /** Kills one member. */
+  /** Kills a member with SIGKILL. */
   public void kill(int index) {
     members.get(index).kill();
   }
 
-  /** Starts a member that is down and waits until it serves. */
+  /** Starts a stopped member and waits until it serves requests. */
   public void restart(int index) {
     members.get(index).start();
     awaitServing(index);
   }
 
-  /** Makes one member's data directory out of a snapshot file; the member is down. */
+  /** Restores the data directory of a stopped member from a snapshot file. */
   public void restoreFrom(int index, Path snapshot) {
     SnapshotRestoreTool.restore(clusterSpec.product(), members.get(index).spec(), snapshot);
   }
@@ -191,16 +198,16 @@ public final class ProcessCluster implements AutoCloseable {
     }
   }
 
-  /** Starts members that are down, together, and waits until they serve. */
+  /** Starts several stopped members concurrently and waits until they serve requests. */
   public void restartAll(Set<Integer> indexes) {
     indexes.forEach(index -> members.get(index).start());
     indexes.forEach(this::awaitServing);
   }
 
   /**
-   * Makes room for one more member, on ports of its own. It doesn't run, and nobody knows of it.
+   * Allocates ports and a spec for a new member, without starting it or adding it to the cluster.
    *
-   * @return its number
+   * @return the new member's index
    */
   public int allocateMember() {
     int index = members.size();
@@ -220,7 +227,10 @@ public final class ProcessCluster implements AutoCloseable {
     return index;
   }
 
-  /** Starts a newcomer in the cluster that is there, and waits for its ready line. */
+  /**
+   * Starts a new member with {@code --initial-cluster-state=existing} and waits until it logs that
+   * it is ready.
+   */
   public void join(int index, String initialCluster) {
     MemberSpec spec = members.get(index).spec();
     List<String> flags = new ArrayList<>(clusterSpec.flags());
@@ -231,7 +241,7 @@ public final class ProcessCluster implements AutoCloseable {
     clients.get(index).resetConnectBackoff();
   }
 
-  /** Blocks until one member has printed its ready line and answers a linearizable read. */
+  /** Blocks until a member has logged that it is ready and serves a linearizable read. */
   public void awaitServing(int index) {
     members.get(index).awaitReadyLine(READY_TIMEOUT);
     clients.get(index).resetConnectBackoff();
@@ -241,7 +251,10 @@ public final class ProcessCluster implements AutoCloseable {
         () -> clients.get(index).get("health").isSuccess());
   }
 
-  /** The leader that a majority of the given members agrees on. */
+  /**
+   * Waits until a majority of the given members agree on a leader among them, and returns its
+   * index.
+   */
   public int awaitLeader(Set<Integer> among) {
     return Await.value("a leader among " + among, LEADER_TIMEOUT, () -> agreedLeader(among));
   }
@@ -250,12 +263,12 @@ public final class ProcessCluster implements AutoCloseable {
     return awaitLeader(all());
   }
 
-  /** The smallest member that isn't the given one. */
+  /** Returns the lowest member index other than {@code index}. */
   public int otherThan(int index) {
     return index == 0 ? 1 : 0;
   }
 
-  /** All members but one. */
+  /** Returns all member indexes except {@code index}. */
   public Set<Integer> allBut(int index) {
     Set<Integer> others = all();
     others.remove(index);
@@ -288,12 +301,12 @@ public final class ProcessCluster implements AutoCloseable {
     return null;
   }
 
-  /** Deletes all that a member keeps; it is down. */
+  /** Deletes all data of a stopped member. */
   public void eraseData(int index) {
     delete(members.get(index).spec().dataDir().resolve("member"));
   }
 
-  /** Copies what every member has printed so far into an existing directory. */
+  /** Copies the members' log files into an existing directory. */
   public void copyLogsTo(Path to) {
     try {
       for (MemberProcess member : members) {
@@ -307,7 +320,7 @@ public final class ProcessCluster implements AutoCloseable {
     }
   }
 
-  /** The newest output of every member, for failure messages. */
+  /** Returns the recent output of every member, for failure messages. */
   public String logs() {
     return members.stream()
         .map(m -> "---- " + m.spec().name() + " ----\n" + m.recentOutput())
@@ -369,7 +382,7 @@ public final class ProcessCluster implements AutoCloseable {
         Files.deleteIfExists(path);
       }
     } catch (IOException e) {
-      throw new UncheckedIOException("cannot delete " + tree, e);
+      throw new UncheckedIOException("failed to delete " + tree, e);
     }
   }
 }

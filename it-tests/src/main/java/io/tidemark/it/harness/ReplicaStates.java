@@ -16,8 +16,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Compares what members hold: every pair with every field, every event there ever was, and the hash
- * that a member computes over its own store. Blocks; the cluster should be quiet.
+ * Compares the replicas of a cluster by their key-value pairs, full event history and {@code
+ * HashKV} result. The methods block, and the cluster should be idle.
  */
 public final class ReplicaStates {
   private static final ByteString ALL_KEYS = ByteString.copyFrom(new byte[] {0});
@@ -25,13 +25,13 @@ public final class ReplicaStates {
 
   private ReplicaStates() {}
 
-  /** One member's own state at one revision. */
+  /** The local state of one member at one revision. */
   public record State(long revision, List<KeyValue> kvs, List<Event> events, String hash) {}
 
   /**
-   * The state that all members share.
+   * Asserts that all members have the same state, and returns that state.
    *
-   * @throws AssertionError when they don't
+   * @throws AssertionError if the members differ
    */
   public static State assertConsistent(ProcessCluster cluster) {
     long revision = cluster.client(0).get("health").orThrow().getHeader().getRevision();
@@ -48,7 +48,7 @@ public final class ReplicaStates {
     return first;
   }
 
-  /** One member's state, once it has applied the revision. */
+  /** Waits until a member has applied {@code revision} and returns its state at that revision. */
   public static State state(MemberClient client, long revision) {
     Await.until(
         "revision " + revision + " on a member",
@@ -58,18 +58,21 @@ public final class ReplicaStates {
     return new State(revision, kvs.getKvsList(), history(client, revision), hash(client, revision));
   }
 
-  /** The newest revision in a member's own state; 0 when it does not answer. */
+  /** Returns the current revision of a member's local store, or 0 if the request fails. */
   public static long localRevision(MemberClient client) {
     CallResult<RangeResponse> result = client.getSerializable("health");
     return result.isSuccess() ? result.orThrow().getHeader().getRevision() : 0;
   }
 
-  /** Whether a member's own state still holds a revision. */
+  /** Returns whether a serializable read at {@code revision} succeeds on the member. */
   public static boolean isReadableLocally(MemberClient client, long revision) {
     return client.range(rangeAll(revision)).isSuccess();
   }
 
-  /** All events of a store that was never compacted, from a watch on this member. */
+  /**
+   * Returns a member's event history through at least revision {@code until}, read with a watch.
+   * The store must not have been compacted.
+   */
   public static List<Event> history(MemberClient client, long until) {
     try (WatchProbe probe = client.watch()) {
       if (until < 2) {
@@ -81,7 +84,7 @@ public final class ReplicaStates {
     }
   }
 
-  /** A watch on every key, with previous pairs. */
+  /** Returns a request to watch all keys with {@code prev_kv}. */
   public static WatchCreateRequest watchAllFrom(long revision) {
     return WatchCreateRequest.newBuilder()
         .setKey(ALL_KEYS)
@@ -100,7 +103,10 @@ public final class ReplicaStates {
         .build();
   }
 
-  /** A member without the call answers the same text as the others, so that it can't hide one. */
+  /**
+   * Returns the member's KV hash, or the error text if {@code HashKV} fails, so that a failure on
+   * only some members shows up as a mismatch.
+   */
   private static String hash(MemberClient client, long revision) {
     CallResult<HashKVResponse> result = client.hashKv(revision);
     return result.isSuccess()

@@ -4,7 +4,10 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Collectors;
 
-/** The clusters that run in this JVM, so that a failing test can show their logs. Any thread. */
+/**
+ * A registry of the clusters started by this JVM, so that a failing test can print their logs.
+ * Thread-safe.
+ */
 public final class RunningClusters {
   private static final Set<ProcessCluster> RUNNING = ConcurrentHashMap.newKeySet();
 
@@ -18,7 +21,7 @@ public final class RunningClusters {
     RUNNING.remove(cluster);
   }
 
-  /** The newest output of every member that runs. */
+  /** Returns the recent output of the members of all running clusters. */
   public static String logs() {
     return RUNNING.stream().map(ProcessCluster::logs).collect(Collectors.joining("\n"));
   }

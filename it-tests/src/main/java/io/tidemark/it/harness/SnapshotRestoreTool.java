@@ -7,7 +7,10 @@ import io.tidemark.it.process.Product;
 import java.nio.file.Path;
 import java.time.Duration;
 
-/** Data directories out of snapshot files, made by the product's own command. Blocks. */
+/**
+ * Restores a data directory from a snapshot file by running {@code snapshot restore} of {@code
+ * tidemarkctl} or {@code etcdutl}. Blocks.
+ */
 final class SnapshotRestoreTool {
   private static final Duration TIMEOUT = Duration.ofMinutes(1);
 
@@ -24,7 +27,7 @@ final class SnapshotRestoreTool {
             .withArgs(spec.initialClusterFlags().toArray(String[]::new))
             .run(TIMEOUT);
     if (result.exitCode() != 0) {
-      throw new AssertionError("can't restore " + spec.name() + "\n" + result.describe());
+      throw new AssertionError("failed to restore " + spec.name() + "\n" + result.describe());
     }
   }
 }

@@ -6,7 +6,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.concurrent.TimeUnit;
 
-/** A file system in memory, small enough to be filled. Needs the right to mount. Blocks. */
+/** A small tmpfs mount for disk-full tests. Requires permission to mount. The methods block. */
 public final class TmpfsDisk implements AutoCloseable {
   private static final String SIZE = "160m";
 
@@ -16,13 +16,13 @@ public final class TmpfsDisk implements AutoCloseable {
     this.mountPoint = mountPoint;
   }
 
-  /** Mounts one; the directory is made if it is missing. */
+  /** Mounts a tmpfs, creating the mount point if necessary. */
   static TmpfsDisk mount(Path mountPoint) {
     try {
       Files.createDirectories(mountPoint);
       if (!run(
           "mount", "-t", "tmpfs", "-o", "size=" + SIZE, "tidemark-it", mountPoint.toString())) {
-        throw new IOException("can't mount a file system on " + mountPoint);
+        throw new IOException("failed to mount tmpfs on " + mountPoint);
       }
       return new TmpfsDisk(mountPoint);
     } catch (IOException e) {
@@ -30,7 +30,7 @@ public final class TmpfsDisk implements AutoCloseable {
     }
   }
 
-  /** Whether this process may mount. */
+  /** Returns whether this process has permission to mount. */
   public static boolean isAvailable() {
     try {
       Path probe = Files.createTempDirectory("small-disk");

@@ -25,8 +25,9 @@ import java.util.TreeSet;
 import java.util.stream.Stream;
 
 /**
- * What a process wrote and never synced, from the journal that {@code powerloss.c} kept. Names of
- * files stay as they are: a file that was never synced is empty afterwards, or as long as it was.
+ * The writes that a process never fsynced, read from the journal of {@code powerloss.c}. Only file
+ * contents are rolled back, not directory entries: a file that was never fsynced remains, either
+ * empty or with its previous length.
  */
 public final class UnsyncedWrites {
   private static final int HEADER_WORDS = 6;
@@ -34,29 +35,29 @@ public final class UnsyncedWrites {
   private static final int SECTOR_BYTES = 512;
 
   /**
-   * One write.
+   * The undo record of one write.
    *
-   * @param offset where
-   * @param size of the file before
-   * @param overwritten what stood there before, as far as the file went
+   * @param offset the file offset of the write
+   * @param size the file size before the write
+   * @param overwritten the previous contents at that offset, up to the previous end of the file
    */
   private record Write(long offset, long size, byte[] overwritten) {}
 
   /**
-   * What was taken away.
+   * The data lost in a simulated power failure.
    *
-   * @param bytes cut off, or put back to what they were
-   * @param files that had any
-   * @param logBytes those of the log among all
+   * @param bytes the number of bytes truncated or reverted
+   * @param files the names of the affected files
+   * @param logBytes the portion of {@code bytes} that was in Raft log segments
    */
   public record Loss(long bytes, Set<String> files, long logBytes) {}
 
-  /** By inode; the newest first. */
+  /** The unsynced writes by inode, newest first. */
   private final Map<Long, Deque<Write>> writes = new HashMap<>();
 
   private UnsyncedWrites() {}
 
-  /** Reads a journal, of a process that is gone. */
+  /** Reads the journal of a process that has exited. */
   static UnsyncedWrites of(Path journal) throws IOException {
     Map<Long, Long> syncedUpTo = new HashMap<>();
     read(
@@ -80,12 +81,12 @@ public final class UnsyncedWrites {
   private void add(long inode, Write write) {
     Deque<Write> all = writes.computeIfAbsent(inode, i -> new ArrayDeque<>());
     if (write.size() == 0) {
-      all.clear(); // a new file, maybe with the number of one that was deleted
+      all.clear(); // A new file may reuse the inode of a deleted one.
     }
     all.addFirst(write);
   }
 
-  /** One record of a journal. */
+  /** Receives the records of a journal. */
   private interface RecordVisitor {
     void visit(long position, long[] header, byte[] overwritten);
   }
@@ -103,7 +104,7 @@ public final class UnsyncedWrites {
         position += HEADER_WORDS * Long.BYTES + overwritten.length;
       }
     } catch (EOFException end) {
-      // What the last record is about, if it isn't whole, was never done.
+      // An incomplete last record describes an operation that was never executed.
     }
   }
 
@@ -116,8 +117,9 @@ public final class UnsyncedWrites {
   }
 
   /**
-   * Takes them away from the files below a directory. A disk writes sectors in any order, so the
-   * open log segment keeps some of its unsynced ones, but never all.
+   * Rolls back the unsynced writes in all files under a directory. Because a disk persists sectors
+   * in any order, the open Raft log segment keeps a random half of its unsynced sectors (a torn
+   * write).
    */
   Loss discard(Path directory, Random random) throws IOException {
     long bytes = 0;
@@ -127,7 +129,8 @@ public final class UnsyncedWrites {
     for (Path file : files(directory)) {
       long inode = ((Number) Files.getAttribute(file, "unix:ino")).longValue();
       Deque<Write> all = writes.get(inode);
-      if (all == null || !visitedInodes.add(inode)) { // a file may have several names
+      // Skip files without unsynced writes, and additional hard links to a visited file.
+      if (all == null || !visitedInodes.add(inode)) {
         continue;
       }
       long lost = undo(file, all, random);

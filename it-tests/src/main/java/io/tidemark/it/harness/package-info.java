@@ -1,7 +1,8 @@
 /**
  * The test harness: a cluster of member processes with their clients, links, disks and clocks.
  *
- * <p>Says nothing about what a right answer is. Used by tests. One test thread drives a cluster.
+ * <p>This package does not define the expected behavior of the store. Each cluster is driven by a
+ * single test thread.
  */
 @NullMarked
 package io.tidemark.it.harness;

@@ -1,10 +1,11 @@
 package io.tidemark.it.history;
 
 /**
- * One compaction request. Times are of this JVM's monotonic clock.
+ * One compaction request in a history. Times are {@link System#nanoTime} values.
  *
  * @param revision reads below this revision fail once the compaction is applied
- * @param beganNanos just before the request was sent
- * @param acknowledgedNanos just after it succeeded; {@link Long#MAX_VALUE} if it did not
+ * @param beganNanos the time just before the request was sent
+ * @param acknowledgedNanos the time just after it succeeded, or {@link Long#MAX_VALUE} if it did
+ *     not
  */
 public record CompactionRecord(long revision, long beganNanos, long acknowledgedNanos) {}

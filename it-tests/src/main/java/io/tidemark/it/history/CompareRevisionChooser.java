@@ -12,7 +12,7 @@ import java.util.Map;
  * previous mod revision instead, which only a stale replica would accept. Thread-safe.
  */
 final class CompareRevisionChooser {
-  /** What the response at {@code revision} showed of a key; a mod revision of 0 means absent. */
+  /** The state of a key in the response at {@code revision}; a mod revision of 0 means absent. */
   private record Observed(long revision, long modRevision, long previousModRevision) {}
 
   private static final Observed UNOBSERVED = new Observed(0, 0, 0);
@@ -20,7 +20,7 @@ final class CompareRevisionChooser {
   private final Map<String, Observed> byKey = new HashMap<>();
   private long successesOverFailures;
 
-  /** The mod revision to expect for each of these keys. */
+  /** Returns the mod revision to compare with for each key. */
   synchronized Map<String, Long> choose(Collection<String> keys) {
     Map<String, Long> expected = new HashMap<>();
     boolean stale = successesOverFailures > 0;
@@ -32,7 +32,7 @@ final class CompareRevisionChooser {
     return expected;
   }
 
-  /** Learns from the response to a write or a transaction. */
+  /** Updates the observed mod revisions from the response to a write or a transaction. */
   synchronized void observe(KvRequest kvRequest, KvResult.Success success) {
     if (kvRequest instanceof KvRequest.Txn txn && !txn.expectedModRevisions().isEmpty()) {
       successesOverFailures += success.changed() ? 1 : -1;

@@ -35,24 +35,27 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Judges attempts of clients against the store's event log, by revision:
+ * Checks a history of key-value operations for linearizability. Unlike Porcupine or Knossos, it
+ * does not search for a linearization: revisions give the order, and the store's event log gives
+ * the state at each revision. It verifies that:
  *
  * <ol>
- *   <li>every acknowledged change is the event at its revision, and every event was asked for,
- *       once;
+ *   <li>every acknowledged write is the event at its revision, and every event is caused by exactly
+ *       one operation;
  *   <li>a transaction that took effect has all its writes, and nothing else, in one revision, and
- *       its comparisons held just before it, even if its client never got a response;
- *   <li>every response shows what the log has at its header revision, or at the requested revision;
- *   <li>a read at a revision fails after a compaction beyond it was acknowledged, and only after
- *       one was requested; a revision that was known before the read is not a future revision;
- *   <li>an attempt that began after another ended has the larger revision if it changed something,
- *       and none that is smaller otherwise (reads of a member's own state excepted);
- *   <li>no member's revision goes back, even across restarts: this also holds for serializable
- *       reads;
- *   <li>no answer shows a revision that was begun only after the answer was given.
+ *       its comparisons held at the previous revision, even if its client received no response;
+ *   <li>every response matches the event log at its header revision, or at the requested revision;
+ *   <li>a read at a past revision fails if a later compaction was acknowledged before the read, and
+ *       fails as compacted only if such a compaction was requested; a revision observed before the
+ *       read is not rejected as a future revision;
+ *   <li>real-time order holds: an operation invoked after another completed has a greater revision
+ *       if it is a write, and no lower revision otherwise (except for serializable reads);
+ *   <li>a member's revision never decreases, even across restarts and for serializable reads;
+ *   <li>no response reflects a write that was invoked after the response was received.
  * </ol>
  *
- * Attempts with an unknown outcome are settled by the log. Near-linear in the history's length.
+ * <p>Indeterminate operations ({@code :info} in Jepsen) are resolved against the event log. The
+ * running time is near-linear in the length of the history.
  */
 public final class HistoryChecker {
   private final EventLog log;
@@ -83,21 +86,18 @@ public final class HistoryChecker {
                     Collectors.collectingAndThen(Collectors.toList(), RevisionFloor::new)));
   }
 
-  /** Everything that is wrong; empty means the history is fine. */
+  /** Returns all violations, or an empty list if the history is valid. */
   public static List<Violation> check(EventLog log, List<KvOperation> operations) {
     return check(log, operations, "");
   }
 
-  /**
-   * The same for keys that begin with {@code keyPrefix}; others are none of these operations'
-   * business.
-   */
+  /** Returns all violations, ignoring events on keys that do not start with {@code keyPrefix}. */
   public static List<Violation> check(
       EventLog log, List<KvOperation> operations, String keyPrefix) {
     return check(log, operations, keyPrefix, List.of());
   }
 
-  /** The same for a store that was compacted meanwhile. */
+  /** Returns all violations in a history during which the store was compacted. */
   public static List<Violation> check(
       EventLog log,
       List<KvOperation> operations,
@@ -119,7 +119,7 @@ public final class HistoryChecker {
     return List.copyOf(checker.violations);
   }
 
-  /** Puts name their attempt by its unique value. */
+  /** Attributes each put event to the operation that wrote it, using the unique value. */
   private void attributePuts() {
     Map<String, KvOperation> byValue = new HashMap<>();
     for (KvOperation kvOperation : operations) {
@@ -142,7 +142,7 @@ public final class HistoryChecker {
     long revision = event.getKv().getModRevision();
     String value = event.getKv().getValue().toStringUtf8();
     if (origin == null || !value.equals(origin.request().puts().get(key(event.getKv())))) {
-      report(UNEXPLAINED_EVENT, "nobody asked for " + event, event);
+      report(UNEXPLAINED_EVENT, "no operation explains " + event, event);
       return;
     }
     Long earlier = seen.putIfAbsent(value, revision);
@@ -150,7 +150,7 @@ public final class HistoryChecker {
       report(APPLIED_TWICE, origin + " at " + earlier + " and " + revision, event);
     }
     if (origin.result().isRejected()) {
-      report(REJECTED_TOOK_EFFECT, origin + " at " + revision, event);
+      report(REJECTED_TOOK_EFFECT, origin + " took effect at " + revision, event);
     }
     if (origin.result().success().filter(success -> !success.changed()).isPresent()) {
       report(WRONG_BRANCH, origin + " reported failure, but wrote at " + revision, event);
@@ -158,7 +158,10 @@ public final class HistoryChecker {
     writerByRevision.putIfAbsent(revision, origin);
   }
 
-  /** Deletes are named by their revision, or else go to attempts that nobody answered. */
+  /**
+   * Attributes each delete event to the acknowledged delete with its revision, or else to the
+   * earliest unattributed indeterminate delete of its key.
+   */
   private void attributeDeletes() {
     Map<Long, KvOperation> acknowledged = new HashMap<>();
     Map<String, Deque<KvOperation>> indeterminate = new HashMap<>();
@@ -198,26 +201,36 @@ public final class HistoryChecker {
       origin = indeterminate.getOrDefault(key, new ArrayDeque<>()).pollFirst();
     }
     if (origin == null) {
-      report(UNEXPLAINED_EVENT, "nobody asked for " + event, event);
+      report(UNEXPLAINED_EVENT, "no operation explains " + event, event);
     } else {
       writerByRevision.putIfAbsent(revision, origin);
     }
   }
 
-  /** An effect never has a revision that was known before its attempt began. */
+  /**
+   * Checks that a write's revision is greater than every revision observed before its invocation.
+   */
   private void checkRealTimeOrder(long revision, KvOperation origin) {
-    long known = floor.before(origin.startNanos());
-    if (revision <= known) {
+    long observed = floor.before(origin.startNanos());
+    if (revision <= observed) {
       violations.add(
           new Violation(
               ORDER,
-              origin + " took effect at " + revision + ", but " + known + " was known before",
+              origin
+                  + " took effect at "
+                  + revision
+                  + ", but revision "
+                  + observed
+                  + " was observed before its invocation",
               origin.request().key(),
               revision));
     }
   }
 
-  /** Checks the revision at which a transaction wrote, whatever its client was told. */
+  /**
+   * Checks the branch and atomicity of a transaction that wrote at {@code revision}, regardless of
+   * the response that its client received.
+   */
   private void checkTxnEffect(long revision, KvOperation origin) {
     if (!(origin.request() instanceof KvRequest.Txn txn)) {
       return;
@@ -257,7 +270,10 @@ public final class HistoryChecker {
                     .equals(expected.getValue()));
   }
 
-  /** Checks that a read at a revision was served or rejected as that revision demands. */
+  /**
+   * Checks that a read at an explicit revision was correctly served, or correctly rejected as
+   * compacted or future.
+   */
   private void checkRequestedRevision(KvOperation kvOperation) {
     if (!(kvOperation.request() instanceof KvRequest.Read read) || read.revision() == 0) {
       return;
@@ -302,11 +318,15 @@ public final class HistoryChecker {
           success);
       return;
     }
-    long known = floor.before(kvOperation.startNanos());
+    long observed = floor.before(kvOperation.startNanos());
     if (!success.changed()
         && !isSerializable(kvOperation.request())
-        && success.revision() < known) {
-      report(STALE, kvOperation + ", but " + known + " was known before", kvOperation, success);
+        && success.revision() < observed) {
+      report(
+          STALE,
+          kvOperation + ", but revision " + observed + " was observed before its invocation",
+          kvOperation,
+          success);
     }
     long served =
         Objects.requireNonNull(memberFloors.get(success.memberId()))
@@ -314,14 +334,14 @@ public final class HistoryChecker {
     if (isSerializable(kvOperation.request()) && success.revision() < served) {
       report(
           REVISION_REGRESSED,
-          kvOperation + ", but this member had served " + served,
+          kvOperation + ", but this member had already served revision " + served,
           kvOperation,
           success);
     }
     violations.addAll(kvOperation.request().accept(new ResponseChecker(kvOperation, success)));
   }
 
-  /** Compares an answer with the log. */
+  /** Checks the contents of a response against the event log. */
   private final class ResponseChecker implements KvRequest.Visitor<List<Violation>> {
     private final KvOperation kvOperation;
     private final Success success;
@@ -360,7 +380,7 @@ public final class HistoryChecker {
     }
 
     @Override
-    public List<Violation> decode(KvRequest.Read read) {
+    public List<Violation> read(KvRequest.Read read) {
       long revision = read.revision() == 0 ? success.revision() : read.revision();
       List<KeyValue> all = rangesAt(Stream.of(read.range()), revision);
       if (success.count() != all.size()) {
@@ -384,7 +404,7 @@ public final class HistoryChecker {
     }
   }
 
-  /** The key-value pairs of disjoint ranges as of a revision, sorted by key. */
+  /** Returns the key-value pairs of disjoint ranges at a revision, sorted by key. */
   private List<KeyValue> rangesAt(Stream<StringKeyRange> ranges, long revision) {
     return ranges
         .sorted(Comparator.comparing(StringKeyRange::key))

@@ -1,13 +1,13 @@
 package io.tidemark.it.history;
 
 /**
- * One attempt of one client.
+ * One operation in a history: an invocation and its completion, like Porcupine's {@code Operation}.
  *
- * @param client who tried, with a member's number: {@code 3@m1}
- * @param request what it asked for
- * @param startNanos this JVM's monotonic clock just before
- * @param endNanos and just after
- * @param result what it was told
+ * @param client the client and the member that it used, such as {@code 3@m1}
+ * @param request the input of the operation
+ * @param startNanos the invocation time, from {@link System#nanoTime}
+ * @param endNanos the completion time, from {@link System#nanoTime}
+ * @param result the output of the operation
  */
 public record KvOperation(
     String client, KvRequest request, long startNanos, long endNanos, KvResult result) {}

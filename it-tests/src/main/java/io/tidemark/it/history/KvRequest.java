@@ -10,22 +10,22 @@ import java.util.TreeMap;
  * the operation that caused it.
  */
 public sealed interface KvRequest {
-  /** The first key that the request names. */
+  /** Returns the first key that the request refers to. */
   String key();
 
-  /** Whether the request reads or writes a key. */
+  /** Returns whether the request reads or writes the given key. */
   default boolean touches(String other) {
     return key().equals(other);
   }
 
-  /** The values that the request writes if it takes effect, by key. */
+  /** Returns the values that the request writes if it takes effect, by key. */
   default Map<String, String> puts() {
     return Map.of();
   }
 
   <R> R accept(Visitor<R> visitor);
 
-  /** Sets a key, with {@code prev_kv}. */
+  /** A put of one key, with {@code prev_kv}. */
   record Put(String key, String value) implements KvRequest {
     @Override
     public Map<String, String> puts() {
@@ -38,7 +38,7 @@ public sealed interface KvRequest {
     }
   }
 
-  /** Deletes a key, with {@code prev_kv}. */
+  /** A delete of one key, with {@code prev_kv}. */
   record Delete(String key) implements KvRequest {
     @Override
     public <R> R accept(Visitor<R> visitor) {
@@ -62,14 +62,15 @@ public sealed interface KvRequest {
       implements KvRequest {
     public Txn {
       if (puts.isEmpty()) {
-        throw new IllegalArgumentException("a transaction of a history needs at least one put");
+        throw new IllegalArgumentException(
+            "a transaction in a history must contain at least one put");
       }
       expectedModRevisions = Collections.unmodifiableMap(new TreeMap<>(expectedModRevisions));
       puts = Collections.unmodifiableMap(new TreeMap<>(puts));
       deletes = List.copyOf(deletes);
     }
 
-    /** Compare-and-swap of one key. */
+    /** Returns a compare-and-swap on one key. */
     public static Txn compareAndSwap(String key, long expectedModRevision, String value) {
       return new Txn(Map.of(key, expectedModRevision), Map.of(key, value), List.of());
     }
@@ -95,13 +96,13 @@ public sealed interface KvRequest {
   /**
    * A range request.
    *
-   * @param limit the most key-value pairs to return; 0 for all
+   * @param limit the maximum number of key-value pairs to return; 0 for no limit
    * @param revision the revision to read at; 0 for the current one
    * @param serializable whether the read is serializable instead of linearizable
    */
   record Read(StringKeyRange range, int limit, long revision, boolean serializable)
       implements KvRequest {
-    /** Reads one key at the current revision. */
+    /** Creates a read of one key at the current revision. */
     public Read(String key, boolean serializable) {
       this(StringKeyRange.of(key), 0, 0, serializable);
     }
@@ -118,11 +119,11 @@ public sealed interface KvRequest {
 
     @Override
     public <R> R accept(Visitor<R> visitor) {
-      return visitor.decode(this);
+      return visitor.read(this);
     }
   }
 
-  /** One method per kind of action. */
+  /** A visitor over the kinds of request. */
   interface Visitor<R> {
     R put(Put put);
 
@@ -130,6 +131,6 @@ public sealed interface KvRequest {
 
     R txn(Txn txn);
 
-    R decode(Read read);
+    R read(Read read);
   }
 }

@@ -10,10 +10,15 @@ import java.util.stream.IntStream;
 
 /** Generates the requests of one client of a {@link KvWorkload}. Not thread-safe. */
 final class KvRequestGenerator {
-  /** A transaction deletes a range of this many keys, and puts up to as many others. */
+  /**
+   * The number of keys that a multi-key transaction puts, and the size of the range that it
+   * deletes.
+   */
   private static final int TXN_KEYS = 2;
 
-  /** How far back reads go: to recent revisions, and to ones that may have been compacted. */
+  /**
+   * Reads at a past revision go back either a short distance, or far enough to hit a compaction.
+   */
   private static final int RECENT_REVISIONS = 20;
 
   private static final int OLD_REVISIONS = 1_000;
@@ -27,8 +32,8 @@ final class KvRequestGenerator {
   /**
    * Creates a generator.
    *
-   * @param keys how many keys named {@code key0…} there are; at least 4
-   * @param client prefix of all values
+   * @param keys the number of keys, named {@code key0}, {@code key1} and so on; at least 4
+   * @param client the prefix that makes this client's values unique
    */
   KvRequestGenerator(
       int keys, String client, Random random, CompareRevisionChooser compareRevisionChooser) {
@@ -39,9 +44,9 @@ final class KvRequestGenerator {
   }
 
   /**
-   * A request of any kind.
+   * Returns a random request of any kind.
    *
-   * @param revision the newest revision that this client has seen; 0 for none
+   * @param revision the latest revision that this client has observed, or 0 if none
    */
   KvRequest next(long revision) {
     return switch (random.nextInt(16)) {
@@ -70,7 +75,10 @@ final class KvRequestGenerator {
         compareRevisionChooser.choose(List.of(key)), Map.of(key, uniqueValue()), List.of());
   }
 
-  /** Compares up to two keys and puts two; half of them also delete a range. */
+  /**
+   * Returns a transaction that compares up to two keys, puts two, and deletes a range half of the
+   * time.
+   */
   private KvRequest multiKeyTxn() {
     List<String> others = new ArrayList<>(keys);
     List<StringKeyRange> deletes = new ArrayList<>();
@@ -91,7 +99,7 @@ final class KvRequestGenerator {
     return new KvRequest.Read(range, randomLimit(), Math.max(1, latestRevision - back), false);
   }
 
-  /** From one key to another, both included. */
+  /** Returns the range between two random keys, both inclusive. */
   private StringKeyRange randomRange() {
     List<String> bounds = sample(keys, 2);
     return new StringKeyRange(Collections.min(bounds), Collections.max(bounds) + '\0');

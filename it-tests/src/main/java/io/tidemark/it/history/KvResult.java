@@ -5,19 +5,22 @@ import io.tidemark.api.mvccpb.KeyValue;
 import java.util.List;
 import java.util.Optional;
 
-/** What became of one attempt, as far as its client knows. */
+/**
+ * The outcome of an operation as seen by its client. The three cases correspond to Jepsen's {@code
+ * :ok}, {@code :fail} and {@code :info} completions.
+ */
 public sealed interface KvResult {
   <R> R accept(Visitor<R> visitor);
 
   /**
-   * An answer.
+   * A successful response ({@code :ok}).
    *
-   * @param memberId the id of the member that responded
-   * @param revision the answer's header revision
-   * @param changed whether it says that the store was changed
-   * @param kvs the key-value pairs that it shows: the previous ones, sorted by key, if it changed
-   *     the store; otherwise those that it read
-   * @param count of a range response: the keys in the range, whatever the limit
+   * @param memberId the ID of the member that responded
+   * @param revision the header revision of the response
+   * @param changed whether the response reports that the store was modified
+   * @param kvs the returned key-value pairs: the previous ones, sorted by key, if the store was
+   *     modified; otherwise the ones that were read
+   * @param count for a range response, the number of keys in the range regardless of the limit
    */
   record Success(long memberId, long revision, boolean changed, List<KeyValue> kvs, long count)
       implements KvResult {
@@ -25,7 +28,7 @@ public sealed interface KvResult {
       kvs = List.copyOf(kvs);
     }
 
-    /** A response that no limit has cut short. */
+    /** Creates a result that was not truncated by a limit. */
     public Success(long memberId, long revision, boolean changed, List<KeyValue> kvs) {
       this(memberId, revision, changed, kvs, kvs.size());
     }
@@ -36,11 +39,11 @@ public sealed interface KvResult {
     }
   }
 
-  /** An error that promises that nothing was changed. */
+  /** A definite failure ({@code :fail}): the operation did not take effect. */
   record Rejected(String error) implements KvResult {
-    /** Whether it is this error of etcd's. */
-    boolean is(EtcdError known) {
-      return error.endsWith(known.message());
+    /** Returns whether this failure is the given etcd error. */
+    boolean is(EtcdError expected) {
+      return error.endsWith(expected.message());
     }
 
     @Override
@@ -49,7 +52,10 @@ public sealed interface KvResult {
     }
   }
 
-  /** An error that promises nothing. */
+  /**
+   * An indeterminate failure ({@code :info}), such as a timeout: the operation may or may not have
+   * taken effect.
+   */
   record Unknown(String error) implements KvResult {
     @Override
     public <R> R accept(Visitor<R> visitor) {
@@ -57,7 +63,7 @@ public sealed interface KvResult {
     }
   }
 
-  /** The answer, if there was one. */
+  /** Returns the response if the operation succeeded. */
   default Optional<Success> success() {
     return accept(
         new Visitor<>() {
@@ -78,7 +84,7 @@ public sealed interface KvResult {
         });
   }
 
-  /** Whether it promises that nothing was changed. */
+  /** Returns whether the operation definitely did not take effect. */
   default boolean isRejected() {
     return accept(
         new Visitor<>() {
@@ -99,7 +105,7 @@ public sealed interface KvResult {
         });
   }
 
-  /** One method per kind of outcome. */
+  /** A visitor over the kinds of result. */
   interface Visitor<R> {
     R success(Success success);
 

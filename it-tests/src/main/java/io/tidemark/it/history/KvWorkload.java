@@ -15,18 +15,20 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * Clients that read and write a few keys through given members until they are stopped, and the
- * history of what they tried. A thread per client; a client whose attempt failed pauses before the
- * next, so that a dead member doesn't fill the history.
+ * A workload of concurrent clients that read and write a small set of keys until stopped, recording
+ * every operation in a history.
+ *
+ * <p>Each client has its own thread. A client backs off after a failure, so that an unavailable
+ * member does not flood the history.
  */
 public final class KvWorkload implements AutoCloseable {
-  /** What the clients of a workload do. */
+  /** The mix of operations that the clients perform. */
   public enum Mix {
     /** Puts, deletes, transactions, and reads of keys and ranges, also at past revisions. */
     EVERYTHING,
-    /** Linearizable reads. */
+    /** Linearizable reads only. */
     READS,
-    /** Puts. */
+    /** Puts only. */
     PUTS
   }
 
@@ -53,17 +55,17 @@ public final class KvWorkload implements AutoCloseable {
   }
 
   /**
-   * Starts clients that do everything, in turn on the given members.
+   * Starts clients with {@link Mix#EVERYTHING}, assigned round-robin to the given members.
    *
-   * @param name prefix of all values; unique within a cluster
-   * @param keys how many keys they share; at least 4
+   * @param name the prefix of all written values; must be unique within a cluster
+   * @param keys the number of keys that the clients share; at least 4
    */
   public static KvWorkload start(
       String name, List<MemberClient> members, int clients, int keys, long seed) {
     return start(name, Mix.EVERYTHING, members, clients, keys, seed);
   }
 
-  /** Starts clients that do what the mix says. */
+  /** Starts clients with the given operation mix. */
   public static KvWorkload start(
       String name, Mix mix, List<MemberClient> members, int clients, int keys, long seed) {
     KvWorkload kvWorkload = new KvWorkload(name, mix, keys, seed);
@@ -82,7 +84,10 @@ public final class KvWorkload implements AutoCloseable {
     return kvWorkload;
   }
 
-  /** From now on each client waits this long after an answer, at random up to twice as long. */
+  /**
+   * Sets the pause after each response, which is uniformly distributed between zero and twice
+   * {@code mean}.
+   */
   public KvWorkload withThinkTime(Duration mean) {
     thinkNanos = mean.toNanos();
     return this;
@@ -111,8 +116,8 @@ public final class KvWorkload implements AutoCloseable {
           switch (mix) {
             case READS -> generator.get(false);
             case PUTS -> generator.put();
-            // After a failure the member may have restarted: a serializable read sees its first
-            // state.
+            // After a failure the member may have restarted. A serializable read observes the state
+            // that it recovered.
             case EVERYTHING -> failed ? generator.get(true) : generator.next(revision);
           };
       Optional<KvResult.Success> success = recordingClient.execute(kvRequest).success();
@@ -127,31 +132,32 @@ public final class KvWorkload implements AutoCloseable {
     }
   }
 
-  /** How many attempts have ended so far. */
+  /** Returns the number of operations completed so far, with any outcome. */
   public int attempts() {
     return attempts.get();
   }
 
-  /** Blocks until this many more attempts have ended, however. */
+  /** Blocks until {@code more} additional operations have completed, with any outcome. */
   public KvWorkload awaitAttempts(int more, Duration timeout) {
     int target = attempts() + more;
-    Await.until(more + " more attempts of " + name, timeout, () -> attempts() >= target);
+    Await.until(more + " more operations by " + name, timeout, () -> attempts() >= target);
     return this;
   }
 
-  /** Blocks until this many more changes were acknowledged. */
+  /** Blocks until {@code more} additional writes have been acknowledged. */
   public KvWorkload awaitChanges(int more, Duration timeout) {
     long target = acknowledged() + more;
-    Await.until(more + " more changes of " + name, timeout, () -> acknowledged() >= target);
+    Await.until(
+        more + " more acknowledged writes by " + name, timeout, () -> acknowledged() >= target);
     return this;
   }
 
-  /** How many changes were acknowledged so far. */
+  /** Returns the number of writes acknowledged so far. */
   public long acknowledged() {
     return acknowledged.get();
   }
 
-  /** Stops the clients and waits until their last attempts have ended. */
+  /** Stops the clients, waits for their in-flight operations, and returns the history. */
   public List<KvOperation> stop() {
     stopped = true;
     clients.forEach(LockSupport::unpark);
@@ -163,7 +169,7 @@ public final class KvWorkload implements AutoCloseable {
         throw new AssertionError("interrupted while stopping clients", e);
       }
       if (client.isAlive()) {
-        throw new AssertionError(client.getName() + " does not end");
+        throw new AssertionError(client.getName() + " did not terminate");
       }
     }
     return List.copyOf(history);

@@ -22,8 +22,9 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 
 /**
- * A client of one member that writes down each attempt. One thread uses it; what it writes to must
- * accept any thread.
+ * Executes operations against one member and records each in a history.
+ *
+ * <p>Not thread-safe. The history consumer must be thread-safe, because several clients share it.
  */
 public final class RecordingClient {
   private final String name;
@@ -36,7 +37,7 @@ public final class RecordingClient {
     this.history = history;
   }
 
-  /** Sends the request once, blocks until it ends, and records it. */
+  /** Sends the request without retrying, blocks until it completes, and records the operation. */
   public KvResult execute(KvRequest kvRequest) {
     long startNanos = System.nanoTime();
     KvResult kvResult = kvRequest.accept(new Sender());
@@ -83,7 +84,7 @@ public final class RecordingClient {
     }
 
     @Override
-    public KvResult decode(KvRequest.Read read) {
+    public KvResult read(KvRequest.Read read) {
       RangeRequest request =
           RangeRequest.newBuilder()
               .setKey(bytes(read.range().key()))
@@ -134,7 +135,7 @@ public final class RecordingClient {
         });
   }
 
-  /** Only what the contract says never reached the log. */
+  /** Returns whether the status guarantees that the operation did not take effect. */
   private static boolean isDefiniteFailure(Status status) {
     return switch (status.getCode()) {
       case INVALID_ARGUMENT, OUT_OF_RANGE, NOT_FOUND, FAILED_PRECONDITION, RESOURCE_EXHAUSTED ->

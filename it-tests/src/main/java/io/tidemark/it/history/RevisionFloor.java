@@ -6,9 +6,12 @@ import java.util.Map;
 import java.util.NavigableMap;
 import java.util.TreeMap;
 
-/** The largest revision that any answer had shown before a moment. Immutable. */
+/**
+ * For any point in time, the highest revision that a completed operation had observed. This is the
+ * lower bound that linearizability places on later operations. Immutable.
+ */
 final class RevisionFloor {
-  private final NavigableMap<Long, Long> knownByEnd = new TreeMap<>();
+  private final NavigableMap<Long, Long> maxRevisionByEndNanos = new TreeMap<>();
 
   RevisionFloor(List<KvOperation> operations) {
     List<KvOperation> byEnd =
@@ -16,16 +19,19 @@ final class RevisionFloor {
             .filter(kvOperation -> kvOperation.result().success().isPresent())
             .sorted(Comparator.comparingLong(KvOperation::endNanos))
             .toList();
-    long known = 0;
+    long maxRevision = 0;
     for (KvOperation kvOperation : byEnd) {
-      known = Math.max(known, kvOperation.result().success().orElseThrow().revision());
-      knownByEnd.put(kvOperation.endNanos(), known);
+      maxRevision = Math.max(maxRevision, kvOperation.result().success().orElseThrow().revision());
+      maxRevisionByEndNanos.put(kvOperation.endNanos(), maxRevision);
     }
   }
 
-  /** 0 when nothing had been answered. */
+  /**
+   * Returns the highest revision in any response received before {@code nanos}, or 0 if there was
+   * none.
+   */
   long before(long nanos) {
-    Map.Entry<Long, Long> entry = knownByEnd.lowerEntry(nanos);
+    Map.Entry<Long, Long> entry = maxRevisionByEndNanos.lowerEntry(nanos);
     return entry == null ? 0 : entry.getValue();
   }
 }

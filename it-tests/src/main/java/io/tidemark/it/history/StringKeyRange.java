@@ -1,18 +1,18 @@
 package io.tidemark.it.history;
 
 /**
- * Keys as etcd's API selects them. Histories use ASCII keys, so strings compare as their bytes do.
+ * A key range as in etcd's API. Histories use ASCII keys, so string order equals byte order.
  *
  * @param key the first key
  * @param end the exclusive end; empty for {@code key} alone
  */
 public record StringKeyRange(String key, String end) {
-  /** The range of one key. */
+  /** Returns the range that contains only {@code key}. */
   public static StringKeyRange of(String key) {
     return new StringKeyRange(key, "");
   }
 
-  /** Whether the range includes a key. */
+  /** Returns whether the range contains a key. */
   public boolean contains(String other) {
     return end.isEmpty()
         ? key.equals(other)

@@ -1,9 +1,9 @@
 /**
- * Recorded histories and their judges: what clients attempted, what the store says happened, and
- * whether the two agree.
+ * Records histories of key-value operations and checks them for linearizability against the store's
+ * event log.
  *
- * <p>Every response carries a revision, so histories are replayed by revision; nothing is searched.
- * The judges are pure. Recording is thread-safe. Used by tests.
+ * <p>Every response carries a revision, so the checker replays a history in revision order instead
+ * of searching for a linearization. The checker is a pure function, and recording is thread-safe.
  */
 @NullMarked
 package io.tidemark.it.history;

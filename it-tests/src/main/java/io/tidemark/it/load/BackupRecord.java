@@ -1,13 +1,14 @@
 package io.tidemark.it.load;
 
 /**
- * Somebody asked a member for a backup. Times are of this JVM's monotonic clock.
+ * One backup attempt ({@code Maintenance.Snapshot}). Times are {@link System#nanoTime} values.
  *
- * @param member who was asked
- * @param floor the member's own revision before
- * @param revision of the newest entry in the file; 0 without a whole one
- * @param ceiling the newest revision there was after; 0 if nobody said
- * @param outcome {@link #COMPLETE}, {@link #DAMAGED} and why, or the status instead of a file
+ * @param member the index of the member that received the request
+ * @param floor the member's local revision before the backup
+ * @param revision the latest revision in the file, or 0 if the backup is incomplete
+ * @param ceiling the member's local revision after the backup, or 0 if it could not be read
+ * @param outcome {@link #COMPLETE}, {@link #DAMAGED} followed by the reason, or the gRPC error
+ *     status
  */
 public record BackupRecord(
     int member,
@@ -17,13 +18,13 @@ public record BackupRecord(
     String outcome,
     long beganNanos,
     long endedNanos) {
-  /** It came to its end, and its digest is right. */
+  /** The download finished and the file's checksum is valid. */
   public static final String COMPLETE = "whole";
 
-  /** It came to its end, and can't be used. */
+  /** The download finished but the file is corrupt. */
   public static final String DAMAGED = "damaged";
 
-  /** Whether there is a file. */
+  /** Returns whether the backup produced a valid file. */
   public boolean isComplete() {
     return outcome.equals(COMPLETE);
   }

@@ -21,7 +21,9 @@ import java.util.Random;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
 
-/** One client that takes a backup through any member every few seconds, and looks into it. */
+/**
+ * A client that downloads a backup from a random member every few seconds and verifies the file.
+ */
 public final class BackupWorkload implements AutoCloseable {
   private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(2);
   private static final Duration BACKUP_TIMEOUT = Duration.ofSeconds(10);
@@ -32,9 +34,9 @@ public final class BackupWorkload implements AutoCloseable {
   private final WorkerPool workers;
 
   /**
-   * Starts it.
+   * Starts the client.
    *
-   * @param file the newest backup, replaced by the next
+   * @param file the download target, overwritten by each backup
    */
   public BackupWorkload(List<MemberClient> members, Path file, long seed) {
     this.members = members;
@@ -48,7 +50,8 @@ public final class BackupWorkload implements AutoCloseable {
     int member = random.nextInt(members.size());
     MemberClient client = members.get(member).withTimeout(REQUEST_TIMEOUT);
     client.resetConnectBackoff();
-    // What others acknowledged needn't be in it: a backup shows what its member has applied.
+    // A backup reflects its member's applied state, so it may lack writes that other members have
+    // acknowledged.
     long floor = ReplicaStates.localRevision(client);
     long startNanos = System.nanoTime();
     long revision = 0;
@@ -87,7 +90,7 @@ public final class BackupWorkload implements AutoCloseable {
     }
   }
 
-  /** Stops it and tells of all tries. */
+  /** Stops the client and returns all backup attempts. */
   public List<BackupRecord> stop() {
     workers.stop();
     return List.copyOf(records);

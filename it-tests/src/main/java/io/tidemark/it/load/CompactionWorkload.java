@@ -9,7 +9,10 @@ import java.util.Random;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.function.LongSupplier;
 
-/** One client that compacts every few seconds, near to what a majority has told of. */
+/**
+ * A client that compacts the store every few seconds, at a recent revision that has already been
+ * recorded.
+ */
 public final class CompactionWorkload implements AutoCloseable {
   private final List<MemberClient> members;
   private final LongSupplier recordedRevision;
@@ -17,9 +20,9 @@ public final class CompactionWorkload implements AutoCloseable {
   private final WorkerPool workers;
 
   /**
-   * Starts it.
+   * Starts the client.
    *
-   * @param recordedRevision the newest revision of which everything is written down
+   * @param recordedRevision supplies the revision up to which all events have been recorded
    */
   public CompactionWorkload(List<MemberClient> members, LongSupplier recordedRevision, long seed) {
     this.members = members;

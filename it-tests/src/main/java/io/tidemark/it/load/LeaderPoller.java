@@ -8,17 +8,20 @@ import java.util.Queue;
 import java.util.Random;
 import java.util.concurrent.ConcurrentLinkedQueue;
 
-/** Asks every member, a few times a second, whom it takes for the leader. */
+/**
+ * Polls the {@code Status} of every member a few times per second and records the leader that each
+ * reports.
+ */
 public final class LeaderPoller implements AutoCloseable {
   private static final Duration REQUEST_TIMEOUT = Duration.ofMillis(500);
   private static final Duration POLL_INTERVAL = Duration.ofMillis(250);
 
   /**
-   * What one member said.
+   * One member's view of the leader.
    *
-   * @param member who was asked
-   * @param leader the leader's id as the member knows it; 0 if it knows none; its own if it leads
-   * @param own the member's id
+   * @param member the index of the polled member
+   * @param leader the leader's ID as reported by the member, or 0 if it has no leader
+   * @param own the ID of the polled member
    */
   public record Sample(long nanos, int member, long own, long leader, long term) {}
 
@@ -26,7 +29,7 @@ public final class LeaderPoller implements AutoCloseable {
   private final List<MemberClient> members;
   private final WorkerPool workers;
 
-  /** Starts a thread for each member. */
+  /** Starts one polling thread per member. */
   public LeaderPoller(List<MemberClient> members) {
     this.members = members.stream().map(client -> client.withTimeout(REQUEST_TIMEOUT)).toList();
     this.workers = new WorkerPool("it-leader-watch-", members.size(), 0, this::poll);
@@ -48,7 +51,7 @@ public final class LeaderPoller implements AutoCloseable {
     workers.sleep(POLL_INTERVAL);
   }
 
-  /** Stops it. */
+  /** Stops polling and returns all samples. */
   public List<Sample> stop() {
     workers.stop();
     return List.copyOf(samples);

@@ -1,14 +1,15 @@
 package io.tidemark.it.load;
 
 /**
- * One lease with one key, renewed for a while and then left alone. Times are of this JVM's
- * monotonic clock.
+ * The history of a lease with one key, which was kept alive for a while and then left to expire.
+ * Times are {@link System#nanoTime} values.
  *
- * @param key deleted when the lease ends
- * @param ttlSeconds its time to live
- * @param lastRenewalSentNanos when the last renewal that was answered was sent
- * @param lastTryNanos until when a try, answered or not, may have renewed it
- * @param deniedNanos when a renewal was answered that there is no such lease; 0 for never
+ * @param key the attached key, which is deleted when the lease expires
+ * @param ttlSeconds the granted TTL
+ * @param lastRenewalSentNanos the time at which the last acknowledged keep-alive was sent
+ * @param lastTryNanos the completion time of the last keep-alive attempt, acknowledged or not
+ * @param deniedNanos the time at which a keep-alive reported the lease as not found, or 0 if none
+ *     did
  */
 public record LeaseLifetimeRecord(
     String key, long ttlSeconds, long lastRenewalSentNanos, long lastTryNanos, long deniedNanos) {}

@@ -20,13 +20,13 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * Holders of short leases, each with one key: they renew through whatever member answers, for a
- * while, and then take the next lease. One more client grants, renews and revokes a few leases that
- * outlive the run and moves keys between them, so that the members have leases to compare at the
- * end.
+ * A lease workload. Each client repeatedly grants a short lease with one key, sends keep-alives to
+ * random members for a while, and then lets the lease expire. One additional client grants, renews
+ * and revokes a few leases that outlive the run and moves keys between them, so that the members
+ * have leases to compare at the end.
  */
 public final class LeaseWorkload implements AutoCloseable {
-  /** The prefix of the keys of short leases. */
+  /** The key prefix for short leases. */
   private static final String PREFIX = "life/";
 
   private static final long FIRST_ID = 0x20_0000;
@@ -42,7 +42,7 @@ public final class LeaseWorkload implements AutoCloseable {
   private final WorkerPool workers;
   private final WorkerPool longLeaseWorker;
 
-  /** Starts them. */
+  /** Starts the clients. */
   public LeaseWorkload(List<MemberClient> members, int clients, long seed) {
     this.members = members;
     this.workers = new WorkerPool("it-holder-", clients, seed, this::runShortLease);
@@ -51,7 +51,7 @@ public final class LeaseWorkload implements AutoCloseable {
     longLeaseWorker.start();
   }
 
-  /** Responses don't matter here: whatever took effect, it did so on every member. */
+  /** Ignores the responses, because these leases are only compared between members at the end. */
   private void changeLongLease(int worker, Random random) {
     long id = 1L + random.nextInt(LONG_LEASES);
     grant(randomClient(random), id, LONG_TTL_SECONDS + (long) random.nextInt(LONG_TTL_SECONDS));
@@ -63,7 +63,7 @@ public final class LeaseWorkload implements AutoCloseable {
     longLeaseWorker.sleep(RETRY_DELAY);
   }
 
-  /** Whether a lease is one of the short ones. */
+  /** Returns whether a lease ID belongs to a short lease. */
   public static boolean isShort(long id) {
     return id >= FIRST_ID;
   }
@@ -79,7 +79,7 @@ public final class LeaseWorkload implements AutoCloseable {
     String key = PREFIX + id;
     if (!put(randomClient(random), key, id)) {
       workers.sleep(RETRY_DELAY);
-      return; // it may be there, but nothing is known of when
+      return; // The put is indeterminate, so this lease cannot be checked.
     }
     long lastAttemptNanos = System.nanoTime();
     long notFoundNanos = 0;
@@ -134,7 +134,10 @@ public final class LeaseWorkload implements AutoCloseable {
         .isSuccess();
   }
 
-  /** The answered time to live, 0 if there is no such lease, or -1 for no answer. */
+  /**
+   * Sends one keep-alive and returns the new TTL in seconds, 0 if the lease was not found, or -1 if
+   * the call failed.
+   */
   private static long keepAlive(MemberClient client, long id) {
     BlockingClientCall<LeaseKeepAliveRequest, LeaseKeepAliveResponse> call =
         LeaseGrpc.newBlockingV2Stub(client.channel())
@@ -154,7 +157,7 @@ public final class LeaseWorkload implements AutoCloseable {
     }
   }
 
-  /** Stops them and tells of all leases whose key was written. */
+  /** Stops the clients and returns all short leases whose key was written. */
   public List<LeaseLifetimeRecord> stop() {
     workers.stop();
     longLeaseWorker.stop();

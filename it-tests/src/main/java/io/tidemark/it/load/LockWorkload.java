@@ -21,12 +21,12 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Function;
 
 /**
- * Contenders for one lock, with a long lease for each turn, who go to another member when one
- * doesn't answer. So only a fault of the lock's can take a holder's key: his own late calls name
- * others.
+ * Clients that contend for one lock, retrying failed requests on random members. Each acquisition
+ * uses a new long-lived lease and therefore a new key, so neither lease expiry nor a delayed
+ * earlier request can delete a holder's key; only a bug can.
  */
 public final class LockWorkload implements AutoCloseable {
-  /** All of a lock's keys begin with this. */
+  /** The lock name, which is the prefix of all its keys. */
   public static final String NAME = "lock/contended";
 
   private static final ByteString LOCK = ByteString.copyFromUtf8(NAME);
@@ -35,7 +35,9 @@ public final class LockWorkload implements AutoCloseable {
   private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(5);
   private static final Duration RETRY_DELAY = Duration.ofMillis(100);
 
-  /** Some hold the lock for as long as a member may be stopped. */
+  /**
+   * One in this many acquisitions holds the lock for seconds, as long as a member may be paused.
+   */
   private static final int LONG_HOLD_ONE_IN = 5;
 
   private final AtomicLong nextLease = new AtomicLong(FIRST_LEASE);
@@ -43,7 +45,7 @@ public final class LockWorkload implements AutoCloseable {
   private final List<MemberClient> members;
   private final WorkerPool workers;
 
-  /** Starts them. */
+  /** Starts the clients. */
   public LockWorkload(List<MemberClient> members, int clients, long seed) {
     this.members = members;
     this.workers = new WorkerPool("it-contender-", clients, seed, this::lockOnce);
@@ -94,7 +96,7 @@ public final class LockWorkload implements AutoCloseable {
         .withDeadlineAfter(REQUEST_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
   }
 
-  /** Empty only when the load ends. */
+  /** Retries a call until it succeeds. Returns empty only if the workload is stopped. */
   private <T> Optional<T> retryUntilSuccess(Random random, Function<MemberClient, T> call) {
     while (!workers.isStopped()) {
       Optional<T> response = attempt(random, call);
@@ -116,7 +118,7 @@ public final class LockWorkload implements AutoCloseable {
     }
   }
 
-  /** Stops them and tells who held the lock. */
+  /** Stops the clients and returns all lock acquisitions. */
   public List<LockHoldRecord> stop() {
     workers.stop();
     return List.copyOf(holds);

@@ -1,42 +1,42 @@
 package io.tidemark.it.load;
 
 /**
- * Somebody asked a member to change the cluster's members, or for a list of them after such a
- * change was acknowledged. Times are of this JVM's monotonic clock.
+ * One membership operation: a change, or a member list read after an acknowledged change. Times are
+ * {@link System#nanoTime} values.
  *
- * @param what of {@link #ADD}, {@link #REMOVE}, {@link #LIST}
- * @param member who was asked
- * @param learner that it is about; 0 if its id isn't known
- * @param outcome {@link #DONE}, {@link #WRONG}, or the status instead of an answer
+ * @param what {@link #ADD}, {@link #REMOVE} or {@link #LIST}
+ * @param member the index of the member that received the request
+ * @param learner the ID of the affected learner, or 0 if it is not yet known
+ * @param outcome {@link #DONE}, {@link #WRONG}, or the gRPC error status
  */
 public record MemberChangeRecord(
     String what, int member, long learner, String outcome, long beganNanos, long endedNanos) {
-  /** A learner is added. */
+  /** A {@code MemberAdd} of a learner. */
   public static final String ADD = "add";
 
-  /** It is removed again. */
+  /** A {@code MemberRemove} of that learner. */
   public static final String REMOVE = "remove";
 
-  /** A linearizable list. */
+  /** A linearizable {@code MemberList}. */
   public static final String LIST = "list";
 
-  /** It was answered; a list shows what was acknowledged before. */
+  /** The request succeeded and, for a list, reflected the acknowledged change. */
   public static final String DONE = "done";
 
-  /** A list doesn't. */
+  /** The member list did not reflect the acknowledged change. */
   public static final String WRONG = "wrong";
 
-  /** Whether it was answered as it should be. */
+  /** Returns whether the operation succeeded with the expected result. */
   public boolean isSuccess() {
     return outcome.equals(DONE);
   }
 
-  /** Whether a change was acknowledged. */
+  /** Returns whether this is an acknowledged add or remove. */
   public boolean isAcknowledgedChange() {
     return isSuccess() && !what.equals(LIST);
   }
 
-  /** Whether a list contradicts what was acknowledged. */
+  /** Returns whether this is a member list that contradicts an acknowledged change. */
   public boolean isInconsistent() {
     return outcome.equals(WRONG);
   }

@@ -16,8 +16,8 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 
 /**
- * One client that adds a learner every few seconds, which never starts, lists the members, and
- * removes it again, each through any member.
+ * A client that adds a learner every few seconds, lists the members, and removes the learner again.
+ * Each request goes to a random member. The learner process is never started.
  */
 public final class MembershipWorkload implements AutoCloseable {
   private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(5);
@@ -27,15 +27,15 @@ public final class MembershipWorkload implements AutoCloseable {
   private final List<MemberClient> members;
   private final URI learnerUrl;
 
-  /** Held for a turn, and by whoever wants the table to stay as it is. */
+  /** Held during each add-remove cycle and by {@link #runWithStableMembership}. */
   private final ReentrantLock membershipLock = new ReentrantLock();
 
   private final WorkerPool workers;
 
   /**
-   * Starts it.
+   * Starts the client.
    *
-   * @param learnerUrl where nobody listens
+   * @param learnerUrl an unused peer URL for the learner
    */
   public MembershipWorkload(List<MemberClient> members, URI learnerUrl, long seed) {
     this.members = members.stream().map(client -> client.withTimeout(REQUEST_TIMEOUT)).toList();
@@ -48,9 +48,9 @@ public final class MembershipWorkload implements AutoCloseable {
     workers.sleep(Duration.ofMillis(3_000 + random.nextInt(3_000)));
     membershipLock.lock();
     try {
-      // One that is there already stayed behind when a call wasn't answered.
-      OptionalLong known = findLearner(random, OptionalLong.empty());
-      long learner = known.isPresent() ? known.getAsLong() : add(random);
+      // An earlier failed or timed-out request may have left a learner behind.
+      OptionalLong existing = findLearner(random, OptionalLong.empty());
+      long learner = existing.isPresent() ? existing.getAsLong() : add(random);
       if (learner != 0) {
         var unused = findLearner(random, OptionalLong.of(learner));
         workers.sleep(Duration.ofMillis(random.nextInt(500)));
@@ -61,7 +61,7 @@ public final class MembershipWorkload implements AutoCloseable {
     }
   }
 
-  /** The new learner's id; 0 if it isn't known to be there. */
+  /** Adds a learner and returns its ID, or 0 if the request failed or its outcome is unknown. */
   private long add(Random random) {
     int memberIndex = random.nextInt(members.size());
     var added =
@@ -93,9 +93,10 @@ public final class MembershipWorkload implements AutoCloseable {
   }
 
   /**
-   * The learner in a linearizable list; empty if there is none, or no answer.
+   * Returns the learner's ID from a linearizable member list, or empty if there is no learner or
+   * the request fails.
    *
-   * @param expected was acknowledged, and must be in the list
+   * @param expected the ID of an acknowledged learner that must be in the list, if any
    */
   private OptionalLong findLearner(Random random, OptionalLong expected) {
     int memberIndex = random.nextInt(members.size());
@@ -127,7 +128,7 @@ public final class MembershipWorkload implements AutoCloseable {
     return found;
   }
 
-  /** Runs something while the members stay as they are, without a learner. Blocks. */
+  /** Removes any learner, then runs {@code action} with membership changes suspended. Blocks. */
   public <T> T runWithStableMembership(Supplier<T> action) {
     membershipLock.lock();
     try {
@@ -138,11 +139,10 @@ public final class MembershipWorkload implements AutoCloseable {
     }
   }
 
-  /** Removes what stayed behind. */
   private void removeLeftoverLearners() {
     Random random = new Random(0);
     Await.until(
-        "the members without a learner",
+        "the removal of all learners",
         CLEANUP_TIMEOUT,
         () -> {
           var list = members.get(random.nextInt(members.size())).memberList();
@@ -156,7 +156,7 @@ public final class MembershipWorkload implements AutoCloseable {
         });
   }
 
-  /** Stops it, removes what stayed behind, and tells of all tries. */
+  /** Stops the client, removes any remaining learner, and returns all recorded operations. */
   public List<MemberChangeRecord> stop() {
     workers.stop();
     removeLeftoverLearners();

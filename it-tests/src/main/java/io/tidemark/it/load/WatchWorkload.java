@@ -15,27 +15,27 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.function.LongSupplier;
 
 /**
- * Clients that open a stream on some member with one to three watches, of a key, of a range or of
- * everything, from now, from the past or from what is to come, and leave it after a while. Before a
- * client leaves, it waits for its watches to reach the member's revision, so that a silent watch
- * shows.
+ * Clients that repeatedly open a watch stream to a random member, record it for a while, and close
+ * it. Each stream has one to three watches on a key, a range or all keys, starting at the current,
+ * a past or a future revision. Before closing a stream, the client waits for its watches to reach
+ * the member's revision, which exposes a stalled watch.
  */
 public final class WatchWorkload implements AutoCloseable {
   private static final int MAX_REVISIONS_BEHIND = 600;
   private static final int MAX_REVISIONS_AHEAD = 200;
   private static final Duration POLL_INTERVAL = Duration.ofMillis(100);
 
-  /** Longer than any fault that stalls a member without ending its streams. */
+  /** Longer than any fault that stalls a member without closing its streams. */
   private static final Duration CATCH_UP_TIMEOUT = Duration.ofSeconds(30);
 
   private final Queue<WatchRecording> watchRecordings = new ConcurrentLinkedQueue<>();
   private final WorkerPool workers;
 
   /**
-   * Starts them.
+   * Starts the clients.
    *
-   * @param keys how many keys named {@code key0…} there are
-   * @param latestRevision about the newest revision there is
+   * @param keys the number of keys, named {@code key0}, {@code key1} and so on
+   * @param latestRevision supplies the approximate current revision
    */
   public WatchWorkload(
       List<MemberClient> members, int clients, int keys, LongSupplier latestRevision, long seed) {
@@ -71,7 +71,7 @@ public final class WatchWorkload implements AutoCloseable {
     workers.sleep(Duration.ofMillis(100));
   }
 
-  /** Returns early if the stream ends or the clients are stopped. */
+  /** Waits for the given time, or until the stream terminates or the workload is stopped. */
   private void listen(RecordingWatchStream stream, Duration time) throws InterruptedException {
     long deadline = System.nanoTime() + time.toNanos();
     while (!stream.hasEnded() && !workers.isStopped() && System.nanoTime() - deadline < 0) {
@@ -120,7 +120,7 @@ public final class WatchWorkload implements AutoCloseable {
     return ByteString.copyFrom(new byte[] {0});
   }
 
-  /** Stops them and gives what came on their streams. */
+  /** Stops the clients and returns the recordings of their streams. */
   public List<WatchRecording> stop() {
     workers.stop();
     return List.copyOf(watchRecordings);

@@ -7,11 +7,11 @@ import java.util.List;
 import java.util.Random;
 import java.util.concurrent.locks.LockSupport;
 
-/** Threads that do one thing again and again until they are told to stop. */
+/** A fixed set of threads that each run a task in a loop until stopped. */
 final class WorkerPool implements AutoCloseable {
   private static final Duration STOP_TIMEOUT = Duration.ofSeconds(60);
 
-  /** One turn of one thread. */
+  /** One iteration of a worker's loop. */
   interface Task {
     void run(int worker, Random random) throws InterruptedException;
   }
@@ -20,7 +20,10 @@ final class WorkerPool implements AutoCloseable {
   private volatile boolean stopped;
   private volatile String failure = "";
 
-  /** Not started yet; each has its own random numbers, by seed. */
+  /**
+   * Creates the threads without starting them. Each has its own {@link Random}, derived from {@code
+   * seed}.
+   */
   WorkerPool(String name, int size, long seed, Task task) {
     for (int i = 0; i < size; i++) {
       int worker = i;
@@ -41,7 +44,7 @@ final class WorkerPool implements AutoCloseable {
         task.run(worker, random);
       }
     } catch (InterruptedException e) {
-      // Told to stop at once.
+      // Interrupted by close(); exit immediately.
     } catch (RuntimeException | AssertionError e) {
       failure = Thread.currentThread().getName() + ": " + e;
     }
@@ -51,7 +54,7 @@ final class WorkerPool implements AutoCloseable {
     return stopped;
   }
 
-  /** Waits, but not beyond the end. */
+  /** Sleeps for the given duration, returning early if the pool is stopped. */
   void sleep(Duration duration) {
     long deadline = System.nanoTime() + duration.toNanos();
     for (long remainingNanos = duration.toNanos();
@@ -61,7 +64,11 @@ final class WorkerPool implements AutoCloseable {
     }
   }
 
-  /** Tells all to stop after their turn, and waits until they have. */
+  /**
+   * Stops the workers after their current iteration and waits for them.
+   *
+   * @throws AssertionError if a worker failed or does not terminate in time
+   */
   void stop() {
     stopped = true;
     for (Thread thread : threads) {
@@ -72,7 +79,7 @@ final class WorkerPool implements AutoCloseable {
         return;
       }
       if (thread.isAlive()) {
-        throw new AssertionError(thread.getName() + " does not end");
+        throw new AssertionError(thread.getName() + " did not terminate");
       }
     }
     if (!failure.isEmpty()) {

@@ -1,9 +1,9 @@
 /**
- * Clients that live through faults and write down what they were told: watches, locks, leases,
- * compactions, backups, changes of members. Those of keys are in {@code history}.
+ * Fault-tolerant workloads that record their histories: watches, locks, leases, compactions,
+ * backups and membership changes. The key-value workload is in {@code history}.
  *
- * <p>Each kind has threads of its own, is started once and stopped once; what it recorded is judged
- * afterwards by {@code checker}. Used by tests.
+ * <p>Each workload has its own threads and is started and stopped once. The {@code checker} package
+ * checks the recorded histories afterwards.
  */
 @NullMarked
 package io.tidemark.it.load;

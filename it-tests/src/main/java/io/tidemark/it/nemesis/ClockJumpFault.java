@@ -10,12 +10,15 @@ import java.util.Random;
 import java.util.Set;
 import java.util.concurrent.locks.LockSupport;
 
-/** A member's wall clock jumps by minutes, ahead or back, and returns. The member goes on. */
+/**
+ * Moves a member's wall clock forward or back by several minutes, then resets it. The member must
+ * keep running.
+ */
 final class ClockJumpFault implements Fault {
   private static final int MIN_JUMP_SECONDS = 60;
   private static final int MAX_JUMP_SECONDS = 600;
 
-  /** How far a line that the member prints may be from what its clock should say. */
+  /** The allowed difference between the observed and the expected clock offset. */
   private static final Duration TOLERANCE = Duration.ofSeconds(5);
 
   private static final Duration OBSERVE_TIMEOUT = TimeoutScale.scale(Duration.ofSeconds(10));
@@ -24,7 +27,7 @@ final class ClockJumpFault implements Fault {
   private final int target;
   private final Duration jump;
 
-  /** The cluster's members must have clocks of their own. */
+  /** Requires a cluster with fake clocks. */
   ClockJumpFault(ProcessCluster cluster, int target, Random random) {
     this.cluster = cluster;
     this.target = target;
@@ -54,11 +57,11 @@ final class ClockJumpFault implements Fault {
   @Override
   public String evidence() {
     return awaitClockOffset(jump)
-        ? String.format(Locale.ROOT, "its lines are %+d s off", jump.toSeconds())
+        ? String.format(Locale.ROOT, "log timestamps skewed by %+d s", jump.toSeconds())
         : "";
   }
 
-  /** Whether what the member prints is so far from the machine's time, or soon will be. */
+  /** Waits until the member's log timestamps show the given offset. Returns false on timeout. */
   private boolean awaitClockOffset(Duration offset) {
     long deadline = System.nanoTime() + OBSERVE_TIMEOUT.toNanos();
     while (System.nanoTime() < deadline) {
@@ -78,6 +81,6 @@ final class ClockJumpFault implements Fault {
 
   @Override
   public String evidenceAfterRecovery(String evidence) {
-    return awaitClockOffset(Duration.ZERO) ? evidence + ", and right again" : "";
+    return awaitClockOffset(Duration.ZERO) ? evidence + ", then restored" : "";
   }
 }

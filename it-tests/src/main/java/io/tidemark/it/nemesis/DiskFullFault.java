@@ -11,7 +11,10 @@ import java.time.Duration;
 import java.util.Set;
 import java.util.concurrent.locks.LockSupport;
 
-/** Something else fills the disk of a member, which stops by itself; then there is room again. */
+/**
+ * Fills a member's disk, which must make the member exit. Healing frees the space and restarts the
+ * member.
+ */
 final class DiskFullFault implements Fault {
   private static final Duration EXIT_TIMEOUT = Duration.ofSeconds(30);
 
@@ -19,7 +22,7 @@ final class DiskFullFault implements Fault {
   private final int target;
   private int exitCode = -1;
 
-  /** The victim's data directory must be a small file system of its own. */
+  /** Requires the target's data directory to be on its own small file system. */
   DiskFullFault(ProcessCluster cluster, int target) {
     this.cluster = cluster;
     this.target = target;
@@ -33,7 +36,7 @@ final class DiskFullFault implements Fault {
   public void inject() {
     MemberProcess process = cluster.member(target);
     byte[] block = new byte[4096];
-    // Room that the member gives back is taken again until it stops.
+    // Keep writing until the member exits, to consume any space that it frees.
     long deadline = System.nanoTime() + EXIT_TIMEOUT.toNanos();
     try (OutputStream out = Files.newOutputStream(fillerFile())) {
       while (process.isAlive() && System.nanoTime() < deadline) {
@@ -66,7 +69,7 @@ final class DiskFullFault implements Fault {
     String output = cluster.member(target).recentOutput();
     return exitCode == 1
             && output.contains("the disk is full: make room and start the member again")
-        ? "stopped by itself and asked for room"
+        ? "exited with a disk-full error"
         : "";
   }
 

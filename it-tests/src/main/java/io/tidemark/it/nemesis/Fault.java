@@ -2,28 +2,37 @@ package io.tidemark.it.nemesis;
 
 import java.util.Set;
 
-/** One fault from its beginning to its end. One thread calls the methods in their order. */
+/**
+ * A fault that the nemesis injects and later heals. A single thread calls the methods in
+ * declaration order.
+ */
 interface Fault {
-  /** Does it. */
+  /** Injects the fault. */
   void inject();
 
-  /** Whom it hits. */
+  /** Returns the indexes of the affected members. */
   Set<Integer> targets();
 
-  /** Whether those it hits can't lead meanwhile. */
+  /**
+   * Returns whether the targets cannot remain leader during the fault, so that the other members
+   * must elect one.
+   */
   boolean forcesElection();
 
-  /** What shows, before it is healed, that it took effect; empty if nothing does. */
+  /**
+   * Returns evidence that the fault took effect, or an empty string if there is none. Called before
+   * {@link #heal}.
+   */
   String evidence();
 
-  /** Undoes it. Members need not be ready afterwards. */
+  /** Reverts the fault, without waiting for the members to recover. */
   void heal();
 
   /**
-   * Called when all members are ready again.
+   * Completes the evidence once all members have recovered.
    *
-   * @param evidence what showed before that it took effect
-   * @return the proof, with what shows only now; empty if that doesn't
+   * @param evidence the result of {@link #evidence}
+   * @return the final evidence, or an empty string if an effect expected after recovery is missing
    */
   default String evidenceAfterRecovery(String evidence) {
     return evidence;

@@ -7,63 +7,71 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
 
-/** What can be done to a cluster. */
+/** The kinds of fault that the nemesis can inject. */
 public enum FaultKind {
-  /** SIGKILL on one member, and a start. */
+  /** Kills one member with SIGKILL and restarts it. */
   KILL,
-  /** SIGKILL on all members at once. */
+  /** Kills all members with SIGKILL and restarts them. */
   BLACKOUT,
-  /** One member is gone, and what it hadn't synced. */
+  /** Kills one member and discards the writes that it had not fsynced. */
   POWER_LOSS,
-  /** The same on all members at once. */
+  /** Applies {@link #POWER_LOSS} to all members. */
   POWER_OUTAGE,
-  /** SIGSTOP, and SIGCONT. */
+  /** Pauses one member with SIGSTOP and resumes it with SIGCONT. */
   PAUSE,
-  /** One member's wall clock jumps by minutes, and returns. */
+  /** Skews one member's wall clock by several minutes. */
   CLOCK_JUMP,
-  /** One member is cut off from all others, both ways. */
+  /** Partitions one member from all others in both directions. */
   ISOLATE,
-  /** One member isn't heard by the others, or doesn't hear them. */
+  /** Drops either all outgoing or all incoming traffic of one member (an asymmetric partition). */
   ONE_WAY,
-  /** Connections to one member's peer port carry nothing; those that it opens work. */
+  /** Blackholes connections to one member's peer port; connections that it opens still work. */
   BLOCK_INBOUND,
-  /** Connections that one member opens carry nothing; those to its peer port work. */
+  /** Blackholes connections that one member opens; connections to its peer port still work. */
   BLOCK_OUTBOUND,
-  /** Two halves that only one member in between can talk to. */
+  /**
+   * Partitions the cluster into two halves, with one member connected to both, like Jepsen's {@code
+   * bridge}.
+   */
   BRIDGE,
-  /** A majority here, a minority there. */
+  /** Partitions the cluster into a majority and a minority. */
   SPLIT,
-  /** Everything between members takes longer. */
+  /** Adds latency to the peer links of one member. */
   DELAY,
-  /** Some of what passes between members is lost and sent again. */
+  /** Simulates packet loss on all peer links as random retransmission delays. */
   LOSS,
-  /** SIGTERM and a start on one member after the other. */
+  /** Restarts the members one at a time with SIGTERM. */
   ROLLING_RESTART,
-  /** A member is removed and a new one added in its place. */
+  /** Removes a member and adds a new one in its place. */
   REPLACE,
-  /** A member is down until it needs a snapshot. */
+  /** Keeps a member down until it needs a snapshot to catch up. */
   INSTALL,
-  /** A member's disk is full; it stops, and starts when there is room. */
+  /** Fills a member's disk. The member must exit, and is restarted once space is freed. */
   DISK_FULL,
-  /** A member can't sync its files; it stops, and starts on a sound disk. */
+  /** Makes a member's fsync calls fail. The member must exit, and is then restarted. */
   FSYNC_ERROR,
-  /** Each sync of a member's files takes a while. */
+  /** Delays each of a member's fsync calls by tens of milliseconds. */
   SLOW_DISK,
-  /** Each sync of a member's files takes seconds. */
+  /** Delays each of a member's fsync calls by seconds. */
   DISK_STALL,
-  /** A record at the end of a member's log was never written whole; the member cuts it off. */
+  /** Leaves a torn write at the end of a member's Raft log, which the member must truncate. */
   TORN_TAIL,
-  /** Files of a member are gone; it refuses to start until they are back. */
+  /** Deletes one of a member's files. The member must fail to start until the file is restored. */
   MISSING_FILES,
-  /** A bit of a member's log is wrong; it refuses to start until it is right. */
+  /**
+   * Flips a bit in a member's Raft log. The member must fail to start until the file is restored.
+   */
   CORRUPT_LOG;
 
-  /** What this machine can do. */
+  /** Returns the kinds that can be injected on this machine. */
   public static List<FaultKind> availableKinds() {
     return Arrays.stream(values()).filter(FaultKind::isAvailable).toList();
   }
 
-  /** Whether this machine can do it: some need a program, or the right to mount file systems. */
+  /**
+   * Returns whether this kind can be injected on this machine. Some kinds require an external tool
+   * or permission to mount.
+   */
   public boolean isAvailable() {
     return switch (this) {
       case DISK_FULL -> TmpfsDisk.isAvailable();
@@ -74,7 +82,7 @@ public enum FaultKind {
     };
   }
 
-  /** Whether the processes of all members live through it. */
+  /** Returns whether all member processes survive this kind of fault. */
   public boolean keepsProcessesAlive() {
     return switch (this) {
       case PAUSE,
@@ -94,15 +102,15 @@ public enum FaultKind {
     };
   }
 
-  /** As flags and reports spell it. */
+  /** Returns the name used in flags and reports, such as {@code power-loss}. */
   public String flagName() {
     return name().toLowerCase(Locale.ROOT).replace('_', '-');
   }
 
   /**
-   * The kind that is spelt so.
+   * Returns the kind with the given {@link #flagName}.
    *
-   * @throws IllegalArgumentException naming all kinds
+   * @throws IllegalArgumentException if there is none; the message lists the valid names
    */
   public static FaultKind of(String text) {
     List<FaultKind> all = List.of(values());
@@ -112,9 +120,9 @@ public enum FaultKind {
         .orElseThrow(
             () ->
                 new IllegalArgumentException(
-                    "no fault '"
+                    "unknown fault kind '"
                         + text
-                        + "'; there are "
+                        + "'; valid kinds are "
                         + Arrays.toString(all.stream().map(FaultKind::flagName).toArray())));
   }
 }

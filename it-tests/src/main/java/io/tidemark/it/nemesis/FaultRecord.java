@@ -1,16 +1,17 @@
 package io.tidemark.it.nemesis;
 
 /**
- * One fault as it was. Times are of this JVM's monotonic clock.
+ * The record of an injected fault. Times are {@link System#nanoTime} values.
  *
- * @param scheduled what was planned
- * @param members whom it hit
- * @param startNanos when it began
- * @param healedNanos when it was undone
- * @param readyNanos when every member served again and had caught up; 0 if that took too long
- * @param failoverMillis after how long another member led, if it hit the leader so that one had to;
- *     else -1
- * @param evidence what shows that it took effect; empty if nothing does
+ * @param scheduled the schedule entry
+ * @param members the names of the affected members
+ * @param startNanos the time of injection
+ * @param healedNanos the time at which the fault was healed
+ * @param readyNanos the time at which all members were serving and caught up again, or 0 if
+ *     recovery timed out
+ * @param failoverMillis the time until another member became leader, or -1 if the fault did not
+ *     force an election
+ * @param evidence evidence that the fault took effect, or empty if there is none
  */
 public record FaultRecord(
     ScheduledFault scheduled,
@@ -20,12 +21,15 @@ public record FaultRecord(
     long readyNanos,
     long failoverMillis,
     String evidence) {
-  /** Whether it took effect. */
+  /** Returns whether the fault took effect. */
   public boolean isEffective() {
     return !evidence.isEmpty();
   }
 
-  /** From healing until every member served again, in milliseconds; -1 if they didn't. */
+  /**
+   * Returns the time from healing until all members were serving again, or -1 if recovery timed
+   * out.
+   */
   public long recoveryMillis() {
     return readyNanos == 0 ? -1 : (readyNanos - healedNanos) / 1_000_000;
   }

@@ -9,8 +9,10 @@ import java.util.List;
 import java.util.Random;
 
 /**
- * An endless list of faults that follows from its seed and kinds alone: round after round of all
- * kinds, each round in another order. One thread.
+ * Generates an infinite, deterministic sequence of faults from a seed, like a Jepsen nemesis
+ * generator. Each round contains every kind once, in shuffled order.
+ *
+ * <p>Not thread-safe.
  */
 public final class FaultSchedule {
   private static final int MIN_DURATION_MILLIS = 2_000;
@@ -22,19 +24,19 @@ public final class FaultSchedule {
   private int number;
 
   /**
-   * A new one.
+   * Creates a schedule.
    *
-   * @param kinds at least one
+   * @param kinds the kinds to choose from; must not be empty
    */
   public FaultSchedule(List<FaultKind> kinds, long seed) {
     if (kinds.isEmpty()) {
-      throw new IllegalArgumentException("a schedule of nothing");
+      throw new IllegalArgumentException("at least one fault kind is required");
     }
     this.kinds = List.copyOf(kinds);
     this.random = new Random(seed);
   }
 
-  /** The next fault. */
+  /** Returns the next fault. */
   public ScheduledFault next() {
     if (round.isEmpty()) {
       List<FaultKind> order = new ArrayList<>(kinds);

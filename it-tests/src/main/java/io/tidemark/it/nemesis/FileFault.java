@@ -14,13 +14,14 @@ import java.util.Random;
 import java.util.Set;
 
 /**
- * Files of a member that was killed are damaged, or some are gone. It has to refuse to start and to
- * say what to do; then the files are put back. A torn end of the log it has to mend by itself.
+ * Kills a member and corrupts or deletes one of its files. The member must fail to start with an
+ * error that names the remedy; the file is then restored. A torn write at the end of the Raft log
+ * is the exception: the member must repair it on startup.
  */
 final class FileFault implements Fault {
   private static final Duration EXIT_TIMEOUT = TimeoutScale.scale(Duration.ofSeconds(60));
 
-  /** What is done to the files. */
+  /** The kind of damage to inflict. */
   private enum Damage {
     MISSING,
     CORRUPT,
@@ -87,7 +88,8 @@ final class FileFault implements Fault {
       case MISSING -> {
         candidates.add(log.metaFile());
         candidates.add(dataDir.resolve("member").resolve("kv").resolve("CURRENT"));
-        // Neither end of the log proves a gap: it may have been purged there, or not written.
+        // Delete only a middle segment. A missing first or last segment is indistinguishable from
+        // one that was purged or never written.
         if (closed.size() > 2) {
           candidates.addAll(closed.subList(1, closed.size() - 1));
         }
@@ -128,7 +130,9 @@ final class FileFault implements Fault {
     String output = cluster.member(target).recentOutput();
     boolean reported =
         output.contains("nothing was changed") && output.contains("put the very same files");
-    return exitCode == 1 && reported ? "refused to start, said what to do: " + description : "";
+    return exitCode == 1 && reported
+        ? "failed to start and reported the remedy: " + description
+        : "";
   }
 
   @Override

@@ -10,8 +10,8 @@ import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A member's calls to sync its files fail, or take long. One whose disk fails has to stop by
- * itself; one whose disk is slow goes on.
+ * Makes a member's fsync calls fail or stall. A member must exit after an fsync error, and must
+ * keep running if fsync is only slow.
  */
 final class FsyncFault implements Fault {
   private static final Duration EXIT_TIMEOUT = TimeoutScale.scale(Duration.ofSeconds(30));
@@ -36,7 +36,7 @@ final class FsyncFault implements Fault {
     return new FsyncFault(cluster, target, "error=EIO", true);
   }
 
-  /** Each call takes this much longer. */
+  /** Returns a fault that delays each fsync by {@code delay}. */
   static Fault delay(ProcessCluster cluster, int target, Duration delay) {
     return new FsyncFault(cluster, target, "delay_enter=" + delay.toNanos() / 1_000, false);
   }
@@ -71,11 +71,14 @@ final class FsyncFault implements Fault {
     if (!fatal) {
       return calls;
     }
-    boolean reported = cluster.member(target).recentOutput().contains("tidemark: can't go on: ");
-    return exitCode == 1 && reported ? calls + ", stopped by itself" : "";
+    boolean reported = cluster.member(target).recentOutput().contains("tidemark: fatal error: ");
+    return exitCode == 1 && reported ? calls + ", member exited" : "";
   }
 
-  /** A call is in the trace once it has ended, which a stalled one takes its time for. */
+  /**
+   * Waits for an injected call to appear in the trace, which happens only once the delayed call has
+   * returned.
+   */
   private long awaitInjectedCalls() {
     StraceInjector currentInjector = injector;
     long deadline = System.nanoTime() + TRACE_TIMEOUT.toNanos();

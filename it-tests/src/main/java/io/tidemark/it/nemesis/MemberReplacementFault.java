@@ -14,8 +14,8 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A member is removed from the cluster and ends by itself; its files are deleted, and a new one is
- * added in its place.
+ * Replaces a member: removes it from the cluster, waits for its process to exit, deletes its data,
+ * and adds a new member with the same peer URL.
  */
 final class MemberReplacementFault implements Fault {
   private static final Duration TIMEOUT = Duration.ofSeconds(30);
@@ -36,8 +36,8 @@ final class MemberReplacementFault implements Fault {
     MemberProcess process = cluster.member(target);
     URI url = process.spec().peerUrl();
     oldId = Await.value("the member list", TIMEOUT, () -> memberIdsWithPeerUrl(url)).get(0);
-    // A change is rejected during another one or an election, and may take effect although its
-    // request timed out. So each is repeated until the member list shows it.
+    // A membership change is rejected during an election or another change, and may take effect
+    // even if its request times out. Retry each one until the member list reflects it.
     Await.until(
         "the removal of a member",
         TIMEOUT,
@@ -57,7 +57,7 @@ final class MemberReplacementFault implements Fault {
             });
   }
 
-  /** The IDs of the members with this peer URL; null if the request fails. */
+  /** Returns the IDs of the members with this peer URL, or null if the request fails. */
   private @Nullable List<Long> memberIdsWithPeerUrl(URI peerUrl) {
     var list = otherMemberClient().memberList();
     if (!list.isSuccess()) {
@@ -86,7 +86,7 @@ final class MemberReplacementFault implements Fault {
   @Override
   public String evidence() {
     return exitCode == 0 && newId != oldId
-        ? String.format("member %x ended with 0, %x in its place", oldId, newId)
+        ? String.format("member %x exited with code 0 and was replaced by %x", oldId, newId)
         : "";
   }
 

@@ -15,12 +15,17 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
-/** Does one fault after the other to a cluster, each of them healed before the next. One thread. */
+/**
+ * Injects faults into a cluster, like Jepsen's nemesis. Faults never overlap: each is healed before
+ * the next begins.
+ *
+ * <p>Not thread-safe.
+ */
 public final class Nemesis {
-  /** Within this all members serve again after a fault is healed, and have caught up. */
+  /** The time after healing within which all members must be serving and caught up. */
   public static final Duration RECOVERY_TIMEOUT = Duration.ofSeconds(30);
 
-  /** The member whose disk is small, if the faults need one. */
+  /** The index of the member that gets a small disk for {@link FaultKind#DISK_FULL}. */
   public static final int SMALL_DISK_MEMBER = 0;
 
   private static final Duration ELECTION_TIMEOUT = Duration.ofSeconds(20);
@@ -33,10 +38,10 @@ public final class Nemesis {
   }
 
   /**
-   * Does it, heals it, and waits until all members are ready.
+   * Injects a fault, heals it after its duration, and waits for all members to recover.
    *
-   * @return what happened; nothing is thrown for a fault without effect or a cluster that isn't
-   *     ready
+   * @return the record of the fault; an ineffective fault or a recovery timeout is reported there
+   *     instead of being thrown
    */
   public FaultRecord execute(ScheduledFault scheduledFault) {
     int leader = cluster.awaitLeader();
@@ -45,7 +50,7 @@ public final class Nemesis {
         scheduledFault.role() == ScheduledFault.Role.LEADER
             ? leader
             : randomFollower(leader, random);
-    // A leader in the middle is heard by all: the bridge has to be somebody else.
+    // A leader on the bridge would still reach every member, so choose a follower instead.
     boolean bridge = scheduledFault.kind() == FaultKind.BRIDGE && target == leader;
     Fault fault =
         createFault(scheduledFault, bridge ? randomFollower(leader, random) : target, random);
@@ -117,7 +122,10 @@ public final class Nemesis {
     };
   }
 
-  /** Milliseconds until those who aren't hit agree on a leader among them. */
+  /**
+   * Returns the time from {@code startNanos} until the unaffected members agree on a leader among
+   * themselves.
+   */
   private long measureFailoverMillis(Fault fault, long startNanos) {
     Set<Integer> unaffected =
         IntStream.range(0, cluster.size())
@@ -131,7 +139,10 @@ public final class Nemesis {
     return (System.nanoTime() - startNanos) / 1_000_000;
   }
 
-  /** Whether every member served, and held what had been written by then, within the bound. */
+  /**
+   * Returns whether every member serves a linearizable read and catches up within {@link
+   * #RECOVERY_TIMEOUT}.
+   */
   private boolean awaitReady() {
     long deadline = System.nanoTime() + TimeoutScale.scale(RECOVERY_TIMEOUT).toNanos();
     List<CompletableFuture<Boolean>> all = new ArrayList<>();

@@ -13,11 +13,14 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
 
-/** What happens to the links between members. */
+/** Injects partitions, latency or packet loss on the peer links. */
 final class NetworkFault implements Fault {
   private static final Duration RETRANSMIT_DELAY = Duration.ofMillis(200);
 
-  /** Connections that a follower opens carry only a health probe every few seconds. */
+  /**
+   * How long to wait for affected traffic. Connections that a follower opens carry only a health
+   * probe every few seconds.
+   */
   private static final Duration TRAFFIC_TIMEOUT = TimeoutScale.scale(Duration.ofSeconds(15));
 
   private final PeerLinks links;
@@ -53,7 +56,10 @@ final class NetworkFault implements Fault {
         });
   }
 
-  /** A leader keeps leading: it replicates, and is reached, over its own connections. */
+  /**
+   * Does not force an election, because a leader replicates and receives forwarded requests over
+   * connections that it opened.
+   */
   static Fault blockInbound(ProcessCluster cluster, int target) {
     return new NetworkFault(
         cluster.links(), Set.of(target), false, links -> links.blockInbound(target));
@@ -64,7 +70,7 @@ final class NetworkFault implements Fault {
         cluster.links(), Set.of(target), true, links -> links.blockOutbound(target));
   }
 
-  /** The victim alone in the middle, the others in two halves. */
+  /** Partitions the other members into two halves that are connected only through the target. */
   static Fault bridge(ProcessCluster cluster, int target, Random random) {
     List<Integer> others = shuffled(cluster.allBut(target), random);
     int half = others.size() / 2;
@@ -76,7 +82,7 @@ final class NetworkFault implements Fault {
             partitionBetween(links, others.subList(0, half), others.subList(half, others.size())));
   }
 
-  /** The victim in the minority. */
+  /** Partitions the cluster with the target in the minority. */
   static Fault split(ProcessCluster cluster, int target, Random random) {
     List<Integer> others = shuffled(cluster.allBut(target), random);
     int minorityPeers = (cluster.size() - 1) / 2 - 1;
@@ -159,7 +165,7 @@ final class NetworkFault implements Fault {
       LockSupport.parkNanos(10_000_000);
     }
     long affected = links.affectedChunks() - affectedBefore;
-    return affected == 0 ? "" : affected + " chunks between members held back";
+    return affected == 0 ? "" : affected + " chunks of peer traffic affected";
   }
 
   @Override

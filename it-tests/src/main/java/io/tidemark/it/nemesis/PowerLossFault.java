@@ -9,8 +9,8 @@ import java.util.TreeSet;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * The power fails at one member, or at all: they are gone, and so is what they had written and not
- * synced. The disk is stuck for a moment before, so that there is something to lose.
+ * Simulates a power failure of one or all members, which lose all writes that they had not fsynced.
+ * Fsync is stalled briefly beforehand so that there are such writes.
  */
 final class PowerLossFault implements Fault {
   private static final Duration FSYNC_STALL = Duration.ofMillis(500);
@@ -23,7 +23,7 @@ final class PowerLossFault implements Fault {
   private long lostLogBytes;
   private boolean allTargetsLostData = true;
 
-  /** The cluster's members must have switches. */
+  /** Requires a cluster with power loss simulation. */
   PowerLossFault(ProcessCluster cluster, Set<Integer> targets, Random random) {
     this.random = random;
     this.cluster = cluster;
@@ -56,11 +56,7 @@ final class PowerLossFault implements Fault {
   @Override
   public String evidence() {
     return allTargetsLostData
-        ? lostBytes
-            + " bytes were never synced and are gone, "
-            + lostLogBytes
-            + " of logs: "
-            + files
+        ? lostBytes + " unsynced bytes lost, " + lostLogBytes + " of them in the Raft log: " + files
         : "";
   }
 

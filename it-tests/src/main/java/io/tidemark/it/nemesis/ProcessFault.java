@@ -9,7 +9,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 
-/** Signals to processes: killed and started again, or stopped and continued. */
+/** Kills and restarts member processes, or pauses and resumes them (SIGSTOP, SIGCONT). */
 final class ProcessFault implements Fault {
   private final ProcessCluster cluster;
   private final Set<Integer> targets;
@@ -61,10 +61,10 @@ final class ProcessFault implements Fault {
         return "";
       }
     }
-    return (kill ? "gone: process " : "stopped: process ") + pids;
+    return (kill ? "killed: process " : "paused: process ") + pids;
   }
 
-  /** Whether the system says that the process is stopped by a signal. */
+  /** Returns whether {@code /proc} shows the process as stopped by a signal. */
   private static boolean isStopped(long pid) {
     try {
       String stat = Files.readString(Path.of("/proc/" + pid + "/stat"));

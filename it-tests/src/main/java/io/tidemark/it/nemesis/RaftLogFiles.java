@@ -12,7 +12,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
 
-/** The log of a member that is down, as files. Blocks. */
+/** Locates and modifies the Raft log files of a stopped member. */
 final class RaftLogFiles {
   private static final int HEADER_BYTES = 8;
   private static final int CHECKSUM_BYTES = 4;
@@ -27,12 +27,12 @@ final class RaftLogFiles {
     return filesMatching("raft-meta").get(0);
   }
 
-  /** The segment that is being written; empty if there is none. */
+  /** Returns the open segment, if there is one. */
   Optional<Path> openSegment() {
     return filesMatching("log_inprogress_\\d+").stream().findFirst();
   }
 
-  /** Those that are complete, oldest first. */
+  /** Returns the closed segments, oldest first. */
   List<Path> closedSegments() {
     return filesMatching("log_\\d+-\\d+").stream()
         .sorted(
@@ -49,7 +49,7 @@ final class RaftLogFiles {
     }
   }
 
-  /** Where the records of a segment end and zeros begin. */
+  /** Returns the offset at which a segment's records end and its zero padding begins. */
   static int endOfRecords(byte[] segment) {
     int offset = HEADER_BYTES;
     while (offset < segment.length && segment[offset] != 0) {
@@ -67,15 +67,15 @@ final class RaftLogFiles {
   }
 
   /**
-   * Writes the beginning of a record behind the last one, as a power failure leaves it: the length
-   * is there, the first sector too, the rest is zeros.
+   * Appends a torn record, as left by a power failure: the length prefix and the first few hundred
+   * bytes are present, and the remainder is zeros.
    */
   static void appendTornRecord(Path segment) {
     try (FileChannel file =
         FileChannel.open(segment, StandardOpenOption.WRITE, StandardOpenOption.READ)) {
       int end = endOfRecords(Files.readAllBytes(segment));
       ByteBuffer torn = ByteBuffer.allocate(4_000);
-      torn.put((byte) 0x9c).put((byte) 0x1f); // 3,996 bytes follow, the checksum after them
+      torn.put((byte) 0x9c).put((byte) 0x1f); // the record length, 3,996, as a varint
       while (torn.position() < 300) {
         torn.put((byte) 'x');
       }

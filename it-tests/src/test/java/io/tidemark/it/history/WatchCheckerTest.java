@@ -98,8 +98,12 @@ class WatchCheckerTest {
   void canceledByCompactionThatRemovedNoNeededEvent() {
     assertAccepted(ALL, created(1), eventsResponse(3, PUT_A, PUT_B), canceled(5));
     assertViolation(
-        Kind.CANCELLED_IN_VAIN, ALL, created(1), eventsResponse(3, PUT_A, PUT_B), canceled(4));
-    assertViolation(Kind.CANCELLED_IN_VAIN, ALL, created(1), canceled(2));
+        Kind.SPURIOUS_COMPACTION_CANCEL,
+        ALL,
+        created(1),
+        eventsResponse(3, PUT_A, PUT_B),
+        canceled(4));
+    assertViolation(Kind.SPURIOUS_COMPACTION_CANCEL, ALL, created(1), canceled(2));
   }
 
   @Test
